@@ -25,12 +25,11 @@ touch $sources
 
 def offer(cloud, *ours):
     """Has apt on all hosts take packages of Debian, and of `ours` where that is named, and start
-    what it installs, as on the hosts of users."""
+    what it installs, as on the hosts of users. Its lists are not refreshed."""
     Debian().fetch(DEBIAN, IMAGES / "builds" / "debian")
     sources = "".join(f"deb [trusted=yes] file:{BUILDS}/{name} ./\n" for name in ("debian", *ours))
     for host in cloud.site.hosts.values():
         host.write("/etc/apt/sources.list", sources)
-        host.run(["apt-get", "update"])
         host.run(["rm", "-f", "/usr/sbin/policy-rc.d"])
 
 

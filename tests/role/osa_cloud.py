@@ -66,6 +66,8 @@ class Cloud:
             host.write("/usr/local/share/ca-certificates/site.crt",
                        self.control.read("/etc/openstack_deploy/pki/ca.pem"))
             host.run(["update-ca-certificates"])
+            host.write("/etc/apt/sources.list", "")  # they reach no mirror
+            host.run(["apt-get", "update"])
         self.control.run(["ansible-galaxy", "role", "install", "--force", "--roles-path", ROLES,
                           f"git+file://{self.site.dir}/masakari-c.git,main,os_masakari"])
         self.place(["infra1"], self.compute)

@@ -8,6 +8,7 @@ set -eu
 export DEBIAN_FRONTEND=noninteractive
 tree=/openstack/venvs/masakari-30.0.0
 if ! [ -e $tree ]; then
+    apt-get update
     eatmydata apt-get install -y --no-install-recommends python3-masakari python3-masakari-monitors python3-systemd
     cd /tmp
     apt-get download masakari-api

@@ -52,6 +52,7 @@ def test_it_installs_an_artifact(deployed):
 def test_it_installs_our_packages(deployed):
     more_packages.build(deployed)
     more_packages.offer(deployed, "ours")
-    deploy_twice(deployed, "infra1,compute1", masakari_install_method="distro")
+    deploy_twice(deployed, "infra1,compute1", masakari_install_method="distro",
+                 cache_timeout=0)
     assert run_from(deployed.control, CONTROL, "/usr/bin/masakari-")
     assert run_from(deployed.site["compute1"], MONITORS, "/usr/bin/masakari-")

@@ -154,6 +154,13 @@ def test_it_takes_over_from_python_services_and_gives_back(deployed):
     wait_until(python.runs_everywhere, 300, "all Python services to run", interval=1)
     before = wait_until(lambda: queue(control), 300, "the Python engine to listen", interval=1)
 
+    control.run(["systemctl", "stop", "masakari-engine"])  # as the manual asks
+    control.run(["sh", "-c", "rm -r /openstack/venvs/masakari-c-*"])
+    halfway = deployed.play("--limit", "infra1", ok=False, masakari_masakari_conf_overrides={
+        "host_failure": {"heartbeat_age": "long"}})
+    assert "stays as it is" in halfway.text and "Unpack the programs" in halfway.changes()
+    assert list(active(control, *CONTROL)) == ["masakari-api"]
+
     deployed.play()  # ends with a server that the engine brings back
     assert python.runs() == []
     for host, names in ((control, CONTROL), (python.compute[0], MONITORS)):

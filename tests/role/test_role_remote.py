@@ -22,7 +22,7 @@ def test_a_remote_node_that_dies_is_recovered(cloud):
     """With the two commands of docs/admin/openstack-ansible.md."""
     more_packages.offer(cloud)
     variables = {"masakari_cluster_mode": "remote", "masakari_evacuate_without_fencing": True,
-                 "pacemaker_corosync_install": False,
+                 "pacemaker_corosync_install": False, "cache_timeout": 0,
                  "masakari_monitors_conf_overrides": {"host": {"absence_wait": 20}}}
     cloud.play(playbook=f"{ROLES}/os_masakari/examples/cluster.yml")
     cloud.play(**variables)

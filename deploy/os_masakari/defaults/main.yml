@@ -33,6 +33,8 @@ masakari_c_build_host: "{{ (groups['repo_all'] | default([]) + groups['masakari_
 masakari_c_build_dir: /var/cache/masakari-c
 # The state of distribution packages: `present`, or `latest` to upgrade them with each run.
 masakari_package_state: "{{ package_state | default('latest') }}"
+# How old the lists of packages of apt may be before the role refreshes them, in seconds.
+masakari_package_cache_timeout: "{{ cache_timeout | default(600) }}"
 # The tag of the installed tree. Another tag installs beside the old tree, which stays for a way back.
 masakari_venv_tag: "{{ venv_tag | default('untagged') }}"
 # The directory of the programs.

@@ -6,13 +6,35 @@
 #
 # One that does not start again fails the run a little later, where masakari_start.yml says why.
 
+# A run that fails halfway still has its handlers run. A unit that it has not written yet may be that of a Python service,
+# which the operator has stopped for this run.
+- name: Look which units start our programs
+  ansible.builtin.find:
+    paths: /etc/systemd/system
+    patterns: "{{ _masakari_here | map('extract', masakari_services, 'service_name') | map('regex_replace', '$', '.service') }}"
+    contains: X-Program *= *masakari-c
+  register: _masakari_our_units
+  when: _masakari_here | length > 0
+  listen:
+    - venv changed
+    - cert installed
+    - masakari programs changed
+    - masakari.conf changed
+    - masakarimonitors.conf changed
+    - masakari-api unit changed
+    - masakari-engine unit changed
+    - masakari-hostmonitor unit changed
+    - masakari-instancemonitor unit changed
+    - masakari-introspectiveinstancemonitor unit changed
+    - masakari-processmonitor unit changed
+
 - name: Restart masakari-api
   ansible.builtin.systemd_service:
     name: "{{ masakari_services['masakari-api']['service_name'] }}"
     state: restarted
     daemon_reload: true
   failed_when: false
-  when: "'masakari-api' in _masakari_here"
+  when: "'masakari-api' in _masakari_restartable"
   listen:
     - venv changed
     - masakari programs changed
@@ -25,7 +47,7 @@
     name: "{{ masakari_services['masakari-api']['service_name'] }}"
     state: reloaded
   failed_when: false
-  when: "'masakari-api' in _masakari_here"
+  when: "'masakari-api' in _masakari_restartable"
   listen: cert installed
 
 - name: Restart masakari-engine
@@ -34,7 +56,7 @@
     state: restarted
     daemon_reload: true
   failed_when: false
-  when: "'masakari-engine' in _masakari_here"
+  when: "'masakari-engine' in _masakari_restartable"
   listen:
     - venv changed
     - masakari programs changed
@@ -47,7 +69,7 @@
     state: restarted
     daemon_reload: true
   failed_when: false
-  when: "'masakari-hostmonitor' in _masakari_here"
+  when: "'masakari-hostmonitor' in _masakari_restartable"
   listen:
     - venv changed
     - masakari programs changed
@@ -60,7 +82,7 @@
     state: restarted
     daemon_reload: true
   failed_when: false
-  when: "'masakari-instancemonitor' in _masakari_here"
+  when: "'masakari-instancemonitor' in _masakari_restartable"
   listen:
     - venv changed
     - masakari programs changed
@@ -73,7 +95,7 @@
     state: restarted
     daemon_reload: true
   failed_when: false
-  when: "'masakari-introspectiveinstancemonitor' in _masakari_here"
+  when: "'masakari-introspectiveinstancemonitor' in _masakari_restartable"
   listen:
     - venv changed
     - masakari programs changed
@@ -86,7 +108,7 @@
     state: restarted
     daemon_reload: true
   failed_when: false
-  when: "'masakari-processmonitor' in _masakari_here"
+  when: "'masakari-processmonitor' in _masakari_restartable"
   listen:
     - venv changed
     - masakari programs changed

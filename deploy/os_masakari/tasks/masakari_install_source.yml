@@ -76,6 +76,9 @@
           docs/admin/packages.md says, and set masakari_install_method: distro, or masakari_c_artifact_url.
         quiet: true
 
+    - name: Refresh the lists of packages there
+      ansible.builtin.import_tasks: masakari_package_lists.yml
+
     - name: Install what starts the build
       ansible.builtin.package:
         name: make

@@ -1,6 +1,9 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 
+- name: Refresh the lists of packages
+  ansible.builtin.import_tasks: masakari_package_lists.yml
+
 - name: Make the system group
   ansible.builtin.group:
     name: "{{ masakari_system_group_name }}"

@@ -22,6 +22,8 @@
     config_overrides: "{{ _masakari_unit_settings | combine(masakari_services[_masakari_unit]['config_overrides'], recursive=true) }}"
   vars:
     _masakari_unit_settings:
+      Unit:
+        X-Program: masakari-c  # see handlers/main.yml
       Service:
         ExecStart: "{{ masakari_services[_masakari_unit]['execstarts'] }}"
         User: "{{ masakari_system_user_name }}"

@@ -21,6 +21,14 @@ _masakari_here: >-
   }}
 _masakari_is_control: "{{ _masakari_here | intersect(['masakari-api', 'masakari-engine']) | length > 0 }}"
 _masakari_is_monitor: "{{ _masakari_here | difference(['masakari-api', 'masakari-engine']) | length > 0 }}"
+# Those of them whose units this role has written.
+_masakari_restartable: >-
+  {%- set units = _masakari_our_units.files | default([]) | map(attribute='path') | map('basename') | list -%}
+  {%- set names = [] -%}
+  {%- for name in _masakari_here if masakari_services[name]['service_name'] ~ '.service' in units -%}
+  {%-   set _ = names.append(name) -%}
+  {%- endfor -%}
+  {{ names }}
 
 _masakari_doctor: "{{ [masakari_bin ~ '/masakari-status'] + masakari_config_options | split + ['doctor'] }}"
 
