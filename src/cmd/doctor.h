@@ -113,11 +113,12 @@ bool msk_doctor_is_wanted(const MskDoctor *self, const MskServer *server);
 /* A list of names for a finding, which stays short: "a, b, c and 12 more". */
 typedef struct {
     GString *text;
+    size_t names_length; /* of the text without its " and 12 more" */
     unsigned n;
 } MskNames;
 
 void msk_names_add(MskNames *self, const char *format, ...) G_GNUC_PRINTF(2, 3);
 /** msk_names_text: Returns: (owned by @self) */
-const char *msk_names_text(MskNames *self);
+const char *msk_names_text(const MskNames *self);
 void msk_names_clear(MskNames *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskNames, msk_names_clear)

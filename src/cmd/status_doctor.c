@@ -78,16 +78,16 @@ msk_names_add(MskNames *self, const char *format, ...)
         va_start(args, format);
         g_string_append_vprintf(self->text, format, args);
         va_end(args);
+        self->names_length = self->text->len;
+    } else {
+        g_string_truncate(self->text, self->names_length);
+        g_string_append_printf(self->text, " and %u more", self->n - MAX_NAMES);
     }
 }
 
 const char *
-msk_names_text(MskNames *self)
+msk_names_text(const MskNames *self)
 {
-    if (self->n > MAX_NAMES) {
-        g_string_append_printf(self->text, " and %u more", self->n - MAX_NAMES);
-        self->n = MAX_NAMES; /* said once */
-    }
     return self->text->str;
 }
 

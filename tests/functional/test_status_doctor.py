@@ -89,6 +89,21 @@ def test_what_is_wrong_is_told_with_its_remedy():
     one(lines, "WARNING", "fencing", "no device for")
 
 
+def test_all_are_counted_though_few_are_named():
+    hosts = [f"cmp{number}" for number in range(1, 9)]
+    with ModelNova(hosts=(*hosts, "far")) as nova, site_of(nova, *hosts) as site:
+        for host in hosts[1:]:
+            nova.kill_host(host, ago_s=90)
+        for number in range(31):
+            nova.boot("far" if number < 12 else "cmp1", has_image=True)
+        site.services.options["host_failure"].update(evacuate_all_instances="false")
+        _, lines = doctor(site.services)
+    one(lines, "WARNING", "disks", ": 31 servers have", "guest, " * 4 + "guest and 26 more;")
+    one(lines, "WARNING", "protection", ": 12 of 31 servers are on a host in no", " and 7 more;")
+    one(lines, "WARNING", "protection", ": 19 of 31 servers stay", " and 14 more;")
+    one(lines, "OK", "names", "8 of 8 hosts")
+
+
 def test_a_host_that_pacemaker_cannot_fence_is_named():
     """That it fences others is not enough."""
     with ModelNova(hosts=("cmp1", "cmp2")) as nova, site_of(nova, "cmp1", "cmp2") as site:
