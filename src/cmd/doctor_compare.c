@@ -214,27 +214,42 @@ static void
 look_for_local_disks(const MskDoctor *self, GPtrArray *findings)
 {
     g_auto(MskNames) local = {0};
+    g_auto(MskNames) ephemeral = {0};
 
     for (unsigned i = 0; i < self->facts.servers->len; i++) {
         const MskServer *server = g_ptr_array_index(self->facts.servers, i);
 
         if (msk_doctor_is_on_host(server) && server->has_image_disk) {
             add_server(&local, server);
+        } else if (msk_doctor_is_on_host(server) && server->has_ephemeral_disk) {
+            add_server(&ephemeral, server);
         }
     }
-    if (local.n == 0 || self->shared_storage) {
+    if (local.n + ephemeral.n == 0 || self->shared_storage) {
         msk_doctor_add(findings, MSK_FINDING_OK, "disks", NULL,
-                       local.n == 0 ? "every server has its disk on a volume"
-                                    : "all hosts share the servers' disks, as you say");
+                       local.n + ephemeral.n == 0
+                           ? "every server has its disk on a volume"
+                           : "all hosts share the servers' disks, as you say");
         return;
     }
-    msk_doctor_add(
-        findings, MSK_FINDING_WARNING, "disks",
-        "create such servers with a volume as their disk, or keep Nova's disks on storage "
-        "that all hosts share (Ceph, NFS), and say so here with --shared-storage",
-        "%u servers have a local disk: an evacuation builds them anew from their image, "
-        "and THEIR DATA IS LOST: %s",
-        local.n, msk_names_text(&local));
+    if (local.n > 0) {
+        msk_doctor_add(
+            findings, MSK_FINDING_WARNING, "disks",
+            "create such servers with a volume as their disk, or keep Nova's disks on storage "
+            "that all hosts share (Ceph, NFS), and say so here with --shared-storage",
+            "%u servers have a local disk: an evacuation builds them anew from their image, "
+            "and THEIR DATA IS LOST: %s",
+            local.n, msk_names_text(&local));
+    }
+    if (ephemeral.n > 0) {
+        msk_doctor_add(
+            findings, MSK_FINDING_WARNING, "disks",
+            "keep what matters on volumes, or keep Nova's disks on storage that all hosts share "
+            "(Ceph, NFS), and say so here with --shared-storage",
+            "%u servers boot from a volume, but their flavor has an ephemeral disk: an evacuation "
+            "gives them an empty one, and ITS DATA IS LOST: %s",
+            ephemeral.n, msk_names_text(&ephemeral));
+    }
 }
 
 void

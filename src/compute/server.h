@@ -61,8 +61,9 @@ typedef struct {
     unsigned vcpus;    /* its size, as far as the cloud tells; 0 else */
     uint64_t memory_mib;
     uint64_t disk_gib;
-    bool has_image_disk;  /* its disk was made from an image, and is no volume */
-    GHashTable *metadata; /* char * to char *; such as "HA_Enabled" to "True" */
+    bool has_image_disk;     /* its disk was made from an image, and is no volume */
+    bool has_ephemeral_disk; /* its flavor gives it a further one, which is no volume either */
+    GHashTable *metadata;    /* char * to char *; such as "HA_Enabled" to "True" */
 } MskServer;
 
 /* A server as the host has it defined, where no cloud knows of it. */

@@ -138,6 +138,7 @@ server_from(const Json *object)
     self->memory_mib = count_of(flavor, "ram");
     self->disk_gib = count_of(flavor, "disk");
     self->has_image_disk = json_is_object(json_object_get(object, "image"));
+    self->has_ephemeral_disk = count_of(flavor, "ephemeral") > 0;
     add_metadata(self->metadata, json_object_get(object, "metadata"));
     return self;
 }

@@ -104,6 +104,16 @@ def test_all_are_counted_though_few_are_named():
     one(lines, "OK", "names", "8 of 8 hosts")
 
 
+def test_an_ephemeral_disk_is_a_local_one():
+    with ModelNova() as nova, site_of(nova, "cmp1", "cmp2") as site:
+        nova.boot("cmp1", "plain")
+        nova.boot("cmp1", "scratch", ephemeral=10)
+        _, lines = doctor(site.services)
+        one(lines, "WARNING", "disks", "ephemeral disk", "DATA IS LOST: scratch;")
+        assert sum(" disks: " in line for line in lines) == 1, lines
+        one(doctor(site.services, "--shared-storage")[1], "OK", "disks", "as you say")
+
+
 def test_a_host_that_pacemaker_cannot_fence_is_named():
     """That it fences others is not enough."""
     with ModelNova(hosts=("cmp1", "cmp2")) as nova, site_of(nova, "cmp1", "cmp2") as site:
