@@ -4,6 +4,7 @@
  * counts it when Nova evacuates them: memory, CPUs and local disk, with the allocation ratios. */
 
 #include "cmd/doctor.h"
+#include "engine/host_recovery.h"
 #include "openstack/nova_link.h"
 
 #include <jansson.h>
@@ -199,27 +200,39 @@ find_hypervisor(const MskDoctor *self, const char *host)
     return NULL;
 }
 
-/* The room of the other hosts of the segment that its recovery method can use. */
+typedef struct {
+    const char *name;
+    MskAmounts free;
+    bool is_second; /* it gets only what the first way of the recovery method has left */
+} Target;
+
+/* The other hosts of the segment that its recovery method uses. Of the reserved ones the engine
+ * takes the newest, which the database lists first, and sends servers there even if it is down. */
 static GArray *
 targets_of(const MskDoctor *self, const MskHost *failed)
 {
-    GArray *targets = g_array_new(FALSE, FALSE, sizeof(MskAmounts));
-    const char *method = failed->segment != NULL ? failed->segment->recovery_method : "auto";
-    bool takes_reserved = strcmp(method, "auto") != 0;
-    bool takes_others = strcmp(method, "reserved_host") != 0;
+    GArray *targets = g_array_new(FALSE, FALSE, sizeof(Target));
+    MskRecoveryMethod method = msk_recovery_method(failed);
+    bool has_reserved = false;
 
     for (unsigned i = 0; i < self->facts.hosts->len; i++) {
         const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
         const MskComputeService *service = msk_doctor_find_service(self, host->name);
         const MskHypervisor *hypervisor = find_hypervisor(self, host->name);
+        bool is_second = host->reserved != msk_method_takes_reserved(method, false);
 
         if (strcmp(host->uuid, failed->uuid) == 0 || host->on_maintenance || service == NULL ||
-            strcmp(host->failover_segment_id, failed->failover_segment_id) != 0 || !service->up ||
-            (host->reserved ? !takes_reserved : !takes_others || !service->enabled) ||
-            hypervisor == NULL) {
+            strcmp(host->failover_segment_id, failed->failover_segment_id) != 0 ||
+            (is_second && !msk_method_has_second_way(method)) ||
+            (host->reserved ? has_reserved : !service->enabled)) {
             continue;
         }
-        g_array_append_val(targets, hypervisor->free);
+        has_reserved = has_reserved || host->reserved;
+        if (service->up && hypervisor != NULL) {
+            const Target target = {host->name, hypervisor->free, is_second};
+
+            g_array_append_val(targets, target);
+        }
     }
     return targets;
 }
@@ -228,7 +241,7 @@ typedef struct {
     const MskHost *host;
     GArray *servers; /* MskAmounts: what each needs, most memory first */
     int64_t memory_mib;
-    unsigned n_targets;
+    GArray *targets;           /* Target */
     unsigned n_left;           /* servers that found no room */
     bool lacks[MSK_N_AMOUNTS]; /* no target had enough for one of them */
 } Trial;
@@ -237,6 +250,7 @@ static void
 clear_trial(Trial *self)
 {
     g_clear_pointer(&self->servers, g_array_unref);
+    g_clear_pointer(&self->targets, g_array_unref);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Trial, clear_trial)
 
@@ -292,7 +306,7 @@ note_lack(Trial *trial, const MskAmounts *needed, const GArray *targets)
 
     trial->n_left++;
     for (unsigned j = 0; j < targets->len; j++) {
-        const MskAmounts *target = &g_array_index(targets, MskAmounts, j);
+        const MskAmounts *target = &g_array_index(targets, Target, j).free;
 
         for (unsigned i = 0; i < MSK_N_AMOUNTS; i++) {
             enough[i] = enough[i] || needed->of[i] <= target->of[i];
@@ -303,26 +317,33 @@ note_lack(Trial *trial, const MskAmounts *needed, const GArray *targets)
     }
 }
 
-/* Gives each server to the host with most memory that it fits on. */
+static bool
+is_better(const Target *one, const Target *other)
+{
+    return one->is_second != other->is_second ? other->is_second
+                                              : compare_memory(&one->free, &other->free) < 0;
+}
+
+/* Gives each server to the host with most memory that it fits on, of the first way if it can. */
 static void
 place(const MskDoctor *self, Trial *trial)
 {
-    g_autoptr(GArray) targets = targets_of(self, trial->host);
+    GArray *targets = targets_of(self, trial->host);
 
-    trial->n_targets = targets->len;
+    trial->targets = targets;
     for (unsigned i = 0; i < trial->servers->len; i++) {
         const MskAmounts *needed = &g_array_index(trial->servers, MskAmounts, i);
-        MskAmounts *best = NULL;
+        Target *best = NULL;
 
         for (unsigned j = 0; j < targets->len; j++) {
-            MskAmounts *one = &g_array_index(targets, MskAmounts, j);
+            Target *one = &g_array_index(targets, Target, j);
 
-            if (fits(needed, one) && (best == NULL || compare_memory(one, best) < 0)) {
+            if (fits(needed, &one->free) && (best == NULL || is_better(one, best))) {
                 best = one;
             }
         }
         for (unsigned k = 0; best != NULL && k < MSK_N_AMOUNTS; k++) {
-            best->of[k] -= needed->of[k];
+            best->free.of[k] -= needed->of[k];
         }
         if (best == NULL) {
             note_lack(trial, needed, targets);
@@ -335,6 +356,9 @@ tell(const MskSegment *segment, const Trial *trial, GPtrArray *findings)
 {
     g_auto(MskNames) lacks = {0};
     double memory_gib = (double) trial->memory_mib / MIB_PER_GIB;
+    bool only_reserved = msk_recovery_method(trial->host) == MSK_METHOD_RESERVED;
+    const char *reserve = "the newest reserved host alone takes them: add one that runs and has "
+                          "room for all, or choose the method rh_priority";
 
     for (unsigned i = 0; i < MSK_N_AMOUNTS; i++) {
         if (trial->lacks[i]) {
@@ -345,19 +369,25 @@ tell(const MskSegment *segment, const Trial *trial, GPtrArray *findings)
         msk_doctor_add(findings, MSK_FINDING_OK, "room", NULL,
                        "segment %s has room for the servers of its largest host %s, %.1f GiB",
                        segment->name, trial->host->name, memory_gib);
-    } else if (trial->n_targets == 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "room", "add a host to the segment",
+    } else if (trial->targets->len == 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "room",
+                       only_reserved ? reserve : "add a host to the segment",
                        "segment %s has no other host in service that could take the %u servers of "
                        "its host %s",
                        segment->name, trial->servers->len, trial->host->name);
     } else {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "room",
-                       "add a host to the segment, or move servers elsewhere",
-                       "segment %s has no room for %u of %u servers of its host %s (%.1f GiB in "
-                       "all) on the %u others that could take them; too little is free: %s",
-                       segment->name, trial->n_left, trial->servers->len, trial->host->name,
-                       memory_gib, trial->n_targets,
-                       lacks.n > 0 ? msk_names_text(&lacks) : "no host has enough of everything");
+        g_autofree char *where =
+            only_reserved
+                ? g_strdup_printf("reserved host %s", g_array_index(trial->targets, Target, 0).name)
+                : g_strdup_printf("%u others that could take them", trial->targets->len);
+
+        msk_doctor_add(
+            findings, MSK_FINDING_WARNING, "room",
+            only_reserved ? reserve : "add a host to the segment, or move servers elsewhere",
+            "segment %s has no room for %u of %u servers of its host %s (%.1f GiB in "
+            "all) on the %s; too little is free: %s",
+            segment->name, trial->n_left, trial->servers->len, trial->host->name, memory_gib, where,
+            lacks.n > 0 ? msk_names_text(&lacks) : "no host has enough of everything");
     }
 }
 

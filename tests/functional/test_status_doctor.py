@@ -140,6 +140,24 @@ def test_room_is_what_placement_would_find():
         room("WARNING", "not known: Placement answered 503", "remedy: see that Placement runs")
 
 
+@pytest.mark.parametrize("method, n_placed", [
+    ("auto", 1), ("reserved_host", 2), ("auto_priority", 3), ("rh_priority", 3)])
+def test_only_the_newest_reserved_host_has_room(method, n_placed):
+    with ModelNova(hosts=("cmp1", "cmp2", "old", "new")) as nova, Site(nova) as site:
+        site.segment_of(method, "cmp1", "cmp2", reserved=("old", "new"))
+        nova.hosts["old"].memory = nova.hosts["cmp1"].memory = 64000
+        nova.hosts["new"].memory = 7000
+        for _ in range(n_placed):
+            nova.boot("cmp1", ram=3000)
+        one(doctor(site.services)[1], "OK", "room")
+        nova.boot("cmp1", ram=3000)
+        line = one(doctor(site.services)[1], "WARNING", "room", f"for 1 of {n_placed + 1} servers")
+        if method == "reserved_host":
+            assert "on the reserved host new;" in line
+            nova.kill_host("new", ago_s=90)  # Nova lets it be enabled all the same
+            one(doctor(site.services)[1], "WARNING", "room", "no other host", "newest reserved")
+
+
 def test_a_broker_and_a_keystone_that_take_nobody():
     with ModelNova() as nova, ModelNova() as strict, site_of(nova, "cmp1", "cmp2") as site:
         with_keystone(site, strict)
