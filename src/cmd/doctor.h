@@ -4,7 +4,8 @@
 /*
  * doctor: the checks of `masakari-status doctor`.
  *
- *   read: database, broker, Keystone, Nova, Placement, cluster    side by side, each on a thread
+ *   read: database, broker, Keystone, Nova, cluster    side by side, each on a thread
+ *     └─▶ if Nova answers: its servers, Placement      side by side; long in a large cloud
  *     └─▶ facts ─▶ compare: names, protection, disks, room
  *            └──▶ ask: fence devices, libvirt daemons  side by side again
  *
@@ -71,6 +72,7 @@ typedef struct MskDoctorCheck MskDoctorCheck;
 struct MskDoctorCheck {
     const char *subject; /* (static) */
     void (*run)(MskDoctorCheck *self);
+    const char *unfinished;  /* (static) (nullable) of a long one: the warning when time is over */
     const MskDoctor *doctor; /* does not change while checks run */
     GPtrArray *findings;     /* MskFinding */
     MskDoctorFacts facts;    /* that this check has read */
@@ -88,6 +90,7 @@ void msk_doctor_database(MskDoctorCheck *self);
 void msk_doctor_broker(MskDoctorCheck *self);
 void msk_doctor_keystone(MskDoctorCheck *self);
 void msk_doctor_nova(MskDoctorCheck *self);
+void msk_doctor_servers(MskDoctorCheck *self);
 void msk_doctor_placement(MskDoctorCheck *self);
 void msk_doctor_cluster(MskDoctorCheck *self);
 void msk_doctor_fencing(MskDoctorCheck *self);

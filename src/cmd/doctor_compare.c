@@ -261,11 +261,13 @@ msk_doctor_compare(const MskDoctor *self, GPtrArray *findings)
         return; /* the database was told of */
     }
     look_at_segments(self, findings);
+    if (self->is_cloud && facts->services != NULL) {
+        compare_names(self, findings);
+    }
     if (facts->services == NULL || facts->servers == NULL) {
         return;
     }
     if (self->is_cloud) {
-        compare_names(self, findings);
         look_for_local_disks(self, findings);
     }
     look_for_unprotected(self, findings);

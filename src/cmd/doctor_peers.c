@@ -20,8 +20,9 @@
 #include <jansson.h>
 #include <string.h>
 
-#define MAX_PAGES     1000
-#define FENCE_SPARE_S 2u /* an agent is stopped so long before the check's time is over */
+#define GATEWAY_TIMEOUT 504
+#define MAX_PAGES       1000
+#define FENCE_SPARE_S   2u /* an agent is stopped so long before the check's time is over */
 
 /* ---- database ---------------------------------------------------------------------------- */
 
@@ -163,22 +164,25 @@ msk_doctor_keystone(MskDoctorCheck *self)
 
 /* ---- Nova -------------------------------------------------------------------------------- */
 
+#define NOVA_REMEDY "see that it runs, and that [DEFAULT] os_privileged_user_* has the role admin"
+
 static bool
-get(MskNovaLink *nova, const char *what, const char *path, MskHttpAnswer *ret, GError **error)
+get(MskNovaLink *nova, MskComputeCall *call, const char *what, const char *path, MskHttpAnswer *ret,
+    GError **error)
 {
     const MskNovaRequest request = {.what = what, .method = "GET", .path = path};
-    MskComputeCall call = {0};
 
-    return msk_nova_link_send(nova, &call, &request, ret, error);
+    return msk_nova_link_send(nova, call, &request, ret, error);
 }
 
 static GPtrArray *
 read_services(MskNovaLink *nova, GError **error)
 {
     g_auto(MskHttpAnswer) answer = {0};
+    MskComputeCall call = {0};
 
-    return get(nova, "list its compute services", "/os-services?binary=nova-compute", &answer,
-               error)
+    return get(nova, &call, "list its compute services", "/os-services?binary=nova-compute",
+               &answer, error)
                ? msk_nova_parse_services(answer.body, answer.body_length, error)
                : NULL;
 }
@@ -190,7 +194,7 @@ free_server(void *data)
 }
 
 static GPtrArray *
-read_servers(MskNovaLink *nova, GError **error)
+read_servers(MskNovaLink *nova, MskComputeCall *call, GError **error)
 {
     g_autoptr(GPtrArray) servers = g_ptr_array_new_with_free_func(free_server);
     g_autofree char *marker = NULL;
@@ -202,7 +206,7 @@ read_servers(MskNovaLink *nova, GError **error)
         g_auto(MskHttpAnswer) answer = {0};
 
         g_clear_pointer(&marker, g_free);
-        if (!get(nova, "list all servers", path, &answer, error) ||
+        if (!get(nova, call, "list all servers", path, &answer, error) ||
             !msk_nova_parse_servers(answer.body, answer.body_length, servers, &marker, error)) {
             return NULL;
         }
@@ -219,16 +223,32 @@ msk_doctor_nova(MskDoctorCheck *self)
     g_autoptr(GError) error = NULL;
     g_autoptr(MskNovaLink) nova = msk_nova_link_new(self->doctor->config, &error);
 
-    if (nova == NULL || (self->facts.services = read_services(nova, &error)) == NULL ||
-        (self->facts.servers = read_servers(nova, &error)) == NULL) {
-        msk_doctor_add(
-            self->findings, MSK_FINDING_PROBLEM, "Nova",
-            "see that it runs, and that [DEFAULT] os_privileged_user_* has the role admin", "%s",
-            error->message);
-        return;
+    if (nova == NULL || (self->facts.services = read_services(nova, &error)) == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova", NOVA_REMEDY, "%s",
+                       error->message);
     }
-    msk_doctor_add(self->findings, MSK_FINDING_OK, "Nova", NULL, "%u servers on %u hosts",
-                   self->facts.servers->len, self->facts.services->len);
+}
+
+void
+msk_doctor_servers(MskDoctorCheck *self)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskNovaLink) nova = msk_nova_link_new(self->doctor->config, &error);
+    MskComputeCall call = {0};
+
+    self->facts.servers = nova != NULL ? read_servers(nova, &call, &error) : NULL;
+    if (self->facts.servers != NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "Nova", NULL, "%u servers on %u hosts",
+                       self->facts.servers->len, self->doctor->facts.services->len);
+    } else if (call.status == 0 || call.status == GATEWAY_TIMEOUT) {
+        msk_doctor_add(
+            self->findings, MSK_FINDING_WARNING, "Nova",
+            "give it longer with --timeout, [nova] call_timeout, and in its load balancer",
+            "%s: %s", self->unfinished, error->message);
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova", NOVA_REMEDY, "%s",
+                       error->message);
+    }
 }
 
 /* ---- libvirt ----------------------------------------------------------------------------- */

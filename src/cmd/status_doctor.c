@@ -175,9 +175,15 @@ run_checks(MskDoctor *doctor, const MskDoctorCheck *kinds, size_t n, GPtrArray *
         if (msk_task_leave(tasks[i], (unsigned) left_ms)) {
             continue;
         }
-        msk_doctor_add(findings, MSK_FINDING_PROBLEM, checks[i]->subject,
-                       "see whether it hangs; --timeout gives it longer", "no answer within %u s",
-                       doctor->timeout_s);
+        if (kinds[i].unfinished != NULL) {
+            msk_doctor_add(findings, MSK_FINDING_WARNING, kinds[i].subject,
+                           "give it longer with --timeout", "%s within %u s", kinds[i].unfinished,
+                           doctor->timeout_s);
+        } else {
+            msk_doctor_add(findings, MSK_FINDING_PROBLEM, kinds[i].subject,
+                           "see whether it hangs; --timeout gives it longer",
+                           "no answer within %u s", doctor->timeout_s);
+        }
         checks[i] = NULL;
         all_ended = false;
     }
@@ -200,13 +206,24 @@ examine(MskDoctor *doctor, GPtrArray *findings)
         {.subject = "Keystone", .run = msk_doctor_keystone},
         {.subject = "quorum", .run = msk_doctor_cluster},
         {.subject = "Nova", .run = msk_doctor_nova},
-        {.subject = "room", .run = msk_doctor_placement},
+    };
+    static const MskDoctorCheck lists[] = {
+        {.subject = "Nova",
+         .run = msk_doctor_servers,
+         .unfinished = "protection, disks and room are not checked: it answers, but has not listed "
+                       "all servers"},
+        {.subject = "room",
+         .run = msk_doctor_placement,
+         .unfinished = "not known: Nova and Placement have not told of all hosts"},
     };
     static const MskDoctorCheck libvirt = {.subject = "libvirt", .run = msk_doctor_libvirt};
     static const MskDoctorCheck fencing = {.subject = "fencing", .run = msk_doctor_fencing};
     bool all_ended =
-        run_checks(doctor, first, G_N_ELEMENTS(first) - (doctor->is_cloud ? 0 : 2), findings);
+        run_checks(doctor, first, G_N_ELEMENTS(first) - (doctor->is_cloud ? 0 : 1), findings);
 
+    if (doctor->facts.services != NULL) { /* Nova answers */
+        all_ended = run_checks(doctor, lists, G_N_ELEMENTS(lists), findings) && all_ended;
+    }
     if (!doctor->is_cloud) { /* it needs the hosts' names */
         all_ended = run_checks(doctor, &libvirt, 1, findings) && all_ended;
     }

@@ -181,6 +181,24 @@ def test_a_check_that_hangs_ends_no_other():
     one(lines, "OK", "database")
 
 
+def test_long_lists_that_take_too_long_are_no_problem():
+    with ModelNova() as nova, site_of(nova, "cmp1", "cmp2") as site:
+        nova.fault("servers", "hang")
+        nova.fault("resource_providers", "hang")
+        _, lines = doctor(site.services, "--timeout", "5")
+        one(lines, "WARNING", "Nova", "are not checked: it answers", "within 5 s", "--timeout")
+        one(lines, "WARNING", "room", "not known", "within 5 s", "--timeout")
+        one(lines, "OK", "names")
+
+        nova.fault("servers", "status", status=504)
+        one(doctor(site.services)[1], "WARNING", "Nova", "it answers", "--timeout")
+        nova.fault("servers", "status", status=403)
+        one(doctor(site.services)[1], "PROBLEM", "Nova", "role admin")
+        nova.fault("servers", "hang")
+        site.services.options["nova"] = {"call_timeout": 5}
+        one(doctor(site.services)[1], "WARNING", "Nova", "it answers", "[nova] call_timeout")
+
+
 def test_json_is_for_scripts():
     with ModelNova() as nova, site_of(nova, "cmp1") as site:
         status, lines = doctor(site.services, "--json")
