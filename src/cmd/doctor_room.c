@@ -69,6 +69,12 @@ read_hypervisors(MskNovaLink *nova, GError **error)
     json_t *root = json_loadb(answer.body, answer.body_length, 0, NULL);
     const json_t *all = json_object_get(root, "hypervisors");
 
+    if (!json_is_array(all)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                    "the answer is not Nova's: it has no list of hypervisors");
+        json_decref(root);
+        return NULL;
+    }
     for (size_t i = 0; i < json_array_size(all); i++) {
         const json_t *one = json_array_get(all, i);
         const char *id = json_string_value(json_object_get(one, "id"));
@@ -169,7 +175,11 @@ msk_doctor_placement(MskDoctorCheck *self)
     Reading reading = {.nova = nova};
 
     if (hosts == NULL) {
-        return; /* the check of Nova says it */
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "room",
+                       "see that Nova lists its hypervisors for [DEFAULT] os_privileged_user_*, as "
+                       "it does for the role admin",
+                       "not known: %s", error->message);
+        return;
     }
     g_mutex_init(&reading.mutex);
     msk_doctor_ask_each(hosts, read_host, &reading);

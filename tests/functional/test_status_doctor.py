@@ -158,6 +158,14 @@ def test_only_the_newest_reserved_host_has_room(method, n_placed):
             one(doctor(site.services)[1], "WARNING", "room", "no other host", "newest reserved")
 
 
+def test_room_is_not_known_without_the_hypervisors():
+    with ModelNova() as nova, site_of(nova, "cmp1", "cmp2") as site:
+        nova.boot("cmp1")
+        for kind, status in ("status", 403), ("status", 500), ("page", 200):
+            nova.fault("hypervisors", kind, status=status)
+            one(doctor(site.services)[1], "WARNING", "room", "not known: ", "hypervisors")
+
+
 def test_a_broker_and_a_keystone_that_take_nobody():
     with ModelNova() as nova, ModelNova() as strict, site_of(nova, "cmp1", "cmp2") as site:
         with_keystone(site, strict)
