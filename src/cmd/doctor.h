@@ -64,6 +64,7 @@ typedef struct {
     MskEngineSettings *engine; /* (nullable) NULL: they cannot be used */
     bool is_cloud;             /* compute_driver = nova */
     bool shared_storage;       /* the operator says that all hosts have the servers' disks */
+    bool only_cluster;         /* on a host of Pacemaker's cluster, without masakari.conf */
     unsigned timeout_s;        /* of each check */
     MskDoctorFacts facts;      /* of the checks that have ended */
 } MskDoctor;
@@ -93,6 +94,7 @@ void msk_doctor_nova(MskDoctorCheck *self);
 void msk_doctor_servers(MskDoctorCheck *self);
 void msk_doctor_placement(MskDoctorCheck *self);
 void msk_doctor_cluster(MskDoctorCheck *self);
+void msk_doctor_cluster_fencing(MskDoctorCheck *self);
 void msk_doctor_fencing(MskDoctorCheck *self);
 void msk_doctor_libvirt(MskDoctorCheck *self);
 

@@ -12,6 +12,7 @@
 #include "host/crm_mon.h"
 #include "host/fence_agent.h"
 #include "host/fence_file.h"
+#include "host/pacemaker_command.h"
 #include "openstack/keystone_session.h"
 #include "openstack/nova_json.h"
 #include "openstack/nova_link.h"
@@ -339,15 +340,24 @@ msk_doctor_libvirt(MskDoctorCheck *self)
 
 /* ---- the cluster ------------------------------------------------------------------------- */
 
+#define ASK_CLUSTER "run masakari-status doctor --only cluster as root on a member of the cluster"
+
 void
 msk_doctor_cluster(MskDoctorCheck *self)
 {
     g_autoptr(GError) error = NULL;
     MskClusterState *cluster = msk_crm_mon_run(false, &error);
 
+    if (cluster == NULL && self->doctor->only_cluster) {
+        msk_doctor_add(
+            self->findings, MSK_FINDING_PROBLEM, "quorum",
+            "run this as root on a member of the cluster, and see that Pacemaker runs there", "%s",
+            error->message);
+        return;
+    }
     if (cluster == NULL && error->code == MSK_ERROR_UNAVAILABLE) {
         msk_doctor_add(self->findings, MSK_FINDING_OK, "quorum", NULL,
-                       "not looked at: Pacemaker does not run on this machine");
+                       "not looked at: no Pacemaker answers on this machine; " ASK_CLUSTER);
         return;
     }
     if (cluster == NULL) {
@@ -364,6 +374,93 @@ msk_doctor_cluster(MskDoctorCheck *self)
     } else {
         msk_doctor_add(self->findings, MSK_FINDING_OK, "quorum", NULL,
                        "this part of the cluster has it (hosts: %u)", cluster->hosts->len);
+    }
+}
+
+/* Returns: (transfer full) (nullable) NULL after a finding. */
+static char *
+read_cib(MskDoctorCheck *self)
+{
+    g_autoptr(GError) error = NULL;
+    char *cib = msk_cib_read(&error);
+
+    if (cib == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "see that cibadmin --query answers this user",
+                       "Pacemaker's devices are not known: %s", error->message);
+    }
+    return cib;
+}
+
+static bool
+has_device(const char *cib, const char *node)
+{
+    bool found = false;
+
+    msk_fence_plan_free(msk_cib_devices_parse(cib, strlen(cib), node, &found, NULL));
+    return found;
+}
+
+static void
+look_at_fence_action(MskDoctorCheck *self)
+{
+    static const char *const arguments[] = {"--type=crm_config", "--name=stonith-action",
+                                            "--query",           "--default=reboot",
+                                            "--quiet",           NULL};
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GString) action = msk_pacemaker_command("crm_attribute", arguments, &error);
+
+    if (action == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "see that crm_attribute answers this user",
+                       "stonith-action is not known: %s", error->message);
+    } else if (!g_str_has_suffix(g_strchomp(action->str), "off")) { /* or poweroff */
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "crm_attribute --name stonith-action --update off",
+                       "stonith-action is %s: a fenced host starts again, and may start servers "
+                       "that run elsewhere by then",
+                       action->str);
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL, "a fenced host stays off");
+    }
+}
+
+/* What lacks is a warning only: the engine may have devices of its own, which are not seen here. */
+void
+msk_doctor_cluster_fencing(MskDoctorCheck *self)
+{
+    const MskClusterState *cluster = self->doctor->facts.cluster;
+    g_auto(MskNames) without = {0};
+
+    if (!cluster->can_fence) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "give each host a device and set it to true, unless the engine fences them "
+                       "with [fencing] devices_file",
+                       "stonith-enabled is false, so Pacemaker turns no host off");
+        return;
+    }
+    look_at_fence_action(self);
+    g_autofree char *cib = read_cib(self);
+
+    if (cib == NULL) {
+        return;
+    }
+    for (unsigned i = 0; i < cluster->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
+
+        if (!has_device(cib, host->name)) {
+            msk_names_add(&without, "%s", host->name);
+        }
+    }
+    memset(cib, 0, strlen(cib)); /* it has the passwords of the devices */
+    if (without.n > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "give them one, unless the engine fences them with [fencing] devices_file",
+                       "Pacemaker has no device for %u of %u hosts: %s", without.n,
+                       cluster->hosts->len, msk_names_text(&without));
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
+                       "Pacemaker has a device for each of its %u hosts", cluster->hosts->len);
     }
 }
 
@@ -446,11 +543,7 @@ has_device_in_pacemaker(const MskClusterState *cluster, const char *cib, const c
 
         if (strcspn(host->name, ".") == length &&
             g_ascii_strncasecmp(host->name, name, length) == 0) {
-            bool has_device = false;
-            g_autoptr(MskFencePlan) plan =
-                msk_cib_devices_parse(cib, strlen(cib), host->name, &has_device, NULL);
-
-            return has_device;
+            return has_device(cib, host->name);
         }
     }
     return false;
@@ -461,7 +554,8 @@ static void
 tell_of_hosts_without_device(MskDoctorCheck *self, const GPtrArray *all)
 {
     const MskClusterState *cluster = self->doctor->facts.cluster;
-    g_autofree char *cib = cluster != NULL && cluster->can_fence ? msk_cib_read(NULL) : NULL;
+    g_autofree char *cib = cluster != NULL && cluster->can_fence ? read_cib(self) : NULL;
+    bool is_seen = cluster != NULL && (cib != NULL || !cluster->can_fence);
     g_auto(MskNames) in_pacemaker = {0};
     g_auto(MskNames) without = {0};
 
@@ -482,6 +576,16 @@ tell_of_hosts_without_device(MskDoctorCheck *self, const GPtrArray *all)
                        "Pacemaker has a device for %s", msk_names_text(&in_pacemaker));
     }
     if (without.n == 0) {
+        return;
+    }
+    if (!is_seen) {
+        /* In a cloud it is usual that the engine is not on a host of the cluster. */
+        msk_doctor_add(self->findings,
+                       self->doctor->is_cloud ? MSK_FINDING_OK : MSK_FINDING_WARNING, "fencing",
+                       NULL,
+                       "not looked at: whether Pacemaker fences %s, for which the engine has no "
+                       "device; " ASK_CLUSTER,
+                       msk_names_text(&without));
         return;
     }
     msk_doctor_add(

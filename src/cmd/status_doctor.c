@@ -22,8 +22,13 @@
 static int timeout_s = TIMEOUT_S;
 static gboolean as_json;
 static gboolean shared_storage;
+static char *only;
 
 static const GOptionEntry options[] = {
+    {"only", 0, 0, G_OPTION_ARG_STRING, &only,
+     "check only Pacemaker's quorum and fence devices: as root on a member of its cluster, which "
+     "needs no masakari.conf",
+     "cluster"},
     {"shared-storage", 0, 0, G_OPTION_ARG_NONE, &shared_storage,
      "all hosts share the disks of servers (Ceph, NFS), so an evacuation keeps them", NULL},
     {"timeout", 0, 0, G_OPTION_ARG_INT, &timeout_s, "how long each check may take (30)", "SECONDS"},
@@ -231,6 +236,16 @@ examine(MskDoctor *doctor, GPtrArray *findings)
     return run_checks(doctor, &fencing, 1, findings) && all_ended;
 }
 
+static bool
+examine_cluster(MskDoctor *doctor, GPtrArray *findings)
+{
+    static const MskDoctorCheck quorum = {.subject = "quorum", .run = msk_doctor_cluster};
+    static const MskDoctorCheck fencing = {.subject = "fencing", .run = msk_doctor_cluster_fencing};
+
+    return run_checks(doctor, &quorum, 1, findings) &&
+           (doctor->facts.cluster == NULL || run_checks(doctor, &fencing, 1, findings));
+}
+
 /* ---- output ------------------------------------------------------------------------------ */
 
 /* What users typed is on one line, and gives a terminal no orders. */
@@ -313,6 +328,11 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_st
                     "doctor: --timeout has to be from 1 to %d seconds", MAX_TIMEOUT_S);
         return false;
     }
+    if (only != NULL && !g_str_equal(only, "cluster")) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "doctor: --only takes 'cluster', not '%s'",
+                    only);
+        return false;
+    }
     g_autoptr(MskConfig) config = msk_program_config(program);
     g_autoptr(GPtrArray) findings = g_ptr_array_new_with_free_func(free_finding);
     g_auto(MskEngineSettings) settings = {0};
@@ -320,12 +340,16 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_st
         .config = config,
         .is_cloud = g_str_equal(msk_config_string(config, "DEFAULT", "compute_driver"), "nova"),
         .shared_storage = shared_storage,
+        .only_cluster = only != NULL,
         .timeout_s = (unsigned) timeout_s,
     };
 
     msk_log_set_level(MSK_LOG_ERROR); /* the findings say it */
-    load_settings(&doctor, &settings, findings);
-    bool all_ended = examine(&doctor, findings);
+    if (!doctor.only_cluster) {
+        load_settings(&doctor, &settings, findings);
+    }
+    bool all_ended =
+        doctor.only_cluster ? examine_cluster(&doctor, findings) : examine(&doctor, findings);
 
     for (unsigned i = 0; i < findings->len; i++) {
         *ret_status = MAX(*ret_status, (int) ((MskFinding *) findings->pdata[i])->level);

@@ -4,15 +4,16 @@ import contextlib
 import json
 import re
 import sqlite3
+import subprocess
 
 import pytest
 
 from fakes.nova import ModelNova
-from kit.doctor import doctor, one
+from kit.doctor import doctor, one, run_doctor
 from kit.fencing import Agents, Machine, write_devices
 from kit.kvm_hosts import KvmHosts
 from kit.recovery_site import Site
-from kit.services import Services
+from kit.services import Services, program
 
 pytestmark = pytest.mark.one_thread
 
@@ -122,6 +123,41 @@ def test_a_host_that_pacemaker_cannot_fence_is_named():
         one(lines, "WARNING", "fencing", "no device for cmp2:")
         _, lines = doctor(site.services, fenced="cmp7")
         one(lines, "WARNING", "fencing", "no device for", "cmp1", "cmp2")
+
+
+def test_nothing_is_claimed_of_a_cluster_that_is_not_seen():
+    command = "masakari-status doctor --only cluster"
+    with ModelNova() as nova, site_of(nova, "cmp1", "cmp2") as site:
+        _, elsewhere = doctor(site.services, failing="crm_mon")
+        _, unread = doctor(site.services, fenced="cmp1", failing="cibadmin")
+    one(elsewhere, "OK", "quorum", "not looked at", command)
+    one(elsewhere, "OK", "fencing", "not looked at", "cmp1", "cmp2", command)
+    one(unread, "WARNING", "fencing", "devices are not known", "Not connected")
+    assert not any("run twice" in line for line in elsewhere + unread)
+
+
+@pytest.mark.parametrize("cluster, status, finding", [
+    ({}, 0, ("OK", "fencing", "a device for each of its 2 hosts")),
+    ({"fenced": "cmp1"}, 1, ("WARNING", "fencing", "no device for 1 of 2 hosts: cmp2;")),
+    ({"fenced": ""}, 1, ("WARNING", "fencing", "stonith-enabled is false")),
+    ({"action": "reboot"}, 1, ("WARNING", "fencing", "stonith-action is reboot:")),
+    ({"failing": "crm_attribute"}, 1, ("WARNING", "fencing", "stonith-action is not known")),
+    ({"failing": "cibadmin", "remotes": ()}, 1, ("WARNING", "fencing", "devices are not known")),
+    ({"quorate": False}, 2, ("PROBLEM", "quorum", "has none")),
+    ({"failing": "crm_mon"}, 2, ("PROBLEM", "quorum", "Not connected", "as root on a member")),
+])
+def test_the_cluster_alone_needs_no_configuration(tmp_path, cluster, status, finding):
+    ended, lines = run_doctor(tmp_path, "doctor", "--only", "cluster",
+                              **{"fenced": "cmp1 cmp2", "remotes": ["cmp2"], **cluster})
+    one(lines, *finding)
+    assert ended == status, lines
+    assert {line.split()[1] for line in lines} <= {"quorum:", "fencing:"}
+
+
+def test_only_takes_nothing_else():
+    done = subprocess.run([program("masakari-status"), "doctor", "--only", "nova"], text=True,
+                          capture_output=True, check=False, timeout=60)
+    assert done.returncode == 2 and "--only takes 'cluster', not 'nova'" in done.stderr
 
 
 def test_room_is_what_placement_would_find():
@@ -254,6 +290,7 @@ def test_hosts_without_openstack():
             r"(h3:[^,]*socket=)[^,]*", rf"\1{site.dir}/none", uris)
         del site.services.options["fencing"]["devices_file"]
         status, lines = doctor(site.services)
+        one(doctor(site.services, failing="crm_mon")[1], "WARNING", "fencing", "not looked at")
     assert status == 2
     one(lines, "OK", "libvirt", "2 of 3 hosts answer")
     one(lines, "PROBLEM", "libvirt", "host h3", "remedy: see that its libvirtd runs")

@@ -10,6 +10,9 @@ import subprocess
 from kit.services import program, write_config
 
 CLUSTER = """#!/bin/sh
+case " {failing} " in *" ${{0##*/}} "*) echo "Not connected" >&2; exit 102;; esac
+[ "$1" != --type=crm_config ] || exec echo {action}
+[ "$3" != --no-children ] || exec echo '<xpath-query/>'
 [ "$1" != --query ] || exec cat <<'END'
 <configuration><resources><primitive id="d" class="stonith" type="fence_apc">
 <instance_attributes id="a"><nvpair id="p" name="pcmk_host_list" value="{fenced}"/>
@@ -20,28 +23,36 @@ cat <<'END'
 <current_dc present="true" with_quorum="{quorate}"/>
 <cluster_options stonith-enabled="{fences}"/></summary>
 <nodes><node name="cmp1" id="1" online="true" standby="false" maintenance="false" pending="false"
-unclean="false" expected_up="true" type="member"/></nodes><status code="0" message="OK"/>
+unclean="false" expected_up="true" type="member"/>{remotes}</nodes><status code="0" message="OK"/>
 </pacemaker-result>
 END
 """
 IN_PLACE_OF_PACEMAKER = """
-for tool in crm_mon cibadmin; do mount --bind "$0" /usr/sbin/$tool || exit; done
+for tool in crm_mon cibadmin crm_attribute; do mount --bind "$0" /usr/sbin/$tool || exit; done
 exec "$@"
 """
 
 
-def doctor(services, *arguments, quorate=True, fenced=""):
-    """Runs it; returns (exit status, its lines). No Pacemaker of this machine is asked: the cluster
-    has the host cmp1, and a fence device for the hosts `fenced`."""
-    pacemaker = services.dir / "pacemaker"
-    pacemaker.write_text(CLUSTER.format(quorate=str(quorate).lower(), fenced=fenced,
-                                        fences=str(fenced != "").lower()))
-    pacemaker.chmod(0o755)
+def doctor(services, *arguments, **cluster):
+    """Runs it with the options of `services`; see run_doctor()."""
     config = write_config(services.dir / "doctor.conf", services.options)
+    return run_doctor(services.dir, "--config-file", config, "doctor", *arguments, **cluster)
+
+
+def run_doctor(directory, *arguments, quorate=True, fenced="", action="off", remotes=(),
+               failing=""):
+    """Returns (exit status, its lines). No Pacemaker of this machine is asked: the cluster has the
+    member cmp1, and a fence device for the hosts `fenced`; the tools `failing` get no answer."""
+    pacemaker = directory / "pacemaker"
+    pacemaker.write_text(CLUSTER.format(
+        quorate=str(quorate).lower(), fenced=fenced, fences=str(fenced != "").lower(),
+        action=action, failing=failing,
+        remotes="".join(f'<node name="{name}" online="true" type="remote"/>' for name in remotes)))
+    pacemaker.chmod(0o755)
     alone = ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() != 0 else [])]
     done = subprocess.run(
         [*alone, "sh", "-c", IN_PLACE_OF_PACEMAKER, pacemaker, program("masakari-status"),
-         "--config-file", config, "doctor", *arguments],
+         *arguments],
         text=True, capture_output=True, check=False, timeout=120)
     assert done.stderr == "", done.stderr
     return done.returncode, done.stdout.splitlines()
