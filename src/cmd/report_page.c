@@ -63,7 +63,9 @@ status_of(const MskStory *story)
     MskNotificationStatus status = story->notification->status;
     bool has_reason = story->message != NULL && *story->message != '\0';
 
-    return status == MSK_NOTIFICATION_IGNORED && has_reason ? &left_alone : &statuses[status];
+    return story->is_left_alone || (status == MSK_NOTIFICATION_IGNORED && has_reason)
+               ? &left_alone
+               : &statuses[status];
 }
 
 static const char style[] =

@@ -363,9 +363,9 @@ draw_story(Screen *self, const MskStory *story)
     g_autofree char *took = msk_duration_text(
         (msk_story_is_over(story) ? story->end_us : g_get_real_time()) - story->reported_us);
 
-    draw(self, colours[status], "%s  %-8s %8s  %s%s%s", time, msk_notification_status_name(status),
-         took, story->title, story->message != NULL ? ": " : "",
-         story->message != NULL ? story->message : "");
+    draw(self, story->is_left_alone ? PLAIN : colours[status], "%s  %-8s %8s  %s%s%s", time,
+         msk_notification_status_name(status), took, story->title,
+         story->message != NULL ? ": " : "", story->message != NULL ? story->message : "");
     if (!msk_story_is_over(story) && story->tries->len > 0) {
         draw_progress(self, story);
     }

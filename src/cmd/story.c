@@ -10,6 +10,9 @@
 #define FENCING       "Fencing host '"
 #define OPEN          "Gate '" /* it ends a hold, and begins nothing */
 #define NOT_RECOVERED " was not recovered: "
+#define SKIPPING      "Skipping recovery for instance: " /* "UUID as it was deleted" */
+#define STOPPED       "Stopped instance: "
+#define STARTING      "Starting instance: "
 #define EVACUATE      "Evacuate"
 #define MAX_CAUSE     300 /* characters of a message in a remedy */
 
@@ -477,6 +480,30 @@ msk_story_is_over(const MskStory *self)
            status == MSK_NOTIFICATION_IGNORED;
 }
 
+/* A recovery also ends as finished when the engine has not started the server; only its messages
+ * tell. Returns: (nullable) (owned by @self) why it has not, " as it was deleted". */
+static const char *
+find_why_left_alone(const MskStory *self)
+{
+    const MskTry *last =
+        self->tries->len > 0 ? g_ptr_array_index(self->tries, self->tries->len - 1) : NULL;
+    const char *why = NULL;
+
+    for (unsigned i = 0; last != NULL && i < last->messages->len; i++) {
+        const MskSpan *message = g_ptr_array_index(last->messages, i);
+
+        if (g_str_has_prefix(message->name, SKIPPING)) {
+            return strstr(message->name, " as ");
+        }
+        if (g_str_has_prefix(message->name, STOPPED)) {
+            why = " as it is off, and the flow has no task that starts it";
+        } else if (g_str_has_prefix(message->name, STARTING)) {
+            why = NULL;
+        }
+    }
+    return why;
+}
+
 /* A server that failed on a living host is started there again, and is no evacuation. */
 static void
 count_restarted(MskStory *self)
@@ -484,6 +511,14 @@ count_restarted(MskStory *self)
     MskNotificationStatus status = self->notification->status;
 
     if (g_strcmp0(self->notification->type, "VM") != 0 || status == MSK_NOTIFICATION_IGNORED) {
+        return;
+    }
+    const char *why = status == MSK_NOTIFICATION_FINISHED ? find_why_left_alone(self) : NULL;
+
+    if (why != NULL) {
+        self->is_left_alone = true;
+        g_free(self->message);
+        self->message = g_strdup_printf("The server was left alone,%s.", why);
         return;
     }
     self->n_servers = 1;

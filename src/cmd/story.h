@@ -54,6 +54,7 @@ typedef struct {
     char *message;       /* (nullable) why the recovery did not go well, in the engine's words */
     char *remedy;        /* (nullable) what a person can do */
     bool can_be_retried; /* and then has to, with `masakari-manage recovery retry` */
+    bool is_left_alone;  /* finished without starting its server; the message says why */
     GPtrArray *tries;    /* MskTry */
     int64_t reported_us; /* by the reporter's clock */
     int64_t end_us;      /* 0: not ended */

@@ -114,6 +114,35 @@ def test_a_page_tells_what_happened(browser, tmp_path):
                                                    "2020-01-02")
 
 
+def test_servers_that_were_left_alone_are_not_back():
+    with ModelNova() as nova, Site(nova) as site:
+        site.services.options["instance_failure"]["process_all_instances"] = "false"
+        site.segment_of("auto", "cmp1", "cmp2")
+        marked = {"HA_Enabled": "True"}
+        site.engine()
+        unmarked, elsewhere, _ = [
+            site.finish(site.report("cmp1", guest))["notification_uuid"]
+            for guest in (nova.boot("cmp1"), nova.boot("cmp2", metadata=marked),
+                          nova.boot("cmp1", metadata=marked))]
+        config = site.services.config_file()
+        assert "<b>1<small> of 1</small></b>server back" in report(config)
+        for uuid, why in (unmarked, "it is not Ha_Enabled"), (elsewhere, "it is on another host"):
+            page = report(config, "--notification", uuid)
+            assert ">left alone</span>" in page and f"The server was left alone, as {why}" in page
+            assert "median" not in page and "1 of 1" not in page
+
+
+def test_a_server_that_the_flow_does_not_start_is_not_back():
+    with ModelNova() as nova, Site(nova) as site:
+        site.services.options["taskflow_driver_recovery_flows"] = {
+            "instance_failure_recovery_tasks": "pre:['stop_instance_task'],main:[],post:[]"}
+        site.segment_of("auto", "cmp1")
+        site.engine()
+        site.finish(site.report("cmp1", nova.boot("cmp1")))
+        page = report(site.services.config_file())
+    assert "the flow has no task that starts it" in page and "median" not in page
+
+
 def test_a_host_that_may_be_on_waits_for_a_person():
     with ModelNova(hosts=("cmp1", "cmp2")) as nova, Site(nova) as site:
         site.segment_of("auto", "cmp1", "cmp2")
