@@ -25,7 +25,7 @@
 #define INTERVAL_S     2.0
 #define MIN_INTERVAL_S 0.2
 #define MAX_INTERVAL_S 3600.0
-#define MAX_ACTIVE     200 /* notifications */
+#define MAX_ACTIVE     200 /* notifications, on a terminal */
 #define N_NEWEST       20  /* that are looked at, whatever their status */
 #define MAX_LINE       400 /* characters of a change */
 #define BAR_WIDTH      24
@@ -44,6 +44,7 @@ typedef struct {
     GPtrArray *order;    /* uuids, those that are not over first, then the newest */
     GHashTable *told;    /* uuids of all that were seen in any look */
     char *failure;       /* (nullable) why the last look failed */
+    int64_t newest_id;   /* of the notifications of the last look */
     bool has_looked;
     bool on_terminal;
     bool has_colours;
@@ -123,27 +124,53 @@ free_notification(void *data)
     msk_notification_free(data);
 }
 
+static const MskSort newest_first[] = {{"id", true}};
+
+/* Lines leave none out, however many have begun and ended since the last look. */
+static bool
+add_newest(const Watch *self, GPtrArray *found, GError **error)
+{
+    MskPage page = {.sorts = newest_first, .n_sorts = 1, .limit = N_NEWEST};
+
+    do {
+        GPtrArray *more = NULL;
+        MskStoreResult result = msk_store_notification_list(self->store, NULL, &page, &more, error);
+
+        if (result != MSK_STORE_DONE) {
+            return result != MSK_STORE_FAILED; /* else the marker was purged meanwhile */
+        }
+        page.marker =
+            more->len == N_NEWEST
+                ? ((const MskNotification *) g_ptr_array_index(more, N_NEWEST - 1))->meta.id
+                : 0;
+        g_ptr_array_extend_and_steal(found, more);
+    } while (self->has_looked && !self->on_terminal && page.marker > self->newest_id);
+    return true;
+}
+
 /* Returns: (transfer full) (nullable) the stories of now, by uuid. */
 static GHashTable *
 look(Watch *self, GPtrArray *order, GError **error)
 {
-    static const MskSort newest_first[] = {{"id", true}};
     const MskNotificationFilter active = {.statuses = MSK_STATUS_BIT(MSK_NOTIFICATION_NEW) |
                                                       MSK_STATUS_BIT(MSK_NOTIFICATION_RUNNING) |
                                                       MSK_STATUS_BIT(MSK_NOTIFICATION_ERROR)};
-    const MskPage first = {.sorts = newest_first, .n_sorts = 1, .limit = MAX_ACTIVE};
-    const MskPage rest = {.sorts = newest_first, .n_sorts = 1, .limit = N_NEWEST};
+    const MskPage first = {
+        .sorts = newest_first, .n_sorts = 1, .limit = self->on_terminal ? MAX_ACTIVE : -1};
     g_autoptr(GHashTable) now = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_story);
     g_autoptr(GPtrArray) running = NULL;
-    g_autoptr(GPtrArray) newest = NULL;
+    g_autoptr(GPtrArray) newest = g_ptr_array_new_with_free_func(free_notification);
     g_autoptr(GPtrArray) ended = g_ptr_array_new_with_free_func(free_notification);
 
     if (msk_store_notification_list(self->store, &active, &first, &running, error) !=
             MSK_STORE_DONE ||
-        msk_store_notification_list(self->store, NULL, &rest, &newest, error) != MSK_STORE_DONE ||
-        !add_ended(self, ended, error) || !look_at(self, running, now, order, error) ||
-        !look_at(self, ended, now, order, error) || !look_at(self, newest, now, order, error)) {
+        !add_newest(self, newest, error) || !add_ended(self, ended, error) ||
+        !look_at(self, running, now, order, error) || !look_at(self, ended, now, order, error) ||
+        !look_at(self, newest, now, order, error)) {
         return NULL;
+    }
+    if (newest->len > 0) {
+        self->newest_id = ((const MskNotification *) g_ptr_array_index(newest, 0))->meta.id;
     }
     return g_steal_pointer(&now);
 }

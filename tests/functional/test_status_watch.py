@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import signal
+import sqlite3
 import struct
 import subprocess
 import termios
@@ -79,6 +80,33 @@ def test_each_change_is_a_line():
     assert "Host cmp1 failed (event STOPPED" in lines[0]
     assert sum(" is back on host cmp" in line for line in lines) == len(guests)
     assert sum("Evacuation process completed!" in line for line in lines) == 1
+
+
+def test_no_line_is_lost_when_many_begin_and_end_between_two_looks():
+    with ModelNova() as nova, site_with(nova) as site:
+        def ended(kind, count):
+            return [site.end(site.post("PROCESS", "cmp2", {
+                "event": "STARTED", "process_name": f"{kind}{number}"}))["notification_uuid"]
+                for number in range(count)]
+
+        engine = site.engine()
+        old = ended("old", 25)
+        assert engine.stop() == 0
+        watcher = Watcher(site.services)
+        try:
+            watcher.wait(f"{site.report('cmp2', nova.boot('cmp2'))} new")
+            with contextlib.closing(sqlite3.connect(site.services.dir / "masakari.sqlite")) as db:
+                columns = "created_at, deleted, generated_time, type, payload, source_host_uuid"
+                new = [f"new-{number}" for number in range(65)]
+                db.executemany(
+                    f"INSERT INTO notifications (notification_uuid, status, {columns}) SELECT ?,"
+                    f" 'finished', {columns} FROM notifications WHERE id = 1", zip(new))
+                db.commit()
+            watcher.wait(f"{new[-1]} finished")
+        finally:
+            watcher.interrupt()
+    assert re.findall(r" (new-\d+) finished", watcher.text) == new
+    assert not any(uuid in watcher.text for uuid in old)
 
 
 def test_a_terminal_shows_the_progress():
