@@ -59,6 +59,13 @@ getent group masakari >/dev/null || groupadd -r masakari
 getent passwd masakari >/dev/null ||
     useradd -r -g masakari -d %{_localstatedir}/lib/masakari -s /sbin/nologin -c Masakari masakari
 
+# An upgrade needs its tables before the packages of the services restart them.
+%post common
+if [ -e %{_sysconfdir}/masakari/masakari.conf ]; then
+    runuser -u masakari -- masakari-manage db sync ||
+        echo 'masakari-c-common: correct what the line above says, then run: runuser -u masakari -- masakari-manage db sync' >&2
+fi
+
 %pre monitors-common
 for group in masakari libvirt haclient; do getent group $group >/dev/null || groupadd -r $group; done
 getent passwd masakari >/dev/null ||

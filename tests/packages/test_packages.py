@@ -240,11 +240,18 @@ def served_segments(machine):
     return [segment["name"] for segment in json.loads(said)["segments"]]
 
 
-def test_installed_upgraded_removed_and_purged(debs):
+SEGMENT = {"segment": {"name": "kept", "recovery_method": "auto", "service_type": "COMPUTE"}}
+TABLES = """runuser -u masakari -- python3 -c "import sqlite3
+database = sqlite3.connect('/var/lib/masakari/masakari.sqlite')
+print(*(name for name, in database.execute('SELECT tbl_name FROM sqlite_master')))"
+"""
+
+
+def test_installed_upgraded_removed_and_purged(debs, old):
     release, packages = debs
     older = short_directory("older")
     for path in packages.glob("*.deb"):
-        write_older(path, older)
+        write_older(path, old, older)
     traces = "find / -xdev -iname '*masakari*' -not -path '/sys/*'"
     with Machine(debian(release), [packages, older]) as machine:
         before = machine.run(traces)
@@ -254,10 +261,15 @@ def test_installed_upgraded_removed_and_purged(debs):
                        install -g masakari masakari-embedded.conf /etc/masakari/masakari.conf
                        runuser -u masakari -- masakari-manage db sync
                        systemctl start masakari-api""")
-        old = machine.run("systemctl show -P MainPID masakari-api")
+        machine.run(f"curl -sf -H 'Content-Type: application/json' -d '{json.dumps(SEGMENT)}'"
+                    " http://127.0.0.1:15868/v1/segments")
+        old_pid = machine.run("systemctl show -P MainPID masakari-api")
+        old_tables = machine.run(TABLES).split()
         machine.run(f"apt-get install -y {packages}/*.deb")
         assert machine.run("systemctl is-active masakari-api").strip() == "active"
-        assert machine.run("systemctl show -P MainPID masakari-api") != old
+        assert machine.run("systemctl show -P MainPID masakari-api") != old_pid
+        assert set(machine.run(TABLES).split()) > set(old_tables)
+        assert '"kept"' in machine.run("curl -sf http://127.0.0.1:15868/v1/segments")
         for program in services():
             said = machine.run(f"systemd-analyze security --no-pager {program}")
             level = re.search(r"Overall exposure level for \S+: ([\d.]+)", said)
@@ -270,10 +282,14 @@ def test_installed_upgraded_removed_and_purged(debs):
     shutil.rmtree(older)
 
 
-def write_older(path, directory):
-    """The same package with a lower version."""
+def write_older(path, old, directory):
+    """The package of the previous version. That release came without packages: its programs, in the
+    build directory `old`, take the place of today's."""
     inside = directory / path.stem
     subprocess.run(["dpkg-deb", "-R", path, inside], check=True)
+    for program in inside.glob("usr/bin/*"):
+        if (old / "src/cmd" / program.name).exists():
+            shutil.copy(old / "src/cmd" / program.name, program)
     control = inside / "DEBIAN/control"
     text = control.read_text(encoding="utf-8")
     version = re.search(r"^Version: (.*)$", text, re.MULTILINE)[1]
