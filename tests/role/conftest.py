@@ -36,5 +36,5 @@ def deployed(cloud):
     what --check says to hosts without it."""
     if len(cloud.compute) > 2:
         cloud.checked = cloud.play("--check", ok=False)
-    cloud.play()
+    cloud.first = cloud.play("--diff")
     return cloud

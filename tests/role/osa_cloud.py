@@ -75,7 +75,7 @@ class Cloud:
             self.control.write(f"/etc/site/{name}", (HERE / name).read_text(encoding="utf-8"))
         return self
 
-    def place(self, control, compute):
+    def place(self, control, compute, without_nova=()):
         """The inventory of the next run: the hosts that Masakari is to run on."""
         hosts = {name: {"address": host.address} for name, host in self.site.hosts.items()}
         hosts["infra1"]["ansible_connection"] = "local"
@@ -84,7 +84,7 @@ class Cloud:
             "masakari_all": {"children": {
                 "masakari_api": infra, "masakari_engine": infra,
                 "masakari_monitor": monitored}},
-            "nova_compute": monitored,
+            "nova_compute": {"hosts": {name: {} for name in compute if name not in without_nova}},
             **dict.fromkeys(("haproxy", "rabbitmq_all"), {"hosts": {"infra1": {}}})}}}))
 
     def balance(self, control):

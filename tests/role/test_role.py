@@ -24,11 +24,14 @@ def active(host, *names):
 
 SEGMENT = {"name": "made", "recovery_method": "auto", "service_type": "COMPUTE"}
 STRANGER = {"name": "unknown to Nova", "type": "COMPUTE", "control_attributes": "SSH"}
+REPORT = {"type": "VM", "hostname": "compute1", "generated_time": "2026-01-01T00:00:00",
+          "payload": {"event": "LIFECYCLE", "instance_uuid": "none", "vir_domain_event": "STARTED"}}
 BODIES = {
     "segment": json.dumps({"segment": SEGMENT}), "half": '{"segment": {"name": "made"}}',
-    "stranger": json.dumps({"host": STRANGER}), "broken": '{"segment"',
+    "stranger": json.dumps({"host": STRANGER}), "broken": '{"segment"', "huge": " " * 120000,
+    "report": json.dumps({"notification": REPORT}),
 }
-# What the API answers: as whom, to what, with which body. {id} is that of the segment it has made.
+# What the API answers: as whom, to what, with which body. {id} is that of what it has made last.
 ANSWERS = """
 200 nobody GET    /
 200 nobody GET    /healthcheck
@@ -47,6 +50,15 @@ ANSWERS = """
 405 admin  POST   /v1/segments/{id}/action
 204 admin  DELETE /v1/segments/{id}
 404 admin  GET    /v1/segments/{id}
+413 admin  POST   /v1/segments            huge
+401 nobody POST   /v1/notifications       report
+403 reader POST   /v1/notifications       report
+400 admin  POST   /v1/notifications       half
+202 admin  POST   /v1/notifications       report
+409 admin  POST   /v1/notifications       report
+200 admin  GET    /v1/notifications
+200 admin  GET    /v1/notifications/{id}
+400 admin  GET    /v1/notifications/{id}/vmoves
 """
 
 
@@ -61,22 +73,34 @@ def test_the_api_answers_as_it_must(deployed):
     """Through HAProxy, which speaks TLS on both sides."""
     tokens = {"nobody": None, "forged": "gAAAAA", "admin": deployed.token(),
               "reader": deployed.token("reader", "service")}
-    wrong, segment = [], ""
+    wrong, made = [], ""
     for line in filter(None, ANSWERS.splitlines()):
         expected, user, method, path, *body = line.split()
-        status, said = deployed.ask(method, path.format(id=segment), tokens[user],
-                                    *(BODIES[name] for name in body))
+        status, said = deployed.ask(method, path.format(id=made), tokens[user],
+                                    *(BODIES[name] for name in body), version="1.3")
         if status == 201:
-            segment = json.loads(said)["segment"]["uuid"]
+            made = json.loads(said)["segment"]["uuid"]
+        elif status == 202:
+            made = json.loads(said)["notification"]["notification_uuid"]
         if status != int(expected):
             wrong.append(f"{line}\n    answered {status}: {said}")
     assert not wrong, "\n".join(wrong)
 
 
+def test_the_differences_of_a_first_run_show_no_secret(deployed):
+    assert "+ExecStart" in deployed.first.text
+    assert not SECRETS.findall(deployed.first.text)
+
+
+def test_the_canary_comes_after_all_hosts(deployed):
+    tasks = re.findall(r"^TASK \[os_masakari : (.*?)\]", deployed.first.text, re.MULTILINE)
+    assert tasks[-1:] == ["Say what is not"] and "See a server come back" in tasks[-5:]
+    assert "Say what is not" not in tasks[:-1]
+
+
 def test_a_second_run_changes_nothing(deployed):
-    play = deployed.play("--diff")
+    play = deployed.play()
     assert set(play.changed.values()) == {0}, play.changes()
-    assert not SECRETS.findall(play.text)
 
 
 def test_what_changes_restarts_who_reads_it(deployed):

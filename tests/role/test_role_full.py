@@ -118,6 +118,37 @@ def test_a_name_that_nova_does_not_have_is_told_before_anything_changes(deployed
     assert play.changed["infra1"] == 0
 
 
+def test_a_name_that_the_cluster_would_not_report_is_refused(deployed):
+    play = deployed.play("--limit", "compute1", ok=False, masakari_monitor_hostname="nova-a1")
+    assert "nobody would recover the servers of nova-a1" in play.text
+    assert play.changed == {"compute1": 0}
+
+
+def test_fencing_that_others_have_set_up_stays(deployed):
+    compute = deployed.site["compute1"]
+    for name in deployed.compute:
+        deployed.site[name].write("/usr/sbin/fence_site", FENCE_AGENT, 0o755)
+    device = '<primitive id="by-hand" class="stonith" type="fence_site"/>'
+    fencing = ["crm_attribute", "--name", "stonith-enabled"]
+    compute.run(["cibadmin", "--create", "--scope", "resources", "--xml-text", device])
+    compute.run([*fencing, "--update", "true"])
+    play = deployed.play("--tags", "masakari-cluster", "--limit", "masakari_monitor")
+    kept = compute.run([*fencing, "--query", "--quiet"]).stdout.strip()
+    compute.run([*fencing, "--update", "false"])
+    compute.run(["cibadmin", "--delete", "--scope", "resources", "--xml-text", device])
+    assert kept == "true"
+    assert "Fencing stays as you have set it up, with by-hand" in play.text
+
+
+def test_a_cluster_that_others_keep_is_only_asked(deployed):
+    compute, access = deployed.site["compute1"], "/etc/corosync/uidgid.d/masakari"
+    compute.run(["rm", access])
+    play = deployed.play("--tags", "masakari-cluster", "--limit", "compute1",
+                         masakari_cluster_mode="external")
+    assert play.changed == {"compute1": 1}, play.changes()
+    assert "uid: masakari" in compute.read(access)
+
+
 def test_a_setting_restarts_who_reads_it(deployed):
     """Each run has the settings of those before it, so that only its own are new."""
     two = ("--limit", "infra1,compute1")
@@ -139,10 +170,12 @@ def certificate(cloud):
                               f"('{cloud.control.address}', 15868)))"]).stdout
 
 
-def test_another_tag_leaves_the_old_tree_for_a_way_back(deployed):
+def test_another_tag_leaves_the_old_tree(deployed):
+    """The sources come from a repository that is named."""
     tree = "/openstack/venvs/masakari-c-{}/bin/{}"
     for tag in ("32.0.0", "31.0.0"):
-        deployed.play("--limit", "infra1", masakari_venv_tag=tag)
+        deployed.play("--limit", "infra1", masakari_venv_tag=tag,
+                      masakari_c_git_repo=f"file://{deployed.site.dir}/masakari-c.git")
         running = [deployed.control.run(["readlink", f"/proc/{pid}/exe"]).stdout.strip()
                    for pid in active(deployed.control, *CONTROL).values()]
         assert running == [tree.format(tag, name) for name in CONTROL]
@@ -158,7 +191,8 @@ def test_variables_of_the_python_role_are_named(deployed):
 
 
 def test_the_servers_of_a_dead_host_come_back(deployed):
-    deployed.configure(masakari_evacuate_without_fencing=True)
+    """With the old name of masakari_evacuate_without_fencing."""
+    deployed.configure(masakari_monitor_corosync_ipmi_check=True)
     server = kill(deployed)
     wait_until(lambda: deployed.nova("evacuations", server) == ["done"], 600,
                "the server of compute2 to be evacuated", interval=1)

@@ -35,7 +35,7 @@ masakari_c_build_dir: /var/cache/masakari-c
 masakari_package_state: "{{ package_state | default('latest') }}"
 # How old the lists of packages of apt may be before the role refreshes them, in seconds.
 masakari_package_cache_timeout: "{{ cache_timeout | default(600) }}"
-# The tag of the installed tree. Another tag installs beside the old tree, which stays for a way back.
+# The tag of the tree that the programs are installed into. Another tag installs beside the old tree, which stays.
 masakari_venv_tag: "{{ venv_tag | default('untagged') }}"
 # The directory of the programs.
 masakari_bin: "{{ _masakari_bin }}"
@@ -54,7 +54,7 @@ masakari_system_group_name: masakari
 masakari_system_shell: /bin/false
 # The comment of that user in /etc/passwd.
 masakari_system_comment: masakari system user
-# The home of that user, in which the services keep their state.
+# The home of that user. The services keep their state in /var/lib/masakari and /var/lib/masakarimonitors, whatever it is.
 masakari_system_user_home: "/var/lib/{{ masakari_system_user_name }}"
 # The group that may talk to libvirtd on compute hosts.
 masakari_monitor_libvirt_group: "{{ libvirt_group | default('libvirt') }}"
@@ -139,7 +139,7 @@ masakari_processmonitor_init_overrides: {}
 # introspectiveinstancemonitor, processmonitor. The host monitor needs a cluster (masakari_cluster_mode),
 # the introspective one a guest agent in the servers.
 masakari_monitors: "{{ ['instancemonitor', 'processmonitor'] + (masakari_cluster_mode == 'none') | ternary([], ['hostmonitor']) }}"
-# The name under which Nova knows the host.
+# The name under which Nova knows the host. In a cluster of this role it may differ from the host's own in case and domain only.
 masakari_monitor_hostname: "{{ ansible_facts['nodename'] }}"
 # The interface over which the members of the cluster talk to one another.
 masakari_monitor_corosync_multicast_interface: br-mgmt
@@ -241,7 +241,7 @@ masakari_service_token_roles:
   - service
 # Whether a service's token without one of these roles is refused.
 masakari_service_token_roles_required: "{{ openstack_service_token_roles_required | default(true) }}"
-# The endpoint of Nova and Keystone that the services call: internalURL, adminURL or publicURL.
+# The endpoint of Nova that the services call: internalURL, adminURL or publicURL.
 masakari_nova_endpoint_type: internalURL
 # A file, on every host, of the authorities that Keystone, Nova and the API are trusted by. Empty: those of the
 # system, to which OpenStack-Ansible adds its own.
@@ -377,7 +377,8 @@ masakari_cluster_max_members: 16
 # Whether the members encrypt what they tell one another. Turning this on or off stops Corosync and Pacemaker on all
 # members for a moment, which fences and reports no host.
 masakari_cluster_encryption: true
-# How long a member may be silent before it counts as dead, in milliseconds.
+# How long a member may be silent before it counts as dead, in milliseconds. Without masakari_cluster_encryption, the
+# configuration of the role pacemaker_corosync decides.
 masakari_cluster_token_ms: 3000
 # The device that turns this host off, a variable of each host in the inventory: its fence agent, and the parameters
 # of that, such as {agent: fence_ipmilan, ip: 10.0.0.1, username: admin, password: SECRET, lanplus: true}.
@@ -401,3 +402,5 @@ masakari_verify: true
 # A server that each run starts, has Masakari bring back, and deletes: {image: NAME, flavor: NAME, network: NAME}, where
 # network may be left out. Empty: none.
 masakari_canary: {}
+# More arguments of `masakari-status doctor`, such as [--shared-storage, --timeout, 120].
+masakari_doctor_arguments: []

@@ -11,7 +11,9 @@ description:
   - No parameter is part of a command line, as passwords of fence devices are among them.
 options:
   properties:
-    description: Cluster options, such as stonith-enabled, and their values.
+    description:
+      - Cluster options, such as stonith-enabled, and their values.
+      - Fencing is not turned off while the cluster has means for it that others have set up.
     type: dict
     default: {}
   resources:
@@ -51,6 +53,10 @@ EXAMPLES = """
 RETURN = """
 done:
   description: What was changed.
+  type: list
+  returned: always
+other_fencing:
+  description: The fence devices that others have set up, and the watchdog if that fences.
   type: list
   returned: always
 """
@@ -185,6 +191,17 @@ class Cluster:
                 self.drop(name)
                 self.run("crm_node", "--force", "--remove", name)
 
+    def other_fencing(self):
+        """The means of fencing that this module has not made."""
+        ours = {rule.get("id") for rule in self.cib.findall("configuration/constraints/*")}
+        found = [device.get("id") for device in self.cib.findall(
+            "configuration/resources//primitive[@class='stonith']")
+                 if f"{device.get('id')}-never-there" not in ours]
+        watchdog = self.cib.find("configuration/crm_config//nvpair[@name='have-watchdog']")
+        if watchdog is not None and watchdog.get("value") == "true":
+            found.append("the watchdog")
+        return found
+
     def set_properties(self, values):
         """Sets cluster options wherever the configuration has them, or in the usual set."""
         for name, value in sorted(values.items()):
@@ -213,8 +230,11 @@ def main():
         if resource.get("never_on"):
             cluster.put("constraints", location(resource),
                         f"{resource['id']} never on {resource['never_on']}")
-    cluster.set_properties(module.params["properties"])
-    module.exit_json(changed=bool(cluster.done), done=cluster.done)
+    properties, other_fencing = dict(module.params["properties"]), cluster.other_fencing()
+    if other_fencing and text(properties.get("stonith-enabled")).lower() == "false":
+        del properties["stonith-enabled"]
+    cluster.set_properties(properties)
+    module.exit_json(changed=bool(cluster.done), done=cluster.done, other_fencing=other_fencing)
 
 
 if __name__ == "__main__":

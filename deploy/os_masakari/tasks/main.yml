@@ -175,6 +175,20 @@
     - masakari-config
     - masakari-cluster
 
+- name: Join a cluster that others keep
+  ansible.builtin.include_tasks:
+    file: masakari_cluster_external.yml
+    apply:
+      tags:
+        - masakari-config
+        - masakari-cluster
+  when:
+    - masakari_cluster_mode == 'external'
+    - "'masakari-hostmonitor' in _masakari_here"
+  tags:
+    - masakari-config
+    - masakari-cluster
+
 # What has changed is restarted before the rest is started, so that nothing starts twice.
 - name: Restart what has changed
   ansible.builtin.meta: flush_handlers
@@ -226,31 +240,8 @@
     - masakari-config
     - masakari-segments
 
-- name: See a server come back
-  masakari_canary:
-    image: "{{ masakari_canary.image }}"
-    flavor: "{{ masakari_canary.flavor }}"
-    network: "{{ masakari_canary.network | default('') }}"
-  delegate_to: "{{ masakari_service_setup_host }}"
-  vars:
-    ansible_python_interpreter: "{{ masakari_service_setup_host_python_interpreter }}"
-  when:
-    - masakari_verify | bool
-    - masakari_canary | length > 0
-    - _masakari_is_first_play_host
-    - not ansible_check_mode
-  tags:
-    - masakari-config
-    - masakari-verify
-
-- name: Ask whether the deployment is ready for a host to die
-  ansible.builtin.command:
-    argv: "{{ _masakari_doctor }}"
-  become: true
-  become_user: "{{ masakari_system_user_name }}"
-  register: _masakari_findings
-  changed_when: false
-  failed_when: _masakari_findings.rc not in [0, 1, 2]
+# Before the other hosts get the same settings.
+- name: Check that Masakari can use what it needs
   when:
     - masakari_verify | bool
     - _masakari_is_first_play_host
@@ -258,25 +249,35 @@
   tags:
     - masakari-config
     - masakari-verify
+  block:
+    - name: Ask the doctor
+      ansible.builtin.command:
+        argv: "{{ _masakari_doctor }}"
+      become: true
+      become_user: "{{ masakari_system_user_name }}"
+      register: _masakari_findings
+      changed_when: false
+      failed_when: _masakari_findings.rc not in [0, 1, 2]
 
-- name: Say what is not
-  ansible.builtin.debug:
-    msg: "{{ _masakari_findings.stdout_lines | reject('match', 'OK ') }}"
-  when: _masakari_findings.rc | default(0) != 0
-  tags:
-    - masakari-config
-    - masakari-verify
+    - name: Fail if Masakari cannot use what it needs
+      ansible.builtin.fail:
+        msg: "{{ _masakari_lacks | join('; ') }}"
+      vars:
+        _masakari_lacks: "{{ _masakari_findings.stdout_lines | select('match', 'PROBLEM (configuration|database|broker|Keystone|Nova):') }}"
+      when: _masakari_lacks | length > 0
 
-- name: Fail if Masakari cannot use what it needs
-  ansible.builtin.fail:
-    msg: "{{ _masakari_lacks | join('; ') }}"
-  vars:
-    _masakari_lacks: >-
-      {{
-        _masakari_findings.stdout_lines | default([])
-          | select('match', 'PROBLEM (configuration|database|broker|Keystone|Nova):')
-      }}
-  when: _masakari_lacks | length > 0
+- name: Check the deployment as a whole, once its last host is done
+  ansible.builtin.include_tasks:
+    file: masakari_verify_all.yml
+    apply:
+      tags:
+        - masakari-config
+        - masakari-verify
+  when:
+    - masakari_verify | bool
+    - inventory_hostname == ansible_play_hosts | last
+    - _masakari_first_play_host | default('', true) | length > 0
+    - not ansible_check_mode
   tags:
     - masakari-config
     - masakari-verify

@@ -32,6 +32,19 @@
       masakari_cluster_max_members.
     quiet: true
 
+# Pacemaker knows a host by its own name, and Masakari by Nova's. The host monitor takes them for one if only case or domain differ.
+- name: Check that the cluster and Nova mean the same host
+  ansible.builtin.assert:
+    that: (masakari_monitor_hostname | lower).split('.')[0] == (ansible_facts['nodename'] | lower).split('.')[0]
+    fail_msg: >-
+      The cluster would report the death of {{ ansible_facts['nodename'] }}, and nobody would recover the servers of
+      {{ masakari_monitor_hostname }} (masakari_monitor_hostname). Give the host the name that it has in Nova, or keep a cluster with
+      Nova's names yourself, and set masakari_cluster_mode: external.
+    quiet: true
+  when:
+    - masakari_cluster_mode in ['cluster', 'remote']
+    - "'masakari-hostmonitor' in _masakari_here"
+
 - name: Check the extra processes
   ansible.builtin.assert:
     that: masakari_monitors_process_overrides is not mapping or masakari_monitors_process_overrides | length == 0

@@ -59,17 +59,7 @@
     state: "{{ masakari_package_state }}"
 
 - name: Let the host monitor ask Corosync
-  ansible.builtin.copy:
-    content: |
-      # Written by Ansible, for masakari-hostmonitor.
-      uidgid {
-        uid: {{ masakari_system_user_name }}
-        gid: {{ masakari_system_group_name }}
-      }
-    dest: /etc/corosync/uidgid.d/masakari
-    owner: root
-    group: root
-    mode: "0644"
+  ansible.builtin.import_tasks: masakari_corosync_access.yml
   when: inventory_hostname in _masakari_members
 
 - name: Write the configuration of Corosync

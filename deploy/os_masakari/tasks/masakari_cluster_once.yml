@@ -129,17 +129,22 @@
       cluster-recheck-interval: 60s
     resources: "{{ _masakari_cluster_resources }}"
     nodes: "{{ _masakari_nodes_wanted }}"
+  register: _masakari_pacemaker
   delegate_to: "{{ _masakari_live_member }}"
   when: _masakari_quorum.stdout | default('') == '1'
 
 - name: Say which hosts cannot be turned off
   ansible.builtin.debug:
     msg: >-
-      {{ _masakari_unfenced | join(', ') }}: no masakari_fence_device. When such a host dies,
+      {{ _masakari_unfenced | join(', ') }}: no masakari_fence_device.
+      {{ (_masakari_others | length > 0) | ternary(
+        'Fencing stays as you have set it up, with ' ~ _masakari_others | join(', ') ~ '. When a host dies that none of these turns off,',
+        'When such a host dies,') }}
       {{ masakari_evacuate_without_fencing | bool | ternary(
         'its servers are started elsewhere though nobody has confirmed that it is off',
         'its servers stay down until somebody confirms that it is off (stonith_admin --confirm)') }}.
   vars:
+    _masakari_others: "{{ _masakari_pacemaker.other_fencing | default([]) }}"
     _masakari_unfenced: >-
       {{
         _masakari_monitor_group | reject('in', _masakari_nameless) | map('extract', hostvars, ['ansible_facts', 'nodename'])

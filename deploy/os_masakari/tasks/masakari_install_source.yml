@@ -4,6 +4,11 @@
 # The programs are built once for each system (distribution, release, processor type), kept on the deployment host,
 # and unpacked on the others: compute hosts need no compiler.
 
+# A host of the playbook's groups may have no service, and then does none of this.
+- name: Note that this host needs a build
+  ansible.builtin.set_fact:
+    _masakari_wants_build: true
+
 - name: Get the sources of another repository
   ansible.builtin.git:
     repo: "{{ masakari_c_git_repo }}"
@@ -11,7 +16,7 @@
     dest: "{{ masakari_c_build_dir }}/checkout"
   delegate_to: localhost
   when:
-    - inventory_hostname == ansible_play_batch[0]
+    - inventory_hostname == _masakari_batch[0]
     - masakari_c_git_repo | length > 0
     - masakari_c_artifact_url | length == 0
 
@@ -30,7 +35,7 @@
   check_mode: false
   delegate_to: localhost
   when:
-    - inventory_hostname == ansible_play_batch[0]
+    - inventory_hostname == _masakari_batch[0]
     - masakari_c_artifact_url | length == 0
 
 - name: Look for a finished build
@@ -72,8 +77,8 @@
       ansible.builtin.assert:
         that: ansible_facts['os_family'] == 'Debian'
         fail_msg: >-
-          masakari-c is built on Debian and Ubuntu only. For {{ ansible_facts['distribution'] }}, make packages or an artifact as
-          docs/admin/packages.md says, and set masakari_install_method: distro, or masakari_c_artifact_url.
+          masakari-c is built on Debian and Ubuntu only. For {{ ansible_facts['distribution'] }}, make RPMs as
+          deploy/packages/README.md says, and set masakari_install_method: distro.
         quiet: true
 
     - name: Refresh the lists of packages there

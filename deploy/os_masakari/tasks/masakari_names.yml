@@ -18,8 +18,8 @@
     that: _masakari_strangers | length == 0
     fail_msg: >-
       Nova has no host {{ _masakari_strangers | join(', ') }}, so its servers would not be recovered. Nova has
-      {{ _masakari_known | join(', ') }}. Start nova-compute there first; if the host has another name in Nova, set
-      masakari_monitor_hostname to that in its host variables.
+      {{ _masakari_known | join(', ') }}. Start nova-compute there first; if only case or domain differ, set
+      masakari_monitor_hostname to Nova's name in its host variables.
     quiet: true
   vars:
     _masakari_known: "{{ _masakari_nova.compute_services | map(attribute='host') | sort }}"

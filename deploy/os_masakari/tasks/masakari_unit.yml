@@ -19,8 +19,11 @@
     group: root
     mode: "0644"
     config_type: ini
-    config_overrides: "{{ _masakari_unit_settings | combine(masakari_services[_masakari_unit]['config_overrides'], recursive=true) }}"
+    config_overrides: >-
+      {{ _masakari_unit_settings | combine(_masakari_libvirt, masakari_services[_masakari_unit]['config_overrides'], recursive=true) }}
   vars:
+    _masakari_libvirt: >-
+      {{ _masakari_unit.endswith('instancemonitor') | ternary({'Service': {'SupplementaryGroups': masakari_monitor_libvirt_group}}, {}) }}
     _masakari_unit_settings:
       Unit:
         X-Program: masakari-c  # see handlers/main.yml

@@ -2,11 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # The first control host of the play makes what all share: database, broker, Keystone, segments.
-_masakari_is_first_play_host: >-
-  {{
-    masakari_services['masakari-api']['group'] in group_names and
-      inventory_hostname == (groups[masakari_services['masakari-api']['group']] | select('in', ansible_play_hosts) | first)
-  }}
+_masakari_first_play_host: >-
+  {{ groups[masakari_services['masakari-api']['group']] | default([]) | select('in', ansible_play_hosts) | first | default('') }}
+_masakari_is_first_play_host: "{{ inventory_hostname == _masakari_first_play_host }}"
 
 _masakari_all_monitors: [hostmonitor, instancemonitor, introspectiveinstancemonitor, processmonitor]
 _masakari_is_compute: "{{ (groups['nova_compute'] | default([]) | length == 0) or ('nova_compute' in group_names) }}"
@@ -30,7 +28,7 @@ _masakari_restartable: >-
   {%- endfor -%}
   {{ names }}
 
-_masakari_doctor: "{{ [masakari_bin ~ '/masakari-status'] + masakari_config_options | split + ['doctor'] }}"
+_masakari_doctor: "{{ [masakari_bin ~ '/masakari-status'] + masakari_config_options | split + ['doctor'] + masakari_doctor_arguments | map('string') }}"
 
 # --check has nothing to compare a file with in a directory that it would make.
 _masakari_is_new_in_check: "{{ ansible_check_mode and (_masakari_directories | default({'changed': false})) is changed }}"
@@ -121,9 +119,16 @@ _masakari_system: >-
     [ansible_facts['distribution'] | lower | replace('redhat', 'rhel'), ansible_facts['distribution_major_version'],
      ansible_facts['architecture']] | join('-')
   }}
+# The hosts of this batch that have services; see masakari_install_source.yml.
+_masakari_batch: >-
+  {%- set hosts = [] -%}
+  {%- for host in ansible_play_batch if '_masakari_wants_build' in hostvars[host] -%}
+  {%-   set _ = hosts.append(host) -%}
+  {%- endfor -%}
+  {{ hosts }}
 _masakari_is_first_of_system: >-
   {{
-    inventory_hostname == (ansible_play_batch | zip(ansible_play_batch | map('extract', hostvars, 'ansible_facts'))
+    inventory_hostname == (_masakari_batch | zip(_masakari_batch | map('extract', hostvars, 'ansible_facts'))
       | selectattr('1.distribution', 'eq', ansible_facts['distribution'])
       | selectattr('1.distribution_major_version', 'eq', ansible_facts['distribution_major_version'])
       | selectattr('1.architecture', 'eq', ansible_facts['architecture']) | map('first') | first)
@@ -131,7 +136,7 @@ _masakari_is_first_of_system: >-
 _masakari_source_id: >-
   {{
     (masakari_c_artifact_url | length > 0) | ternary(
-      masakari_c_artifact_checksum | split(':') | last, hostvars[ansible_play_batch[0]]['_masakari_packed']['stdout'] | default(''))
+      masakari_c_artifact_checksum | split(':') | last, hostvars[_masakari_batch[0]]['_masakari_packed']['stdout'] | default(''))
   }}
 _masakari_build: "{{ masakari_c_build_dir }}/masakari-c-{{ _masakari_source_id }}-{{ _masakari_system }}.tar.gz"
 

@@ -1,0 +1,33 @@
+---
+# SPDX-License-Identifier: Apache-2.0
+
+- name: See a server come back
+  masakari_canary:
+    image: "{{ masakari_canary.image }}"
+    flavor: "{{ masakari_canary.flavor }}"
+    network: "{{ masakari_canary.network | default('') }}"
+  delegate_to: "{{ masakari_service_setup_host }}"
+  vars:
+    ansible_python_interpreter: "{{ masakari_service_setup_host_python_interpreter }}"
+  when: masakari_canary | length > 0
+
+- name: Ask whether the deployment is ready for a host to die
+  ansible.builtin.command:
+    argv: "{{ _masakari_doctor }}"
+  become: true
+  become_user: "{{ masakari_system_user_name }}"
+  delegate_to: "{{ _masakari_first_play_host }}"
+  register: _masakari_readiness
+  changed_when: false
+  failed_when: _masakari_readiness.rc not in [0, 1, 2]
+
+- name: Say what is not
+  ansible.builtin.debug:
+    msg: "{{ _masakari_doubts }}"
+  vars:
+    _masakari_doubts: >-
+      {{
+        _masakari_readiness.stdout_lines | reject('match', 'OK ') | list
+          + (masakari_canary | length == 0) | ternary(['No server was seen to come back: masakari_canary names no image and flavor.'], [])
+      }}
+  when: _masakari_doubts | length > 0
