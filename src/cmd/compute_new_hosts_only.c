@@ -37,7 +37,7 @@ no_hosts_new(const char *lacks)
         .name = "nova", .find_host = no_host, .free = no_hosts_free};
     NoHosts *self = g_new0(NoHosts, 1);
 
-    self->head.driver = &driver;
+    self->head = MSK_COMPUTE(&driver);
     self->lacks = g_strdup(lacks);
     return &self->head;
 }

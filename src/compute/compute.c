@@ -88,14 +88,9 @@ typedef struct {
     GError *reason;
 } Work;
 
-/* Of the whole program. A change rests on what was read just now, so it does not wait behind other
- * reads. */
-static MskLimit reads = MSK_LIMIT(MSK_COMPUTE_MAX_CALLS);
-static MskLimit changes = MSK_LIMIT(MSK_COMPUTE_MAX_CALLS);
-
 /* Waits until the call may be made. Returns: false, with the reason set, when it is too late. */
 static bool
-begin(Work *work, MskComputeCall *call, const char *name)
+begin(Work *work, MskCompute *self, MskComputeCall *call, const char *name)
 {
     *work = (Work){.name = name, .call = call};
     if (call == NULL) {
@@ -103,7 +98,7 @@ begin(Work *work, MskComputeCall *call, const char *name)
     } else {
         *call = (MskComputeCall){.request_id = call->request_id, .until_us = call->until_us};
     }
-    work->limit = work->call->until_us != 0 ? &changes : &reads;
+    work->limit = work->call->until_us != 0 ? &self->changes : &self->reads;
     msk_limit_enter(work->limit);
     work->began_us = msk_now_us();
     if (work->call->until_us == 0 || work->began_us < work->call->until_us) {
@@ -151,7 +146,7 @@ msk_compute_find_host(MskCompute *self, MskComputeCall *call, const char *host, 
     Work work = {0};
 
     return end(&work,
-               begin(&work, call, "find_host") &&
+               begin(&work, self, call, "find_host") &&
                    self->driver->find_host(self, work.call, host, &work.reason),
                error);
 }
@@ -163,7 +158,7 @@ msk_compute_get_server(MskCompute *self, MskComputeCall *call, const MskServerRe
     Work work = {0};
     MskServer *result = NULL;
 
-    if (begin(&work, call, "get_server")) {
+    if (begin(&work, self, call, "get_server")) {
         result = self->driver->get_server(self, work.call, ref, &work.reason);
     }
     return end(&work, result != NULL, error) ? result : NULL;
@@ -176,7 +171,7 @@ msk_compute_stop_server(MskCompute *self, MskComputeCall *call, const MskServerR
     Work work = {0};
 
     return end(&work,
-               begin(&work, call, "stop_server") &&
+               begin(&work, self, call, "stop_server") &&
                    self->driver->stop_server(self, work.call, ref, &work.reason),
                error);
 }
@@ -188,7 +183,7 @@ msk_compute_start_server(MskCompute *self, MskComputeCall *call, const MskServer
     Work work = {0};
 
     return end(&work,
-               begin(&work, call, "start_server") &&
+               begin(&work, self, call, "start_server") &&
                    self->driver->start_server(self, work.call, ref, &work.reason),
                error);
 }
@@ -203,7 +198,7 @@ msk_compute_get_service(MskCompute *self, MskComputeCall *call, const char *host
     if (!is_cloud(self, error)) {
         return NULL;
     }
-    if (begin(&work, call, "get_service")) {
+    if (begin(&work, self, call, "get_service")) {
         result = self->driver->get_service(self, work.call, host, binary, &work.reason);
     }
     return end(&work, result != NULL, error) ? result : NULL;
@@ -219,7 +214,7 @@ msk_compute_list_services(MskCompute *self, MskComputeCall *call, const char *bi
     if (!is_cloud(self, error)) {
         return NULL;
     }
-    if (begin(&work, call, "list_services")) {
+    if (begin(&work, self, call, "list_services")) {
         result = self->driver->list_services(self, work.call, binary, &work.reason);
     }
     return end(&work, result != NULL, error) ? result : NULL;
@@ -235,7 +230,7 @@ msk_compute_set_service(MskCompute *self, MskComputeCall *call, const MskCompute
         return false;
     }
     return end(&work,
-               begin(&work, call, "set_service") &&
+               begin(&work, self, call, "set_service") &&
                    self->driver->set_service(self, work.call, service, change, &work.reason),
                error);
 }
@@ -249,7 +244,7 @@ msk_compute_list_servers(MskCompute *self, MskComputeCall *call, const char *hos
     if (!is_cloud(self, error)) {
         return NULL;
     }
-    if (begin(&work, call, "list_servers")) {
+    if (begin(&work, self, call, "list_servers")) {
         result = self->driver->list_servers(self, work.call, host, &work.reason);
     }
     return end(&work, result != NULL, error) ? result : NULL;
@@ -265,7 +260,7 @@ msk_compute_list_changed_evacuations(MskCompute *self, MskComputeCall *call, int
     if (!is_cloud(self, error)) {
         return NULL;
     }
-    if (begin(&work, call, "list_changed_evacuations")) {
+    if (begin(&work, self, call, "list_changed_evacuations")) {
         result = self->driver->list_changed_evacuations(self, work.call, since_us, &work.reason);
     }
     return end(&work, result != NULL, error) ? result : NULL;
@@ -281,7 +276,7 @@ msk_compute_list_migrations(MskCompute *self, MskComputeCall *call, const char *
     if (!is_cloud(self, error)) {
         return NULL;
     }
-    if (begin(&work, call, "list_migrations")) {
+    if (begin(&work, self, call, "list_migrations")) {
         result = self->driver->list_migrations(self, work.call, source_host, &work.reason);
     }
     return end(&work, result != NULL, error) ? result : NULL;
@@ -296,7 +291,7 @@ msk_compute_list_actions(MskCompute *self, MskComputeCall *call, const char *uui
     if (!is_cloud(self, error)) {
         return NULL;
     }
-    if (begin(&work, call, "list_actions")) {
+    if (begin(&work, self, call, "list_actions")) {
         result = self->driver->list_actions(self, work.call, uuid, &work.reason);
     }
     return end(&work, result != NULL, error) ? result : NULL;
@@ -309,7 +304,7 @@ msk_compute_find_live_migration(MskCompute *self, MskComputeCall *call, const ch
     Work work = {0};
 
     return is_cloud(self, error) && end(&work,
-                                        begin(&work, call, "find_live_migration") &&
+                                        begin(&work, self, call, "find_live_migration") &&
                                             self->driver->find_live_migration(
                                                 self, work.call, uuid, ret_target, &work.reason),
                                         error);
@@ -325,7 +320,7 @@ msk_compute_evacuate(MskCompute *self, MskComputeCall *call, const char *uuid, c
         return false;
     }
     return end(&work,
-               begin(&work, call, "evacuate") &&
+               begin(&work, self, call, "evacuate") &&
                    self->driver->evacuate(self, work.call, uuid, target, &work.reason),
                error);
 }
@@ -340,7 +335,7 @@ msk_compute_set_locked(MskCompute *self, MskComputeCall *call, const char *uuid,
         return false;
     }
     return end(&work,
-               begin(&work, call, "set_locked") &&
+               begin(&work, self, call, "set_locked") &&
                    self->driver->set_locked(self, work.call, uuid, locked, &work.reason),
                error);
 }
@@ -356,7 +351,7 @@ msk_compute_reset_state(MskCompute *self, MskComputeCall *call, const char *uuid
         return false;
     }
     return end(&work,
-               begin(&work, call, "reset_state") &&
+               begin(&work, self, call, "reset_state") &&
                    self->driver->reset_state(self, work.call, uuid, vm_state, &work.reason),
                error);
 }
@@ -370,7 +365,7 @@ msk_compute_list_aggregates(MskCompute *self, MskComputeCall *call, GError **err
     if (!is_cloud(self, error)) {
         return NULL;
     }
-    if (begin(&work, call, "list_aggregates")) {
+    if (begin(&work, self, call, "list_aggregates")) {
         result = self->driver->list_aggregates(self, work.call, &work.reason);
     }
     return end(&work, result != NULL, error) ? result : NULL;
@@ -386,7 +381,7 @@ msk_compute_set_aggregate_host(MskCompute *self, MskComputeCall *call, int64_t a
         return false;
     }
     return end(&work,
-               begin(&work, call, "set_aggregate_host") &&
+               begin(&work, self, call, "set_aggregate_host") &&
                    self->driver->set_aggregate_host(self, work.call, aggregate_id, host, member,
                                                     &work.reason),
                error);
@@ -414,7 +409,7 @@ msk_compute_list_guests(MskCompute *self, MskComputeCall *call, const char *host
     if (!has_guests(self, error)) {
         return NULL;
     }
-    if (begin(&work, call, "list_guests")) {
+    if (begin(&work, self, call, "list_guests")) {
         result = self->driver->list_guests(self, work.call, host, &work.reason);
     }
     return end(&work, result != NULL, error) ? result : NULL;
@@ -428,7 +423,7 @@ msk_compute_get_node(MskCompute *self, MskComputeCall *call, const char *host, M
 
     return has_guests(self, error) &&
            end(&work,
-               begin(&work, call, "get_node") &&
+               begin(&work, self, call, "get_node") &&
                    self->driver->get_node(self, work.call, host, ret, &work.reason),
                error);
 }
@@ -441,7 +436,7 @@ msk_compute_define_guest(MskCompute *self, MskComputeCall *call, const MskServer
 
     return has_guests(self, error) &&
            end(&work,
-               begin(&work, call, "define_guest") &&
+               begin(&work, self, call, "define_guest") &&
                    self->driver->define_guest(self, work.call, ref, definition, &work.reason),
                error);
 }
@@ -454,7 +449,7 @@ msk_compute_undefine_guest(MskCompute *self, MskComputeCall *call, const MskServ
 
     return has_guests(self, error) &&
            end(&work,
-               begin(&work, call, "undefine_guest") &&
+               begin(&work, self, call, "undefine_guest") &&
                    self->driver->undefine_guest(self, work.call, ref, &work.reason),
                error);
 }
@@ -467,7 +462,7 @@ msk_compute_set_autostart(MskCompute *self, MskComputeCall *call, const MskServe
 
     return has_guests(self, error) &&
            end(&work,
-               begin(&work, call, "set_autostart") &&
+               begin(&work, self, call, "set_autostart") &&
                    self->driver->set_autostart(self, work.call, ref, autostart, &work.reason),
                error);
 }

@@ -36,6 +36,7 @@
 #include <stdint.h>
 
 #include "base/metrics.h"
+#include "base/task.h"
 #include "compute/cloud_records.h"
 #include "compute/server.h"
 #include "config/config.h"
@@ -123,10 +124,17 @@ typedef struct {
                           bool autostart, GError **error);
 } MskComputeDriver;
 
-/* The head of each driver's own struct. */
+/* The head of each driver's own struct, which sets it with MSK_COMPUTE(). */
 struct MskCompute {
     const MskComputeDriver *driver; /* (static) */
+    MskLimit reads;
+    MskLimit changes; /* one rests on what was read just now, so it does not wait behind reads */
 };
+
+#define MSK_COMPUTE(of)                                                                            \
+    ((MskCompute){.driver = (of),                                                                  \
+                  .reads = MSK_LIMIT(MSK_COMPUTE_MAX_CALLS),                                       \
+                  .changes = MSK_LIMIT(MSK_COMPUTE_MAX_CALLS)})
 
 /** What the calls below feed. */
 extern const MskMetricFamily msk_compute_metrics[];

@@ -158,7 +158,7 @@ msk_configured_hosts_only_new(MskConfig *config, GError **error)
         return NULL;
     }
     self = g_new0(HostsOnly, 1);
-    self->head.driver = &driver;
+    self->head = MSK_COMPUTE(&driver);
     self->hosts = hosts;
     return &self->head;
 }

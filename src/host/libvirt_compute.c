@@ -176,7 +176,7 @@ msk_libvirt_compute_new(MskConfig *config, GError **error)
     };
 
     self = g_new0(LibvirtCompute, 1);
-    self->head.driver = &driver;
+    self->head = MSK_COMPUTE(&driver);
     self->hosts = hosts;
     self->libvirt = msk_libvirt_new(&options);
     msk_configured_hosts_each_uri(hosts, greet, self->libvirt);

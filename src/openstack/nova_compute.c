@@ -590,7 +590,7 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         return NULL;
     }
     self = g_new0(NovaCompute, 1);
-    self->head.driver = &driver;
+    self->head = MSK_COMPUTE(&driver);
     self->link = link;
     return &self->head;
 }

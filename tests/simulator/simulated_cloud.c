@@ -999,7 +999,7 @@ sim_compute_new(void)
     };
     MskCompute *self = g_new0(MskCompute, 1);
 
-    self->driver = &driver;
+    *self = MSK_COMPUTE(&driver);
     return self;
 }
 

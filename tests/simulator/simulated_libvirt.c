@@ -631,7 +631,7 @@ sim_libvirt_new(void)
     };
     Driver *self = g_new0(Driver, 1);
 
-    self->head.driver = &driver;
+    self->head = MSK_COMPUTE(&driver);
     return &self->head;
 }
 
