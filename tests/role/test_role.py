@@ -25,7 +25,8 @@ def active(host, *names):
 SEGMENT = {"name": "made", "recovery_method": "auto", "service_type": "COMPUTE"}
 STRANGER = {"name": "unknown to Nova", "type": "COMPUTE", "control_attributes": "SSH"}
 REPORT = {"type": "VM", "hostname": "compute1", "generated_time": "2026-01-01T00:00:00",
-          "payload": {"event": "LIFECYCLE", "instance_uuid": "none", "vir_domain_event": "STARTED"}}
+          "payload": {"event": "LIFECYCLE", "vir_domain_event": "STARTED",
+                      "instance_uuid": "00000000-0000-4000-8000-000000000000"}}
 BODIES = {
     "segment": json.dumps({"segment": SEGMENT}), "half": '{"segment": {"name": "made"}}',
     "stranger": json.dumps({"host": STRANGER}), "broken": '{"segment"', "huge": " " * 120000,

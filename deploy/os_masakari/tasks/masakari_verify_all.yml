@@ -11,11 +11,10 @@
     ansible_python_interpreter: "{{ masakari_service_setup_host_python_interpreter }}"
   when: masakari_canary | length > 0
 
+# As root, who may ask Pacemaker where the control hosts are its members.
 - name: Ask whether the deployment is ready for a host to die
   ansible.builtin.command:
     argv: "{{ _masakari_doctor }}"
-  become: true
-  become_user: "{{ masakari_system_user_name }}"
   delegate_to: "{{ _masakari_first_play_host }}"
   register: _masakari_readiness
   changed_when: false
