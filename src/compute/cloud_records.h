@@ -66,7 +66,8 @@ typedef struct {
     char *name;       /* such as "stop" */
     bool by_user;     /* false: nobody asked for it, the cloud did it by itself */
     bool ours;        /* with the credentials that this program has */
-    int64_t start_us; /* by the cloud's clock */
+    int64_t start_us; /* when it was asked for, by the cloud's clock */
+    int64_t done_us;  /* when a host worked on it last; 0: not known */
 } MskServerAction;
 
 void msk_server_action_free(MskServerAction *self);

@@ -103,13 +103,18 @@ is_being_deleted(const MskServer *server)
            g_strcmp0(server->task_state, "soft-deleting") == 0;
 }
 
-/* Nova evacuates what is active, stopped or in error, and has no task. */
+/* Nova evacuates what is active, stopped or in error, and has no task. It starts what is not
+ * stopped. */
 static bool
-has_to_be_reset(const MskServer *server)
+has_to_be_reset(const MskEvacuation *self, const MskServer *server)
 {
-    return server->task_state != NULL ||
-           (server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_STOPPED &&
-            server->vm_state != MSK_VM_ERROR);
+    if (server->task_state != NULL) {
+        return true;
+    }
+    if (server->vm_state == MSK_VM_STOPPED) {
+        return self->found && self->found_state == MSK_VM_ACTIVE;
+    }
+    return server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_ERROR;
 }
 
 /* Whether Nova starts the server though it did not run before. What is stopped and has no task is
@@ -231,7 +236,7 @@ decide_not_requested(const MskEvacuation *self, const MskEvacuationState *state,
     if (!server->locked && !self->cannot_lock) {
         return MSK_STEP_LOCK;
     }
-    return has_to_be_reset(server) ? MSK_STEP_RESET : MSK_STEP_EVACUATE;
+    return has_to_be_reset(self, server) ? MSK_STEP_RESET : MSK_STEP_EVACUATE;
 }
 
 MskEvacuationStep
@@ -417,52 +422,72 @@ store(const MskEvacuationContext *context, MskEvacuation *self)
 
 /* ---- requests ---------------------------------------------------------------------------- */
 
-static void
-remember(MskEvacuation *self, const MskServer *server)
-{
-    self->found = true;
-    self->found_state = is_being_stopped(server)   ? MSK_VM_STOPPED
-                        : is_being_started(server) ? MSK_VM_ACTIVE
-                                                   : server->vm_state;
-    self->found_busy = server->task_state != NULL;
-    self->found_off = server->power_state == MSK_POWER_OFF;
-}
-
-/* Whether the recovery of an instance is stopping it, to start it again, and not its owner. */
+/* Whether a server that is off, or being stopped, is to run all the same: the recovery of an
+ * instance is stopping it to start it again, or its host has come back for a while without it. */
 static bool
-is_stopped_by_us(const MskEvacuationContext *context, const MskServer *server)
+is_wanted_on(MskRecovery *recovery, MskEvacuation *self)
 {
-    MskRecovery *recovery = context->recovery;
     g_autoptr(GPtrArray) actions = NULL;
-    bool again = is_being_stopped(server);
+    bool again = true;
 
     while (again) {
         MskComputeCall call = msk_recovery_read(recovery);
         g_autoptr(GError) error = NULL;
+        int64_t asked_us = msk_now_us();
 
-        actions = msk_compute_list_actions(recovery->context->compute, &call, server->uuid, &error);
+        actions = msk_compute_list_actions(recovery->context->compute, &call, self->uuid, &error);
+        if (actions != NULL) { /* else a slow Nova is never asked to evacuate it */
+            self->fresh_us += msk_now_us() - asked_us;
+        }
         again = actions == NULL && error->code == MSK_ERROR_UNAVAILABLE &&
                 msk_recovery_pause(recovery, POLL_US);
     }
-    return actions != NULL && msk_owner_wish(actions, true, 0) != MSK_OWNER_STOPPED_IT;
+    if (actions == NULL) {
+        return false;
+    }
+    return is_being_stopped(self->server)
+               ? msk_owner_wish(actions, true, 0, 0) != MSK_OWNER_STOPPED_IT
+               : msk_was_found_dead_since(
+                     actions, recovery->claim->notification->generated_time_us - MSK_CLOCKS_US);
 }
 
-/* Saved before the first request, so that an engine that takes over knows what may have been done.
- */
-static bool
-begin(const MskEvacuationContext *context, MskEvacuation *self, const MskServer *server)
+/* Notes how the server is to be on its new host. Its owner may change that until it is locked. */
+static void
+remember(MskRecovery *recovery, MskEvacuation *self)
 {
-    if (self->status == MSK_EVACUATION_ONGOING && self->start_time_us > 0 && self->found) {
-        return true;
+    const MskServer *server = self->server;
+    bool is_off = is_being_stopped(server) ||
+                  (server->vm_state == MSK_VM_STOPPED && !is_being_started(server));
+
+    /* A reset or a failed evacuation has put it in error, and hides how it was. */
+    if (self->found &&
+        (self->found_us == self->read_us || (server->vm_state == MSK_VM_ERROR && !is_off))) {
+        return;
     }
-    if (!self->found) {
-        remember(self, server);
-        self->found_state = is_stopped_by_us(context, server) ? MSK_VM_ACTIVE : self->found_state;
+    self->found = true;
+    self->found_us = self->read_us;
+    self->found_state = is_being_started(server) ? MSK_VM_ACTIVE : server->vm_state;
+    self->found_busy = server->task_state != NULL;
+    self->found_off = server->power_state == MSK_POWER_OFF;
+    if (is_off) {
+        self->found_state = is_wanted_on(recovery, self) ? MSK_VM_ACTIVE : MSK_VM_STOPPED;
     }
+}
+
+/* Saved before a request on the old host, so that an engine that takes over knows what may have
+ * been done. */
+static bool
+begin(const MskEvacuationContext *context, MskEvacuation *self)
+{
+    g_autofree char *before = self->start_time_us > 0 ? msk_evacuation_save(self) : NULL;
+
+    remember(context->recovery, self);
     self->status = MSK_EVACUATION_ONGOING;
-    self->locked = self->locked || !server->locked;
+    self->locked = self->locked || !self->server->locked;
     self->start_time_us = self->start_time_us > 0 ? self->start_time_us : g_get_real_time();
-    return store(context, self);
+    g_autofree char *after = msk_evacuation_save(self);
+
+    return g_strcmp0(before, after) == 0 || store(context, self);
 }
 
 static bool
@@ -549,9 +574,13 @@ request(const MskEvacuationContext *context, MskEvacuation *self, MskEvacuationS
     MskComputeCall call;
     g_autoptr(GError) error = NULL;
 
-    if (!begin(context, self, self->server) ||
-        (is_for_old_host(step) && !context->host_is_dead(context->data)) ||
-        !msk_recovery_may_change(recovery, &call)) {
+    if (is_for_old_host(step) && !(begin(context, self) && context->host_is_dead(context->data))) {
+        return false;
+    }
+    if (step == MSK_STEP_EVACUATE && has_to_be_reset(self, self->server)) {
+        step = MSK_STEP_RESET; /* it has just turned out that it is to run */
+    }
+    if (!msk_recovery_may_change(recovery, &call)) {
         return false;
     }
     if (step == MSK_STEP_STOP && !self->is_stopping) { /* later ones get no more time */
@@ -747,7 +776,7 @@ stop_unless_started(const MskEvacuationContext *context, MskEvacuation *self, bo
     }
     self->fresh_us =
         MAX(self->fresh_us, msk_now_us() + SLOW_US); /* else a slow Nova is never asked */
-    MskOwnerWish wish = msk_owner_wish(actions, true, self->start_time_us);
+    MskOwnerWish wish = msk_owner_wish(actions, true, self->start_time_us, MSK_CLOCKS_US);
 
     if (wish == MSK_OWNER_STARTED_IT || wish == MSK_OWNER_MAY_HAVE_STARTED_IT) {
         succeed(self);

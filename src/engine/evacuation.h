@@ -42,6 +42,7 @@ typedef struct {
     MskVmState found_state;
     bool found_busy;
     bool found_off;
+    int64_t found_us; /* the read_us of that state; 0: an earlier attempt has found it */
 
     bool locked;          /* by us */
     bool cannot_lock;     /* Nova refuses it: it is evacuated without */

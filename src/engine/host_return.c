@@ -22,6 +22,7 @@ struct MskHostReturn {
     char *host;
     char *said;             /* (nullable) the last reason that was logged */
     int64_t lives_since_us; /* without a cloud, on msk_now_us(); 0: it does not answer */
+    int64_t watched_us;     /* when its heartbeats were first read for this, the same; or 0 */
     GMutex lock;            /* of stopped */
     GCond changed;
     bool stopped;
@@ -217,8 +218,9 @@ static bool
 read_heartbeats(MskHostReturn *self, MskComputeCall *call, GError **error)
 {
     MskHeartbeats *heartbeats = self->context->heartbeats;
+    bool was_just_read = msk_now_us() - msk_heartbeats_read_us(heartbeats) < MIN_POLL_US;
 
-    return msk_now_us() - msk_heartbeats_read_us(heartbeats) < MIN_POLL_US || /* just now */
+    return (was_just_read && self->watched_us != 0) ||
            msk_heartbeats_read(heartbeats, self->context->compute, call, error);
 }
 
@@ -328,11 +330,18 @@ static MskComputeService *
 read_service(MskHostReturn *self, MskComputeCall *call, int64_t *ret_life_us, GError **error)
 {
     MskCompute *compute = self->context->compute;
+    MskHeartbeats *heartbeats = self->context->heartbeats;
 
     if (!read_heartbeats(self, call, error)) {
         return NULL;
     }
-    *ret_life_us = msk_heartbeats_life(self->context->heartbeats, self->host, msk_now_us());
+    /* Those from before the failure count for nothing, however short a time ago that was. */
+    if (self->watched_us == 0) {
+        self->watched_us = msk_now_us();
+    }
+    *ret_life_us = msk_heartbeats_count(heartbeats, self->host, self->watched_us) > 0
+                       ? msk_heartbeats_life(heartbeats, self->host, msk_now_us())
+                       : -1;
     return msk_compute_get_service(compute, call, self->host, MSK_NOVA_COMPUTE, error);
 }
 

@@ -23,7 +23,10 @@
 #define FRESH_US   INT64_C(5000000) /* no request rests on an older state, */
 #define SLOW_US    INT64_C(2000000) /* but on one that came so long ago, however slow Nova is */
 /* Nova's sync_power_state_interval, and a minute. */
-#define POWER_SYNC_US    (INT64_C(660) * G_USEC_PER_SEC)
+#define POWER_SYNC_US (INT64_C(660) * G_USEC_PER_SEC)
+/* Nova notices a dead QEMU within 20 s, and shows a nova-compute that died meanwhile as up for a
+ * minute more. */
+#define NOTICE_US        (INT64_C(80) * G_USEC_PER_SEC)
 #define FIRST_RESTART_US INT64_C(500000)
 #define MAX_RESTART_US   (INT64_C(300) * G_USEC_PER_SEC) /* between restarts that do not help */
 #define MAX_VAIN_STARTS  8u /* one after the other, without the instance being seen active */
@@ -289,7 +292,7 @@ on_unknown(Instance *self)
             ? NULL
             : msk_compute_list_actions(recovery->context->compute, &call, self->uuid, NULL);
 
-    if (actions != NULL && msk_owner_wish(actions, true, 0) == MSK_OWNER_DELETED_IT) {
+    if (actions != NULL && msk_owner_wish(actions, true, 0, 0) == MSK_OWNER_DELETED_IT) {
         return leave_alone(self, MSK_RESTART_DELETED);
     }
     return fail(self, "the cloud does not know the instance");
@@ -371,15 +374,22 @@ read_move(Instance *self, const MskServer *server, bool *ret)
     }
 }
 
-/* What its owner did. Returns: false when the recovery is over. */
+/* What its owner did. @server: (nullable) its last state. Returns: false when the recovery is
+ * over. */
 static bool
-read_wish(Instance *self, MskOwnerWish *ret)
+read_wish(Instance *self, const MskServer *server, MskOwnerWish *ret)
 {
     const MskRecovery *recovery = self->recovery;
-    bool stopped_by_us = self->stop_requested || self->stopped_before;
+    /* An evacuation has started what another recovery had stopped. One that is to be off runs only
+     * while it is locked. */
+    bool has_run_since = server != NULL && server->vm_state == MSK_VM_ACTIVE &&
+                         server->task_state == NULL && !server->locked;
+    bool stopped_by_us = self->stop_requested || self->stopped_before || has_run_since;
     int64_t reported_us = recovery->claim->notification->generated_time_us;
-    /* A guest that hangs looks the same however long one waits: there the clocks are trusted. */
-    int64_t differ_us = recovery->triage.incident == MSK_INCIDENT_DOWN ? MSK_CLOCKS_US : 0;
+    /* A guest that hangs looks the same however long one waits: there the clocks are trusted as far
+     * as they can be. */
+    bool hangs = recovery->triage.incident != MSK_INCIDENT_DOWN;
+    int64_t differ_us = hangs && !is_report_old(self) ? FRESH_US : MSK_CLOCKS_US;
 
     for (;;) {
         MskComputeCall call = msk_recovery_read(recovery);
@@ -391,13 +401,13 @@ read_wish(Instance *self, MskOwnerWish *ret)
             self->was_migrating =
                 actions->len > 0 &&
                 g_strcmp0(((MskServerAction *) actions->pdata[0])->name, "live-migration") == 0;
-            *ret = msk_owner_wish(actions, stopped_by_us, reported_us);
+            *ret = msk_owner_wish(actions, stopped_by_us, reported_us, differ_us);
             if (*ret == MSK_OWNER_STOPPED_IT &&
                 recovery->context->settings->restart_stopped_instances) {
                 *ret = MSK_OWNER_WANTS_IT;
             }
             if (*ret == MSK_OWNER_WANTS_IT &&
-                msk_was_evacuated_since(actions, reported_us - differ_us)) {
+                msk_was_evacuated_since(actions, reported_us - (hangs ? 0 : differ_us))) {
                 *ret = MSK_OWNER_MAY_HAVE_STARTED_IT;
             }
             return true;
@@ -451,8 +461,7 @@ would_show_its_death(Instance *self, const MskServer *server, bool was_busy)
     }
     /* A QEMU that dies during a migration is no event to Nova, which shows the server as active
      * until it compares the states next time. */
-    self->noticed_us =
-        msk_now_us() + (was_busy || self->was_migrating ? POWER_SYNC_US : MSK_STEADY_US);
+    self->noticed_us = msk_now_us() + (was_busy || self->was_migrating ? POWER_SYNC_US : NOTICE_US);
     self->deadline_us = MAX(self->deadline_us, self->noticed_us + MSK_STEADY_US);
     return false;
 }
@@ -480,9 +489,7 @@ list_facts(const Instance *self, const MskServer *server)
         .enabled = is_enabled(self, server),
         .elsewhere = !msk_is_on_reporting_host(self->recovery, server),
         .process_ended = self->recovery->triage.incident == MSK_INCIDENT_DOWN,
-        .report_is_old = is_report_old(self),
         .settled = self->read_us >= self->settled_us,
-        .was_busy = self->was_busy,
         .late = is_late(self),
         .stop_requested = self->stop_requested,
         .stopped_since = self->others.stopped_since,
@@ -509,7 +516,7 @@ decide(Instance *self, const MskServer *server, MskRestart *ret)
         *ret = msk_restart_decide(&facts);
     }
     if (*ret == MSK_RESTART_ASK_OWNER) {
-        if (!read_wish(self, &facts.wish)) {
+        if (!read_wish(self, server, &facts.wish)) {
             return false;
         }
         *ret = msk_restart_decide(&facts);
@@ -569,7 +576,7 @@ respect_owner(Instance *self)
     if (self->live_truth || self->read_us - self->wanted_us < FRESH_US) {
         return false;
     }
-    if (!read_wish(self, &wish)) {
+    if (!read_wish(self, NULL, &wish)) {
         return true;
     }
     self->wanted_us = msk_now_us();
@@ -644,7 +651,7 @@ is_decision_old(Instance *self, const MskServer *server, bool *ret)
     if (*ret || self->live_truth || msk_now_us() - self->decided_us <= FRESH_US) {
         return true;
     }
-    if (!read_wish(self, &wish)) {
+    if (!read_wish(self, server, &wish)) {
         return false;
     }
     self->fresh_us = MAX(self->fresh_us, msk_now_us() + SLOW_US);

@@ -23,7 +23,7 @@ msk_was_evacuated_since(const GPtrArray *actions, int64_t since_us)
 }
 
 MskOwnerWish
-msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, int64_t reported_us)
+msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, int64_t reported_us, int64_t differ_us)
 {
     static const char *const stops[] = {"stop",    "shelve", "shelveOffload",
                                         "suspend", "pause",  NULL};
@@ -37,6 +37,8 @@ msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, int64_t reported_us
 
         /* Some seconds after a QEMU has died, nova-compute itself records a stop. */
         if (!action->by_user) {
+            /* It has run since a recovery stopped it: an evacuation starts such a one. */
+            stopped_by_us = stopped_by_us || g_strcmp0(action->name, "stop") == 0;
             continue;
         }
         if (g_strcmp0(action->name, "delete") == 0) {
@@ -48,13 +50,30 @@ msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, int64_t reported_us
         if (!is_one_of(action->name, starts)) {
             continue;
         }
-        if (action->start_us < reported_us - MSK_CLOCKS_US) {
+        /* A start waits for as long as nova-compute is away. */
+        if (MAX(action->start_us, action->done_us) < reported_us - differ_us) {
             return MSK_OWNER_WANTS_IT;
         }
-        return action->start_us > reported_us + MSK_CLOCKS_US ? MSK_OWNER_STARTED_IT
-                                                              : MSK_OWNER_MAY_HAVE_STARTED_IT;
+        return action->start_us > reported_us + differ_us ? MSK_OWNER_STARTED_IT
+                                                          : MSK_OWNER_MAY_HAVE_STARTED_IT;
     }
     return MSK_OWNER_WANTS_IT;
+}
+
+bool
+msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us)
+{
+    if (msk_owner_wish(actions, false, 0, 0) == MSK_OWNER_STOPPED_IT) {
+        return false;
+    }
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if (g_strcmp0(action->name, "stop") == 0) {
+            return !action->by_user && action->start_us >= since_us;
+        }
+    }
+    return false;
 }
 
 /* ---- is it to be restarted? -------------------------------------------------------------- */
@@ -97,21 +116,10 @@ msk_restart_if_off(const MskRestartFacts *facts)
     return ordered && !facts->stop_requested ? MSK_RESTART_STOPPED : MSK_RESTART;
 }
 
-/* Nova's list of actions costs a request, so it is asked for only if it can matter. */
-static bool
-is_owner_asked(const MskRestartFacts *facts)
-{
-    const MskServer *server = facts->server;
-
-    /* One that was stopped and is being evacuated runs for a moment, and is locked until then. */
-    return !facts->live_truth && (server->vm_state != MSK_VM_ACTIVE || server->locked ||
-                                  facts->was_busy || facts->report_is_old);
-}
-
 static MskRestart
 decide_by_owner(const MskRestartFacts *facts)
 {
-    if (!is_owner_asked(facts)) {
+    if (facts->live_truth) {
         return MSK_RESTART;
     }
     switch (facts->wish) {

@@ -28,8 +28,14 @@ typedef enum {
  * @actions: (element-type MskServerAction) the last one first.
  * @stopped_by_us: whether a stop with our own credentials was a recovery's.
  * @reported_us: when the report was generated, by the monitor's clock.
+ * @differ_us: by how much Nova's clock may differ from that.
  */
-MskOwnerWish msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, int64_t reported_us);
+MskOwnerWish msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, int64_t reported_us,
+                            int64_t differ_us);
+
+/** msk_was_found_dead_since: whether an instance that is off is so because nova-compute has found
+ *  it dead since then, and nobody has asked for a stop. */
+bool msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us);
 
 /** msk_was_evacuated_since: whether its last evacuation was requested since then. It may have
  *  failed. */
@@ -46,9 +52,7 @@ typedef struct {
     bool evacuations_known;  /* then: one that was evacuated from there, and is off, is not */
 
     bool process_ended; /* the report says so; otherwise its guest or a disk hangs */
-    bool report_is_old; /* much may have happened since */
     bool settled;       /* libvirt has had the time to notice what the monitor saw */
-    bool was_busy;      /* Nova had a task for it while this recovery looked */
     bool late;          /* the time for a decision is over */
 
     MskOwnerWish wish;

@@ -25,6 +25,10 @@ static const struct {
     {"he did so long before", {{"stop", 'o', 10}}, false, MSK_OWNER_STOPPED_IT},
     {"a recovery stopped it", {{"stop", 'w', 1010}}, true, MSK_OWNER_WANTS_IT},
     {"an operator with our credentials did", {{"stop", 'w', 1010}}, false, MSK_OWNER_STOPPED_IT},
+    {"it has run since we stopped it",
+     {{"stop", 'n', 1010}, {"stop", 'w', 10}},
+     false,
+     MSK_OWNER_WANTS_IT},
     {"the last thing counts", {{"start", 'o', 500}, {"stop", 'o', 400}}, false, MSK_OWNER_WANTS_IT},
     {"it was started since",
      {{"start", 'o', 1100}, {"stop", 'n', 1010}},
@@ -58,8 +62,8 @@ test_what_its_owner_wants(void)
                                         .start_us = one->at_s * S};
             g_ptr_array_add(actions, action);
         }
-        g_assert_cmpint(msk_owner_wish(actions, cases[i].stopped_by_us, REPORTED_US), ==,
-                        cases[i].wish);
+        g_assert_cmpint(msk_owner_wish(actions, cases[i].stopped_by_us, REPORTED_US, MSK_CLOCKS_US),
+                        ==, cases[i].wish);
     }
 }
 
@@ -88,14 +92,22 @@ static const struct {
     const char *what;
     MskRestartFacts facts;
     MskVmState vm_state;
-    const char
-        *flags; /* t: it has a task, l: locked, p: no power; d, o: it departed, was stopped */
+    const char *flags; /* t: it has a task, p: no power; d, o: it departed, was stopped */
     MskRestart restart;
 } restarts[] = {
-    {"Nova has not noticed", {NOVA}, MSK_VM_ACTIVE, "", MSK_RESTART},
+    {"Nova has not noticed, or its owner has started it",
+     {NOVA},
+     MSK_VM_ACTIVE,
+     "",
+     MSK_RESTART_ASK_OWNER},
+    {"Nova has not noticed", {NOVA, .wish = MSK_OWNER_WANTS_IT}, MSK_VM_ACTIVE, "", MSK_RESTART},
     {"nobody has marked it", {.process_ended = true}, MSK_VM_ACTIVE, "", MSK_RESTART_NOT_ENABLED},
     {"Nova does something with it", {NOVA}, MSK_VM_ACTIVE, "t", MSK_RESTART_WAIT},
-    {"and does not end", {NOVA, .late = true}, MSK_VM_ACTIVE, "t", MSK_RESTART},
+    {"and does not end",
+     {NOVA, .late = true, .wish = MSK_OWNER_WANTS_IT},
+     MSK_VM_ACTIVE,
+     "t",
+     MSK_RESTART},
     {"it has moved", {NOVA, .elsewhere = true}, MSK_VM_ACTIVE, "", MSK_RESTART_ELSEWHERE},
     {"it may have been evacuated, off",
      {NOVA, .elsewhere = true},
@@ -119,35 +131,28 @@ static const struct {
      MSK_VM_STOPPED,
      "",
      MSK_RESTART_STOPPED},
-    {"its owner is asked: it was busy",
-     {NOVA, .was_busy = true},
-     MSK_VM_ACTIVE,
-     "",
-     MSK_RESTART_ASK_OWNER},
-    {"the report is old", {NOVA, .report_is_old = true}, MSK_VM_ACTIVE, "", MSK_RESTART_ASK_OWNER},
-    {"it is being evacuated", {NOVA}, MSK_VM_ACTIVE, "l", MSK_RESTART_ASK_OWNER},
     {"its owner was quicker",
-     {NOVA, .report_is_old = true, .wish = MSK_OWNER_STARTED_IT},
+     {NOVA, .wish = MSK_OWNER_STARTED_IT},
      MSK_VM_ACTIVE,
      "",
      MSK_RESTART_STARTED},
     {"it has died again since",
-     {NOVA, .report_is_old = true, .wish = MSK_OWNER_STARTED_IT},
+     {NOVA, .wish = MSK_OWNER_STARTED_IT},
      MSK_VM_STOPPED,
      "",
      MSK_RESTART},
     {"nobody can say who was first",
-     {NOVA, .report_is_old = true, .wish = MSK_OWNER_MAY_HAVE_STARTED_IT},
+     {NOVA, .wish = MSK_OWNER_MAY_HAVE_STARTED_IT},
      MSK_VM_ACTIVE,
      "",
      MSK_RESTART_WATCH},
     {"but Nova has seen it off since",
-     {NOVA, .report_is_old = true, .wish = MSK_OWNER_MAY_HAVE_STARTED_IT},
+     {NOVA, .wish = MSK_OWNER_MAY_HAVE_STARTED_IT},
      MSK_VM_ACTIVE,
      "p",
      MSK_RESTART},
     {"nor whether another recovery was",
-     {NOVA, .may_be_restarted = true},
+     {NOVA, .may_be_restarted = true, .wish = MSK_OWNER_WANTS_IT},
      MSK_VM_ACTIVE,
      "",
      MSK_RESTART_WATCH},
@@ -190,7 +195,6 @@ test_is_it_restarted(void)
         g_test_message("%s", restarts[i].what);
         server->vm_state = restarts[i].vm_state;
         server->task_state = strchr(flags, 't') != NULL ? g_strdup("rebooting") : NULL;
-        server->locked = strchr(flags, 'l') != NULL;
         server->power_state = strchr(flags, 'p') != NULL ? MSK_POWER_OFF : MSK_POWER_RUNNING;
         server->stop_reason = strchr(flags, 'd') != NULL   ? MSK_STOP_DEPARTED
                               : strchr(flags, 'o') != NULL ? MSK_STOP_ORDERED

@@ -375,8 +375,13 @@ list_actions(MskCompute *compute, MskComputeCall *call, const char *uuid, GError
     g_autofree char *what = g_strdup_printf("list what was done to server %s", uuid);
     g_autofree char *path = server_path(uuid, "/os-instance-actions");
     g_auto(MskHttpAnswer) answer = {0};
+    unsigned minor = 0;
 
-    return get(compute, call, what, path, 0, &answer, error)
+    if (!msk_nova_link_minor(link_of(compute), call, &minor, error)) {
+        return NULL;
+    }
+    minor = minor >= MSK_NOVA_ACTION_ENDS ? MSK_NOVA_ACTION_ENDS : MSK_NOVA_FLOOR;
+    return get(compute, call, what, path, minor, &answer, error)
                ? msk_nova_parse_actions(answer.body, answer.body_length, user, error)
                : NULL;
 }

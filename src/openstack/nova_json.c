@@ -326,6 +326,7 @@ msk_nova_parse_actions(const char *body, size_t length, const char *own_user, GE
         action->by_user = user != NULL;
         action->ours = g_strcmp0(user, own_user) == 0;
         action->start_us = time_of(entry, "start_time");
+        action->done_us = time_of(entry, "updated_at");
         g_ptr_array_add(actions, action);
     }
     return g_steal_pointer(&actions);

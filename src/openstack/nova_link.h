@@ -18,11 +18,11 @@
 
 typedef struct MskNovaLink MskNovaLink;
 
-/* The lowest microversion that this needs, the one from which on migrations have uuids, and the one
- * from which on Nova tells of services whose cell does not answer. */
-#define MSK_NOVA_FLOOR      53
-#define MSK_NOVA_MIGRATIONS 59
-#define MSK_NOVA_DOWN_CELLS 69
+/* Microversions. */
+#define MSK_NOVA_FLOOR       53 /* the lowest that this needs */
+#define MSK_NOVA_ACTION_ENDS 58 /* an action tells when it was worked on last */
+#define MSK_NOVA_MIGRATIONS  59 /* migrations have uuids */
+#define MSK_NOVA_DOWN_CELLS  69 /* Nova tells of services whose cell does not answer */
 
 /** msk_nova_link_add_options: those below [DEFAULT] and [nova]. */
 void msk_nova_link_add_options(MskConfigSchema *schema);

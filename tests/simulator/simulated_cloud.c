@@ -8,6 +8,7 @@
 
 #define BEAT_US      (10 * SECOND) /* Nova's report_interval, and its service_down_time */
 #define DOWN_US      (60 * SECOND)
+#define BOOT_BEATS   4u
 #define LATE_US      (2 * SECOND) /* until a request without an answer has an effect */
 #define CLOCKS_US    (5 * SECOND) /* as the Nova driver asks for what changed a bit before */
 #define AGGREGATE    "rack"
@@ -232,6 +233,7 @@ boot(SimServer *server, SimHost *host)
     server->copies |= bit(host);
     server->life++;
     server->hangs = false;
+    ((MskServerAction *) g_ptr_array_index(server->actions, 0))->done_us = nova_now_us();
     set_state(server, MSK_VM_ACTIVE);
     if (server->n_flaps > 0) {
         server->n_flaps--;
@@ -246,12 +248,13 @@ power_off(SimServer *server)
     set_state(server, MSK_VM_STOPPED);
 }
 
-/* nova-compute does what it was told once it runs. */
+/* nova-compute does what it was told once it runs; after a boot see README.md. */
 static bool
 wait_for_compute(const Job *job, int64_t duration_us)
 {
     sim_sleep(duration_us);
-    while (!is_replaced(job) && !can_work(job->server->host)) {
+    while (!is_replaced(job) &&
+           (!can_work(job->server->host) || job->server->host->n_beats_to_boot > 0)) {
         sim_sleep(SECOND);
     }
     return !is_replaced(job);
@@ -1092,6 +1095,19 @@ sim_rebuild(SimServer *server)
     begin_job(server, rebuild_later, (Job){0});
 }
 
+void
+sim_reboot(SimServer *server)
+{
+    if (!may_change(server) || server->vm_state != MSK_VM_ACTIVE) {
+        return;
+    }
+    sim_log("its owner reboots %s", server->uuid);
+    record(server, "reboot", true, false);
+    server->copies = 0;
+    server->task_state = "rebooting_hard";
+    begin_job(server, start_later, (Job){0});
+}
+
 static void
 confirm_later(void *data)
 {
@@ -1205,6 +1221,7 @@ sim_power_on(SimHost *host)
 {
     sim_log("%s is started again", host->name);
     host->off = false;
+    host->n_beats_to_boot = BOOT_BEATS;
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
@@ -1224,6 +1241,7 @@ report(void *data)
     for (;;) {
         if (can_work(host) && !cloud.bus_down) {
             host->beat_us = sim_now_us();
+            host->n_beats_to_boot -= host->n_beats_to_boot > 0 ? 1 : 0;
             host->written_us = nova_now_us();
         }
         sim_sleep(BEAT_US);

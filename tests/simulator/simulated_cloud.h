@@ -20,18 +20,19 @@
 
 typedef struct {
     char *name;
-    bool off;           /* without power */
-    bool compute_dead;  /* only its nova-compute does not run */
-    bool full;          /* takes no servers */
-    bool stuck;         /* Nova refuses to change its service */
-    int64_t beat_us;    /* when its nova-compute reported last, on sim_now_us() */
-    int64_t written_us; /* when that one's row was written last, by Nova's clock */
+    bool off;                 /* without power */
+    bool compute_dead;        /* only its nova-compute does not run */
+    bool full;                /* takes no servers */
+    bool stuck;               /* Nova refuses to change its service */
+    int64_t beat_us;          /* when its nova-compute reported last, on sim_now_us() */
+    int64_t written_us;       /* when that one's row was written last, by Nova's clock */
+    unsigned n_beats_to_boot; /* so many reports more, until it works on servers again */
     bool disabled;
     bool forced_down;
     char *disabled_reason;
     bool in_aggregate;
     bool reserved;
-    bool doubted;             /* it was reported though it lives */
+    bool doubted;             /* it was reported as dead, and may live */
     char *control_attributes; /* (nullable) */
 } SimHost;
 
@@ -136,6 +137,7 @@ void sim_halt(SimServer *server);         /* its guest or a disk hangs */
 void sim_stop(SimServer *server);         /* by its owner */
 void sim_start_server(SimServer *server); /* the same */
 void sim_delete(SimServer *server);
+void sim_reboot(SimServer *server); /* hard */
 void sim_rebuild(SimServer *server);
 void sim_resize(SimServer *server);                   /* nobody confirms it for a while */
 void sim_evacuate(SimServer *server);                 /* by an operator */

@@ -174,6 +174,7 @@ host_dies(G_GNUC_UNUSED void *data)
 
     if (n_off == 0 && !row->on_maintenance) {
         forget_unreported(host);
+        host->doubted = true; /* it may be started again before it is evacuated */
         sim_power_off(host);
         report_soon(NULL, host, SIM_IS_DOWN);
     }
@@ -214,7 +215,7 @@ compute_restarts(void *data)
     host->compute_dead = false;
 }
 
-/* A host that was reported by mistake would be taken for dead then, and nothing could tell. */
+/* A living host that was reported would be taken for dead then, and nothing could tell. */
 static void
 compute_dies(G_GNUC_UNUSED void *data)
 {
@@ -296,6 +297,12 @@ owner_rebuilds(G_GNUC_UNUSED void *data)
 }
 
 static void
+owner_reboots(G_GNUC_UNUSED void *data)
+{
+    sim_reboot(any_server());
+}
+
+static void
 owner_resizes(G_GNUC_UNUSED void *data)
 {
     sim_resize(any_server());
@@ -313,6 +320,7 @@ static void (*const deeds[])(void *data) = {
     bus_fails,      nova_fails,     database_fails,    owner_stops,
     cell_fails,     owner_starts,   owner_starts,      owner_deletes,
     owner_rebuilds, owner_resizes,  operator_migrates, operator_migrates,
+    owner_reboots,
 };
 
 /* ---- a history --------------------------------------------------------------------------- */

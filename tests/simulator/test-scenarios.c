@@ -98,18 +98,31 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
     return true;
 }
 
+/* From inside: Nova is not asked. */
+static void
+shut_down(SimServer *server)
+{
+    server->wish = SIM_WISH_OFF;
+    sim_crash(server);
+}
+
 static bool
 happen_to_server(SimServer *server, const char *what, const char *argument)
 {
-    static const Deed deeds[] = {{"crashes", sim_crash},  {"hangs", sim_halt},
-                                 {"stopped", sim_stop},   {"started", sim_start_server},
-                                 {"deleted", sim_delete}, {"evacuated", sim_evacuate}};
+    static const Deed deeds[] = {{"crashes", sim_crash},   {"hangs", sim_halt},
+                                 {"stopped", sim_stop},    {"started", sim_start_server},
+                                 {"deleted", sim_delete},  {"evacuated", sim_evacuate},
+                                 {"rebooted", sim_reboot}, {"shuts-down", shut_down}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(deeds); i++) {
         if (strcmp(deeds[i].what, what) == 0) {
             deeds[i].func(server);
             return true;
         }
+    }
+    if (strcmp(what, "reported") == 0) {
+        g_free(sim_report_server(server, server->host, SIM_IS_DOWN, sim_now_us()));
+        return true;
     }
     if (strcmp(what, "evacuated-in") != 0) {
         return false;
@@ -148,8 +161,8 @@ happen_to_host(SimHost *host, const char *what)
     } else if (strcmp(what, "fails") == 0) {
         sim_power_off(host);
         report_until_accepted(host);
-    } else if (strcmp(what, "compute-dies") == 0) {
-        host->compute_dead = true;
+    } else if (strcmp(what, "compute-dies") == 0 || strcmp(what, "compute-starts") == 0) {
+        host->compute_dead = strcmp(what, "compute-dies") == 0;
     } else if (strcmp(what, "disabled") == 0) {
         host->disabled = true;
         host->disabled_reason = g_strdup("maintenance");
