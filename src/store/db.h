@@ -82,6 +82,8 @@ typedef struct {
     bool (*commit)(MskDb *db, GError **error);
     void (*rollback)(MskDb *db);
     bool (*lock_schema)(MskDb *db, GError **error); /* (nullable) until the connection is closed */
+    /* (nullable) lets the keys of tables that we have added be compared with those of others */
+    bool (*align_collations)(MskDb *db, GError **error);
     bool (*has_table)(MskDb *db, const char *table, bool *ret, GError **error);
     bool (*now_us)(MskDb *db, int64_t *ret, GError **error); /* the database's clock, UTC */
     bool (*check)(MskDb *db, GError **error); /* looks for damage, where that is quick */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/mariadb_private.h"
+#include "store/rows.h"
 
 #include "base/error.h"
 
@@ -499,6 +500,31 @@ change_schema(MskDb *db, const char *sql, GError **error)
     return true;
 }
 
+/* A new table gets the database's default collation, which may have changed since the Python
+ * service made its tables. The server refuses to compare columns of two collations. */
+static bool
+align_collations(MskDb *db, GError **error)
+{
+    g_autoptr(GPtrArray) changes = msk_rows_read_texts(
+        db,
+        "SELECT CONCAT('ALTER TABLE ', c.table_name, ' MODIFY ', c.column_name, ' VARCHAR(', "
+        "c.character_maximum_length, ') CHARACTER SET ', n.character_set_name, ' COLLATE ', "
+        "n.collation_name, ' NOT NULL') FROM information_schema.columns c "
+        "JOIN information_schema.columns n ON n.table_schema = DATABASE() AND "
+        "n.table_name = 'notifications' AND n.column_name = 'notification_uuid' "
+        "WHERE c.table_schema = DATABASE() AND c.collation_name <> n.collation_name AND "
+        "(c.table_name LIKE 'masakari_c_%' OR c.table_name = 'vmoves') AND c.is_nullable = 'NO' "
+        "AND (c.column_name LIKE '%uuid' OR c.column_name = 'host')",
+        MSK_DB_NO_ARGS, error);
+
+    for (unsigned i = 0; changes != NULL && i < changes->len; i++) {
+        if (!change_schema(db, g_ptr_array_index(changes, i), error)) {
+            return false;
+        }
+    }
+    return changes != NULL;
+}
+
 const MskDbDriver msk_mariadb_driver = {
     .name = "mariadb",
     .is_server = true,
@@ -518,6 +544,7 @@ const MskDbDriver msk_mariadb_driver = {
     .commit = commit,
     .rollback = rollback,
     .lock_schema = lock_schema,
+    .align_collations = align_collations,
     .has_table = has_table,
     .now_us = now_us,
     .check = check,

@@ -403,7 +403,8 @@ sync_once(MskDb *db, Sync *sync, int last, GError **error)
     return db->driver->check(db, error) &&
            (db->driver->lock_schema == NULL || db->driver->lock_schema(db, error)) &&
            take_over(db, sync, error) && check_steps(db, sync->steps, false, error) &&
-           apply_steps(db, sync, last, error);
+           apply_steps(db, sync, last, error) &&
+           (db->driver->align_collations == NULL || db->driver->align_collations(db, error));
 }
 
 /* From the start each time: every step may be run again, and does nothing if it was done. */

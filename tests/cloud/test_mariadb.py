@@ -21,6 +21,10 @@ NOT_OF_MYSQL = "/store/a_connection_waits_for_other_nodes_where_that_is_wanted"
 # Each beside the others.
 SERVERS = [pytest.param(name, marks=pytest.mark.xdist_group(name))
            for name in ("mariadb", "mysql9", "mysql8")]
+# What `db sync` adds to those of an early revision of the Python service.
+OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, masakari_c_lock,"
+              " masakari_c_moves, masakari_c_reserved_hosts, masakari_c_guests,"
+              " masakari_c_hosts_off, atomdetails, flowdetails, logbooks, alembic_version")
 RECORDED = ROOT / "tests" / "data" / "schema-python.sql"
 
 
@@ -109,7 +113,14 @@ def test_a_sync_of_the_released_programs_is_finished(old, server, services):
     assert services.manage("db", "version").stdout == "13adff5efb9a\n"
 
 
-def test_a_notification_comes_to_its_end(services):
+@pytest.mark.parametrize("collation", [None, "utf8mb4_unicode_ci"])
+def test_a_notification_comes_to_its_end(server, services, database, collation):
+    """Also where the database's default has changed since the Python service made its tables."""
+    if collation:
+        server.sql(f"ALTER DATABASE {database} CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci")
+        services.manage("db", "sync", "8bdf5929c5a6")
+        server.sql(f"DROP TABLE {OUR_TABLES}; ALTER DATABASE {database} COLLATE {collation}",
+                   database)
     services.db_sync()
     services.api()
     services.engine()
@@ -119,15 +130,13 @@ def test_a_notification_comes_to_its_end(services):
         "payload": {"event": "STARTED", "process_name": "x"}}})
     wait_until(lambda: services.rest.notifications()[0]["status"] not in ("new", "running"), 60,
                "the end of the notification")
+    services.manage("db", "purge", "--age_in_days", "0")
 
 
 @pytest.mark.parametrize("revision", ["8f848eb45d03", "8bdf5929c5a6", "13adff5efb9a"])
 def test_a_database_of_an_older_revision_is_taken_over(server, services, database, revision):
     services.manage("db", "sync", revision)
-    server.sql("DROP TABLE masakari_c_migrations, masakari_c_claims, masakari_c_engines,"
-               " masakari_c_lock, masakari_c_moves, masakari_c_reserved_hosts,"
-               " masakari_c_guests, masakari_c_hosts_off,"
-               " atomdetails, flowdetails, logbooks, alembic_version;"
+    server.sql(f"DROP TABLE {OUR_TABLES};"
                " INSERT INTO failover_segments (deleted, uuid, name, service_type,"
                " recovery_method) VALUES (0, 'u', 'kept', 'COMPUTE', 'auto')",
                database)
