@@ -17,6 +17,7 @@
 #define PROBE_INTERVAL_S    10
 #define PROBE_COUNT         2u
 #define MAX_METADATA_SIZE   65536u
+#define OPEN_TIMEOUTS       4 /* so many call timeouts may pass until a connection is open */
 #define GREET_INTERVAL_S    10
 
 /* One daemon. Shared by the callers and the calls left behind; @lock covers what follows it. */
@@ -29,8 +30,10 @@ typedef struct {
     unsigned generation;    /* of conn, above 0; one more each time it is dropped */
     GHashTable *failed;     /* uuids of domains that the daemon of conn has as failed */
     unsigned in_flight;
-    unsigned left_behind; /* of those in flight */
-    bool opening;         /* by one call for all */
+    unsigned left_behind;    /* of those in flight */
+    bool opening;            /* by one call for all, */
+    int64_t opening_mono_us; /* since then */
+    unsigned n_given_up;     /* daemons of this URI before this one, since one was connected */
 } Daemon;
 
 struct MskLibvirt {
@@ -242,6 +245,7 @@ daemon_connect(Daemon *self, unsigned *ret_generation)
     }
     if (self->conn == NULL) {
         self->opening = true;
+        self->opening_mono_us = g_get_monotonic_time();
         unlock(&self->lock);
         if (stale != NULL) {
             (void) virConnectClose(stale); /* as above */
@@ -250,6 +254,7 @@ daemon_connect(Daemon *self, unsigned *ret_generation)
         lock(&self->lock);
         self->opening = false;
         self->conn = conn;
+        self->n_given_up = conn != NULL ? 0 : self->n_given_up;
         wake_all(&self->changed);
     }
     if (self->conn != NULL) {
@@ -796,7 +801,10 @@ attempt(Call *call, Answer *answer, GError **error)
         set_error(call, NULL, error);
         return false;
     }
-    if (call->kind == CALL_GREET) {
+    lock(&call->lock);
+    bool is_wanted = !call->left_behind;
+    unlock(&call->lock);
+    if (call->kind == CALL_GREET || !is_wanted) { /* a stop that comes late could hit a new life */
         done = true;
     } else if (call->kind == CALL_LIST) {
         answer->guests = list_guests(call, conn, error);
@@ -936,15 +944,33 @@ leave_behind(Call *call)
     }
 }
 
+/* A host that dies while it is connected to never answers, and libvirt waits for ever. Each time
+ * threads are left behind, so each time takes twice as long. */
+static bool
+is_given_up(const MskLibvirtOptions *options, Daemon *daemon, unsigned *ret_n)
+{
+    int64_t patience_us = (int64_t) options->call_timeout_ms * 1000 * OPEN_TIMEOUTS;
+
+    lock(&daemon->lock);
+    bool given_up = daemon->opening && g_get_monotonic_time() - daemon->opening_mono_us >
+                                           patience_us << MIN(daemon->n_given_up, 16u);
+    *ret_n = daemon->n_given_up + 1;
+    unlock(&daemon->lock);
+    return given_up;
+}
+
 static Daemon *
 find_daemon(MskLibvirt *self, const char *uri)
 {
+    unsigned n_given_up = 0;
+
     lock(&self->lock);
     Daemon *daemon = g_hash_table_lookup(self->daemons, uri);
 
-    if (daemon == NULL) {
+    if (daemon == NULL || is_given_up(&self->options, daemon, &n_given_up)) {
         daemon = daemon_new(uri);
-        g_hash_table_insert(self->daemons, daemon->uri, daemon);
+        daemon->n_given_up = n_given_up;
+        g_hash_table_replace(self->daemons, daemon->uri, daemon);
     }
     atomic_fetch_add(&daemon->refs, 1);
     unlock(&self->lock);
@@ -1091,7 +1117,7 @@ void
 msk_libvirt_free(MskLibvirt *self)
 {
     GHashTableIter iter;
-    void *uri = NULL;
+    void *daemon = NULL;
 
     if (self == NULL) {
         return;
@@ -1099,8 +1125,10 @@ msk_libvirt_free(MskLibvirt *self)
     /* Good-bye is a call, too: a daemon that hangs must not hold up our end. */
     self->options.call_timeout_ms = MIN(self->options.call_timeout_ms, GOOD_BYE_TIMEOUT_MS);
     g_hash_table_iter_init(&iter, self->daemons);
-    while (g_hash_table_iter_next(&iter, &uri, NULL)) {
-        (void) make_call(self, CALL_HANG_UP, uri, "", NULL, NULL, NULL); /* or it is left behind */
+    while (g_hash_table_iter_next(&iter, NULL, &daemon)) {
+        atomic_fetch_add(&((Daemon *) daemon)->refs, 1);
+        /* Or it is left behind. */
+        (void) call_daemon(&self->options, CALL_HANG_UP, daemon, "", NULL, NULL, NULL);
     }
     g_hash_table_unref(self->daemons);
     clear_lock(&self->lock, NULL);

@@ -11,7 +11,7 @@
  * deadline passes leaves it behind and drops the connection. While two calls to a daemon are left
  * behind, further ones fail at once: a daemon that hangs holds up neither its callers for long nor
  * those of other daemons. A connection is opened when it is first needed, kept, and opened anew
- * after the daemon was restarted.
+ * after the daemon was restarted, or when opening it has taken far too long.
  *
  * Connections to other machines are probed while idle, through the default main context. Local
  * ones are not: an idle program sleeps.

@@ -173,6 +173,31 @@ test_daemon_hangs(Fixture *self, const void *data)
     g_test_fail_printf("the calls left behind never ended");
 }
 
+/* Its host has died while it was connected to, and is back. */
+static void
+test_opening_never_ends(Fixture *self, const void *data)
+{
+    g_autofree char *path = g_build_filename(self->dir, "silent", NULL);
+    g_autofree char *uri = g_strdup_printf("qemu+unix:///system?mode=legacy&socket=%s", path);
+    int fd = listen_silently(path);
+    bool hangs = true;
+
+    (void) data;
+    for (unsigned i = 0; hangs && i < PATIENCE_MS / 20; i++) {
+        g_autoptr(GError) error = NULL;
+
+        g_assert_null(msk_libvirt_get_domain(self->libvirt, uri, UUID, &error));
+        hangs = strstr(error->message, "answer") != NULL;
+        if (i == 1) {
+            g_assert_true(hangs);
+            g_assert_cmpint(g_unlink(path), ==, 0); /* a new attempt is refused at once */
+        }
+        g_usleep(20000);
+    }
+    g_assert_false(hangs);
+    g_assert_cmpint(close(fd), ==, 0);
+}
+
 static void
 test_map_state(void)
 {
@@ -299,6 +324,8 @@ main(int argc, char **argv)
                test_daemon_away, tear_down);
     g_test_add("/libvirt_domain/daemon_hangs", Fixture, GUINT_TO_POINTER(HANG_MS), set_up,
                test_daemon_hangs, tear_down);
+    g_test_add("/libvirt_domain/opening_never_ends", Fixture, GUINT_TO_POINTER(HANG_MS / 2), set_up,
+               test_opening_never_ends, tear_down);
     g_test_add_func("/libvirt_domain/map_state", test_map_state);
     g_test_add_func("/libvirt_domain/parse_metadata", test_parse_metadata);
     g_test_add_func("/libvirt_domain/list_disks", test_list_disks);
