@@ -8,7 +8,7 @@ import pytest
 
 from kit.fencing import SECRET, Agents
 from kit.host import wait_until
-from kit.recovery_site import cloud_site
+from kit.recovery_site import HOST_GONE, cloud_site
 
 DEAD, RESERVED = "cmp1", "cmp3"
 
@@ -102,6 +102,16 @@ def test_each_way_leaves_a_host_that_lived_until_it_was_fenced(site, guest, meth
         assert nova.services()[RESERVED]["status"] == ("enabled" if used else "disabled")
     finally:
         nova.call("PUT", f"/os-services/{reserve['id']}", {"status": "enabled"})
+    remove(site, segment)
+
+
+def test_a_guest_that_nova_found_dead_runs_after_its_evacuation(site, guest):
+    """As when its host was back for a moment."""
+    segment = site.segment_of("auto", DEAD, "cmp2")
+    site.nova.crash(DEAD, guest)
+    site.nova.kill_host(DEAD)
+    site.finish(site.post("COMPUTE_HOST", DEAD, {**HOST_GONE, "fenced": True}))
+    check_rescued(site.nova, guest)
     remove(site, segment)
 
 

@@ -153,6 +153,12 @@ class Nova:
         if (said := self._order("adopt", host, *guests)) != "ok":
             raise KitError(f"nova-compute of {host}: {said}")
 
+    def crash(self, host, guest):
+        """A guest dies; returns once Nova shows it as stopped."""
+        if (said := self._order("crash", host, guest)) != "ok":
+            raise KitError(f"nova-compute of {host}: {said}")
+        wait_until(lambda: self.server(guest)["status"] == "SHUTOFF", 120, "its stop", 0.3)
+
     def add_host(self, name):
         """One more compute host; returns once it takes guests."""
         self.start_host(name)

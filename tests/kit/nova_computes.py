@@ -4,9 +4,9 @@
 
     nova_computes.py SOCKET HOST... -- --config-file nova.conf
 
-Each connection to the UNIX socket is one order: "list", "kill HOST", "start HOST", or "adopt HOST
-GUEST...", for guests that only the database has. A killed host sends no heartbeat and takes no
-work, and its guests are gone, as after a power cut.
+Each connection to the UNIX socket is one order: "list", "kill HOST", "start HOST", "crash HOST
+GUEST", or "adopt HOST GUEST...", for guests that only the database has. A killed host sends no
+heartbeat and takes no work, and its guests are gone, as after a power cut.
 """
 import os
 import shlex
@@ -24,7 +24,7 @@ from nova import config, objects, service, utils
 from nova.compute import power_state, rpcapi
 from nova.conductor import rpcapi as conductor
 from nova.objects import base
-from nova.virt import fake
+from nova.virt import event, fake
 from oslo_log import log
 from oslo_privsep import priv_context
 
@@ -70,6 +70,14 @@ def adopt(host, *guests):
     return "ok"
 
 
+def crash(host, guest):
+    """A guest is off, and its host notices that."""
+    manager = RUNNING[host].manager
+    manager.driver.instances[guest].state = power_state.SHUTDOWN
+    manager.handle_lifecycle_event(event.LifecycleEvent(guest, event.EVENT_LIFECYCLE_STOPPED))
+    return "ok"
+
+
 def obey(connection):
     """Reads one order, follows it, answers."""
     with connection:
@@ -78,7 +86,7 @@ def obey(connection):
             if order == "list":
                 said = " ".join(sorted(name for name, made in RUNNING.items() if made))
             else:
-                said = {"start": start, "kill": kill, "adopt": adopt}[order](*names)
+                said = {"start": start, "kill": kill, "adopt": adopt, "crash": crash}[order](*names)
         except BaseException as error:  # whoever asked has to hear of it
             traceback.print_exc()
             said = f"failed: {error}"
