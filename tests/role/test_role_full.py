@@ -137,7 +137,7 @@ def test_fencing_that_others_have_set_up_stays(deployed):
     compute.run([*fencing, "--update", "false"])
     compute.run(["cibadmin", "--delete", "--scope", "resources", "--xml-text", device])
     assert kept == "true"
-    assert "Fencing stays as you have set it up, with by-hand" in play.text
+    assert "What you have set up for fencing stays: by-hand" in play.text
 
 
 def test_a_cluster_that_others_keep_is_only_asked(deployed):

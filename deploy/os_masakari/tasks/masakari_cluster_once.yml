@@ -138,7 +138,7 @@
     msg: >-
       {{ _masakari_unfenced | join(', ') }}: no masakari_fence_device.
       {{ (_masakari_others | length > 0) | ternary(
-        'Fencing stays as you have set it up, with ' ~ _masakari_others | join(', ') ~ '. When a host dies that none of these turns off,',
+        'What you have set up for fencing stays: ' ~ _masakari_others | join(', ') ~ '. When a host dies that none of these turns off,',
         'When such a host dies,') }}
       {{ masakari_evacuate_without_fencing | bool | ternary(
         'its servers are started elsewhere though nobody has confirmed that it is off',

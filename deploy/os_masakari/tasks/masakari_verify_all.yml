@@ -1,20 +1,22 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
+#
+# The last host of the play gets here, mostly a compute host. What is checked follows the variables of the first control host.
 
 - name: See a server come back
   masakari_canary:
-    image: "{{ masakari_canary.image }}"
-    flavor: "{{ masakari_canary.flavor }}"
-    network: "{{ masakari_canary.network | default('') }}"
+    image: "{{ _masakari_canary.image }}"
+    flavor: "{{ _masakari_canary.flavor }}"
+    network: "{{ _masakari_canary.network | default('') }}"
   delegate_to: "{{ masakari_service_setup_host }}"
   vars:
     ansible_python_interpreter: "{{ masakari_service_setup_host_python_interpreter }}"
-  when: masakari_canary | length > 0
+  when: _masakari_canary | length > 0
 
 # As root, who may ask Pacemaker where the control hosts are its members.
 - name: Ask whether the deployment is ready for a host to die
   ansible.builtin.command:
-    argv: "{{ _masakari_doctor }}"
+    argv: "{{ hostvars[_masakari_first_play_host]['_masakari_findings']['cmd'] | default(_masakari_doctor) }}"
   delegate_to: "{{ _masakari_first_play_host }}"
   register: _masakari_readiness
   changed_when: false
@@ -27,6 +29,6 @@
     _masakari_doubts: >-
       {{
         _masakari_readiness.stdout_lines | reject('match', 'OK ') | list
-          + (masakari_canary | length == 0) | ternary(['No server was seen to come back: masakari_canary names no image and flavor.'], [])
+          + (_masakari_canary | length == 0) | ternary(['No server was seen to come back: masakari_canary names no image and flavor.'], [])
       }}
   when: _masakari_doubts | length > 0

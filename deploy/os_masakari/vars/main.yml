@@ -29,6 +29,7 @@ _masakari_restartable: >-
   {{ names }}
 
 _masakari_doctor: "{{ [masakari_bin ~ '/masakari-status'] + masakari_config_options | split + ['doctor'] + masakari_doctor_arguments | map('string') }}"
+_masakari_canary: "{{ hostvars[_masakari_first_play_host]['masakari_canary'] | default(masakari_canary) }}"
 
 # --check has nothing to compare a file with in a directory that it would make.
 _masakari_is_new_in_check: "{{ ansible_check_mode and (_masakari_directories | default({'changed': false})) is changed }}"
