@@ -23,6 +23,7 @@
 /* One daemon. Shared by the callers and the calls left behind; @lock covers what follows it. */
 typedef struct {
     atomic_uint refs;
+    atomic_bool given_up; /* another one has its URI */
     char *uri;
     pthread_mutex_t lock;
     pthread_cond_t changed; /* a slot became free, or opening ended */
@@ -789,6 +790,16 @@ act(const Call *call, virDomainPtr domain, Answer *answer)
     g_assert_not_reached();
 }
 
+/* Then nothing more is done for it: a stop that comes late could hit a new life of the domain. */
+static bool
+is_left_behind(Call *call)
+{
+    lock(&call->lock);
+    bool left_behind = call->left_behind;
+    unlock(&call->lock);
+    return left_behind;
+}
+
 /* Returns: whether it went through. */
 static bool
 attempt(Call *call, Answer *answer, GError **error)
@@ -801,10 +812,7 @@ attempt(Call *call, Answer *answer, GError **error)
         set_error(call, NULL, error);
         return false;
     }
-    lock(&call->lock);
-    bool is_wanted = !call->left_behind;
-    unlock(&call->lock);
-    if (call->kind == CALL_GREET || !is_wanted) { /* a stop that comes late could hit a new life */
+    if (call->kind == CALL_GREET || is_left_behind(call)) {
         done = true;
     } else if (call->kind == CALL_LIST) {
         answer->guests = list_guests(call, conn, error);
@@ -821,7 +829,7 @@ attempt(Call *call, Answer *answer, GError **error)
             g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "instance %s runs at %s", call->uuid,
                         call->daemon->uri);
         } else {
-            done = domain != NULL && act(call, domain, answer);
+            done = domain != NULL && (is_left_behind(call) || act(call, domain, answer));
         }
     }
     if (!done && *error == NULL) {
@@ -952,11 +960,11 @@ is_given_up(const MskLibvirtOptions *options, Daemon *daemon, unsigned *ret_n)
     int64_t patience_us = (int64_t) options->call_timeout_ms * 1000 * OPEN_TIMEOUTS;
 
     lock(&daemon->lock);
-    bool given_up = daemon->opening && g_get_monotonic_time() - daemon->opening_mono_us >
-                                           patience_us << MIN(daemon->n_given_up, 16u);
+    daemon->given_up = daemon->opening && g_get_monotonic_time() - daemon->opening_mono_us >
+                                              patience_us << MIN(daemon->n_given_up, 16u);
     *ret_n = daemon->n_given_up + 1;
     unlock(&daemon->lock);
-    return given_up;
+    return daemon->given_up;
 }
 
 static Daemon *
@@ -1048,7 +1056,7 @@ greet(void *data)
     g_autofree char *told = NULL;
 
     /* Once only this thread knows the daemon, whoever wanted it is gone. */
-    while (atomic_load(&self->daemon->refs) > 1) {
+    while (atomic_load(&self->daemon->refs) > 1 && !self->daemon->given_up) {
         g_autoptr(GError) error = NULL;
 
         atomic_fetch_add(&self->daemon->refs, 1);
