@@ -428,6 +428,7 @@ static bool
 is_wanted_on(MskRecovery *recovery, MskEvacuation *self)
 {
     g_autoptr(GPtrArray) actions = NULL;
+    unsigned n_tries = 0;
     bool again = true;
 
     while (again) {
@@ -438,15 +439,18 @@ is_wanted_on(MskRecovery *recovery, MskEvacuation *self)
         actions = msk_compute_list_actions(recovery->context->compute, &call, self->uuid, &error);
         if (actions != NULL) { /* else a slow Nova is never asked to evacuate it */
             self->fresh_us += msk_now_us() - asked_us;
+        } else if (error->code == MSK_ERROR_UNAVAILABLE) {
+            self->fresh_us = MIN(self->fresh_us, msk_now_us()); /* no request rests on a guess */
         }
         again = actions == NULL && error->code == MSK_ERROR_UNAVAILABLE &&
-                msk_recovery_pause(recovery, POLL_US);
+                msk_now_us() < self->deadline_us &&
+                msk_recovery_back_off(recovery, &n_tries, &call, error);
     }
     if (actions == NULL) {
         return false;
     }
     return is_being_stopped(self->server)
-               ? msk_owner_wish(actions, true, 0, 0) != MSK_OWNER_STOPPED_IT
+               ? msk_owner_wish(actions, true, &(MskReportTime){0}) != MSK_OWNER_STOPPED_IT
                : msk_was_found_dead_since(
                      actions, recovery->claim->notification->generated_time_us - MSK_CLOCKS_US);
 }
@@ -459,9 +463,13 @@ remember(MskRecovery *recovery, MskEvacuation *self)
     bool is_off = is_being_stopped(server) ||
                   (server->vm_state == MSK_VM_STOPPED && !is_being_started(server));
 
-    /* A reset or a failed evacuation has put it in error, and hides how it was. */
-    if (self->found &&
-        (self->found_us == self->read_us || (server->vm_state == MSK_VM_ERROR && !is_off))) {
+    if (self->found && self->found_us == self->read_us) {
+        return;
+    }
+    /* A reset or a failed evacuation has put it in error, and hides how it was. Nova starts such a
+     * one, as it does one that was busy. */
+    if (self->found && server->vm_state == MSK_VM_ERROR && !is_off) {
+        self->found_busy = self->found_busy || self->found_state == MSK_VM_STOPPED;
         return;
     }
     self->found = true;
@@ -776,7 +784,8 @@ stop_unless_started(const MskEvacuationContext *context, MskEvacuation *self, bo
     }
     self->fresh_us =
         MAX(self->fresh_us, msk_now_us() + SLOW_US); /* else a slow Nova is never asked */
-    MskOwnerWish wish = msk_owner_wish(actions, true, self->start_time_us, MSK_CLOCKS_US);
+    MskOwnerWish wish = msk_owner_wish(
+        actions, true, &(MskReportTime){.us = self->start_time_us, .differ_us = MSK_CLOCKS_US});
 
     if (wish == MSK_OWNER_STARTED_IT || wish == MSK_OWNER_MAY_HAVE_STARTED_IT) {
         succeed(self);

@@ -41,6 +41,7 @@ typedef struct {
     bool live_truth;    /* of the compute driver */
     bool was_migrating; /* a live migration is the last thing that was done to it */
     bool stop_refused;  /* somebody else was stopping it, or has stopped it */
+    MskReportTime report;
     MskOtherReports others;
     char *failure; /* (nullable) of the last request that failed, since one succeeded */
 
@@ -51,10 +52,10 @@ typedef struct {
     bool stopped_before; /* an earlier attempt of this recovery may have stopped it */
     bool started_before; /* an earlier one saw it off, and was to start it */
 
-    unsigned n_polls;    /* in the present phase */
-    int64_t deadline_us; /* of the phase */
-    int64_t begun_us;
+    unsigned n_polls;     /* in the present phase */
+    int64_t deadline_us;  /* of the phase */
     bool was_busy;        /* Nova had a task for it while the restart was decided on */
+    bool was_starting;    /* Nova was seen to start it, whatever the clocks say of that */
     int64_t settled_us;   /* when libvirt will have noticed what the monitor saw */
     int64_t noticed_us;   /* when Nova will have noticed whether it runs; 0: not needed */
     int64_t decided_us;   /* when a restart was decided on */
@@ -292,7 +293,8 @@ on_unknown(Instance *self)
             ? NULL
             : msk_compute_list_actions(recovery->context->compute, &call, self->uuid, NULL);
 
-    if (actions != NULL && msk_owner_wish(actions, true, 0, 0) == MSK_OWNER_DELETED_IT) {
+    if (actions != NULL &&
+        msk_owner_wish(actions, true, &(MskReportTime){0}) == MSK_OWNER_DELETED_IT) {
         return leave_alone(self, MSK_RESTART_DELETED);
     }
     return fail(self, "the cloud does not know the instance");
@@ -338,18 +340,29 @@ read_server(Instance *self)
 
 /* ---- what was done since the report ------------------------------------------------------ */
 
-/* Whether much may have happened since the report was made. Clocks may differ: where two of them
- * agree on a short time, the third may know better. */
-static bool
-is_report_old(const Instance *self)
+/* The clocks are trusted when the monitor's, the database's and ours agree that the report is
+ * fresh. */
+static MskReportTime
+report_time(const MskRecovery *recovery)
 {
-    const MskClaim *claim = self->recovery->claim;
+    const MskClaim *claim = recovery->claim;
     int64_t generated_us = claim->notification->generated_time_us;
+    bool is_fresh = claim->attempt == 1 && !claim->taken_over && claim->waited_us <= FRESH_US &&
+                    ABS(claim->notification->meta.created_at_us - generated_us) <= FRESH_US &&
+                    ABS(g_get_real_time() - generated_us) <= FRESH_US;
 
-    return claim->attempt > 1 || claim->taken_over || claim->waited_us > FRESH_US ||
-           ABS(claim->notification->meta.created_at_us - generated_us) > FRESH_US ||
-           ABS(g_get_real_time() - generated_us) > FRESH_US ||
-           self->read_us - self->begun_us > FRESH_US;
+    return (MskReportTime){.us = generated_us,
+                           .differ_us = is_fresh ? FRESH_US : MSK_CLOCKS_US,
+                           .of_hang = recovery->triage.incident != MSK_INCIDENT_DOWN};
+}
+
+static bool
+is_being_started(const MskServer *server)
+{
+    const char *task = server->task_state;
+
+    return task != NULL && (strcmp(task, "powering-on") == 0 || g_str_has_prefix(task, "reboot") ||
+                            g_str_has_prefix(task, "rebuild") || g_str_has_prefix(task, "resize"));
 }
 
 /* Whether the report is about a QEMU that it has left behind. Returns: false when the recovery is
@@ -385,11 +398,9 @@ read_wish(Instance *self, const MskServer *server, MskOwnerWish *ret)
     bool has_run_since = server != NULL && server->vm_state == MSK_VM_ACTIVE &&
                          server->task_state == NULL && !server->locked;
     bool stopped_by_us = self->stop_requested || self->stopped_before || has_run_since;
-    int64_t reported_us = recovery->claim->notification->generated_time_us;
-    /* A guest that hangs looks the same however long one waits: there the clocks are trusted as far
-     * as they can be. */
-    bool hangs = recovery->triage.incident != MSK_INCIDENT_DOWN;
-    int64_t differ_us = hangs && !is_report_old(self) ? FRESH_US : MSK_CLOCKS_US;
+    bool was_started = self->was_starting && server != NULL && server->task_state == NULL;
+    /* A guest that hangs looks the same however long one waits: there the clocks are trusted. */
+    int64_t evacuated_us = self->report.us - (self->report.of_hang ? 0 : MSK_CLOCKS_US);
 
     for (;;) {
         MskComputeCall call = msk_recovery_read(recovery);
@@ -401,13 +412,13 @@ read_wish(Instance *self, const MskServer *server, MskOwnerWish *ret)
             self->was_migrating =
                 actions->len > 0 &&
                 g_strcmp0(((MskServerAction *) actions->pdata[0])->name, "live-migration") == 0;
-            *ret = msk_owner_wish(actions, stopped_by_us, reported_us, differ_us);
+            *ret = msk_owner_wish(actions, stopped_by_us, &self->report);
             if (*ret == MSK_OWNER_STOPPED_IT &&
                 recovery->context->settings->restart_stopped_instances) {
                 *ret = MSK_OWNER_WANTS_IT;
             }
             if (*ret == MSK_OWNER_WANTS_IT &&
-                msk_was_evacuated_since(actions, reported_us - (hangs ? 0 : differ_us))) {
+                (was_started || msk_was_evacuated_since(actions, evacuated_us))) {
                 *ret = MSK_OWNER_MAY_HAVE_STARTED_IT;
             }
             return true;
@@ -543,6 +554,7 @@ is_to_be_restarted(Instance *self)
             return false;
         }
         self->was_busy = self->was_busy || server->task_state != NULL;
+        self->was_starting = self->was_starting || is_being_started(server);
         if (!decide(self, server, &restart)) {
             return false;
         }
@@ -632,6 +644,9 @@ request_stop(Instance *self, const MskServer *server)
         self->decided_us = 0; /* somebody does something else with it: decide anew */
         msk_recovery_log(recovery, TASK_STOP, 0.0, "Conflict when stopping instance: %s",
                          self->uuid);
+    }
+    if (call.effect_unknown && !self->live_truth) {
+        self->decided_us = 0; /* it may have been off, and its owner may have started it since */
     }
     /* Whoever turned it off meanwhile, it was not this request. */
     self->stop_requested = stopped_before || self->stop_unsure || call.effect_unknown;
@@ -898,7 +913,7 @@ begin(Instance *self)
         return false;
     }
     load_state(self);
-    self->begun_us = msk_now_us();
+    self->report = report_time(recovery);
     self->deadline_us = msk_now_us() + recovery->context->settings->wait_period_after_power_off_us;
     if (self->phase != PHASE_STOPPING) {
         return msk_other_reports_read(recovery, &self->others);

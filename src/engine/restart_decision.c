@@ -23,11 +23,11 @@ msk_was_evacuated_since(const GPtrArray *actions, int64_t since_us)
 }
 
 MskOwnerWish
-msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, int64_t reported_us, int64_t differ_us)
+msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, const MskReportTime *report)
 {
     static const char *const stops[] = {"stop",    "shelve", "shelveOffload",
                                         "suspend", "pause",  NULL};
-    /* Each gives the instance a new QEMU. */
+    /* Each gives the instance a new QEMU. A guest that hangs goes on hanging in a migrated one. */
     static const char *const starts[] = {"start",   "reboot",       "rebuild",        "resume",
                                          "unpause", "unshelve",     "restore",        "resize",
                                          "migrate", "revertResize", "live-migration", NULL};
@@ -47,15 +47,18 @@ msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, int64_t reported_us
         if (is_one_of(action->name, stops)) {
             return action->ours && stopped_by_us ? MSK_OWNER_WANTS_IT : MSK_OWNER_STOPPED_IT;
         }
-        if (!is_one_of(action->name, starts)) {
+        if (!is_one_of(action->name, starts) ||
+            (report->of_hang && g_strcmp0(action->name, "live-migration") == 0)) {
             continue;
         }
-        /* A start waits for as long as nova-compute is away. */
-        if (MAX(action->start_us, action->done_us) < reported_us - differ_us) {
+        /* A start waits for as long as nova-compute is away, and the server is down until then. */
+        int64_t started_us = MAX(action->start_us, report->of_hang ? 0 : action->done_us);
+
+        if (started_us < report->us - report->differ_us) {
             return MSK_OWNER_WANTS_IT;
         }
-        return action->start_us > reported_us + differ_us ? MSK_OWNER_STARTED_IT
-                                                          : MSK_OWNER_MAY_HAVE_STARTED_IT;
+        return action->start_us > report->us + report->differ_us ? MSK_OWNER_STARTED_IT
+                                                                 : MSK_OWNER_MAY_HAVE_STARTED_IT;
     }
     return MSK_OWNER_WANTS_IT;
 }
@@ -63,7 +66,7 @@ msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, int64_t reported_us
 bool
 msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us)
 {
-    if (msk_owner_wish(actions, false, 0, 0) == MSK_OWNER_STOPPED_IT) {
+    if (msk_owner_wish(actions, false, &(MskReportTime){0}) == MSK_OWNER_STOPPED_IT) {
         return false;
     }
     for (unsigned i = 0; i < actions->len; i++) {

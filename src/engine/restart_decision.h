@@ -23,15 +23,19 @@ typedef enum {
     MSK_OWNER_MAY_HAVE_STARTED_IT, /* the clocks leave it open whether that was after the report */
 } MskOwnerWish;
 
+typedef struct {
+    int64_t us;        /* when the report was generated, by the monitor's clock */
+    int64_t differ_us; /* by how much Nova's clock may differ from that */
+    bool of_hang;      /* it says that the guest or a disk hangs, not that its process has ended */
+} MskReportTime;
+
 /**
  * msk_owner_wish:
  * @actions: (element-type MskServerAction) the last one first.
  * @stopped_by_us: whether a stop with our own credentials was a recovery's.
- * @reported_us: when the report was generated, by the monitor's clock.
- * @differ_us: by how much Nova's clock may differ from that.
  */
-MskOwnerWish msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, int64_t reported_us,
-                            int64_t differ_us);
+MskOwnerWish msk_owner_wish(const GPtrArray *actions, bool stopped_by_us,
+                            const MskReportTime *report);
 
 /** msk_was_found_dead_since: whether an instance that is off is so because nova-compute has found
  *  it dead since then, and nobody has asked for a stop. */

@@ -62,8 +62,10 @@ test_what_its_owner_wants(void)
                                         .start_us = one->at_s * S};
             g_ptr_array_add(actions, action);
         }
-        g_assert_cmpint(msk_owner_wish(actions, cases[i].stopped_by_us, REPORTED_US, MSK_CLOCKS_US),
-                        ==, cases[i].wish);
+        g_assert_cmpint(
+            msk_owner_wish(actions, cases[i].stopped_by_us,
+                           &(MskReportTime){.us = REPORTED_US, .differ_us = MSK_CLOCKS_US}),
+            ==, cases[i].wish);
     }
 }
 

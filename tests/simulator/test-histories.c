@@ -271,6 +271,20 @@ database_fails(G_GNUC_UNUSED void *data)
 }
 
 static void
+hosts_are_full(G_GNUC_UNUSED void *data)
+{
+    sim_log("no host has room");
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        cloud.hosts[i].full = true;
+    }
+    sim_sleep(seconds(250));
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        cloud.hosts[i].full = false;
+    }
+    sim_log("the hosts have room again");
+}
+
+static void
 owner_stops(G_GNUC_UNUSED void *data)
 {
     sim_stop(any_server());
@@ -320,7 +334,7 @@ static void (*const deeds[])(void *data) = {
     bus_fails,      nova_fails,     database_fails,    owner_stops,
     cell_fails,     owner_starts,   owner_starts,      owner_deletes,
     owner_rebuilds, owner_resizes,  operator_migrates, operator_migrates,
-    owner_reboots,
+    owner_reboots,  hosts_are_full,
 };
 
 /* ---- a history --------------------------------------------------------------------------- */
