@@ -342,8 +342,10 @@ free_evacuation(void *data)
     msk_evacuation_free(data);
 }
 
-GPtrArray *
-msk_evacuations_load(MskRecovery *recovery, int64_t *ret_age_us)
+static GPtrArray *
+load(MskRecovery *recovery,
+     MskStoreResult (*list)(MskStore *, const char *, GPtrArray **, GError **), const char *of,
+     int64_t *ret_age_us)
 {
     g_autoptr(GPtrArray) stored = NULL;
     g_autoptr(GPtrArray) evacuations = g_ptr_array_new_with_free_func(free_evacuation);
@@ -351,8 +353,7 @@ msk_evacuations_load(MskRecovery *recovery, int64_t *ret_age_us)
     MskStoreResult result = MSK_STORE_DONE;
 
     do {
-        result = msk_store_moves_list(recovery->context->store, recovery->claim->notification->uuid,
-                                      &stored, &error);
+        result = list(recovery->context->store, of, &stored, &error);
     } while (msk_recovery_store_again(recovery, result, &error));
     if (result != MSK_STORE_DONE) {
         return NULL;
@@ -365,6 +366,20 @@ msk_evacuations_load(MskRecovery *recovery, int64_t *ret_age_us)
         *ret_age_us = MIN(*ret_age_us, one->age_us);
     }
     return g_steal_pointer(&evacuations);
+}
+
+GPtrArray *
+msk_evacuations_load(MskRecovery *recovery, int64_t *ret_age_us)
+{
+    return load(recovery, msk_store_moves_list, recovery->claim->notification->uuid, ret_age_us);
+}
+
+GPtrArray *
+msk_evacuations_load_unfinished(MskRecovery *recovery)
+{
+    int64_t unused_us = 0;
+
+    return load(recovery, msk_store_moves_list_unfinished, recovery->host->name, &unused_us);
 }
 
 static void

@@ -85,6 +85,10 @@ MskEvacuation *msk_evacuation_load(const MskStoredMove *stored);
  */
 GPtrArray *msk_evacuations_load(MskRecovery *recovery, int64_t *ret_age_us);
 
+/** msk_evacuations_load_unfinished: the same for those from the recovery's host that have failed or
+ *  not ended, of any notification. */
+GPtrArray *msk_evacuations_load_unfinished(MskRecovery *recovery);
+
 /** msk_evacuation_set_server: @server: (nullable) as it was when it was planned; its migrations
  * were read before. NULL: not known. */
 void msk_evacuation_set_server(MskEvacuation *self, const MskServer *server, int64_t read_us);

@@ -10,7 +10,8 @@
 
 typedef struct {
     MskRecovery *recovery;
-    GPtrArray *evacuations; /* MskEvacuation, those of earlier rounds first */
+    GPtrArray *evacuations;      /* MskEvacuation, those of earlier rounds first */
+    const GPtrArray *unfinished; /* (nullable) MskEvacuation, also of other reports of the host */
     unsigned round;
 } Plan;
 
@@ -80,17 +81,11 @@ compare_candidates(const void *a, const void *b)
     return strcmp(left->server->uuid, right->server->uuid);
 }
 
-/* Whether a server was in error before its host failed: then it was not a failed evacuation that
- * put it there. */
+/* Whether the last thing that was done to a server was to evacuate it. */
 static bool
-was_in_error(const Plan *self, const MskServer *server)
+was_evacuated_last(const Plan *self, const MskServer *server)
 {
-    const MskEvacuation *evacuation = msk_evacuations_find(self->evacuations, server->uuid);
     MskComputeCall call = msk_recovery_read(self->recovery);
-
-    if (evacuation != NULL && evacuation->found) {
-        return evacuation->found_state == MSK_VM_ERROR;
-    }
     g_autoptr(GPtrArray) actions =
         msk_compute_list_actions(self->recovery->context->compute, &call, server->uuid, NULL);
 
@@ -98,10 +93,40 @@ was_in_error(const Plan *self, const MskServer *server)
         const char *name = ((const MskServerAction *) g_ptr_array_index(actions, i))->name;
 
         if (g_strcmp0(name, "lock") != 0 && g_strcmp0(name, "unlock") != 0) {
-            return g_strcmp0(name, "evacuate") != 0;
+            return g_strcmp0(name, "evacuate") == 0;
         }
     }
-    return false; /* not known: better evacuated than forgotten */
+    return true; /* not known: better evacuated than forgotten */
+}
+
+/* Returns: (nullable) the evacuation that has left a server on its host, and knows how it was
+ * before: of this recovery, or of the one for an earlier report of the host. */
+static const MskEvacuation *
+find_failed(const Plan *self, const MskServer *server)
+{
+    const MskEvacuation *ours = msk_evacuations_find(self->evacuations, server->uuid);
+
+    if (ours != NULL && ours->found) {
+        return ours->status <= MSK_EVACUATION_ONGOING || ours->status == MSK_EVACUATION_FAILED
+                   ? ours
+                   : NULL;
+    }
+    if (server->vm_state != MSK_VM_ERROR || self->unfinished == NULL) {
+        return NULL;
+    }
+    const MskEvacuation *other = msk_evacuations_find(self->unfinished, server->uuid);
+
+    return other != NULL && other->found && was_evacuated_last(self, server) ? other : NULL;
+}
+
+/* Whether a server was in error before its host failed: then it was not a failed evacuation that
+ * put it there. */
+static bool
+was_in_error(const Plan *self, const MskServer *server)
+{
+    const MskEvacuation *failed = find_failed(self, server);
+
+    return failed != NULL ? failed->found_state == MSK_VM_ERROR : !was_evacuated_last(self, server);
 }
 
 /* Returns: (transfer full) (element-type Candidate) in the order of their evacuation. */
@@ -163,7 +188,7 @@ new_evacuation(const Plan *self, const char *uuid, const char *name, const MskEv
     evacuation->name = g_strdup(name);
     evacuation->row = g_uuid_string_random();
     evacuation->round = self->round;
-    if (last != NULL && last->status == MSK_EVACUATION_FAILED) {
+    if (last != NULL) {
         evacuation->found = last->found;
         evacuation->found_state = last->found_state;
         evacuation->found_busy = last->found_busy;
@@ -252,8 +277,8 @@ add_evacuations(const Plan *self, const MskHostServers *host)
         if (evacuation == NULL || evacuation->status > MSK_EVACUATION_ONGOING) {
             bool is_stopped = g_strcmp0(server->task_state, "powering-off") == 0; /* since then */
 
-            evacuation =
-                new_evacuation(self, server->uuid, server->name, is_stopped ? NULL : evacuation);
+            evacuation = new_evacuation(self, server->uuid, server->name,
+                                        is_stopped ? NULL : find_failed(self, server));
             g_ptr_array_add(self->evacuations, evacuation);
         }
         evacuation->round = self->round; /* also of one that an earlier attempt left pending */
@@ -272,11 +297,25 @@ add_evacuations(const Plan *self, const MskHostServers *host)
     return chosen->len;
 }
 
+static bool
+is_any_in_error(const GPtrArray *servers)
+{
+    for (unsigned i = 0; i < servers->len; i++) {
+        if (((const MskServer *) g_ptr_array_index(servers, i))->vm_state == MSK_VM_ERROR) {
+            return true;
+        }
+    }
+    return false;
+}
+
 unsigned
 msk_evacuations_plan(MskRecovery *recovery, GPtrArray *evacuations, unsigned round,
                      const MskHostServers *host)
 {
-    const Plan self = {.recovery = recovery, .evacuations = evacuations, .round = round};
+    g_autoptr(GPtrArray) unfinished =
+        is_any_in_error(host->servers) ? msk_evacuations_load_unfinished(recovery) : NULL;
+    const Plan self = {
+        .recovery = recovery, .evacuations = evacuations, .unfinished = unfinished, .round = round};
 
     add_late_evacuations(&self, host->servers);
     go_on_with_others(&self);

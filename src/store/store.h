@@ -498,6 +498,11 @@ MskStoreResult msk_store_moves_save(MskStore *self, const MskClaimRef *ref, GPtr
  *  Returns: DONE. */
 MskStoreResult msk_store_moves_list(MskStore *self, const char *notification_uuid, GPtrArray **ret,
                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_moves_list_unfinished: the same for those from a host that have failed or not ended,
+ *  of any notification. */
+MskStoreResult msk_store_moves_list_unfinished(MskStore *self, const char *source_host,
+                                               GPtrArray **ret,
+                                               GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_host_failed: puts the host on maintenance; it is no reserved host any more. What the
  *  claim's notification ends as decides whether the next report of the host is taken, see
  *  msk_store_notification_create(). Returns: DONE, LOST. */

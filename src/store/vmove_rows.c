@@ -175,7 +175,8 @@ msk_store_moves_save(MskStore *self, const MskClaimRef *ref, GPtrArray *moves,
 }
 
 typedef struct {
-    const char *notification_uuid;
+    const char *where; /* (static) with one value */
+    const char *value;
     GPtrArray *moves;
 } List;
 
@@ -205,12 +206,13 @@ list_work(MskDb *db, void *data, GError **error)
         return MSK_STORE_FAILED;
     }
     g_clear_pointer(&list->moves, g_ptr_array_unref);
+    g_autofree char *sql = g_strconcat(
+        SELECT
+        ", m.state FROM vmoves t LEFT JOIN masakari_c_moves m ON m.vmove_uuid = t.uuid WHERE ",
+        list->where, " AND t.deleted = 0 ORDER BY t.id", NULL);
+
     list->moves =
-        msk_rows_read(db,
-                      SELECT ", m.state FROM vmoves t "
-                             "LEFT JOIN masakari_c_moves m ON m.vmove_uuid = t.uuid "
-                             "WHERE t.notification_uuid = ? AND t.deleted = 0 ORDER BY t.id",
-                      MSK_DB_ARGS(MSK_DB_T(list->notification_uuid)), read_move, free_move, error);
+        msk_rows_read(db, sql, MSK_DB_ARGS(MSK_DB_T(list->value)), read_move, free_move, error);
     for (unsigned i = 0; list->moves != NULL && i < list->moves->len; i++) {
         MskStoredMove *move = g_ptr_array_index(list->moves, i);
         const MskRowMeta *meta = &move->vmove->meta;
@@ -224,7 +226,18 @@ list_work(MskDb *db, void *data, GError **error)
 MskStoreResult
 msk_store_moves_list(MskStore *self, const char *notification_uuid, GPtrArray **ret, GError **error)
 {
-    List list = {.notification_uuid = notification_uuid};
+    List list = {.where = "t.notification_uuid = ?", .value = notification_uuid};
+    MskStoreResult result = msk_store_read(self, list_work, &list, error);
+
+    return msk_rows_hand_over_list(result, ret, list.moves);
+}
+
+MskStoreResult
+msk_store_moves_list_unfinished(MskStore *self, const char *source_host, GPtrArray **ret,
+                                GError **error)
+{
+    List list = {.where = "t.source_host = ? AND t.status IN ('ongoing', 'failed')",
+                 .value = source_host};
     MskStoreResult result = msk_store_read(self, list_work, &list, error);
 
     return msk_rows_hand_over_list(result, ret, list.moves);
