@@ -7,6 +7,11 @@
   hosts: masakari_engine
   gather_facts: true
   user: root
+  pre_tasks:
+    # OpenStack-Ansible keeps only the least of facts.
+    - name: Gather the addresses of the hosts
+      ansible.builtin.setup:
+        gather_subset: "!all,network"
   roles:
     - role: pacemaker_corosync
       vars:
