@@ -31,6 +31,7 @@ msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, const MskReportTime
     static const char *const starts[] = {"start",   "reboot",       "rebuild",        "resume",
                                          "unpause", "unshelve",     "restore",        "resize",
                                          "migrate", "revertResize", "live-migration", NULL};
+    bool is_off_by_us = false;
 
     for (unsigned i = 0; i < actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(actions, i);
@@ -45,7 +46,11 @@ msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, const MskReportTime
             return MSK_OWNER_DELETED_IT;
         }
         if (is_one_of(action->name, stops)) {
-            return action->ours && stopped_by_us ? MSK_OWNER_WANTS_IT : MSK_OWNER_STOPPED_IT;
+            if (!action->ours || !stopped_by_us) {
+                return MSK_OWNER_STOPPED_IT;
+            }
+            /* It may have followed the evacuation of a server that its owner had stopped. */
+            is_off_by_us = true;
         }
         if (!is_one_of(action->name, starts) ||
             (report->of_hang && g_strcmp0(action->name, "live-migration") == 0)) {
@@ -54,7 +59,7 @@ msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, const MskReportTime
         /* A start waits for as long as nova-compute is away, and the server is down until then. */
         int64_t started_us = MAX(action->start_us, report->of_hang ? 0 : action->done_us);
 
-        if (started_us < report->us - report->differ_us) {
+        if (is_off_by_us || started_us < report->us - report->differ_us) {
             return MSK_OWNER_WANTS_IT;
         }
         return action->start_us > report->us + report->differ_us ? MSK_OWNER_STARTED_IT

@@ -15,7 +15,7 @@ typedef struct {
 
 static const struct {
     const char *what;
-    Action actions[3];
+    Action actions[4];
     bool stopped_by_us;
     MskOwnerWish wish;
 } cases[] = {
@@ -29,6 +29,10 @@ static const struct {
      {{"stop", 'n', 1010}, {"stop", 'w', 10}},
      false,
      MSK_OWNER_WANTS_IT},
+    {"we stopped it again after its evacuation",
+     {{"stop", 'w', 1020}, {"evacuate", 'w', 1015}, {"stop", 'o', 1010}},
+     true,
+     MSK_OWNER_STOPPED_IT},
     {"the last thing counts", {{"start", 'o', 500}, {"stop", 'o', 400}}, false, MSK_OWNER_WANTS_IT},
     {"it was started since",
      {{"start", 'o', 1100}, {"stop", 'n', 1010}},

@@ -50,6 +50,7 @@ typedef struct {
     SimServer *server; /* (nullable) */
     const SimHost *host;
     SimIncident incident;
+    bool fenced; /* of a host: it was seen to be off then */
     int64_t happened_us;
     int64_t delay_us;
 } Report;
@@ -70,9 +71,10 @@ is_down(const Report *report)
 static char *
 post(const Report *report)
 {
-    return report->server != NULL ? sim_report_server(report->server, report->host,
-                                                      report->incident, report->happened_us)
-                                  : sim_report_host(report->host, false, report->happened_us);
+    return report->server != NULL
+               ? sim_report_server(report->server, report->host, report->incident,
+                                   report->happened_us)
+               : sim_report_host(report->host, report->fenced, report->happened_us);
 }
 
 /* What the API refuses is reported anew for as long as the server or host is down. */
@@ -104,6 +106,7 @@ report_soon(SimServer *server, const SimHost *host, SimIncident incident)
         Report report = {.server = server,
                          .host = host,
                          .incident = incident,
+                         .fenced = chance(0.5),
                          .happened_us = sim_now_us(),
                          .delay_us = chance(0.7) ? seconds(1) : seconds(600)};
 
@@ -356,10 +359,20 @@ set_up(void)
     }
     for (int i = 0; i < n_servers; i++) {
         g_autofree char *uuid = g_strdup_printf("server%d", i);
+        SimServer *server = sim_add_server(uuid, any_host(), MSK_VM_ACTIVE);
 
-        (void) sim_add_server(uuid, any_host(), chance(0.8) ? MSK_VM_ACTIVE : MSK_VM_STOPPED);
+        if (chance(0.2)) {
+            sim_stop(server);
+        }
     }
-    sim_begin("auto");
+    if (chance(0.3)) {
+        SimHost *spare = sim_add_host("spare");
+
+        spare->reserved = spare->disabled = true;
+        sim_begin(chance(0.5) ? "auto_priority" : "rh_priority");
+    } else {
+        sim_begin("auto");
+    }
     for (int i = g_rand_int_range(dice, 1, 4); i > 0; i--) {
         sim_start_engine(seconds(60) - MAX_CLOCK_US);
     }
