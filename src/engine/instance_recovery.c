@@ -52,8 +52,9 @@ typedef struct {
     bool stopped_before; /* an earlier attempt of this recovery may have stopped it */
     bool started_before; /* an earlier one saw it off, and was to start it */
 
-    unsigned n_polls;     /* in the present phase */
-    int64_t deadline_us;  /* of the phase */
+    unsigned n_polls;    /* in the present phase */
+    int64_t deadline_us; /* of the phase */
+    int64_t begun_us;
     bool was_busy;        /* Nova had a task for it while the restart was decided on */
     bool was_starting;    /* Nova was seen to start it, whatever the clocks say of that */
     int64_t settled_us;   /* when libvirt will have noticed what the monitor saw */
@@ -300,6 +301,15 @@ on_unknown(Instance *self)
     return fail(self, "the cloud does not know the instance");
 }
 
+static bool
+is_being_started(const MskServer *server)
+{
+    const char *task = server->task_state;
+
+    return task != NULL && (strcmp(task, "powering-on") == 0 || g_str_has_prefix(task, "reboot") ||
+                            g_str_has_prefix(task, "rebuild") || g_str_has_prefix(task, "resize"));
+}
+
 /* Returns: (transfer full) (nullable) its state now; NULL when the recovery is over. */
 static MskServer *
 read_server(Instance *self)
@@ -320,6 +330,7 @@ read_server(Instance *self)
         }
         if (server != NULL) {
             self->fresh_us = MAX(self->read_us + FRESH_US, msk_now_us() + SLOW_US);
+            self->was_starting = self->was_starting || is_being_started(server);
             return server;
         }
         if (error->code == MSK_ERROR_NOT_FOUND) {
@@ -354,15 +365,6 @@ report_time(const MskRecovery *recovery)
     return (MskReportTime){.us = generated_us,
                            .differ_us = is_fresh ? FRESH_US : MSK_CLOCKS_US,
                            .of_hang = recovery->triage.incident != MSK_INCIDENT_DOWN};
-}
-
-static bool
-is_being_started(const MskServer *server)
-{
-    const char *task = server->task_state;
-
-    return task != NULL && (strcmp(task, "powering-on") == 0 || g_str_has_prefix(task, "reboot") ||
-                            g_str_has_prefix(task, "rebuild") || g_str_has_prefix(task, "resize"));
 }
 
 /* Whether the report is about a QEMU that it has left behind. Returns: false when the recovery is
@@ -402,6 +404,9 @@ read_wish(Instance *self, const MskServer *server, MskOwnerWish *ret)
     /* A guest that hangs looks the same however long one waits: there the clocks are trusted. */
     int64_t evacuated_us = self->report.us - (self->report.of_hang ? 0 : MSK_CLOCKS_US);
 
+    if (self->read_us - self->begun_us > FRESH_US) { /* its owner has had the time to start it */
+        self->report.differ_us = MSK_CLOCKS_US;
+    }
     for (;;) {
         MskComputeCall call = msk_recovery_read(recovery);
         g_autoptr(GError) error = NULL;
@@ -554,7 +559,6 @@ is_to_be_restarted(Instance *self)
             return false;
         }
         self->was_busy = self->was_busy || server->task_state != NULL;
-        self->was_starting = self->was_starting || is_being_started(server);
         if (!decide(self, server, &restart)) {
             return false;
         }
@@ -703,6 +707,9 @@ stop_server(Instance *self)
         }
         if (is_late(self)) {
             return give_up(self);
+        }
+        if (!requested && server->task_state != NULL) {
+            self->decided_us = 0; /* somebody does something else with it: decide anew */
         }
         if (!has_task || requested || server->task_state != NULL) {
             if (!wait(self)) {
@@ -914,6 +921,7 @@ begin(Instance *self)
     }
     load_state(self);
     self->report = report_time(recovery);
+    self->begun_us = msk_now_us();
     self->deadline_us = msk_now_us() + recovery->context->settings->wait_period_after_power_off_us;
     if (self->phase != PHASE_STOPPING) {
         return msk_other_reports_read(recovery, &self->others);

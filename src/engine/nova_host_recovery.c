@@ -124,11 +124,12 @@ read_change(MskRecovery *recovery, const char *host)
 }
 
 /* Changes the compute service of @host until Nova has taken that.
+ * @gates: (nullable) of @host, if it has to be dead for this
  * @ret_down: (out) whether Nova takes the host for down since
  * @error: why Nova has not taken it in time; left alone when the recovery is stopped */
 static bool
-change_service(MskRecovery *recovery, const char *host, const MskServiceChange *change,
-               bool *ret_down, GError **error)
+change_service(MskRecovery *recovery, const char *host, MskSafetyGates *gates,
+               const MskServiceChange *change, bool *ret_down, GError **error)
 {
     MskCompute *compute = recovery->context->compute;
     int64_t deadline_us =
@@ -143,11 +144,18 @@ change_service(MskRecovery *recovery, const char *host, const MskServiceChange *
         if (!msk_recovery_may_change(recovery, &call)) {
             return false;
         }
-        msk_heartbeats_expect(recovery->context->heartbeats, host);
         service = msk_compute_get_service(compute, &call, host, MSK_NOVA_COMPUTE, &refusal);
-        if (service != NULL && msk_compute_set_service(compute, &call, service, change, &refusal)) {
-            *ret_down = read_change(recovery, host);
-            return true;
+        /* The host may have booted while Nova was away, and the change hides its heartbeats. */
+        if (service != NULL && gates != NULL && !msk_safety_gates_are_fresh(gates) &&
+            !(msk_safety_gates_wait(gates) && msk_recovery_may_change(recovery, &call))) {
+            return false;
+        }
+        if (service != NULL) {
+            msk_heartbeats_expect(recovery->context->heartbeats, host);
+            if (msk_compute_set_service(compute, &call, service, change, &refusal)) {
+                *ret_down = read_change(recovery, host);
+                return true;
+            }
         }
         if (msk_now_us() > deadline_us) {
             g_propagate_error(error, g_steal_pointer(&refusal));
@@ -212,7 +220,7 @@ disable_host(Host *self)
     if (settings->dry_run) {
         return true;
     }
-    if (!change_service(self->recovery, self->name, &change, &is_down, &error)) {
+    if (!change_service(self->recovery, self->name, &self->gates, &change, &is_down, &error)) {
         return error != NULL &&
                msk_host_recovery_fail(
                    self->recovery, MSK_HOST_TASK_DISABLE,
@@ -377,7 +385,7 @@ take_reserved_host(Host *self)
         if (recovery->context->settings->join_aggregates) {
             join_aggregates(self);
         }
-        if (change_service(recovery, self->reserved, &enable, &unused, &error)) {
+        if (change_service(recovery, self->reserved, NULL, &enable, &unused, &error)) {
             return true;
         }
         if (error == NULL ||

@@ -549,9 +549,15 @@ msk_safety_gates_take_over(MskSafetyGates *self, int64_t age_us)
 }
 
 bool
+msk_safety_gates_are_fresh(const MskSafetyGates *self)
+{
+    return msk_now_us() - self->dead_us < STILL_DEAD_US;
+}
+
+bool
 msk_safety_gates_wait(MskSafetyGates *self)
 {
-    if (self->begun && msk_now_us() - self->dead_us < STILL_DEAD_US) {
+    if (self->begun && msk_safety_gates_are_fresh(self)) {
         return true;
     }
     bool open = wait(self);
@@ -565,7 +571,7 @@ msk_safety_gates_check(MskSafetyGates *self)
 {
     g_autofree char *reason = NULL;
 
-    if (msk_now_us() - self->dead_us < STILL_DEAD_US) {
+    if (msk_safety_gates_are_fresh(self)) {
         return MSK_LIFE_DEAD;
     }
     if (!has_heartbeats(self)) {

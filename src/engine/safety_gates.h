@@ -36,6 +36,10 @@ void msk_safety_gates_take_over(MskSafetyGates *self, int64_t age_us);
  * when the recovery is over. */
 bool msk_safety_gates_wait(MskSafetyGates *self);
 
+/** msk_safety_gates_are_fresh: whether the host cannot have booted since it was known to be dead.
+ */
+bool msk_safety_gates_are_fresh(const MskSafetyGates *self);
+
 /** msk_safety_gates_check: asks Nova, or the host's libvirt daemon, whether the host is still dead,
  * if that was a while ago: it may have been started again. */
 MskHostLife msk_safety_gates_check(MskSafetyGates *self);
