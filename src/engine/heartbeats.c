@@ -152,7 +152,8 @@ msk_heartbeats_changed(MskHeartbeats *self, const MskComputeService *seen, int64
 }
 
 /* Whether another host has reported since then. After a failure of RabbitMQ the first hosts to come
- * back do not show that the rest is dead: they have to be up for @silence_us, or all the time. */
+ * back do not show that the rest is dead: they have to be up for @silence_us, or all the time. One
+ * that Nova's last list lacks may be down by now. */
 static bool
 others_report(const MskHeartbeats *self, const Service *but, int64_t silence_us, int64_t now_us)
 {
@@ -165,7 +166,8 @@ others_report(const MskHeartbeats *self, const Service *but, int64_t silence_us,
     while (g_hash_table_iter_next(&iter, NULL, &value)) {
         const Service *other = value;
 
-        if (other != but && other->up && other->reported_after_us >= since_us &&
+        if (other != but && other->up && other->seen_us >= self->read_us &&
+            other->reported_after_us >= since_us &&
             (other->up_since_us <= since_us || now_us - other->up_since_us >= silence_us)) {
             return true;
         }

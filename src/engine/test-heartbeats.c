@@ -12,7 +12,7 @@ typedef struct {
     int64_t stamp_a; /* the time in the row of a */
     int64_t stamp_b;
     char state_a; /* u: up, d: down, f: forced down */
-    char state_b;
+    char state_b; /* or -: its cell does not answer */
 } Look;
 
 static MskComputeService *
@@ -34,7 +34,9 @@ look(MskHeartbeats *heartbeats, const Look *at)
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_compute_service_free);
 
     g_ptr_array_add(services, service("a", at->stamp_a, at->state_a));
-    g_ptr_array_add(services, service("b", at->stamp_b, at->state_b));
+    if (at->state_b != '-') {
+        g_ptr_array_add(services, service("b", at->stamp_b, at->state_b));
+    }
     msk_heartbeats_add(heartbeats, services, at->at_s * S);
 }
 
@@ -49,6 +51,9 @@ test_when_a_host_is_known_to_be_dead(void)
         {"it is up", {{1, 5, 5, 'u', 'u'}}, MSK_LIFE_ALIVE},
         {"down, and b was not seen to report yet", {{1, 5, 70, 'd', 'u'}}, MSK_LIFE_SILENT},
         {"down, while b reports", {{1, 5, 70, 'd', 'u'}, {9, 5, 80, 'd', 'u'}}, MSK_LIFE_DEAD},
+        {"b has reported, and nothing is known of it now",
+         {{1, 5, 5, 'u', 'u'}, {9, 5, 15, 'u', 'u'}, {90, 5, 0, 'd', '-'}},
+         MSK_LIFE_SILENT},
         {"all are down: RabbitMQ, more likely",
          {{1, 5, 5, 'd', 'd'}, {90, 5, 5, 'd', 'd'}},
          MSK_LIFE_SILENT},

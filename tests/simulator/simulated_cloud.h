@@ -25,6 +25,7 @@ typedef struct {
     bool full;                /* takes no servers */
     bool stuck;               /* Nova refuses to change its service */
     int64_t beat_us;          /* when its nova-compute reported last, on sim_now_us() */
+    int64_t restarted_us;     /* when it was started again after its death, the same */
     int64_t written_us;       /* when that one's row was written last, by Nova's clock */
     unsigned n_beats_to_boot; /* so many reports more, until it works on servers again */
     bool disabled;

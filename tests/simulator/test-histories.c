@@ -203,7 +203,7 @@ healthy_host_is_reported(G_GNUC_UNUSED void *data)
 {
     SimHost *host = any_host();
 
-    if (!host->off && !host->compute_dead) {
+    if (!host->off && !host->compute_dead && host->beat_us >= host->restarted_us) {
         host->doubted = true;
         g_free(sim_report_host(host, false, sim_now_us()));
     }
@@ -216,6 +216,7 @@ compute_restarts(void *data)
 
     sim_sleep(seconds(300));
     host->compute_dead = false;
+    host->restarted_us = sim_now_us();
 }
 
 /* A living host that was reported would be taken for dead then, and nothing could tell. */
