@@ -45,6 +45,10 @@ UNIT_LIMITS = 5  # so many times the limit that meson has for a test: sanitizers
 IN_MEMORY = {"TMPDIR": "/dev/shm"} if os.access("/dev/shm", os.W_OK) else {}
 # So do stages: while one builds, the other waits.
 SIDE_BY_SIDE = 2
+# Lint only computes: it runs beside them from the start, and takes the time that they leave. Linux
+# shares the processors among sessions first, where that is turned on.
+IN_SPARE_TIME = "lint"
+NICELY = ["sh", "-c", '(echo 19 >/proc/self/autogroup) 2>/dev/null; exec nice -n 19 "$@"', "nicely"]
 
 
 # How far meson test ("12/90 name"), ninja ("[12/90]") and pytest ("[ 12%]") are, in their output.
@@ -266,8 +270,8 @@ def unit(stage, counts):
 
 def build_asan(stage):
     """The build by clang: its warnings are errors too, and its UBSan sees more than GCC's."""
-    return stage.build("build-asan", ["-Db_sanitize=address,undefined", "-Db_lundef=false"],
-                       {"CC": "clang"})
+    return stage.build("build-asan", ["-Db_sanitize=address,undefined", "-Db_lundef=false",
+                                      "-Dc_args=-g1"], {"CC": "clang"})
 
 
 def build_tsan(stage):
@@ -348,7 +352,7 @@ def lint(stage, counts):
     """style, layers, static analysis"""
     build = stage.build("build")
     stage.meson(build, "lint", counts)
-    status = stage.run(["tools/lint/run", "--build", build])
+    status = stage.run([*NICELY, "tools/lint/run", "--build", build])
     text = stage.log_path.read_text(encoding="utf-8", errors="replace")
     verdicts = re.findall(r"^(ok|FAILED|skipped) +(\S+) +[\d.]+ s\n((?:    .*\n)*)", text,
                           re.MULTILINE)
@@ -375,7 +379,7 @@ STAGES = {
     "functional": (functional, 2400),
     "cluster": (cluster, 1800),
     "packages": (packages, 1800),
-    "lint": (lint, 1800),
+    "lint": (lint, 5000),
     "asan": (asan, 3000),
     "tsan": (tsan, 3000),
     "fuzz": (fuzz, 1200),
@@ -431,10 +435,12 @@ def main():
           f" {LOGS.relative_to(ROOT)}", flush=True)
     total = Counts()
     try:
-        with futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
+        with futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool, \
+                futures.ThreadPoolExecutor(1) as spare:
             try:
-                for counts in pool.map(run_stage, names):
-                    total.add(counts)
+                for job in [(spare if name == IN_SPARE_TIME else pool).submit(run_stage, name)
+                            for name in names]:
+                    total.add(job.result())
             except BaseException:
                 Stage.stopping.set()
                 pool.shutdown(wait=False, cancel_futures=True)
