@@ -98,7 +98,7 @@ lint: ## layers, format, clang-tidy, cppcheck and the other style checks
 	@$(PACKAGES) build lint
 	@$(CHECKS) lint
 
-bench: ## measure start, memory, detection, API rate, and recoveries beside the Python engine (root, about 40 min)
+bench: ## measure start, memory, detection, API rate, and recoveries beside the Python engine (root, about 45 min)
 	@$(PACKAGES) build demo test cloud cluster bench
 	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
 	@ninja -C $(BUILD) all bench/bare_mhd
