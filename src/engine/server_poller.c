@@ -75,9 +75,8 @@ next_poll(const MskServerPoller *self)
 {
     int64_t interval_us =
         CLAMP((msk_now_us() - oldest_look(self)) / 8, MIN_INTERVAL_US, MAX_INTERVAL_US);
-    /* Beside a single evacuation Nova has time for us. */
-    int64_t share = self->waiters->len > 1 ? BUSY_SHARE : 2;
-    int64_t rest_us = MIN(share * self->answer_took_us, MAX_REST_US);
+
+    int64_t rest_us = MIN(BUSY_SHARE * self->answer_took_us, MAX_REST_US);
 
     return MAX(self->next_us, self->answered_us + MAX(interval_us, rest_us));
 }
