@@ -15,7 +15,7 @@
 
 #include "compute/cloud_records.h"
 #include "compute/server.h"
-#include "engine/engine_settings.h"
+#include "engine/core/engine_settings.h"
 #include "host/cluster_state.h"
 #include "store/store.h"
 

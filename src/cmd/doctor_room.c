@@ -4,7 +4,7 @@
  * counts it when Nova evacuates them: memory, CPUs and local disk, with the allocation ratios. */
 
 #include "cmd/doctor.h"
-#include "engine/host_recovery.h"
+#include "engine/host/host_recovery.h"
 #include "openstack/nova_link.h"
 
 #include <jansson.h>

@@ -7,7 +7,7 @@
 #include "compute/compute.h"
 #include "cmd/metrics_options.h"
 #include "cmd/service_options.h"
-#include "engine/engine_settings.h"
+#include "engine/core/engine_settings.h"
 #include "config/accepted.h"
 #include "config/policy.h"
 #include "openstack/nova_link.h"

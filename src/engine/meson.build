@@ -1,17 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
 engine_dependencies = [compute_dep, store_dep, host_dep, bus_dep]
-engine = static_library('engine', 'engine.c', 'engine_events.c', 'engine_flows.c', 'engine_lock.c',
-  'engine_metrics.c', 'engine_service.c', 'engine_settings.c', 'evacuation.c',
-  'evacuation_plan.c', 'heartbeats.c', 'hooks.c', 'host_recovery.c', 'host_return.c',
-  'instance_recovery.c', 'libvirt_host_recovery.c', 'libvirt_hosts.c', 'nova_host_recovery.c',
-  'other_reports.c', 'outage_log.c', 'process_recovery.c', 'recovery.c', 'recovery_flow.c',
-  'reporting_host.c', 'restart_decision.c', 'rpc_server.c', 'safety_gates.c', 'server_poller.c',
-  'triage.c',
+engine = static_library('engine',
+  'core/engine.c', 'core/engine_events.c', 'core/engine_flows.c', 'core/engine_lock.c',
+  'core/engine_metrics.c', 'core/engine_service.c', 'core/engine_settings.c', 'core/hooks.c',
+  'core/outage_log.c', 'core/recovery.c', 'core/recovery_flow.c', 'core/rpc_server.c',
+  'core/triage.c',
+  'host/evacuation_plan.c', 'host/host_recovery.c', 'host/host_return.c', 'host/process_recovery.c',
+  'host/safety_gates.c',
+  'instance/instance_recovery.c', 'instance/other_reports.c', 'instance/reporting_host.c',
+  'instance/restart_decision.c',
+  'libvirt/libvirt_host_recovery.c', 'libvirt/libvirt_hosts.c',
+  'nova/evacuation.c', 'nova/heartbeats.c', 'nova/nova_host_recovery.c', 'nova/server_poller.c',
   include_directories: inc, dependencies: engine_dependencies)
 engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependencies)
 
-foreach name : ['engine_events', 'engine_lock', 'engine_metrics', 'engine_settings', 'evacuation',
-    'heartbeats', 'host_return', 'recovery_flow', 'restart_decision', 'safety_gates', 'triage']
-  test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: engine_dep),
+foreach name : ['core/engine_events', 'core/engine_lock', 'core/engine_metrics',
+    'core/engine_settings', 'core/recovery_flow', 'core/triage', 'host/host_return',
+    'host/safety_gates', 'instance/restart_decision', 'nova/evacuation', 'nova/heartbeats']
+  place = name.split('/')
+  test(place[1], executable('test-' + place[1], place[0] / 'test-@0@.c'.format(place[1]),
+      dependencies: engine_dep),
     protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'engine'], timeout: 180)
 endforeach

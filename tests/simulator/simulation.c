@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "engine/engine.h"
-#include "engine/engine_settings.h"
+#include "engine/core/engine.h"
+#include "engine/core/engine_settings.h"
 #include "simulated_libvirt.h"
 
 #define LOG_NAME "simulation"

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * engine: claims notifications, and starts a thread for the recovery of each.
+ *
+ *   claims what is new, what failed and is due again, and what dead engines had ─▶ recoveries
+ *
+ * An engine registers itself in the database and renews its lease there. If it does not, other
+ * engines take over what it had. On the same machine they notice at once, by a lock on a file that
+ * the kernel gives back. An engine that has lost its lease drops its recoveries and registers anew,
+ * under another uuid.
+ *
+ * Threads: msk_engine_run() has one of its own; any thread may call the other functions.
+ * Source: upstream masakari/engine/manager.py.
+ */
+
+#include "compute/compute.h"
+#include "engine/core/engine_settings.h"
+#include "bus/event_notifier.h"
+#include "store/store.h"
+
+typedef struct MskEngine MskEngine;
+
+/** The number of connections that the engine needs of its store. */
+#define MSK_ENGINE_STORE_CONNECTIONS 4
+
+/**
+ * msk_engine_new:
+ * @host: the name of this machine, for people.
+ * @locks_dir: (nullable) for locks, shared with the other engines of this machine; NULL: none, and
+ *   only leases tell that an engine is dead.
+ * @store, @compute: (transfer full), also on failure.
+ * @events: (nullable) outlives the engine.
+ * @error: %MSK_ERROR_DENIED when @locks_dir cannot be written, %MSK_ERROR_INVALID for an option.
+ */
+MskEngine *msk_engine_new(const char *host, const char *locks_dir, const MskConfig *config,
+                          MskStore *store, MskCompute *compute, MskEventNotifier *events,
+                          GError **error);
+
+/** msk_engine_run: Blocks until msk_engine_stop(). The database may be away at first. */
+void msk_engine_run(MskEngine *self);
+
+/** msk_engine_wake: there may be a new notification. */
+void msk_engine_wake(MskEngine *self);
+
+/** msk_engine_stop: recoveries get a second to end; then others are handed back, for other engines
+ *  to go on with. */
+void msk_engine_stop(MskEngine *self);
+
+/** msk_engine_reload: the mutable options of @config hold from now on. */
+void msk_engine_reload(MskEngine *self, const MskConfig *config);
+
+/** msk_engine_store: Returns: (owned by @self) for questions of the message bus. */
+MskStore *msk_engine_store(MskEngine *self);
+
+/** msk_engine_free: @self: (nullable) not running.
+ *  Returns: false when a request hangs whose thread still uses the engine, its store and its
+ * events: they have to stay until the program ends. */
+bool msk_engine_free(MskEngine *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskEngine, msk_engine_free)

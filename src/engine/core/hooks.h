@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * hooks: runs the operator's programs that the configuration puts between the tasks of a recovery.
+ *
+ * That a program is started is saved before. If the engine crashes then, another one runs it again
+ * only if it is repeatable; otherwise the recovery fails, because nobody knows what the program has
+ * done. A program is killed when the recovery is stopped or the engine's lease runs out.
+ */
+
+#include "engine/core/recovery.h"
+
+/**
+ * msk_run_hooks: runs those before task @before that have not run yet. Blocks.
+ * @before: a built-in task, or %MSK_FLOW_MAX_TASKS for those behind the last one.
+ * @subject: (transfer full) what the programs are told besides the notification, an object.
+ * @what: begins the message when one fails, such as "Recovery of host 'h1' failed".
+ *
+ * Returns: false when the recovery is over: it was stopped, or one has failed.
+ */
+bool msk_run_hooks(MskRecovery *recovery, unsigned before, json_t *subject, const char *what);
+
+/** msk_hooks_due: whether msk_run_hooks() would run any. */
+bool msk_hooks_due(const MskRecovery *recovery, unsigned before);
+
+/** msk_hooks_earlier: @flows: (element-type MskFlowProgress) the progress of a notification, oldest
+ *  first. Returns: (transfer full) name of a hook to MskProgressState + 1. */
+GHashTable *msk_hooks_earlier(const GPtrArray *flows);

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/process_recovery.h"
+
+#include "base/error.h"
+#include "engine/core/engine_events.h"
+#include "engine/core/hooks.h"
+
+#define MIN_POLL_US INT64_C(100000)
+
+enum { TASK_DISABLE, TASK_CONFIRM };
+
+typedef struct {
+    MskRecovery *recovery;
+    const char *host;
+    int64_t deadline_us;
+    unsigned n_failures; /* of requests, one after the other */
+} Process;
+
+static bool
+fail(Process *self, unsigned task, const char *why, const char *reason)
+{
+    msk_recovery_log(self->recovery, task, 1.0, "Failed to disable service " MSK_NOVA_COMPUTE);
+    return msk_recovery_end(self->recovery, MSK_NOTIFICATION_ERROR, true, reason,
+                            g_strdup_printf("Failed to disable service " MSK_NOVA_COMPUTE
+                                            " on host '%s': %s",
+                                            self->host, why));
+}
+
+static bool
+run_hooks(Process *self, unsigned before)
+{
+    g_autofree char *what =
+        g_strdup_printf("Recovery of " MSK_NOVA_COMPUTE " on host '%s' failed", self->host);
+    json_t *subject = json_pack("{s:{s:s}, s:{s:s}}", "host", "name", self->host, "process", "name",
+                                MSK_NOVA_COMPUTE);
+
+    return msk_run_hooks(self->recovery, before, subject, what);
+}
+
+/* Waits before a request is repeated. */
+static bool
+back_off(Process *self, unsigned task, const MskComputeCall *call, const GError *error)
+{
+    if (msk_now_us() >= self->deadline_us) {
+        return fail(self, task, error->message, "the cloud did not answer in time");
+    }
+    return msk_recovery_back_off(self->recovery, &self->n_failures, call, error);
+}
+
+/* Failures on the host are not to be reported while nobody can act upon them. */
+static bool
+put_on_maintenance(MskRecovery *recovery)
+{
+    g_autoptr(GError) error = NULL;
+    MskStoreResult result = MSK_STORE_DONE;
+
+    do {
+        result = msk_store_host_impaired(recovery->context->store, &recovery->ref,
+                                         recovery->host->uuid, &error);
+    } while (msk_recovery_store_again(recovery, result, &error));
+    if (result != MSK_STORE_DONE) {
+        return false;
+    }
+    recovery->host->on_maintenance = true;
+    if (!recovery->claim->taken_over) {
+        msk_engine_notify_host(recovery->context->events, recovery->host);
+    }
+    return true;
+}
+
+static bool
+disable(Process *self)
+{
+    MskRecovery *recovery = self->recovery;
+    MskCompute *compute = recovery->context->compute;
+    MskServiceChange change = {.enabled = MSK_CHANGE_TO_FALSE,
+                               .disabled_reason =
+                                   recovery->context->settings->process_disable_reason};
+    bool requested = recovery->claim->taken_over;
+
+    if (!requested) {
+        msk_recovery_log(recovery, TASK_DISABLE, 0.0, "Disabling compute service on host: '%s'",
+                         self->host);
+    }
+    for (;;) {
+        MskComputeCall call = {0};
+        g_autoptr(GError) error = NULL;
+
+        if (!msk_recovery_may_change(recovery, &call)) {
+            return false;
+        }
+        g_autoptr(MskComputeService) service =
+            msk_compute_get_service(compute, &call, self->host, MSK_NOVA_COMPUTE, &error);
+
+        if (service != NULL && !service->enabled && !requested) {
+            msk_recovery_log(recovery, TASK_DISABLE, 1.0,
+                             "Skipping recovery for process " MSK_NOVA_COMPUTE
+                             " as it is already disabled");
+            return true;
+        }
+        if (service != NULL &&
+            (!service->enabled ||
+             msk_compute_set_service(compute, &call, service, &change, &error))) {
+            msk_recovery_log(recovery, TASK_DISABLE, 1.0, "Disabled compute service on host: '%s'",
+                             self->host);
+            return true;
+        }
+        requested = requested || service != NULL;
+        if (!back_off(self, TASK_DISABLE, &call, error)) {
+            return false;
+        }
+    }
+}
+
+static bool
+confirm(Process *self)
+{
+    MskRecovery *recovery = self->recovery;
+    int64_t poll_us = MAX(recovery->context->settings->verify_interval_us, MIN_POLL_US);
+
+    self->deadline_us =
+        msk_now_us() + recovery->context->settings->wait_period_after_service_update_us;
+    msk_recovery_log(recovery, TASK_CONFIRM, 0.0,
+                     "Confirming compute service is disabled on host: '%s'", self->host);
+    for (;;) {
+        MskComputeCall call = msk_recovery_read(recovery);
+        g_autoptr(GError) error = NULL;
+        g_autoptr(MskComputeService) service = msk_compute_get_service(
+            recovery->context->compute, &call, self->host, MSK_NOVA_COMPUTE, &error);
+
+        if (service != NULL && !service->enabled) {
+            msk_recovery_log(recovery, TASK_CONFIRM, 1.0,
+                             "Confirmed compute service is disabled on host: '%s'", self->host);
+            return true;
+        }
+        if (service != NULL && msk_now_us() >= self->deadline_us) {
+            return fail(self, TASK_CONFIRM, "the compute service still has it enabled",
+                        "the compute service was not disabled in time");
+        }
+        if (service != NULL ? !msk_recovery_pause(recovery, poll_us)
+                            : !back_off(self, TASK_CONFIRM, &call, error)) {
+            return false;
+        }
+    }
+}
+
+void
+msk_recover_process(MskRecovery *recovery)
+{
+    static const MskRecoveryNames names = {
+        .book = "process:recovery",
+        .flow = "process_recovery_engine",
+        .tasks = {[TASK_DISABLE] = "DisableComputeNodeTask",
+                  [TASK_CONFIRM] = "ConfirmComputeNodeDisabledTask"},
+    };
+    Process self = {.recovery = recovery,
+                    .host = recovery->host->name,
+                    .deadline_us =
+                        msk_now_us() +
+                        recovery->context->settings->wait_period_after_service_update_us};
+
+    if (msk_recovery_host_is_back(recovery)) {
+        (void) msk_recovery_end(recovery, MSK_NOTIFICATION_FINISHED, true,
+                                "skipped: the host was taken back into service since", NULL);
+        return;
+    }
+    if (put_on_maintenance(recovery) && msk_recovery_begin(recovery, &names, MSK_FLOW_PROCESS) &&
+        run_hooks(&self, TASK_DISABLE) &&
+        (!msk_recovery_flow_has(recovery->tasks, TASK_DISABLE) || disable(&self)) &&
+        run_hooks(&self, TASK_CONFIRM) &&
+        (!msk_recovery_flow_has(recovery->tasks, TASK_CONFIRM) || confirm(&self)) &&
+        run_hooks(&self, MSK_FLOW_MAX_TASKS)) {
+        (void) msk_recovery_end(recovery, MSK_NOTIFICATION_FINISHED, false,
+                                "the compute service is disabled", NULL);
+    }
+}

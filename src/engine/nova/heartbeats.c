@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/heartbeats.h"
+
+#include "base/task.h"
+
+#define MAX_BEATS 32 /* remembered for msk_heartbeats_count() */
+/* A silence of three of the usual intervals is a break, as is a time without looking. But it is not
+ * shorter than this, and as long as Nova's service_down_time while the interval is not known. */
+#define MIN_BREAK_US (INT64_C(30) * G_USEC_PER_SEC)
+#define BREAK_US     (INT64_C(60) * G_USEC_PER_SEC)
+
+/* What is known of the nova-compute of one host. */
+typedef struct {
+    int64_t stamp;    /* the time in its row */
+    int64_t since_us; /* when this stamp was seen first, */
+    int64_t seen_us;  /* and when it was seen last */
+    /* When the stamp before it was seen last: the host has reported after that. 0: never seen. */
+    int64_t reported_after_us;
+    bool up;
+    int64_t up_since_us; /* as far as it was seen */
+    bool forced_down;
+    bool expected; /* the next change is our own */
+    bool dead;     /* it was known to be dead, and has not reported since */
+    int64_t beats_us[MAX_BEATS];
+    unsigned n_beats;
+    int64_t interval_us; /* the shortest between two reports; 0: not known */
+    int64_t life_us;     /* the first report since the last break, */
+    unsigned n_life;     /* and how many there were */
+} Service;
+
+struct MskHeartbeats {
+    GMutex lock;
+    GHashTable *services; /* host to Service */
+    int64_t read_us;
+};
+
+MskHeartbeats *
+msk_heartbeats_new(void)
+{
+    MskHeartbeats *self = g_new0(MskHeartbeats, 1);
+
+    g_mutex_init(&self->lock);
+    self->services = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    return self;
+}
+
+void
+msk_heartbeats_free(MskHeartbeats *self)
+{
+    g_hash_table_unref(self->services);
+    g_mutex_clear(&self->lock);
+    g_free(self);
+}
+
+static int64_t
+break_of(const Service *self)
+{
+    return self->interval_us > 0 ? MAX(3 * self->interval_us, MIN_BREAK_US) : BREAK_US;
+}
+
+static void
+on_report(Service *self, int64_t asked_us)
+{
+    self->dead = false;
+    if (self->expected) { /* and that change was not read back */
+        self->expected = false;
+        return;
+    }
+    int64_t last_us = self->n_beats > 0 ? self->beats_us[(self->n_beats - 1) % MAX_BEATS] : 0;
+
+    if (last_us == 0 || asked_us - last_us > break_of(self)) {
+        self->life_us = asked_us;
+        self->n_life = 0;
+    } else if (self->interval_us == 0 || asked_us - last_us < self->interval_us) {
+        self->interval_us = asked_us - last_us;
+    }
+    self->n_life++;
+    self->reported_after_us = self->seen_us;
+    self->beats_us[self->n_beats++ % MAX_BEATS] = asked_us;
+}
+
+static void
+add(MskHeartbeats *self, const MskComputeService *seen, int64_t asked_us)
+{
+    Service *service = g_hash_table_lookup(self->services, seen->host);
+
+    if (service == NULL) {
+        service = g_new0(Service, 1);
+        service->stamp = seen->updated_us;
+        service->since_us = asked_us;
+        g_hash_table_insert(self->services, g_strdup(seen->host), service);
+    } else if (asked_us < service->seen_us) {
+        return; /* an answer that came late */
+    } else if (seen->updated_us != service->stamp) {
+        on_report(service, asked_us);
+        service->stamp = seen->updated_us;
+        service->since_us = asked_us;
+    }
+    service->seen_us = asked_us;
+    service->up_since_us = service->up ? service->up_since_us : asked_us;
+    service->up = seen->up;
+    service->forced_down = seen->forced_down;
+}
+
+void
+msk_heartbeats_add(MskHeartbeats *self, const GPtrArray *services, int64_t asked_us)
+{
+    g_mutex_lock(&self->lock);
+    for (unsigned i = 0; i < services->len; i++) {
+        add(self, g_ptr_array_index(services, i), asked_us);
+    }
+    self->read_us = MAX(self->read_us, asked_us);
+    g_mutex_unlock(&self->lock);
+}
+
+bool
+msk_heartbeats_read(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call, GError **error)
+{
+    int64_t asked_us = msk_now_us();
+    g_autoptr(GPtrArray) services =
+        msk_compute_list_services(compute, call, MSK_NOVA_COMPUTE, error);
+
+    if (services != NULL) {
+        msk_heartbeats_add(self, services, asked_us);
+    }
+    return services != NULL;
+}
+
+void
+msk_heartbeats_expect(MskHeartbeats *self, const char *host)
+{
+    g_mutex_lock(&self->lock);
+    Service *service = g_hash_table_lookup(self->services, host);
+
+    if (service != NULL) {
+        service->expected = true;
+    }
+    g_mutex_unlock(&self->lock);
+}
+
+void
+msk_heartbeats_changed(MskHeartbeats *self, const MskComputeService *seen, int64_t asked_us)
+{
+    g_mutex_lock(&self->lock);
+    Service *service = g_hash_table_lookup(self->services, seen->host);
+
+    if (service != NULL && asked_us >= service->seen_us) {
+        service->stamp = seen->updated_us;
+        service->expected = false;
+    }
+    g_mutex_unlock(&self->lock);
+}
+
+/* Whether another host has reported since then. After a failure of RabbitMQ the first hosts to come
+ * back do not show that the rest is dead: they have to be up for @silence_us, or all the time. One
+ * that Nova's last list lacks may be down by now. */
+static bool
+others_report(const MskHeartbeats *self, const Service *but, int64_t silence_us, int64_t now_us)
+{
+    int64_t since_us = but->since_us;
+
+    GHashTableIter iter;
+    void *value = NULL;
+
+    g_hash_table_iter_init(&iter, self->services);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        const Service *other = value;
+
+        if (other != but && other->up && other->seen_us >= self->read_us &&
+            other->reported_after_us >= since_us &&
+            (other->up_since_us <= since_us || now_us - other->up_since_us >= silence_us)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static MskHostLife
+judge(const MskHeartbeats *self, const Service *service, int64_t silence_us, int64_t now_us,
+      const char **ret_reason)
+{
+    if (service == NULL || service->seen_us < self->read_us) {
+        *ret_reason =
+            "Nova tells of no nova-compute on it: there is none, or its cell does not answer";
+        return MSK_LIFE_UNKNOWN;
+    }
+    if (service->up) {
+        *ret_reason = "its compute service is up";
+        return MSK_LIFE_ALIVE;
+    }
+    if (service->forced_down && !service->dead && now_us - service->since_us < silence_us) {
+        *ret_reason = "its compute service was forced down, and may have reported a moment ago";
+        return MSK_LIFE_SILENT;
+    }
+    if (!others_report(self, service, silence_us, now_us)) {
+        *ret_reason = "no other compute service has reported since its own was seen last, so "
+                      "RabbitMQ or nova-conductor may have failed";
+        return MSK_LIFE_SILENT;
+    }
+    *ret_reason = service->forced_down
+                      ? "its compute service is forced down and does not report, while others do"
+                      : "its compute service is down, while others report";
+    return MSK_LIFE_DEAD;
+}
+
+MskHostLife
+msk_heartbeats_judge(MskHeartbeats *self, const char *host, int64_t silence_us, int64_t now_us,
+                     char **ret_reason)
+{
+    const char *reason = NULL;
+
+    g_mutex_lock(&self->lock);
+    Service *service = g_hash_table_lookup(self->services, host);
+    MskHostLife life = judge(self, service, silence_us, now_us, &reason);
+
+    if (life == MSK_LIFE_DEAD) {
+        service->dead = true;
+    }
+    g_mutex_unlock(&self->lock);
+    *ret_reason = g_strdup(reason);
+    return life;
+}
+
+unsigned
+msk_heartbeats_count(MskHeartbeats *self, const char *host, int64_t since_us)
+{
+    unsigned n = 0;
+
+    g_mutex_lock(&self->lock);
+    const Service *service = g_hash_table_lookup(self->services, host);
+
+    for (unsigned i = 0; service != NULL && i < MIN(service->n_beats, MAX_BEATS); i++) {
+        n += service->beats_us[i] >= since_us ? 1 : 0;
+    }
+    g_mutex_unlock(&self->lock);
+    return n;
+}
+
+int64_t
+msk_heartbeats_read_us(MskHeartbeats *self)
+{
+    g_mutex_lock(&self->lock);
+    int64_t read_us = self->read_us;
+    g_mutex_unlock(&self->lock);
+    return read_us;
+}
+
+int64_t
+msk_heartbeats_life(MskHeartbeats *self, const char *host, int64_t now_us)
+{
+    int64_t life_us = -1;
+
+    g_mutex_lock(&self->lock);
+    const Service *service = g_hash_table_lookup(self->services, host);
+
+    if (service != NULL && service->n_life >= 2) {
+        int64_t last_us = service->beats_us[(service->n_beats - 1) % MAX_BEATS];
+
+        life_us = now_us - last_us <= break_of(service) ? last_us - service->life_us : -1;
+    }
+    g_mutex_unlock(&self->lock);
+    return life_us;
+}

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/server_poller.h"
+
+#include "base/error.h"
+#include "engine/core/recovery.h"
+
+#define MIN_INTERVAL_US INT64_C(100000)
+#define MAX_INTERVAL_US INT64_C(500000)
+#define RETRY_US        INT64_C(400000)
+#define MAX_BACK_OFF_US INT64_C(30000000)
+/* Nova works on our requests for a part of the time at most, unless it is very slow. */
+#define BUSY_SHARE  8
+#define MAX_REST_US INT64_C(2000000)
+/* The clocks of Nova's services may differ by this. Whoever has waited for so long already asks for
+ * what changed earlier. */
+#define CLOCKS_US INT64_C(60000000)
+#define LONG_US   INT64_C(5000000)
+
+/* A thread that waits. */
+typedef struct {
+    const MskEvacuationWait *wait;
+    bool ended;
+} Waiter;
+
+struct MskServerPoller {
+    MskCompute *compute;
+    GMutex lock; /* of what follows */
+    GCond updated;
+    GPtrArray *waiters; /* Waiter */
+    bool asking;        /* one of them is */
+    int64_t answered_us;
+    int64_t answer_took_us;
+    int64_t next_us;     /* not before, as Nova has failed */
+    unsigned n_failures; /* one after the other */
+};
+
+MskServerPoller *
+msk_server_poller_new(MskCompute *compute)
+{
+    MskServerPoller *self = g_new0(MskServerPoller, 1);
+
+    self->compute = compute;
+    g_mutex_init(&self->lock);
+    g_cond_init(&self->updated);
+    self->waiters = g_ptr_array_new();
+    return self;
+}
+
+void
+msk_server_poller_free(MskServerPoller *self)
+{
+    g_ptr_array_unref(self->waiters);
+    g_mutex_clear(&self->lock);
+    g_cond_clear(&self->updated);
+    g_free(self);
+}
+
+/* Returns: since when one of the evacuations may have ended. The lock is held. */
+static int64_t
+oldest_look(const MskServerPoller *self)
+{
+    int64_t oldest_us = msk_now_us();
+
+    for (unsigned i = 0; i < self->waiters->len; i++) {
+        const Waiter *waiter = g_ptr_array_index(self->waiters, i);
+
+        oldest_us = MIN(oldest_us, waiter->wait->seen_us);
+    }
+    return oldest_us;
+}
+
+/* The longer all of them take, the less a moment more counts. The lock is held. */
+static int64_t
+next_poll(const MskServerPoller *self)
+{
+    int64_t interval_us =
+        CLAMP((msk_now_us() - oldest_look(self)) / 8, MIN_INTERVAL_US, MAX_INTERVAL_US);
+
+    int64_t rest_us = MIN(BUSY_SHARE * self->answer_took_us, MAX_REST_US);
+
+    return MAX(self->next_us, self->answered_us + MAX(interval_us, rest_us));
+}
+
+/* @changed: the newest first. One that Nova has not begun to work on yet is not there. */
+static bool
+has_ended(const GPtrArray *changed, const MskEvacuationWait *wait)
+{
+    for (unsigned i = 0; i < changed->len; i++) {
+        const MskMigration *migration = g_ptr_array_index(changed, i);
+
+        if (migration->id > wait->last_ended_id &&
+            g_strcmp0(migration->instance_uuid, wait->uuid) == 0 &&
+            g_strcmp0(migration->source_host, wait->source_host) == 0) {
+            return migration->state != MSK_MIGRATION_UNDER_WAY;
+        }
+    }
+    return false;
+}
+
+static void
+poll(MskServerPoller *self, MskRecovery *recovery)
+{
+    MskComputeCall call = msk_recovery_read(recovery);
+    g_autoptr(GError) error = NULL;
+
+    g_mutex_lock(&self->lock);
+    int64_t asked_us = msk_now_us();
+    int64_t age_us = asked_us - oldest_look(self);
+    g_mutex_unlock(&self->lock);
+    int64_t since_us = g_get_real_time() - age_us - (age_us > LONG_US ? CLOCKS_US : 0);
+
+    g_autoptr(GPtrArray) changed =
+        msk_compute_list_changed_evacuations(self->compute, &call, since_us, &error);
+
+    if (changed == NULL) {
+        msk_recovery_failed(recovery, error);
+    }
+    g_mutex_lock(&self->lock);
+    self->answered_us = msk_now_us();
+    self->answer_took_us = self->answered_us - asked_us;
+    if (changed == NULL) {
+        self->next_us =
+            self->answered_us + MAX(MIN(RETRY_US << MIN(self->n_failures, 7), MAX_BACK_OFF_US),
+                                    (int64_t) call.retry_after_s * G_USEC_PER_SEC);
+        self->n_failures++;
+    } else {
+        self->next_us = 0;
+        self->n_failures = 0;
+        for (unsigned i = 0; i < self->waiters->len; i++) {
+            Waiter *waiter = g_ptr_array_index(self->waiters, i);
+
+            waiter->ended = waiter->ended || has_ended(changed, waiter->wait);
+        }
+    }
+    g_mutex_unlock(&self->lock);
+}
+
+bool
+msk_server_poller_wait(MskServerPoller *self, MskRecovery *recovery, const MskEvacuationWait *wait)
+{
+    Waiter waiter = {.wait = wait};
+
+    g_mutex_lock(&self->lock);
+    g_ptr_array_add(self->waiters, &waiter);
+    while (!waiter.ended && msk_now_us() < wait->until_us && !msk_recovery_is_stopped(recovery)) {
+        if (self->asking) {
+            (void) msk_task_wait(&self->updated, &self->lock,
+                                 MIN(wait->until_us, msk_now_us() + RETRY_US));
+            continue;
+        }
+        self->asking = true;
+        int64_t pause_us = MAX(MIN(next_poll(self), wait->until_us) - msk_now_us(), 0);
+        g_mutex_unlock(&self->lock);
+        if (msk_recovery_pause(recovery, pause_us) && msk_now_us() < wait->until_us) {
+            poll(self, recovery);
+        }
+        g_mutex_lock(&self->lock);
+        self->asking = false;
+        msk_task_wake(&self->updated);
+    }
+    (void) g_ptr_array_remove_fast(self->waiters, &waiter);
+    g_mutex_unlock(&self->lock);
+    return waiter.ended;
+}
