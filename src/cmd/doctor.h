@@ -16,7 +16,7 @@
 #include "compute/cloud_records.h"
 #include "compute/server.h"
 #include "engine/core/engine_settings.h"
-#include "host/cluster_state.h"
+#include "cluster/cluster_state.h"
 #include "store/store.h"
 
 typedef enum { MSK_FINDING_OK, MSK_FINDING_WARNING, MSK_FINDING_PROBLEM } MskFindingLevel;

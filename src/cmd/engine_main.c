@@ -14,7 +14,7 @@
 #include "engine/core/engine_service.h"
 #include "engine/core/engine_metrics.h"
 #include "bus/event_notifier.h"
-#include "host/fence_file.h"
+#include "fence/fence_file.h"
 #include "store/store_options.h"
 
 typedef struct {

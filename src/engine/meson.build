@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-engine_dependencies = [compute_dep, store_dep, host_dep, bus_dep]
+engine_dependencies = [compute_dep, store_dep, cluster_dep, bus_dep]
 engine = static_library('engine',
   'core/engine.c', 'core/engine_events.c', 'core/engine_flows.c', 'core/engine_lock.c',
   'core/engine_metrics.c', 'core/engine_service.c', 'core/engine_settings.c', 'core/hooks.c',

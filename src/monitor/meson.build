@@ -9,8 +9,8 @@ monitor = static_library('monitor', 'common/api_access.c', 'common/api_access_op
   'instance/instance_life.c', 'instance/instance_monitor.c', 'instance/instance_options.c',
   'instance/life_memory.c', 'process/listed_command.c',
   'process/process_list.c', 'process/process_match.c', 'process/process_monitor.c',
-  include_directories: inc, dependencies: [host_dep, openstack_dep, yaml])
-monitor_dep = declare_dependency(link_with: monitor, dependencies: [host_dep, openstack_dep])
+  include_directories: inc, dependencies: [cluster_dep, openstack_dep, yaml])
+monitor_dep = declare_dependency(link_with: monitor, dependencies: [cluster_dep, openstack_dep])
 
 foreach name : ['common/api_access', 'common/disk', 'common/report', 'common/spool',
     'hosts/health_matrix', 'hosts/host_decision', 'hosts/host_memory', 'hosts/monitor_notes', 'instance/domain_log',

@@ -5,7 +5,7 @@
 #include "fuzz.h"
 
 #include "base/error.h"
-#include "host/cib_devices.h"
+#include "cluster/cib_devices.h"
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

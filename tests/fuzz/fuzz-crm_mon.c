@@ -5,7 +5,7 @@
 #include "fuzz.h"
 
 #include "base/error.h"
-#include "host/crm_mon.h"
+#include "cluster/crm_mon.h"
 
 static void
 settle_a_remote_node(const char *text, size_t size)

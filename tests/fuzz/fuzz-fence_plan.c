@@ -5,7 +5,7 @@
 #include "fuzz.h"
 
 #include "base/error.h"
-#include "host/fence_plan.h"
+#include "fence/fence_plan.h"
 
 static void
 check(MskFencePlan *plan, const GError *error)

@@ -3,14 +3,14 @@
 # clang and -Dfuzzing=true makes programs of libFuzzer, which tools/fuzz runs.
 fuzz_targets = {
   'browser_proxy': api_dep,
-  'cib_devices': host_dep,
+  'cib_devices': cluster_dep,
   'config_value': config_dep,
-  'crm_mon': host_dep,
+  'crm_mon': cluster_dep,
   'database_url': store_dep,
   'datetime': base_dep,
   'domain_log': monitor_dep,
   'domain_metadata': host_dep,
-  'fence_plan': host_dep,
+  'fence_plan': cluster_dep,
   'health_matrix': monitor_dep,
   'host_memory': monitor_dep,
   'http_head': net_dep,

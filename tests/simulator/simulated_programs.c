@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "host/child_process.h"
-#include "host/fence_agent.h"
+#include "fence/fence_agent.h"
 
 #define MAX_PROGRAMS 8
 

@@ -3,8 +3,8 @@
 
 #include "engine/core/engine_metrics.h"
 #include "engine/host/host_recovery.h"
-#include "host/fence_agent.h"
-#include "host/fence_file.h"
+#include "fence/fence_agent.h"
+#include "fence/fence_file.h"
 
 #define LOG_NAME "masakari.engine.fencing"
 #include "base/log.h"

@@ -11,12 +11,12 @@
 
 #include "base/error.h"
 #include "base/worker.h"
-#include "host/cib_devices.h"
-#include "host/corosync.h"
-#include "host/crm_mon.h"
-#include "host/fence_agent.h"
-#include "host/pacemaker_fence.h"
-#include "host/pacemaker_watch.h"
+#include "cluster/cib_devices.h"
+#include "cluster/corosync.h"
+#include "cluster/crm_mon.h"
+#include "fence/fence_agent.h"
+#include "cluster/pacemaker_fence.h"
+#include "cluster/pacemaker_watch.h"
 #include "monitor/hosts/monitor_notes.h"
 
 #include <string.h>

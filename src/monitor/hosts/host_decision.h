@@ -21,7 +21,7 @@
  * Pure: times are arguments. Threads: any.
  */
 
-#include "host/cluster_state.h"
+#include "cluster/cluster_state.h"
 
 /* What the API knows of a host. The numbers are in files and in messages to other monitors. */
 typedef enum {

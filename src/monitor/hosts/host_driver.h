@@ -11,7 +11,7 @@
  */
 
 #include "config/config.h"
-#include "host/cluster_state.h"
+#include "cluster/cluster_state.h"
 
 typedef enum {
     MSK_POWER_UNKNOWN, /* its fence device does not answer */

@@ -12,7 +12,7 @@
  * Pure. Threads: any; belongs to whoever holds it.
  */
 
-#include "host/cluster_state.h"
+#include "cluster/cluster_state.h"
 
 typedef struct MskMonitorNotes MskMonitorNotes;
 

@@ -11,7 +11,7 @@
  * Threads: belongs to the thread that iterates the default GMainContext.
  */
 
-#include "host/cluster_state.h"
+#include "cluster/cluster_state.h"
 #include "monitor/common/monitor.h"
 
 typedef struct MskSegmentNames MskSegmentNames;

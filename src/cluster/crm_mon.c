@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/crm_mon.h"
+#include "cluster/crm_mon.h"
 
 #include "base/datetime.h"
 #include "base/error.h"
-#include "host/pacemaker_command.h"
+#include "cluster/pacemaker_command.h"
 
 /* The attribute of a host that has its note. */
 #define NOTE "masakari-hostmonitor"

@@ -19,7 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "host/fence_plan.h"
+#include "fence/fence_plan.h"
 
 typedef enum { MSK_FENCE_VERB_OFF, MSK_FENCE_VERB_STATUS } MskFenceVerb;
 

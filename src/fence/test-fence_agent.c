@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/fence_agent.h"
+#include "fence/fence_agent.h"
 
 #include <glib/gstdio.h>
 #include <string.h>

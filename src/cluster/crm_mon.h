@@ -9,7 +9,7 @@
  * Source: Pacemaker 2.1 and 3.0, xml/api/crm_mon-*.rng, nodes-*.rng and fence-event-*.rng.
  */
 
-#include "host/cluster_state.h"
+#include "cluster/cluster_state.h"
 
 /**
  * msk_crm_mon_parse:

@@ -17,7 +17,7 @@
  * pacemaker-controld.
  */
 
-#include "host/cluster_state.h"
+#include "cluster/cluster_state.h"
 
 #include <libxml/tree.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/cib_devices.h"
+#include "cluster/cib_devices.h"
 
 #include "base/error.h"
 

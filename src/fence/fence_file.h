@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-#include "host/fence_plan.h"
+#include "fence/fence_plan.h"
 
 /**
  * msk_fence_file_load: the devices of one host.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/cluster_state.h"
+#include "cluster/cluster_state.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/pacemaker_watch.h"
+#include "cluster/pacemaker_watch.h"
 
-#include "host/departures.h"
+#include "cluster/departures.h"
 
 #include <crm/cib.h>
 #include <crm/common/logging.h>

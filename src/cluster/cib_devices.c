@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/cib_devices.h"
+#include "cluster/cib_devices.h"
 
-#include "host/pacemaker_command.h"
+#include "cluster/pacemaker_command.h"
 
 #include <jansson.h>
 #include <string.h>

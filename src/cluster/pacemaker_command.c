@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/pacemaker_command.h"
+#include "cluster/pacemaker_command.h"
 
 #include "base/error.h"
 #include "host/child_process.h"

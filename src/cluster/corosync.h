@@ -14,7 +14,7 @@
  * /etc/corosync/uidgid.d.
  */
 
-#include "host/cluster_state.h"
+#include "cluster/cluster_state.h"
 
 typedef struct {
     /** changed: of the members, the quorum or the group, or Corosync came or went. */

@@ -9,7 +9,7 @@
  * Source: fence-agents, doc/FenceAgentAPI.md: exit statuses; status ends with 2 when it is off.
  */
 
-#include "host/fencing.h"
+#include "fence/fencing.h"
 
 typedef struct {
     const char *directory; /* of the agents, such as "/usr/sbin" */

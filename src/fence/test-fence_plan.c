@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/fence_plan.h"
+#include "fence/fence_plan.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/departures.h"
+#include "cluster/departures.h"
 
 #include <libxml/parser.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/fencing.h"
+#include "fence/fencing.h"
 
 #include <string.h>
 

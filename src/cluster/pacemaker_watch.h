@@ -13,7 +13,7 @@
  * in the group haclient.
  */
 
-#include "host/cluster_state.h"
+#include "cluster/cluster_state.h"
 
 /**
  * msk_pacemaker_watch_start:

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/corosync.h"
+#include "cluster/corosync.h"
 
 #include <corosync/cmap.h>
 #include <corosync/cpg.h>

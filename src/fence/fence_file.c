@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/fence_file.h"
+#include "fence/fence_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

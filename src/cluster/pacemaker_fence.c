@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/pacemaker_fence.h"
+#include "cluster/pacemaker_fence.h"
 
 #include "base/error.h"
-#include "host/pacemaker_command.h"
+#include "cluster/pacemaker_command.h"
 
 typedef struct {
     int status;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/crm_mon.h"
+#include "cluster/crm_mon.h"
 
 #include "base/error.h"
 

@@ -10,7 +10,7 @@
  * Resources" of Pacemaker Explained.
  */
 
-#include "host/fence_plan.h"
+#include "fence/fence_plan.h"
 
 #include <stdbool.h>
 
