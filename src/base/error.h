@@ -4,7 +4,7 @@
 /*
  * error: the one error domain. A code says what the caller can do about the failure, the message
  * says what was being done, to which object, and why it failed. api/fault.c maps codes to HTTP,
- * cmd/exit.c to exit statuses. Branch on codes, never on messages.
+ * program/exit.c to exit statuses. Branch on codes, never on messages.
  */
 
 #include <glib.h>

@@ -6,11 +6,11 @@
  *   config ─▶ store, cloud ─▶ engine ─▶ main loop ─▶ drain
  */
 
-#include "cmd/compute_new.h"
-#include "cmd/metrics_endpoint.h"
-#include "cmd/options.h"
-#include "cmd/program.h"
-#include "cmd/service_options.h"
+#include "program/compute_new.h"
+#include "program/metrics_endpoint.h"
+#include "program/options.h"
+#include "program/program.h"
+#include "program/service_options.h"
 #include "engine/core/engine_service.h"
 #include "engine/core/engine_metrics.h"
 #include "bus/event_notifier.h"

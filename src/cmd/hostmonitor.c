@@ -4,7 +4,7 @@
  * masakari-hostmonitor: watches the hosts of a cluster and reports the failed ones.
  */
 
-#include "cmd/monitor_program.h"
+#include "program/monitor_program.h"
 #include "monitor/hosts/host_monitor.h"
 
 int

@@ -4,7 +4,7 @@
  * masakari-instancemonitor: watches the QEMUs of one host and reports the failed ones.
  */
 
-#include "cmd/monitor_program.h"
+#include "program/monitor_program.h"
 #include "monitor/instance/instance_monitor.h"
 
 int

@@ -4,7 +4,7 @@
  * masakari-introspectiveinstancemonitor: asks the guest agents, and reports guests that hang.
  */
 
-#include "cmd/monitor_program.h"
+#include "program/monitor_program.h"
 #include "monitor/guest/guest_monitor.h"
 
 int

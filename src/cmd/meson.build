@@ -1,30 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-program_dependencies = [api_dep, engine_dep, monitor_dep]
-program = static_library('program', 'compute_new.c', 'compute_new_hosts_only.c', 'exit.c',
-  'metrics_endpoint.c', 'metrics_options.c', 'monitor_program.c', 'options_masakari.c',
-  'options_masakarimonitors.c', 'program.c', 'program_args.c', 'service_options.c',
-  include_directories: inc, dependencies: program_dependencies)
-program_dep = declare_dependency(link_with: program, dependencies: program_dependencies)
-
 programs = []
-foreach name, sources : {
-  'masakari-api': ['api.c', 'api_tls.c'],
-  'masakari-engine': ['engine_main.c'],
-  'masakari-hostmonitor': ['hostmonitor.c'],
-  'masakari-instancemonitor': ['instancemonitor.c'],
-  'masakari-introspectiveinstancemonitor': ['introspectiveinstancemonitor.c'],
-  'masakari-manage': ['manage.c', 'manage_policy.c'],
-  'masakari-processmonitor': ['processmonitor.c'],
-  'masakari-processmonitor-root': ['processmonitor_root.c'],
-  'masakari-status': ['doctor_compare.c', 'doctor_peers.c', 'doctor_room.c', 'report_page.c',
-    'status.c', 'status_doctor.c', 'status_report.c', 'status_upgrade.c', 'status_watch.c',
-    'story.c'],
+foreach name, main : {
+  'masakari-api': 'api.c',
+  'masakari-engine': 'engine_main.c',
+  'masakari-hostmonitor': 'hostmonitor.c',
+  'masakari-instancemonitor': 'instancemonitor.c',
+  'masakari-introspectiveinstancemonitor': 'introspectiveinstancemonitor.c',
+  'masakari-manage': 'masakari_manage.c',
+  'masakari-processmonitor': 'processmonitor.c',
+  'masakari-processmonitor-root': 'processmonitor_root.c',
+  'masakari-status': 'masakari_status.c',
 }
-  programs += executable(name, sources, dependencies: program_dep, install: true,
+  programs += executable(name, main, dependencies: [manage_dep, status_dep], install: true,
     install_dir: get_option('bindir'))
-endforeach
-
-foreach name : ['compute_new', 'exit', 'program_args']
-  test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: program_dep),
-    protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'cmd'])
 endforeach

@@ -5,7 +5,7 @@
  * dead.
  */
 
-#include "cmd/monitor_program.h"
+#include "program/monitor_program.h"
 #include "monitor/process/process_monitor.h"
 
 int

@@ -18,7 +18,7 @@
 #include <jansson.h>
 
 #include "base/error.h"
-#include "cmd/compute_new.h"
+#include "program/compute_new.h"
 #include "openstack/nova_link.h"
 
 typedef struct {

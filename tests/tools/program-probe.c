@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * program-probe: the smallest daemon on cmd/program.h, for the tests of what all programs share.
- * It writes to standard output what its callbacks see.
+ * program-probe: the smallest daemon on program/program.h, for the tests of what all programs
+ * share. It writes to standard output what its callbacks see.
  */
-#include "cmd/program.h"
+#include "program/program.h"
 
 #include "base/error.h"
 

@@ -13,8 +13,8 @@
  *
  *     {"values": {"group.name": v}, "notices": [s]}  or  {"error": s}
  */
-#include "cmd/options.h"
-#include "cmd/program.h"
+#include "program/options.h"
+#include "program/program.h"
 #include "config_json.h"
 #include "config/accepted.h"
 #include "config/config_value.h"

@@ -25,6 +25,7 @@ EXIT = re.compile(r'(?<![\w.>])(exit|_exit|abort)\s*\(')
 # A process that a file has made by fork() ends there, by _exit().
 EXIT_OR_CHILD = re.compile(r'(?<![\w.>])(exit|abort)\s*\(')
 FORK = re.compile(r'(?<![\w.>])fork\s*\(')
+MAY_EXIT = ('src/cmd/', 'src/status/')
 
 
 def banned_calls(root):
@@ -36,9 +37,9 @@ def banned_calls(root):
             for found in CALL.finditer(line):
                 yield (f'{name}:{number}: {found.group(1)}() is banned: use '
                        f'{BANNED[found.group(1)]}')
-            if not is_test and not name.startswith('src/cmd/') and ends.search(line):
-                yield (f'{name}:{number}: only cmd/ ends the program: return an error and let the '
-                       'caller decide')
+            if not is_test and not name.startswith(MAY_EXIT) and ends.search(line):
+                yield (f'{name}:{number}: only a command ends the program: return an error and let '
+                       'the caller decide')
 
 
 def check(args):

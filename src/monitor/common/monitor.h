@@ -9,8 +9,8 @@
  *   <state_path>/<name>/spool/   reports not yet acknowledged
  *
  * A new monitor is an MskMonitorKind, and a main() that hands it to msk_monitor_main()
- * (cmd/monitor_program.h), which adds the log, signals, systemd, metrics and --check. Its options
- * are a row more in cmd/options_masakarimonitors.c.
+ * (program/monitor_program.h), which adds the log, signals, systemd, metrics and --check. Its
+ * options are a row more in program/options_masakarimonitors.c.
  *
  * Threads: belongs to the thread that iterates the default GMainContext.
  */

@@ -1,0 +1,8 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "status/status.h"
+
+int
+main(int argc, char **argv)
+{
+    return msk_status_main(argc, argv);
+}

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "manage/manage_policy.h"
+
+#include "api/policy_rules.h"
+#include "base/error.h"
+#include "base/wrap.h"
+#include "config/policy.h"
+
+#include <stdio.h>
+
+#define SAMPLE_WIDTH 70u /* as oslo.policy's generator */
+
+static bool
+refuse_argument(const char *argument, GError **error)
+{
+    if (argument != NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "the policy commands take no argument, not '%s'", argument);
+        return false;
+    }
+    return true;
+}
+
+static bool
+print(const char *text, GError **error)
+{
+    if (fputs(text, stdout) == EOF || fflush(stdout) != 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write to standard output");
+        return false;
+    }
+    return true;
+}
+
+static MskPolicy *
+load(MskProgram *program, GError **error)
+{
+    g_autoptr(MskConfig) config = msk_program_config(program);
+    g_auto(GStrv) search_dirs = msk_program_search_dirs(program);
+
+    return msk_policy_new(config, search_dirs, msk_policy_rules, msk_n_policy_rules, error);
+}
+
+/* A line of a policy file, in JSON, which is YAML. @check: (transfer full) */
+static void
+append_rule(GString *out, const char *name, json_t *check)
+{
+    json_auto_t *owned_check = check;
+    json_auto_t *json_name = json_string(name);
+    char *quoted_name = json_dumps(json_name, JSON_ENCODE_ANY);
+    char *quoted_check = json_dumps(check, JSON_ENCODE_ANY);
+
+    g_string_append_printf(out, "%s: %s\n", quoted_name, quoted_check);
+    free(quoted_name);
+    free(quoted_check);
+}
+
+bool
+msk_manage_policy_sample(MskProgram *program, const char *argument, GError **error)
+{
+    g_autoptr(GString) text = g_string_new(
+        "# SPDX-License-Identifier: Apache-2.0\n"
+        "# Every policy rule with its default. Take the # away from a rule to change it.\n\n");
+
+    (void) program;
+    for (size_t i = 0; i < msk_n_policy_rules; i++) {
+        const MskPolicyDefault *rule = &msk_policy_rules[i];
+
+        msk_append_wrapped(text, "# ", SAMPLE_WIDTH, rule->description);
+        if (rule->method != NULL) {
+            g_string_append_printf(text, "# %s  %s\n", rule->method, rule->path);
+        }
+        g_string_append_c(text, '#');
+        append_rule(text, rule->name, json_string(rule->check));
+        g_string_append_c(text, '\n');
+    }
+    return refuse_argument(argument, error) && print(text->str, error);
+}
+
+bool
+msk_manage_policy_reference(MskProgram *program, const char *argument, GError **error)
+{
+    g_autoptr(GString) text =
+        g_string_new("| Rule | Default | Asked for | Meaning |\n|---|---|---|---|\n");
+
+    (void) program;
+    for (size_t i = 0; i < msk_n_policy_rules; i++) {
+        const MskPolicyDefault *rule = &msk_policy_rules[i];
+
+        g_string_append_printf(text, "| `%s` | `%s` | ", rule->name, rule->check);
+        if (rule->method != NULL) {
+            g_string_append_printf(text, "`%s %s`", rule->method, rule->path);
+        }
+        g_string_append_printf(text, " | %s |\n", rule->description);
+    }
+    return refuse_argument(argument, error) && print(text->str, error);
+}
+
+bool
+msk_manage_policy_show(MskProgram *program, const char *argument, GError **error)
+{
+    g_autoptr(MskPolicy) policy = NULL;
+    g_autoptr(GString) text = g_string_new(NULL);
+    const GPtrArray *rules;
+
+    if (!refuse_argument(argument, error) || (policy = load(program, error)) == NULL) {
+        return false;
+    }
+    rules = msk_policy_in_force(policy);
+    for (guint i = 0; i < rules->len; i++) {
+        const MskPolicyRule *rule = g_ptr_array_index(rules, i);
+
+        append_rule(text, rule->name, json_incref(rule->text));
+    }
+    return print(text->str, error);
+}
+
+bool
+msk_manage_policy_validate(MskProgram *program, const char *argument, GError **error)
+{
+    g_autoptr(MskPolicy) policy = NULL;
+    g_autoptr(GString) text = g_string_new(NULL);
+    g_auto(GStrv) warnings = NULL;
+    const GPtrArray *rules;
+    unsigned n_from_files = 0;
+    unsigned n_wrong;
+
+    if (!refuse_argument(argument, error) || (policy = load(program, error)) == NULL) {
+        return false;
+    }
+    warnings = msk_policy_warnings(policy);
+    for (n_wrong = 0; warnings[n_wrong] != NULL; n_wrong++) {
+        g_string_append_printf(text, "%s\n", warnings[n_wrong]);
+    }
+    rules = msk_policy_in_force(policy);
+    for (guint i = 0; i < rules->len; i++) {
+        const MskPolicyRule *rule = g_ptr_array_index(rules, i);
+
+        n_from_files += rule->where != NULL;
+        if (rule->is_redundant) {
+            g_string_append_printf(text, "%s: the policy rule \"%s\" says what its default says\n",
+                                   rule->where, rule->name);
+        }
+    }
+    g_string_append_printf(text, "%u rules in force, %u of them from files, %u wrong\n", rules->len,
+                           n_from_files, n_wrong);
+    if (!print(text->str, error)) {
+        return false;
+    }
+    if (n_wrong > 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%u policy rules are not what they seem",
+                    n_wrong);
+        return false;
+    }
+    return true;
+}

@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* What follows from what the database and Nova say: names that differ, and servers that nobody
+ * protects or that lose their data. */
+
+#include "status/doctor.h"
+
+#include "base/number.h"
+
+#include <string.h>
+
+static const MskHost *
+find_host(const MskDoctor *self, const char *name)
+{
+    for (unsigned i = 0; name != NULL && i < self->facts.hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
+
+        if (strcmp(host->name, name) == 0) {
+            return host;
+        }
+    }
+    return NULL;
+}
+
+const MskComputeService *
+msk_doctor_find_service(const MskDoctor *self, const char *host)
+{
+    for (unsigned i = 0; i < self->facts.services->len; i++) {
+        const MskComputeService *service = g_ptr_array_index(self->facts.services, i);
+
+        if (strcmp(service->host, host) == 0) {
+            return service;
+        }
+    }
+    return NULL;
+}
+
+/* ---- names ------------------------------------------------------------------------------- */
+
+/* "CMP1.example.org" and "cmp1" are probably one host. */
+static bool
+are_alike(const char *a, const char *b)
+{
+    size_t length = strcspn(a, ".");
+
+    return length == strcspn(b, ".") && g_ascii_strncasecmp(a, b, length) == 0;
+}
+
+static const char *
+find_alike(const MskDoctor *self, const char *name)
+{
+    for (unsigned i = 0; i < self->facts.services->len; i++) {
+        const MskComputeService *service = g_ptr_array_index(self->facts.services, i);
+
+        if (are_alike(service->host, name)) {
+            return service->host;
+        }
+    }
+    return NULL;
+}
+
+static void
+compare_names(const MskDoctor *self, GPtrArray *findings)
+{
+    g_auto(MskNames) down = {0};
+    unsigned n_good = 0;
+
+    for (unsigned i = 0; i < self->facts.hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
+        const MskComputeService *service = msk_doctor_find_service(self, host->name);
+        const char *alike = service == NULL ? find_alike(self, host->name) : NULL;
+
+        if (alike != NULL) {
+            g_autofree char *remedy =
+                g_strdup_printf("openstack segment host update --name %s %s %s", alike,
+                                host->failover_segment_id, host->uuid);
+
+            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "names", remedy,
+                           "host %s is called %s by Nova, so it cannot be recovered", host->name,
+                           alike);
+        } else if (service == NULL) {
+            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "names",
+                           "correct its name, or delete it from its segment",
+                           "Nova has no nova-compute on a host %s", host->name);
+        } else if (!service->up && !host->on_maintenance) {
+            msk_names_add(&down, "%s", host->name);
+        } else {
+            n_good++;
+        }
+    }
+    if (down.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "hosts",
+                       "see whether the host runs, and start its nova-compute",
+                       "nova-compute is down on %s", msk_names_text(&down));
+    }
+    if (n_good > 0) {
+        msk_doctor_add(findings, MSK_FINDING_OK, "names", NULL,
+                       "%u of %u hosts are in Nova under the same name", n_good + down.n,
+                       self->facts.hosts->len);
+    }
+}
+
+/* ---- segments ---------------------------------------------------------------------------- */
+
+static void
+look_at_segments(const MskDoctor *self, GPtrArray *findings)
+{
+    g_auto(MskNames) disabled = {0};
+    g_auto(MskNames) on_maintenance = {0};
+
+    if (self->facts.hosts->len == 0) {
+        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "segments",
+                       "add the compute hosts: openstack segment create, openstack segment host "
+                       "create",
+                       "no host is in any segment, so no failure is taken");
+        return;
+    }
+    for (unsigned i = 0; i < self->facts.segments->len; i++) {
+        const MskSegment *segment = g_ptr_array_index(self->facts.segments, i);
+
+        if (!segment->enabled) {
+            msk_names_add(&disabled, "%s", segment->name);
+        }
+    }
+    for (unsigned i = 0; i < self->facts.hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
+
+        if (host->on_maintenance) {
+            msk_names_add(&on_maintenance, "%s", host->name);
+        }
+    }
+    if (disabled.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "segments",
+                       "openstack segment update --is_enabled True SEGMENT",
+                       "recovery is turned off for %s", msk_names_text(&disabled));
+    }
+    if (on_maintenance.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "segments",
+                       "once it is repaired, set on_maintenance to false: openstack segment host "
+                       "update --on_maintenance False SEGMENT HOST",
+                       "on maintenance, so their failures are not taken: %s",
+                       msk_names_text(&on_maintenance));
+    }
+}
+
+/* ---- servers ----------------------------------------------------------------------------- */
+
+bool
+msk_doctor_is_on_host(const MskServer *server)
+{
+    return server->host != NULL && server->vm_state != MSK_VM_DELETED;
+}
+
+bool
+msk_doctor_is_wanted(const MskDoctor *self, const MskServer *server)
+{
+    const MskEngineSettings *engine = self->engine;
+
+    return engine == NULL || engine->evacuate_all_instances ||
+           (engine->host_ha_key != NULL &&
+            msk_is_true(g_hash_table_lookup(server->metadata, engine->host_ha_key)));
+}
+
+static void
+add_server(MskNames *names, const MskServer *server)
+{
+    msk_names_add(names, "%s", server->name != NULL ? server->name : server->uuid);
+}
+
+static void
+look_for_unprotected(const MskDoctor *self, GPtrArray *findings)
+{
+    g_auto(MskNames) without_segment = {0};
+    g_auto(MskNames) unwanted = {0};
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < self->facts.servers->len; i++) {
+        const MskServer *server = g_ptr_array_index(self->facts.servers, i);
+
+        if (!msk_doctor_is_on_host(server)) {
+            continue;
+        }
+        n++;
+        if (find_host(self, server->host) == NULL) {
+            msk_names_add(&without_segment, "%s on %s",
+                          server->name != NULL ? server->name : server->uuid, server->host);
+        } else if (!msk_doctor_is_wanted(self, server)) {
+            add_server(&unwanted, server);
+        }
+    }
+    if (without_segment.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "protection",
+                       "add the host: openstack segment host create HOST COMPUTE SSH SEGMENT",
+                       "%u of %u servers are on a host in no segment: %s", without_segment.n, n,
+                       msk_names_text(&without_segment));
+    }
+    if (unwanted.n > 0) {
+        g_autofree char *remedy = g_strdup_printf(
+            "openstack server set --property %s=True SERVER, or set [host_failure] "
+            "evacuate_all_instances = true",
+            self->engine->host_ha_key != NULL ? self->engine->host_ha_key : "HA_Enabled");
+
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "protection", remedy,
+                       "%u of %u servers stay on a host that dies, as they are not marked: %s",
+                       unwanted.n, n, msk_names_text(&unwanted));
+    }
+    if (n > 0 && without_segment.n + unwanted.n == 0) {
+        msk_doctor_add(findings, MSK_FINDING_OK, "protection", NULL,
+                       "all %u servers are evacuated when their host dies", n);
+    }
+}
+
+static void
+look_for_local_disks(const MskDoctor *self, GPtrArray *findings)
+{
+    g_auto(MskNames) local = {0};
+    g_auto(MskNames) ephemeral = {0};
+
+    for (unsigned i = 0; i < self->facts.servers->len; i++) {
+        const MskServer *server = g_ptr_array_index(self->facts.servers, i);
+
+        if (msk_doctor_is_on_host(server) && server->has_image_disk) {
+            add_server(&local, server);
+        } else if (msk_doctor_is_on_host(server) && server->has_ephemeral_disk) {
+            add_server(&ephemeral, server);
+        }
+    }
+    if (local.n + ephemeral.n == 0 || self->shared_storage) {
+        msk_doctor_add(findings, MSK_FINDING_OK, "disks", NULL,
+                       local.n + ephemeral.n == 0
+                           ? "every server has its disk on a volume"
+                           : "all hosts share the servers' disks, as you say");
+        return;
+    }
+    if (local.n > 0) {
+        msk_doctor_add(
+            findings, MSK_FINDING_WARNING, "disks",
+            "create such servers with a volume as their disk, or keep Nova's disks on storage "
+            "that all hosts share (Ceph, NFS), and say so here with --shared-storage",
+            "%u servers have a local disk: an evacuation builds them anew from their image, "
+            "and THEIR DATA IS LOST: %s",
+            local.n, msk_names_text(&local));
+    }
+    if (ephemeral.n > 0) {
+        msk_doctor_add(
+            findings, MSK_FINDING_WARNING, "disks",
+            "keep what matters on volumes, or keep Nova's disks on storage that all hosts share "
+            "(Ceph, NFS), and say so here with --shared-storage",
+            "%u servers boot from a volume, but their flavor has an ephemeral disk: an evacuation "
+            "gives them an empty one, and ITS DATA IS LOST: %s",
+            ephemeral.n, msk_names_text(&ephemeral));
+    }
+}
+
+void
+msk_doctor_compare(const MskDoctor *self, GPtrArray *findings)
+{
+    const MskDoctorFacts *facts = &self->facts;
+
+    if (facts->hosts == NULL) {
+        return; /* the database was told of */
+    }
+    look_at_segments(self, findings);
+    if (self->is_cloud && facts->services != NULL) {
+        compare_names(self, findings);
+    }
+    if (facts->services == NULL || facts->servers == NULL) {
+        return;
+    }
+    if (self->is_cloud) {
+        look_for_local_disks(self, findings);
+    }
+    look_for_unprotected(self, findings);
+    msk_doctor_compare_room(self, findings);
+}

@@ -1,0 +1,630 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* What the doctor asks of others: the database, the broker, Keystone, Nova, libvirt, the cluster
+ * and the fence devices. */
+
+#include "api/authenticate.h"
+#include "base/error.h"
+#include "bus/bus_link.h"
+#include "program/compute_new.h"
+#include "status/doctor.h"
+#include "cluster/cib_devices.h"
+#include "cluster/crm_mon.h"
+#include "fence/fence_agent.h"
+#include "fence/fence_file.h"
+#include "cluster/pacemaker_command.h"
+#include "openstack/keystone_session.h"
+#include "openstack/nova_json.h"
+#include "openstack/nova_link.h"
+#include "store/store_options.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#define GATEWAY_TIMEOUT 504
+#define MAX_PAGES       1000
+#define FENCE_SPARE_S   2u /* an agent is stopped so long before the check's time is over */
+
+/* ---- database ---------------------------------------------------------------------------- */
+
+static void
+tell_of_engines(MskDoctorCheck *self, const GPtrArray *engines)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < engines->len; i++) {
+        const MskEngineRecord *engine = g_ptr_array_index(engines, i);
+
+        n += engine->stamp != 0 && engine->lease_left_ms > 0 ? 1 : 0;
+    }
+    if (n == 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "engine",
+                       "start masakari-engine: systemctl start masakari-engine",
+                       "no engine runs, so nothing is recovered");
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "engine", NULL, "%u run%s", n,
+                       n == 1 ? "s" : "");
+    }
+}
+
+/* Before a cloud moves here: its segments and hosts can be looked at already. */
+static void
+look_at_pythons(MskDoctorCheck *self, MskStoreOptions *options, const char *missing)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskStore) store = NULL;
+
+    options->of_python = true;
+    store = msk_store_open(options, &error);
+    if (store == NULL ||
+        msk_store_segment_list(store, &MSK_SEGMENT_FILTER_ANY, NULL, &self->facts.segments,
+                               &error) != MSK_STORE_DONE ||
+        msk_store_host_list(store, &MSK_HOST_FILTER_ANY, NULL, &self->facts.hosts, &error) !=
+            MSK_STORE_DONE) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "database",
+                       "start it, or correct [database] connection", "%s", missing);
+        return;
+    }
+    msk_doctor_add(self->findings, MSK_FINDING_WARNING, "database",
+                   "do so before a program of this release starts",
+                   "segments and hosts can be read, but %s", missing);
+}
+
+void
+msk_doctor_database(MskDoctorCheck *self)
+{
+    MskStoreOptions options = msk_store_options(self->doctor->config);
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskStore) store = msk_store_open(&options, &error);
+    g_autoptr(GPtrArray) engines = NULL;
+
+    if (g_error_matches(error, MSK_ERROR, MSK_ERROR_CONFLICT)) {
+        look_at_pythons(self, &options, error->message);
+        return;
+    }
+    if (store == NULL ||
+        msk_store_segment_list(store, &MSK_SEGMENT_FILTER_ANY, NULL, &self->facts.segments,
+                               &error) != MSK_STORE_DONE ||
+        msk_store_host_list(store, &MSK_HOST_FILTER_ANY, NULL, &self->facts.hosts, &error) !=
+            MSK_STORE_DONE ||
+        msk_store_engine_list(store, &engines, &error) != MSK_STORE_DONE) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "database",
+                       "start it, or correct [database] connection", "%s", error->message);
+        return;
+    }
+    msk_doctor_add(self->findings, MSK_FINDING_OK, "database", NULL, "it answers");
+    tell_of_engines(self, engines);
+}
+
+/* ---- broker ------------------------------------------------------------------------------ */
+
+void
+msk_doctor_broker(MskDoctorCheck *self)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskBusSettings) settings = msk_bus_settings_new(self->doctor->config, NULL, &error);
+    g_auto(MskNames) away = {0};
+    unsigned n = settings != NULL ? MAX(settings->url->hosts->len, 1) : 0;
+
+    if (settings == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "broker",
+                       "correct [DEFAULT] transport_url", "%s", error->message);
+        return;
+    }
+    if (settings->local) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "broker", NULL,
+                       "none is needed with this transport_url");
+        return;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        g_autoptr(GError) why = NULL;
+        g_autoptr(MskAmqp) amqp = msk_bus_open(settings, i, &why);
+
+        if (amqp == NULL) {
+            msk_names_add(&away, "%s", why->message);
+        }
+    }
+    if (away.n == 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "broker", NULL, "%u of %u answer", n, n);
+    } else {
+        msk_doctor_add(self->findings, away.n == n ? MSK_FINDING_PROBLEM : MSK_FINDING_WARNING,
+                       "broker", "start it, or correct [DEFAULT] transport_url",
+                       "%u of %u cannot be used: %s", away.n, n, msk_names_text(&away));
+    }
+}
+
+/* ---- Keystone ---------------------------------------------------------------------------- */
+
+void
+msk_doctor_keystone(MskDoctorCheck *self)
+{
+    int64_t until_us = g_get_monotonic_time() + (int64_t) self->doctor->timeout_s * G_USEC_PER_SEC;
+    g_autoptr(GError) error = NULL;
+
+    if (strcmp(msk_config_string(self->doctor->config, "DEFAULT", "auth_strategy"), "noauth2") ==
+        0) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "Keystone",
+                       "set [DEFAULT] auth_strategy = keystone, or let only the hosts' own network "
+                       "reach the API",
+                       "the API believes everybody, as auth_strategy is noauth2");
+        return;
+    }
+    g_autoptr(MskKeystoneSession) session = msk_api_auth_session(self->doctor->config, &error);
+    g_autoptr(MskKeystoneToken) token =
+        session != NULL ? msk_keystone_session_token(session, until_us, &error) : NULL;
+
+    if (token == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Keystone",
+                       "correct [keystone_authtoken], without which the API refuses everybody",
+                       "%s", error->message);
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "Keystone", NULL,
+                       "it takes the account of [keystone_authtoken]");
+    }
+}
+
+/* ---- Nova -------------------------------------------------------------------------------- */
+
+#define NOVA_REMEDY "see that it runs, and that [DEFAULT] os_privileged_user_* has the role admin"
+
+static bool
+get(MskNovaLink *nova, MskComputeCall *call, const char *what, const char *path, MskHttpAnswer *ret,
+    GError **error)
+{
+    const MskNovaRequest request = {.what = what, .method = "GET", .path = path};
+
+    return msk_nova_link_send(nova, call, &request, ret, error);
+}
+
+static GPtrArray *
+read_services(MskNovaLink *nova, GError **error)
+{
+    g_auto(MskHttpAnswer) answer = {0};
+    MskComputeCall call = {0};
+
+    return get(nova, &call, "list its compute services", "/os-services?binary=nova-compute",
+               &answer, error)
+               ? msk_nova_parse_services(answer.body, answer.body_length, error)
+               : NULL;
+}
+
+static void
+free_server(void *data)
+{
+    msk_server_free(data);
+}
+
+static GPtrArray *
+read_servers(MskNovaLink *nova, MskComputeCall *call, GError **error)
+{
+    g_autoptr(GPtrArray) servers = g_ptr_array_new_with_free_func(free_server);
+    g_autofree char *marker = NULL;
+
+    for (unsigned page = 0; page < MAX_PAGES; page++) {
+        g_autofree char *path =
+            g_strdup_printf("/servers/detail?all_tenants=True%s%s",
+                            marker != NULL ? "&marker=" : "", marker != NULL ? marker : "");
+        g_auto(MskHttpAnswer) answer = {0};
+
+        g_clear_pointer(&marker, g_free);
+        if (!get(nova, call, "list all servers", path, &answer, error) ||
+            !msk_nova_parse_servers(answer.body, answer.body_length, servers, &marker, error)) {
+            return NULL;
+        }
+        if (marker == NULL) {
+            break;
+        }
+    }
+    return g_steal_pointer(&servers);
+}
+
+void
+msk_doctor_nova(MskDoctorCheck *self)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskNovaLink) nova = msk_nova_link_new(self->doctor->config, &error);
+
+    if (nova == NULL || (self->facts.services = read_services(nova, &error)) == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova", NOVA_REMEDY, "%s",
+                       error->message);
+    }
+}
+
+void
+msk_doctor_servers(MskDoctorCheck *self)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskNovaLink) nova = msk_nova_link_new(self->doctor->config, &error);
+    MskComputeCall call = {0};
+
+    self->facts.servers = nova != NULL ? read_servers(nova, &call, &error) : NULL;
+    if (self->facts.servers != NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "Nova", NULL, "%u servers on %u hosts",
+                       self->facts.servers->len, self->doctor->facts.services->len);
+    } else if (call.status == 0 || call.status == GATEWAY_TIMEOUT) {
+        msk_doctor_add(
+            self->findings, MSK_FINDING_WARNING, "Nova",
+            "give it longer with --timeout, [nova] call_timeout, and in its load balancer",
+            "%s: %s", self->unfinished, error->message);
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova", NOVA_REMEDY, "%s",
+                       error->message);
+    }
+}
+
+/* ---- libvirt ----------------------------------------------------------------------------- */
+
+/* Adds what runs on a host, and its room, to the facts, as Nova would tell them. */
+static bool
+read_libvirt_host(MskDoctorCheck *self, MskCompute *compute, const char *host, MskNames *saved,
+                  GError **error)
+{
+    g_autoptr(GPtrArray) guests = msk_compute_list_guests(compute, NULL, host, error);
+    MskHypervisor *hypervisor = msk_hypervisor_new(host);
+    MskComputeService *service = g_new0(MskComputeService, 1);
+    MskNode node = {0};
+    bool ok = guests != NULL && msk_compute_get_node(compute, NULL, host, &node, error);
+
+    hypervisor->free.of[MSK_AMOUNT_MEMORY_MIB] = (int64_t) node.free_mib;
+    hypervisor->free.of[MSK_AMOUNT_VCPUS] = G_MAXINT32; /* the engine does not count them either */
+    g_ptr_array_add(self->facts.hypervisors, hypervisor);
+    service->host = g_strdup(host);
+    service->up = ok;
+    service->enabled = true;
+    g_ptr_array_add(self->facts.services, service);
+    for (unsigned i = 0; ok && i < guests->len; i++) {
+        const MskGuest *guest = g_ptr_array_index(guests, i);
+        MskServer *server = NULL;
+
+        if (guest->saved) {
+            msk_names_add(saved, "%s on %s", guest->server->name, host);
+        } else if (guest->server->vm_state == MSK_VM_ACTIVE) {
+            server = msk_server_copy(guest->server);
+            g_free(server->host);
+            server->host = g_strdup(host);
+            g_ptr_array_add(self->facts.servers, server);
+        }
+    }
+    return ok;
+}
+
+static void
+free_service(void *data)
+{
+    msk_compute_service_free(data);
+}
+
+void
+msk_doctor_libvirt(MskDoctorCheck *self)
+{
+    const GPtrArray *hosts = self->doctor->facts.hosts;
+    g_auto(MskNames) saved = {0};
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskCompute) compute = msk_compute_new(self->doctor->config, &error);
+    unsigned n_good = 0;
+
+    if (compute == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "libvirt", "correct the option", "%s",
+                       error->message);
+        return;
+    }
+    self->facts.services = g_ptr_array_new_with_free_func(free_service);
+    self->facts.servers = g_ptr_array_new_with_free_func(free_server);
+    self->facts.hypervisors = g_ptr_array_new_with_free_func(msk_hypervisor_free);
+    for (unsigned i = 0; hosts != NULL && i < hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(hosts, i);
+        g_autoptr(GError) why = NULL;
+
+        if (!msk_compute_find_host(compute, NULL, host->name, &why)) {
+            msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "names",
+                           "give it the name that [libvirt] host_uris has, or add it there", "%s",
+                           why->message);
+        } else if (read_libvirt_host(self, compute, host->name, &saved, &why)) {
+            n_good++;
+        } else if (!host->on_maintenance) {
+            msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "libvirt",
+                           "see that its libvirtd runs, and that [libvirt] host_uris leads to it",
+                           "host %s: %s", host->name, why->message);
+        }
+    }
+    if (n_good > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "libvirt", NULL, "%u of %u hosts answer",
+                       n_good, hosts->len);
+    }
+    if (saved.n > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "protection", "virsh start NAME",
+                       "these have their memory saved on their host, so they are never moved: %s",
+                       msk_names_text(&saved));
+    }
+}
+
+/* ---- the cluster ------------------------------------------------------------------------- */
+
+#define ASK_CLUSTER "run masakari-status doctor --only cluster as root on a member of the cluster"
+
+void
+msk_doctor_cluster(MskDoctorCheck *self)
+{
+    g_autoptr(GError) error = NULL;
+    MskClusterState *cluster = msk_crm_mon_run(false, &error);
+
+    if (cluster == NULL && self->doctor->only_cluster) {
+        msk_doctor_add(
+            self->findings, MSK_FINDING_PROBLEM, "quorum",
+            "run this as root on a member of the cluster, and see that Pacemaker runs there", "%s",
+            error->message);
+        return;
+    }
+    if (cluster == NULL && error->code == MSK_ERROR_UNAVAILABLE) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "quorum", NULL,
+                       "not looked at: no Pacemaker answers on this machine; " ASK_CLUSTER);
+        return;
+    }
+    if (cluster == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "quorum",
+                       "run this as a user that may ask Pacemaker: root, or one of group haclient",
+                       "%s", error->message);
+        return;
+    }
+    self->facts.cluster = cluster;
+    if (!cluster->is_quorate) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "quorum",
+                       "start the other hosts of the cluster, or repair their network",
+                       "this part of the cluster has none, so it fences and reports no host");
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "quorum", NULL,
+                       "this part of the cluster has it (hosts: %u)", cluster->hosts->len);
+    }
+}
+
+/* Returns: (transfer full) (nullable) NULL after a finding. */
+static char *
+read_cib(MskDoctorCheck *self)
+{
+    g_autoptr(GError) error = NULL;
+    char *cib = msk_cib_read(&error);
+
+    if (cib == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "see that cibadmin --query answers this user",
+                       "Pacemaker's devices are not known: %s", error->message);
+    }
+    return cib;
+}
+
+static bool
+has_device(const char *cib, const char *node)
+{
+    bool found = false;
+
+    msk_fence_plan_free(msk_cib_devices_parse(cib, strlen(cib), node, &found, NULL));
+    return found;
+}
+
+static void
+look_at_fence_action(MskDoctorCheck *self)
+{
+    static const char *const arguments[] = {"--type=crm_config", "--name=stonith-action",
+                                            "--query",           "--default=reboot",
+                                            "--quiet",           NULL};
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GString) action = msk_pacemaker_command("crm_attribute", arguments, &error);
+
+    if (action == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "see that crm_attribute answers this user",
+                       "stonith-action is not known: %s", error->message);
+    } else if (!g_str_has_suffix(g_strchomp(action->str), "off")) { /* or poweroff */
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "crm_attribute --name stonith-action --update off",
+                       "stonith-action is %s: a fenced host starts again, and may start servers "
+                       "that run elsewhere by then",
+                       action->str);
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL, "a fenced host stays off");
+    }
+}
+
+/* What lacks is a warning only: the engine may have devices of its own, which are not seen here. */
+void
+msk_doctor_cluster_fencing(MskDoctorCheck *self)
+{
+    const MskClusterState *cluster = self->doctor->facts.cluster;
+    g_auto(MskNames) without = {0};
+
+    if (!cluster->can_fence) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "give each host a device and set it to true, unless the engine fences them "
+                       "with [fencing] devices_file",
+                       "stonith-enabled is false, so Pacemaker turns no host off");
+        return;
+    }
+    look_at_fence_action(self);
+    g_autofree char *cib = read_cib(self);
+
+    if (cib == NULL) {
+        return;
+    }
+    for (unsigned i = 0; i < cluster->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
+
+        if (!has_device(cib, host->name)) {
+            msk_names_add(&without, "%s", host->name);
+        }
+    }
+    memset(cib, 0, strlen(cib)); /* it has the passwords of the devices */
+    if (without.n > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "give them one, unless the engine fences them with [fencing] devices_file",
+                       "Pacemaker has no device for %u of %u hosts: %s", without.n,
+                       cluster->hosts->len, msk_names_text(&without));
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
+                       "Pacemaker has a device for each of its %u hosts", cluster->hosts->len);
+    }
+}
+
+/* ---- fence devices ----------------------------------------------------------------------- */
+
+typedef struct {
+    const MskHost *host;
+    MskFencePlan *plan; /* (nullable) */
+    char *failure;      /* (nullable) */
+    const MskDoctor *doctor;
+} Fenced;
+
+static void
+free_fenced(void *data)
+{
+    Fenced *self = data;
+
+    msk_fence_plan_free(self->plan);
+    g_free(self->failure);
+    g_free(self);
+}
+
+/* Asks each device of a host whether that is on; nothing is turned off. */
+static void
+ask_devices(void *data, G_GNUC_UNUSED void *unused)
+{
+    Fenced *self = data;
+    unsigned limit_s = self->doctor->timeout_s - MIN(self->doctor->timeout_s - 1, FENCE_SPARE_S);
+
+    if (self->plan == NULL) {
+        return;
+    }
+    for (unsigned i = 0; i < self->plan->devices->len && self->failure == NULL; i++) {
+        MskFenceDevice *device = g_ptr_array_index(self->plan->devices, i);
+        const MskFenceAgentRun run = {.directory = self->doctor->engine->fence_agents_dir,
+                                      .device = device,
+                                      .verb = MSK_FENCE_VERB_STATUS,
+                                      .cancel_fd = -1};
+        g_autofree char *said = NULL;
+
+        device->timeout_s = MIN(device->timeout_s, limit_s);
+        MskFenceResult result = msk_fence_agent_run(&run, &said);
+
+        if (result == MSK_FENCE_ERROR || result == MSK_FENCE_TIMEOUT) {
+            self->failure = g_strdup_printf(
+                "%s does not tell whether host %s is on%s%s", device->agent, self->host->name,
+                said != NULL && *said != '\0' ? ": " : "", said != NULL ? said : "");
+        }
+    }
+}
+
+static GPtrArray *
+read_plans(const MskDoctor *doctor)
+{
+    GPtrArray *all = g_ptr_array_new_with_free_func(free_fenced);
+
+    for (unsigned i = 0; i < doctor->facts.hosts->len; i++) {
+        Fenced *one = g_new0(Fenced, 1);
+        g_autoptr(GError) error = NULL;
+
+        one->host = g_ptr_array_index(doctor->facts.hosts, i);
+        one->doctor = doctor;
+        if (!msk_fence_file_load(doctor->engine->fence_file, one->host->name,
+                                 one->host->control_attributes, &one->plan, &error)) {
+            one->failure = g_strdup(error->message);
+        }
+        g_ptr_array_add(all, one);
+    }
+    return all;
+}
+
+/* @cib: (nullable). @name: a full one; the cluster may know the host without its domain. */
+static bool
+has_device_in_pacemaker(const MskClusterState *cluster, const char *cib, const char *name)
+{
+    size_t length = strcspn(name, ".");
+
+    for (unsigned i = 0; cib != NULL && i < cluster->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
+
+        if (strcspn(host->name, ".") == length &&
+            g_ascii_strncasecmp(host->name, name, length) == 0) {
+            return has_device(cib, host->name);
+        }
+    }
+    return false;
+}
+
+/* @all: those with a plan have a device of the engine's. */
+static void
+tell_of_hosts_without_device(MskDoctorCheck *self, const GPtrArray *all)
+{
+    const MskClusterState *cluster = self->doctor->facts.cluster;
+    g_autofree char *cib = cluster != NULL && cluster->can_fence ? read_cib(self) : NULL;
+    bool is_seen = cluster != NULL && (cib != NULL || !cluster->can_fence);
+    g_auto(MskNames) in_pacemaker = {0};
+    g_auto(MskNames) without = {0};
+
+    for (unsigned i = 0; i < all->len; i++) {
+        const Fenced *one = g_ptr_array_index(all, i);
+
+        if (one->failure == NULL && one->plan == NULL) {
+            msk_names_add(has_device_in_pacemaker(cluster, cib, one->host->name) ? &in_pacemaker
+                                                                                 : &without,
+                          "%s", one->host->name);
+        }
+    }
+    if (cib != NULL) {
+        memset(cib, 0, strlen(cib)); /* it has the passwords of the devices */
+    }
+    if (in_pacemaker.n > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
+                       "Pacemaker has a device for %s", msk_names_text(&in_pacemaker));
+    }
+    if (without.n == 0) {
+        return;
+    }
+    if (!is_seen) {
+        /* In a cloud it is usual that the engine is not on a host of the cluster. */
+        msk_doctor_add(self->findings,
+                       self->doctor->is_cloud ? MSK_FINDING_OK : MSK_FINDING_WARNING, "fencing",
+                       NULL,
+                       "not looked at: whether Pacemaker fences %s, for which the engine has no "
+                       "device; " ASK_CLUSTER,
+                       msk_names_text(&without));
+        return;
+    }
+    msk_doctor_add(
+        self->findings, self->doctor->is_cloud ? MSK_FINDING_WARNING : MSK_FINDING_PROBLEM,
+        "fencing", "give them one in [fencing] devices_file, unless Pacemaker fences them",
+        self->doctor->is_cloud
+            ? "no device for %s: one that only lost its network runs on, and its servers run twice"
+            : "no device for %s: nothing is moved from a host that is not known to be off",
+        msk_names_text(&without));
+}
+
+void
+msk_doctor_fencing(MskDoctorCheck *self)
+{
+    const MskDoctor *doctor = self->doctor;
+    unsigned n_good = 0;
+
+    if (doctor->engine == NULL || doctor->facts.hosts == NULL) {
+        return; /* which was said already */
+    }
+    g_autoptr(GPtrArray) all = read_plans(doctor);
+
+    msk_doctor_ask_each(all, ask_devices, NULL);
+    for (unsigned i = 0; i < all->len; i++) {
+        const Fenced *one = g_ptr_array_index(all, i);
+
+        if (one->failure != NULL) {
+            msk_doctor_add(
+                self->findings, MSK_FINDING_PROBLEM, "fencing",
+                "repair the device, or correct its options: nothing is moved from a host "
+                "that cannot be turned off",
+                "%s", one->failure);
+        } else if (one->plan != NULL) {
+            n_good++;
+        }
+    }
+    tell_of_hosts_without_device(self, all);
+    if (n_good > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
+                       "the devices of %u hosts answer", n_good);
+    }
+}

@@ -1,0 +1,380 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* masakari-status doctor: whether this deployment is ready for a host to die. */
+
+#include "base/error.h"
+#include "base/log.h"
+#include "base/task.h"
+#include "status/doctor.h"
+#include "status/status_commands.h"
+
+#include <jansson.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define TIMEOUT_S     30
+#define MAX_TIMEOUT_S 600
+#define MAX_NAMES     5  /* in one finding */
+#define N_AT_ONCE     16 /* queries of one kind */
+
+static int timeout_s = TIMEOUT_S;
+static gboolean as_json;
+static gboolean shared_storage;
+static char *only;
+
+static const GOptionEntry options[] = {
+    {"only", 0, 0, G_OPTION_ARG_STRING, &only,
+     "check only Pacemaker's quorum and fence devices: as root on a member of its cluster, which "
+     "needs no masakari.conf",
+     "cluster"},
+    {"shared-storage", 0, 0, G_OPTION_ARG_NONE, &shared_storage,
+     "all hosts share the disks of servers (Ceph, NFS), so an evacuation keeps them", NULL},
+    {"timeout", 0, 0, G_OPTION_ARG_INT, &timeout_s, "how long each check may take (30)", "SECONDS"},
+    {"json", 0, 0, G_OPTION_ARG_NONE, &as_json, "print the findings as JSON", NULL},
+    G_OPTION_ENTRY_NULL,
+};
+
+static const char *const level_names[] = {
+    [MSK_FINDING_OK] = "OK",
+    [MSK_FINDING_WARNING] = "WARNING",
+    [MSK_FINDING_PROBLEM] = "PROBLEM",
+};
+
+/* ---- findings ---------------------------------------------------------------------------- */
+
+static void
+free_finding(void *data)
+{
+    MskFinding *self = data;
+
+    g_free(self->text);
+    g_free(self->remedy);
+    g_free(self);
+}
+
+void
+msk_doctor_add(GPtrArray *findings, MskFindingLevel level, const char *subject, const char *remedy,
+               const char *format, ...)
+{
+    MskFinding *finding = g_new0(MskFinding, 1);
+    va_list args;
+
+    va_start(args, format);
+    finding->text = g_strdup_vprintf(format, args);
+    va_end(args);
+    finding->level = level;
+    finding->subject = subject;
+    finding->remedy = g_strdup(remedy);
+    g_ptr_array_add(findings, finding);
+}
+
+void
+msk_names_add(MskNames *self, const char *format, ...)
+{
+    va_list args;
+
+    if (self->text == NULL) {
+        self->text = g_string_new(NULL);
+    }
+    if (self->n++ < MAX_NAMES) {
+        g_string_append(self->text, self->n > 1 ? ", " : "");
+        va_start(args, format);
+        g_string_append_vprintf(self->text, format, args);
+        va_end(args);
+        self->names_length = self->text->len;
+    } else {
+        g_string_truncate(self->text, self->names_length);
+        g_string_append_printf(self->text, " and %u more", self->n - MAX_NAMES);
+    }
+}
+
+const char *
+msk_names_text(const MskNames *self)
+{
+    return self->text->str;
+}
+
+void
+msk_names_clear(MskNames *self)
+{
+    if (self->text != NULL) {
+        g_string_free(self->text, TRUE);
+    }
+    *self = (MskNames){0};
+}
+
+/* ---- checks with a time limit ------------------------------------------------------------ */
+
+static void
+run_check(void *data)
+{
+    MskDoctorCheck *self = data;
+
+    self->run(self);
+}
+
+void
+msk_doctor_ask_each(GPtrArray *all, GFunc ask, void *data)
+{
+    GThreadPool *pool = g_thread_pool_new(ask, data, N_AT_ONCE, FALSE, NULL);
+
+    for (unsigned i = 0; i < all->len; i++) {
+        /* Without a thread for it, one of the others takes it. */
+        (void) g_thread_pool_push(pool, g_ptr_array_index(all, i), NULL);
+    }
+    g_thread_pool_free(pool, FALSE, TRUE);
+}
+
+#define TAKE(name) to->name = from->name != NULL ? from->name : to->name
+
+static void
+take_facts(MskDoctorFacts *to, const MskDoctorFacts *from)
+{
+    TAKE(segments);
+    TAKE(hosts);
+    TAKE(services);
+    TAKE(servers);
+    TAKE(hypervisors);
+    TAKE(cluster);
+}
+
+static void
+clear_facts(MskDoctorFacts *self)
+{
+    g_clear_pointer(&self->segments, g_ptr_array_unref);
+    g_clear_pointer(&self->hosts, g_ptr_array_unref);
+    g_clear_pointer(&self->services, g_ptr_array_unref);
+    g_clear_pointer(&self->servers, g_ptr_array_unref);
+    g_clear_pointer(&self->hypervisors, g_ptr_array_unref);
+    g_clear_pointer(&self->cluster, msk_cluster_state_free);
+}
+
+/* Moves what @check has found to @findings. */
+static void
+take_findings(GPtrArray *findings, GPtrArray *found)
+{
+    g_ptr_array_extend_and_steal(findings, found);
+}
+
+/* Runs checks side by side. Returns: whether all have ended; the memory of others is left to them.
+ */
+static bool
+run_checks(MskDoctor *doctor, const MskDoctorCheck *kinds, size_t n, GPtrArray *findings)
+{
+    g_autofree MskDoctorCheck **checks = g_new0(MskDoctorCheck *, n);
+    g_autofree MskTask **tasks = g_new0(MskTask *, n);
+    int64_t until_us = msk_now_us() + (int64_t) doctor->timeout_s * G_USEC_PER_SEC;
+    bool all_ended = true;
+
+    for (size_t i = 0; i < n; i++) {
+        checks[i] = g_memdup2(&kinds[i], sizeof kinds[i]);
+        checks[i]->doctor = doctor;
+        checks[i]->findings = g_ptr_array_new_with_free_func(free_finding);
+        tasks[i] = msk_task_start("check", run_check, checks[i]);
+    }
+    for (size_t i = 0; i < n; i++) {
+        int64_t left_ms = MAX(until_us - msk_now_us(), 0) / 1000;
+
+        if (msk_task_leave(tasks[i], (unsigned) left_ms)) {
+            continue;
+        }
+        if (kinds[i].unfinished != NULL) {
+            msk_doctor_add(findings, MSK_FINDING_WARNING, kinds[i].subject,
+                           "give it longer with --timeout", "%s within %u s", kinds[i].unfinished,
+                           doctor->timeout_s);
+        } else {
+            msk_doctor_add(findings, MSK_FINDING_PROBLEM, kinds[i].subject,
+                           "see whether it hangs; --timeout gives it longer",
+                           "no answer within %u s", doctor->timeout_s);
+        }
+        checks[i] = NULL;
+        all_ended = false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (checks[i] != NULL) {
+            take_findings(findings, checks[i]->findings);
+            take_facts(&doctor->facts, &checks[i]->facts);
+            g_free(checks[i]);
+        }
+    }
+    return all_ended;
+}
+
+static bool
+examine(MskDoctor *doctor, GPtrArray *findings)
+{
+    static const MskDoctorCheck first[] = {
+        {.subject = "database", .run = msk_doctor_database},
+        {.subject = "broker", .run = msk_doctor_broker},
+        {.subject = "Keystone", .run = msk_doctor_keystone},
+        {.subject = "quorum", .run = msk_doctor_cluster},
+        {.subject = "Nova", .run = msk_doctor_nova},
+    };
+    static const MskDoctorCheck lists[] = {
+        {.subject = "Nova",
+         .run = msk_doctor_servers,
+         .unfinished = "protection, disks and room are not checked: it answers, but has not listed "
+                       "all servers"},
+        {.subject = "room",
+         .run = msk_doctor_placement,
+         .unfinished = "not known: Nova and Placement have not told of all hosts"},
+    };
+    static const MskDoctorCheck libvirt = {.subject = "libvirt", .run = msk_doctor_libvirt};
+    static const MskDoctorCheck fencing = {.subject = "fencing", .run = msk_doctor_fencing};
+    bool all_ended =
+        run_checks(doctor, first, G_N_ELEMENTS(first) - (doctor->is_cloud ? 0 : 1), findings);
+
+    if (doctor->facts.services != NULL) { /* Nova answers */
+        all_ended = run_checks(doctor, lists, G_N_ELEMENTS(lists), findings) && all_ended;
+    }
+    if (!doctor->is_cloud) { /* it needs the hosts' names */
+        all_ended = run_checks(doctor, &libvirt, 1, findings) && all_ended;
+    }
+    msk_doctor_compare(doctor, findings);
+    return run_checks(doctor, &fencing, 1, findings) && all_ended;
+}
+
+static bool
+examine_cluster(MskDoctor *doctor, GPtrArray *findings)
+{
+    static const MskDoctorCheck quorum = {.subject = "quorum", .run = msk_doctor_cluster};
+    static const MskDoctorCheck fencing = {.subject = "fencing", .run = msk_doctor_cluster_fencing};
+
+    return run_checks(doctor, &quorum, 1, findings) &&
+           (doctor->facts.cluster == NULL || run_checks(doctor, &fencing, 1, findings));
+}
+
+/* ---- output ------------------------------------------------------------------------------ */
+
+/* What users typed is on one line, and gives a terminal no orders. */
+static char *
+one_line(const char *text)
+{
+    char *line = g_utf8_make_valid(text, -1);
+
+    for (char *at = line; *at != '\0'; at = g_utf8_next_char(at)) {
+        if (g_unichar_iscntrl(g_utf8_get_char(at))) {
+            memset(at, ' ', (size_t) (g_utf8_next_char(at) - at));
+        }
+    }
+    return line;
+}
+
+static void
+print_lines(const GPtrArray *findings)
+{
+    for (unsigned i = 0; i < findings->len; i++) {
+        const MskFinding *one = g_ptr_array_index(findings, i);
+        g_autofree char *text = one_line(one->text);
+        g_autofree char *remedy = one_line(one->remedy != NULL ? one->remedy : "");
+
+        (void) printf("%-7s %s: %s%s%s\n", level_names[one->level], one->subject, text,
+                      *remedy != '\0' ? "; remedy: " : "", remedy); /* checked at the end */
+    }
+}
+
+static void
+print_json(const GPtrArray *findings)
+{
+    json_t *list = json_array();
+
+    for (unsigned i = 0; i < findings->len; i++) {
+        const MskFinding *one = g_ptr_array_index(findings, i);
+        g_autofree char *text = one_line(one->text);
+
+        (void) json_array_append_new(/* fails for lack of memory only */
+                                     list,
+                                     json_pack("{s:s, s:s, s:s, s:s?}", "level",
+                                               level_names[one->level], "subject", one->subject,
+                                               "text", text, "remedy", one->remedy));
+    }
+    (void) json_dumpf(list, stdout, JSON_INDENT(2)); /* checked at the end */
+    (void) putchar('\n');
+    json_decref(list);
+}
+
+/* ---- the command ------------------------------------------------------------------------- */
+
+static void
+load_settings(MskDoctor *doctor, MskEngineSettings *settings, GPtrArray *findings)
+{
+    g_autoptr(GError) error = NULL;
+
+    if (!msk_engine_settings_load(doctor->config, settings, &error)) {
+        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "configuration",
+                       "correct it: masakari-engine does not start with it", "%s", error->message);
+        return;
+    }
+    doctor->engine = settings;
+    if (settings->host.disarmed != NULL) {
+        msk_doctor_add(
+            findings, MSK_FINDING_WARNING, "configuration", "remove that option when you are done",
+            "recovery of hosts is turned off by [host_failure] %s", settings->host.disarmed);
+    }
+    if (settings->dry_run) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "configuration", "set it to false",
+                       "[host_failure] dry_run is set, so no host is recovered");
+    }
+}
+
+static bool
+run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_status,
+    GError **error)
+{
+    if (timeout_s < 1 || timeout_s > MAX_TIMEOUT_S) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "doctor: --timeout has to be from 1 to %d seconds", MAX_TIMEOUT_S);
+        return false;
+    }
+    if (only != NULL && !g_str_equal(only, "cluster")) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "doctor: --only takes 'cluster', not '%s'",
+                    only);
+        return false;
+    }
+    g_autoptr(MskConfig) config = msk_program_config(program);
+    g_autoptr(GPtrArray) findings = g_ptr_array_new_with_free_func(free_finding);
+    g_auto(MskEngineSettings) settings = {0};
+    MskDoctor doctor = {
+        .config = config,
+        .is_cloud = g_str_equal(msk_config_string(config, "DEFAULT", "compute_driver"), "nova"),
+        .shared_storage = shared_storage,
+        .only_cluster = only != NULL,
+        .timeout_s = (unsigned) timeout_s,
+    };
+
+    msk_log_set_level(MSK_LOG_ERROR); /* the findings say it */
+    if (!doctor.only_cluster) {
+        load_settings(&doctor, &settings, findings);
+    }
+    bool all_ended =
+        doctor.only_cluster ? examine_cluster(&doctor, findings) : examine(&doctor, findings);
+
+    for (unsigned i = 0; i < findings->len; i++) {
+        *ret_status = MAX(*ret_status, (int) ((MskFinding *) findings->pdata[i])->level);
+    }
+    if (as_json) {
+        print_json(findings);
+    } else {
+        print_lines(findings);
+    }
+    if (fflush(stdout) != 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write to standard output");
+        return false;
+    }
+    if (!all_ended) {
+        _exit(*ret_status); /* threads still use what would be freed now */
+    }
+    clear_facts(&doctor.facts);
+    return true;
+}
+
+const MskStatusCommand msk_status_doctor = {
+    .name = "doctor",
+    .usage = "doctor [OPTION...]",
+    .help = "say whether this deployment is ready for a host to die, one line a finding; exit "
+            "status 1: there are warnings, 2: there are problems",
+    .options = options,
+    .run = run,
+};

@@ -1,0 +1,536 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/*
+ * masakari-status watch: notifications and evacuations as they happen.
+ *
+ * On a terminal the picture is drawn anew at each look; elsewhere each change is a line. Ctrl-C
+ * ends it, also while it waits.
+ */
+
+#include "base/error.h"
+#include "base/log.h"
+#include "status/status_commands.h"
+#include "status/story.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#define INTERVAL_S     2.0
+#define MIN_INTERVAL_S 0.2
+#define MAX_INTERVAL_S 3600.0
+#define MAX_ACTIVE     200 /* notifications, on a terminal */
+#define N_NEWEST       20  /* that are looked at, whatever their status */
+#define MAX_LINE       400 /* characters of a change */
+#define BAR_WIDTH      24
+
+static double interval_s = INTERVAL_S;
+
+static const GOptionEntry options[] = {
+    {"interval", 0, 0, G_OPTION_ARG_DOUBLE, &interval_s, "how often the database is looked at (2)",
+     "SECONDS"},
+    G_OPTION_ENTRY_NULL,
+};
+
+typedef struct {
+    MskStore *store;
+    GHashTable *stories; /* uuid to MskStory, of the last look */
+    GPtrArray *order;    /* uuids, those that are not over first, then the newest */
+    GHashTable *told;    /* uuids of all that were seen in any look */
+    char *failure;       /* (nullable) why the last look failed */
+    int64_t newest_id;   /* of the notifications of the last look */
+    bool has_looked;
+    bool on_terminal;
+    bool has_colours;
+} Watch;
+
+/* ---- looking ----------------------------------------------------------------------------- */
+
+static void
+free_story(void *data)
+{
+    msk_story_free(data);
+}
+
+/* What is over and has not changed since is not read again. */
+static bool
+is_known(const Watch *self, const MskNotification *notification)
+{
+    const MskStory *story = g_hash_table_lookup(self->stories, notification->uuid);
+
+    return story != NULL && msk_story_is_over(story) &&
+           story->notification->status == notification->status &&
+           story->notification->meta.updated_at_us == notification->meta.updated_at_us;
+}
+
+static bool
+look_at(Watch *self, const GPtrArray *found, GHashTable *now, GPtrArray *order, GError **error)
+{
+    for (unsigned i = 0; i < found->len; i++) {
+        const MskNotification *one = g_ptr_array_index(found, i);
+        MskStory *story = NULL;
+
+        if (g_hash_table_contains(now, one->uuid)) {
+            continue;
+        }
+        if (is_known(self, one)) {
+            g_autofree char *key = NULL;
+
+            (void) g_hash_table_steal_extended(self->stories, one->uuid, (void **) &key,
+                                               (void **) &story); /* it is there */
+        } else {
+            story = msk_story_read(self->store, msk_notification_copy(one), error);
+        }
+        if (story == NULL) {
+            return false;
+        }
+        (void) g_hash_table_insert(now, g_strdup(one->uuid), story); /* a new one, see above */
+        g_ptr_array_add(order, g_strdup(one->uuid));
+    }
+    return true;
+}
+
+/* Those that were not over at the last look have an end to be told. */
+static bool
+add_ended(const Watch *self, GPtrArray *found, GError **error)
+{
+    for (unsigned i = 0; i < self->order->len; i++) {
+        const char *uuid = g_ptr_array_index(self->order, i);
+        const MskStory *story = g_hash_table_lookup(self->stories, uuid);
+        MskNotification *one = NULL;
+
+        if (story == NULL || msk_story_is_over(story)) {
+            continue;
+        }
+        if (msk_store_notification_get(self->store, uuid, &one, error) == MSK_STORE_FAILED) {
+            return false;
+        }
+        if (one != NULL) {
+            g_ptr_array_add(found, one);
+        }
+    }
+    return true;
+}
+
+static void
+free_notification(void *data)
+{
+    msk_notification_free(data);
+}
+
+static const MskSort newest_first[] = {{"id", true}};
+
+/* Lines leave none out, however many have begun and ended since the last look. */
+static bool
+add_newest(const Watch *self, GPtrArray *found, GError **error)
+{
+    MskPage page = {.sorts = newest_first, .n_sorts = 1, .limit = N_NEWEST};
+
+    do {
+        GPtrArray *more = NULL;
+        MskStoreResult result = msk_store_notification_list(self->store, NULL, &page, &more, error);
+
+        if (result != MSK_STORE_DONE) {
+            return result != MSK_STORE_FAILED; /* else the marker was purged meanwhile */
+        }
+        page.marker =
+            more->len == N_NEWEST
+                ? ((const MskNotification *) g_ptr_array_index(more, N_NEWEST - 1))->meta.id
+                : 0;
+        g_ptr_array_extend_and_steal(found, more);
+    } while (self->has_looked && !self->on_terminal && page.marker > self->newest_id);
+    return true;
+}
+
+/* Returns: (transfer full) (nullable) the stories of now, by uuid. */
+static GHashTable *
+look(Watch *self, GPtrArray *order, GError **error)
+{
+    const MskNotificationFilter active = {.statuses = MSK_STATUS_BIT(MSK_NOTIFICATION_NEW) |
+                                                      MSK_STATUS_BIT(MSK_NOTIFICATION_RUNNING) |
+                                                      MSK_STATUS_BIT(MSK_NOTIFICATION_ERROR)};
+    const MskPage first = {
+        .sorts = newest_first, .n_sorts = 1, .limit = self->on_terminal ? MAX_ACTIVE : -1};
+    g_autoptr(GHashTable) now = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_story);
+    g_autoptr(GPtrArray) running = NULL;
+    g_autoptr(GPtrArray) newest = g_ptr_array_new_with_free_func(free_notification);
+    g_autoptr(GPtrArray) ended = g_ptr_array_new_with_free_func(free_notification);
+
+    if (msk_store_notification_list(self->store, &active, &first, &running, error) !=
+            MSK_STORE_DONE ||
+        !add_newest(self, newest, error) || !add_ended(self, ended, error) ||
+        !look_at(self, running, now, order, error) || !look_at(self, ended, now, order, error) ||
+        !look_at(self, newest, now, order, error)) {
+        return NULL;
+    }
+    if (newest->len > 0) {
+        self->newest_id = ((const MskNotification *) g_ptr_array_index(newest, 0))->meta.id;
+    }
+    return g_steal_pointer(&now);
+}
+
+/* ---- changes, line by line --------------------------------------------------------------- */
+
+/* @time_us: when it happened. */
+static void G_GNUC_PRINTF(3, 4) say(const MskStory *story, int64_t time_us, const char *format, ...)
+{
+    g_autofree char *time = msk_moment_text(time_us, "%Y-%m-%dT%H:%M:%S%:z");
+    va_list args;
+
+    va_start(args, format);
+    g_autofree char *text = g_strdup_vprintf(format, args);
+
+    va_end(args);
+    if (g_utf8_strlen(text, -1) > MAX_LINE) {
+        char *end = g_utf8_offset_to_pointer(text, MAX_LINE - 3);
+
+        memcpy(end, "...", sizeof "...");
+    }
+    (void) printf("%s %s %s\n", time, story != NULL ? story->notification->uuid : "-", text);
+}
+
+static unsigned
+count_messages(const MskStory *story)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; story != NULL && i < story->tries->len; i++) {
+        n += ((const MskTry *) g_ptr_array_index(story->tries, i))->messages->len;
+    }
+    return n;
+}
+
+static void
+say_new_messages(const MskStory *before, const MskStory *now)
+{
+    unsigned n_known = count_messages(before);
+
+    for (unsigned i = 0, n = 0; i < now->tries->len; i++) {
+        const GPtrArray *messages = ((const MskTry *) g_ptr_array_index(now->tries, i))->messages;
+
+        for (unsigned j = 0; j < messages->len; j++) {
+            if (n++ >= n_known) {
+                const MskSpan *message = g_ptr_array_index(messages, j);
+
+                say(now, message->start_us, "%s", message->name);
+            }
+        }
+    }
+}
+
+/* Each server and try that has ended, "0 uuid". */
+static GHashTable *
+list_ended_servers(const MskStory *story)
+{
+    GHashTable *ended = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+
+    for (unsigned i = 0; story != NULL && i < story->tries->len; i++) {
+        const GPtrArray *servers = ((const MskTry *) g_ptr_array_index(story->tries, i))->servers;
+
+        for (unsigned j = 0; j < servers->len; j++) {
+            MskSpan *server = g_ptr_array_index(servers, j);
+
+            if (server->end_us != 0) {
+                (void) g_hash_table_insert(ended, g_strdup_printf("%u %s", i, server->uuid),
+                                           server); /* once each */
+            }
+        }
+    }
+    return ended;
+}
+
+static void
+say_ended_servers(const MskStory *before, const MskStory *now)
+{
+    g_autoptr(GHashTable) known = list_ended_servers(before);
+    g_autoptr(GHashTable) ended = list_ended_servers(now);
+    GHashTableIter iter;
+    void *key = NULL;
+    void *value = NULL;
+
+    g_hash_table_iter_init(&iter, ended);
+    while (g_hash_table_iter_next(&iter, &key, &value)) {
+        const MskSpan *server = value;
+
+        if (g_hash_table_contains(known, key)) {
+            continue;
+        }
+        if (server->state == MSK_SPAN_DONE) {
+            g_autofree char *took = msk_duration_text(server->end_us - server->start_us);
+
+            say(now, server->end_us, "server %s is back on host %s after %s", server->name,
+                server->to != NULL ? server->to : "?", took);
+        } else {
+            say(now, server->end_us, "server %s %s: %s", server->name,
+                server->state == MSK_SPAN_FAILED ? "was not moved" : "was left alone",
+                server->note != NULL ? server->note : "no reason given");
+        }
+    }
+}
+
+/* @before: (nullable) */
+static void
+say_changes(const MskStory *before, const MskStory *now)
+{
+    const char *status = msk_notification_status_name(now->notification->status);
+
+    if (before == NULL) {
+        say(now, now->reported_us, "%s (%s)", now->title, now->reported);
+    }
+    say_new_messages(before, now);
+    say_ended_servers(before, now);
+    if (before == NULL || before->notification->status != now->notification->status) {
+        say(now, MAX(now->notification->meta.updated_at_us, now->reported_us), "%s%s%s", status,
+            now->message != NULL ? ": " : "", now->message != NULL ? now->message : "");
+    }
+}
+
+/* What was over when the watch began is no news, and neither is what was not read again. */
+static void
+print_changes(Watch *self, GHashTable *now, const GPtrArray *order)
+{
+    for (unsigned i = order->len; i > 0; i--) {
+        const char *uuid = g_ptr_array_index(order, i - 1);
+        const MskStory *story = g_hash_table_lookup(now, uuid);
+        const MskStory *before = g_hash_table_lookup(self->stories, uuid);
+        bool is_new = g_hash_table_add(self->told, g_strdup(uuid));
+
+        if (before != NULL || (is_new && (self->has_looked || !msk_story_is_over(story)))) {
+            say_changes(before, story);
+        }
+    }
+}
+
+/* ---- the picture on a terminal ----------------------------------------------------------- */
+
+typedef struct {
+    const Watch *watch;
+    int columns;
+    int rows; /* left */
+} Screen;
+
+enum { PLAIN = 0, BOLD = 1, RED = 31, GREEN = 32, YELLOW = 33, BLUE = 34 };
+
+/* One line, cut at the edge. */
+static void G_GNUC_PRINTF(3, 4) draw(Screen *self, int colour, const char *format, ...)
+{
+    va_list args;
+
+    if (self->rows <= 0) {
+        return;
+    }
+    va_start(args, format);
+    g_autofree char *text = g_strdup_vprintf(format, args);
+
+    va_end(args);
+    if (g_utf8_strlen(text, -1) > self->columns) {
+        *g_utf8_offset_to_pointer(text, self->columns) = '\0';
+    }
+    if (self->watch->has_colours && colour != PLAIN) {
+        (void) printf("\033[%dm%s\033[0m\033[K\n", colour, text);
+    } else {
+        (void) printf("%s\033[K\n", text);
+    }
+    self->rows--;
+}
+
+static void
+draw_progress(Screen *self, const MskStory *story)
+{
+    const MskTry *last = g_ptr_array_index(story->tries, story->tries->len - 1);
+    bool has_servers = last->servers->len > 0;
+    double done = has_servers
+                      ? (double) (story->n_back + story->n_failed) / MAX(story->n_servers, 1)
+                      : last->progress;
+    int filled = (int) (CLAMP(done, 0.0, 1.0) * BAR_WIDTH);
+    g_autofree char *full = g_strnfill((gsize) filled, '#');
+    g_autofree char *empty = g_strnfill((gsize) (BAR_WIDTH - filled), '.');
+
+    if (has_servers) {
+        draw(self, PLAIN, "  [%s%s] %u of %u servers back%s", full, empty, story->n_back,
+             story->n_servers, story->n_failed > 0 ? ", some failed" : "");
+    } else {
+        draw(self, PLAIN, "  [%s%s]", full, empty);
+    }
+    if (last->messages->len > 0) {
+        const MskSpan *message = g_ptr_array_index(last->messages, last->messages->len - 1);
+
+        draw(self, strstr(message->name, " is held: ") != NULL ? YELLOW : PLAIN, "  %s",
+             message->name);
+    }
+    for (unsigned i = 0; i < last->servers->len; i++) {
+        const MskSpan *server = g_ptr_array_index(last->servers, i);
+
+        if (server->state == MSK_SPAN_RUNNING) {
+            g_autofree char *since = msk_duration_text(g_get_real_time() - server->start_us);
+
+            draw(self, BLUE, "    %s: on its way for %s", server->name, since);
+        } else if (server->state == MSK_SPAN_FAILED) {
+            draw(self, RED, "    %s: %s", server->name, server->note != NULL ? server->note : "");
+        }
+    }
+}
+
+static void
+draw_story(Screen *self, const MskStory *story)
+{
+    static const int colours[MSK_N_NOTIFICATION_STATUSES] = {
+        [MSK_NOTIFICATION_NEW] = YELLOW,    [MSK_NOTIFICATION_RUNNING] = BLUE,
+        [MSK_NOTIFICATION_ERROR] = RED,     [MSK_NOTIFICATION_FAILED] = RED,
+        [MSK_NOTIFICATION_IGNORED] = PLAIN, [MSK_NOTIFICATION_FINISHED] = GREEN,
+    };
+    MskNotificationStatus status = story->notification->status;
+    g_autofree char *time = msk_moment_text(story->reported_us, "%H:%M:%S");
+    g_autofree char *took = msk_duration_text(
+        (msk_story_is_over(story) ? story->end_us : g_get_real_time()) - story->reported_us);
+
+    draw(self, story->is_left_alone ? PLAIN : colours[status], "%s  %-8s %8s  %s%s%s", time,
+         msk_notification_status_name(status), took, story->title,
+         story->message != NULL ? ": " : "", story->message != NULL ? story->message : "");
+    if (!msk_story_is_over(story) && story->tries->len > 0) {
+        draw_progress(self, story);
+    }
+}
+
+static void
+draw_all(const Watch *self)
+{
+    struct winsize size = {.ws_col = 80, .ws_row = 24};
+    g_autofree char *time = msk_moment_text(g_get_real_time(), "%H:%M:%S %Z");
+
+    (void) ioctl(STDOUT_FILENO, TIOCGWINSZ, &size); /* else it is as above */
+    Screen screen = {self, MAX(size.ws_col, 20), MAX(size.ws_row, 4) - 1};
+
+    (void) fputs("\033[H", stdout); /* flushed and checked by the caller */
+    draw(&screen, BOLD, "Failures and recoveries at %s. Ctrl-C ends.", time);
+    if (self->failure != NULL) {
+        draw(&screen, RED, "%s", self->failure);
+    } else if (self->order->len == 0) {
+        draw(&screen, PLAIN, "No failure was reported yet.");
+    }
+    for (unsigned i = 0; i < self->order->len; i++) {
+        const MskStory *story =
+            g_hash_table_lookup(self->stories, g_ptr_array_index(self->order, i));
+
+        if (story != NULL) { /* else the last look failed in between */
+            draw_story(&screen, story);
+        }
+    }
+    (void) fputs("\033[J", stdout);
+}
+
+/* ---- the command ------------------------------------------------------------------------- */
+
+static void
+look_and_tell(Watch *self)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) order = g_ptr_array_new_with_free_func(g_free);
+    GHashTable *now = look(self, order, &error);
+
+    if (now == NULL) {
+        if (!self->on_terminal && self->failure == NULL) {
+            say(NULL, g_get_real_time(), "%s", error->message);
+        }
+        g_free(self->failure);
+        self->failure = g_strdup(error->message);
+    } else {
+        if (!self->on_terminal) {
+            print_changes(self, now, order);
+        }
+        g_clear_pointer(&self->failure, g_free);
+        g_hash_table_unref(self->stories);
+        g_ptr_array_unref(self->order);
+        self->stories = now;
+        self->order = g_steal_pointer(&order);
+        self->has_looked = true;
+    }
+    if (self->on_terminal) {
+        draw_all(self);
+    }
+}
+
+/* From now on Ctrl-C is read from a descriptor, so that nothing is left half drawn. */
+static int
+catch_signals(void)
+{
+    sigset_t signals;
+
+    (void) sigemptyset(&signals); /* these do not fail with signals that exist */
+    (void) sigaddset(&signals, SIGINT);
+    (void) sigaddset(&signals, SIGTERM);
+    (void) pthread_sigmask(SIG_BLOCK, &signals, NULL);
+    return signalfd(-1, &signals, SFD_CLOEXEC);
+}
+
+static bool
+watch(Watch *self, int signals, GError **error)
+{
+    struct pollfd interrupted = {.fd = signals, .events = POLLIN};
+
+    (void) fputs(self->on_terminal ? "\033[2J\033[?25l" : "", stdout); /* checked below */
+    do {
+        look_and_tell(self);
+        if (fflush(stdout) != 0) {
+            if (errno == EPIPE) {
+                return true; /* whoever reads has enough */
+            }
+            g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write: %s",
+                        g_strerror(errno));
+            return false;
+        }
+    } while (poll(&interrupted, 1, (int) (interval_s * 1000)) == 0);
+    (void) fputs(self->on_terminal ? "\033[?25h" : "", stdout);
+    (void) fflush(stdout); /* it ends anyway */
+    return true;
+}
+
+static bool
+run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUSED int *ret_status,
+    GError **error)
+{
+    if (!(interval_s >= MIN_INTERVAL_S && interval_s <= MAX_INTERVAL_S)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "watch: --interval has to be from %.1f to %.0f seconds", MIN_INTERVAL_S,
+                    MAX_INTERVAL_S);
+        return false;
+    }
+    int signals = catch_signals(); /* before any thread */
+    g_autoptr(MskStore) store = msk_status_open_store(program, error);
+    bool ok = false;
+
+    if (store != NULL) {
+        Watch self = {
+            .store = store,
+            .stories = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_story),
+            .order = g_ptr_array_new_with_free_func(g_free),
+            .told = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL),
+            .on_terminal = isatty(STDOUT_FILENO) == 1,
+            .has_colours = g_getenv("NO_COLOR") == NULL,
+        };
+
+        msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
+        ok = watch(&self, signals, error);
+        g_hash_table_unref(self.stories);
+        g_ptr_array_unref(self.order);
+        g_hash_table_unref(self.told);
+        g_free(self.failure);
+    }
+    close(signals);
+    return ok;
+}
+
+const MskStatusCommand msk_status_watch = {
+    .name = "watch",
+    .usage = "watch [OPTION...]",
+    .help = "show failures and recoveries as they happen; one line a change where the output is no "
+            "terminal",
+    .options = options,
+    .run = run,
+};
