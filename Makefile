@@ -13,7 +13,7 @@ CHECKS     := $(PYTHON) tools/run-checks.py
 CHECK_SETS := build demo test cloud cluster role packages lint
 
 .DEFAULT_GOAL := help
-.PHONY: help deps all demo check check-unit check-contract check-functional check-cloud check-fuzz \
+.PHONY: help deps all demo quick check check-unit check-contract check-functional check-cloud check-fuzz \
         check-role check-role-full check-cluster check-cluster-full check-packages \
         check-packages-full check-sanitizers lint bench bench-peer docs dist install clean
 
@@ -39,14 +39,18 @@ demo: ## kill real virtual machines and a host, and watch how they come back (ro
 	@$(PACKAGES) build demo
 	@MSK_BUILD="$(abspath $(BUILD))" PYTHONPATH=tests PYTHONDONTWRITEBYTECODE=1 $(PYTHON) demo/demo.py
 
+quick: ## build, lint what changed, unit tests, simulator, contract tests (about 3 min once built)
+	@$(PACKAGES) build test lint
+	@$(CHECKS) quick
+
 check: ## everything below but bench: the line "N passed, N failed, N skipped" ends it (root)
 	@$(PACKAGES) $(CHECK_SETS)
 	-@$(PROGRAMS)
-	@$(CHECKS) all
+	@$(CHECKS) check
 
 check-unit: ## unit tests, built with GCC (needs no root once built)
 	@$(PACKAGES) build test
-	@$(CHECKS) unit
+	@$(CHECKS) unit model
 
 check-contract: ## the REST calls recorded from the Python service, against masakari-api
 	@$(PACKAGES) build test

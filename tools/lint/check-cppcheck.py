@@ -13,7 +13,7 @@ LIBRARY = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'cppcheck.cfg
 
 def check(args):
     common.tool('cppcheck')
-    names = common.files(args.root, r'^(src|tests|demo|bench)/.*\.c$')
+    names = common.changed(args, common.files(args.root, r'^(src|tests|demo|bench)/.*\.c$'))
     if not names:
         return
     # cppcheck's own cache does not look at the library file.

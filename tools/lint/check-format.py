@@ -10,7 +10,7 @@ import common
 
 def check(args):
     common.only_version('clang-format', '14')
-    names = common.files(args.root, r'\.[ch]$')
+    names = common.changed(args, common.files(args.root, r'\.[ch]$'))
     if not names:
         return
     done = subprocess.run(['clang-format', '--dry-run', '-Werror', *names], cwd=args.root,

@@ -10,8 +10,8 @@ import common
 
 def check(args):
     common.tool('codespell')
-    names = [name for name in common.files(args.root, r'\.([chm]|py|sh|md|build|sql|conf)$')
-             if '/corpus/' not in name and '/data/' not in name]
+    names = common.changed(args, common.files(args.root, r'\.([chm]|py|sh|md|build|sql|conf)$'))
+    names = [name for name in names if '/corpus/' not in name and '/data/' not in name]
     if not names:
         return
     done = subprocess.run(['codespell', '--ignore-words-list=inout,tru,indx',

@@ -67,7 +67,9 @@ def check(args):
     base = hashlib.sha256((common.tool('clang-tidy') + common.read(args.root, '.clang-tidy'))
                           .encode()).digest()
     todo = []
-    for name, command, folder in common.compile_commands(args.root, args.build):
+    commands = {name: rest for name, *rest in common.compile_commands(args.root, args.build)}
+    for name in common.changed(args, commands):
+        command, folder = commands[name]
         key = key_of(args.root, name, command, folder, base)
         if not os.path.exists(os.path.join(cache, key)):
             todo.append((name, command, folder, key))

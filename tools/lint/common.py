@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the lint checks share: which files there are, and how findings are told.
 
-A check is a program `check-<name>.py [--root DIR] [--build DIR]`. It prints one line a finding,
-`file:line: what is wrong: what to do`, and exits with 1 when there was one, 0 when there was none,
-77 (as automake and meson have it) with one line that says why when it cannot run here.
+A check is a program `check-<name>.py [--root DIR] [--build DIR] [--since COMMIT]`. It prints one
+line a finding, `file:line: what is wrong: what to do`, and exits with 1 when there was one, 0 when
+there was none, 77 (as automake and meson have it) with one line that says why when it cannot run
+here.
 """
 
 import argparse
@@ -13,6 +14,7 @@ import re
 import shlex
 import subprocess
 import sys
+from collections.abc import Iterable
 
 SKIPPED = 77
 
@@ -27,25 +29,56 @@ def arguments(description):
     parser.add_argument('--root', default=os.path.dirname(os.path.dirname(here)),
                         help='the tree to look at')
     parser.add_argument('--build', help='its build folder (default: ROOT/build)')
+    parser.add_argument('--since', metavar='COMMIT',
+                        help='a slow check looks only at files that differ from this commit')
     args = parser.parse_args()
     args.root = os.path.realpath(args.root)
     args.build = os.path.realpath(args.build or os.path.join(args.root, 'build'))
     return args
 
 
+def git_names(root: str, command: str, *options: str) -> list[str]:
+    """The file names that a git command lists."""
+    listing = subprocess.run(['git', '-C', root, command, '-z', *options], check=True,
+                             stdout=subprocess.PIPE).stdout.decode()
+    return [name for name in listing.split('\0') if name]
+
+
+def changed(args: argparse.Namespace, names: Iterable[str]) -> list[str]:
+    """With --since, those of the names that differ from that commit or are new; otherwise all.
+
+    A C file counts as changed when its own header has, since headers are analyzed through it.
+    """
+    if args.since is None:
+        return list(names)
+    different = {*git_names(args.root, 'diff', '--name-only', args.since, '--'),
+                 *git_names(args.root, 'ls-files', '--others', '--exclude-standard')}
+    return [name for name in names if {name, re.sub(r'\.c$', '.h', name)} & different]
+
+
 def files(root, pattern):
     """Paths below root that match the regular expression, as git sees them or by walking."""
     if os.path.exists(os.path.join(root, '.git')):
-        listing = subprocess.run(
-            ['git', '-C', root, 'ls-files', '-z', '--cached', '--others', '--exclude-standard'],
-            check=True, stdout=subprocess.PIPE).stdout.decode()
-        names = [name for name in listing.split('\0') if name]
+        names = git_names(root, 'ls-files', '--cached', '--others', '--exclude-standard')
     else:
         names = [os.path.relpath(os.path.join(folder, name), root)
                  for folder, _, leaves in os.walk(root) for name in leaves]
     matcher = re.compile(pattern)
     return sorted({name for name in names
                    if matcher.search(name) and os.path.isfile(os.path.join(root, name))})
+
+
+def scripts(root, interpreter, endings):
+    """Files with one of the endings, or without an ending but with that interpreter."""
+    for name in files(root, r'.'):
+        leaf = os.path.basename(name)
+        if leaf.endswith(endings):
+            yield name
+        elif '.' not in leaf.lstrip('.') or leaf.startswith('.'):
+            with open(os.path.join(root, name), 'rb') as source:
+                first = source.readline(80)
+            if first.startswith(b'#!') and interpreter in first:
+                yield name
 
 
 def read(root, name):

@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Counts results: those of meson's tests, of pytest's cases and of the lint checks."""
+import dataclasses
+import re
+from collections.abc import Callable
+from typing import Any
+
+# So many lines of each output of a failed test are kept.
+LAST_LINES = 15
+
+TAP_RESULT = re.compile(r"\s*(not ok|ok) \d+(.*)")
+LINT_RESULT = re.compile(r"^(ok|FAILED|skipped) +(\S+) +[\d.]+ s\n((?:    .*\n)*)", re.MULTILINE)
+
+
+@dataclasses.dataclass
+class Counts:
+    """The results of a stage. `on_failure` gets the name and the output of each failure."""
+    on_failure: Callable[[str, list[str]], None] = lambda name, lines: None
+    passed: int = 0
+    skipped: int = 0
+    failures: list[str] = dataclasses.field(default_factory=list)
+    skip_reasons: set[str] = dataclasses.field(default_factory=set)
+
+    @property
+    def failed(self) -> int:
+        """The number of failures."""
+        return len(self.failures)
+
+    @property
+    def total(self) -> int:
+        """The number of all results."""
+        return self.passed + self.failed + self.skipped
+
+    def fail(self, name: str, *outputs: str) -> None:
+        """Adds a failure, with the end of each of its outputs."""
+        self.failures.append(name)
+        self.on_failure(name, [line for output in outputs
+                               for line in output.rstrip().splitlines()[-LAST_LINES:]])
+
+    def skip(self, reason: str) -> None:
+        """Adds a test that did not run."""
+        self.skipped += 1
+        self.skip_reasons.add(reason)
+
+
+def count_meson_test(test: dict[str, Any], counts: Counts) -> None:
+    """Adds the TAP subtests of one line of meson's testlog.json."""
+    stdout = test.get("stdout") or ""
+    output = stdout + (test.get("stderr") or "")
+    total_before, failed_before = counts.total, counts.failed
+    for match in filter(None, map(TAP_RESULT.match, stdout.splitlines())):
+        if "# SKIP" in match[2]:
+            counts.skip(f"{test['name']}: {match[2].strip(' -')}")
+        elif match[1] == "ok":
+            counts.passed += 1
+        else:
+            counts.fail(f"{test['name']}: {match[2].strip(' -')}", output)
+    if counts.failed > failed_before:
+        return
+    if test["result"] not in ("OK", "EXPECTEDFAIL", "SKIP"):
+        counts.fail(f"{test['name']}: {test['result'].lower()}", output)
+    elif counts.total == total_before and test["result"] == "SKIP":
+        counts.skip(test["name"])
+    elif counts.total == total_before:
+        counts.fail(f"{test['name']}: no subtest ran")
+
+
+def count_pytest_result(result: dict[str, str], counts: Counts) -> None:
+    """Adds one line that pytest_results.py has written."""
+    if result["outcome"] == "passed":
+        counts.passed += 1
+    elif result["outcome"] == "skipped":
+        counts.skip(result["reason"])
+    else:
+        counts.fail(result["name"], result["stdout"], result["reason"])
+
+
+def count_lint_results(text: str, counts: Counts) -> None:
+    """Adds the checks of an output of tools/lint/run."""
+    for verdict, name, findings in LINT_RESULT.findall(text):
+        if verdict == "ok":
+            counts.passed += 1
+        elif verdict == "skipped":
+            counts.skip(findings.strip())
+        else:
+            counts.fail(name, findings)
