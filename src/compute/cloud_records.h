@@ -66,6 +66,7 @@ typedef struct {
     char *name;       /* such as "stop" */
     bool by_user;     /* false: nobody asked for it, the cloud did it by itself */
     bool ours;        /* with the credentials that this program has */
+    bool failed;      /* Nova accepted it, and could not carry it out */
     int64_t start_us; /* when it was asked for, by the cloud's clock */
     int64_t done_us;  /* when a host worked on it last; 0: not known */
 } MskServerAction;

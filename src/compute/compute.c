@@ -298,6 +298,19 @@ msk_compute_list_actions(MskCompute *self, MskComputeCall *call, const char *uui
 }
 
 bool
+msk_compute_is_running(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
+                       GError **error)
+{
+    Work work = {0};
+
+    return is_cloud(self, error) &&
+           end(&work,
+               begin(&work, self, call, "is_running") &&
+                   self->driver->is_running(self, work.call, uuid, ret, &work.reason),
+               error);
+}
+
+bool
 msk_compute_find_live_migration(MskCompute *self, MskComputeCall *call, const char *uuid,
                                 char **ret_target, GError **error)
 {

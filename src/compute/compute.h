@@ -71,8 +71,6 @@ typedef struct {
  * same name. @call is never NULL. */
 typedef struct {
     const char *name;
-    /* Its answers are the state of the VMs themselves, not a database's belief about them. */
-    bool live_truth;
     bool (*find_host)(MskCompute *self, MskComputeCall *call, const char *host, GError **error);
     MskServer *(*get_server)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                              GError **error);
@@ -98,6 +96,8 @@ typedef struct {
                                            GError **error);
     GPtrArray *(*list_actions)(MskCompute *self, MskComputeCall *call, const char *uuid,
                                GError **error);
+    bool (*is_running)(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
+                       GError **error);
     bool (*find_live_migration)(MskCompute *self, MskComputeCall *call, const char *uuid,
                                 char **ret_target, GError **error);
     bool (*evacuate)(MskCompute *self, MskComputeCall *call, const char *uuid, const char *target,
@@ -255,6 +255,17 @@ GPtrArray *msk_compute_list_changed_evacuations(MskCompute *self, MskComputeCall
  *  to a server, the last thing first; also to one that was deleted. */
 GPtrArray *msk_compute_list_actions(MskCompute *self, MskComputeCall *call, const char *uuid,
                                     GError **error);
+
+/**
+ * msk_compute_is_running: asks the hypervisor, through nova-compute, and waits 10 s at most.
+ * @ret: (out) whether the server's QEMU process runs and is not paused.
+ * @error: %MSK_ERROR_UNAVAILABLE while libvirtd or nova-compute is down; any other code when the
+ *   hypervisor cannot be asked at all.
+ *
+ * Nova stores a fault of the server for each answer but "it runs", so this is not for polling.
+ */
+bool msk_compute_is_running(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
+                            GError **error);
 
 /** msk_compute_find_live_migration: @ret_target: (out) (transfer full) (nullable) the host that a
  *  server is being migrated to; NULL when it is not. */

@@ -54,11 +54,12 @@ typedef struct {
     MskStopReason stop_reason; /* of MSK_VM_STOPPED */
     char *task_state;          /* (nullable) what is being done to it now, NULL for nothing */
     MskPowerState power_state;
-    bool locked;       /* against its users; administrators may act */
-    char *host_status; /* (nullable) UP, DOWN, UNKNOWN or MAINTENANCE, where it is told */
-    char *fault;       /* (nullable) why it is in MSK_VM_ERROR, where the cloud says so */
-    char *launched_at; /* (nullable) when it came to its host, as the cloud writes it */
-    unsigned vcpus;    /* its size, as far as the cloud tells; 0 else */
+    bool locked;        /* against its users; administrators may act */
+    char *host_status;  /* (nullable) UP, DOWN, UNKNOWN or MAINTENANCE, where it is told */
+    char *fault;        /* (nullable) why it is in MSK_VM_ERROR, where the cloud says so */
+    char *launched_at;  /* (nullable) when it came to its host, as the cloud writes it */
+    int64_t updated_us; /* when its record last changed, by the cloud's clock; 0: not known */
+    unsigned vcpus;     /* its size, as far as the cloud tells; 0 else */
     uint64_t memory_mib;
     uint64_t disk_gib;
     bool has_image_disk;     /* its disk was made from an image, and is no volume */

@@ -7,16 +7,18 @@ engine = static_library('engine',
   'core/triage.c',
   'host/evacuation_plan.c', 'host/host_recovery.c', 'host/host_return.c', 'host/process_recovery.c',
   'host/safety_gates.c',
-  'instance/instance_recovery.c', 'instance/other_reports.c', 'instance/reporting_host.c',
-  'instance/restart_decision.c',
-  'libvirt/libvirt_host_recovery.c', 'libvirt/libvirt_hosts.c',
-  'nova/evacuation.c', 'nova/heartbeats.c', 'nova/nova_host_recovery.c', 'nova/server_poller.c',
+  'instance/attempt.c', 'instance/instance_history.c', 'instance/instance_recovery.c',
+  'instance/restart_decision.c', 'instance/saved_state.c',
+  'libvirt/libvirt_host_recovery.c', 'libvirt/libvirt_hosts.c', 'libvirt/libvirt_instance.c',
+  'nova/evacuation.c', 'nova/heartbeats.c', 'nova/instance_actions.c',
+  'nova/nova_host_recovery.c', 'nova/nova_instance.c', 'nova/server_poller.c',
   include_directories: inc, dependencies: engine_dependencies)
 engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependencies)
 
 foreach name : ['core/engine_events', 'core/engine_lock', 'core/engine_metrics',
     'core/engine_settings', 'core/recovery_flow', 'core/triage', 'host/host_return',
-    'host/safety_gates', 'instance/restart_decision', 'nova/evacuation', 'nova/heartbeats']
+    'host/safety_gates', 'instance/restart_decision', 'instance/saved_state', 'nova/evacuation',
+    'nova/heartbeats', 'nova/instance_actions']
   place = name.split('/')
   test(place[1], executable('test-' + place[1], place[0] / 'test-@0@.c'.format(place[1]),
       dependencies: engine_dep),

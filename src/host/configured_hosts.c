@@ -144,7 +144,6 @@ msk_configured_hosts_only_new(MskConfig *config, GError **error)
 {
     static const MskComputeDriver driver = {
         .name = "libvirt",
-        .live_truth = true,
         .find_host = hosts_only_find,
         .get_server = hosts_only_get,
         .stop_server = hosts_only_refuse,

@@ -152,7 +152,6 @@ msk_libvirt_compute_new(MskConfig *config, GError **error)
 {
     static const MskComputeDriver driver = {
         .name = "libvirt",
-        .live_truth = true,
         .find_host = find_host,
         .get_server = get_server,
         .stop_server = stop_server,

@@ -13,6 +13,8 @@
 #define CLOCK_MARGIN_US INT64_C(5000000)
 /* Where no answer has a date, as behind uwsgi; with clocks that differ by more no token is good. */
 #define UNKNOWN_CLOCK_MARGIN_US INT64_C(300000000)
+/* The hypervisor answers in 0.1 s, but Nova takes 60 s to fail when nova-compute is down. */
+#define HYPERVISOR_TIMEOUT_US INT64_C(10000000)
 
 typedef struct {
     MskCompute head;
@@ -387,6 +389,26 @@ list_actions(MskCompute *compute, MskComputeCall *call, const char *uuid, GError
 }
 
 static bool
+is_running(MskCompute *compute, MskComputeCall *call, const char *uuid, bool *ret, GError **error)
+{
+    g_autofree char *what = g_strdup_printf("query the hypervisor about server %s", uuid);
+    g_autofree char *path = server_path(uuid, "/diagnostics");
+    const MskNovaRequest request = {
+        .what = what, .method = "GET", .path = path, .timeout_us = HYPERVISOR_TIMEOUT_US};
+    g_auto(MskHttpAnswer) answer = {0};
+    g_autoptr(GError) reason = NULL;
+    bool runs = msk_nova_link_send(link_of(compute), call, &request, &answer, &reason);
+
+    /* The text of the 409 quotes the power state of Nova's record, which may still be "running". */
+    if (!runs && reason->code != MSK_ERROR_CONFLICT) {
+        g_propagate_error(error, g_steal_pointer(&reason));
+        return false;
+    }
+    *ret = runs;
+    return true;
+}
+
+static bool
 find_live_migration(MskCompute *compute, MskComputeCall *call, const char *uuid, char **ret_target,
                     GError **error)
 {
@@ -581,6 +603,7 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .list_migrations = list_migrations,
         .list_changed_evacuations = list_changed_evacuations,
         .list_actions = list_actions,
+        .is_running = is_running,
         .find_live_migration = find_live_migration,
         .evacuate = evacuate,
         .set_locked = set_locked,

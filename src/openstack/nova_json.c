@@ -134,6 +134,7 @@ server_from(const Json *object)
     self->host_status = g_strdup(text_of(object, "host_status"));
     self->fault = g_strdup(text_of(json_object_get(object, "fault"), "message"));
     self->launched_at = g_strdup(text_of(object, "OS-SRV-USG:launched_at"));
+    self->updated_us = time_of(object, "updated");
     self->vcpus = (unsigned) MIN(count_of(flavor, "vcpus"), G_MAXUINT);
     self->memory_mib = count_of(flavor, "ram");
     self->disk_gib = count_of(flavor, "disk");
@@ -325,6 +326,7 @@ msk_nova_parse_actions(const char *body, size_t length, const char *own_user, GE
         action->name = g_strdup(text_of(entry, "action"));
         action->by_user = user != NULL;
         action->ours = g_strcmp0(user, own_user) == 0;
+        action->failed = text_of(entry, "message") != NULL;
         action->start_us = time_of(entry, "start_time");
         action->done_us = time_of(entry, "updated_at");
         g_ptr_array_add(actions, action);

@@ -316,6 +316,8 @@ exchange(MskNovaLink *self, MskComputeCall *call, const MskNovaRequest *request,
     g_auto(GStrv) headers = headers_of(call, request);
     g_auto(MskHttpAnswer) answer = {0};
     bool changes_something = strcmp(request->method, "GET") != 0;
+    int64_t timeout_us =
+        request->timeout_us > 0 ? MIN(request->timeout_us, self->timeout_us) : self->timeout_us;
     bool sent = false;
     GError *reason = NULL;
     MskKeystoneCall keystone_call = {
@@ -325,7 +327,7 @@ exchange(MskNovaLink *self, MskComputeCall *call, const MskNovaRequest *request,
         .path = request->path,
         .headers = (const char *const *) headers,
         .body = request->body,
-        .deadline_mono_us = g_get_monotonic_time() + self->timeout_us,
+        .deadline_mono_us = g_get_monotonic_time() + timeout_us,
         .fresh_connection = request->once,
         .ret_sent = &sent,
     };

@@ -58,6 +58,7 @@ typedef struct {
     const char *body;   /* (nullable) JSON */
     unsigned minor;     /* 0 is %MSK_NOVA_FLOOR */
     bool once;          /* must not reach Nova twice */
+    int64_t timeout_us; /* 0, or a shorter time limit than [nova] call_timeout */
 } MskNovaRequest;
 
 /**

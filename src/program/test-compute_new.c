@@ -130,7 +130,7 @@ test_servers_by_host(void)
     MskServerRef ref = {.uuid = UUID, .host = "h2"};
 
     g_assert_no_error(error);
-    g_assert_true(compute->driver->live_truth);
+    g_assert_false(compute->driver->is_cloud);
     g_autoptr(MskServer) server = msk_compute_get_server(compute, NULL, &ref, &error);
 
     g_assert_no_error(error);

@@ -6,15 +6,17 @@
 #include "base/error.h"
 #include "simulation.h"
 
-#define BEAT_US      (10 * SECOND) /* Nova's report_interval, and its service_down_time */
-#define DOWN_US      (60 * SECOND)
-#define BOOT_BEATS   4u
-#define LATE_US      (2 * SECOND) /* until a request without an answer has an effect */
-#define CLOCKS_US    (5 * SECOND) /* as the Nova driver asks for what changed a bit before */
-#define AGGREGATE    "rack"
-#define POWERING_OFF "powering-off"
-#define MAX_PLACES   SIM_MAX_HOSTS
-#define UNAVAILABLE  MSK_ERROR_UNAVAILABLE
+#define BEAT_US       (10 * SECOND) /* Nova's report_interval, and its service_down_time */
+#define DOWN_US       (60 * SECOND)
+#define BOOT_BEATS    4u
+#define LATE_US       (2 * SECOND)   /* until a request without an answer has an effect */
+#define CLOCKS_US     (5 * SECOND)   /* as the Nova driver asks for what changed a bit before */
+#define POWER_SYNC_US (600 * SECOND) /* its sync_power_state_interval */
+#define QUERY_US      (10 * SECOND)  /* the Nova driver's time limit for the hypervisor */
+#define AGGREGATE     "rack"
+#define POWERING_OFF  "powering-off"
+#define MAX_PLACES    SIM_MAX_HOSTS
+#define UNAVAILABLE   MSK_ERROR_UNAVAILABLE
 
 SimCloud cloud = {.call_us = SECOND / 20,
                   .notice_us = 15 * SECOND,
@@ -162,6 +164,7 @@ typedef struct {
     unsigned job;
     SimHost *target; /* (nullable) */
     MskMigration *migration;
+    bool without_event; /* of notice_death() */
 } Job;
 
 static void
@@ -180,17 +183,22 @@ is_replaced(const Job *job)
     return job->job != job->server->job;
 }
 
+/* Nova learns of a death from libvirt's event, or else when it compares the states next time. */
 static void
 notice_death(void *data)
 {
     g_autofree Job *job = data;
     SimServer *server = job->server;
 
+    if (job->without_event || server->host->libvirtd_down) {
+        sim_sleep(POWER_SYNC_US);
+    }
     do {
         sim_sleep(cloud.notice_us);
-    } while (server->host->compute_dead && !is_replaced(job));
+    } while ((server->host->compute_dead || server->host->libvirtd_down) && !is_replaced(job));
     if (is_replaced(job) || server->copies != 0 || !can_work(server->host) ||
-        server->task_state != NULL || server->vm_state == MSK_VM_DELETED) {
+        server->task_state != NULL || server->vm_state == MSK_VM_DELETED ||
+        server->vm_state == MSK_VM_STOPPED) {
         return;
     }
     if (server->vm_state != MSK_VM_ACTIVE) {
@@ -200,6 +208,45 @@ notice_death(void *data)
     }
     record(server, "stop", false, false);
     set_state(server, MSK_VM_STOPPED);
+}
+
+/* Nova ignores a death during a task, and does not look whether the server runs afterwards. */
+static void
+end_task(SimServer *server, MskVmState vm_state)
+{
+    ((MskServerAction *) g_ptr_array_index(server->actions, 0))->done_us = nova_now_us();
+    set_state(server, vm_state);
+    if (server->copies == 0 && vm_state != MSK_VM_STOPPED) {
+        begin_job(server, notice_death, (Job){.without_event = true});
+    }
+}
+
+/* nova-compute fails a request at once while libvirtd is down, and clears its task. */
+static bool
+is_dropped(SimServer *server, MskVmState vm_state)
+{
+    if (!server->host->libvirtd_down) {
+        return false;
+    }
+    sim_log("nova-compute drops the task %s of %s", server->task_state, server->uuid);
+    ((MskServerAction *) g_ptr_array_index(server->actions, 0))->failed = true;
+    end_task(server, vm_state);
+    if (!((MskServerAction *) g_ptr_array_index(server->actions, 0))->ours) {
+        server->wish = SIM_WISH_OTHER; /* its owner sees the failure, and may not try again */
+    }
+    return true;
+}
+
+/* Its monitor reports each orderly end of a QEMU process, whoever has asked for it. */
+static void
+end_process(SimServer *server)
+{
+    bool has_run = (server->copies & bit(server->host)) != 0;
+
+    server->copies &= ~bit(server->host);
+    if (has_run) {
+        (void) sim_report_shutdown(server);
+    }
 }
 
 void
@@ -228,13 +275,19 @@ flap(void *data)
 }
 
 static void
-boot(SimServer *server, SimHost *host)
+spawn(SimServer *server, SimHost *host)
 {
     server->copies |= bit(host);
     server->life++;
     server->hangs = false;
-    ((MskServerAction *) g_ptr_array_index(server->actions, 0))->done_us = nova_now_us();
-    set_state(server, MSK_VM_ACTIVE);
+    server->powered_itself_off = false;
+    check_copies(server);
+}
+
+static void
+end_boot(SimServer *server)
+{
+    end_task(server, MSK_VM_ACTIVE);
     if (server->n_flaps > 0) {
         server->n_flaps--;
         begin_job(server, flap, (Job){0});
@@ -242,10 +295,10 @@ boot(SimServer *server, SimHost *host)
 }
 
 static void
-power_off(SimServer *server)
+boot(SimServer *server, SimHost *host)
 {
-    server->copies &= ~bit(server->host);
-    set_state(server, MSK_VM_STOPPED);
+    spawn(server, host);
+    end_boot(server);
 }
 
 /* nova-compute does what it was told once it runs; after a boot see README.md. */
@@ -265,18 +318,33 @@ stop_later(void *data)
 {
     g_autofree Job *job = data;
 
-    if (wait_for_compute(job, cloud.stop_us)) {
-        power_off(job->server);
+    if (wait_for_compute(job, cloud.stop_us) && !is_dropped(job->server, job->server->vm_state)) {
+        end_process(job->server);
+        end_task(job->server, MSK_VM_STOPPED);
     }
 }
 
+/* The new QEMU process can die before the task has ended. */
 static void
 start_later(void *data)
 {
     g_autofree Job *job = data;
+    SimServer *server = job->server;
 
-    if (wait_for_compute(job, cloud.stop_us)) {
-        boot(job->server, job->server->host);
+    if (!wait_for_compute(job, cloud.stop_us / 2) || is_dropped(server, server->vm_state)) {
+        return;
+    }
+    end_process(server);
+    spawn(server, server->host);
+    sim_sleep(cloud.stop_us / 4);
+    /* nova-compute waits for ever to see it running. Of a reboot see README.md. */
+    if (!is_replaced(job) && server->copies == 0 && server->vm_state == MSK_VM_STOPPED) {
+        sim_log("the task %s of %s is stuck", server->task_state, server->uuid);
+        return;
+    }
+    sim_sleep(cloud.stop_us / 4);
+    if (!is_replaced(job)) {
+        end_boot(server);
     }
 }
 
@@ -496,7 +564,9 @@ carry_out(const Request *request, GError **error)
         return refuse(error, MSK_ERROR_NOT_FOUND, "there is no such server");
     }
     if (server != NULL && request->what >= STOP) {
-        check_request(server, names[request->what]);
+        if (request->what != STOP || server->task_state == NULL) { /* else Nova refuses it */
+            check_request(server, names[request->what]);
+        }
         server->requested_us = sim_now_us();
         g_free(server->requested_by);
         server->requested_by = g_strdup(request->id);
@@ -616,6 +686,7 @@ static MskServer *
 describe(SimServer *server)
 {
     MskServer *self = msk_server_new(server->uuid);
+    const MskServerAction *last = g_ptr_array_index(server->actions, 0);
     const SimHost *host = server->shown_on != NULL ? server->shown_on : server->host;
 
     self->name = g_strdup(server->uuid);
@@ -623,6 +694,8 @@ describe(SimServer *server)
     self->vm_state = server->vm_state;
     self->task_state = g_strdup(server->task_state);
     self->power_state = server->is_off ? MSK_POWER_OFF : MSK_POWER_RUNNING;
+    self->updated_us = MAX(last->start_us, last->done_us);
+    self->host_status = g_strdup(host->forced_down ? "DOWN" : "UP");
     self->locked = server->locked;
     self->launched_at = g_strdup_printf("%u", server->n_evacuations);
     self->vcpus = server->size;
@@ -863,6 +936,10 @@ list_actions(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
     if (!begin_read("list actions", &fault, error)) {
         return NULL;
     }
+    if (cloud.hides_actions) {
+        (void) (end_read(fault, error) && refuse(error, MSK_ERROR_DENIED, "403"));
+        return NULL;
+    }
     for (unsigned i = 0; server != NULL && i < server->actions->len; i++) {
         MskServerAction *copy =
             g_memdup2(g_ptr_array_index(server->actions, i), sizeof(MskServerAction));
@@ -871,6 +948,32 @@ list_actions(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
         g_ptr_array_add(answer, copy);
     }
     return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
+}
+
+static bool
+is_running(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
+           GError **error)
+{
+    SimServer *server = sim_find_server(uuid);
+    SimHost *host = server->shown_on != NULL ? server->shown_on : server->host;
+    SimFault fault;
+
+    if (!begin_read("query the hypervisor", &fault, error)) {
+        return false;
+    }
+    if (cloud.hides_diagnostics) {
+        return end_read(fault, error) && refuse(error, MSK_ERROR_DENIED, "403");
+    }
+    if (!can_work(host) || cloud.bus_down) {
+        sim_sleep(QUERY_US);
+        return end_read(fault, error) && no_answer(error);
+    }
+    if (host->libvirtd_down || sim_is_silent(host)) {
+        call->status = 500;
+        return end_read(fault, error) && refuse(error, UNAVAILABLE, "500");
+    }
+    *ret = (server->copies & bit(host)) != 0;
+    return end_read(fault, error);
 }
 
 static bool
@@ -993,6 +1096,7 @@ sim_compute_new(void)
         .list_migrations = list_migrations,
         .list_changed_evacuations = list_changed_evacuations,
         .list_actions = list_actions,
+        .is_running = is_running,
         .find_live_migration = find_live_migration,
         .evacuate = evacuate_server,
         .set_locked = set_locked,
@@ -1013,6 +1117,20 @@ sim_halt(SimServer *server)
 {
     sim_log("%s hangs", server->uuid);
     server->hangs = true;
+}
+
+void
+sim_shut_down(SimServer *server)
+{
+    if (!sim_runs_where_shown(server) || server->hangs || server->task_state != NULL) {
+        return;
+    }
+    sim_log("the guest of %s powers itself off", server->uuid);
+    server->copies = 0;
+    server->powered_itself_off = true;
+    /* Without the notification nobody can tell this from a crash. */
+    server->wish = sim_report_shutdown(server) ? SIM_WISH_OFF : SIM_WISH_OTHER;
+    begin_job(server, notice_death, (Job){0});
 }
 
 /* Of a locked server Nova lets nobody else change anything, nor of one that has a task. */
@@ -1071,12 +1189,27 @@ sim_evacuate(SimServer *server)
     evacuate(server, NULL);
 }
 
+/* Its owner replaces its QEMU process, and so wants it to run. */
+static void
+replace_process(SimServer *server)
+{
+    end_process(server);
+    if (server->powered_itself_off && server->vm_state == MSK_VM_ACTIVE) {
+        server->wish = SIM_WISH_ON;
+    }
+}
+
 static void
 rebuild_later(void *data)
 {
     g_autofree Job *job = data;
 
-    if (wait_for_compute(job, 2 * SECOND)) {
+    if (!wait_for_compute(job, 2 * SECOND)) {
+        return;
+    }
+    if (job->server->vm_state == MSK_VM_STOPPED) {
+        end_task(job->server, MSK_VM_STOPPED);
+    } else {
         boot(job->server, job->server->host);
     }
 }
@@ -1084,12 +1217,13 @@ rebuild_later(void *data)
 void
 sim_rebuild(SimServer *server)
 {
-    if (!may_change(server) || server->vm_state != MSK_VM_ACTIVE) {
+    if (!may_change(server) ||
+        (server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_STOPPED)) {
         return;
     }
     sim_log("its owner rebuilds %s", server->uuid);
     record(server, "rebuild", true, false);
-    server->copies = 0;
+    replace_process(server);
     server->task_state = "rebuilding";
     check_copies(server);
     begin_job(server, rebuild_later, (Job){0});
@@ -1103,7 +1237,7 @@ sim_reboot(SimServer *server)
     }
     sim_log("its owner reboots %s", server->uuid);
     record(server, "reboot", true, false);
-    server->copies = 0;
+    replace_process(server);
     server->task_state = "rebooting_hard";
     begin_job(server, start_later, (Job){0});
 }
@@ -1149,20 +1283,46 @@ sim_resize(SimServer *server)
     }
     sim_log("its owner resizes %s, and it goes to %s", server->uuid, target->name);
     record(server, "resize", true, false);
-    server->copies = 0;
+    replace_process(server);
     server->task_state = "resize_migrating";
     check_copies(server);
     begin_job(server, resize_later, (Job){.target = target});
 }
 
-/* Nova compares the states of servers that no event has told of every ten minutes. */
 static void
-compare_power_later(void *data)
+snapshot_later(void *data)
 {
-    sim_sleep(600 * SECOND);
-    notice_death(data);
+    g_autofree Job *job = data;
+
+    SimServer *server = job->server;
+    bool is_live = server->copies != 0;
+
+    if (!wait_for_compute(job, 10 * SECOND)) {
+        return;
+    }
+    if (is_live && server->copies == 0) {
+        sim_log("the task %s of %s is stuck", server->task_state, server->uuid);
+        return;
+    }
+    server->task_state = "image_uploading";
+    if (wait_for_compute(job, 10 * SECOND)) {
+        end_task(server, server->vm_state);
+    }
 }
 
+void
+sim_snapshot(SimServer *server)
+{
+    if (!may_change(server) || server->vm_state != MSK_VM_ACTIVE) {
+        return;
+    }
+    sim_log("its owner takes a snapshot of %s", server->uuid);
+    record(server, "createImage", true, false);
+    server->task_state = "image_pending_upload";
+    begin_job(server, snapshot_later, (Job){0});
+}
+
+/* Nova takes a source whose QEMU process is gone for a migration that has completed. */
 static void
 migrate_later(void *data)
 {
@@ -1170,22 +1330,19 @@ migrate_later(void *data)
     SimServer *server = job->server;
 
     sim_sleep(cloud.evacuation_us);
-    if (is_replaced(job) || server->host->off || !can_work(job->target) || server->copies == 0) {
-        if (!is_replaced(job) && !server->host->off) {
-            server->migrating_to = NULL; /* it was cancelled */
-            server->task_state = NULL;
-            check_copies(server);
-            if (server->copies == 0) {
-                begin_job(server, compare_power_later, (Job){0});
-            }
-        }
+    if (is_replaced(job) || server->host->off) {
         return;
     }
-    sim_log("%s is migrated from %s to %s", server->uuid, server->host->name, job->target->name);
-    server->copies = bit(job->target);
-    server->host = job->target;
     server->migrating_to = NULL;
-    set_state(server, MSK_VM_ACTIVE);
+    if (!can_work(job->target)) { /* it was cancelled */
+        end_task(server, server->vm_state);
+        return;
+    }
+    sim_log("%s is migrated from %s to %s%s", server->uuid, server->host->name, job->target->name,
+            server->copies == 0 ? ", and runs nowhere" : "");
+    server->copies = server->copies != 0 ? bit(job->target) : 0;
+    server->host = job->target;
+    end_task(server, server->copies == 0 && cloud.migration_errs ? MSK_VM_ERROR : MSK_VM_ACTIVE);
 }
 
 void

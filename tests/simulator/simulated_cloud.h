@@ -20,8 +20,9 @@
 
 typedef struct {
     char *name;
-    bool off;                 /* without power */
-    bool compute_dead;        /* only its nova-compute does not run */
+    bool off;          /* without power */
+    bool compute_dead; /* only its nova-compute does not run */
+    bool libvirtd_down;
     bool full;                /* takes no servers */
     bool stuck;               /* Nova refuses to change its service */
     int64_t beat_us;          /* when its nova-compute reported last, on sim_now_us() */
@@ -48,12 +49,13 @@ typedef enum {
 typedef struct {
     char *uuid;
     SimWish wish;
-    unsigned copies;        /* a bit for each host where it runs */
-    unsigned life;          /* counts its starts */
-    unsigned n_evacuations; /* that ended on another host */
-    bool hangs;             /* its guest, or a disk */
-    unsigned reported_life; /* the life whose end a monitor has reported */
-    unsigned impaired_life; /* the life of which a monitor said that the guest or a disk hangs */
+    unsigned copies;         /* a bit for each host where it runs */
+    unsigned life;           /* counts its starts */
+    unsigned n_evacuations;  /* that ended on another host */
+    bool hangs;              /* its guest, or a disk */
+    bool powered_itself_off; /* its guest did, and nobody has started it since */
+    unsigned reported_life;  /* the life whose end a monitor has reported */
+    unsigned impaired_life;  /* the life of which a monitor said that the guest or a disk hangs */
 
     /* Nova's record. */
     SimHost *host;
@@ -93,15 +95,18 @@ typedef struct {
     unsigned n_hosts;
     SimServer servers[SIM_MAX_SERVERS];
     unsigned n_servers;
-    GPtrArray *migrations; /* MskMigration, the newest first */
-    bool away;             /* it does not answer */
-    bool bus_down;         /* no nova-compute can report */
-    bool cell_silent;      /* the database of a cell does not answer, see sim_is_silent() */
-    unsigned n_silent;     /* so many lists of migrations fail, as a cell does not answer */
-    int64_t call_us;       /* how long a call takes */
-    int64_t notice_us;     /* until Nova or libvirt notices that a server has died */
+    GPtrArray *migrations;  /* MskMigration, the newest first */
+    bool away;              /* it does not answer */
+    bool bus_down;          /* no nova-compute can report */
+    bool cell_silent;       /* the database of a cell does not answer, see sim_is_silent() */
+    bool hides_actions;     /* its policy forbids the list of instance actions, */
+    bool hides_diagnostics; /* or the query of the hypervisor */
+    unsigned n_silent;      /* so many lists of migrations fail, as a cell does not answer */
+    int64_t call_us;        /* how long a call takes */
+    int64_t notice_us;      /* until Nova or libvirt notices that a server has died */
     int64_t stop_us;
     int64_t evacuation_us;
+    bool migration_errs;        /* one whose source dies leaves the server in error, not active */
     int64_t rest_us;            /* see shown_on */
     int64_t flap_us;            /* see n_flaps */
     unsigned n_ignored_changes; /* of services, at first: they are accepted, and have no effect */
@@ -135,11 +140,13 @@ MskCompute *sim_compute_new(void);
 
 void sim_crash(SimServer *server);        /* its QEMU dies */
 void sim_halt(SimServer *server);         /* its guest or a disk hangs */
+void sim_shut_down(SimServer *server);    /* its guest powers it off, without Nova */
 void sim_stop(SimServer *server);         /* by its owner */
 void sim_start_server(SimServer *server); /* the same */
 void sim_delete(SimServer *server);
 void sim_reboot(SimServer *server); /* hard */
 void sim_rebuild(SimServer *server);
+void sim_snapshot(SimServer *server);
 void sim_resize(SimServer *server);                   /* nobody confirms it for a while */
 void sim_evacuate(SimServer *server);                 /* by an operator */
 void sim_migrate(SimServer *server, SimHost *target); /* live */

@@ -617,7 +617,6 @@ sim_libvirt_new(void)
 {
     static const MskComputeDriver driver = {
         .name = "libvirt",
-        .live_truth = true,
         .find_host = find_host,
         .get_server = get_server,
         .stop_server = stop_server,

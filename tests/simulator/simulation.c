@@ -572,6 +572,24 @@ sim_report_server(SimServer *server, const SimHost *host, SimIncident incident, 
     return uuid;
 }
 
+bool
+sim_report_shutdown(const SimServer *server)
+{
+    if (store == NULL) { /* the history has not begun */
+        return false;
+    }
+    SimMachine *caller = sim_enter(&site);
+    g_autofree char *uuid =
+        report(server->host, "VM",
+               g_strdup_printf("{\"event\": \"LIFECYCLE\", \"instance_uuid\": \"%s\", "
+                               "\"vir_domain_event\": \"STOPPED_SHUTDOWN\"}",
+                               server->uuid),
+               sim_now_us());
+
+    (void) sim_enter(caller);
+    return uuid != NULL;
+}
+
 char *
 sim_report_host(const SimHost *host, bool fenced, int64_t happened_us)
 {

@@ -84,6 +84,8 @@ typedef enum { SIM_IS_DOWN, SIM_HANGS } SimIncident;
  *  NULL when it was refused. */
 char *sim_report_server(SimServer *server, const SimHost *host, SimIncident incident,
                         int64_t happened_us);
+/** sim_report_shutdown: the orderly end of its QEMU process. Returns: whether it was accepted. */
+bool sim_report_shutdown(const SimServer *server);
 char *sim_report_host(const SimHost *host, bool fenced, int64_t happened_us);
 char *sim_report_process(const SimHost *host, const char *name, int64_t happened_us);
 

@@ -50,7 +50,8 @@ typedef struct {
     SimServer *server; /* (nullable) */
     const SimHost *host;
     SimIncident incident;
-    bool fenced; /* of a host: it was seen to be off then */
+    unsigned life; /* of the server */
+    bool fenced;   /* of a host: it was seen to be off then */
     int64_t happened_us;
     int64_t delay_us;
 } Report;
@@ -63,7 +64,8 @@ is_down(const Report *report)
     if (server == NULL) {
         return report->host->off;
     }
-    return server->host == report->host && !report->host->off &&
+    return server->host == report->host && !report->host->off && server->life == report->life &&
+           !server->powered_itself_off &&
            ((report->incident == SIM_HANGS && server->hangs) ||
             (server->copies == 0 && server->vm_state != MSK_VM_DELETED));
 }
@@ -106,6 +108,7 @@ report_soon(SimServer *server, const SimHost *host, SimIncident incident)
         Report report = {.server = server,
                          .host = host,
                          .incident = incident,
+                         .life = server != NULL ? server->life : 0,
                          .fenced = chance(0.5),
                          .happened_us = sim_now_us(),
                          .delay_us = chance(0.7) ? seconds(1) : seconds(600)};
@@ -117,14 +120,18 @@ report_soon(SimServer *server, const SimHost *host, SimIncident incident)
 /* ---- what can happen --------------------------------------------------------------------- */
 
 static void
-server_crashes(G_GNUC_UNUSED void *data)
+crash(SimServer *server)
 {
-    SimServer *server = any_server();
-
     if (server->copies != 0) {
         sim_crash(server);
         report_soon(server, server->host, SIM_IS_DOWN);
     }
+}
+
+static void
+server_crashes(G_GNUC_UNUSED void *data)
+{
+    crash(any_server());
 }
 
 static void
@@ -157,8 +164,10 @@ forget_unreported(const SimHost *host)
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
-        if (server->host == host && server->copies == 0 && server->wish == SIM_WISH_ON &&
-            server->reported_life != server->life) {
+        bool is_unreported = server->wish == SIM_WISH_ON && server->reported_life != server->life;
+
+        if (server->host == host && server->copies == 0 &&
+            (is_unreported || server->powered_itself_off)) {
             server->wish = SIM_WISH_OTHER;
         }
     }
@@ -234,6 +243,26 @@ compute_dies(G_GNUC_UNUSED void *data)
 }
 
 static void
+restart_libvirtd(void *data)
+{
+    SimHost *host = data;
+
+    if (!host->libvirtd_down) {
+        sim_log("libvirtd of %s is down", host->name);
+        host->libvirtd_down = true;
+        sim_sleep(seconds(20));
+        host->libvirtd_down = false;
+        sim_log("libvirtd of %s is up", host->name);
+    }
+}
+
+static void
+libvirtd_restarts(G_GNUC_UNUSED void *data)
+{
+    restart_libvirtd(any_server()->host);
+}
+
+static void
 bus_fails(G_GNUC_UNUSED void *data)
 {
     int64_t duration_us = seconds(200);
@@ -289,6 +318,18 @@ hosts_are_full(G_GNUC_UNUSED void *data)
 }
 
 static void
+guest_powers_off(G_GNUC_UNUSED void *data)
+{
+    sim_shut_down(any_server());
+}
+
+static void
+owner_takes_snapshot(G_GNUC_UNUSED void *data)
+{
+    sim_snapshot(any_server());
+}
+
+static void
 owner_stops(G_GNUC_UNUSED void *data)
 {
     sim_stop(any_server());
@@ -327,18 +368,74 @@ owner_resizes(G_GNUC_UNUSED void *data)
 }
 
 static void
+migrate_anywhere(SimServer *server)
+{
+    sim_migrate(server, any_host());
+}
+
+static void
 operator_migrates(G_GNUC_UNUSED void *data)
 {
-    sim_migrate(any_server(), any_host());
+    migrate_anywhere(any_server());
+}
+
+/* A crash just before, during or just after an operation on the server: too rare by chance. */
+static void
+server_crashes_around_operation(G_GNUC_UNUSED void *data)
+{
+    static void (*const operations[])(SimServer * server) = {
+        sim_start_server, sim_stop,     sim_reboot,       sim_rebuild,
+        sim_resize,       sim_snapshot, migrate_anywhere, migrate_anywhere};
+    SimServer *server = any_server();
+    bool is_first = chance(0.3);
+
+    if (chance(0.3)) {
+        (void) msk_task_start("libvirtd", restart_libvirtd, server->host);
+    }
+    if (is_first) {
+        crash(server);
+        sim_sleep(seconds(1));
+    }
+    operations[g_rand_int_range(dice, 0, G_N_ELEMENTS(operations))](server);
+    if (!is_first) {
+        sim_sleep(seconds(3));
+        crash(server);
+    }
+    if (chance(0.2)) {
+        sim_sleep(seconds(90));
+        sim_shut_down(server);
+    }
 }
 
 static void (*const deeds[])(void *data) = {
-    server_crashes, server_crashes, server_hangs,      wrong_host_reports,
-    host_dies,      host_dies,      compute_dies,      healthy_host_is_reported,
-    bus_fails,      nova_fails,     database_fails,    owner_stops,
-    cell_fails,     owner_starts,   owner_starts,      owner_deletes,
-    owner_rebuilds, owner_resizes,  operator_migrates, operator_migrates,
-    owner_reboots,  hosts_are_full,
+    server_crashes,
+    server_crashes,
+    server_hangs,
+    wrong_host_reports,
+    host_dies,
+    host_dies,
+    compute_dies,
+    healthy_host_is_reported,
+    bus_fails,
+    nova_fails,
+    database_fails,
+    owner_stops,
+    cell_fails,
+    owner_starts,
+    owner_starts,
+    owner_deletes,
+    owner_rebuilds,
+    owner_resizes,
+    operator_migrates,
+    operator_migrates,
+    owner_reboots,
+    hosts_are_full,
+    libvirtd_restarts,
+    guest_powers_off,
+    owner_takes_snapshot,
+    server_crashes_around_operation,
+    server_crashes_around_operation,
+    server_crashes_around_operation,
 };
 
 /* ---- a history --------------------------------------------------------------------------- */
@@ -366,6 +463,7 @@ set_up(void)
             sim_stop(server);
         }
     }
+    cloud.migration_errs = chance(0.5);
     if (chance(0.3)) {
         SimHost *spare = sim_add_host("spare");
 

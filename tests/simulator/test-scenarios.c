@@ -98,21 +98,14 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
     return true;
 }
 
-/* From inside: Nova is not asked. */
-static void
-shut_down(SimServer *server)
-{
-    server->wish = SIM_WISH_OFF;
-    sim_crash(server);
-}
-
 static bool
 happen_to_server(SimServer *server, const char *what, const char *argument)
 {
-    static const Deed deeds[] = {{"crashes", sim_crash},   {"hangs", sim_halt},
-                                 {"stopped", sim_stop},    {"started", sim_start_server},
-                                 {"deleted", sim_delete},  {"evacuated", sim_evacuate},
-                                 {"rebooted", sim_reboot}, {"shuts-down", shut_down}};
+    static const Deed deeds[] = {
+        {"crashes", sim_crash},        {"hangs", sim_halt},           {"stopped", sim_stop},
+        {"started", sim_start_server}, {"deleted", sim_delete},       {"evacuated", sim_evacuate},
+        {"rebooted", sim_reboot},      {"shuts-down", sim_shut_down}, {"snapshot", sim_snapshot},
+        {"resized", sim_resize},       {"rebuilt", sim_rebuild}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(deeds); i++) {
         if (strcmp(deeds[i].what, what) == 0) {
@@ -122,6 +115,10 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
     }
     if (strcmp(what, "reported") == 0) {
         g_free(sim_report_server(server, server->host, SIM_IS_DOWN, sim_now_us()));
+        return true;
+    }
+    if (strcmp(what, "migrated") == 0) {
+        sim_migrate(server, sim_find_host(argument));
         return true;
     }
     if (strcmp(what, "evacuated-in") != 0) {
@@ -154,6 +151,8 @@ happen_to_host(SimHost *host, const char *what)
         sim_power_on(host);
     } else if (strcmp(what, "libvirtd-restarted") == 0) {
         sim_libvirt_restart(host);
+    } else if (strcmp(what, "libvirtd-dies") == 0 || strcmp(what, "libvirtd-starts") == 0) {
+        host->libvirtd_down = strcmp(what, "libvirtd-dies") == 0;
     } else if (strcmp(what, "fills") == 0 || strcmp(what, "empties") == 0) {
         host->full = strcmp(what, "fills") == 0;
     } else if (strcmp(what, "reported") == 0) {
@@ -177,6 +176,8 @@ happen_to_host(SimHost *host, const char *what)
     return true;
 }
 
+static void check_state(const char *wanted);
+
 static void
 happen(void *data)
 {
@@ -184,7 +185,14 @@ happen(void *data)
 
     sim_sleep(duration(words[1]));
     sim_log("%s %s", words[2], words[3]);
-    if (strcmp(words[2], "cloud") == 0) {
+    if (strcmp(words[2], "expect") == 0) {
+        for (char **wanted = words + 3; *wanted != NULL; wanted++) {
+            check_state(*wanted);
+        }
+    } else if (strcmp(words[2], "policy") == 0) {
+        cloud.hides_actions = strcmp(words[3], "hides-actions") == 0;
+        cloud.hides_diagnostics = strcmp(words[3], "hides-diagnostics") == 0;
+    } else if (strcmp(words[2], "cloud") == 0) {
         cloud.away = strcmp(words[3], "away") == 0;
     } else if (strcmp(words[2], "cell") == 0) {
         cloud.cell_silent = strcmp(words[3], "silent") == 0;
@@ -359,6 +367,8 @@ read_line(char **words)
         g_ptr_array_add(plan.deeds, words);
     } else if (strcmp(word, "report") == 0) {
         plan.report = words;
+    } else if (strcmp(word, "migration-errs") == 0) {
+        cloud.migration_errs = true;
     } else if (strcmp(word, "fragile") == 0) {
         plan.fragile = true;
     } else if (strcmp(word, "end") == 0) {
@@ -371,7 +381,7 @@ read_line(char **words)
 
 /* ---- how it ends ------------------------------------------------------------------------- */
 
-/* Returns: (transfer full) such as "active@other". */
+/* Returns: (transfer full) such as "active@other"; "dead" is what Nova only takes for active. */
 static char *
 describe_server(const SimServer *server)
 {
@@ -382,7 +392,9 @@ describe_server(const SimServer *server)
     if (server->vm_state == MSK_VM_DELETED) {
         return g_strdup("deleted");
     }
-    return g_strdup_printf("%s@%s", msk_vm_state_name(server->vm_state), place);
+    bool is_dead = server->vm_state == MSK_VM_ACTIVE && server->copies == 0 && !server->host->off;
+
+    return g_strdup_printf("%s@%s", is_dead ? "dead" : msk_vm_state_name(server->vm_state), place);
 }
 
 /* Returns: (transfer full) "in-use", or what keeps it from being that. */
@@ -401,7 +413,7 @@ describe_host(const SimHost *host)
 
 /* @wanted: <name>,...=<description> */
 static void
-check_end(const char *wanted)
+check_state(const char *wanted)
 {
     g_auto(GStrv) parts = g_strsplit(wanted, "=", 2);
     g_auto(GStrv) uuids = g_strsplit(parts[0], ",", -1);
@@ -412,7 +424,7 @@ check_end(const char *wanted)
             server != NULL ? describe_server(server) : describe_host(sim_find_host(*name));
 
         if (strcmp(is, parts[1]) != 0) {
-            sim_fail("%s is %s in the end, not %s", *name, is, parts[1]);
+            sim_fail("%s is %s, not %s", *name, is, parts[1]);
         }
     }
 }
@@ -501,7 +513,7 @@ simulate(void *data)
         sim_fail("the notification is %s in the end, not %s", status, plan.end[1]);
     }
     for (char **wanted = plan.end + 2; *wanted != NULL; wanted++) {
-        check_end(*wanted);
+        check_state(*wanted);
     }
 }
 

@@ -9,7 +9,9 @@
 #include "engine/core/engine_metrics.h"
 #include "engine/libvirt/libvirt_host_recovery.h"
 #include "engine/core/hooks.h"
+#include "engine/libvirt/libvirt_instance.h"
 #include "engine/nova/nova_host_recovery.h"
+#include "engine/nova/nova_instance.h"
 #include "engine/instance/instance_recovery.h"
 #include "engine/host/process_recovery.h"
 
@@ -548,7 +550,9 @@ recover(MskRecovery *self)
     }
     switch (self->triage.kind) {
     case MSK_TRIAGE_RECOVER_INSTANCE:
-        msk_recover_instance(self);
+        msk_recover_instance(self, self->context->compute->driver->is_cloud
+                                       ? &msk_nova_instance_backend
+                                       : &msk_libvirt_instance_backend);
         return;
     case MSK_TRIAGE_RECOVER_HOST:
         if (self->context->compute->driver->is_cloud) {

@@ -2,18 +2,20 @@
 #pragma once
 
 /*
- * instance_recovery: restarts an instance that was reported as dead or impaired.
+ * instance_recovery: restarts an instance that has crashed or hangs.
  *
- *   is it to be restarted? ─▶ stop it, unless it is off ─▶ start it ─▶ wait until it is active
+ *     STOP ──▶ START ──▶ CONFIRM ──▶ finished
+ *      ▲         │          │
+ *      └─────────┴──────────┘ the instance has failed again
  *
- * A report says what a monitor saw on one host at one moment. Before anything is changed it is
- * compared with what the cloud says now: where the instance is, whether it runs, and who started or
- * stopped it since.
+ * Each phase observes the instance and decides anew before it sends a request, so an owner's action
+ * ends the recovery in any phase, and a request that Nova dropped is repeated.
  *
  * Source: upstream masakari/engine/drivers/taskflow/instance_failure.py.
  */
 
 #include "engine/core/recovery.h"
+#include "engine/instance/instance_backend.h"
 
 /** msk_recover_instance: Blocks until the recovery has ended, or was stopped. */
-void msk_recover_instance(MskRecovery *recovery);
+void msk_recover_instance(MskRecovery *recovery, const MskInstanceBackend *backend);

@@ -1,198 +1,76 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/instance/restart_decision.h"
 
-/* ---- what was done to an instance since it was reported ---------------------------------- */
+int64_t
+msk_restart_believed_before(const MskRestartFacts *facts, int64_t now_us)
+{
+    int64_t age_us = ABS(now_us - facts->generated_us);
 
+    if (facts->superseded || facts->restarting) {
+        return 0;
+    }
+    /* The hypervisor can answer for a crash, so any doubt is left to it. */
+    if (facts->incident == MSK_INCIDENT_DOWN) {
+        return age_us <= MSK_CLOCK_SKEW_US ? facts->generated_us - MSK_CLOCK_SKEW_US : 0;
+    }
+    /* A guest that hangs is running for the hypervisor. Only the clocks can tell whether it is
+     * still the same guest, so they are trusted as far as possible. */
+    bool clocks_agree = age_us <= MSK_SYNCED_SKEW_US &&
+                        ABS(facts->received_us - facts->generated_us) <= MSK_SYNCED_SKEW_US;
+
+    return facts->generated_us - (clocks_agree ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US);
+}
+
+/* Whether the QEMU process may have ended without libvirt having noticed it yet. */
 static bool
-is_one_of(const char *name, const char *const *names)
+may_be_stale(const MskRestartFacts *facts)
 {
-    return name != NULL && g_strv_contains(names, name);
-}
-
-bool
-msk_was_evacuated_since(const GPtrArray *actions, int64_t since_us)
-{
-    for (unsigned i = 0; i < actions->len; i++) {
-        const MskServerAction *action = g_ptr_array_index(actions, i);
-
-        if (g_strcmp0(action->name, "evacuate") == 0) {
-            return action->start_us >= since_us;
-        }
-    }
-    return false;
-}
-
-MskOwnerWish
-msk_owner_wish(const GPtrArray *actions, bool stopped_by_us, const MskReportTime *report)
-{
-    static const char *const stops[] = {"stop",    "shelve", "shelveOffload",
-                                        "suspend", "pause",  NULL};
-    /* Each gives the instance a new QEMU. A guest that hangs goes on hanging in a migrated one. */
-    static const char *const starts[] = {"start",   "reboot",       "rebuild",        "resume",
-                                         "unpause", "unshelve",     "restore",        "resize",
-                                         "migrate", "revertResize", "live-migration", NULL};
-    bool is_off_by_us = false;
-
-    for (unsigned i = 0; i < actions->len; i++) {
-        const MskServerAction *action = g_ptr_array_index(actions, i);
-
-        /* Some seconds after a QEMU has died, nova-compute itself records a stop. */
-        if (!action->by_user) {
-            /* It has run since a recovery stopped it: an evacuation starts such a one. */
-            stopped_by_us = stopped_by_us || g_strcmp0(action->name, "stop") == 0;
-            continue;
-        }
-        if (g_strcmp0(action->name, "delete") == 0) {
-            return MSK_OWNER_DELETED_IT;
-        }
-        if (is_one_of(action->name, stops)) {
-            if (!action->ours || !stopped_by_us) {
-                return MSK_OWNER_STOPPED_IT;
-            }
-            /* It may have followed the evacuation of a server that its owner had stopped. */
-            is_off_by_us = true;
-        }
-        if (!is_one_of(action->name, starts) ||
-            (report->of_hang && g_strcmp0(action->name, "live-migration") == 0)) {
-            continue;
-        }
-        /* A start waits for as long as nova-compute is away, and the server is down until then. */
-        int64_t started_us = MAX(action->start_us, report->of_hang ? 0 : action->done_us);
-
-        if (is_off_by_us || started_us < report->us - report->differ_us) {
-            return MSK_OWNER_WANTS_IT;
-        }
-        return action->start_us > report->us + report->differ_us ? MSK_OWNER_STARTED_IT
-                                                                 : MSK_OWNER_MAY_HAVE_STARTED_IT;
-    }
-    return MSK_OWNER_WANTS_IT;
-}
-
-bool
-msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us)
-{
-    if (msk_owner_wish(actions, false, &(MskReportTime){0}) == MSK_OWNER_STOPPED_IT) {
-        return false;
-    }
-    for (unsigned i = 0; i < actions->len; i++) {
-        const MskServerAction *action = g_ptr_array_index(actions, i);
-
-        if (g_strcmp0(action->name, "stop") == 0) {
-            return !action->by_user && action->start_us >= since_us;
-        }
-    }
-    return false;
-}
-
-/* ---- is it to be restarted? -------------------------------------------------------------- */
-
-/* One whose resize waits to be confirmed stays in that state when its QEMU dies, and is active once
- * that state was reset. */
-static bool
-is_running(const MskServer *server)
-{
-    return (server->vm_state == MSK_VM_ACTIVE && server->power_state != MSK_POWER_OFF) ||
-           server->vm_state == MSK_VM_SUSPENDED ||
-           (server->vm_state == MSK_VM_RESIZED && server->power_state == MSK_POWER_RUNNING);
-}
-
-/* Its owner has put it to sleep, or away. */
-static bool
-is_set_aside(const MskRestartFacts *facts)
-{
-    MskVmState state = facts->server->vm_state;
-
-    return state == MSK_VM_PAUSED || state == MSK_VM_RESCUED ||
-           (!facts->live_truth && (state == MSK_VM_SUSPENDED || state == MSK_VM_SHELVED));
+    return facts->incident == MSK_INCIDENT_DOWN && !facts->restarting &&
+           facts->steady_us < MSK_SETTLE_US;
 }
 
 MskRestart
-msk_restart_if_off(const MskRestartFacts *facts)
+msk_restart_decide(MskObserved observed, const MskRestartFacts *facts)
 {
-    const MskServer *server = facts->server;
-
-    if (!facts->live_truth || server->vm_state != MSK_VM_STOPPED) {
+    switch (observed) {
+    case MSK_OBSERVED_AS_NOTIFIED:
+    case MSK_OBSERVED_FAILED:
         return MSK_RESTART;
-    }
-    if (server->stop_reason == MSK_STOP_DEPARTED) {
-        return MSK_RESTART_DEPARTED;
-    }
-    /* A libvirtd that was restarted has forgotten why. */
-    bool ordered = server->stop_reason == MSK_STOP_ORDERED ||
-                   (server->stop_reason == MSK_STOP_UNKNOWN && facts->stopped_since);
-
-    return ordered && !facts->stop_requested ? MSK_RESTART_STOPPED : MSK_RESTART;
-}
-
-static MskRestart
-decide_by_owner(const MskRestartFacts *facts)
-{
-    if (facts->live_truth) {
-        return MSK_RESTART;
-    }
-    switch (facts->wish) {
-    case MSK_OWNER_NOT_ASKED:
-        return MSK_RESTART_ASK_OWNER;
-    case MSK_OWNER_WANTS_IT:
-        return MSK_RESTART;
-    case MSK_OWNER_STOPPED_IT:
+    case MSK_OBSERVED_DOWN:
+        return facts->shut_down ? MSK_RESTART_STOPPED : MSK_RESTART;
+    case MSK_OBSERVED_RUNNING:
+        if (facts->restarting) {
+            return MSK_RESTART_DONE;
+        }
+        return may_be_stale(facts) ? MSK_RESTART_WAIT : MSK_RESTART_NOT_NEEDED;
+    case MSK_OBSERVED_STOPPED_BY_OWNER:
         return MSK_RESTART_STOPPED;
-    case MSK_OWNER_DELETED_IT:
+    case MSK_OBSERVED_PAUSED_BY_OWNER:
+        return may_be_stale(facts) ? MSK_RESTART_WAIT : MSK_RESTART_PAUSED;
+    case MSK_OBSERVED_MOVED:
+        return MSK_RESTART_NOT_NEEDED;
+    case MSK_OBSERVED_DELETED:
         return MSK_RESTART_DELETED;
-    case MSK_OWNER_STARTED_IT:
-        return is_running(facts->server) ? MSK_RESTART_STARTED : MSK_RESTART;
-    case MSK_OWNER_MAY_HAVE_STARTED_IT:
-        return is_running(facts->server) ? MSK_RESTART_WATCH : MSK_RESTART;
+    case MSK_OBSERVED_UNVERIFIED:
+        /* A record that went from off to running is no old record: nova-compute has started it. */
+        return facts->restarting ? MSK_RESTART_DONE : MSK_RESTART_WAIT;
+    case MSK_OBSERVED_BUSY:
+    case MSK_OBSERVED_UNKNOWN:
+        return MSK_RESTART_WAIT;
+    case MSK_OBSERVED_FORBIDDEN:
+        return MSK_RESTART_FORBIDDEN;
+    case MSK_OBSERVED_MISSING:
+        return MSK_RESTART_MISSING;
     }
     g_assert_not_reached();
 }
 
-MskRestart
-msk_restart_decide(const MskRestartFacts *facts)
+int64_t
+msk_restart_pause_us(unsigned n_restarts)
 {
-    const MskServer *server = facts->server;
-    bool runs = is_running(server);
-
-    if (!facts->enabled) {
-        return MSK_RESTART_NOT_ENABLED;
+    if (n_restarts < 2) {
+        return 0;
     }
-    /* It may just be migrating to the host that reported it. */
-    if (!facts->live_truth && server->task_state != NULL && !facts->late) {
-        return MSK_RESTART_WAIT;
-    }
-    if (facts->elsewhere) {
-        return server->vm_state == MSK_VM_STOPPED && !facts->evacuations_known
-                   ? MSK_RESTART_ASK_EVACUATIONS
-                   : MSK_RESTART_ELSEWHERE;
-    }
-    if (server->vm_state == MSK_VM_STOPPED) {
-        MskRestart off = msk_restart_if_off(facts);
-
-        return off != MSK_RESTART ? off : decide_by_owner(facts);
-    }
-    if (facts->live_truth && facts->process_ended && !facts->settled) {
-        return MSK_RESTART_WAIT;
-    }
-    if (is_set_aside(facts)) {
-        return MSK_RESTART_SET_ASIDE;
-    }
-    if (runs && facts->restarted_before) {
-        return MSK_RESTART_DONE;
-    }
-    if (runs &&
-        (facts->restarted || facts->stopped_since || (facts->live_truth && facts->process_ended))) {
-        return MSK_RESTART_RUNS;
-    }
-    MskRestart by_owner = decide_by_owner(facts);
-
-    if (by_owner != MSK_RESTART) {
-        return by_owner;
-    }
-    if (runs && facts->may_be_restarted) {
-        return MSK_RESTART_WATCH;
-    }
-    if (facts->live_truth && server->vm_state == MSK_VM_OTHER) {
-        return facts->late ? MSK_RESTART_GIVE_UP : MSK_RESTART_WAIT;
-    }
-    return MSK_RESTART;
+    return MIN(MSK_FIRST_RESTART_PAUSE_US << MIN(n_restarts - 2, 16u),
+               MSK_LONGEST_RESTART_PAUSE_US);
 }

@@ -6,7 +6,8 @@
 #include "base/error.h"
 #include "base/number.h"
 #include "engine/core/engine_metrics.h"
-#include "engine/instance/restart_decision.h"
+#include "engine/instance/time_limits.h"
+#include "engine/nova/instance_actions.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
@@ -456,6 +457,8 @@ is_wanted_on(MskRecovery *recovery, MskEvacuation *self)
             self->fresh_us += msk_now_us() - asked_us;
         } else if (error->code == MSK_ERROR_UNAVAILABLE) {
             self->fresh_us = MIN(self->fresh_us, msk_now_us()); /* no request rests on a guess */
+        } else {
+            msk_recovery_failed(recovery, error); /* it stays off, as its owner may want that */
         }
         again = actions == NULL && error->code == MSK_ERROR_UNAVAILABLE &&
                 msk_now_us() < self->deadline_us &&
@@ -465,9 +468,10 @@ is_wanted_on(MskRecovery *recovery, MskEvacuation *self)
         return false;
     }
     return is_being_stopped(self->server)
-               ? msk_owner_wish(actions, true, &(MskReportTime){0}) != MSK_OWNER_STOPPED_IT
+               ? msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
+                     MSK_WISH_STOPPED
                : msk_was_found_dead_since(
-                     actions, recovery->claim->notification->generated_time_us - MSK_CLOCKS_US);
+                     actions, recovery->claim->notification->generated_time_us - MSK_CLOCK_SKEW_US);
 }
 
 /* Notes how the server is to be on its new host. Its owner may change that until it is locked. */
@@ -799,10 +803,7 @@ stop_unless_started(const MskEvacuationContext *context, MskEvacuation *self, bo
     }
     self->fresh_us =
         MAX(self->fresh_us, msk_now_us() + SLOW_US); /* else a slow Nova is never asked */
-    MskOwnerWish wish = msk_owner_wish(
-        actions, true, &(MskReportTime){.us = self->start_time_us, .differ_us = MSK_CLOCKS_US});
-
-    if (wish == MSK_OWNER_STARTED_IT || wish == MSK_OWNER_MAY_HAVE_STARTED_IT) {
+    if (msk_was_started_since(actions, self->start_time_us - MSK_CLOCK_SKEW_US)) {
         succeed(self);
         return true;
     }

@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/instance/attempt.h"
+
+#include "base/error.h"
+#include "base/host_name.h"
+#include "base/number.h"
+#include "engine/core/hooks.h"
+#include "engine/instance/instance_history.h"
+
+#define POLL_FRACTION 16 /* the end of an operation is noticed this part of its duration late */
+
+void
+msk_attempt_clear(MskAttempt *self)
+{
+    g_clear_pointer(&self->server, msk_server_free);
+    g_clear_error(&self->observation.error);
+    g_clear_pointer(&self->failure, g_free);
+}
+
+/* ---- waiting ----------------------------------------------------------------------------- */
+
+void
+msk_attempt_start_clock(MskAttempt *self, int64_t limit_us)
+{
+    self->polled_since_us = msk_now_us();
+    self->deadline_us = msk_now_us() + limit_us;
+    self->n_failures = 0;
+}
+
+bool
+msk_attempt_is_late(const MskAttempt *self)
+{
+    return msk_now_us() >= self->deadline_us;
+}
+
+bool
+msk_attempt_pause(MskAttempt *self, int64_t duration_us)
+{
+    self->valid_until_us = 0;
+    return msk_recovery_pause(self->recovery, duration_us);
+}
+
+bool
+msk_attempt_wait_for_poll(MskAttempt *self)
+{
+    int64_t pause_us = (msk_now_us() - self->polled_since_us) / POLL_FRACTION;
+
+    return msk_attempt_pause(
+        self, MAX(MIN(pause_us, self->recovery->context->settings->verify_interval_us),
+                  MSK_SHORTEST_POLL_US));
+}
+
+void
+msk_attempt_note_failure(MskAttempt *self, const GError *error)
+{
+    msk_recovery_failed(self->recovery, error);
+    g_free(self->failure);
+    self->failure = g_strdup(error->message);
+}
+
+bool
+msk_attempt_back_off(MskAttempt *self, unsigned retry_after_s)
+{
+    int64_t pause_us =
+        MIN(MSK_FIRST_BACK_OFF_US << MIN(self->n_failures, 8u), MSK_LONGEST_BACK_OFF_US);
+
+    self->n_failures++;
+    pause_us = MIN(MAX(pause_us, MSK_SECONDS(retry_after_s)), self->deadline_us - msk_now_us());
+    return msk_attempt_pause(self, MAX(pause_us, MSK_SHORTEST_POLL_US));
+}
+
+bool
+msk_attempt_run_hooks(MskAttempt *self, unsigned before)
+{
+    if (!msk_hooks_due(self->recovery, before)) {
+        return true;
+    }
+    g_autofree char *what =
+        g_strdup_printf("Recovery of instance '%s' failed: a task of the flow failed", self->uuid);
+    json_t *subject = json_pack("{s:{s:s}, s:{s:s}}", "host", "name", self->recovery->host->name,
+                                "instance", "uuid", self->uuid);
+
+    self->valid_until_us = 0;
+    return msk_run_hooks(self->recovery, before, subject, what);
+}
+
+/* ---- the ways to end --------------------------------------------------------------------- */
+
+void
+msk_attempt_finish(MskAttempt *self, const char *reason)
+{
+    if (msk_attempt_run_hooks(self, MSK_FLOW_MAX_TASKS)) {
+        (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_FINISHED, false, reason, NULL);
+    }
+}
+
+static void
+skip(MskAttempt *self, const char *why)
+{
+    msk_recovery_log(self->recovery, MSK_TASK_STOP, 1.0, "Skipping recovery for instance: %s as %s",
+                     self->uuid, why);
+    (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_FINISHED, true,
+                            "skipped: the instance is not to be restarted", NULL);
+}
+
+static void
+ignore(MskAttempt *self)
+{
+    msk_recovery_log(self->recovery, MSK_TASK_STOP, 1.0,
+                     "Recovery of instance '%s' is ignored as it is in '%s' state.", self->uuid,
+                     msk_vm_state_name(self->server->vm_state));
+    (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_IGNORED, true,
+                            "ignored: the instance is paused or rescued", NULL);
+}
+
+static void
+fail(MskAttempt *self, MskRetry retry, const char *reason)
+{
+    self->recovery->try_again = retry == MSK_RETRY_UNTIL_EXPIRED;
+    (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_ERROR, true, reason,
+                            g_strdup_printf("Recovery of instance '%s' failed: %s%s%s", self->uuid,
+                                            reason, self->failure != NULL ? ": " : ".",
+                                            self->failure != NULL ? self->failure : ""));
+}
+
+void
+msk_attempt_fail_phase(MskAttempt *self, MskRetry retry)
+{
+    if (self->state.phase == MSK_PHASE_STOP) {
+        msk_recovery_log(self->recovery, MSK_TASK_STOP, 1.0, "Failed to stop instance %s",
+                         self->uuid);
+        fail(self, retry, "the instance did not stop in time");
+    } else {
+        msk_recovery_log(self->recovery, MSK_TASK_START, 1.0, "Failed to start instance %s",
+                         self->uuid);
+        fail(self, retry, "the instance did not become active in time");
+    }
+}
+
+/* @observed: why no decision was possible until the deadline. */
+static void
+give_up(MskAttempt *self, MskObserved observed)
+{
+    if (observed == MSK_OBSERVED_UNKNOWN) {
+        fail(self, MSK_RETRY_UNTIL_EXPIRED, "the cloud did not answer in time");
+    } else if (observed == MSK_OBSERVED_UNVERIFIED) {
+        fail(self, MSK_RETRY_UNTIL_EXPIRED, "it is not known whether the instance is running");
+    } else {
+        if (self->server->task_state != NULL) {
+            g_free(self->failure);
+            self->failure =
+                g_strdup_printf("its task_state is still '%s'; if that operation does not end, "
+                                "restart nova-compute on the host that carries it out",
+                                self->server->task_state);
+        }
+        msk_attempt_fail_phase(self, MSK_RETRY_UNTIL_EXPIRED);
+    }
+}
+
+/* ---- observe and decide ------------------------------------------------------------------ */
+
+bool
+msk_attempt_read_record(MskAttempt *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    MskServerRef ref = {.uuid = self->uuid, .host = self->recovery->host->name};
+    GError **error = &self->observation.error;
+
+    g_clear_error(error);
+    msk_server_free(self->server);
+    self->server = msk_compute_get_server(self->recovery->context->compute, &call, &ref, error);
+    self->observation.answered_us = msk_now_us();
+    self->observation.retry_after_s = call.retry_after_s;
+    if (g_error_matches(*error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
+        g_clear_error(error);
+    }
+    return *error == NULL;
+}
+
+/* A recovery that has begun goes on, so that it leaves no instance stopped. */
+static bool
+is_enabled(const MskAttempt *self)
+{
+    const MskEngineSettings *settings = self->recovery->context->settings;
+
+    return settings->process_all_instances || self->server == NULL || self->facts.restarting ||
+           self->state.own_stop != MSK_OWN_STOP_NONE ||
+           (settings->ha_enabled_key != NULL &&
+            msk_is_true(g_hash_table_lookup(self->server->metadata, settings->ha_enabled_key)));
+}
+
+static MskObserved
+observe(MskAttempt *self)
+{
+    MskInstanceQuery query = {
+        .server = self->server,
+        .believed_before_us = msk_restart_believed_before(&self->facts, g_get_real_time()),
+        .stopped_by_recovery = self->state.own_stop != MSK_OWN_STOP_NONE,
+    };
+
+    return self->backend->observe(self->recovery, &query, &self->observation);
+}
+
+/* On another host than the one that sent the notification the instance may not have failed at all,
+ * so any orderly stop since it came there counts. */
+static bool
+read_shutdown(MskAttempt *self)
+{
+    const char *host = self->recovery->host->name;
+    int64_t since_us = self->failed_us;
+
+    if (self->server->host != NULL && !msk_host_name_equal(self->server->host, host)) {
+        host = self->server->host;
+        since_us = MIN(since_us, self->observation.started_us);
+    }
+    return msk_instance_was_shut_down(self->recovery, host, since_us, &self->facts.shut_down);
+}
+
+/* Returns: false when the recovery has ended, or was stopped. */
+static bool
+wait_for_change(MskAttempt *self, MskObserved observed)
+{
+    if (observed == MSK_OBSERVED_RUNNING || observed == MSK_OBSERVED_PAUSED_BY_OWNER) {
+        return msk_attempt_pause(self, self->backend->hypervisor_interval_us);
+    }
+    if (msk_attempt_is_late(self)) {
+        give_up(self, observed);
+        return false;
+    }
+    return observed == MSK_OBSERVED_BUSY
+               ? msk_attempt_wait_for_poll(self)
+               : msk_attempt_back_off(self, self->observation.retry_after_s);
+}
+
+static MskVerdict
+conclude(MskAttempt *self, MskRestart decision)
+{
+    switch (decision) {
+    case MSK_RESTART:
+        return MSK_VERDICT_RESTART;
+    case MSK_RESTART_DONE:
+        return MSK_VERDICT_RUNNING;
+    case MSK_RESTART_NOT_NEEDED:
+        skip(self, self->observation.why);
+        break;
+    case MSK_RESTART_STOPPED:
+        skip(self, "it was stopped on purpose");
+        break;
+    case MSK_RESTART_PAUSED:
+        ignore(self);
+        break;
+    case MSK_RESTART_DELETED:
+        skip(self, "it was deleted");
+        break;
+    case MSK_RESTART_FORBIDDEN:
+        fail(self, MSK_RETRY_UNTIL_EXPIRED, "it is not known whether its owner has stopped it");
+        break;
+    case MSK_RESTART_MISSING:
+        fail(self, MSK_RETRY_ONCE, "the cloud does not know the instance");
+        break;
+    case MSK_RESTART_WAIT:
+        g_assert_not_reached();
+    }
+    return MSK_VERDICT_ENDED;
+}
+
+MskVerdict
+msk_attempt_decide(MskAttempt *self)
+{
+    MskObserved previous = MSK_OBSERVED_UNKNOWN;
+    int64_t steady_since_us = 0;
+
+    if (msk_now_us() < self->valid_until_us) {
+        return self->verdict;
+    }
+    for (;;) {
+        int64_t asked_us = msk_now_us();
+        bool has_answered = msk_attempt_read_record(self);
+
+        if (!is_enabled(self)) {
+            skip(self, "it is not Ha_Enabled");
+            return MSK_VERDICT_ENDED;
+        }
+        MskObserved observed = has_answered ? observe(self) : MSK_OBSERVED_UNKNOWN;
+
+        if (self->observation.error != NULL) {
+            msk_attempt_note_failure(self, self->observation.error);
+        }
+        if (observed == MSK_OBSERVED_DOWN && !read_shutdown(self)) {
+            return MSK_VERDICT_ENDED;
+        }
+        steady_since_us = observed == previous ? steady_since_us : msk_now_us();
+        self->facts.steady_us = asked_us - steady_since_us;
+        MskRestart decision = msk_restart_decide(observed, &self->facts);
+
+        if (decision != MSK_RESTART_WAIT) {
+            self->valid_until_us =
+                MAX(asked_us + MSK_DECISION_LIFETIME_US,
+                    self->observation.answered_us + MSK_SLOW_DECISION_LIFETIME_US);
+            self->verdict = conclude(self, decision);
+            return self->verdict;
+        }
+        if (observed == MSK_OBSERVED_UNVERIFIED && previous != observed) {
+            msk_recovery_log(self->recovery, MSK_TASK_STOP, 0.0,
+                             "Waiting until Nova's record shows instance '%s' off, as its "
+                             "hypervisor cannot be queried",
+                             self->uuid);
+        }
+        if (!wait_for_change(self, observed)) {
+            return MSK_VERDICT_ENDED;
+        }
+        previous = observed;
+    }
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * instance_backend: the one question that an instance recovery asks of Nova or libvirt: what is
+ * true of this instance now? restart_decision.h says what follows from the answer.
+ *
+ * The backends are nova/nova_instance.c and libvirt/libvirt_instance.c.
+ */
+
+#include "compute/server.h"
+
+typedef enum {
+    /* The instance is not well. */
+    MSK_OBSERVED_AS_NOTIFIED, /* it has the QEMU process that the notification is about */
+    MSK_OBSERVED_FAILED,      /* it crashed or was halted, or this recovery stopped it */
+    MSK_OBSERVED_DOWN,        /* it does not run: it crashed, or its guest powered itself off */
+
+    /* The instance needs no restart. */
+    MSK_OBSERVED_RUNNING, /* according to the hypervisor */
+    MSK_OBSERVED_STOPPED_BY_OWNER,
+    MSK_OBSERVED_PAUSED_BY_OWNER, /* or suspended, rescued or shelved */
+    MSK_OBSERVED_MOVED,           /* another host, or the recovery of its host, is responsible */
+    MSK_OBSERVED_DELETED,
+
+    /* There is no answer. */
+    MSK_OBSERVED_BUSY,       /* an operation on the instance is in progress */
+    MSK_OBSERVED_UNVERIFIED, /* Nova's record says running, and the hypervisor cannot be queried */
+    MSK_OBSERVED_UNKNOWN,    /* a query failed; the next one may succeed */
+    MSK_OBSERVED_FORBIDDEN,  /* Nova's policy hides what the owner did */
+    MSK_OBSERVED_MISSING,    /* the instance does not exist, and no deletion is on record */
+} MskObserved;
+
+typedef struct {
+    const MskServer *server; /* (nullable) its record, just read; NULL when it has none */
+    /* The answer is AS_NOTIFIED, without a query of the hypervisor, if the instance is on the host
+     * that sent the notification and was last started before this time. 0: it never is. */
+    int64_t believed_before_us;
+    bool stopped_by_recovery; /* this recovery has requested a stop */
+} MskInstanceQuery;
+
+/* What a backend knows beyond its answer. One serves a whole recovery. */
+typedef struct {
+    const char *why; /* (static) of RUNNING and MOVED; ends "Skipping recovery ... as " */
+    GError *error;   /* of UNVERIFIED, UNKNOWN and FORBIDDEN */
+    unsigned retry_after_s;
+    int64_t answered_us;  /* when the last answer from Nova or libvirt came, on msk_now_us() */
+    int64_t started_us;   /* when it was last started or moved, by Nova's clock; 0: not known */
+    int64_t heartbeat_us; /* the last one of a nova-compute that did not answer; 0: it answered */
+} MskObservation;
+
+struct MskRecovery;
+
+typedef struct {
+    /** observe: Blocks. @details: (inout) its error is NULL. */
+    MskObserved (*observe)(struct MskRecovery *recovery, const MskInstanceQuery *query,
+                           MskObservation *details);
+    int64_t hypervisor_interval_us; /* the least time between two queries of the hypervisor */
+} MskInstanceBackend;

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * instance_history: what the other notifications about an instance say.
+ *
+ * The functions block while the database is unavailable, and return false when the recovery was
+ * stopped meanwhile.
+ */
+
+#include "engine/core/recovery.h"
+
+typedef struct {
+    bool superseded;     /* see MskRestartFacts */
+    unsigned n_restarts; /* recoveries in a row, each within MSK_CRASH_LOOP_US of the next */
+} MskInstanceHistory;
+
+/** msk_instance_history_read: of the host that sent the notification of @recovery. */
+bool msk_instance_history_read(MskRecovery *recovery, MskInstanceHistory *ret);
+
+/** msk_instance_was_shut_down: @ret: (out) whether the monitor of @host saw an orderly stop of the
+ *  instance after @since_us. */
+bool msk_instance_was_shut_down(MskRecovery *recovery, const char *host, int64_t since_us,
+                                bool *ret);

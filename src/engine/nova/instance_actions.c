@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/instance_actions.h"
+
+typedef enum {
+    OTHER = 0,
+    DELETES = 1 << 0,
+    STOPS = 1 << 1,
+    STARTS = 1 << 2,
+    REBUILDS = 1 << 3,  /* boots it anew if it was running, and leaves it off if it was off */
+    EVACUATES = 1 << 4, /* the same, but the recovery of a host may have to stop it afterwards */
+    MOVES = 1 << 5,     /* the running guest may go on in another QEMU process */
+} Effect;
+
+static Effect
+effect_of(const MskServerAction *action)
+{
+    static const struct {
+        const char *name;
+        Effect effect;
+    } effects[] = {
+        {"delete", DELETES},        {"stop", STOPS},
+        {"shelve", STOPS},          {"shelveOffload", STOPS},
+        {"suspend", STOPS},         {"pause", STOPS},
+        {"start", STARTS},          {"reboot", STARTS},
+        {"resume", STARTS},         {"unpause", STARTS},
+        {"unshelve", STARTS},       {"restore", STARTS},
+        {"unrescue", STARTS},       {"rebuild", REBUILDS},
+        {"resize", REBUILDS},       {"migrate", REBUILDS},
+        {"revertResize", REBUILDS}, {"evacuate", EVACUATES},
+        {"live-migration", MOVES},  {"createImage", MOVES},
+        {"createBackup", MOVES},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(effects); i++) {
+        if (g_strcmp0(action->name, effects[i].name) == 0) {
+            return effects[i].effect;
+        }
+    }
+    return OTHER;
+}
+
+/* An action waits for as long as nova-compute is down, and a migration can take hours. */
+static int64_t
+time_of(const MskServerAction *action)
+{
+    return MAX(action->start_us, action->done_us);
+}
+
+MskOwnerWish
+msk_owner_wish(const GPtrArray *actions, MskWishContext context)
+{
+    bool has_run = context.has_run_since; /* after the action at hand */
+
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+        Effect effect = effect_of(action);
+
+        if (effect == DELETES && action->by_user) {
+            return MSK_WISH_DELETED;
+        }
+        if (effect == STARTS || (has_run && (effect & (REBUILDS | MOVES)) != 0)) {
+            return MSK_WISH_RUNNING;
+        }
+        if (effect != STOPS) {
+            continue;
+        }
+        /* nova-compute records a stop of its own some seconds after a QEMU process has died. */
+        bool by_owner =
+            action->by_user && !(action->ours && (context.stopped_by_recovery || has_run));
+
+        if (by_owner && !(action->failed && time_of(action) < context.failed_us)) {
+            return MSK_WISH_STOPPED;
+        }
+        has_run = true; /* Nova stops only what it takes for running */
+    }
+    return MSK_WISH_RUNNING;
+}
+
+/* Returns: (nullable) the newest action by a user that has one of the @effects. */
+static const MskServerAction *
+find_last(const GPtrArray *actions, unsigned effects)
+{
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if (action->by_user && (effect_of(action) & effects) != 0) {
+            return action;
+        }
+    }
+    return NULL;
+}
+
+int64_t
+msk_last_start_us(const GPtrArray *actions)
+{
+    const MskServerAction *last = find_last(actions, STARTS | REBUILDS | EVACUATES);
+
+    return last != NULL ? time_of(last) : 0;
+}
+
+int64_t
+msk_last_start_or_move_us(const GPtrArray *actions)
+{
+    const MskServerAction *last = find_last(actions, STARTS | REBUILDS | EVACUATES | MOVES);
+
+    return last != NULL ? time_of(last) : 0;
+}
+
+int64_t
+msk_last_operation_us(const GPtrArray *actions)
+{
+    const MskServerAction *last = find_last(actions, STARTS | REBUILDS | EVACUATES | MOVES);
+
+    return last != NULL ? last->start_us : 0;
+}
+
+bool
+msk_was_started_since(const GPtrArray *actions, int64_t since_us)
+{
+    const MskServerAction *last = find_last(actions, STOPS | STARTS | REBUILDS | MOVES);
+
+    return last != NULL && effect_of(last) != STOPS && time_of(last) >= since_us;
+}
+
+bool
+msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us)
+{
+    if (msk_owner_wish(actions, (MskWishContext){0}) == MSK_WISH_STOPPED) {
+        return false;
+    }
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if (g_strcmp0(action->name, "stop") == 0) {
+            return !action->by_user && action->start_us >= since_us;
+        }
+    }
+    return false;
+}
+
+bool
+msk_is_last_power_action_ours(const GPtrArray *actions)
+{
+    const MskServerAction *last = find_last(actions, STOPS | STARTS | REBUILDS);
+
+    return last != NULL && last->ours;
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * instance_actions: what Nova's list of instance actions says about the owner's wish, and about the
+ * age of the instance's QEMU process. Pure.
+ *
+ * @actions is always (element-type MskServerAction), the newest first; times are by Nova's clock.
+ * Source: nova/compute/instance_actions.py, nova/compute/manager.py.
+ */
+
+#include "compute/cloud_records.h"
+
+typedef enum { MSK_WISH_RUNNING, MSK_WISH_STOPPED, MSK_WISH_DELETED } MskOwnerWish;
+
+/* What the caller knows beside the list. */
+typedef struct {
+    bool stopped_by_recovery; /* a stop with the engine's credentials is not an operator's */
+    bool has_run_since;       /* the instance was running after the last stop in the list */
+    int64_t failed_us; /* a stop that Nova failed before this is void: the instance went on */
+} MskWishContext;
+
+MskOwnerWish msk_owner_wish(const GPtrArray *actions, MskWishContext context);
+
+/** msk_last_start_us: Returns: when the instance was last booted, or 0. Its creation does not
+ *  count, as no notification can be about an earlier process. */
+int64_t msk_last_start_us(const GPtrArray *actions);
+
+/** msk_last_start_or_move_us: Returns: when it last may have got a new QEMU process, which a live
+ *  migration and a snapshot give it without booting it; or 0. */
+int64_t msk_last_start_or_move_us(const GPtrArray *actions);
+
+/** msk_last_operation_us: Returns: when the last of those operations was requested, or 0. */
+int64_t msk_last_operation_us(const GPtrArray *actions);
+
+/** msk_was_started_since: whether a user has started it since then, and not stopped it again. An
+ *  evacuation does not count. */
+bool msk_was_started_since(const GPtrArray *actions, int64_t since_us);
+
+/** msk_was_found_dead_since: whether an instance that is off is so because nova-compute has found
+ *  it dead since then, and nobody has asked for a stop. */
+bool msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us);
+
+/** msk_is_last_power_action_ours: whether the last stop or start that a user requested was
+ *  requested with the engine's credentials. */
+bool msk_is_last_power_action_ours(const GPtrArray *actions);

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/nova_instance.h"
+
+#include "base/error.h"
+#include "base/host_name.h"
+#include "engine/core/recovery.h"
+#include "engine/instance/time_limits.h"
+#include "engine/nova/instance_actions.h"
+
+#define GATEWAY_TIMEOUT  504
+#define ACTIONS_RULE     "os_compute_api:os-instance-actions:list"
+#define DIAGNOSTICS_RULE "os_compute_api:os-server-diagnostics"
+
+static void
+note_answer(MskObservation *details, const MskComputeCall *call)
+{
+    details->answered_us = msk_now_us();
+    details->retry_after_s = call->retry_after_s;
+}
+
+static void
+append_remedy(GError *error, const char *remedy)
+{
+    g_autofree char *cause = error->message;
+
+    error->message =
+        g_strdup_printf("%s%s %s", cause, g_str_has_suffix(cause, ".") ? "" : ".", remedy);
+}
+
+/* Returns: (transfer full) (nullable) NULL with the error of @details. */
+static GPtrArray *
+list_actions(MskRecovery *recovery, MskObservation *details)
+{
+    MskComputeCall call = msk_recovery_read(recovery);
+    GPtrArray *actions = msk_compute_list_actions(recovery->context->compute, &call,
+                                                  recovery->triage.instance_uuid, &details->error);
+
+    note_answer(details, &call);
+    if (g_error_matches(details->error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
+        g_clear_error(&details->error);
+        return g_ptr_array_new();
+    }
+    if (g_error_matches(details->error, MSK_ERROR, MSK_ERROR_DENIED)) {
+        append_remedy(details->error, "Allow " ACTIONS_RULE " in Nova's policy for the account "
+                                      "[DEFAULT] os_privileged_user_name.");
+    }
+    return actions;
+}
+
+/* ---- the hypervisor ---------------------------------------------------------------------- */
+
+/* Returns: when the nova-compute of @server last reported, or 0. */
+static int64_t
+read_heartbeat(MskRecovery *recovery, const MskServer *server)
+{
+    MskComputeCall call = msk_recovery_read(recovery);
+    g_autoptr(MskComputeService) service =
+        server->host != NULL ? msk_compute_get_service(recovery->context->compute, &call,
+                                                       server->host, MSK_NOVA_COMPUTE, NULL)
+                             : NULL;
+
+    return service != NULL ? service->updated_us : 0;
+}
+
+/* A query for a nova-compute that is down occupies a worker of nova-api for a minute, also after
+ * the engine has given it up. So the next one is sent only when the service has reported again,
+ * and none while it is forced down. */
+static bool
+is_compute_down(MskRecovery *recovery, const MskServer *server, const MskObservation *details)
+{
+    return g_strcmp0(server->host_status, "DOWN") == 0 ||
+           (details->heartbeat_us != 0 &&
+            read_heartbeat(recovery, server) == details->heartbeat_us);
+}
+
+/* Returns: RUNNING, DOWN, UNVERIFIED or UNKNOWN. */
+static MskObserved
+ask_hypervisor(MskRecovery *recovery, const MskServer *server, MskObservation *details)
+{
+    MskComputeCall call = msk_recovery_read(recovery);
+    bool is_running = false;
+
+    if (is_compute_down(recovery, server, details)) {
+        g_set_error(&details->error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                    "nova-compute on host '%s' does not answer whether instance %s is running; "
+                    "check that service",
+                    server->host, server->uuid);
+        return MSK_OBSERVED_UNKNOWN;
+    }
+    bool has_answered = msk_compute_is_running(recovery->context->compute, &call, server->uuid,
+                                               &is_running, &details->error);
+
+    note_answer(details, &call);
+    details->heartbeat_us = 0;
+    if (has_answered) {
+        return is_running ? MSK_OBSERVED_RUNNING : MSK_OBSERVED_DOWN;
+    }
+    if (details->error->code == MSK_ERROR_UNAVAILABLE) {
+        bool timed_out = call.status == 0 || call.status == GATEWAY_TIMEOUT;
+
+        details->heartbeat_us = timed_out ? read_heartbeat(recovery, server) : 0;
+        return MSK_OBSERVED_UNKNOWN;
+    }
+    append_remedy(
+        details->error,
+        details->error->code == MSK_ERROR_DENIED
+            ? "Recoveries rely on Nova's record, which can be ten minutes late, until you "
+              "allow " DIAGNOSTICS_RULE " in Nova's policy for the account [DEFAULT] "
+              "os_privileged_user_name."
+            : "Recoveries rely on Nova's record, which can be ten minutes late.");
+    return server->power_state == MSK_POWER_OFF ? MSK_OBSERVED_DOWN : MSK_OBSERVED_UNVERIFIED;
+}
+
+/* ---- the instance ------------------------------------------------------------------------ */
+
+/* A segment may have the name of the hypervisor in place of that of the compute service. It often
+ * lacks the domain, so only the very same name counts. */
+static bool
+is_on_notifying_host(const MskRecovery *recovery, const MskServer *server)
+{
+    return server->host == NULL || msk_host_name_equal(server->host, recovery->host->name) ||
+           g_strcmp0(server->hypervisor, recovery->host->name) == 0;
+}
+
+static bool
+is_paused_by_owner(const MskServer *server)
+{
+    return server->vm_state == MSK_VM_PAUSED || server->vm_state == MSK_VM_SUSPENDED ||
+           server->vm_state == MSK_VM_RESCUED || server->vm_state == MSK_VM_SHELVED;
+}
+
+/* The earliest time, by any clock, at which the failure can have happened. */
+static int64_t
+earliest_failure_us(const MskRecovery *recovery)
+{
+    return recovery->claim->notification->generated_time_us - MSK_CLOCK_SKEW_US;
+}
+
+static MskOwnerWish
+wish_of(const MskRecovery *recovery, const MskInstanceQuery *query, const GPtrArray *actions)
+{
+    /* An evacuated instance that is to be off runs only while it is locked. */
+    bool has_run_since =
+        query->server != NULL && query->server->vm_state == MSK_VM_ACTIVE && !query->server->locked;
+
+    return msk_owner_wish(actions,
+                          (MskWishContext){.stopped_by_recovery = query->stopped_by_recovery,
+                                           .has_run_since = has_run_since,
+                                           .failed_us = earliest_failure_us(recovery)});
+}
+
+/* nova-compute waits without a time limit for a new QEMU process to be running, and never ends a
+ * live snapshot whose QEMU process died. The same happens in a reboot, but there it holds a lock
+ * that only its own restart releases. */
+static bool
+may_be_stuck(const MskRecovery *recovery, const MskServer *server)
+{
+    static const char *const tasks[] = {"powering-on", "rebuild_spawning", "resize_finish",
+                                        "image_pending_upload", NULL};
+
+    return g_strv_contains(tasks, server->task_state) && is_on_notifying_host(recovery, server) &&
+           server->updated_us != 0 && g_get_real_time() - server->updated_us > MSK_STUCK_TASK_US;
+}
+
+/* Of an instance whose task may be stuck. An operation that began after the crash may just be slow,
+ * and only a start can be repeated without loss. */
+static MskObserved
+observe_old_task(MskRecovery *recovery, const MskServer *server, const GPtrArray *actions,
+                 MskObservation *details)
+{
+    int64_t crashed_us = recovery->claim->notification->generated_time_us + MSK_SYNCED_SKEW_US;
+    bool has_crashed_in_task = recovery->triage.incident == MSK_INCIDENT_DOWN &&
+                               msk_last_operation_us(actions) <= crashed_us;
+
+    if (!has_crashed_in_task && !g_str_equal(server->task_state, "powering-on")) {
+        return MSK_OBSERVED_BUSY;
+    }
+    MskObserved observed = ask_hypervisor(recovery, server, details);
+
+    details->why = "it is running";
+    return observed == MSK_OBSERVED_UNVERIFIED ? MSK_OBSERVED_BUSY : observed;
+}
+
+/* Of an instance without a task that its owner has not stopped. */
+static MskObserved
+observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrArray *actions,
+              MskObservation *details)
+{
+    const MskServer *server = query->server;
+    bool is_here = is_on_notifying_host(recovery, server);
+
+    details->started_us = msk_last_start_or_move_us(actions);
+    details->why =
+        is_here ? "it is running" : "it is on another host than the one that reported it";
+    if (server->vm_state == MSK_VM_STOPPED) {
+        /* What has been off elsewhere since before the failure is not what has failed. */
+        bool is_affected = is_here || details->started_us >= earliest_failure_us(recovery) ||
+                           msk_was_found_dead_since(actions, earliest_failure_us(recovery)) ||
+                           query->stopped_by_recovery;
+
+        return is_affected ? MSK_OBSERVED_DOWN : MSK_OBSERVED_MOVED;
+    }
+    /* A guest that hangs goes on hanging in another QEMU process. */
+    int64_t started_us = recovery->triage.incident == MSK_INCIDENT_IMPAIRED
+                             ? msk_last_start_us(actions)
+                             : details->started_us;
+
+    if (is_here && started_us < query->believed_before_us) {
+        return MSK_OBSERVED_AS_NOTIFIED;
+    }
+    return ask_hypervisor(recovery, server, details);
+}
+
+static MskObserved
+observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *details)
+{
+    const MskServer *server = query->server;
+
+    if (server != NULL && (server->task_state != NULL ? !may_be_stuck(recovery, server)
+                                                      : server->vm_state == MSK_VM_BUILDING)) {
+        return MSK_OBSERVED_BUSY;
+    }
+    if (server != NULL && is_paused_by_owner(server)) {
+        return MSK_OBSERVED_PAUSED_BY_OWNER;
+    }
+    g_autoptr(GPtrArray) actions = list_actions(recovery, details);
+
+    if (actions == NULL) {
+        return details->error->code == MSK_ERROR_DENIED ? MSK_OBSERVED_FORBIDDEN
+                                                        : MSK_OBSERVED_UNKNOWN;
+    }
+    MskOwnerWish wish = wish_of(recovery, query, actions);
+
+    if (wish == MSK_WISH_DELETED || (server != NULL && server->vm_state == MSK_VM_DELETED)) {
+        return MSK_OBSERVED_DELETED;
+    }
+    if (server == NULL) {
+        return MSK_OBSERVED_MISSING;
+    }
+    if (wish == MSK_WISH_STOPPED && !recovery->context->settings->restart_stopped_instances) {
+        return MSK_OBSERVED_STOPPED_BY_OWNER;
+    }
+    MskObserved observed = server->task_state != NULL
+                               ? observe_old_task(recovery, server, actions, details)
+                               : observe_power(recovery, query, actions, details);
+    /* The monitor sees a stop through Nova as an orderly one, which must not end the recovery. */
+    bool is_stop_explained = wish == MSK_WISH_STOPPED ||
+                             (query->stopped_by_recovery && msk_is_last_power_action_ours(actions));
+
+    return observed == MSK_OBSERVED_DOWN && is_stop_explained ? MSK_OBSERVED_FAILED : observed;
+}
+
+const MskInstanceBackend msk_nova_instance_backend = {
+    .observe = observe,
+    .hypervisor_interval_us = MSK_SECONDS(1),
+};

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/instance_actions.h"
+
+#define S INT64_C(1000000)
+
+typedef enum { OWNER, ENGINE, NOVA } Actor;
+
+typedef struct {
+    const char *name;
+    Actor actor;
+    int start_s;
+    int done_s;
+    bool failed;
+} Action;
+
+#define DID(who, what, at)                                                                         \
+    {                                                                                              \
+        .name = (what), .actor = (who), .start_s = (at)                                            \
+    }
+
+static void
+free_action(void *action)
+{
+    msk_server_action_free(action);
+}
+
+/* @rows: the newest first, up to one without a name. */
+static GPtrArray *
+actions_of(const Action *rows)
+{
+    GPtrArray *actions = g_ptr_array_new_with_free_func(free_action);
+
+    for (const Action *row = rows; row->name != NULL; row++) {
+        MskServerAction *action = g_new0(MskServerAction, 1);
+
+        *action = (MskServerAction){.name = g_strdup(row->name),
+                                    .by_user = row->actor != NOVA,
+                                    .ours = row->actor == ENGINE,
+                                    .failed = row->failed,
+                                    .start_us = row->start_s * S,
+                                    .done_us = row->done_s * S};
+        g_ptr_array_add(actions, action);
+    }
+    return actions;
+}
+
+static void
+test_what_the_owner_wants(void)
+{
+    static const struct {
+        const char *what;
+        Action actions[4];
+        MskWishContext context;
+        MskOwnerWish wish;
+    } cases[] = {
+        {"nothing was done", {{0}}, {0}, MSK_WISH_RUNNING},
+        {"Nova has noticed its death", {DID(NOVA, "stop", 10)}, {0}, MSK_WISH_RUNNING},
+        {"its owner stopped it", {DID(OWNER, "stop", 10)}, {0}, MSK_WISH_STOPPED},
+        {"a recovery stopped it",
+         {DID(ENGINE, "stop", 10)},
+         {.stopped_by_recovery = true},
+         MSK_WISH_RUNNING},
+        {"an operator with the same account did", {DID(ENGINE, "stop", 10)}, {0}, MSK_WISH_STOPPED},
+        {"it has run since a recovery stopped it",
+         {DID(NOVA, "stop", 20), DID(ENGINE, "stop", 10)},
+         {0},
+         MSK_WISH_RUNNING},
+        {"it was stopped again after its evacuation",
+         {DID(ENGINE, "stop", 30), DID(ENGINE, "evacuate", 20), DID(OWNER, "stop", 10)},
+         {.stopped_by_recovery = true},
+         MSK_WISH_STOPPED},
+        {"the last action counts",
+         {DID(OWNER, "start", 20), DID(OWNER, "stop", 10)},
+         {0},
+         MSK_WISH_RUNNING},
+        {"a rebuild leaves it off",
+         {DID(OWNER, "rebuild", 20), DID(OWNER, "stop", 10)},
+         {0},
+         MSK_WISH_STOPPED},
+        {"so does a resize",
+         {DID(OWNER, "resize", 20), DID(OWNER, "stop", 10)},
+         {0},
+         MSK_WISH_STOPPED},
+        {"a rebuild of an instance in error has started it",
+         {DID(OWNER, "rebuild", 20), DID(OWNER, "stop", 10)},
+         {.has_run_since = true},
+         MSK_WISH_RUNNING},
+        {"a stop failed long before the crash",
+         {{"stop", OWNER, 10, 11, true}},
+         {.failed_us = 12 * S},
+         MSK_WISH_RUNNING},
+        {"a stop failed at the time of the crash",
+         {{"stop", OWNER, 10, 12, true}},
+         {.failed_us = 12 * S},
+         MSK_WISH_STOPPED},
+        {"paused", {DID(OWNER, "lock", 20), DID(OWNER, "pause", 10)}, {0}, MSK_WISH_STOPPED},
+        {"deleted", {DID(OWNER, "delete", 20), DID(OWNER, "start", 10)}, {0}, MSK_WISH_DELETED},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_autoptr(GPtrArray) actions = actions_of(cases[i].actions);
+
+        g_test_message("%s", cases[i].what);
+        g_assert_cmpint(msk_owner_wish(actions, cases[i].context), ==, cases[i].wish);
+    }
+}
+
+static void
+test_when_it_was_started_or_moved(void)
+{
+    static const struct {
+        const char *what;
+        Action actions[4];
+        int started_s;
+        int moved_s;
+    } cases[] = {
+        {"its creation", {DID(OWNER, "create", 10)}, 0, 0},
+        {"a start that had to wait", {{"start", OWNER, 10, 90, false}}, 90, 90},
+        {"a stop is no start", {DID(ENGINE, "stop", 20), DID(OWNER, "reboot", 10)}, 10, 10},
+        {"an evacuation", {DID(ENGINE, "unlock", 30), DID(ENGINE, "evacuate", 20)}, 20, 20},
+        {"a live migration", {DID(OWNER, "live-migration", 20), DID(OWNER, "start", 10)}, 10, 20},
+        {"a snapshot", {DID(OWNER, "createImage", 20)}, 0, 20},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_autoptr(GPtrArray) actions = actions_of(cases[i].actions);
+
+        g_test_message("%s", cases[i].what);
+        g_assert_cmpint(msk_last_start_us(actions), ==, cases[i].started_s * S);
+        g_assert_cmpint(msk_last_start_or_move_us(actions), ==, cases[i].moved_s * S);
+    }
+}
+
+static void
+test_what_happened_since(void)
+{
+    static const struct {
+        Action actions[4];
+        bool started;
+        bool found_dead;
+        bool ours;
+    } cases[] = {
+        {{{0}}, false, false, false},
+        {{DID(OWNER, "start", 100)}, true, false, false},
+        {{DID(OWNER, "start", 99)}, false, false, false},
+        {{DID(ENGINE, "evacuate", 100)}, false, false, false},
+        {{DID(ENGINE, "stop", 110), DID(OWNER, "start", 100)}, false, false, true},
+        {{DID(NOVA, "stop", 100), DID(ENGINE, "start", 10)}, false, true, true},
+        {{DID(NOVA, "stop", 99), DID(OWNER, "reboot", 20), DID(ENGINE, "stop", 10)},
+         false,
+         false,
+         false},
+        {{DID(NOVA, "stop", 100), DID(OWNER, "stop", 90)}, false, false, false},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_autoptr(GPtrArray) actions = actions_of(cases[i].actions);
+
+        g_test_message("case %zu", i);
+        g_assert_cmpint(msk_was_started_since(actions, 100 * S), ==, cases[i].started);
+        g_assert_cmpint(msk_was_found_dead_since(actions, 100 * S), ==, cases[i].found_dead);
+        g_assert_cmpint(msk_is_last_power_action_ours(actions), ==, cases[i].ours);
+    }
+}
+
+int
+main(int argc, char **argv)
+{
+    g_test_init(&argc, &argv, NULL);
+    g_test_add_func("/instance_actions/what_the_owner_wants", test_what_the_owner_wants);
+    g_test_add_func("/instance_actions/when_it_was_started_or_moved",
+                    test_when_it_was_started_or_moved);
+    g_test_add_func("/instance_actions/what_happened_since", test_what_happened_since);
+    return g_test_run();
+}
