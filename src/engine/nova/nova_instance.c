@@ -162,13 +162,13 @@ may_be_stuck(const MskRecovery *recovery, const MskServer *server)
            server->updated_us != 0 && g_get_real_time() - server->updated_us > MSK_STUCK_TASK_US;
 }
 
-/* Of an instance whose task may be stuck. An operation that began after the crash may just be slow,
+/* Of an instance whose task may be stuck. An operation that began well after the crash may just be slow,
  * and only a start can be repeated without loss. */
 static MskObserved
 observe_old_task(MskRecovery *recovery, const MskServer *server, const GPtrArray *actions,
                  MskObservation *details)
 {
-    int64_t crashed_us = recovery->claim->notification->generated_time_us + MSK_SYNCED_SKEW_US;
+    int64_t crashed_us = recovery->claim->notification->generated_time_us + MSK_CLOCK_SKEW_US;
     bool has_crashed_in_task = recovery->triage.incident == MSK_INCIDENT_DOWN &&
                                msk_last_operation_us(actions) <= crashed_us;
 
