@@ -143,6 +143,13 @@ def run(argv, directory, name, env=None, timeout=300):
                        f"{tail(log)}")
 
 
+def entry_point(module: str, name: str) -> list[str]:
+    """The command line of a Python program of which only the module is installed: the package with
+    the script would bring a service of the machine's own."""
+    return ["/usr/bin/python3", "-P", "-c",
+            f"import sys, {module}; sys.argv[0] = '{name}'; sys.exit({module}.main())"]
+
+
 UWSGI = ("/usr/bin/uwsgi", "--plugins", "python3", "--master", "--no-orphans", "--die-on-term",
          "--enable-threads", "--lazy-apps", "--buffer-size", "65535", "--disable-logging",
          "--rem-header", "Content-Length")

@@ -350,7 +350,7 @@ class Host:
 
     # -- libvirt and its guests
 
-    def libvirtd(self, tcp=False):
+    def libvirtd(self, tcp=False, env=None):
         """Starts (or starts again) the host's libvirtd, and waits until it answers. tcp: it also
         serves whoever comes over the host's network, without a password."""
         etc = self.path("/etc/libvirt")
@@ -362,7 +362,7 @@ class Host:
             if CAPABILITIES.exists():
                 shutil.copytree(CAPABILITIES, self.path(LIBVIRT_CACHE), dirs_exist_ok=True)
         process = self.spawn(["/usr/sbin/libvirtd", *(["--listen"] if tcp else [])],
-                             name="libvirtd")
+                             name="libvirtd", env=env)
         wait_until(lambda: process.must_live() or self._libvirt_answers(), 60,
                    f"libvirtd of {self.name} to answer")
         self._keep_capabilities()

@@ -7,9 +7,13 @@ shared_module('clock_shift', 'clock_shift.c', name_prefix: '', override_options:
 shared_module('late_log', 'late_log.c', name_prefix: '', dependencies: dependency('threads'), override_options: ['b_sanitize=none'])
 shared_module('die_at', 'die_at.c', name_prefix: '', dependencies: dependency('libvirt').partial_dependency(compile_args: true, includes: true),
   override_options: ['b_sanitize=none'])
+# Preloaded by libvirtd and QEMU, see shared_storage.c.
+shared_module('shared_storage', 'shared_storage.c', name_prefix: '', override_options: ['b_sanitize=none'])
 # What a guest boots, see witness.py.
 if host_machine.cpu_family() == 'x86_64'
-  custom_target('witness', input: 'witness.S', output: 'witness.bin', build_by_default: true,
-    command: [cc.cmd_array(), '-m32', '-nostdlib', '-static', '-Wl,-Ttext=0x7c00,--oformat=binary,--build-id=none',
-              '@INPUT@', '-o', '@OUTPUT@'])
+  foreach name, defines : {'witness': [], 'nova_guest': ['-DNOVA_GUEST']}
+    custom_target(name, input: 'witness.S', output: name + '.bin', build_by_default: true,
+      command: [cc.cmd_array(), '-m32', '-nostdlib', '-static', '-Wl,-Ttext=0x7c00,--oformat=binary,--build-id=none',
+                defines, '@INPUT@', '-o', '@OUTPUT@'])
+  endforeach
 endif

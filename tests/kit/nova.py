@@ -284,12 +284,10 @@ class Nova:
                 "password": PASSWORD, "project_name": "service", "user_domain_id": "default",
                 "project_domain_id": "default", "region_name": REGION, **more}
 
-    def _write_config(self):
-        for name in ("state", "locks", "empty"):
-            (self.dir / name).mkdir(parents=True, exist_ok=True)
+    def _options(self):
         stubs = f"http://127.0.0.1:{self.stubs_port}"
         ratio = {f"{what}_allocation_ratio": 16 for what in ("cpu", "ram", "disk")}
-        write_config(self.dir / "nova.conf", {
+        return {
             "DEFAULT": {
                 "transport_url": self.broker.url(), "state_path": self.dir / "state",
                 "instances_path": self.dir / "state", "my_ip": "127.0.0.1",
@@ -314,7 +312,12 @@ class Nova:
             "oslo_concurrency": {"lock_path": self.dir / "locks"},
             "oslo_policy": {"policy_dirs": self.dir / "empty"},
             "vnc": {"enabled": "false"},
-        })
+        }
+
+    def _write_config(self):
+        for name in ("state", "locks", "empty"):
+            (self.dir / name).mkdir(parents=True, exist_ok=True)
+        write_config(self.config, self._options())
         write_config(self.dir / "placement.conf", {
             "DEFAULT": {"tempdir": self.dir / "state"},
             "keystone_authtoken": self._client("placement",

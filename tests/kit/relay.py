@@ -44,6 +44,8 @@ class Relay:
         return self
 
     def __exit__(self, *_):
+        with contextlib.suppress(OSError):
+            self._listener.shutdown(socket.SHUT_RDWR)  # ends the thread that accepts
         self._listener.close()
         self.cut()
 
@@ -90,6 +92,8 @@ class Relay:
             except OSError:
                 return
             with server:
+                for each in (client, server):  # or small messages wait 40 ms for each other
+                    each.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 with self._lock:
                     self._sockets |= {client, server}
                 with contextlib.suppress(OSError):

@@ -1,0 +1,283 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The real chain: masakari-c in a cloud whose compute hosts run real instances.
+
+    with Chain() as chain:
+        with Instance(chain, "web", "cmp1") as instance:   # see chain_instance.py
+            instance.kill_qemu()
+            instance.wait_running()
+        chain.power_cut("cmp3"); chain.return_host("cmp3")
+
+    PYTHONPATH=tests /usr/bin/python3 -m kit.chain   # until Ctrl-C
+
+The control plane is Debian's MariaDB, RabbitMQ, Keystone, Placement, Glance and Nova, with
+masakari-api and masakari-engine. Each of the three hosts has Corosync, Pacemaker with a fence
+device, masakari-hostmonitor, and the programs of compute_host.py. The instances have no network,
+and their disks are in one directory that all hosts share. masakari-c has its default options.
+Needs root.
+"""
+import concurrent.futures
+import contextlib
+import os
+import pathlib
+import shutil
+import signal
+import sys
+import time
+import typing
+
+from kit.cloud import Cloud
+from kit.compute_host import ComputeHost, ControlPlane
+from kit.daemon import Daemon
+from kit.glance import Glance
+from kit.host import KEEP, short_directory, wait_until
+from kit.host_monitoring import HostMonitoring
+from kit.keystone import PASSWORD, REGION
+from kit.nova import Nova
+from kit.python_twin import KeystoneRest
+from kit.recovery_site import Reports
+from kit.services import Services, write_config
+from kit.timeline import Timeline
+from kit.witness import NovaWitness
+
+HOSTS = ("cmp1", "cmp2", "cmp3")
+PROJECT = "demo"
+BIGGER_FLAVOR_ID = "2"
+LIMIT_S = 240  # for any one step; a busy machine must be able to keep it
+
+
+class LibvirtNova(Nova):
+    """Nova's control plane for hosts with the libvirt driver, beside a real Glance."""
+
+    def __init__(self, cloud: Cloud, glance: Glance, storage: pathlib.Path) -> None:
+        self.glance = glance
+        self.storage = storage
+        self.compute_config = cloud.dir / "nova" / "compute.conf"
+        super().__init__(cloud.dir / "nova", cloud.mariadb, cloud.rabbitmq, cloud.keystone, HOSTS)
+
+    def _daemons(self) -> typing.Iterator[Daemon]:
+        yield from (daemon for daemon in super()._daemons() if daemon.name != "nova-computes")
+        yield self.glance
+
+    def _options(self) -> dict[str, dict[str, object]]:
+        # All hosts have the same my_ip, from which Nova concludes that a resize needs no ssh.
+        options = super()._options()
+        options["DEFAULT"].update(compute_driver="libvirt.LibvirtDriver",
+                                  instances_path=self.storage)
+        options["glance"]["endpoint_override"] = self.glance.url
+        return options
+
+    def _write_config(self) -> None:
+        super()._write_config()
+        # A nova-compute that is told of the databases tries for a minute to reach them.
+        write_config(self.compute_config, {
+            section: values for section, values in self._options().items()
+            if not section.endswith("database")})
+
+    def prepare_databases(self) -> None:
+        super().prepare_databases()
+        self.glance.prepare()
+
+    def register(self) -> None:
+        super().register()
+        self.glance.register()
+
+    def takes_instances(self, *hosts: str) -> bool:
+        """Whether the scheduler would choose these hosts."""
+        services = self.services()
+        return self._hosts_are_up(*hosts) and all(
+            services[host]["status"] == "enabled" for host in hosts)
+
+
+class NovaRest(KeystoneRest):
+    """A client of Nova for one user of the project."""
+
+    def __init__(self, nova: Nova, user: str) -> None:
+        super().__init__(nova.port, nova.keystone, user=user, project=PROJECT)
+        self.prefix = "/v2.1"
+
+    def call(self, method: str, path: str, body: object = None,
+             headers: dict[str, str] | None = None, timeout: float = LIMIT_S) -> tuple:
+        """As Rest.call(). Microversion 2.74 lets the administrator choose an instance's host."""
+        return super().call(method, path, body,
+                            {"OpenStack-API-Version": "compute 2.74", **(headers or {})}, timeout)
+
+
+class Chain:
+    """Entering it starts everything. Then `admin` and `owner` are clients of Nova, `masakari` has
+    the API and the engine, and `dir` the logs, which MSK_KEEP=1 keeps."""
+
+    admin: NovaRest
+    owner: NovaRest
+    engine_log: pathlib.Path
+    image: str
+    reports: Reports
+    segment: str
+
+    def __init__(self, say: typing.Callable[[str], None] = lambda text: None) -> None:
+        self.dir = short_directory("chain")
+        self.storage = self.dir / "instances"
+        self.cloud = Cloud(self.dir, nova=False, hosts=HOSTS, say=say)
+        self.glance = Glance(self.dir / "glance", self.cloud.mariadb, self.cloud.keystone)
+        self.nova = self.cloud.nova = LibvirtNova(self.cloud, self.glance, self.storage)
+        self.masakari = Services(self.dir / "masakari", name="control")
+        self.timeline = Timeline(self.cloud.mariadb)
+        self.monitoring = HostMonitoring(HOSTS, binds=[self.dir])
+        self.monitoring.options = {}
+        self.monitoring.api_options = {
+            "auth_type": "password", "auth_url": self.cloud.keystone.base, "username": "masakari",
+            "password": PASSWORD, "project_name": "service", "user_domain_id": "default",
+            "project_domain_id": "default", "region": REGION}
+        self.cluster = self.monitoring.cluster
+        ports = [self.cloud.rabbitmq.port, self.cloud.keystone.port, self.glance.port,
+                 self.nova.placement_port, self.nova.stubs_port, self.masakari.port]
+        control = ControlPlane(self.nova.compute_config, self.storage, ports,
+                               self.monitoring.api_options)
+        self.hosts = {name: ComputeHost(name, self.dir / name, self.cluster, control, self.timeline)
+                      for name in HOSTS}
+        self._say = say
+
+    def __enter__(self) -> "Chain":
+        try:
+            self._start()
+        except BaseException:
+            self.close()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Ends everything."""
+        with contextlib.ExitStack() as steps:  # in reverse order, each even if another fails
+            if not KEEP:
+                steps.callback(shutil.rmtree, self.dir, ignore_errors=True)
+            for step in (self.cloud.close, self.masakari.stop, self.cluster.close,
+                         self.timeline.close, *(host.close for host in self.hosts.values())):
+                steps.callback(step)
+
+    def _start(self) -> None:
+        began = time.monotonic()
+        self.storage.mkdir()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            hosts = pool.submit(self._boot_cluster)
+            self.cloud.start()
+            hosts.result()
+        for host in self.hosts.values():
+            host.start("nova-compute")
+        self._start_masakari()
+        self._add_project()
+        for name in HOSTS:
+            self._start_monitors(name)
+        self.timeline.start()
+        self.wait_in_service(*HOSTS)
+        self._say(f"{time.monotonic() - began:6.1f} s  {', '.join(HOSTS)} take instances")
+
+    def _boot_cluster(self) -> None:
+        self.cluster.up()
+        for name in HOSTS:
+            self._prepare_host(name)
+
+    def _prepare_host(self, name: str) -> None:
+        # A real Corosync runs with real-time priority. Starved, it would have a host fenced.
+        os.setpriority(os.PRIO_PROCESS, self.cluster.programs[f"corosync {name}"].pid, -15)
+        self.hosts[name].prepare()
+
+    def _start_masakari(self) -> None:
+        self.cloud.keystone.register("masakari", "instance-ha",
+                                     f"http://127.0.0.1:{self.masakari.port}/v1")
+        self.cloud.mariadb.create("masakari")
+        self.cloud.configure(self.masakari)
+        self.masakari.options["database"]["connection"] = self.cloud.mariadb.url("masakari")
+        del self.masakari.options["DEFAULT"]["debug"]
+        self.masakari.db_sync()
+        self.masakari.api()
+        self.engine_log = self.masakari.engine().log
+
+    def _add_project(self) -> None:
+        self.cloud.keystone.user("admin", PROJECT, "admin")
+        self.cloud.keystone.user("owner", PROJECT, "member")
+        self.admin, self.owner = NovaRest(self.nova, "admin"), NovaRest(self.nova, "owner")
+        self.admin.post("/flavors", {"flavor": {
+            "name": "bigger", "ram": 96, "vcpus": 1, "disk": 1, "id": BIGGER_FLAVOR_ID}})
+        self.image = self.glance.upload("counter", NovaWitness.image())
+        self.wait_in_service(*HOSTS)  # the API accepts only hosts that Nova knows
+        self.reports = Reports(self.masakari.rest)
+        self.segment = self.reports.segment_of("auto", *HOSTS)
+
+    def _start_monitors(self, name: str) -> None:
+        self.hosts[name].start("instancemonitor")
+        self.monitoring.start_monitor(name)
+
+    def wait_in_service(self, *names: str) -> None:
+        """Waits until Nova places instances on these hosts."""
+        def is_ready() -> bool:
+            for name in names:
+                self.hosts[name].programs["nova-compute"].must_live()
+            return self.nova.takes_instances(*names)
+
+        wait_until(is_ready, LIMIT_S, f"{', '.join(names)} to take instances", 1)
+
+    def power_cut(self, name: str) -> float:
+        """Every process of a host dies at once. Returns the time."""
+        at = time.time()
+        self.timeline.note(name, f"{name} loses power")
+        self.cluster.crash(name)
+        return at
+
+    def return_host(self, name: str) -> None:
+        """Powers a recovered host on, and takes the operator's steps that return it to service."""
+        self.cluster.boot(name)
+        self._prepare_host(name)
+        self.hosts[name].start("nova-compute")
+        self._start_monitors(name)
+        service = f"/os-services/{self.nova.services()[name]['id']}"
+        # Nova refuses until nova-compute has cleaned up after the evacuations.
+        wait_until(lambda: self.admin.call("PUT", service, {
+            "forced_down": False, "status": "enabled"})[0] == 200,
+            LIMIT_S, f"Nova to accept that {name} is up", 1)
+        self.wait_nova_compute(name)
+        hosts = f"/segments/{self.segment}/hosts"
+        uuid, = [host["uuid"] for host in self.masakari.rest.get(hosts)["hosts"]
+                 if host["name"] == name]
+        # The API refuses while a notification of the segment is being processed.
+        wait_until(lambda: self.masakari.rest.call("PUT", f"{hosts}/{uuid}", {
+            "host": {"on_maintenance": False}})[0] == 200,
+            LIMIT_S, f"the end of the maintenance of {name}", 1)
+        self.wait_in_service(name)
+
+    def reconnect_nova(self) -> None:
+        """Waits until Nova uses all hosts again after restarts of libvirtd or nova-compute."""
+        for name in HOSTS:
+            self.wait_nova_compute(name)
+        self.wait_in_service(*HOSTS)
+
+    def wait_nova_compute(self, name: str) -> None:
+        """Waits until a nova-compute that was just started answers a call. Its heartbeat does not
+        show that: the last one of its predecessor is still valid."""
+        hypervisor, = self.nova.call(
+            "GET", f"/os-hypervisors?hypervisor_hostname_pattern={name}")["hypervisors"]
+        wait_until(lambda: self.admin.call(
+            "GET", f"/os-hypervisors/{hypervisor['id']}/uptime")[0] == 200,
+            LIMIT_S, f"nova-compute of {name} to answer", 1)
+
+
+def main() -> None:
+    """Starts the chain for work by hand."""
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: sys.exit(0))
+    with Chain(say=lambda text: print(text, flush=True)) as chain:
+        for name, value in {**chain.cloud.keystone.openrc(), "OS_PROJECT_NAME": PROJECT}.items():
+            print(f"export {name}={value}")
+        print("# openstack --os-compute-api-version 2.74 server create --flavor tiny"
+              " --image counter --nic none --property HA_Enabled=True --host cmp1 web")
+        for name, host in chain.hosts.items():
+            print(f"# {name}: virsh -c '{host.node.libvirt_uri()}' list;"
+                  f" power cut: kill -KILL {host.node.init_pid}")
+        print(f"# logs: {chain.dir}/*/log", flush=True)
+        with contextlib.suppress(KeyboardInterrupt):
+            signal.pause()
+
+
+if __name__ == "__main__":
+    main()
