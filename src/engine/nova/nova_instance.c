@@ -162,8 +162,8 @@ may_be_stuck(const MskRecovery *recovery, const MskServer *server)
            server->updated_us != 0 && g_get_real_time() - server->updated_us > MSK_STUCK_TASK_US;
 }
 
-/* Of an instance whose task may be stuck. An operation that began well after the crash may just be slow,
- * and only a start can be repeated without loss. */
+/* Of an instance whose task may be stuck. An operation that began well after the crash may just be
+ * slow, and only a start can be repeated without loss. */
 static MskObserved
 observe_old_task(MskRecovery *recovery, const MskServer *server, const GPtrArray *actions,
                  MskObservation *details)
