@@ -258,6 +258,7 @@ sim_crash(SimServer *server)
     sim_log("%s dies on %s", server->uuid, server->host->name);
     server->copies = 0;
     server->crashed_us = sim_now_us();
+    server->crashed_on = server->host;
     if (server->task_state == NULL) { /* else what is being done to it ends first */
         begin_job(server, notice_death, (Job){0});
     }

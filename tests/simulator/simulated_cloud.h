@@ -49,13 +49,14 @@ typedef enum {
 typedef struct {
     char *uuid;
     SimWish wish;
-    unsigned copies;         /* a bit for each host where it runs */
-    unsigned life;           /* counts its starts */
-    unsigned n_evacuations;  /* that ended on another host */
-    bool hangs;              /* its guest, or a disk */
-    bool powered_itself_off; /* its guest did, and nobody has started it since */
-    unsigned reported_life;  /* the life whose end a monitor has reported */
-    unsigned impaired_life;  /* the life of which a monitor said that the guest or a disk hangs */
+    unsigned copies;           /* a bit for each host where it runs */
+    unsigned life;             /* counts its starts */
+    unsigned n_evacuations;    /* that ended on another host */
+    bool hangs;                /* its guest, or a disk */
+    bool powered_itself_off;   /* its guest did, and nobody has started it since */
+    const SimHost *crashed_on; /* (nullable) where its QEMU last died */
+    unsigned reported_life;    /* the life whose end a monitor has reported */
+    unsigned impaired_life;    /* the life of which a monitor said that the guest or a disk hangs */
 
     /* Nova's record. */
     SimHost *host;

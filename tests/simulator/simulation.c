@@ -566,7 +566,8 @@ sim_report_server(SimServer *server, const SimHost *host, SimIncident incident, 
                                server->uuid),
                happened_us);
 
-    if (uuid != NULL && host == server->host) {
+    if (uuid != NULL &&
+        (host == server->host || (host == server->crashed_on && server->copies == 0))) {
         server->reported_life = server->life;
     }
     return uuid;

@@ -166,7 +166,7 @@ forget_unreported(const SimHost *host)
 
         bool is_unreported = server->wish == SIM_WISH_ON && server->reported_life != server->life;
 
-        if (server->host == host && server->copies == 0 &&
+        if ((server->host == host || server->crashed_on == host) && server->copies == 0 &&
             (is_unreported || server->powered_itself_off)) {
             server->wish = SIM_WISH_OTHER;
         }

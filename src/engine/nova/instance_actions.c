@@ -122,26 +122,33 @@ msk_was_started_since(const GPtrArray *actions, int64_t since_us)
     return last != NULL && effect_of(last) != STOPS && time_of(last) >= since_us;
 }
 
-bool
-msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us)
+/* Returns: (nullable) also one that nova-compute has recorded by itself. */
+static const MskServerAction *
+find_last_stop(const GPtrArray *actions)
 {
-    if (msk_owner_wish(actions, (MskWishContext){0}) == MSK_WISH_STOPPED) {
-        return false;
-    }
     for (unsigned i = 0; i < actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(actions, i);
 
         if (g_strcmp0(action->name, "stop") == 0) {
-            return !action->by_user && action->start_us >= since_us;
+            return action;
         }
     }
-    return false;
+    return NULL;
 }
 
 bool
-msk_is_last_power_action_ours(const GPtrArray *actions)
+msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us)
 {
-    const MskServerAction *last = find_last(actions, STOPS | STARTS | REBUILDS);
+    const MskServerAction *stop = find_last_stop(actions);
 
-    return last != NULL && last->ours;
+    return stop != NULL && !stop->by_user && stop->start_us >= since_us &&
+           msk_owner_wish(actions, (MskWishContext){0}) != MSK_WISH_STOPPED;
+}
+
+bool
+msk_is_last_stop_ours(const GPtrArray *actions)
+{
+    const MskServerAction *stop = find_last_stop(actions);
+
+    return stop != NULL && stop->by_user && stop->ours;
 }

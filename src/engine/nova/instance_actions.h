@@ -41,6 +41,5 @@ bool msk_was_started_since(const GPtrArray *actions, int64_t since_us);
  *  it dead since then, and nobody has asked for a stop. */
 bool msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us);
 
-/** msk_is_last_power_action_ours: whether the last stop or start that a user requested was
- *  requested with the engine's credentials. */
-bool msk_is_last_power_action_ours(const GPtrArray *actions);
+/** msk_is_last_stop_ours: whether it was requested with the engine's credentials. */
+bool msk_is_last_stop_ours(const GPtrArray *actions);

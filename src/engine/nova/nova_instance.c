@@ -245,7 +245,8 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
                                : observe_power(recovery, query, actions, details);
     /* The monitor sees a stop through Nova as an orderly one, which must not end the recovery. */
     bool is_stop_explained = wish == MSK_WISH_STOPPED ||
-                             (query->stopped_by_recovery && msk_is_last_power_action_ours(actions));
+                             (query->stopped_by_recovery && server->vm_state == MSK_VM_STOPPED &&
+                              msk_is_last_stop_ours(actions));
 
     return observed == MSK_OBSERVED_DOWN && is_stop_explained ? MSK_OBSERVED_FAILED : observed;
 }

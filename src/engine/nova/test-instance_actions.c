@@ -145,7 +145,7 @@ test_what_happened_since(void)
         {{DID(OWNER, "start", 99)}, false, false, false},
         {{DID(ENGINE, "evacuate", 100)}, false, false, false},
         {{DID(ENGINE, "stop", 110), DID(OWNER, "start", 100)}, false, false, true},
-        {{DID(NOVA, "stop", 100), DID(ENGINE, "start", 10)}, false, true, true},
+        {{DID(NOVA, "stop", 100), DID(ENGINE, "stop", 10)}, false, true, false},
         {{DID(NOVA, "stop", 99), DID(OWNER, "reboot", 20), DID(ENGINE, "stop", 10)},
          false,
          false,
@@ -159,7 +159,7 @@ test_what_happened_since(void)
         g_test_message("case %zu", i);
         g_assert_cmpint(msk_was_started_since(actions, 100 * S), ==, cases[i].started);
         g_assert_cmpint(msk_was_found_dead_since(actions, 100 * S), ==, cases[i].found_dead);
-        g_assert_cmpint(msk_is_last_power_action_ours(actions), ==, cases[i].ours);
+        g_assert_cmpint(msk_is_last_stop_ours(actions), ==, cases[i].ours);
     }
 }
 
