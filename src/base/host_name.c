@@ -87,3 +87,22 @@ msk_host_name_find(const GPtrArray *names, const char *wanted)
     }
     return msk_host_name_search_result(&search);
 }
+
+const char *
+msk_host_name_translate(const char *name, const GPtrArray *own_names, const GPtrArray *other_names)
+{
+    const char *found = msk_host_name_find(other_names, name);
+
+    if (msk_host_name_match(name, found) != MSK_HOST_NAME_SHORT_AND_FULL) {
+        return found;
+    }
+    for (unsigned i = 0; i < own_names->len; i++) {
+        const char *rival = g_ptr_array_index(own_names, i);
+
+        if (msk_host_name_equal(rival, found) &&
+            msk_host_name_match(rival, name) < MSK_HOST_NAME_SAME_LABELS) {
+            return NULL;
+        }
+    }
+    return found;
+}

@@ -68,3 +68,18 @@ void *msk_host_name_search_result(const MskHostNameSearch *self);
 /** msk_host_name_find: the same search in @names, of `char *`. Returns: (nullable) (owned by
  *  @names) */
 const char *msk_host_name_find(const GPtrArray *names, const char *wanted);
+
+/**
+ * msk_host_name_translate: finds what another party calls one of our hosts.
+ * @name: one of @own_names.
+ * @own_names: (element-type char*) all hosts in our spelling.
+ * @other_names: (element-type char*) the other party's names.
+ *
+ * Stricter than msk_host_name_find(): with cmp1.a and cmp1.b in @own_names, the other party's cmp1
+ * is neither of them.
+ *
+ * Returns: (nullable) (owned by @other_names) NULL when no name fits, when several do, or when the
+ *   one that fits may as well mean another of @own_names.
+ */
+const char *msk_host_name_translate(const char *name, const GPtrArray *own_names,
+                                    const GPtrArray *other_names);

@@ -50,6 +50,18 @@ test_key(void)
     g_assert_cmpstr(key, ==, "cmp1.example.org");
 }
 
+static GPtrArray *
+split_names(const char *text)
+{
+    g_auto(GStrv) words = g_strsplit(text, " ", 0);
+    GPtrArray *names = g_ptr_array_new_with_free_func(g_free);
+
+    for (size_t i = 0; words[i] != NULL; i++) {
+        g_ptr_array_add(names, g_strdup(words[i]));
+    }
+    return names;
+}
+
 static void
 test_find(void)
 {
@@ -74,14 +86,39 @@ test_find(void)
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
-        g_auto(GStrv) words = g_strsplit(cases[i].names, " ", 0);
-        g_autoptr(GPtrArray) names = g_ptr_array_new();
+        g_autoptr(GPtrArray) names = split_names(cases[i].names);
 
         g_test_message("row %zu", i);
-        for (size_t j = 0; words[j] != NULL; j++) {
-            g_ptr_array_add(names, words[j]);
-        }
         g_assert_cmpstr(msk_host_name_find(names, cases[i].wanted), ==, cases[i].found);
+    }
+}
+
+static void
+test_translate(void)
+{
+    static const struct {
+        const char *name;
+        const char *own_names;
+        const char *other_names;
+        const char *found;
+    } cases[] = {
+        {"cmp1.a", "cmp1.a cmp2.a", "cmp1 cmp2", "cmp1"},
+        {"cmp1.a", "CMP1.A", "cmp1", "cmp1"},
+        {"cmp1.a", "cmp1.a cmp1.b", "cmp1", NULL},
+        {"cmp1.a", "cmp1.a cmp1.b", "cmp1 CMP1.a", "CMP1.a"},
+        {"cmp1.a", "cmp1 cmp1.a", "cmp1", NULL},
+        {"cmp1", "cmp1 cmp1.a", "cmp1.a", NULL},
+        {"cmp1", "cmp1 cmp1.b", "cmp1.a", "cmp1.a"},
+        {"cmp1", "cmp1", "cmp1.a cmp1.b", NULL},
+        {"cmp1.a", "cmp1.a", "cmp1.b", NULL},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_autoptr(GPtrArray) own = split_names(cases[i].own_names);
+        g_autoptr(GPtrArray) other = split_names(cases[i].other_names);
+
+        g_test_message("row %zu", i);
+        g_assert_cmpstr(msk_host_name_translate(cases[i].name, own, other), ==, cases[i].found);
     }
 }
 
@@ -92,5 +129,7 @@ main(int argc, char **argv)
     g_test_add_func("/host_name/match", test_match);
     g_test_add_func("/host_name/key", test_key);
     g_test_add_func("/host_name/closest_name_wins_unless_ambiguous", test_find);
+    g_test_add_func("/host_name/a_name_that_fits_two_hosts_is_translated_for_neither",
+                    test_translate);
     return g_test_run();
 }

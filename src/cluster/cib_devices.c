@@ -45,6 +45,8 @@ read_hosts(Reading *self, const char *value)
         if (colon != NULL) {
             *colon = '\0';
         }
+        /* Pacemaker's own rule, not that of base/host_name.h: a device that Pacemaker would not
+         * use for this node says nothing about it. */
         if (g_ascii_strcasecmp(words[i], self->host) == 0) {
             self->is_ours = true;
             if (colon != NULL) {

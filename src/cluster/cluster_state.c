@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/cluster_state.h"
 
-#include <string.h>
+#include "base/host_name.h"
 
 static void
 host_free(void *data)
@@ -50,35 +50,22 @@ msk_cluster_state_host(const MskClusterState *self, const char *name)
     for (unsigned i = 0; i < self->hosts->len; i++) {
         MskClusterHost *host = g_ptr_array_index(self->hosts, i);
 
-        if (g_ascii_strcasecmp(host->name, name) == 0) {
+        if (msk_host_name_match(host->name, name) >= MSK_HOST_NAME_SAME_LABELS) {
             return host;
         }
     }
     return NULL;
 }
 
-bool
-msk_is_same_host(const char *one, const char *other)
-{
-    size_t one_length = strcspn(one, ".");
-    size_t other_length = strcspn(other, ".");
-
-    /* Two full names are the same host only as a whole. */
-    if (one[one_length] != '\0' && other[other_length] != '\0') {
-        return g_ascii_strcasecmp(one, other) == 0;
-    }
-    return one_length == other_length && g_ascii_strncasecmp(one, other, one_length) == 0;
-}
-
 MskClusterHost *
 msk_cluster_state_own(const MskClusterState *self, const char *hostname)
 {
-    MskClusterHost *own = msk_cluster_state_host(self, hostname);
+    MskHostNameSearch search = {.wanted = hostname};
 
-    for (unsigned i = 0; own == NULL && i < self->hosts->len; i++) {
-        MskClusterHost *host = g_ptr_array_index(self->hosts, i);
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(self->hosts, i);
 
-        own = msk_is_same_host(host->name, hostname) ? host : NULL;
+        msk_host_name_search_offer(&search, host->name, host);
     }
-    return own;
+    return msk_host_name_search_result(&search);
 }

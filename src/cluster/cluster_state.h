@@ -50,16 +50,18 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskClusterState, msk_cluster_state_free)
 /** msk_cluster_state_add: Returns: (owned by @self) a host of that name; all else is 0. */
 MskClusterHost *msk_cluster_state_add(MskClusterState *self, const char *name);
 
-/** msk_cluster_state_host: Returns: (owned by @self) (nullable) names differ in letter case only.
+/**
+ * msk_cluster_state_host:
+ * @name: as the cluster itself has it. In one cluster, n1 and n1.example.org are two nodes.
+ *
+ * Returns: (owned by @self) (nullable)
  */
 MskClusterHost *msk_cluster_state_host(const MskClusterState *self, const char *name);
 
-/** msk_is_same_host: whether the names differ at most in letter case, and in that one has a domain.
- */
-bool msk_is_same_host(const char *one, const char *other);
-
 /**
- * msk_cluster_state_own: Returns: (owned by @self) (nullable) this machine, which [DEFAULT]
- * hostname may name with a domain, or without the one that it has in the cluster.
+ * msk_cluster_state_own:
+ * @hostname: [DEFAULT] hostname, which is looked up by the rule of base/host_name.h.
+ *
+ * Returns: (owned by @self) (nullable) this machine; NULL also when @hostname fits several hosts.
  */
 MskClusterHost *msk_cluster_state_own(const MskClusterState *self, const char *hostname);

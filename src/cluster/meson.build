@@ -8,7 +8,7 @@ cluster = static_library('cluster', 'cib_devices.c', 'cluster_state.c', 'corosyn
   include_directories: inc, dependencies: cluster_dependencies)
 cluster_dep = declare_dependency(link_with: cluster, dependencies: cluster_dependencies)
 
-foreach name : ['cib_devices', 'crm_mon', 'departures']
+foreach name : ['cib_devices', 'cluster_state', 'crm_mon', 'departures']
   test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: cluster_dep),
     protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'cluster'])
 endforeach

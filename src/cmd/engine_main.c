@@ -54,8 +54,8 @@ check_fencing(const MskConfig *config, GError **error)
 {
     g_autoptr(MskFencePlan) plan = NULL;
 
-    return msk_fence_file_load(msk_config_string(config, "fencing", "devices_file"), NULL, NULL,
-                               &plan, error);
+    return msk_fence_file_load(msk_config_string(config, "fencing", "devices_file"), NULL, &plan,
+                               error);
 }
 
 static bool

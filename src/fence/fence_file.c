@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "base/host_name.h"
 
 #define MAX_BYTES 4194304u
 
@@ -102,22 +103,69 @@ plan_of_file(const char *path, const char *host, GError **error)
     return plan;
 }
 
-bool
-msk_fence_file_load(const char *path, const char *host, const char *attributes, MskFencePlan **ret,
-                    GError **error)
+/* @similar_names: see MskFencePlan. @ret: (out) (transfer full) (nullable) NULL when those sections
+ * are other hosts'. */
+static bool
+plan_of_similar_name(const char *path, const MskFenceHost *host, const GPtrArray *similar_names,
+                     MskFencePlan **ret, GError **error)
 {
-    g_autoptr(MskFencePlan) plan = NULL;
+    g_autoptr(GPtrArray) hosts = host->list_names(host->data, error);
+    g_autoptr(GPtrArray) unclaimed = g_ptr_array_new();
 
-    if (path != NULL && (plan = plan_of_file(path, host, error)) == NULL) {
+    if (hosts == NULL) {
         return false;
     }
-    if (plan == NULL || plan->devices->len == 0) {
-        msk_fence_plan_free(plan);
-        plan = msk_fence_plan_from_attributes(attributes, error);
-        if (plan == NULL) {
+    for (unsigned i = 0; i < similar_names->len; i++) {
+        char *name = g_ptr_array_index(similar_names, i);
+
+        if (msk_host_name_match(name, msk_host_name_find(hosts, name)) <
+            MSK_HOST_NAME_SAME_LABELS) {
+            g_ptr_array_add(unclaimed, name);
+        }
+    }
+    if (unclaimed->len == 0) {
+        *ret = NULL;
+        return true;
+    }
+    const char *section = msk_host_name_translate(host->name, hosts, unclaimed);
+
+    if (section == NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "[fencing] devices_file %s: section [%s] may or may not mean host %s, because "
+                    "the short name fits several hosts; name each section exactly as its host is "
+                    "named in its segment",
+                    path, (const char *) g_ptr_array_index(unclaimed, 0), host->name);
+        return false;
+    }
+    *ret = plan_of_file(path, section, error);
+    return *ret != NULL;
+}
+
+bool
+msk_fence_file_load(const char *path, const MskFenceHost *host, MskFencePlan **ret, GError **error)
+{
+    g_autoptr(MskFencePlan) of_file = NULL;
+    g_autoptr(MskFencePlan) plan = NULL;
+
+    if (path != NULL &&
+        (of_file = plan_of_file(path, host != NULL ? host->name : NULL, error)) == NULL) {
+        return false;
+    }
+    if (of_file != NULL && of_file->devices->len > 0) {
+        *ret = g_steal_pointer(&of_file);
+        return true;
+    }
+    plan = msk_fence_plan_from_attributes(host != NULL ? host->attributes : NULL, error);
+    if (plan == NULL) {
+        return false;
+    }
+    if (host != NULL && plan->devices->len == 0 && of_file != NULL &&
+        of_file->similar_names->len > 0) {
+        g_clear_pointer(&plan, msk_fence_plan_free);
+        if (!plan_of_similar_name(path, host, of_file->similar_names, &plan, error)) {
             return false;
         }
     }
-    *ret = plan->devices->len > 0 ? g_steal_pointer(&plan) : NULL;
+    *ret = plan != NULL && plan->devices->len > 0 ? g_steal_pointer(&plan) : NULL;
     return true;
 }

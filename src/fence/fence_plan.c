@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/host_name.h"
 #include "base/number.h"
 
 #define MAX_SHOWN 400u
@@ -33,6 +34,7 @@ plan_new(void)
     MskFencePlan *self = g_new0(MskFencePlan, 1);
 
     self->devices = g_ptr_array_new_with_free_func(free_device);
+    self->similar_names = g_ptr_array_new_with_free_func(g_free);
     return self;
 }
 
@@ -41,6 +43,7 @@ msk_fence_plan_free(MskFencePlan *self)
 {
     if (self != NULL) {
         g_ptr_array_unref(self->devices);
+        g_ptr_array_unref(self->similar_names);
         g_free(self);
     }
 }
@@ -246,14 +249,6 @@ read_section(GKeyFile *file, const char *section, GPtrArray *devices, GError **e
     return end_device(&reading, devices, error);
 }
 
-static bool
-is_of_host(const char *section, const char *host)
-{
-    size_t length = strcspn(section, " ");
-
-    return host != NULL && strlen(host) == length && strncmp(section, host, length) == 0;
-}
-
 MskFencePlan *
 msk_fence_plan_from_file(const char *text, size_t length, const char *host, GError **error)
 {
@@ -277,10 +272,15 @@ msk_fence_plan_from_file(const char *text, size_t length, const char *host, GErr
 
     for (unsigned i = 0; sections[i] != NULL; i++) {
         g_autoptr(GPtrArray) others = g_ptr_array_new_with_free_func(free_device);
-        GPtrArray *devices = is_of_host(sections[i], host) ? plan->devices : others;
+        g_autofree char *name = g_strndup(sections[i], strcspn(sections[i], " "));
+        MskHostNameMatch match = msk_host_name_match(name, host);
 
-        if (!read_section(file, sections[i], devices, error)) {
+        if (!read_section(file, sections[i],
+                          match >= MSK_HOST_NAME_SAME_LABELS ? plan->devices : others, error)) {
             return NULL;
+        }
+        if (match == MSK_HOST_NAME_SHORT_AND_FULL) {
+            g_ptr_array_add(plan->similar_names, msk_host_name_key(name));
         }
     }
     sort_levels(plan->devices);

@@ -36,6 +36,9 @@ typedef struct {
 
 typedef struct {
     GPtrArray *devices; /* MskFenceDevice, by level, then in the order they were given */
+    /* Of char *: the names in the file's sections that differ from the host's only in that one of
+     * the two lacks the domain. fence_file.h decides whether they mean this host. */
+    GPtrArray *similar_names;
 } MskFencePlan;
 
 /** msk_fence_plan_free: @self: (nullable) */
@@ -44,7 +47,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskFencePlan, msk_fence_plan_free)
 
 /**
  * msk_fence_plan_from_file: @text: of the file; any bytes. All sections are checked.
- * @host: (nullable) whose devices are wanted.
+ * @host: (nullable) whose devices are wanted. Letter case and a final dot do not matter.
  * @error: %MSK_ERROR_INVALID with the section and what is wrong; shows no values.
  *
  * Returns: (transfer full) without devices when the file has no section of @host.

@@ -44,7 +44,8 @@ test_a_file_that_others_may_read_is_refused(void)
         Fixture fixture;
 
         setup(&fixture, "[h1]\nagent = fence_a\n", modes[i]);
-        g_assert_false(msk_fence_file_load(fixture.path, "h1", NULL, &plan, &error));
+        g_assert_false(
+            msk_fence_file_load(fixture.path, &(MskFenceHost){.name = "h1"}, &plan, &error));
         g_assert_error(error, MSK_ERROR, MSK_ERROR_DENIED);
         g_assert_nonnull(strstr(error->message, "then chmod 600"));
         clear(&fixture);
@@ -62,9 +63,13 @@ test_the_file_goes_before_the_attributes(void)
     Fixture fixture;
 
     setup(&fixture, "\xef\xbb\xbf[h1]\r\nagent = fence_a\r\n", 0600); /* of a Windows editor */
-    g_assert_true(msk_fence_file_load(fixture.path, "h1", attributes, &of_file, &error));
-    g_assert_true(msk_fence_file_load(fixture.path, "h2", attributes, &of_attributes, &error));
-    g_assert_true(msk_fence_file_load(fixture.path, "h2", "SSH", &none, &error));
+    g_assert_true(msk_fence_file_load(
+        fixture.path, &(MskFenceHost){.name = "h1", .attributes = attributes}, &of_file, &error));
+    g_assert_true(msk_fence_file_load(fixture.path,
+                                      &(MskFenceHost){.name = "h2", .attributes = attributes},
+                                      &of_attributes, &error));
+    g_assert_true(msk_fence_file_load(
+        fixture.path, &(MskFenceHost){.name = "h2", .attributes = "SSH"}, &none, &error));
     g_assert_no_error(error);
     g_assert_cmpstr(((MskFenceDevice *) of_file->devices->pdata[0])->agent, ==, "fence_a");
     g_assert_cmpstr(((MskFenceDevice *) of_attributes->devices->pdata[0])->agent, ==, "fence_b");
@@ -81,11 +86,74 @@ test_what_is_wrong_is_named(void)
     Fixture fixture;
 
     setup(&fixture, "[h2]\nip = 1\n", 0600);
-    g_assert_false(msk_fence_file_load(fixture.path, "h1", NULL, &plan, &bad));
+    g_assert_false(msk_fence_file_load(fixture.path, &(MskFenceHost){.name = "h1"}, &plan, &bad));
     g_assert_error(bad, MSK_ERROR, MSK_ERROR_INVALID);
     g_assert_nonnull(strstr(bad->message, "fencing.conf: section [h2]: agent is missing"));
-    g_assert_false(msk_fence_file_load("/nonexistent/fencing.conf", NULL, NULL, &plan, &missing));
+    g_assert_false(msk_fence_file_load("/nonexistent/fencing.conf", NULL, &plan, &missing));
     g_assert_error(missing, MSK_ERROR, MSK_ERROR_NOT_FOUND);
+    clear(&fixture);
+}
+
+static GPtrArray *
+split_names(const void *text, GError **error)
+{
+    if (text == NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "the database is unreachable");
+        return NULL;
+    }
+    g_auto(GStrv) words = g_strsplit(text, " ", 0);
+    GPtrArray *names = g_ptr_array_new_with_free_func(g_free);
+
+    for (size_t i = 0; words[i] != NULL; i++) {
+        g_ptr_array_add(names, g_strdup(words[i]));
+    }
+    return names;
+}
+
+static void
+test_sections_follow_the_rule_for_host_names(void)
+{
+    static const char file[] = "[h1]\nagent = fence_h1\n[H1. pdu]\nagent = fence_pdu\n"
+                               "[h2.a]\nagent = fence_h2a\n[h2.b]\nagent = fence_h2b\n"
+                               "[h3.a]\nagent = fence_h3a\n";
+    static const char own_device[] = "{\"fencing\": [{\"agent\": \"fence_own\"}]}";
+    static const struct {
+        const char *host;
+        const char *attributes;
+        const char *all_hosts; /* NULL: they cannot be listed */
+        const char *agents;    /* NULL: an error */
+    } rows[] = {
+        {"h1", NULL, NULL, "fence_h1 fence_pdu "},
+        {"H2.B", NULL, NULL, "fence_h2b "},
+        {"h2.c", NULL, NULL, ""},
+        {"h1.a", NULL, "h1.a h2.a", "fence_h1 fence_pdu "},
+        {"h3", NULL, "h3", "fence_h3a "},
+        {"h1.a", own_device, "h1.a", "fence_own "},
+        /* The section is another host's. */
+        {"h1.a", NULL, "h1 h1.a", ""},
+        {"h3", NULL, "h3 h3.a", ""},
+        /* It is not known whose it is. */
+        {"h1.a", NULL, "h1.a h1.b", NULL},
+        {"h2", NULL, "h2", NULL},
+        {"h1.a", NULL, NULL, NULL},
+    };
+    Fixture fixture;
+
+    setup(&fixture, file, 0600);
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        const MskFenceHost host = {rows[i].host, rows[i].attributes, split_names,
+                                   rows[i].all_hosts};
+        g_autoptr(MskFencePlan) plan = NULL;
+        g_autoptr(GString) agents = g_string_new(NULL);
+        bool is_loaded = msk_fence_file_load(fixture.path, &host, &plan, NULL);
+
+        g_test_message("row %zu", i);
+        for (unsigned j = 0; plan != NULL && j < plan->devices->len; j++) {
+            g_string_append_printf(agents, "%s ",
+                                   ((MskFenceDevice *) plan->devices->pdata[j])->agent);
+        }
+        g_assert_cmpstr(is_loaded ? agents->str : NULL, ==, rows[i].agents);
+    }
     clear(&fixture);
 }
 
@@ -96,5 +164,6 @@ main(int argc, char **argv)
     g_test_add_func("/fence_file/mode", test_a_file_that_others_may_read_is_refused);
     g_test_add_func("/fence_file/order", test_the_file_goes_before_the_attributes);
     g_test_add_func("/fence_file/wrong", test_what_is_wrong_is_named);
+    g_test_add_func("/fence_file/host_names", test_sections_follow_the_rule_for_host_names);
     return g_test_run();
 }

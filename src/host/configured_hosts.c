@@ -2,6 +2,7 @@
 #include "host/configured_hosts.h"
 
 #include "base/error.h"
+#include "base/host_name.h"
 
 struct MskConfiguredHosts {
     MskConfig *config;
@@ -57,22 +58,47 @@ msk_configured_hosts_free(MskConfiguredHosts *self)
     }
 }
 
+/* Returns: (nullable) the configured name that @host means. */
+static const char *
+configured_name(const MskConfiguredHosts *self, const char *host)
+{
+    MskHostNameSearch search = {.wanted = host};
+    GHashTableIter iter;
+    void *name = NULL;
+
+    if (g_hash_table_contains(self->uris, host)) {
+        return host; /* spares the search in the usual case */
+    }
+    msk_host_name_search_offer(&search, self->own_host, self->own_host);
+    g_hash_table_iter_init(&iter, self->uris);
+    while (g_hash_table_iter_next(&iter, &name, NULL)) {
+        msk_host_name_search_offer(&search, name, name);
+    }
+    return msk_host_name_search_result(&search);
+}
+
 bool
 msk_configured_hosts_find(const MskConfiguredHosts *self, const char *host, GError **error)
 {
-    if (g_hash_table_size(self->uris) == 0 || g_hash_table_contains(self->uris, host) ||
-        g_strcmp0(host, self->own_host) == 0) {
+    const char *name = configured_name(self, host);
+
+    /* Like Nova, this demands the exact spelling, or one daemon could be added as two hosts. */
+    if (g_hash_table_size(self->uris) == 0 || g_strcmp0(name, host) == 0) {
         return true;
     }
+    g_autofree char *hint =
+        name != NULL ? g_strdup_printf("; it is called '%s' there", name) : g_strdup("");
+
     g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND,
-                "host '%s' is not one of [libvirt] host_uris, nor [DEFAULT] host", host);
+                "host '%s' is not one of [libvirt] host_uris, nor [DEFAULT] host%s", host, hint);
     return false;
 }
 
 const char *
 msk_configured_hosts_uri(const MskConfiguredHosts *self, const char *host)
 {
-    const char *uri = g_hash_table_lookup(self->uris, host);
+    const char *name = configured_name(self, host);
+    const char *uri = name != NULL ? g_hash_table_lookup(self->uris, name) : NULL;
 
     return uri == NULL ? self->default_uri : uri;
 }

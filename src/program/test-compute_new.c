@@ -128,11 +128,14 @@ test_servers_by_host(void)
     g_autoptr(GError) error = NULL;
     g_autoptr(MskCompute) compute = msk_compute_new(config, &error);
     MskServerRef ref = {.uuid = UUID, .host = "h2"};
+    MskServerRef respelled = {.uuid = UUID, .host = "H2.example.org"};
 
     g_assert_no_error(error);
     g_assert_false(compute->driver->is_cloud);
+    g_autoptr(MskServer) same = msk_compute_get_server(compute, NULL, &respelled, NULL);
     g_autoptr(MskServer) server = msk_compute_get_server(compute, NULL, &ref, &error);
 
+    g_assert_nonnull(same);
     g_assert_no_error(error);
     g_assert_cmpstr(server->host, ==, "h2");
     g_assert_cmpint(server->vm_state, ==, MSK_VM_ACTIVE);

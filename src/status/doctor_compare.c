@@ -5,6 +5,7 @@
 
 #include "status/doctor.h"
 
+#include "base/host_name.h"
 #include "base/number.h"
 
 #include <string.h>
@@ -37,38 +38,32 @@ msk_doctor_find_service(const MskDoctor *self, const char *host)
 
 /* ---- names ------------------------------------------------------------------------------- */
 
-/* "CMP1.example.org" and "cmp1" are probably one host. */
-static bool
-are_alike(const char *a, const char *b)
+/* Returns: (transfer container) Nova's names of its compute hosts. */
+static GPtrArray *
+list_service_hosts(const MskDoctor *self)
 {
-    size_t length = strcspn(a, ".");
+    GPtrArray *names = g_ptr_array_new();
 
-    return length == strcspn(b, ".") && g_ascii_strncasecmp(a, b, length) == 0;
-}
-
-static const char *
-find_alike(const MskDoctor *self, const char *name)
-{
     for (unsigned i = 0; i < self->facts.services->len; i++) {
-        const MskComputeService *service = g_ptr_array_index(self->facts.services, i);
-
-        if (are_alike(service->host, name)) {
-            return service->host;
-        }
+        g_ptr_array_add(names, ((MskComputeService *) self->facts.services->pdata[i])->host);
     }
-    return NULL;
+    return names;
 }
 
+/* Nova knows a host only by its exact spelling, so the segment has to use that. */
 static void
 compare_names(const MskDoctor *self, GPtrArray *findings)
 {
+    g_autoptr(GPtrArray) in_segments = msk_host_list_names(self->facts.hosts);
+    g_autoptr(GPtrArray) in_nova = list_service_hosts(self);
     g_auto(MskNames) down = {0};
     unsigned n_good = 0;
 
     for (unsigned i = 0; i < self->facts.hosts->len; i++) {
         const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
         const MskComputeService *service = msk_doctor_find_service(self, host->name);
-        const char *alike = service == NULL ? find_alike(self, host->name) : NULL;
+        const char *alike =
+            service == NULL ? msk_host_name_translate(host->name, in_segments, in_nova) : NULL;
 
         if (alike != NULL) {
             g_autofree char *remedy =

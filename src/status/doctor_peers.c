@@ -5,6 +5,7 @@
 
 #include "api/authenticate.h"
 #include "base/error.h"
+#include "base/host_name.h"
 #include "bus/bus_link.h"
 #include "program/compute_new.h"
 #include "status/doctor.h"
@@ -513,6 +514,12 @@ ask_devices(void *data, G_GNUC_UNUSED void *unused)
 }
 
 static GPtrArray *
+list_host_names(const void *doctor, G_GNUC_UNUSED GError **error)
+{
+    return msk_host_list_names(((const MskDoctor *) doctor)->facts.hosts);
+}
+
+static GPtrArray *
 read_plans(const MskDoctor *doctor)
 {
     GPtrArray *all = g_ptr_array_new_with_free_func(free_fenced);
@@ -523,8 +530,10 @@ read_plans(const MskDoctor *doctor)
 
         one->host = g_ptr_array_index(doctor->facts.hosts, i);
         one->doctor = doctor;
-        if (!msk_fence_file_load(doctor->engine->fence_file, one->host->name,
-                                 one->host->control_attributes, &one->plan, &error)) {
+        if (!msk_fence_file_load(doctor->engine->fence_file,
+                                 &(MskFenceHost){one->host->name, one->host->control_attributes,
+                                                 list_host_names, doctor},
+                                 &one->plan, &error)) {
             one->failure = g_strdup(error->message);
         }
         g_ptr_array_add(all, one);
@@ -532,21 +541,16 @@ read_plans(const MskDoctor *doctor)
     return all;
 }
 
-/* @cib: (nullable). @name: a full one; the cluster may know the host without its domain. */
-static bool
-has_device_in_pacemaker(const MskClusterState *cluster, const char *cib, const char *name)
+/* Returns: (transfer container) the names of the nodes of @cluster, which may be NULL. */
+static GPtrArray *
+list_node_names(const MskClusterState *cluster)
 {
-    size_t length = strcspn(name, ".");
+    GPtrArray *names = g_ptr_array_new();
 
-    for (unsigned i = 0; cib != NULL && i < cluster->hosts->len; i++) {
-        const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
-
-        if (strcspn(host->name, ".") == length &&
-            g_ascii_strncasecmp(host->name, name, length) == 0) {
-            return has_device(cib, host->name);
-        }
+    for (unsigned i = 0; cluster != NULL && i < cluster->hosts->len; i++) {
+        g_ptr_array_add(names, ((MskClusterHost *) g_ptr_array_index(cluster->hosts, i))->name);
     }
-    return false;
+    return names;
 }
 
 /* @all: those with a plan have a device of the engine's. */
@@ -556,6 +560,8 @@ tell_of_hosts_without_device(MskDoctorCheck *self, const GPtrArray *all)
     const MskClusterState *cluster = self->doctor->facts.cluster;
     g_autofree char *cib = cluster != NULL && cluster->can_fence ? read_cib(self) : NULL;
     bool is_seen = cluster != NULL && (cib != NULL || !cluster->can_fence);
+    g_autoptr(GPtrArray) hosts = msk_host_list_names(self->doctor->facts.hosts);
+    g_autoptr(GPtrArray) nodes = list_node_names(cluster);
     g_auto(MskNames) in_pacemaker = {0};
     g_auto(MskNames) without = {0};
 
@@ -563,8 +569,10 @@ tell_of_hosts_without_device(MskDoctorCheck *self, const GPtrArray *all)
         const Fenced *one = g_ptr_array_index(all, i);
 
         if (one->failure == NULL && one->plan == NULL) {
-            msk_names_add(has_device_in_pacemaker(cluster, cib, one->host->name) ? &in_pacemaker
-                                                                                 : &without,
+            const char *node = msk_host_name_translate(one->host->name, hosts, nodes);
+
+            msk_names_add(cib != NULL && node != NULL && has_device(cib, node) ? &in_pacemaker
+                                                                               : &without,
                           "%s", one->host->name);
         }
     }

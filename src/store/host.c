@@ -38,3 +38,14 @@ msk_host_free(MskHost *self)
         g_free(self);
     }
 }
+
+GPtrArray *
+msk_host_list_names(const GPtrArray *hosts)
+{
+    GPtrArray *names = g_ptr_array_new_full(hosts->len, g_free);
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        g_ptr_array_add(names, g_strdup(((const MskHost *) g_ptr_array_index(hosts, i))->name));
+    }
+    return names;
+}

@@ -28,3 +28,6 @@ void msk_host_clear(MskHost *self);
 /** msk_host_free: @self: (nullable) */
 void msk_host_free(MskHost *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskHost, msk_host_free)
+
+/** msk_host_list_names: @hosts: of MskHost. Returns: (transfer full) (element-type char*) */
+GPtrArray *msk_host_list_names(const GPtrArray *hosts);

@@ -172,6 +172,21 @@ def test_names_that_differ_from_those_of_the_segment(it, agents, is_dead):
     assert it.services.rest.notifications()[0]["payload"]["event"] == "STOPPED"
 
 
+def test_a_short_name_in_the_segment_that_fits_two_hosts_is_used_for_neither(it, agents):
+    """Otherwise the failure of h3.b would have the instances of h3, which is alive, evacuated."""
+    it.api.stop()
+    it.services.db_sync()
+    it.services.api()
+    it.services.rest.segment_with_host("h3")
+    for agent in agents.values():
+        agent.answers["/v1/agent/members"].append({"Name": "h3.b", "Status": ALIVE})
+    monitor = start(it)
+    monitor.wait_log("host h2 of the cluster is in no failover segment")
+    see(agents["storage"], "h3.b", FAILED)
+    monitor.wait_log("of h3.b on host h3.b is given up")
+    assert it.services.rest.notifications() == []
+
+
 def test_consul_matrix_that_names_no_agent(it, agents):
     matrix = it.dir / "matrix.yaml"
     matrix.write_text("sequence: [tenant]\nmatrix: []\n", encoding="ascii")

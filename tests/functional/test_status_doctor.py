@@ -125,6 +125,24 @@ def test_a_host_that_pacemaker_cannot_fence_is_named():
         one(lines, "WARNING", "fencing", "no device for", "cmp1", "cmp2")
 
 
+def test_a_host_of_another_domain_is_another_host():
+    """Neither its name in Nova nor its device in Pacemaker is taken for this host's."""
+    with ModelNova(hosts=("cmp1.a", "cmp2.a")) as nova, site_of(nova, "cmp1.a", "cmp2.a") as site:
+        nova.hosts["cmp1.a"].name = "cmp1.b"
+        _, lines = doctor(site.services, fenced="cmp2.b", remotes=["cmp2.b"])
+    one(lines, "PROBLEM", "names", "no nova-compute on a host cmp1.a")
+    one(lines, "WARNING", "fencing", "no device for", "cmp2.a")
+
+
+def test_a_fence_device_under_a_short_name():
+    hosts = ("cmp1.a", "cmp2.a", "cmp2.b")
+    with ModelNova(hosts=hosts) as nova, site_of(nova, *hosts, fenced=("CMP1", "cmp2")) as site:
+        _, lines = doctor(site.services)
+        assert site.agents.verbs() == ["status"]
+    for host in hosts[1:]:
+        one(lines, "PROBLEM", "fencing", f"section [cmp2] may or may not mean host {host}")
+
+
 def test_nothing_is_claimed_of_a_cluster_that_is_not_seen():
     command = "masakari-status doctor --only cluster"
     with ModelNova() as nova, site_of(nova, "cmp1", "cmp2") as site:

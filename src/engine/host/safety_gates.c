@@ -312,18 +312,32 @@ why_not_fenced(MskSafetyGates *self)
                : NULL;
 }
 
+static GPtrArray *
+list_host_names(const void *data, GError **error)
+{
+    const MskRecovery *recovery = data;
+    g_autoptr(GPtrArray) hosts = NULL;
+
+    if (msk_store_host_list(recovery->context->store, &MSK_HOST_FILTER_ANY, NULL, &hosts, error) !=
+        MSK_STORE_DONE) {
+        return NULL;
+    }
+    return msk_host_list_names(hosts);
+}
+
 /* Returns: false when the host has no devices. */
 static bool
 fence_if_possible(MskSafetyGates *self, MskGate *ret)
 {
     const MskHost *host = self->recovery->host;
     const MskEngineSettings *settings = self->recovery->context->settings;
+    const MskFenceHost wanted = {host->name, host->control_attributes, list_host_names,
+                                 self->recovery};
     g_autoptr(MskFencePlan) plan = NULL;
     g_autoptr(GError) error = NULL;
     g_autofree char *said = NULL;
 
-    if (!msk_fence_file_load(settings->fence_file, host->name, host->control_attributes, &plan,
-                             &error)) {
+    if (!msk_fence_file_load(settings->fence_file, &wanted, &plan, &error)) {
         said = g_strdup_printf("Host '%s' cannot be fenced: %s", host->name, error->message);
     } else if (plan == NULL) {
         return false;

@@ -13,6 +13,7 @@
 #include "monitor/hosts/host_driver.h"
 
 #include "base/error.h"
+#include "base/host_name.h"
 #include "monitor/hosts/health_matrix.h"
 #include "net/http_client.h"
 
@@ -55,7 +56,7 @@ member_of(const Network *network, const char *name)
     {
         const char *other = json_string_value(json_object_get(member, "Name"));
 
-        if (other != NULL && g_ascii_strcasecmp(other, name) == 0) {
+        if (msk_host_name_match(other, name) >= MSK_HOST_NAME_SAME_LABELS) {
             return member;
         }
     }

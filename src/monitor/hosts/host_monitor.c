@@ -147,7 +147,7 @@ repeat_refused(const HostMonitor *self)
     g_hash_table_iter_init(&iter, self->memories);
     while (g_hash_table_iter_next(&iter, &host, &memory)) {
         char *refused = ((MskHostMemory *) memory)->refused_name;
-        const char *name = msk_segment_names_find(self->names, host);
+        const char *name = refused != NULL ? msk_segment_names_find(self->names, host) : NULL;
 
         if (refused != NULL && name == NULL) {
             *refused = '\0'; /* it may come back under the same name */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "monitor/hosts/segment_names.h"
 
+#include "base/host_name.h"
+
 #include <jansson.h>
 
 #define LOG_NAME "masakari.monitor.hosts"
@@ -25,21 +27,7 @@ struct MskSegmentNames {
 const char *
 msk_segment_names_find(const MskSegmentNames *self, const char *host)
 {
-    const char *found = NULL;
-    unsigned n_found = 0;
-
-    for (unsigned i = 0; i < self->names->len; i++) {
-        const char *name = g_ptr_array_index(self->names, i);
-
-        if (g_str_equal(name, host)) {
-            return name;
-        }
-        if (msk_is_same_host(name, host)) {
-            found = name;
-            n_found++;
-        }
-    }
-    return n_found == 1 ? found : NULL; /* n1.rack1 and n1.rack2 are two hosts */
+    return msk_host_name_translate(host, self->hosts, self->names);
 }
 
 const char *
@@ -66,8 +54,9 @@ log_differences(MskSegmentNames *self)
                         "reported under that one",
                         host, name);
         } else {
-            log_warning("host %s of the cluster is in no failover segment, or several hosts there "
-                        "have names like it: nothing would be done about its failure",
+            log_warning("host %s of the cluster is in no failover segment, or its name is "
+                        "ambiguous without a domain: its failure would not be recovered. Add it to "
+                        "a segment under the same name",
                         host);
         }
     }
@@ -159,14 +148,15 @@ msk_segment_names_expire(MskSegmentNames *self)
 void
 msk_segment_names_refresh(MskSegmentNames *self, const MskClusterState *state)
 {
-    if (self->n_open > 0 || g_get_monotonic_time() < self->next_mono_us) {
-        return;
-    }
+    /* Every time: a host that joins the cluster can make a short name ambiguous. */
     g_ptr_array_set_size(self->hosts, 0);
     for (unsigned i = 0; i < state->hosts->len; i++) {
         const MskClusterHost *host = g_ptr_array_index(state->hosts, i);
 
         g_ptr_array_add(self->hosts, g_strdup(host->name));
+    }
+    if (self->n_open > 0 || g_get_monotonic_time() < self->next_mono_us) {
+        return;
     }
     self->has_failed = false;
     if (msk_monitor_get(self->monitor, "/segments", on_segments, self)) {

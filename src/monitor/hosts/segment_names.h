@@ -4,7 +4,7 @@
 /*
  * segment_names: what the API calls the hosts of the cluster. It takes reports only under the name
  * that a host has in its failover segment, and a cluster may have that name in other letter case,
- * or with or without the domain.
+ * or with or without the domain (base/host_name.h).
  *
  * The names are read at the start, and each hour; until then a host has its name in the cluster.
  *
