@@ -135,33 +135,13 @@ content_type_of(const MskHttpRequest *request)
     return header == NULL ? NULL : g_strndup(header, strcspn(header, ";"));
 }
 
-/* Whether the client takes JSON. */
-static bool
-accepts_json(const MskHttpRequest *request)
-{
-    static const char *const types[] = {"application/json", "application/*", "*/*",
-                                        "application/vnd.openstack.masakari+json", NULL};
-    g_autofree char *header = msk_http_request_header_list(request, "Accept");
-    g_auto(GStrv) ranges = g_strsplit(header == NULL ? "" : header, ",", -1);
-    bool accepts = header == NULL || *header == '\0';
-
-    for (size_t i = 0; ranges[i] != NULL && !accepts; i++) {
-        ranges[i][strcspn(ranges[i], ";")] = '\0';
-        accepts = g_strv_contains(types, g_strstrip(ranges[i]));
-    }
-    return accepts;
-}
-
-/* Returns: false when the call was answered. */
+/* Accept is not checked: as with Python Masakari, the answer is JSON whatever it names.
+ * Returns: false when the call was answered. */
 static bool
 check_content_types(MskApiCall *call)
 {
     g_autofree char *type = content_type_of(call->http);
 
-    if (!accepts_json(call->http)) {
-        msk_fault(call, 406, "Accept has to allow application/json, there is nothing else.");
-        return false;
-    }
     if (type == NULL || *type == '\0' || strcmp(type, "text/plain") == 0 ||
         strcmp(type, "application/json") == 0 ||
         strcmp(type, "application/vnd.openstack.masakari+json") == 0) {

@@ -35,8 +35,6 @@ BETTER = [
     ("a body that is nested too deeply is the client's mistake", r" raw deep$", 500, 400),
     ("no VM, process or event has such a name", r" notification\.payload\.\w+ text[0-4]$",
      202, 400),
-    ("whoever takes no JSON gets none", r"^GET .* Accept \d+$", 404, 406),
-    ("the same", r"^POST Accept \d+$", 400, 406),
     ("what was recorded had no HTTP server, which takes blanks behind a value off",
      r"^POST Content-Type 3$", 415, 400),
     ("a number has ASCII's digits and blanks", r"^GET .* (limit 35|written 21)$", 200, 400),

@@ -38,6 +38,16 @@ def notification(name):
                              "payload": {"event": "STOPPED", "process_name": name}}}
 
 
+def test_the_answer_is_json_whatever_the_client_accepts(services):
+    services.api()
+    for accept in ("text/html", "application/xml", "APPLICATION/JSON", "application/json;q=0", "?"):
+        status, headers, body = services.rest.call("GET", "/segments", headers={"Accept": accept})
+        assert (status, body) == (200, {"segments": []}), accept
+        assert headers["Content-Type"] == "application/json"
+        status, _, body = services.rest.call("POST", "/segments", {}, headers={"Accept": accept})
+        assert status == 400 and "badRequest" in body, accept
+
+
 def test_keystone_without_a_user_for_it_is_refused_at_start(services):
     services.options["DEFAULT"]["auth_strategy"] = "keystone"
     log = ends_with(services, EX_CONFIG)
