@@ -30,6 +30,43 @@ enum {
     OTHER_UUID,
 };
 
+/*
+ * Upstream's column keeps generated_time in whole seconds. That cannot tell a notification that is
+ * posted again from a second crash within the same second, so a new uuid ends in a digest of the
+ * exact time. ADR 0006 has the alternatives.
+ */
+enum { TIME_DIGEST_LENGTH = 8 }; /* hexadecimal digits; 90 bits of the uuid stay random */
+
+static char *
+time_digest(int64_t generated_time_us)
+{
+    g_autofree char *text = g_strdup_printf("%" G_GINT64_FORMAT, generated_time_us);
+    char *digest = g_compute_checksum_for_string(G_CHECKSUM_SHA256, text, -1);
+
+    digest[TIME_DIGEST_LENGTH] = '\0';
+    return digest;
+}
+
+static char *
+new_uuid(int64_t generated_time_us)
+{
+    g_autofree char *digest = time_digest(generated_time_us);
+    char *uuid = g_uuid_string_random();
+
+    memcpy(uuid + strlen(uuid) - TIME_DIGEST_LENGTH, digest, TIME_DIGEST_LENGTH);
+    return uuid;
+}
+
+/* Whether the row was generated in the same microsecond as the new notification. */
+static bool
+same_generated_time(const Create *create, MskDbStatement *row)
+{
+    g_autofree char *digest = time_digest(create->wanted->generated_time_us);
+    const char *uuid = msk_db_text(row, OTHER_UUID);
+
+    return uuid != NULL && g_str_has_suffix(uuid, digest);
+}
+
 static bool
 same_payload(const Create *create, const char *stored)
 {
@@ -95,6 +132,9 @@ judge(MskDb *db, const Create *create, MskDbStatement *row, GError **error)
     for (; more == 1; more = msk_db_step(row, error)) {
         if (!same_payload(create, msk_db_text(row, OTHER_PAYLOAD))) {
             continue;
+        }
+        if (same_generated_time(create, row)) {
+            return MSK_STORE_DUPLICATE; /* the same notification, however wrong its clock is */
         }
         int ended = ended_before(db, create, row, error);
 
@@ -213,7 +253,7 @@ msk_store_notification_create(MskStore *self, const char *host_name, int64_t dup
                               MskNotification *notification, GError **error)
 {
     g_autofree char *uuid = notification->uuid != NULL ? msk_store_fold_uuid(notification->uuid)
-                                                       : g_uuid_string_random();
+                                                       : new_uuid(notification->generated_time_us);
     Create create = {.host_name = host_name,
                      .duplicate_interval_s = duplicate_interval_s,
                      .wanted = notification,

@@ -227,7 +227,7 @@ typedef struct {
  * that it was for has failed, nor, for other types than "PROCESS", when that was of a process.
  * A duplicate is a row of the same type, host and payload (as JSON) with generated_time not before
  * this one's minus the interval, unless its recovery ended before this report was generated: then
- * the failure is another one.
+ * the failure is another one. A row with exactly the same generated_time is always a duplicate.
  *
  * Returns: DONE, NOT_FOUND (no such host), ON_MAINTENANCE, DUPLICATE. When DONE, the row outlives
  *   a power cut.

@@ -201,6 +201,75 @@ test_what_fails_again_after_its_recovery_is_another_incident(void)
 }
 
 static void
+finish_new_notification(MskStore *store)
+{
+    g_autoptr(GPtrArray) claims = NULL;
+
+    ASSERT_DONE(msk_store_claim_new(store, ENGINE, 1, &claims, error));
+    MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
+
+    ASSERT_DONE(
+        msk_store_claim_finish(store, &ref, MSK_NOTIFICATION_FINISHED, NULL, 0, NULL, NULL, error));
+}
+
+static void
+test_the_same_notification_is_a_duplicate_whatever_the_clocks_say(void)
+{
+    static const char *const types[] = {"VM", "PROCESS", "COMPUTE_HOST"};
+    static const int64_t ahead_us[] = {-3600 * SECOND, -30 * SECOND, 0,
+                                       SECOND / 2,     30 * SECOND,  3600 * SECOND};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(types) * G_N_ELEMENTS(ahead_us); i++) {
+        const char *type = types[i % G_N_ELEMENTS(types)];
+        Fixture fixture;
+
+        setup(&fixture);
+        int64_t generated_us = g_get_real_time() + ahead_us[i / G_N_ELEMENTS(types)];
+
+        g_test_message("case %zu", i);
+        g_assert_cmpint(post(fixture.store, "h1", type, "{}", generated_us), ==, MSK_STORE_DONE);
+        finish_new_notification(fixture.store);
+        g_assert_cmpint(post(fixture.store, "h1", type, "{}", generated_us), ==,
+                        MSK_STORE_DUPLICATE);
+        fixture_clear(&fixture);
+    }
+}
+
+static void
+test_a_second_crash_within_the_same_second_is_accepted_once(void)
+{
+    int64_t first_us = (g_get_real_time() / SECOND + 3600) * SECOND + 100000;
+    int64_t second_us = first_us + 400000;
+    Fixture fixture;
+
+    setup(&fixture);
+    g_assert_cmpint(post(fixture.store, "h1", "VM", "{}", first_us), ==, MSK_STORE_DONE);
+    finish_new_notification(fixture.store);
+    g_assert_cmpint(post(fixture.store, "h1", "VM", "{}", second_us), ==, MSK_STORE_DONE);
+    finish_new_notification(fixture.store);
+    g_assert_cmpint(post(fixture.store, "h1", "VM", "{}", first_us), ==, MSK_STORE_DUPLICATE);
+    g_assert_cmpint(post(fixture.store, "h1", "VM", "{}", second_us), ==, MSK_STORE_DUPLICATE);
+    fixture_clear(&fixture);
+}
+
+/* The monitor posts again with its current time for as long as the instance is down. */
+static void
+test_a_clock_that_is_behind_delays_a_second_crash_by_the_interval_at_most(void)
+{
+    int64_t first_us = g_get_real_time() - 3600 * SECOND;
+    Fixture fixture;
+
+    setup(&fixture);
+    g_assert_cmpint(post(fixture.store, "h1", "VM", "{}", first_us), ==, MSK_STORE_DONE);
+    finish_new_notification(fixture.store);
+    g_assert_cmpint(post(fixture.store, "h1", "VM", "{}", first_us + 5 * SECOND), ==,
+                    MSK_STORE_DUPLICATE);
+    g_assert_cmpint(post(fixture.store, "h1", "VM", "{}", first_us + 181 * SECOND), ==,
+                    MSK_STORE_DONE);
+    fixture_clear(&fixture);
+}
+
+static void
 test_an_end_without_a_claim_is_known_to_the_second(void)
 {
     Fixture fixture;
@@ -519,6 +588,12 @@ main(int argc, char **argv)
     g_test_add_func("/notification_rows/times_at_the_edge_of_the_calendar_do_no_harm",
                     test_times_at_the_edge_of_the_calendar_do_no_harm);
     g_test_add_func("/notification_rows/lists_are_filtered", test_lists_are_filtered);
+    g_test_add_func("/notification_rows/the_same_is_a_duplicate_whatever_the_clocks_say",
+                    test_the_same_notification_is_a_duplicate_whatever_the_clocks_say);
+    g_test_add_func("/notification_rows/a_second_crash_within_the_same_second_is_accepted_once",
+                    test_a_second_crash_within_the_same_second_is_accepted_once);
+    g_test_add_func("/notification_rows/a_clock_that_is_behind_only_delays_a_second_crash",
+                    test_a_clock_that_is_behind_delays_a_second_crash_by_the_interval_at_most);
     g_test_add_func("/notification_rows/of_racing_duplicates_one_is_accepted",
                     test_of_racing_duplicates_one_is_accepted);
     g_test_add_func("/notification_rows/a_report_waits_for_the_writer_before_it",
