@@ -22,8 +22,22 @@ struct MskGuestAgents {
     virConnectPtr conn; /* (nullable) under lock */
 };
 
-bool
-msk_guest_agent_has_channel(const char *xml, size_t length, const GRegex *socket_path)
+/* Returns: (transfer full) (nullable) the value at @expression, to be freed with xmlFree(). */
+static xmlChar *
+find_text(xmlXPathContextPtr context, const char *expression)
+{
+    xmlXPathObjectPtr found =
+        context == NULL ? NULL : xmlXPathEvalExpression((const xmlChar *) expression, context);
+    xmlChar *text = found == NULL || xmlXPathNodeSetIsEmpty(found->nodesetval)
+                        ? NULL
+                        : xmlXPathCastToString(found);
+
+    xmlXPathFreeObject(found);
+    return text;
+}
+
+MskAgentChannel
+msk_guest_agent_channel(const char *xml, size_t length, const GRegex *socket_path)
 {
     xmlDocPtr document =
         length > G_MAXINT32
@@ -31,26 +45,23 @@ msk_guest_agent_has_channel(const char *xml, size_t length, const GRegex *socket
             : xmlReadMemory(xml, (int) length, NULL, NULL,
                             XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
     xmlXPathContextPtr context = document == NULL ? NULL : xmlXPathNewContext(document);
-    xmlXPathObjectPtr found =
-        context == NULL
-            ? NULL
-            : xmlXPathEvalExpression((const xmlChar *) CHANNEL "/source/@path", context);
-    xmlXPathObjectPtr any =
-        context == NULL ? NULL : xmlXPathEvalExpression((const xmlChar *) CHANNEL, context);
-    bool has = any != NULL && !xmlXPathNodeSetIsEmpty(any->nodesetval);
+    xmlChar *name = find_text(context, CHANNEL "/target/@name");
+    xmlChar *path = find_text(context, CHANNEL "/source/@path");
+    xmlChar *state = find_text(context, CHANNEL "/target/@state");
+    MskAgentChannel channel = MSK_CHANNEL_NONE;
 
-    if (has && socket_path != NULL) {
-        xmlChar *path = found == NULL ? NULL : xmlXPathCastToString(found);
-
-        has = path != NULL &&
-              g_regex_match(socket_path, (const char *) path, G_REGEX_MATCH_ANCHORED, NULL);
-        xmlFree(path);
+    if (name != NULL &&
+        (socket_path == NULL || (path != NULL && g_regex_match(socket_path, (const char *) path,
+                                                               G_REGEX_MATCH_ANCHORED, NULL)))) {
+        channel = g_strcmp0((const char *) state, "disconnected") == 0 ? MSK_CHANNEL_CLOSED
+                                                                       : MSK_CHANNEL_OPEN;
     }
-    xmlXPathFreeObject(found);
-    xmlXPathFreeObject(any);
+    xmlFree(name);
+    xmlFree(path);
+    xmlFree(state);
     xmlXPathFreeContext(context);
     xmlFreeDoc(document);
-    return has;
+    return channel;
 }
 
 /* ---- the connection ------------------------------------------------------------------------- */
@@ -70,6 +81,7 @@ msk_guest_agents_new(const char *uri, const char *socket_path, GError **error)
             return NULL;
         }
     }
+    msk_libvirt_silence_errors();
     /* Without it libvirt has no keepalive, and a daemon that hangs would be waited for for ever. */
     g_assert(virEventRegisterDefaultImpl() == 0);
     self = g_new0(MskGuestAgents, 1);
@@ -193,16 +205,22 @@ static MskAgentState
 ping(const MskGuestAgents *self, virDomainPtr domain, int timeout_s)
 {
     char *xml = virDomainGetXMLDesc(domain, 0);
-    bool has_channel =
-        xml != NULL && msk_guest_agent_has_channel(xml, strlen(xml), self->socket_path);
+    MskAgentChannel channel;
     char *answer;
 
+    if (xml == NULL) {
+        return MSK_AGENT_UNKNOWN;
+    }
+    channel = msk_guest_agent_channel(xml, strlen(xml), self->socket_path);
     free(xml); /* libvirt allocates with malloc */
-    if (!has_channel) {
+    if (channel == MSK_CHANNEL_NONE) {
         return MSK_AGENT_NONE;
     }
     if (!is_at_work(domain)) {
         return MSK_AGENT_UNKNOWN;
+    }
+    if (channel == MSK_CHANNEL_CLOSED) {
+        return MSK_AGENT_NOT_RUNNING; /* a ping would only add an error to libvirtd's log */
     }
     answer = virDomainQemuAgentCommand(domain, "{\"execute\": \"guest-ping\"}", timeout_s, 0);
     if (answer != NULL) {
@@ -227,7 +245,8 @@ msk_guest_agents_ping(MskGuestAgents *self, const char *uuid, int timeout_s, cha
     if (domain != NULL) {
         virResetLastError();
         state = ping(self, domain, timeout_s);
-        *ret_reason = g_strdup(virGetLastErrorMessage());
+        *ret_reason = g_strdup(state == MSK_AGENT_NOT_RUNNING ? "no agent runs in the guest"
+                                                              : virGetLastErrorMessage());
         /* It may have been paused or sent away while the agent was waited for. */
         if (state == MSK_AGENT_SILENT && !is_at_work(domain)) {
             state = MSK_AGENT_UNKNOWN;

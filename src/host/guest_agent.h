@@ -24,8 +24,15 @@ typedef enum {
                         * is away, or the agent answers with an error */
     MSK_AGENT_NONE,    /* the guest has no channel for one */
     MSK_AGENT_ANSWERS,
-    MSK_AGENT_SILENT, /* no answer in time, or no sense in it */
+    MSK_AGENT_SILENT,      /* no answer in time, or no sense in it */
+    MSK_AGENT_NOT_RUNNING, /* the guest keeps the channel closed, as while it boots or shuts down */
 } MskAgentState;
+
+typedef enum {
+    MSK_CHANNEL_NONE,
+    MSK_CHANNEL_CLOSED, /* no program in the guest has it open */
+    MSK_CHANNEL_OPEN,   /* or libvirt does not say */
+} MskAgentChannel;
 
 typedef struct MskGuestAgents MskGuestAgents;
 
@@ -58,10 +65,10 @@ MskAgentState msk_guest_agents_ping(MskGuestAgents *self, const char *uuid, int 
                                     char **ret_reason);
 
 /**
- * msk_guest_agent_has_channel: Pure.
+ * msk_guest_agent_channel: Pure.
  * @xml: of a domain.
  * @socket_path: (nullable) as above.
  *
- * Returns: whether it has a channel for an agent.
+ * Returns: the state of its channel for an agent.
  */
-bool msk_guest_agent_has_channel(const char *xml, size_t length, const GRegex *socket_path);
+MskAgentChannel msk_guest_agent_channel(const char *xml, size_t length, const GRegex *socket_path);

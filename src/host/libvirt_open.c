@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "host/libvirt_open.h"
 
+#define LOG_NAME "masakari.io.libvirt"
+#include "base/log.h"
+
 #include <glib.h>
+#include <libvirt/virterror.h>
 
 /* Asked for what auth.conf does not have; there is nobody who could be asked. */
 static int
@@ -10,6 +14,26 @@ refuse_credentials(virConnectCredentialPtr credentials, unsigned count, void *da
     (void) credentials;
     (void) data;
     return count == 0 ? 0 : -1;
+}
+
+/* By default libvirt prints every error to stderr, such as each ping that a guest agent misses.
+ * Callers get it from virGetLastErrorMessage() and decide what it is worth. */
+static void
+log_libvirt_error(void *data, virErrorPtr error)
+{
+    (void) data;
+    log_debug("libvirt: %s", error->message != NULL ? error->message : "error without a message");
+}
+
+void
+msk_libvirt_silence_errors(void)
+{
+    static gsize is_done;
+
+    if (g_once_init_enter(&is_done)) {
+        virSetErrorFunc(NULL, log_libvirt_error);
+        g_once_init_leave(&is_done, 1);
+    }
 }
 
 virConnectPtr

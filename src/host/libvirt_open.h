@@ -12,3 +12,7 @@
 /** msk_libvirt_open: @flags: of virConnectOpenAuth. Blocks. Returns: NULL with libvirt's last
  *  error. */
 virConnectPtr msk_libvirt_open(const char *uri, unsigned flags);
+
+/** msk_libvirt_silence_errors: libvirt's errors go to the debug log instead of stderr. Call it
+ *  before the first call of libvirt. */
+void msk_libvirt_silence_errors(void);

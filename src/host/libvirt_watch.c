@@ -5,9 +5,6 @@
 #include "base/worker.h"
 #include "host/libvirt_open.h"
 
-#define LOG_NAME "masakari.io.libvirt_watch"
-#include "base/log.h"
-
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
 
@@ -602,20 +599,14 @@ deliver(void *data)
             g_clear_pointer(&self->last_reason, g_free);
             self->callbacks->connected(self->data);
         }
-        self->callbacks->listed(job->list, self->data);
+        if (self->callbacks->listed != NULL) {
+            self->callbacks->listed(job->list, self->data);
+        }
         if (self->list_again) {
             msk_libvirt_watch_list(self);
         }
     }
     job_free(job);
-}
-
-static void
-ignore_libvirt_errors(void *data, virErrorPtr error)
-{
-    (void) data;
-    /* Kept by libvirt for virGetLastErrorMessage; by default it would go to stderr as well. */
-    log_debug("libvirt: %s", error->message != NULL ? error->message : "error without a message");
 }
 
 MskLibvirtWatch *
@@ -625,7 +616,7 @@ msk_libvirt_watch_new(const char *uri, const MskLibvirtWatchCallbacks *callbacks
     MskLibvirtWatch *self = g_new0(MskLibvirtWatch, 1);
 
     if (g_once_init_enter(&initialised)) {
-        virSetErrorFunc(NULL, ignore_libvirt_errors);
+        msk_libvirt_silence_errors();
         g_assert(virInitialize() == 0);
         g_assert(virEventRegisterDefaultImpl() == 0);
         g_once_init_leave(&initialised, 1);

@@ -107,7 +107,7 @@ typedef struct {
 
 typedef struct {
     void (*event)(const MskDomainEvent *event, void *data);
-    /** listed: all domains, defined and transient, after a connect or msk_libvirt_watch_list. */
+    /** listed: (nullable) all domains, after a connect or msk_libvirt_watch_list. */
     void (*listed)(const MskDomainList *list, void *data);
     /** connected: the list follows at once. */
     void (*connected)(void *data);

@@ -12,23 +12,28 @@
 #define AGENT           "org.qemu.guest_agent.0"
 
 static void
-test_has_channel(void)
+test_channel(void)
 {
     static const struct {
         const char *xml;
         const char *socket_path; /* (nullable) */
-        bool has;
+        MskAgentChannel channel;
     } rows[] = {
-        {DOMAIN(CHANNEL(AGENT, "/a/x.sock")), NULL, true},
-        {DOMAIN(CHANNEL("com.redhat.spice.0", "/a") CHANNEL(AGENT, "/b")), NULL, true},
-        {DOMAIN(CHANNEL("com.redhat.spice.0", "/a")), NULL, false},
-        {DOMAIN(""), NULL, false},
-        {DOMAIN(CHANNEL(AGENT, "/a/x.sock")), "/a/.*\\.sock", true},
-        {DOMAIN(CHANNEL(AGENT, "/b/a/x.sock")), "/a/.*\\.sock", false}, /* from the beginning */
-        {DOMAIN("<channel type='unix'><target name='" AGENT "'/></channel>"), "/a", false},
-        {DOMAIN("<channel type='unix'><target name='" AGENT "'/></channel>"), NULL, true},
-        {"<domain><devices>" CHANNEL(AGENT, "/a"), NULL, false}, /* cut short */
-        {"", NULL, false},
+        {DOMAIN(CHANNEL(AGENT, "/a/x.sock")), NULL, MSK_CHANNEL_OPEN},
+        {DOMAIN(CHANNEL("com.redhat.spice.0", "/a") CHANNEL(AGENT, "/b")), NULL, MSK_CHANNEL_OPEN},
+        {DOMAIN(CHANNEL("com.redhat.spice.0", "/a")), NULL, MSK_CHANNEL_NONE},
+        {DOMAIN(""), NULL, MSK_CHANNEL_NONE},
+        {DOMAIN(CHANNEL(AGENT, "/a/x.sock")), "/a/.*\\.sock", MSK_CHANNEL_OPEN},
+        {DOMAIN(CHANNEL(AGENT, "/b/a/x.sock")), "/a/.*\\.sock",
+         MSK_CHANNEL_NONE}, /* from the beginning */
+        {DOMAIN("<channel type='unix'><target name='" AGENT "'/></channel>"), "/a",
+         MSK_CHANNEL_NONE},
+        {DOMAIN("<channel type='unix'><target name='" AGENT "'/></channel>"), NULL,
+         MSK_CHANNEL_OPEN},
+        {"<domain><devices>" CHANNEL(AGENT, "/a"), NULL, MSK_CHANNEL_NONE}, /* cut short */
+        {DOMAIN("<channel><target name='" AGENT "' state='disconnected'/></channel>"), NULL,
+         MSK_CHANNEL_CLOSED},
+        {"", NULL, MSK_CHANNEL_NONE},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
@@ -36,8 +41,8 @@ test_has_channel(void)
         g_autoptr(GRegex) regex = path == NULL ? NULL : g_regex_new(path, 0, 0, NULL);
 
         g_test_message("%s", rows[i].xml);
-        g_assert_cmpint(msk_guest_agent_has_channel(rows[i].xml, strlen(rows[i].xml), regex), ==,
-                        rows[i].has);
+        g_assert_cmpint(msk_guest_agent_channel(rows[i].xml, strlen(rows[i].xml), regex), ==,
+                        rows[i].channel);
     }
 }
 
@@ -54,7 +59,7 @@ int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
-    g_test_add_func("/guest_agent/has_channel", test_has_channel);
+    g_test_add_func("/guest_agent/channel", test_channel);
     g_test_add_func("/guest_agent/bad_path", test_bad_path);
     return g_test_run();
 }

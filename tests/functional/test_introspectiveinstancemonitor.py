@@ -107,6 +107,51 @@ def test_a_guest_that_hangs_since_the_monitor_was_away(it, site):
     it.wait_posts(1)
 
 
+def test_a_guest_that_reboots_has_a_grace_period_until_its_agent_answers(it, site):
+    one = site[1][0]
+    it.options["introspectiveinstancemonitor"]["guest_reboot_grace_period"] = 3600
+    answers(it, one)
+    it.wait_log("reboot events are received")
+    one.mode = "hang"
+    one.reset()
+    it.wait_log(f"one ({one.uuid}) has rebooted")
+    it.wait_log(f"the agent of one ({one.uuid}) does not answer yet", count=3)
+    one.mode = "answer"
+    it.wait_log(f"the agent of one ({one.uuid}) answers", count=2)
+    assert it.posts() == []
+    one.mode = "hang"
+    it.wait_posts(1)
+
+
+def test_a_guest_that_stops_its_agent_is_reported_after_the_grace_period(it, site):
+    """Until then it may be shutting down."""
+    one = site[1][0]
+    it.options["introspectiveinstancemonitor"]["guest_reboot_grace_period"] = 3
+    answers(it, one)
+    it.stop_cleanly()
+    with one.without_agent():
+        wait_until(lambda: "disconnected" in site[0].virsh("dumpxml", "one"), 60,
+                   "the guest to close its channel")
+        it.start_monitor()
+        it.wait_posts(1)
+        it.wait_log(f"({one.uuid}) hangs")
+        log = it.log()
+    steps = [log.index(f"({one.uuid}) {step}")
+             for step in ("has stopped its agent", "does not answer yet", "hangs")]
+    assert steps == sorted(steps)
+
+
+def test_missed_pings_are_logged_as_an_error_once(it, site):
+    one = site[1][0]
+    answers(it, one)
+    one.mode = "hang"
+    it.wait_posts(1)
+    it.wait_log(f"the agent of one ({one.uuid}) does not answer, 2 times")
+    errors = [line for line in it.log().splitlines()
+              if "not responding" in line and " DEBUG " not in line]
+    assert len(errors) == 1 and "hangs" in errors[0], errors
+
+
 def test_who_is_not_judged(it, site):
     """A guest that has never answered, and one that is paused."""
     host, (one, two) = site

@@ -6,11 +6,14 @@ out of a socket of the host, and back.
     guest = AgentGuest(host, "vm")       # started, with its agent answering
     guest.mode = "hang"                  # see AgentGuest.reply
 """
+import contextlib
 import importlib
 import json
 import socket
 import sys
 import threading
+import zlib
+from collections.abc import Iterator
 
 from kit import guest as kit_guest
 from kit.host import BUILD, ROOT, wait_until
@@ -28,8 +31,10 @@ for name in {modules}; do /bin/busybox insmod /$name.ko; done
 while port=$(echo /dev/vport?p2); test ! -e "$port"; do /bin/busybox sleep 0.05; done
 exec 3<>"${{port%2}}1" 4<>"$port"
 while :; do /bin/busybox cat <&3 >&4; /bin/busybox sleep 0.05; done &
-while :; do /bin/busybox cat <&4 >&3; /bin/busybox sleep 0.05; done &
 echo "agent ready" >/dev/ttyS0
+while test -e "$port"; do /bin/busybox cat <&4 >&3; /bin/busybox sleep 0.05; done
+/bin/busybox kill -9 -1  # all processes of this guest but init
+exec 3>&-
 while :; do /bin/busybox sleep 1000; done
 """
 CHANNEL = """\
@@ -39,7 +44,8 @@ CHANNEL = """\
 
 def image():
     """Kernel and initramfs; made once for a build."""
-    kernel, initramfs = CACHE / "agent-kernel", CACHE / "agent-initramfs.gz"
+    kernel = CACHE / "agent-kernel"
+    initramfs = CACHE / f"agent-initramfs-{zlib.crc32(INIT.encode()):08x}.gz"
     if not initramfs.exists():
         CACHE.mkdir(parents=True, exist_ok=True)
         if not kernel.exists():
@@ -82,6 +88,25 @@ class AgentGuest:
         self._serial.unlink()
         self.host.virsh("start", self.name)
         self.wait_booted()
+
+    def reset(self) -> None:
+        """Reboots the guest within the same QEMU, whose serial file and socket stay open."""
+        n_boots = self._serial.read_text().count("agent ready")
+        self.host.virsh("reset", self.name)
+        wait_until(lambda: self._serial.read_text().count("agent ready") > n_boots, 240,
+                   f"{self.name} to boot again")
+
+    @contextlib.contextmanager
+    def without_agent(self) -> Iterator[None]:
+        """Has the guest close the agent's channel, which it does when the test's port is
+        unplugged. Afterwards the guest is restarted."""
+        channel = self.host.dir / f"{self.name}.channel.xml"
+        channel.write_text(CHANNEL.format(path=self._socket, name="test", port=2))
+        self.host.virsh("detach-device", self.name, str(channel), "--live")
+        try:
+            yield
+        finally:
+            self.restart()
 
     def _serve(self):
         with socket.socket(socket.AF_UNIX) as connection:

@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/worker.h"
 #include "host/guest_agent.h"
+#include "host/libvirt_watch.h"
 #include "host/qemu_process.h"
 #include "monitor/instance/life_memory.h"
 
@@ -24,10 +25,7 @@ static const MskOption options[] = {
      .type = MSK_OPTION_INT,
      .initial = "10",
      .unit = "seconds",
-     .help =
-         "How often each guest agent is asked. A guest that is shut down in order does not "
-         "answer for a while before its end: (guest_monitoring_failure_threshold + 2) intervals "
-         "have to be longer."},
+     .help = "How often each guest agent is asked."},
     {.group = GROUP,
      .name = "guest_monitoring_timeout",
      .type = MSK_OPTION_INT,
@@ -39,6 +37,14 @@ static const MskOption options[] = {
      .type = MSK_OPTION_INT,
      .initial = "3",
      .help = "A guest is reported with the second missing answer after so many."},
+    {.group = GROUP,
+     .name = "guest_reboot_grace_period",
+     .type = MSK_OPTION_INT,
+     .initial = "300",
+     .unit = "seconds",
+     .help = "Missing answers are not counted for this long after a guest has rebooted, or has "
+             "stopped its agent, as it does when it shuts down. The agent's first answer ends the "
+             "grace period. 0 turns it off."},
     {.group = GROUP,
      .name = "qemu_guest_agent_sock_path",
      .type = MSK_OPTION_STRING,
@@ -73,6 +79,8 @@ typedef struct {
     bool has_no_agent; /* no channel for one */
     unsigned n_silent; /* answers missing in a row */
     bool is_reported;
+    /* When it rebooted or stopped its agent; 0 if it has not since the agent's last answer. */
+    int64_t grace_began_mono_us;
     MskProcessId process; /* its QEMU, once it has answered */
 } Guest;
 
@@ -91,11 +99,13 @@ struct GuestMonitor {
     MskMonitor *monitor;
     GHashTable *guests; /* uuid to Guest */
     Lane lanes[N_LANES];
+    MskLibvirtWatch *events;
     MskWorker *lister;
     bool is_listing;
     bool is_away; /* libvirt, and that was said */
     int timeout_s;
     unsigned threshold;
+    int grace_s;
     unsigned timer;
     char *boot_id;
     char *memory_path;
@@ -110,6 +120,7 @@ typedef struct {
     char *uuid;
     int id;
     int timeout_s;
+    int64_t asked_mono_us;
     MskAgentState state;
     char *reason; /* (nullable) */
 } Question;
@@ -229,11 +240,52 @@ report(GuestMonitor *self, const Guest *guest)
 }
 
 static void
+begin_grace_period(const GuestMonitor *self, Guest *guest, const char *cause)
+{
+    if (self->grace_s == 0 || !guest->has_answered) {
+        return;
+    }
+    log_info("%s (%s) %s; its agent has %d s to answer again", guest->name, guest->uuid, cause,
+             self->grace_s);
+    guest->grace_began_mono_us = g_get_monotonic_time();
+    guest->n_silent = 0;
+    guest->is_reported = false; /* a notification that waits for the API is out of date */
+}
+
+static bool
+is_in_grace_period(const GuestMonitor *self, const Guest *guest)
+{
+    return guest->grace_began_mono_us != 0 && g_get_monotonic_time() - guest->grace_began_mono_us <
+                                                  (int64_t) self->grace_s * G_USEC_PER_SEC;
+}
+
+static void
+take_missing_answer(GuestMonitor *self, Guest *guest, const char *reason)
+{
+    if (is_in_grace_period(self, guest)) {
+        log_debug("the agent of %s (%s) does not answer yet: %s", guest->name, guest->uuid, reason);
+        return;
+    }
+    guest->n_silent += guest->has_answered;
+    log_debug("the agent of %s (%s) does not answer, %u times: %s", guest->name, guest->uuid,
+              guest->n_silent, reason);
+    if (guest->n_silent >= self->threshold + 2 && !guest->is_reported) {
+        log_error("%s (%s) hangs: its agent has not answered %u times: %s", guest->name,
+                  guest->uuid, guest->n_silent, reason);
+        guest->is_reported = true;
+        report(self, guest);
+    }
+}
+
+static void
 take_state(GuestMonitor *self, Guest *guest, const Question *question)
 {
+    if (question->asked_mono_us < guest->grace_began_mono_us) {
+        return; /* an answer from before the reboot must not end the grace period */
+    }
     switch (question->state) {
     case MSK_AGENT_ANSWERS:
-        if (!guest->has_answered || guest->is_reported) {
+        if (!guest->has_answered || guest->is_reported || guest->grace_began_mono_us != 0) {
             log_info("the agent of %s (%s) answers", guest->name, guest->uuid);
         }
         if (!guest->has_answered &&
@@ -244,17 +296,18 @@ take_state(GuestMonitor *self, Guest *guest, const Question *question)
         guest->has_answered = true;
         guest->is_reported = false;
         guest->n_silent = 0;
+        guest->grace_began_mono_us = 0;
+        break;
+    case MSK_AGENT_NOT_RUNNING:
+        /* A guest that hangs leaves the channel open. This one is shutting down, or has rebooted
+         * while the monitor or libvirtd was not running. */
+        if (guest->grace_began_mono_us == 0 && !guest->is_reported) {
+            begin_grace_period(self, guest, "has stopped its agent");
+        }
+        take_missing_answer(self, guest, question->reason);
         break;
     case MSK_AGENT_SILENT:
-        guest->n_silent += guest->has_answered;
-        log_debug("the agent of %s (%s) does not answer, %u times: %s", guest->name, guest->uuid,
-                  guest->n_silent, question->reason);
-        if (guest->n_silent >= self->threshold + 2 && !guest->is_reported) {
-            log_error("%s (%s) hangs: its agent has not answered %u times: %s", guest->name,
-                      guest->uuid, guest->n_silent, question->reason);
-            guest->is_reported = true;
-            report(self, guest);
-        }
+        take_missing_answer(self, guest, question->reason);
         break;
     case MSK_AGENT_NONE:
         guest->has_no_agent = true;
@@ -331,7 +384,9 @@ ask_next(Lane *lane)
 static void
 ask(GuestMonitor *self, Guest *guest)
 {
-    Lane *lane = &self->lanes[guest->has_answered && guest->n_silent == 0 ? ANSWERING : SILENT];
+    bool is_answering =
+        guest->has_answered && guest->n_silent == 0 && guest->grace_began_mono_us == 0;
+    Lane *lane = &self->lanes[is_answering ? ANSWERING : SILENT];
     Question *question = g_new0(Question, 1);
 
     guest->is_asked = true;
@@ -340,6 +395,7 @@ ask(GuestMonitor *self, Guest *guest)
     question->uuid = g_strdup(guest->uuid);
     question->id = guest->id;
     question->timeout_s = self->timeout_s;
+    question->asked_mono_us = g_get_monotonic_time();
     g_queue_push_tail(&lane->waiting, question);
     ask_next(lane);
 }
@@ -453,6 +509,34 @@ on_interval(void *data)
     return G_SOURCE_CONTINUE;
 }
 
+/* ---- reboots -------------------------------------------------------------------------------- */
+
+static void
+on_event(const MskDomainEvent *event, void *data)
+{
+    GuestMonitor *self = data;
+    Guest *guest = g_hash_table_lookup(self->guests, event->uuid);
+
+    if (event->id == MSK_DOMAIN_EVENT_REBOOT && guest != NULL) {
+        begin_grace_period(self, guest, "has rebooted");
+        count_silent(self);
+        save(self);
+    }
+}
+
+static void
+on_events_connected(G_GNUC_UNUSED void *data)
+{
+    log_debug("libvirt's reboot events are received");
+}
+
+/* Only at debug level: on_listed() warns when libvirt is unreachable. */
+static void
+on_events_disconnected(const GError *reason, G_GNUC_UNUSED void *data)
+{
+    log_debug("libvirt's reboot events are not received: %s", reason->message);
+}
+
 /* ---- beginning and end ---------------------------------------------------------------------- */
 
 static MskGuestAgents *
@@ -471,6 +555,18 @@ open_agents(const MskConfig *config, GError **error)
 }
 
 static void
+close_watch(void *watch)
+{
+    msk_libvirt_watch_close(((GuestMonitor *) watch)->events);
+}
+
+static bool
+is_closed(void *watch)
+{
+    return msk_libvirt_watch_is_closed(((const GuestMonitor *) watch)->events);
+}
+
+static void
 free_watch(void *watch)
 {
     GuestMonitor *self = watch;
@@ -478,6 +574,7 @@ free_watch(void *watch)
     if (self->timer != 0) {
         (void) g_source_remove(self->timer); /* it never ends by itself */
     }
+    msk_libvirt_watch_free(self->events);
     msk_worker_free(self->lister);
     for (unsigned i = 0; i < N_LANES; i++) {
         Lane *lane = &self->lanes[i];
@@ -505,6 +602,9 @@ read_seconds(const MskConfig *config, const char *name)
 static void *
 start(MskMonitor *monitor, MskConfig *config, GError **error)
 {
+    static const MskLibvirtWatchCallbacks callbacks = {.event = on_event,
+                                                       .connected = on_events_connected,
+                                                       .disconnected = on_events_disconnected};
     GuestMonitor *self = g_new0(GuestMonitor, 1);
 
     self->monitor = monitor;
@@ -512,6 +612,8 @@ start(MskMonitor *monitor, MskConfig *config, GError **error)
     self->timeout_s = read_seconds(config, "guest_monitoring_timeout");
     self->threshold = (unsigned) CLAMP(
         msk_config_int(config, GROUP, "guest_monitoring_failure_threshold"), 0, 1000000);
+    self->grace_s =
+        (int) CLAMP(msk_config_int(config, GROUP, "guest_reboot_grace_period"), 0, 86400);
     self->boot_id = msk_boot_id();
     self->memory_path = g_build_filename(msk_monitor_state_dir(monitor), "answering.json", NULL);
     load(self);
@@ -527,6 +629,8 @@ start(MskMonitor *monitor, MskConfig *config, GError **error)
             self->lanes[i].workers[j] = msk_worker_new("msk-agent");
         }
     }
+    self->events = msk_libvirt_watch_new(msk_config_string(config, "libvirt", "connection_uri"),
+                                         &callbacks, self);
     self->timer = g_timeout_add_seconds(
         (unsigned) read_seconds(config, "guest_monitoring_interval"), on_interval, self);
     (void) on_interval(self); /* G_SOURCE_CONTINUE is for the timer's sake */
@@ -552,6 +656,7 @@ check_guest(MskGuestAgents *agents, const MskActiveGuest *guest, int timeout_s)
         msk_check_say("%s (%s): its agent answers.", guest->name, guest->uuid);
         break;
     case MSK_AGENT_SILENT:
+    case MSK_AGENT_NOT_RUNNING:
         msk_check_say("%s (%s): its agent does not answer: %s. Would be reported if it stays so, "
                       "and has answered before.",
                       guest->name, guest->uuid, reason);
@@ -597,6 +702,8 @@ const MskMonitorKind msk_guest_monitor = {
     .start = start,
     .releases = true,
     .still_down = still_down,
+    .close = close_watch,
+    .is_closed = is_closed,
     .free = free_watch,
     .check = check,
 };

@@ -8,6 +8,9 @@
  * A guest that has never answered since its start has no agent, and is not reported. One outage
  * makes one report. Who has answered is remembered over a restart, in the format of life_memory.h.
  *
+ * A guest that reboots or stops its agent gets a grace period, in which missing answers do not
+ * count. Each reboot begins a new one, since updates can take several reboots.
+ *
  * Agents that do not answer hold a request to libvirt for seconds. So guests that answered last
  * time and those that did not are asked over two connections, a few at a time each: one that hangs
  * delays no other, and libvirtd keeps threads for the rest of the cloud.
