@@ -278,11 +278,17 @@ read_clock(MskNovaLink *self, const MskHttpAnswer *answer)
     }
 }
 
+MskKeystoneToken *
+msk_nova_link_token(MskNovaLink *self, GError **error)
+{
+    return msk_keystone_session_token(self->session, g_get_monotonic_time() + self->timeout_us,
+                                      error);
+}
+
 char *
 msk_nova_link_user(MskNovaLink *self)
 {
-    g_autoptr(MskKeystoneToken) token =
-        msk_keystone_session_token(self->session, g_get_monotonic_time() + self->timeout_us, NULL);
+    g_autoptr(MskKeystoneToken) token = msk_nova_link_token(self, NULL);
 
     return token != NULL ? g_strdup(token->user.id) : NULL;
 }

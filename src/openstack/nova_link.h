@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "compute/compute.h"
 #include "net/http_client.h"
+#include "openstack/keystone_token.h"
 
 typedef struct MskNovaLink MskNovaLink;
 
@@ -46,6 +47,10 @@ bool msk_nova_link_minor(MskNovaLink *self, MskComputeCall *call, unsigned *ret,
 /** msk_nova_link_clock: @ret_ahead_us: (out) how far Nova's clock is ahead of this machine's, to a
  *  second. Returns: whether an answer has told; behind uwsgi none does. */
 bool msk_nova_link_clock(MskNovaLink *self, int64_t *ret_ahead_us);
+
+/** msk_nova_link_token: Blocks when there is none yet. Returns: (transfer full) (nullable) the
+ * token that the requests are made with. */
+MskKeystoneToken *msk_nova_link_token(MskNovaLink *self, GError **error);
 
 /** msk_nova_link_user: Blocks when there is no token yet. Returns: (transfer full) (nullable) the
  * id of the user that the requests are made as. */

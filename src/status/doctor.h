@@ -6,6 +6,7 @@
  *
  *   read: database, broker, Keystone, Nova, cluster    side by side, each on a thread
  *     └─▶ if Nova answers: its servers, Placement      side by side; long in a large cloud
+ *            └──▶ the engine's permissions in Nova
  *     └─▶ facts ─▶ compare: names, protection, disks, room
  *            └──▶ ask: fence devices, libvirt daemons  side by side again
  *
@@ -57,6 +58,7 @@ typedef struct {
     GPtrArray *servers;     /* MskServer, of all hosts */
     GPtrArray *hypervisors; /* MskHypervisor */
     MskClusterState *cluster;
+    bool nova_answers; /* even if only to refuse the list of services */
 } MskDoctorFacts;
 
 typedef struct {
@@ -92,6 +94,7 @@ void msk_doctor_broker(MskDoctorCheck *self);
 void msk_doctor_keystone(MskDoctorCheck *self);
 void msk_doctor_nova(MskDoctorCheck *self);
 void msk_doctor_servers(MskDoctorCheck *self);
+void msk_doctor_permissions(MskDoctorCheck *self);
 void msk_doctor_placement(MskDoctorCheck *self);
 void msk_doctor_cluster(MskDoctorCheck *self);
 void msk_doctor_cluster_fencing(MskDoctorCheck *self);

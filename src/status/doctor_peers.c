@@ -22,6 +22,7 @@
 #include <jansson.h>
 #include <string.h>
 
+#define FORBIDDEN       403
 #define GATEWAY_TIMEOUT 504
 #define MAX_PAGES       1000
 #define FENCE_SPARE_S   2u /* an agent is stopped so long before the check's time is over */
@@ -178,13 +179,12 @@ get(MskNovaLink *nova, MskComputeCall *call, const char *what, const char *path,
 }
 
 static GPtrArray *
-read_services(MskNovaLink *nova, GError **error)
+read_services(MskNovaLink *nova, MskComputeCall *call, GError **error)
 {
     g_auto(MskHttpAnswer) answer = {0};
-    MskComputeCall call = {0};
 
-    return get(nova, &call, "list its compute services", "/os-services?binary=nova-compute",
-               &answer, error)
+    return get(nova, call, "list its compute services", "/os-services?binary=nova-compute", &answer,
+               error)
                ? msk_nova_parse_services(answer.body, answer.body_length, error)
                : NULL;
 }
@@ -224,11 +224,13 @@ msk_doctor_nova(MskDoctorCheck *self)
 {
     g_autoptr(GError) error = NULL;
     g_autoptr(MskNovaLink) nova = msk_nova_link_new(self->doctor->config, &error);
+    MskComputeCall call = {0};
 
-    if (nova == NULL || (self->facts.services = read_services(nova, &error)) == NULL) {
+    if (nova == NULL || (self->facts.services = read_services(nova, &call, &error)) == NULL) {
         msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova", NOVA_REMEDY, "%s",
                        error->message);
     }
+    self->facts.nova_answers = self->facts.services != NULL || call.status == FORBIDDEN;
 }
 
 void

@@ -138,6 +138,7 @@ take_facts(MskDoctorFacts *to, const MskDoctorFacts *from)
     TAKE(servers);
     TAKE(hypervisors);
     TAKE(cluster);
+    to->nova_answers = to->nova_answers || from->nova_answers;
 }
 
 static void
@@ -221,13 +222,20 @@ examine(MskDoctor *doctor, GPtrArray *findings)
          .run = msk_doctor_placement,
          .unfinished = "not known: Nova and Placement have not told of all hosts"},
     };
+    static const MskDoctorCheck permissions = {.subject = "permissions",
+                                               .run = msk_doctor_permissions,
+                                               .unfinished =
+                                                   "not checked: Nova has not answered all calls"};
     static const MskDoctorCheck libvirt = {.subject = "libvirt", .run = msk_doctor_libvirt};
     static const MskDoctorCheck fencing = {.subject = "fencing", .run = msk_doctor_fencing};
     bool all_ended =
         run_checks(doctor, first, G_N_ELEMENTS(first) - (doctor->is_cloud ? 0 : 1), findings);
 
-    if (doctor->facts.services != NULL) { /* Nova answers */
+    if (doctor->facts.services != NULL) {
         all_ended = run_checks(doctor, lists, G_N_ELEMENTS(lists), findings) && all_ended;
+    }
+    if (doctor->facts.nova_answers) {
+        all_ended = run_checks(doctor, &permissions, 1, findings) && all_ended;
     }
     if (!doctor->is_cloud) { /* it needs the hosts' names */
         all_ended = run_checks(doctor, &libvirt, 1, findings) && all_ended;

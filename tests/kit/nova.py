@@ -16,6 +16,7 @@ import pathlib
 import socket
 import urllib.error
 import urllib.request
+from collections.abc import Iterator
 
 from kit.daemon import Daemon, answers_http, answers_tcp, run, uwsgi
 from kit.host import KitError, wait_until
@@ -101,13 +102,22 @@ class Nova:
         self.call("POST", "/flavors", {"flavor": {
             "name": "tiny", "ram": 64, "vcpus": 1, "disk": 1, "id": FLAVOR_ID}}, ok=(409,))
 
-    @contextlib.contextmanager
     def api_with_short_pages(self, limit):
         """One more nova-api, whose lists have pages of `limit` entries; gives its region."""
+        return self._further_api(f"pages-of-{limit}", {"api": {"max_limit": limit}})
+
+    def api_with_policy(self, name: str,
+                        rules: dict[str, str]) -> contextlib.AbstractContextManager[str]:
+        """One more nova-api, with these rules in its policy file; gives its region."""
+        policy = self.dir / f"{name}.yaml"
+        policy.write_text(json.dumps(rules))
+        return self._further_api(name, {"oslo_policy": {"policy_file": policy}})
+
+    @contextlib.contextmanager
+    def _further_api(self, region: str, options: dict[str, dict[str, object]]) -> Iterator[str]:
         port = free_port()
-        region = f"pages-of-{limit}"
         config = write_config(self.dir / f"{region}.conf", {
-            "DEFAULT": {"osapi_compute_listen_port": port}, "api": {"max_limit": limit}})
+            "DEFAULT": {"osapi_compute_listen_port": port}, **options})
         api = Daemon(f"nova-api-{region}", ["/usr/bin/nova-api", "--config-file", self.config,
                                             "--config-file", config],
                      self.dir, lambda: answers_tcp(port))
