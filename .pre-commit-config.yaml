@@ -5,6 +5,6 @@ repos:
     hooks:
       - id: lint
         name: lint
-        entry: tools/lint/run layers size format scripts text tree docs spelling
+        entry: tools/lint/run --changed style
         language: system
         pass_filenames: false

@@ -4,6 +4,9 @@
 
 A file that was clean is not looked at again until it, a header of ours that it includes, its
 command line or .clang-tidy changes: the keys of clean files are kept in BUILD/lint-tidy.
+
+With --shallow all checks run on all files, but the analyzer gives up earlier in the few functions
+that have a huge number of paths. Those take more than half of the time otherwise.
 """
 
 import concurrent.futures
@@ -18,6 +21,7 @@ QUOTED = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 # GCC's own flags mean nothing to the clang inside clang-tidy.
 NOT_FOR_CLANG = re.compile(r'^-(Wno-)?(W(logical-op|duplicated|clobbered|trampolines|alloc-zero)|'
                            r'fanalyzer|fcondition-coverage)')
+SHALLOW = ['-Xclang', '-analyzer-config', '-Xclang', 'max-nodes=20000']  # the default is 225000
 
 
 def closure(path, folders, seen):
@@ -70,6 +74,7 @@ def check(args):
     commands = {name: rest for name, *rest in common.compile_commands(args.root, args.build)}
     for name in common.changed(args, commands):
         command, folder = commands[name]
+        command = command + SHALLOW if args.shallow else command
         key = key_of(args.root, name, command, folder, base)
         if not os.path.exists(os.path.join(cache, key)):
             todo.append((name, command, folder, key))

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the lint checks share: which files there are, and how findings are told.
 
-A check is a program `check-<name>.py [--root DIR] [--build DIR] [--since COMMIT]`. It prints one
-line a finding, `file:line: what is wrong: what to do`, and exits with 1 when there was one, 0 when
-there was none, 77 (as automake and meson have it) with one line that says why when it cannot run
-here.
+A check is a program `check-<name>.py` with the options of arguments(). It prints one line a
+finding, `file:line: what is wrong: what to do`, and exits with 1 when there was one, 0 when there
+was none, 77 (as automake and meson have it) with one line that says why when it cannot run here.
 """
 
 import argparse
@@ -31,6 +30,8 @@ def arguments(description):
     parser.add_argument('--build', help='its build folder (default: ROOT/build)')
     parser.add_argument('--since', metavar='COMMIT',
                         help='a slow check looks only at files that differ from this commit')
+    parser.add_argument('--shallow', action='store_true',
+                        help="clang-tidy's analyzer follows fewer paths of each function")
     args = parser.parse_args()
     args.root = os.path.realpath(args.root)
     args.build = os.path.realpath(args.build or os.path.join(args.root, 'build'))

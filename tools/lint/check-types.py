@@ -1,0 +1,33 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""mypy finds nothing in the annotated Python code of tools/, bench/, demo/ and deploy/."""
+
+import argparse
+import os
+import subprocess
+from collections.abc import Iterator
+
+import common
+
+SOURCE = ('tools/', 'bench/', 'demo/', 'deploy/')
+# The annotations of the test kit are used, but the kit is not judged: it is test code.
+MYPY = ['mypy', '--scripts-are-modules', '--ignore-missing-imports', '--follow-imports=silent',
+        '--no-error-summary']
+
+
+def check(args: argparse.Namespace) -> Iterator[str]:
+    common.tool('mypy')
+    names = [name for name in common.scripts(args.root, b'python', ('.py',))
+             if name.startswith(SOURCE)]
+    # One run for each folder, since scripts of different folders may have the same name.
+    for folder in sorted({os.path.dirname(name) for name in common.changed(args, names)}):
+        done = subprocess.run(
+            [*MYPY, f'--cache-dir={args.build}/lint-types',
+             *(name for name in names if os.path.dirname(name) == folder)],
+            cwd=args.root, env={**os.environ, 'MYPYPATH': 'tests'}, text=True, check=False,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        if done.returncode != 0:
+            yield from done.stdout.splitlines() or [f'mypy ended with status {done.returncode}']
+
+
+common.run(check, __doc__)
