@@ -7,20 +7,21 @@ SYSCONFDIR ?= /etc
 DESTDIR    ?=
 PYTHON     := /usr/bin/python3
 PACKAGES   := tools/install-packages.sh
-# What cannot be installed so fails the tests that need it, and no others.
+# The stages install these programs. --check comes first, to say at once when conda is missing.
 PROGRAMS   := tools/install-programs.sh
 CHECKS     := $(PYTHON) tools/run-checks.py
-CHECK_SETS := build demo test cloud cluster role packages lint
+CHECK_SETS := build demo test cloud cluster chain role packages lint
 
 .DEFAULT_GOAL := help
-.PHONY: help deps all demo quick check check-unit check-contract check-functional check-cloud check-fuzz \
+.PHONY: help deps all demo quick check check-full check-unit check-contract check-functional \
+        check-functional-full check-cloud check-cloud-full check-chain check-chain-full \
         check-role check-role-full check-cluster check-cluster-full check-packages \
-        check-packages-full check-sanitizers lint bench bench-peer docs dist install clean
+        check-packages-full check-fuzz check-sanitizers lint bench bench-peer docs dist install clean
 
 help: ## list the targets
 	@echo 'masakari-c: make TARGET'
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' Makefile | \
-	    while IFS='|' read -r name text; do printf '  %-18s %s\n' "$$name" "$$text"; done
+	    while IFS='|' read -r name text; do printf '  %-21s %s\n' "$$name" "$$text"; done
 	@echo 'Variables: BUILD, PREFIX, SYSCONFDIR, DESTDIR. Packages that a target needs are'
 	@echo 'installed with apt first (tools/packages.txt); that needs root. Programs that Debian lacks'
 	@echo 'come from conda-forge into $$MSK_PROGRAMS, by default build/programs (tools/programs.txt).'
@@ -43,12 +44,17 @@ quick: ## build, lint what changed, unit tests, simulator, contract tests (about
 	@$(PACKAGES) build test lint
 	@$(CHECKS) quick
 
-check: ## everything below but bench: the line "N passed, N failed, N skipped" ends it (root)
+check: ## what CI runs: every kind of test; ends with "N passed, N failed, N skipped" (root, 30 min)
+	@$(PROGRAMS) --check
 	@$(PACKAGES) $(CHECK_SETS)
-	-@$(PROGRAMS)
 	@$(CHECKS) check
 
-check-unit: ## unit tests, built with GCC (needs no root once built)
+check-full: ## all tests, also the slow variants, and whole suites under each sanitizer (root, hours)
+	@$(PROGRAMS) --check
+	@$(PACKAGES) $(CHECK_SETS) bench
+	@$(CHECKS) full
+
+check-unit: ## unit tests, the simulator and the model, built with GCC (needs no root once built)
 	@$(PACKAGES) build test
 	@$(CHECKS) unit model
 
@@ -56,15 +62,33 @@ check-contract: ## the REST calls recorded from the Python service, against masa
 	@$(PACKAGES) build test
 	@$(CHECKS) contract
 
-check-functional: ## the real programs with real libvirtd, QEMU and faults (root)
+check-functional: ## the real programs with real libvirtd, QEMU and faults, mostly under ASan (root)
+	@$(PROGRAMS) --check grafana
 	@$(PACKAGES) build demo test
-	-@$(PROGRAMS) grafana
-	@$(CHECKS) functional
+	@$(CHECKS) functional functional-plain
+
+check-functional-full: ## the same with the slow variants, all without sanitizers (root)
+	@$(PROGRAMS) --check grafana
+	@$(PACKAGES) build demo test
+	@$(CHECKS) functional-full
 
 check-cloud: ## our services among real MariaDB, RabbitMQ, Keystone, Nova and Python twins (root)
+	@$(PROGRAMS) --check consul kubernetes mysql9
 	@$(PACKAGES) build test cloud
-	-@$(PROGRAMS)
 	@$(CHECKS) cloud
+
+check-cloud-full: ## the same with the slow variants (root)
+	@$(PROGRAMS) --check
+	@$(PACKAGES) build test cloud
+	@$(CHECKS) cloud-full
+
+check-chain: ## crashes of instances and a host with real nova-compute, libvirt and Pacemaker (root)
+	@$(PACKAGES) build demo test cloud cluster chain
+	@$(CHECKS) chain
+
+check-chain-full: ## the same with a crash at every moment of every operation (root)
+	@$(PACKAGES) build demo test cloud cluster chain
+	@$(CHECKS) chain-full
 
 check-role: ## the Ansible role: its checkers, and one deployment on booted systemd hosts (root)
 	@$(PACKAGES) build test role
@@ -82,11 +106,11 @@ check-cluster-full: ## the same with the cases that take longer
 	@$(PACKAGES) build test cluster bench
 	@$(CHECKS) cluster-full
 
-check-packages: ## the Debian packages: main job, take-over, upgrade, purge on clean machines (root)
+check-packages: ## the Debian packages: main job, upgrade, purge on clean machines (root)
 	@$(PACKAGES) build test packages
 	@$(CHECKS) packages
 
-check-packages-full: ## the same on Debian 12 as well, and the RPMs (root)
+check-packages-full: ## the same with a take-over from Python, on Debian 12 too, and the RPMs (root)
 	@$(PACKAGES) build test packages
 	@$(CHECKS) packages-full
 
@@ -94,13 +118,13 @@ check-fuzz: ## replay the fuzz corpora
 	@$(PACKAGES) build test
 	@$(CHECKS) fuzz
 
-check-sanitizers: ## unit and functional tests under ASan+UBSan (clang) and TSan (GCC) (root)
+check-sanitizers: ## whole suites under ASan+UBSan (clang) and TSan (GCC) (root)
 	@$(PACKAGES) build demo test
-	@$(CHECKS) asan tsan
+	@$(CHECKS) asan-full tsan-full
 
-lint: ## layers, format, clang-tidy, cppcheck and the other style checks
+lint: ## layers, format, clang-tidy, cppcheck, mypy and the other style checks, on all files
 	@$(PACKAGES) build lint
-	@$(CHECKS) lint
+	@$(CHECKS) style analysis-full
 
 bench: ## measure start, memory, detection, API rate, and recoveries beside the Python engine (root, about 45 min)
 	@$(PACKAGES) build demo test cloud cluster bench

@@ -98,12 +98,20 @@ def fixture_hosts(cloud):
     forget(cloud.nova, *hosts.guests())
 
 
-@pytest.fixture(scope="module", name="crash", autouse=True)
+@pytest.fixture(scope="module", name="crash")
 def fixture_crash(cloud, hosts):
     """The recovery of fifty guests, which has begun: a future that ends with it."""
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         # It has a database of its own, and gets no hints that are meant for the other engines.
         yield pool.submit(recover_while_engines_die, cloud, hosts)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def begin_the_crash_early(request):
+    """That recovery runs beside the first case, if its own case is selected."""
+    if any(case.path == request.path and "crash" in case.fixturenames
+           for case in request.session.items):
+        request.getfixturevalue("crash")
 
 
 @pytest.fixture(scope="module", name="site")
@@ -180,6 +188,7 @@ def recover_while_engines_die(cloud, hosts):
         return said, site.states(report)
 
 
+@pytest.mark.full
 def test_fifty_guests_are_evacuated_once_by_engines_that_are_killed(cloud, hosts, crash):
     said, moves = crash.result()
     print("\n".join(said))

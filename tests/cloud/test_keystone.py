@@ -315,6 +315,7 @@ def with_expiration(keystone, seconds):
     keystone.start()
 
 
+@pytest.mark.full
 def test_an_expired_token_and_the_service_that_vouches_for_it(keystone, services):
     services.options["keystone_authtoken"]["service_token_roles_required"] = "true"
     services.options["keystone_authtoken"]["token_cache_time"] = 300
@@ -337,6 +338,7 @@ def test_an_expired_token_and_the_service_that_vouches_for_it(keystone, services
     assert status(services, good, X_Service_Token="forged") == 401
 
 
+@pytest.mark.full
 def test_our_own_token_ends_and_is_renewed(keystone, services):
     with_expiration(keystone, 6)
     try:
@@ -455,6 +457,7 @@ def vm_report(instance):
             "vir_domain_event": "STOPPED_FAILED"}}}
 
 
+@pytest.mark.full
 def test_restarts_and_a_hang_under_load(keystone, services):
     services.options["keystone_authtoken"].update(token_cache_time=0,
                                                   http_connect_timeout=GIVE_UP_S)

@@ -19,8 +19,9 @@ STORE_TESTS = ["db", "list_query", "segment_rows", "host_rows", "notification_ro
 # MySQL has no clusters of Galera, whose nodes a connection could wait for.
 NOT_OF_MYSQL = "/store/a_connection_waits_for_other_nodes_where_that_is_wanted"
 # Each beside the others.
-SERVERS = [pytest.param(name, marks=pytest.mark.xdist_group(name))
-           for name in ("mariadb", "mysql9", "mysql8")]
+SERVERS = [pytest.param("mariadb", marks=pytest.mark.xdist_group("mariadb")),
+           pytest.param("mysql9", marks=pytest.mark.xdist_group("mysql9")),
+           pytest.param("mysql8", marks=[pytest.mark.xdist_group("mysql8"), pytest.mark.full])]
 # What `db sync` adds to those of an early revision of the Python service.
 OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, masakari_c_lock,"
               " masakari_c_moves, masakari_c_reserved_hosts, masakari_c_guests,"
@@ -49,7 +50,9 @@ def _services(server, database):
         yield made
 
 
-@pytest.mark.parametrize("server", SERVERS[:2], indirect=True, scope="module")
+@pytest.mark.parametrize("server", [
+    SERVERS[0], pytest.param("mysql9", marks=[*SERVERS[1].marks, pytest.mark.full]),
+], indirect=True, scope="module")
 @pytest.mark.parametrize("name", STORE_TESTS)
 def test_the_store_s_unit_tests_hold(server, name):
     url = f"mysql://root@localhost/{{}}?unix_socket={server.socket}"

@@ -70,8 +70,9 @@ def take_over(cloud, ours):
     assert after == before
 
 
-@pytest.mark.parametrize("api_kind", ["python", "ours"])
-@pytest.mark.parametrize("engine_kind", ["python", "ours"])
+@pytest.mark.parametrize(("engine_kind", "api_kind"), [
+    pytest.param("python", "python", marks=pytest.mark.full), ("python", "ours"),
+    ("ours", "python"), pytest.param("ours", "ours", marks=pytest.mark.full)])
 def test_a_failed_guest_is_recovered(cloud, pair_db, guest, api_kind, engine_kind):
     ours, twin = pair_db
     if "ours" in (api_kind, engine_kind):

@@ -509,6 +509,7 @@ def check_bus(broker, services):
         transport.cleanup()
 
 
+@pytest.mark.full
 def test_nothing_is_lost_or_doubled_while_brokers_fail(brokers, services):
     """Of two brokers one hangs and the other one dies, they change their parts, and there is none
     between: reports are taken and recovered all the time, each once, where there is a broker the

@@ -31,12 +31,14 @@ def fixture_back(request):
 
 # Where an order has had its effect and nobody knows, which is what the database has to tell.
 @pytest.mark.parametrize(("kind", "label"), [
-    ("host", "evacuate"), ("instance", "os-stop"), ("process", "service")])
+    ("host", "evacuate"), pytest.param("instance", "os-stop", marks=pytest.mark.full),
+    pytest.param("process", "service", marks=pytest.mark.full)])
 def test_the_other_engine_finishes_what_one_left_half_done(old, database, back, kind, label):
     with ModelNova() as nova, Upgrade(nova, old, back, database) as site:
         upgrade.check_half_done(site, kind, label, "hang_after")
 
 
+@pytest.mark.full
 def test_engines_of_both_releases_share_the_work(old, database, back):
     dead = [f"cmp{number}" for number in range(1, 6)]
     with ModelNova((*dead, "alive"), evacuation_s=2, spread_s=2) as nova, \

@@ -64,6 +64,7 @@ def test_somebody_confirms_that_a_host_is_off():
         it.wait_reports("h3 STOPPED UNKNOWN", "h3 STOPPED NORMAL fenced")
 
 
+@pytest.mark.full
 def test_an_api_of_the_python_service():
     """It refuses the field 'fenced' with 400, and takes the report without it."""
     with HostMonitoring() as it:
@@ -85,6 +86,7 @@ def test_the_monitor_that_reports_dies():
         stays(it, "h3 STOPPED NORMAL fenced")
 
 
+@pytest.mark.full
 def test_the_monitor_that_reports_dies_while_the_host_is_fenced():
     """Fencing is slow: nothing is reported until it has succeeded, and then by the next monitor."""
     with HostMonitoring(options={"stonith_wait": 120}) as it:
@@ -181,6 +183,7 @@ def test_the_monitor_that_asks_for_fencing_dies():
         wait_until(lambda: f"{idle} STOPPED NORMAL fenced" in it.reports(), 120, "the fencing")
 
 
+@pytest.mark.full
 def test_dead_before_the_monitors_start():
     with HostMonitoring() as it:
         it.cluster.crash("h3")
@@ -231,8 +234,9 @@ def test_shut_down_in_good_order(is_on):
         assert it.posts()[0]["t"] - began > 15
 
 
-@pytest.mark.parametrize("pacemaker", [True, False])
-@pytest.mark.parametrize("trusts", [True, False])
+@pytest.mark.parametrize(("trusts", "pacemaker"), [
+    pytest.param(True, True, marks=pytest.mark.full), (True, False),
+    (False, True), pytest.param(False, False, marks=pytest.mark.full)])
 def test_without_fencing(pacemaker, trusts):
     """disable_ipmi_check decides what is reported; also where Corosync is alone."""
     with HostMonitoring(pacemaker=pacemaker, fencing=False,

@@ -43,7 +43,10 @@ BETTER = [
 ]
 
 
-@pytest.fixture(scope="module", name="answers", params=["sqlite", "mariadb"])
+# The cases of one database share a worker, so that the requests are sent once.
+@pytest.fixture(scope="module", name="answers", params=[
+    pytest.param(kind, marks=pytest.mark.xdist_group(f"mutations-{kind}"))
+    for kind in ("sqlite", "mariadb")])
 def fixture_answers(request):
     """{name: (status, text as it is kept, or None)} of ours, on each kind of database."""
     with contextlib.ExitStack() as stack:

@@ -80,6 +80,7 @@ def test_a_database_without_tables_is_not_served():
         assert "db sync" in tail(log.log)
 
 
+@pytest.mark.threads
 def test_an_accepted_notification_wakes_every_engine(services):
     bus = services.dir / "state" / "bus"
     services.api()
@@ -239,6 +240,7 @@ def test_a_second_api_of_the_same_database_sees_the_same(services):
             process.kill()
 
 
+@pytest.mark.threads
 def test_it_runs_on_after_sighup_and_ends_well_with_sigterm(services):
     process = services.api()
     process.signal(signal.SIGHUP)

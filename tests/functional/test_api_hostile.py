@@ -376,6 +376,7 @@ def on_one_cpu(pid):
         os.sched_setaffinity(0, before)
 
 
+@pytest.mark.threads
 def test_a_burst_is_answered():
     with running_api(wsgi__request_timeout=600) as (services, process), on_one_cpu(process.pid):
         connections = [http.client.HTTPConnection("127.0.0.1", services.port, timeout=300)
@@ -519,6 +520,7 @@ def test_a_full_disk_is_answered_503_and_waited_out():
             assert len(services.rest.notifications()) == number
 
 
+@pytest.mark.threads
 def test_every_answer_is_complete_when_sigterm_comes_under_load():
     with running_api(DEFAULT__masakari_api_workers=2) as (services, process):
         for number in range(20):
@@ -551,6 +553,7 @@ def test_every_answer_is_complete_when_sigterm_comes_under_load():
                 each.result()
 
 
+@pytest.mark.threads
 def test_sigterm_finishes_what_waits_for_the_database():
     with running_api(database__sqlite_busy_timeout=60) as (services, process):
         services.rest.segment_with_host("h1")

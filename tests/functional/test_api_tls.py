@@ -146,6 +146,7 @@ def test_a_client_has_to_show_a_certificate_of_the_authority(tls):
     connection.close()
 
 
+@pytest.mark.threads
 def test_a_changed_certificate_is_taken_and_connections_go_on(tls):
     process = tls.api()
     before = connect(tls)

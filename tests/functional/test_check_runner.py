@@ -176,8 +176,13 @@ def test_a_stage_that_cannot_run_is_a_failure(run):
     assert (passed, lines[-1]) == (False, "1 passed, 4 failed, 0 skipped")
 
 
-def test_each_stage_is_in_a_group():
-    assert {name for names in GROUPS.values() for name in names} <= set(STAGES)
+def test_no_stage_is_forgotten():
+    assert {name for names in GROUPS.values() for name in names} == set(STAGES)
+
+
+def test_check_full_has_each_stage_of_check_or_its_full_variant():
+    for name in GROUPS["check"]:
+        assert {name, f"{name.removesuffix('-plain')}-full"} & set(GROUPS["full"]), name
 
 
 def test_lint_of_what_changed(tmp_path):

@@ -69,6 +69,30 @@ def test_a_server_that_cannot_be_installed(tmp_path, monkeypatch):
         programs.find("consul", "consul")
 
 
+@pytest.mark.parametrize("target", ["check", "check-full", "check-cloud", "check-functional"])
+def test_without_conda_make_says_so_before_anything_else(tmp_path, target):
+    for name in ("cat", "dirname", "make", "sed"):
+        (tmp_path / name).symlink_to(shutil.which(name))
+    result = subprocess.run(["make", target, "PACKAGES=echo packages", "CHECKS=echo stages"],
+                            env={"PATH": str(tmp_path), "MSK_PROGRAMS": str(tmp_path)}, cwd=ROOT,
+                            text=True, capture_output=True, check=False)
+    assert (result.returncode, result.stdout) == (2, "")
+    assert "programs from conda-forge that are not installed: " in result.stderr
+    assert "https://conda-forge.org/download/" in result.stderr
+
+
+def test_programs_that_are_installed_need_no_conda(tmp_path):
+    for name in ("cat", "dirname", "sed"):
+        (tmp_path / name).symlink_to(shutil.which(name))
+    lines = (ROOT / "tools/programs.txt").read_text(encoding="ascii").splitlines()
+    for name, packages in (line.split(maxsplit=1) for line in lines if not line.startswith("#")):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "installed").write_text(f"{packages}\n", encoding="ascii")
+    subprocess.run(["tools/install-programs.sh", "--check"], cwd=ROOT, check=True,
+                   env={"PATH": str(tmp_path), "MSK_PROGRAMS": str(tmp_path)})
+
+
+@pytest.mark.full  # the role's tests build and install with the same target
 @pytest.mark.timeout(1800)  # it builds all programs, while other tests run
 def test_install_puts_programs_and_samples_in_place(tmp_path):
     env = {name: value for name, value in os.environ.items() if not name.startswith("MAKE")}

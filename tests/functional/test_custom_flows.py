@@ -142,6 +142,7 @@ HOST = ("pre: ['exec:before', 'disable_compute_service_task', 'exec:disabled'],"
 KEEP = "cat >$here/$(basename $0)\necho 50% busy"
 
 
+@pytest.mark.threads
 def test_programs_of_a_hosts_flow():
     names = ("before", "disabled", "listed", "after")
     with site_with({"host_auto_failure_recovery_tasks": HOST}, dict.fromkeys(names, KEEP)) as site:

@@ -141,7 +141,9 @@ def broken_build(directory, broken):
     return directory
 
 
-@pytest.mark.parametrize("broken", ["masakari-manage", "masakari-engine", "masakari-hostmonitor"])
+@pytest.mark.parametrize("broken", [
+    "masakari-manage", pytest.param("masakari-engine", marks=pytest.mark.full),
+    pytest.param("masakari-hostmonitor", marks=pytest.mark.full)])
 def test_a_failure_is_loud_and_leaves_nothing(tmp_path, nothing_left, broken):
     process = demo(broken_build(tmp_path / "build", broken))
     output, _ = process.communicate(timeout=600)
@@ -151,7 +153,9 @@ def test_a_failure_is_loud_and_leaves_nothing(tmp_path, nothing_left, broken):
     assert str(tmp_path / "build/demo/logs") in output
 
 
-@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGINT, signal.SIGTERM])
+@pytest.mark.parametrize("number", [
+    signal.SIGKILL, pytest.param(signal.SIGINT, marks=pytest.mark.full),
+    pytest.param(signal.SIGTERM, marks=pytest.mark.full)])
 def test_a_demo_cut_short_leaves_nothing(nothing_left, number):
     process = demo()
     for line in process.stdout:

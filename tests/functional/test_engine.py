@@ -124,6 +124,7 @@ def story(notification):
             for task in notification["recovery_workflow_details"]]
 
 
+@pytest.mark.threads
 def test_a_killed_guest_is_started_again(calm):
     uuid = calm.guest("killed")
     calm.host.kill_guest("killed")
@@ -362,6 +363,7 @@ def test_libvirtd_hangs_for_a_while(site):
     site.libvirtd.signal(signal.SIGCONT)
 
 
+@pytest.mark.full
 def test_the_engine_is_killed_at_any_moment(site):
     site.api()
     uuid = site.guest("fw")
@@ -381,6 +383,7 @@ def test_the_engine_is_killed_at_any_moment(site):
         assert "has not renewed its lease" not in engine.log.read_text(encoding="utf-8"), turn
 
 
+@pytest.mark.full
 def test_the_engine_is_killed_while_it_restarts_an_impaired_guest(site):
     site.api()
     uuid = site.guest("fw")
@@ -444,6 +447,7 @@ def test_a_death_while_libvirt_is_stalled(site):
     assert site.n_starts("fw") == 2
 
 
+@pytest.mark.threads
 def test_a_stopping_engine_hands_its_work_on(site):
     site.api()
     first = site.engine()

@@ -20,6 +20,7 @@ def check_rescued(nova, guests, states=None):
         assert nova.evacuations(guest) == ["done"], server
 
 
+@pytest.mark.threads
 @pytest.mark.parametrize(("method", "reserved"), [
     ("auto", ()), ("reserved_host", ("cmp3",)), ("auto_priority", ("cmp3",)),
     ("rh_priority", ("cmp3",))])
@@ -61,6 +62,7 @@ def test_each_vm_costs_five_calls_at_most(count, evacuation_s, spread_s, answer_
         assert nova.most_at_once["evacuate"] <= 3
 
 
+@pytest.mark.threads
 def test_hosts_that_fail_together_share_what_is_asked():
     dead = [f"cmp{number}" for number in range(1, 9)]
     with ModelNova(hosts=(*dead, "alive"), evacuation_s=2.0, spread_s=2.0) as nova, \
@@ -238,6 +240,7 @@ def test_a_nova_that_fails_is_told_before_a_host_does():
         site.engine().wait_log("Without Nova no host and no instance can be recovered")
 
 
+@pytest.mark.threads
 def test_listeners_hear_of_the_hosts_that_a_recovery_changes():
     """As from the Python engine: the failed host is on maintenance, the reserved one is in
     use; and of hosts whose process died."""

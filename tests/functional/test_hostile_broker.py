@@ -7,6 +7,8 @@ import struct
 import threading
 import zlib
 
+import pytest
+
 from kit.host import wait_until
 from kit.services import Services
 
@@ -210,6 +212,7 @@ def test_messages_with_an_empty_header_are_not_compressed():
     broker.close()
 
 
+@pytest.mark.threads
 def test_a_refused_message_is_sent_again():
     """A cast of the API that the broker has, or cannot take, or answers to in a way that means
     nothing; other connections follow until one takes it."""

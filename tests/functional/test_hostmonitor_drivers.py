@@ -203,6 +203,7 @@ def node(name, ready, version):
                                       {"type": "Ready", "status": ready}]}}
 
 
+@pytest.mark.threads
 def test_kubernetes_watches_its_nodes(it, tmp_path):
     """The interval is long: only the watch can be this quick."""
     authority = pki.Authority(tmp_path)

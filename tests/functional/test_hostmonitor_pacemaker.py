@@ -177,6 +177,7 @@ def test_a_clock_that_jumps(it, step):
     assert it.posts()[0]["body"]["notification"]["payload"]["fenced"]
 
 
+@pytest.mark.threads
 def test_a_fence_device_that_hangs_delays_no_other(it):
     """Those of a rack without power do not answer."""
     it.pacemaker.tell("cib.xml", "<configuration><resources>" + "".join(

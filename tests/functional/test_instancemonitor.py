@@ -235,6 +235,7 @@ def test_a_report_that_the_disk_refuses_is_not_forgotten(it, host):
 
 # -- libvirtd away -------------------------------------------------------------------------------
 
+@pytest.mark.threads
 def test_libvirtd_restarted_between_deaths(it, host):
     host.kill_guest("vm")
     it.wait_posts(1)
@@ -503,7 +504,8 @@ def test_a_conflict_is_not_posted_anew_once_it_runs(it, host):
     assert not it.spooled()
 
 
-@pytest.mark.parametrize("delay_ms", [0, 2, 4, 6, 10, 30])
+@pytest.mark.parametrize("delay_ms", [
+    0, 6, *(pytest.param(delay, marks=pytest.mark.full) for delay in (2, 4, 10, 30))])
 def test_the_monitor_is_killed_around_a_death(it, host, delay_ms):
     """kill -9 at each moment of the way: the death is reported, by this run or by the next."""
     host.kill_guest("vm")

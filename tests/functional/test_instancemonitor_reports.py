@@ -124,6 +124,7 @@ def test_reports_of_one_instance_keep_their_order(it):
     assert len(accepted) == 5 and accepted == sorted(accepted)
 
 
+@pytest.mark.threads
 def test_a_slow_instance_does_not_hold_up_others(it):
     put_report(it, 1)
     for number in range(2, 5):
@@ -184,6 +185,7 @@ def test_killed_again_and_again(it):
     assert accepted == {other(number) for number in numbers}
 
 
+@pytest.mark.threads
 def test_sigterm_finishes_what_is_on_its_way(it):
     it.start_api()
     it.start_monitor()

@@ -49,7 +49,7 @@ def answers(it, *guests):
         it.wait_log(f"the agent of {guest.name} ({guest.uuid}) answers")
 
 
-@pytest.mark.parametrize("mode", ["hang", "half"])
+@pytest.mark.parametrize("mode", ["hang", pytest.param("half", marks=pytest.mark.full)])
 def test_a_guest_that_hangs_is_reported_once(it, site, mode):
     one, two = site[1]
     answers(it, one, two)
@@ -75,7 +75,8 @@ def test_it_answers_again_and_hangs_again(it, site):
     it.wait_posts(2)
 
 
-@pytest.mark.parametrize("meanwhile", ["answers", "restarted"])
+@pytest.mark.parametrize("meanwhile", [
+    "answers", pytest.param("restarted", marks=pytest.mark.full)])
 def test_reports_that_wait_for_the_api_when_the_monitor_is_restarted(it, site, meanwhile):
     """That of the guest that still hangs is delivered, that of the other one is not."""
     one, two = site[1]

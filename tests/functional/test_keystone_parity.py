@@ -100,6 +100,7 @@ def asked_by_ours(services, keystone):
     return keystone.asked[-1]
 
 
+@pytest.mark.full
 def test_what_is_asked_for_a_token(keystone, services):
     chance = random.Random(20261129)
     wrong, refused = [], 0

@@ -88,7 +88,9 @@ def test_another_report_has_the_proof():
         assert site.n_starts("guest") == 1
 
 
-@pytest.mark.parametrize("word", ["off of host", "Instances to be evacuated", "runs on host"])
+@pytest.mark.parametrize("word", [
+    pytest.param("off of host", marks=pytest.mark.full),
+    pytest.param("Instances to be evacuated", marks=pytest.mark.full), "runs on host"])
 def test_another_engine_finishes_what_one_left(site, word):
     first = site.engine()
     names = [f"guest{number}" for number in range(4)]
@@ -139,6 +141,7 @@ def test_a_host_that_boots_again_starts_nothing_that_lives_elsewhere(site):
     wait_until(lambda: site.where("shared") == {new_home: "running"}, 60, "one home", 0.1)
 
 
+@pytest.mark.threads
 def test_two_hosts_die_together(site):
     site.services.options["host_failure"] = ANY_NUMBER
     site.engine()
@@ -170,7 +173,8 @@ def test_a_host_is_taken_back_into_service(site):
 
 
 @pytest.mark.parametrize(("method", "away", "target"), [
-    ("auto", (), "h2"), ("reserved_host", (), "h3"), ("auto_priority", ("h2",), "h3"),
+    pytest.param("auto", (), "h2", marks=pytest.mark.full), ("reserved_host", (), "h3"),
+    pytest.param("auto_priority", ("h2",), "h3", marks=pytest.mark.full),
     ("rh_priority", ("h3",), "h2")])
 def test_the_segment_says_where_guests_go(site, method, away, target):
     """h3 is reserved, and listeners hear when it is taken."""

@@ -118,6 +118,7 @@ def test_figures_of_the_process(it, program):
     assert [name for name in found if name[0] == "masakari_build_info"]
 
 
+@pytest.mark.threads
 def test_the_api_counts_its_requests(it):
     key = ("masakari_api_requests_total", ("code", "404"), ("method", "GET"))
     took = ("masakari_api_request_seconds_count", ("method", "GET"))

@@ -265,6 +265,7 @@ PIECES = [
     "a", "b c", " ", "\u00e9", "\u00a0", "."]
 
 
+@pytest.mark.full
 def test_random_files(tmp_path):
     """Whatever is made of these pieces is read, or refused, by both."""
     seed = int(os.environ.get("MSK_SEED", "20261123"))

@@ -185,6 +185,7 @@ def test_extensions_that_are_not_to_be_found(services):
     assert rest.call("GET", "/extensions/segments", headers={"X-Roles": "reader"})[0] == 200
 
 
+@pytest.mark.threads
 def test_files_are_read_again(services):
     rule = "segments:index"
     name = "os_masakari_api:" + rule

@@ -198,6 +198,7 @@ def generated(seed, n_files, n_questions):
             for _ in range(n_files)]
 
 
+@pytest.mark.full
 def test_generated_rules(tmp_path):
     cases = generated(20261123, 400, 25)
     n_allowed = 0
@@ -231,6 +232,7 @@ def mutated(maker):
     return " ".join(words)
 
 
+@pytest.mark.full
 def test_rules_that_cannot_be_read(tmp_path):
     """The library logs and refuses, or keeps something that is no check and fails later; here
     the file is refused. Whatever it reads is read here, too."""

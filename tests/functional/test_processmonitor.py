@@ -202,6 +202,7 @@ def test_a_process_that_is_found_after_another_with_its_name(place):
         wait_until(lambda: place.runs("restart"), 60, "the restart")
 
 
+@pytest.mark.threads
 def test_a_command_that_hangs_delays_no_other(place):
     other = place.dir / "bin" / f"other-{place.name}"  # in whose command line the victim's is not
     shutil.copy("/usr/bin/sleep", other)

@@ -95,7 +95,7 @@ def built_packages(request, source):
             cp {source} {name.replace("-c-", "-c_")}.orig.tar.xz
             tar -xf {source}; cd {name}
             deploy/packages/prepare debian
-            export PATH=/usr/lib/ccache:$PATH CCACHE_DIR=/ccache
+            export PATH=/usr/lib/ccache:$PATH CCACHE_DIR=/ccache CCACHE_DEPEND=1
             DEB_BUILD_OPTIONS='nocheck noautodbgsym' dpkg-buildpackage -us -uc
             lintian --allow-root --fail-on error,warning --tag-display-limit 0 ../*.changes
             cp ../*.deb /packages
@@ -201,6 +201,7 @@ mariadb masakari -Ne 'SELECT uuid, name FROM failover_segments'
 RULES = "cat /etc/logrotate.d/masakari* /etc/sudoers.d/masakari*"
 
 
+@pytest.mark.full
 def test_it_takes_the_place_of_debians_python_packages_and_gives_it_back(debs):
     release, packages = debs
     image, python = with_python(release)

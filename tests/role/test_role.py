@@ -99,11 +99,13 @@ def test_the_canary_comes_after_all_hosts(deployed):
     assert "Say what is not" not in tasks[:-1]
 
 
+@pytest.mark.full
 def test_a_second_run_changes_nothing(deployed):
     play = deployed.play()
     assert set(play.changed.values()) == {0}, play.changes()
 
 
+@pytest.mark.full
 def test_what_changes_restarts_who_reads_it(deployed):
     control, compute = deployed.control, deployed.site["compute1"]
     before = {**active(control, *CONTROL), **active(compute, *MONITORS)}

@@ -138,21 +138,14 @@ class Stage:
         if status != 0:
             raise StageError(f"'{' '.join(map(str, argv[:3]))}' ended with status {status}")
 
-    def configure(self, directory: str, options: Arguments = (),
-                  env: Environment = None) -> pathlib.Path:
-        """Sets up a build directory unless that is done, and returns its path."""
+    def build(self, directory: str, options: Arguments = (), env: Environment = None,
+              targets: Arguments = ()) -> pathlib.Path:
+        """Builds in a directory and returns its path. A stage that wants the same one waits."""
         path = self.root / directory
         with self._run.build_locks[directory]:
             if not (path / "build.ninja").exists():
                 self.must(["meson", "setup", path, *options], env)
-        return path
-
-    def build(self, directory: str, options: Arguments = (),
-              env: Environment = None) -> pathlib.Path:
-        """Builds in a directory and returns its path. A stage that wants the same one waits."""
-        path = self.configure(directory, options, env)
-        with self._run.build_locks[directory]:
-            self.must(["ninja", "-C", path], env)
+            self.must(["ninja", "-C", path, *targets], env)
         return path
 
     def _check_outcome(self, program: str, status: int, total_before: int) -> None:

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The stages, and which of them `make quick`, `make check` and `make check-full` run.
 
-A stage whose name ends in -full also runs the cases that are marked `full`.
+A stage whose name ends in -full adds the slow variants, such as the cases that are marked `full`.
 """
 import pathlib
+import re
 
 from checks.schedule import Plan
 from checks.stage import Stage
@@ -21,6 +22,9 @@ SANITIZER_ENV = {
 LOWEST_PRIORITY = ["sh", "-c", '(echo 19 >/proc/self/autogroup) 2>/dev/null; exec nice -n 19 "$@"',
                    "nicely"]
 NOT_FULL = ["-m", "not full"]
+STARTS_THREADS = re.compile(r"g_thread_new|msk_task_start|msk_worker_new|msk_http_server_")
+# Without optimization they compile faster, and no memory access is removed before it is checked.
+SANITIZER_OPTIONS = ["-Doptimization=0", "-Dc_args=-g1"]
 
 
 def build_plain(stage: Stage) -> pathlib.Path:
@@ -30,13 +34,18 @@ def build_plain(stage: Stage) -> pathlib.Path:
 
 def build_asan(stage: Stage) -> pathlib.Path:
     """The build by clang: its warnings are errors too, and its UBSan sees more than GCC's."""
-    return stage.build("build-asan", ["-Db_sanitize=address,undefined", "-Db_lundef=false",
-                                      "-Dc_args=-g1"], {"CC": "clang"})
+    return stage.build("build-asan", [*SANITIZER_OPTIONS, "-Db_sanitize=address,undefined",
+                                      "-Db_lundef=false"], {"CC": "clang"})
 
 
-def build_tsan(stage: Stage) -> pathlib.Path:
-    """The build for ThreadSanitizer, by GCC."""
-    return stage.build("build-tsan", ["-Db_sanitize=thread", "-Dc_args=-g1"])
+def build_tsan(stage: Stage, *targets: str) -> pathlib.Path:
+    """The build for ThreadSanitizer, by GCC: the given targets, or all."""
+    return stage.build("build-tsan", [*SANITIZER_OPTIONS, "-Db_sanitize=thread"], targets=targets)
+
+
+def install_programs(stage: Stage, *names: str) -> None:
+    """A program that cannot be installed fails the tests that need it, and no others."""
+    stage.run(["tools/install-programs.sh", *names])
 
 
 def lint_changed(stage: Stage) -> None:
@@ -44,11 +53,26 @@ def lint_changed(stage: Stage) -> None:
     stage.lint(["--build", build_plain(stage), "--changed"])
 
 
-def lint(stage: Stage) -> None:
-    """style, layers, static analysis"""
+def style(stage: Stage) -> None:
+    """the lint checks that need no build: format, layers, spelling, scripts, types, links"""
+    stage.lint(["style"])
+
+
+def analyze(stage: Stage, *options: str) -> None:
+    """Runs the self-test of all lint checks, and then the slow checks."""
     build = build_plain(stage)
     stage.meson(build, ["--suite", "lint"])
-    stage.lint(["--build", build], LOWEST_PRIORITY)
+    stage.lint(["--build", build, *options, "analysis"], LOWEST_PRIORITY)
+
+
+def analysis(stage: Stage) -> None:
+    """clang-tidy, cppcheck and the compiler's flags, for all files"""
+    analyze(stage, "--shallow")
+
+
+def analysis_full(stage: Stage) -> None:
+    """the same, and clang-tidy's analyzer follows as many paths as by default"""
+    analyze(stage)
 
 
 def unit(stage: Stage) -> None:
@@ -56,14 +80,14 @@ def unit(stage: Stage) -> None:
     stage.meson(build_plain(stage), ["--suite", "unit"])
 
 
-def model(stage: Stage) -> None:
-    """the model of claim, lease and takeover, checked by spin"""
-    stage.meson(build_plain(stage), ["--suite", "formal"])
-
-
 def contract(stage: Stage) -> None:
     """recorded REST calls"""
     stage.pytest(build_plain(stage), ["tests/contract"])
+
+
+def model(stage: Stage) -> None:
+    """the model of claim, lease and takeover, checked by spin"""
+    stage.meson(build_plain(stage), ["--suite", "formal"])
 
 
 def fuzz(stage: Stage) -> None:
@@ -71,13 +95,68 @@ def fuzz(stage: Stage) -> None:
     stage.meson(build_asan(stage), ["--suite", "fuzz"], SANITIZER_ENV)
 
 
+def asan(stage: Stage) -> None:
+    """unit tests and random histories, under ASan and UBSan"""
+    build = build_asan(stage)
+    stage.meson(build, ["--suite", "unit", "--no-suite", "simulator"], SANITIZER_ENV)
+    stage.meson(build, ["histories"], SANITIZER_ENV)
+
+
 def functional(stage: Stage) -> None:
-    """the real programs"""
+    """the real programs, under ASan and UBSan"""
+    stage.pytest(build_asan(stage), ["-m", "not full and not plain_build", "tests/functional",
+                                     "tests/contract/test_mutations.py"], SANITIZER_ENV)
+
+
+def functional_plain(stage: Stage) -> None:
+    """the functional tests that need a build without sanitizers: demo, upgrades, memory"""
+    install_programs(stage, "grafana")
+    stage.pytest(build_plain(stage), ["-m", "not full and plain_build", "tests/functional"])
+
+
+def functional_full(stage: Stage) -> None:
+    """all functional tests, without sanitizers"""
+    install_programs(stage, "grafana")
     stage.pytest(build_plain(stage), ["tests/functional"])
+
+
+def asan_full(stage: Stage) -> None:
+    """all unit, contract and functional tests and the simulator, under ASan and UBSan"""
+    build = build_asan(stage)
+    stage.meson(build, ["--suite", "unit"], SANITIZER_ENV)
+    stage.pytest(build, ["-m", "not plain_build", "tests/contract", "tests/functional"],
+                 SANITIZER_ENV)
+
+
+def tsan(stage: Stage) -> None:
+    """the unit tests that start threads and the cases marked `threads`, under TSan"""
+    sources = [path for path in sorted(stage.root.glob("src/**/test-*.c"))
+               if STARTS_THREADS.search(path.read_text(encoding="utf-8"))]
+    # A test program lies in the top folder of its layer.
+    build = build_tsan(stage, "programs", "tests/kit/hostns", "tests/kit/witness.bin",
+                       *(f"src/{path.relative_to(stage.root).parts[1]}/{path.stem}"
+                         for path in sources))
+    stage.meson(build, [path.stem.removeprefix("test-") for path in sources], SANITIZER_ENV)
+    stage.pytest(build, ["-m", "threads", "tests/functional"], SANITIZER_ENV)
+
+
+def tsan_full(stage: Stage) -> None:
+    """all unit tests, and all functional tests of programs with threads, under TSan"""
+    build = build_tsan(stage)
+    stage.meson(build, ["--suite", "unit"], SANITIZER_ENV)
+    stage.pytest(build, ["-m", "not plain_build and not one_thread", "tests/contract",
+                         "tests/functional"], SANITIZER_ENV)
 
 
 def cloud(stage: Stage) -> None:
     """real MariaDB, RabbitMQ, Keystone, Nova, and Debian's Python services"""
+    install_programs(stage, "consul", "kubernetes", "mysql9")
+    stage.pytest(build_plain(stage), [*NOT_FULL, "tests/cloud"])
+
+
+def cloud_full(stage: Stage) -> None:
+    """the same, with the cases marked `full`"""
+    install_programs(stage)
     stage.pytest(build_plain(stage), ["tests/cloud"])
 
 
@@ -87,8 +166,18 @@ def cluster(stage: Stage) -> None:
 
 
 def cluster_full(stage: Stage) -> None:
-    """the same, with what takes longer"""
+    """the same, with the cases marked `full`"""
     stage.pytest(build_plain(stage), ["tests/cluster"], workers=2)
+
+
+def chain(stage: Stage) -> None:
+    """real nova-compute with libvirt and QEMU, Pacemaker, and our services and monitors"""
+    stage.pytest(build_plain(stage), [*NOT_FULL, "tests/chain"], workers=0)
+
+
+def chain_full(stage: Stage) -> None:
+    """the same, with the cases marked `full`"""
+    stage.pytest(build_plain(stage), ["tests/chain"], workers=0)
 
 
 # The next four build the programs on the hosts that they boot, and share them among their cases.
@@ -99,7 +188,7 @@ def role(stage: Stage) -> None:
 
 
 def role_full(stage: Stage) -> None:
-    """the same, with what takes longer"""
+    """the same, with the cases marked `full`"""
     stage.pytest(stage.root / "build", ["tests/role"], workers=0)
 
 
@@ -113,44 +202,42 @@ def packages_full(stage: Stage) -> None:
     stage.pytest(stage.root / "build", ["tests/packages"], workers=0)
 
 
-def sanitized(stage: Stage, build: pathlib.Path, marked: str) -> None:
-    """Unit, contract and functional tests of one sanitizer build."""
-    stage.meson(build, ["--suite", "unit"], SANITIZER_ENV)
-    stage.pytest(build, ["-m", marked, "tests/contract", "tests/functional"], SANITIZER_ENV)
-
-
-def asan(stage: Stage) -> None:
-    """unit and functional tests under ASan and UBSan, built by clang"""
-    sanitized(stage, build_asan(stage), "not plain_build")
-
-
-def tsan(stage: Stage) -> None:
-    """unit tests and functional tests of what has threads, under TSan"""
-    sanitized(stage, build_tsan(stage), "not plain_build and not one_thread")
-
-
 STAGES = {
     "lint-changed": Plan(lint_changed, 3600),
-    "lint": Plan(lint, 5000, in_background=True),
-    "unit": Plan(unit, 900),
-    "contract": Plan(contract, 900),
-    "model": Plan(model, 900),
-    "fuzz": Plan(fuzz, 1200),
+    "style": Plan(style, 900),
+    "analysis": Plan(analysis, 5000, in_background=True),
+    "analysis-full": Plan(analysis_full, 14400, in_background=True),
+    "unit": Plan(unit, 1800),
+    "contract": Plan(contract, 1800),
+    "model": Plan(model, 1800),
+    "fuzz": Plan(fuzz, 1800),
+    "asan": Plan(asan, 1800),
+    "asan-full": Plan(asan_full, 3600),
+    "tsan": Plan(tsan, 1800),
+    "tsan-full": Plan(tsan_full, 3600),
     "functional": Plan(functional, 2400),
+    "functional-plain": Plan(functional_plain, 2400),
+    "functional-full": Plan(functional_full, 3600),
     "cloud": Plan(cloud, 3600),
+    "cloud-full": Plan(cloud_full, 3600),
     "cluster": Plan(cluster, 1800),
     "cluster-full": Plan(cluster_full, 3600),
+    "chain": Plan(chain, 3600),
+    "chain-full": Plan(chain_full, 10800),
     "role": Plan(role, 3600),
     "role-full": Plan(role_full, 7200),
-    "packages": Plan(packages, 1800),
+    "packages": Plan(packages, 2400),
     "packages-full": Plan(packages_full, 5400),
-    "asan": Plan(asan, 3000),
-    "tsan": Plan(tsan, 3000),
 }
 
-# Each in the order in which its stages begin.
+# Stages begin in this order: the cheap ones, for an early answer, and then the longest first, so
+# that none of them runs alone at the end.
 GROUPS = {
     "quick": ["lint-changed", "unit", "contract"],
-    "check": ["lint", "unit", "contract", "model", "cloud", "role", "functional", "cluster",
-              "packages", "asan", "tsan", "fuzz"],
+    "check": ["style", "analysis", "unit", "contract", "model", "fuzz", "asan",
+              "role", "functional", "cloud", "chain", "functional-plain", "packages", "cluster",
+              "tsan"],
+    "full": ["style", "analysis-full", "unit", "contract", "model", "fuzz",
+             "role-full", "functional-full", "cloud-full", "chain-full", "cluster-full",
+             "asan-full", "packages-full", "tsan-full"],
 }
