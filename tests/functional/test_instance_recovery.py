@@ -146,6 +146,15 @@ def test_without_the_hypervisor_it_waits_for_the_record(nova, site, status):
     assert ("os_compute_api:os-server-diagnostics" in warning) == (status == 403)
 
 
+def test_without_the_hypervisor_a_failed_migration_is_recovered(nova, site):
+    site.engine()
+    instance = nova.boot("cmp1")
+    nova.owner_did(instance, "live-migration", host="cmp2", vm_state="error", power_state=0)
+    nova.fault("diagnostics", "status", status=403, times=ALWAYS)
+    site.finish(site.report("cmp1", instance))
+    assert requests(nova) == RESTART
+
+
 def test_a_silent_nova_compute_is_queried_once(nova, site):
     """Nova would take 60 s to fail the query, and [nova] call_timeout allows it 75 s."""
     engine = site.engine()

@@ -22,6 +22,7 @@ SimCloud cloud = {.call_us = SECOND / 20,
                   .notice_us = 15 * SECOND,
                   .stop_us = SECOND / 2,
                   .evacuation_us = 2 * SECOND,
+                  .snapshot_us = 10 * SECOND,
                   .flap_us = SECOND / 1000};
 SimMachine nova = {.name = "nova"};
 
@@ -90,6 +91,12 @@ record(SimServer *server, const char *name, bool user, bool ours)
     *action = (MskServerAction){
         .name = g_strdup(name), .by_user = user, .ours = ours, .start_us = nova_now_us()};
     g_ptr_array_insert(server->actions, 0, action);
+}
+
+static MskServerAction *
+last_action(const SimServer *server)
+{
+    return server->actions->pdata[0];
 }
 
 SimServer *
@@ -214,7 +221,7 @@ notice_death(void *data)
 static void
 end_task(SimServer *server, MskVmState vm_state)
 {
-    ((MskServerAction *) g_ptr_array_index(server->actions, 0))->done_us = nova_now_us();
+    last_action(server)->done_us = nova_now_us();
     set_state(server, vm_state);
     if (server->copies == 0 && vm_state != MSK_VM_STOPPED) {
         begin_job(server, notice_death, (Job){.without_event = true});
@@ -229,9 +236,9 @@ is_dropped(SimServer *server, MskVmState vm_state)
         return false;
     }
     sim_log("nova-compute drops the task %s of %s", server->task_state, server->uuid);
-    ((MskServerAction *) g_ptr_array_index(server->actions, 0))->failed = true;
+    last_action(server)->failed = true;
     end_task(server, vm_state);
-    if (!((MskServerAction *) g_ptr_array_index(server->actions, 0))->ours) {
+    if (!last_action(server)->ours) {
         server->wish = SIM_WISH_OTHER; /* its owner sees the failure, and may not try again */
     }
     return true;
@@ -325,6 +332,23 @@ stop_later(void *data)
     }
 }
 
+/* The next start undefines the domain. That fails the stuck start, and Nova clears the task, which
+ * is that of the next start by then. That one goes on for a while, and then fails as well. */
+static void
+fail_both_starts(SimServer *server)
+{
+    MskServerAction *action = last_action(server);
+
+    sim_log("the stuck start of %s fails, and clears the task of the next one", server->uuid);
+    server->has_stuck_start = false;
+    server->task_state = NULL;
+    sim_sleep(5 * SECOND);
+    action->failed = true;
+    if (!action->ours) {
+        server->wish = SIM_WISH_OTHER;
+    }
+}
+
 /* The new QEMU process can die before the task has ended. */
 static void
 start_later(void *data)
@@ -336,11 +360,16 @@ start_later(void *data)
         return;
     }
     end_process(server);
+    if (server->has_stuck_start && server->vm_state == MSK_VM_STOPPED) {
+        fail_both_starts(server);
+        return;
+    }
     spawn(server, server->host);
     sim_sleep(cloud.stop_us / 4);
     /* nova-compute waits for ever to see it running. Of a reboot see README.md. */
     if (!is_replaced(job) && server->copies == 0 && server->vm_state == MSK_VM_STOPPED) {
         sim_log("the task %s of %s is stuck", server->task_state, server->uuid);
+        server->has_stuck_start = true;
         return;
     }
     sim_sleep(cloud.stop_us / 4);
@@ -687,7 +716,7 @@ static MskServer *
 describe(SimServer *server)
 {
     MskServer *self = msk_server_new(server->uuid);
-    const MskServerAction *last = g_ptr_array_index(server->actions, 0);
+    const MskServerAction *last = last_action(server);
     const SimHost *host = server->shown_on != NULL ? server->shown_on : server->host;
 
     self->name = g_strdup(server->uuid);
@@ -1298,7 +1327,7 @@ snapshot_later(void *data)
     SimServer *server = job->server;
     bool is_live = server->copies != 0;
 
-    if (!wait_for_compute(job, 10 * SECOND)) {
+    if (!wait_for_compute(job, cloud.snapshot_us)) {
         return;
     }
     if (is_live && server->copies == 0) {
@@ -1320,6 +1349,7 @@ sim_snapshot(SimServer *server)
     sim_log("its owner takes a snapshot of %s", server->uuid);
     record(server, "createImage", true, false);
     server->task_state = "image_pending_upload";
+    server->is_off = server->copies == 0;
     begin_job(server, snapshot_later, (Job){0});
 }
 

@@ -73,6 +73,7 @@ typedef struct {
 
     unsigned job; /* counts what was begun to be done to it */
     bool evacuating;
+    bool has_stuck_start;  /* nova-compute still waits to see a QEMU process run that has died */
     SimHost *migrating_to; /* (nullable) */
 
     /* What goes wrong with it. */
@@ -107,6 +108,7 @@ typedef struct {
     int64_t notice_us;      /* until Nova or libvirt notices that a server has died */
     int64_t stop_us;
     int64_t evacuation_us;
+    int64_t snapshot_us;        /* to copy the disk */
     bool migration_errs;        /* one whose source dies leaves the server in error, not active */
     int64_t rest_us;            /* see shown_on */
     int64_t flap_us;            /* see n_flaps */

@@ -98,6 +98,14 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
     return true;
 }
 
+/* With virsh, as a program of the flow may do to a guest that hangs. */
+static void
+destroy(SimServer *server)
+{
+    (void) sim_report_shutdown(server);
+    sim_crash(server);
+}
+
 static bool
 happen_to_server(SimServer *server, const char *what, const char *argument)
 {
@@ -105,7 +113,7 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
         {"crashes", sim_crash},        {"hangs", sim_halt},           {"stopped", sim_stop},
         {"started", sim_start_server}, {"deleted", sim_delete},       {"evacuated", sim_evacuate},
         {"rebooted", sim_reboot},      {"shuts-down", sim_shut_down}, {"snapshot", sim_snapshot},
-        {"resized", sim_resize},       {"rebuilt", sim_rebuild}};
+        {"resized", sim_resize},       {"rebuilt", sim_rebuild},      {"destroyed", destroy}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(deeds); i++) {
         if (strcmp(deeds[i].what, what) == 0) {
@@ -317,6 +325,7 @@ set_duration(const char *word, const char *seconds)
     } all[] = {{"call", &cloud.call_us},
                {"notice", &cloud.notice_us},
                {"evacuation", &cloud.evacuation_us},
+               {"snapshot", &cloud.snapshot_us},
                {"at-rest", &cloud.rest_us},
                {"service", &cloud.service_us},
                {"report-at", &plan.report_us},

@@ -2,7 +2,6 @@
 #include "engine/instance/attempt.h"
 
 #include "base/error.h"
-#include "base/host_name.h"
 #include "base/number.h"
 #include "engine/core/hooks.h"
 #include "engine/instance/instance_history.h"
@@ -196,6 +195,7 @@ observe(MskAttempt *self)
         .server = self->server,
         .believed_before_us = msk_restart_believed_before(&self->facts, g_get_real_time()),
         .stopped_by_recovery = self->state.own_stop != MSK_OWN_STOP_NONE,
+        .started_by_recovery = self->n_starts > 0,
     };
 
     return self->backend->observe(self->recovery, &query, &self->observation);
@@ -204,16 +204,27 @@ observe(MskAttempt *self)
 /* On another host than the one that sent the notification the instance may not have failed at all,
  * so any orderly stop since it came there counts. */
 static bool
-read_shutdown(MskAttempt *self)
+read_shutdown(MskAttempt *self, MskObserved observed)
 {
-    const char *host = self->recovery->host->name;
-    int64_t since_us = self->failed_us;
+    MskRecovery *recovery = self->recovery;
+    bool *ret = &self->facts.shut_down;
+    bool is_untouched =
+        observed == MSK_OBSERVED_AS_NOTIFIED && self->state.own_stop == MSK_OWN_STOP_NONE;
 
-    if (self->server->host != NULL && !msk_host_name_equal(self->server->host, host)) {
-        host = self->server->host;
-        since_us = MIN(since_us, self->observation.started_us);
+    *ret = false;
+    if ((observed != MSK_OBSERVED_FAILED_OR_SHUT_DOWN && !is_untouched) ||
+        self->shutdown_after_us == INT64_MAX) {
+        return true;
     }
-    return msk_instance_was_shut_down(self->recovery, host, since_us, &self->facts.shut_down);
+    if (!self->observation.is_elsewhere) {
+        return msk_instance_was_shut_down(recovery, recovery->host->name, self->shutdown_after_us,
+                                          ret);
+    }
+    int64_t since_us = MIN(self->shutdown_after_us, self->observation.started_us);
+
+    return msk_instance_was_shut_down(recovery, self->server->host, since_us, ret) &&
+           (*ret || self->server->hypervisor == NULL ||
+            msk_instance_was_shut_down(recovery, self->server->hypervisor, since_us, ret));
 }
 
 /* Returns: false when the recovery has ended, or was stopped. */
@@ -268,7 +279,7 @@ MskVerdict
 msk_attempt_decide(MskAttempt *self)
 {
     MskObserved previous = MSK_OBSERVED_UNKNOWN;
-    int64_t steady_since_us = 0;
+    int64_t answered_us = 0;
 
     if (msk_now_us() < self->valid_until_us) {
         return self->verdict;
@@ -286,11 +297,14 @@ msk_attempt_decide(MskAttempt *self)
         if (self->observation.error != NULL) {
             msk_attempt_note_failure(self, self->observation.error);
         }
-        if (observed == MSK_OBSERVED_DOWN && !read_shutdown(self)) {
+        if (!read_shutdown(self, observed)) {
             return MSK_VERDICT_ENDED;
         }
-        steady_since_us = observed == previous ? steady_since_us : msk_now_us();
-        self->facts.steady_us = asked_us - steady_since_us;
+        /* The time of a query does not count: a libvirtd that stalls notices nothing meanwhile. */
+        self->facts.steady_us = observed == previous && answered_us != 0
+                                    ? self->facts.steady_us + asked_us - answered_us
+                                    : 0;
+        answered_us = msk_now_us();
         MskRestart decision = msk_restart_decide(observed, &self->facts);
 
         if (decision != MSK_RESTART_WAIT) {

@@ -31,7 +31,9 @@ typedef struct {
     const char *uuid;
     MskInstanceState state;
     MskRestartFacts facts;
-    int64_t failed_us; /* an orderly stop counts after this: the notification, or the last start */
+    /* An orderly stop counts after this: the notification, or the last start. INT64_MAX while
+     * the operator's programs are expected to stop the instance. */
+    int64_t shutdown_after_us;
     unsigned n_restarts; /* in a row, by earlier recoveries */
     unsigned n_starts;   /* by this attempt */
 

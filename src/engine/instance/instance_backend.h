@@ -12,9 +12,9 @@
 
 typedef enum {
     /* The instance is not well. */
-    MSK_OBSERVED_AS_NOTIFIED, /* it has the QEMU process that the notification is about */
-    MSK_OBSERVED_FAILED,      /* it crashed or was halted, or this recovery stopped it */
-    MSK_OBSERVED_DOWN,        /* it does not run: it crashed, or its guest powered itself off */
+    MSK_OBSERVED_AS_NOTIFIED,         /* it has the QEMU process that was notified */
+    MSK_OBSERVED_FAILED,              /* it crashed or was halted, or the recovery stopped it */
+    MSK_OBSERVED_FAILED_OR_SHUT_DOWN, /* only a monitor knows whether the guest powered off */
 
     /* The instance needs no restart. */
     MSK_OBSERVED_RUNNING, /* according to the hypervisor */
@@ -37,6 +37,7 @@ typedef struct {
      * that sent the notification and was last started before this time. 0: it never is. */
     int64_t believed_before_us;
     bool stopped_by_recovery; /* this recovery has requested a stop */
+    bool started_by_recovery; /* this attempt has requested a start */
 } MskInstanceQuery;
 
 /* What a backend knows beyond its answer. One serves a whole recovery. */
@@ -44,6 +45,8 @@ typedef struct {
     const char *why; /* (static) of RUNNING and MOVED; ends "Skipping recovery ... as " */
     GError *error;   /* of UNVERIFIED, UNKNOWN and FORBIDDEN */
     unsigned retry_after_s;
+    bool is_elsewhere;    /* on another host than the one that sent the notification */
+    bool request_failed;  /* Nova accepted the last stop or start, and then dropped it */
     int64_t answered_us;  /* when the last answer from Nova or libvirt came, on msk_now_us() */
     int64_t started_us;   /* when it was last started or moved, by Nova's clock; 0: not known */
     int64_t heartbeat_us; /* the last one of a nova-compute that did not answer; 0: it answered */

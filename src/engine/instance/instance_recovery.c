@@ -78,6 +78,19 @@ take_answer(MskAttempt *self, const MskComputeCall *call, const GError *error)
     return msk_attempt_back_off(self, call->retry_after_s) ? REQUEST_FAILED : REQUEST_FINAL;
 }
 
+/* For a request that was accepted, and has ended without an effect. */
+static Request
+take_as_dropped(MskAttempt *self, const char *verb)
+{
+    g_autoptr(GError) error =
+        g_error_new(MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                    "The request to %s instance %s was accepted but had no effect; check libvirtd "
+                    "and the log of nova-compute on its host",
+                    verb, self->uuid);
+
+    return take_answer(self, &(MskComputeCall){0}, error);
+}
+
 /* Nova stops no instance that has a task, or whose resize waits to be confirmed. */
 static bool
 reset_state_if_needed(MskAttempt *self, MskComputeCall *call, GError **error)
@@ -121,7 +134,7 @@ request_stop(MskAttempt *self)
                          self->uuid);
     }
     self->state.own_stop = call.effect_unknown ? MSK_OWN_STOP_UNANSWERED : before;
-    if (call.effect_unknown && !msk_attempt_pause(self, MSK_SETTLE_US)) {
+    if (!save_state(self) || (call.effect_unknown && !msk_attempt_pause(self, MSK_SETTLE_US))) {
         return REQUEST_FINAL;
     }
     return take_answer(self, &call, error);
@@ -139,7 +152,7 @@ request_start(MskAttempt *self)
     }
     if (msk_compute_start_server(self->recovery->context->compute, &call, &ref, &error)) {
         self->n_starts++;
-        self->failed_us = MAX(self->failed_us, g_get_real_time());
+        self->shutdown_after_us = MAX(self->facts.generated_us, g_get_real_time());
     }
     return take_answer(self, &call, error);
 }
@@ -150,10 +163,12 @@ static MskInstancePhase
 end_start_task(MskAttempt *self)
 {
     msk_recovery_log(self->recovery, MSK_TASK_START, 1.0, "Instance started: '%s'", self->uuid);
-    if (self->state.own_stop == MSK_OWN_STOP_REQUESTED) {
-        self->state.own_stop = MSK_OWN_STOP_NONE; /* the next stop is the owner's */
+    if (self->state.own_stop != MSK_OWN_STOP_REQUESTED) {
+        return MSK_PHASE_CONFIRM;
     }
-    return MSK_PHASE_CONFIRM;
+    /* The next stop is the owner's, also for a later attempt. */
+    self->state = (MskInstanceState){MSK_PHASE_CONFIRM, MSK_OWN_STOP_NONE};
+    return save_state(self) ? MSK_PHASE_CONFIRM : MSK_PHASE_ENDED;
 }
 
 /* For a flow without the stop task. It reads only the record, as Nova stores a fault for each
@@ -185,13 +200,7 @@ continue_stop(MskAttempt *self, Request last)
         msk_attempt_fail_phase(self, MSK_RETRY_UNTIL_EXPIRED);
         return REQUEST_FINAL;
     } else if (last == REQUEST_ACCEPTED) {
-        g_autoptr(GError) error =
-            g_error_new(MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                        "The request to stop instance %s was accepted but had no effect; check "
-                        "libvirtd on its host",
-                        self->uuid);
-
-        return take_answer(self, &(MskComputeCall){0}, error);
+        return take_as_dropped(self, "stop");
     }
     return request_stop(self);
 }
@@ -206,7 +215,13 @@ stop_instance(MskAttempt *self)
         if (verdict != MSK_VERDICT_RESTART) {
             return verdict == MSK_VERDICT_RUNNING ? end_start_task(self) : MSK_PHASE_ENDED;
         }
-        if (msk_hooks_due(self->recovery, MSK_TASK_STOP)) {
+        bool has_hooks = msk_hooks_due(self->recovery, MSK_TASK_STOP);
+
+        if (self->facts.incident == MSK_INCIDENT_IMPAIRED &&
+            (has_hooks || !has_task(self, MSK_TASK_STOP))) {
+            self->shutdown_after_us = INT64_MAX;
+        }
+        if (has_hooks) {
             return msk_attempt_run_hooks(self, MSK_TASK_STOP) ? MSK_PHASE_STOP : MSK_PHASE_ENDED;
         }
         if (is_off(self->server)) {
@@ -235,6 +250,23 @@ pause_in_crash_loop(MskAttempt *self)
     return msk_attempt_pause(self, pause_us);
 }
 
+/* The next step for an instance that is to be started, and is still off. */
+static Request
+continue_start(MskAttempt *self, Request last)
+{
+    if (last != REQUEST_NONE && msk_attempt_is_late(self)) {
+        /* A dropped request may be due to an outage of libvirtd; a refusal has a lasting cause. */
+        msk_attempt_fail_phase(self, self->observation.request_failed ? MSK_RETRY_UNTIL_EXPIRED
+                                                                      : MSK_RETRY_ONCE);
+        return REQUEST_FINAL;
+    }
+    if (last == REQUEST_ACCEPTED) {
+        self->n_starts--; /* no QEMU process was started, so this is no crash loop */
+        return take_as_dropped(self, "start");
+    }
+    return request_start(self);
+}
+
 static MskInstancePhase
 start_instance(MskAttempt *self)
 {
@@ -255,21 +287,18 @@ start_instance(MskAttempt *self)
     }
     msk_recovery_log(self->recovery, MSK_TASK_START, 0.0, "Starting instance: '%s'", self->uuid);
     msk_attempt_start_clock(self, settings_of(self)->wait_period_after_power_on_us);
-    for (Request last = REQUEST_NONE; last != REQUEST_FINAL; last = request_start(self)) {
+    for (Request last = REQUEST_NONE; last != REQUEST_FINAL; last = continue_start(self, last)) {
         MskVerdict verdict = msk_attempt_decide(self);
 
         if (verdict != MSK_VERDICT_RESTART) {
             return verdict == MSK_VERDICT_RUNNING ? end_start_task(self) : MSK_PHASE_ENDED;
         }
-        if (last == REQUEST_ACCEPTED || !is_off(self->server)) {
+        if (!is_off(self->server) ||
+            (last == REQUEST_ACCEPTED && !self->observation.request_failed)) {
             msk_recovery_log(self->recovery, MSK_TASK_START, 0.0,
                              "Instance '%s' stopped before it was confirmed, starting it again",
                              self->uuid);
             return MSK_PHASE_STOP;
-        }
-        if (last == REQUEST_FAILED && msk_attempt_is_late(self)) {
-            msk_attempt_fail_phase(self, MSK_RETRY_ONCE);
-            break;
         }
     }
     return MSK_PHASE_ENDED;
@@ -334,7 +363,7 @@ begin(MskAttempt *self)
                                     .received_us = claim->notification->meta.created_at_us,
                                     .superseded = history.superseded,
                                     .restarting = saved.phase != MSK_PHASE_STOP};
-    self->failed_us = claim->notification->generated_time_us;
+    self->shutdown_after_us = claim->notification->generated_time_us;
     self->n_restarts = history.n_restarts;
     return true;
 }

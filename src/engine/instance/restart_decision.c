@@ -33,10 +33,10 @@ MskRestart
 msk_restart_decide(MskObserved observed, const MskRestartFacts *facts)
 {
     switch (observed) {
-    case MSK_OBSERVED_AS_NOTIFIED:
     case MSK_OBSERVED_FAILED:
         return MSK_RESTART;
-    case MSK_OBSERVED_DOWN:
+    case MSK_OBSERVED_AS_NOTIFIED:
+    case MSK_OBSERVED_FAILED_OR_SHUT_DOWN:
         return facts->shut_down ? MSK_RESTART_STOPPED : MSK_RESTART;
     case MSK_OBSERVED_RUNNING:
         if (facts->restarting) {

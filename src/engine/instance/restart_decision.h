@@ -2,7 +2,8 @@
 #pragma once
 
 /*
- * restart_decision: whether an instance is restarted. All rules are here, and are pure functions.
+ * restart_decision: whether an instance is restarted. The rules are pure functions of what
+ * the backend has observed (instance_backend.h) and of the other notifications.
  *
  * 1. The owner's last action stands, and so does an orderly stop after the failure.
  * 2. A notification from the instance's own host is believed, unless the instance was started or
@@ -24,7 +25,7 @@ typedef struct {
     int64_t received_us;  /* the same, by the database's clock */
     bool superseded;      /* other notifications show that the QEMU process has ended since */
     bool restarting;      /* this recovery has seen the instance off, and has begun to start it */
-    bool shut_down;       /* a monitor saw an orderly stop afterwards; read for MSK_OBSERVED_DOWN */
+    bool shut_down;       /* a monitor saw an orderly stop afterwards */
     int64_t steady_us;    /* for how long the same state has been observed */
 } MskRestartFacts;
 

@@ -47,9 +47,10 @@ test_what_follows_from_an_observation(void)
         MskRestart decision;
     } cases[] = {
         {{0}, MSK_OBSERVED_AS_NOTIFIED, MSK_RESTART},
+        {{.shut_down = true}, MSK_OBSERVED_AS_NOTIFIED, MSK_RESTART_STOPPED},
         {{.shut_down = true}, MSK_OBSERVED_FAILED, MSK_RESTART},
-        {{0}, MSK_OBSERVED_DOWN, MSK_RESTART},
-        {{.shut_down = true}, MSK_OBSERVED_DOWN, MSK_RESTART_STOPPED},
+        {{0}, MSK_OBSERVED_FAILED_OR_SHUT_DOWN, MSK_RESTART},
+        {{.shut_down = true}, MSK_OBSERVED_FAILED_OR_SHUT_DOWN, MSK_RESTART_STOPPED},
         {{.steady_us = SETTLED - 1}, MSK_OBSERVED_RUNNING, MSK_RESTART_WAIT},
         {{.steady_us = SETTLED}, MSK_OBSERVED_RUNNING, MSK_RESTART_NOT_NEEDED},
         {{.incident = HANG}, MSK_OBSERVED_RUNNING, MSK_RESTART_NOT_NEEDED},

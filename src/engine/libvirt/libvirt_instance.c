@@ -32,8 +32,9 @@ observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObserva
         return moved(details, "its host has failed since");
     }
     /* libvirtd forgets the reason when it is restarted. */
-    return reason == MSK_STOP_UNKNOWN && !query->stopped_by_recovery ? MSK_OBSERVED_DOWN
-                                                                     : MSK_OBSERVED_FAILED;
+    return reason == MSK_STOP_UNKNOWN && !query->stopped_by_recovery
+               ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN
+               : MSK_OBSERVED_FAILED;
 }
 
 static MskObserved

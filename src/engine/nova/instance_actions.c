@@ -8,7 +8,8 @@ typedef enum {
     STARTS = 1 << 2,
     REBUILDS = 1 << 3,  /* boots it anew if it was running, and leaves it off if it was off */
     EVACUATES = 1 << 4, /* the same, but the recovery of a host may have to stop it afterwards */
-    MOVES = 1 << 5,     /* the running guest may go on in another QEMU process */
+    MOVES = 1 << 5,     /* the running guest goes on in another QEMU process */
+    SNAPSHOTS = 1 << 6, /* a cold one does the same to an instance that runs */
 } Effect;
 
 static Effect
@@ -18,17 +19,17 @@ effect_of(const MskServerAction *action)
         const char *name;
         Effect effect;
     } effects[] = {
-        {"delete", DELETES},        {"stop", STOPS},
-        {"shelve", STOPS},          {"shelveOffload", STOPS},
-        {"suspend", STOPS},         {"pause", STOPS},
-        {"start", STARTS},          {"reboot", STARTS},
-        {"resume", STARTS},         {"unpause", STARTS},
-        {"unshelve", STARTS},       {"restore", STARTS},
-        {"unrescue", STARTS},       {"rebuild", REBUILDS},
-        {"resize", REBUILDS},       {"migrate", REBUILDS},
-        {"revertResize", REBUILDS}, {"evacuate", EVACUATES},
-        {"live-migration", MOVES},  {"createImage", MOVES},
-        {"createBackup", MOVES},
+        {"delete", DELETES},         {"stop", STOPS},
+        {"shelve", STOPS},           {"shelveOffload", STOPS},
+        {"suspend", STOPS},          {"pause", STOPS},
+        {"start", STARTS},           {"reboot", STARTS},
+        {"resume", STARTS},          {"unpause", STARTS},
+        {"unshelve", STARTS},        {"restore", STARTS},
+        {"unrescue", STARTS},        {"rebuild", REBUILDS},
+        {"resize", REBUILDS},        {"migrate", REBUILDS},
+        {"revertResize", REBUILDS},  {"evacuate", EVACUATES},
+        {"live-migration", MOVES},   {"createImage", SNAPSHOTS},
+        {"createBackup", SNAPSHOTS},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(effects); i++) {
@@ -49,7 +50,7 @@ time_of(const MskServerAction *action)
 MskOwnerWish
 msk_owner_wish(const GPtrArray *actions, MskWishContext context)
 {
-    bool has_run = context.has_run_since; /* after the action at hand */
+    bool ran_later = context.has_run_since; /* than the action at hand */
 
     for (unsigned i = 0; i < actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(actions, i);
@@ -58,7 +59,7 @@ msk_owner_wish(const GPtrArray *actions, MskWishContext context)
         if (effect == DELETES && action->by_user) {
             return MSK_WISH_DELETED;
         }
-        if (effect == STARTS || (has_run && (effect & (REBUILDS | MOVES)) != 0)) {
+        if (effect == STARTS || (ran_later && (effect & (REBUILDS | MOVES)) != 0)) {
             return MSK_WISH_RUNNING;
         }
         if (effect != STOPS) {
@@ -66,12 +67,12 @@ msk_owner_wish(const GPtrArray *actions, MskWishContext context)
         }
         /* nova-compute records a stop of its own some seconds after a QEMU process has died. */
         bool by_owner =
-            action->by_user && !(action->ours && (context.stopped_by_recovery || has_run));
+            action->by_user && !(action->ours && (context.stopped_by_recovery || ran_later));
 
-        if (by_owner && !(action->failed && time_of(action) < context.failed_us)) {
+        if (by_owner && !(action->failed && time_of(action) < context.crashed_us)) {
             return MSK_WISH_STOPPED;
         }
-        has_run = true; /* Nova stops only what it takes for running */
+        ran_later = true; /* Nova stops only what it takes for running */
     }
     return MSK_WISH_RUNNING;
 }
@@ -101,7 +102,8 @@ msk_last_start_us(const GPtrArray *actions)
 int64_t
 msk_last_start_or_move_us(const GPtrArray *actions)
 {
-    const MskServerAction *last = find_last(actions, STARTS | REBUILDS | EVACUATES | MOVES);
+    const MskServerAction *last =
+        find_last(actions, STARTS | REBUILDS | EVACUATES | MOVES | SNAPSHOTS);
 
     return last != NULL ? time_of(last) : 0;
 }
@@ -109,7 +111,8 @@ msk_last_start_or_move_us(const GPtrArray *actions)
 int64_t
 msk_last_operation_us(const GPtrArray *actions)
 {
-    const MskServerAction *last = find_last(actions, STARTS | REBUILDS | EVACUATES | MOVES);
+    const MskServerAction *last =
+        find_last(actions, STARTS | REBUILDS | EVACUATES | MOVES | SNAPSHOTS);
 
     return last != NULL ? last->start_us : 0;
 }
@@ -146,9 +149,34 @@ msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us)
 }
 
 bool
-msk_is_last_stop_ours(const GPtrArray *actions)
+msk_is_last_stop_ours(const GPtrArray *actions, bool is_stopped)
 {
-    const MskServerAction *stop = find_last_stop(actions);
+    /* A start that is newer than the record has not changed anything yet. */
+    const MskServerAction *last = is_stopped ? find_last_stop(actions) : NULL;
 
-    return stop != NULL && stop->by_user && stop->ours;
+    if (last == NULL || !last->by_user) {
+        last = find_last(actions, STOPS | STARTS | REBUILDS);
+    }
+    return last != NULL && last->ours && effect_of(last) == STOPS;
+}
+
+bool
+msk_has_last_request_failed(const GPtrArray *actions)
+{
+    const MskServerAction *last = find_last(actions, STOPS | STARTS | REBUILDS);
+
+    return last != NULL && last->failed;
+}
+
+bool
+msk_is_own_start_open(const GPtrArray *actions)
+{
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if (effect_of(action) != OTHER) {
+            return effect_of(action) == STARTS && action->ours && !action->failed;
+        }
+    }
+    return false;
 }

@@ -17,7 +17,7 @@ typedef enum { MSK_WISH_RUNNING, MSK_WISH_STOPPED, MSK_WISH_DELETED } MskOwnerWi
 typedef struct {
     bool stopped_by_recovery; /* a stop with the engine's credentials is not an operator's */
     bool has_run_since;       /* the instance was running after the last stop in the list */
-    int64_t failed_us; /* a stop that Nova failed before this is void: the instance went on */
+    int64_t crashed_us; /* a stop that Nova failed before this is void: the instance went on */
 } MskWishContext;
 
 MskOwnerWish msk_owner_wish(const GPtrArray *actions, MskWishContext context);
@@ -41,5 +41,14 @@ bool msk_was_started_since(const GPtrArray *actions, int64_t since_us);
  *  it dead since then, and nobody has asked for a stop. */
 bool msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us);
 
-/** msk_is_last_stop_ours: whether it was requested with the engine's credentials. */
-bool msk_is_last_stop_ours(const GPtrArray *actions);
+/** msk_is_last_stop_ours: whether the last request that changed its power state was a stop with the
+ *  engine's credentials. @is_stopped: by its record, which was read before the list. */
+bool msk_is_last_stop_ours(const GPtrArray *actions, bool is_stopped);
+
+/** msk_has_last_request_failed: whether Nova accepted the last stop, start, reboot, rebuild or
+ *  resize, and could not carry it out. */
+bool msk_has_last_request_failed(const GPtrArray *actions);
+
+/** msk_is_own_start_open: whether the last thing that happened to its power state is a start with
+ * the engine's credentials that has not failed. */
+bool msk_is_own_start_open(const GPtrArray *actions);

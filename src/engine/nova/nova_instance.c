@@ -36,6 +36,7 @@ list_actions(MskRecovery *recovery, MskObservation *details)
                                                   recovery->triage.instance_uuid, &details->error);
 
     note_answer(details, &call);
+    /* Nova itself says that it has none; the 404 of a proxy is another error. */
     if (g_error_matches(details->error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
         g_clear_error(&details->error);
         return g_ptr_array_new();
@@ -73,7 +74,14 @@ is_compute_down(MskRecovery *recovery, const MskServer *server, const MskObserva
             read_heartbeat(recovery, server) == details->heartbeat_us);
 }
 
-/* Returns: RUNNING, DOWN, UNVERIFIED or UNKNOWN. */
+static bool
+is_off_by_record(const MskServer *server)
+{
+    return server->power_state == MSK_POWER_OFF || server->power_state == MSK_POWER_CRASHED ||
+           (server->vm_state == MSK_VM_ERROR && server->power_state == MSK_POWER_UNKNOWN);
+}
+
+/* Returns: RUNNING, FAILED_OR_SHUT_DOWN, UNVERIFIED or UNKNOWN. */
 static MskObserved
 ask_hypervisor(MskRecovery *recovery, const MskServer *server, MskObservation *details)
 {
@@ -93,7 +101,7 @@ ask_hypervisor(MskRecovery *recovery, const MskServer *server, MskObservation *d
     note_answer(details, &call);
     details->heartbeat_us = 0;
     if (has_answered) {
-        return is_running ? MSK_OBSERVED_RUNNING : MSK_OBSERVED_DOWN;
+        return is_running ? MSK_OBSERVED_RUNNING : MSK_OBSERVED_FAILED_OR_SHUT_DOWN;
     }
     if (details->error->code == MSK_ERROR_UNAVAILABLE) {
         bool timed_out = call.status == 0 || call.status == GATEWAY_TIMEOUT;
@@ -108,7 +116,7 @@ ask_hypervisor(MskRecovery *recovery, const MskServer *server, MskObservation *d
               "allow " DIAGNOSTICS_RULE " in Nova's policy for the account [DEFAULT] "
               "os_privileged_user_name."
             : "Recoveries rely on Nova's record, which can be ten minutes late.");
-    return server->power_state == MSK_POWER_OFF ? MSK_OBSERVED_DOWN : MSK_OBSERVED_UNVERIFIED;
+    return is_off_by_record(server) ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN : MSK_OBSERVED_UNVERIFIED;
 }
 
 /* ---- the instance ------------------------------------------------------------------------ */
@@ -146,7 +154,7 @@ wish_of(const MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     return msk_owner_wish(actions,
                           (MskWishContext){.stopped_by_recovery = query->stopped_by_recovery,
                                            .has_run_since = has_run_since,
-                                           .failed_us = earliest_failure_us(recovery)});
+                                           .crashed_us = earliest_failure_us(recovery)});
 }
 
 /* nova-compute waits without a time limit for a new QEMU process to be running, and never ends a
@@ -162,15 +170,18 @@ may_be_stuck(const MskRecovery *recovery, const MskServer *server)
            server->updated_us != 0 && g_get_real_time() - server->updated_us > MSK_STUCK_TASK_US;
 }
 
-/* Of an instance whose task may be stuck. An operation that began well after the crash may just be
+/* Of an instance whose task may be stuck. An operation that began after the crash may just be
  * slow, and only a start can be repeated without loss. */
 static MskObserved
 observe_old_task(MskRecovery *recovery, const MskServer *server, const GPtrArray *actions,
                  MskObservation *details)
 {
     int64_t crashed_us = recovery->claim->notification->generated_time_us + MSK_CLOCK_SKEW_US;
-    bool has_crashed_in_task = recovery->triage.incident == MSK_INCIDENT_DOWN &&
-                               msk_last_operation_us(actions) <= crashed_us;
+    /* A rebuild and a snapshot note the power state when they begin. */
+    bool has_crashed_in_task =
+        recovery->triage.incident == MSK_INCIDENT_DOWN &&
+        msk_last_operation_us(actions) <= crashed_us &&
+        (server->power_state != MSK_POWER_OFF || g_str_equal(server->task_state, "resize_finish"));
 
     if (!has_crashed_in_task && !g_str_equal(server->task_state, "powering-on")) {
         return MSK_OBSERVED_BUSY;
@@ -187,18 +198,23 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
               MskObservation *details)
 {
     const MskServer *server = query->server;
-    bool is_here = is_on_notifying_host(recovery, server);
+    bool is_here = !details->is_elsewhere;
 
-    details->started_us = msk_last_start_or_move_us(actions);
     details->why =
         is_here ? "it is running" : "it is on another host than the one that reported it";
+    /* When an abandoned operation fails at last, Nova clears the task of the start that replaced
+     * it. That start goes on, and a second one would destroy its QEMU process. */
+    if (server->vm_state == MSK_VM_STOPPED && query->started_by_recovery &&
+        msk_is_own_start_open(actions)) {
+        return MSK_OBSERVED_BUSY;
+    }
     if (server->vm_state == MSK_VM_STOPPED) {
         /* What has been off elsewhere since before the failure is not what has failed. */
         bool is_affected = is_here || details->started_us >= earliest_failure_us(recovery) ||
                            msk_was_found_dead_since(actions, earliest_failure_us(recovery)) ||
                            query->stopped_by_recovery;
 
-        return is_affected ? MSK_OBSERVED_DOWN : MSK_OBSERVED_MOVED;
+        return is_affected ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN : MSK_OBSERVED_MOVED;
     }
     /* A guest that hangs goes on hanging in another QEMU process. */
     int64_t started_us = recovery->triage.incident == MSK_INCIDENT_IMPAIRED
@@ -240,15 +256,19 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     if (wish == MSK_WISH_STOPPED && !recovery->context->settings->restart_stopped_instances) {
         return MSK_OBSERVED_STOPPED_BY_OWNER;
     }
+    details->is_elsewhere = !is_on_notifying_host(recovery, server);
+    details->started_us = msk_last_start_or_move_us(actions);
+    details->request_failed = msk_has_last_request_failed(actions);
     MskObserved observed = server->task_state != NULL
                                ? observe_old_task(recovery, server, actions, details)
                                : observe_power(recovery, query, actions, details);
-    /* The monitor sees a stop through Nova as an orderly one, which must not end the recovery. */
-    bool is_stop_explained = wish == MSK_WISH_STOPPED ||
-                             (query->stopped_by_recovery && server->vm_state == MSK_VM_STOPPED &&
-                              msk_is_last_stop_ours(actions));
+    /* The monitor reports it as an orderly stop when Nova ends a QEMU process, too. */
+    bool was_ended_by_nova = wish == MSK_WISH_STOPPED || details->request_failed ||
+                             (query->stopped_by_recovery &&
+                              msk_is_last_stop_ours(actions, server->vm_state == MSK_VM_STOPPED));
 
-    return observed == MSK_OBSERVED_DOWN && is_stop_explained ? MSK_OBSERVED_FAILED : observed;
+    return observed == MSK_OBSERVED_FAILED_OR_SHUT_DOWN && was_ended_by_nova ? MSK_OBSERVED_FAILED
+                                                                             : observed;
 }
 
 const MskInstanceBackend msk_nova_instance_backend = {

@@ -87,11 +87,11 @@ test_what_the_owner_wants(void)
          MSK_WISH_RUNNING},
         {"a stop failed long before the crash",
          {{"stop", OWNER, 10, 11, true}},
-         {.failed_us = 12 * S},
+         {.crashed_us = 12 * S},
          MSK_WISH_RUNNING},
         {"a stop failed at the time of the crash",
          {{"stop", OWNER, 10, 12, true}},
-         {.failed_us = 12 * S},
+         {.crashed_us = 12 * S},
          MSK_WISH_STOPPED},
         {"paused", {DID(OWNER, "lock", 20), DID(OWNER, "pause", 10)}, {0}, MSK_WISH_STOPPED},
         {"deleted", {DID(OWNER, "delete", 20), DID(OWNER, "start", 10)}, {0}, MSK_WISH_DELETED},
@@ -143,9 +143,10 @@ test_what_happened_since(void)
         {{{0}}, false, false, false},
         {{DID(OWNER, "start", 100)}, true, false, false},
         {{DID(OWNER, "start", 99)}, false, false, false},
+        {{DID(OWNER, "createImage", 110), DID(OWNER, "stop", 100)}, false, false, false},
         {{DID(ENGINE, "evacuate", 100)}, false, false, false},
         {{DID(ENGINE, "stop", 110), DID(OWNER, "start", 100)}, false, false, true},
-        {{DID(NOVA, "stop", 100), DID(ENGINE, "stop", 10)}, false, true, false},
+        {{DID(NOVA, "stop", 100), DID(ENGINE, "stop", 10)}, false, true, true},
         {{DID(NOVA, "stop", 99), DID(OWNER, "reboot", 20), DID(ENGINE, "stop", 10)},
          false,
          false,
@@ -159,8 +160,18 @@ test_what_happened_since(void)
         g_test_message("case %zu", i);
         g_assert_cmpint(msk_was_started_since(actions, 100 * S), ==, cases[i].started);
         g_assert_cmpint(msk_was_found_dead_since(actions, 100 * S), ==, cases[i].found_dead);
-        g_assert_cmpint(msk_is_last_stop_ours(actions), ==, cases[i].ours);
+        g_assert_cmpint(msk_is_last_stop_ours(actions, false), ==, cases[i].ours);
     }
+}
+
+static void
+test_a_start_that_is_newer_than_the_record(void)
+{
+    g_autoptr(GPtrArray) actions =
+        actions_of((const Action[]){DID(OWNER, "start", 20), DID(ENGINE, "stop", 10), {0}});
+
+    g_assert_true(msk_is_last_stop_ours(actions, true));
+    g_assert_false(msk_is_last_stop_ours(actions, false));
 }
 
 int
@@ -171,5 +182,7 @@ main(int argc, char **argv)
     g_test_add_func("/instance_actions/when_it_was_started_or_moved",
                     test_when_it_was_started_or_moved);
     g_test_add_func("/instance_actions/what_happened_since", test_what_happened_since);
+    g_test_add_func("/instance_actions/a_start_that_is_newer_than_the_record",
+                    test_a_start_that_is_newer_than_the_record);
     return g_test_run();
 }
