@@ -124,10 +124,10 @@ def test_a_guest_that_reboots_has_a_grace_period_until_its_agent_answers(it, sit
     it.wait_posts(1)
 
 
-def test_a_guest_that_stops_its_agent_is_reported_after_the_grace_period(it, site):
-    """Until then it may be shutting down."""
+def test_a_guest_that_stops_its_agent_has_no_grace_period(it, site):
+    """Operators test the monitor that way."""
     one = site[1][0]
-    it.options["introspectiveinstancemonitor"]["guest_reboot_grace_period"] = 3
+    it.options["introspectiveinstancemonitor"]["guest_reboot_grace_period"] = 3600
     answers(it, one)
     it.stop_cleanly()
     with one.without_agent():
@@ -136,10 +136,7 @@ def test_a_guest_that_stops_its_agent_is_reported_after_the_grace_period(it, sit
         it.start_monitor()
         it.wait_posts(1)
         it.wait_log(f"({one.uuid}) hangs")
-        log = it.log()
-    steps = [log.index(f"({one.uuid}) {step}")
-             for step in ("has stopped its agent", "does not answer yet", "hangs")]
-    assert steps == sorted(steps)
+        assert "no agent runs in the guest" in it.log()
 
 
 def test_missed_pings_are_logged_as_an_error_once(it, site):

@@ -25,7 +25,9 @@ static const MskOption options[] = {
      .type = MSK_OPTION_INT,
      .initial = "10",
      .unit = "seconds",
-     .help = "How often each guest agent is asked."},
+     .help = "How often each guest agent is asked. A guest that shuts down does not answer for a "
+             "while before its end: (guest_monitoring_failure_threshold + 2) intervals have to be "
+             "longer."},
     {.group = GROUP,
      .name = "guest_monitoring_timeout",
      .type = MSK_OPTION_INT,
@@ -42,9 +44,8 @@ static const MskOption options[] = {
      .type = MSK_OPTION_INT,
      .initial = "300",
      .unit = "seconds",
-     .help = "Missing answers are not counted for this long after a guest has rebooted, or has "
-             "stopped its agent, as it does when it shuts down. The agent's first answer ends the "
-             "grace period. 0 turns it off."},
+     .help = "Missing answers are not counted for this long after a guest has rebooted. The "
+             "agent's first answer ends the grace period. 0 turns it off."},
     {.group = GROUP,
      .name = "qemu_guest_agent_sock_path",
      .type = MSK_OPTION_STRING,
@@ -79,7 +80,7 @@ typedef struct {
     bool has_no_agent; /* no channel for one */
     unsigned n_silent; /* answers missing in a row */
     bool is_reported;
-    /* When it rebooted or stopped its agent; 0 if it has not since the agent's last answer. */
+    /* When it rebooted; 0 if it has not since the agent's last answer. */
     int64_t grace_began_mono_us;
     MskProcessId process; /* its QEMU, once it has answered */
 } Guest;
@@ -240,12 +241,12 @@ report(GuestMonitor *self, const Guest *guest)
 }
 
 static void
-begin_grace_period(const GuestMonitor *self, Guest *guest, const char *cause)
+begin_grace_period(const GuestMonitor *self, Guest *guest)
 {
     if (self->grace_s == 0 || !guest->has_answered) {
         return;
     }
-    log_info("%s (%s) %s; its agent has %d s to answer again", guest->name, guest->uuid, cause,
+    log_info("%s (%s) has rebooted; its agent has %d s to answer again", guest->name, guest->uuid,
              self->grace_s);
     guest->grace_began_mono_us = g_get_monotonic_time();
     guest->n_silent = 0;
@@ -299,13 +300,6 @@ take_state(GuestMonitor *self, Guest *guest, const Question *question)
         guest->grace_began_mono_us = 0;
         break;
     case MSK_AGENT_NOT_RUNNING:
-        /* A guest that hangs leaves the channel open. This one is shutting down, or has rebooted
-         * while the monitor or libvirtd was not running. */
-        if (guest->grace_began_mono_us == 0 && !guest->is_reported) {
-            begin_grace_period(self, guest, "has stopped its agent");
-        }
-        take_missing_answer(self, guest, question->reason);
-        break;
     case MSK_AGENT_SILENT:
         take_missing_answer(self, guest, question->reason);
         break;
@@ -518,7 +512,7 @@ on_event(const MskDomainEvent *event, void *data)
     Guest *guest = g_hash_table_lookup(self->guests, event->uuid);
 
     if (event->id == MSK_DOMAIN_EVENT_REBOOT && guest != NULL) {
-        begin_grace_period(self, guest, "has rebooted");
+        begin_grace_period(self, guest);
         count_silent(self);
         save(self);
     }

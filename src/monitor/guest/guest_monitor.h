@@ -8,7 +8,7 @@
  * A guest that has never answered since its start has no agent, and is not reported. One outage
  * makes one report. Who has answered is remembered over a restart, in the format of life_memory.h.
  *
- * A guest that reboots or stops its agent gets a grace period, in which missing answers do not
+ * A guest that reboots gets a grace period, in which missing answers do not
  * count. Each reboot begins a new one, since updates can take several reboots.
  *
  * Agents that do not answer hold a request to libvirt for seconds. So guests that answered last
