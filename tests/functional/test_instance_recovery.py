@@ -68,8 +68,9 @@ def test_it_is_started_where_a_failed_migration_has_left_it(nova, site, vm_state
     assert requests(nova) == RESTART and nova.runs(instance)
 
 
-def test_a_host_of_another_domain_is_another_host():
-    hosts = ("cmp1.a.example", "cmp1.b.example")
+@pytest.mark.parametrize("notifying", ["cmp1.a.example", "cmp1"])
+def test_a_host_of_another_domain_is_another_host(notifying):
+    hosts = (notifying, "cmp1.b.example")
     with ModelNova(hosts=hosts) as nova, Site(nova) as site:
         site.segment_of("auto", *hosts)
         site.engine()

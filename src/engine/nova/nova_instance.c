@@ -121,13 +121,16 @@ ask_hypervisor(MskRecovery *recovery, const MskServer *server, MskObservation *d
 
 /* ---- the instance ------------------------------------------------------------------------ */
 
-/* A segment may have the name of the hypervisor in place of that of the compute service. It often
- * lacks the domain, so only the very same name counts. */
+/* A segment has a host under the name of its compute service or of its hypervisor. Both names
+ * come from Nova, where cmp1 and cmp1.example.org are two hosts. */
 static bool
 is_on_notifying_host(const MskRecovery *recovery, const MskServer *server)
 {
-    return server->host == NULL || msk_host_name_equal(server->host, recovery->host->name) ||
-           g_strcmp0(server->hypervisor, recovery->host->name) == 0;
+    const char *name = recovery->host->name;
+
+    return server->host == NULL ||
+           msk_host_name_match(server->host, name) >= MSK_HOST_NAME_SAME_LABELS ||
+           msk_host_name_match(server->hypervisor, name) >= MSK_HOST_NAME_SAME_LABELS;
 }
 
 static bool
