@@ -44,6 +44,7 @@ static const MskOption options[] = {
      .type = MSK_OPTION_INT,
      .initial = "300",
      .unit = "seconds",
+     .own = true,
      .help = "Missing answers are not counted for this long after a guest has rebooted. The "
              "agent's first answer ends the grace period. 0 turns it off."},
     {.group = GROUP,
