@@ -7,8 +7,8 @@ from collections.abc import Callable, Mapping
 from checks.results import Counts
 from checks.stage import Run, Stage, StageError
 
-# Stages wait much of their time, so two of them share the processors well.
-SIDE_BY_SIDE = 2
+# Most stages run one case at a time, or wait much of it, so it takes three to keep two cores busy.
+SIDE_BY_SIDE = 3
 
 
 @dataclasses.dataclass(frozen=True)
