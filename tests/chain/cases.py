@@ -62,9 +62,22 @@ def stop(instance: Instance) -> None:
     instance.wait_idle("stopped")
 
 
+def complete_stop(instance: Instance) -> None:
+    """Nova drops a stop while libvirtd is down, and shows the dead instance as active for up to ten
+    minutes. The engine must leave it off all the same; then its owner repeats the request."""
+    instance.wait_record("without a task", lambda now: now.task_state is None)
+    if instance.record.vm_state != "stopped":
+        wait_until(lambda: {each.status for each in instance.notifications()} - {"ignored"}
+                   == {"finished"}, LIMIT_S, "the engine's decision", 0.2)
+        assert not instance.qemus(), "it was started against its owner's wish"
+        # 409 if nova-compute has noticed by now.
+        instance.chain.owner.call("POST", f"/servers/{instance.id}/action", {"os-stop": None})
+    instance.wait_idle("stopped")
+
+
 def start_again(instance: Instance) -> None:
     """The owner starts it once the stop is complete."""
-    instance.wait_idle("stopped")
+    complete_stop(instance)
     instance.request("os-start")
 
 
@@ -97,7 +110,7 @@ OPERATIONS = {
     "recovery": Operation(crash_and_recover, ("starting", "finishing", "after")),
     "start": Operation(action("os-start"), ("starting", "finishing", "after"), prepare=stop),
     "stop": Operation(action("os-stop"), ("before", "stopping"), stopping_task="powering-off",
-                      outcome=OFF),
+                      follow_up=complete_stop, outcome=OFF),
     "stop_and_start": Operation(action("os-stop"), ("before",), follow_up=start_again),
     "soft_reboot": Operation(action("reboot", {"type": "SOFT"}),
                              ("before", "stopping", "starting", "finishing", "after"),
@@ -272,7 +285,9 @@ class Case(typing.NamedTuple):
     @property
     def extra_s(self) -> float:
         """Time for the waits of the engine or of Nova that this case must sit out."""
-        is_stuck = self.moment in ("starting", "copying") or self[:2] == ("soft_reboot", "before")
+        is_stuck = (self.moment in ("starting", "copying")
+                    or self.moment == "before" and (self.operation == "soft_reboot"
+                                                    or self.service == "nova-compute"))
         return STUCK_TASK_S if is_stuck else 0
 
     def play(self, instance: Instance, faults: Faults) -> Outcome:

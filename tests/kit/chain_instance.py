@@ -59,7 +59,7 @@ class Instance:
         self.disk = NovaWitness(self.chain.storage / self.id / "disk")
         try:
             self.wait_running()
-        except KitError as error:
+        except BaseException as error:
             self.__exit__(type(error), error)
             raise
         self._began = time.time()
