@@ -126,8 +126,8 @@ lint: ## layers, format, clang-tidy, cppcheck, mypy and the other style checks, 
 	@$(PACKAGES) build lint
 	@$(CHECKS) style analysis-full
 
-bench: ## measure start, memory, detection, API rate, and recoveries beside the Python engine (root, about 45 min)
-	@$(PACKAGES) build demo test cloud cluster bench
+bench: ## measure start, memory, detection, API rate, and recoveries beside the Python engine (root, about 55 min)
+	@$(PACKAGES) build demo test cloud cluster chain bench
 	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
 	@ninja -C $(BUILD) all bench/bare_mhd
 	@MSK_BUILD="$(abspath $(BUILD))" bench/run
