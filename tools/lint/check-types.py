@@ -11,8 +11,9 @@ import common
 
 SOURCE = ('tools/', 'bench/', 'demo/', 'deploy/')
 # The annotations of the test kit are used, but the kit is not judged: it is test code.
-MYPY = ['mypy', '--scripts-are-modules', '--ignore-missing-imports', '--follow-imports=silent',
-        '--no-error-summary']
+# Third-party modules are not read, so that findings do not depend on what a machine has installed.
+MYPY = ['mypy', '--scripts-are-modules', '--follow-imports=silent', '--no-site-packages',
+        '--disable-error-code=import', '--no-error-summary']
 
 
 def check(args: argparse.Namespace) -> Iterator[str]:
