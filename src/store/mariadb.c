@@ -36,6 +36,8 @@ static const struct {
      false},
     {ER_CHECKREAD, MSK_ERROR_UNAVAILABLE, "another writer was faster; try again", true, false},
     {ER_NEED_REPREPARE, MSK_ERROR_UNAVAILABLE, "the tables were changed; try again", true, true},
+    {ER_TABLE_DEF_CHANGED, MSK_ERROR_UNAVAILABLE, "the tables were changed; try again", true,
+     false},
     {ER_KEY_DOES_NOT_EXISTS, MSK_ERROR_UNAVAILABLE,
      "an index of masakari-c is missing; make it again as in the release's migrations", true,
      false},

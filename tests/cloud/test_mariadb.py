@@ -105,6 +105,21 @@ def test_a_sync_that_was_ended_in_the_middle_of_a_step(server, services, databas
     assert columns_and_keys(server, database) == whole
 
 
+@pytest.mark.parametrize("server", SERVERS[:1], indirect=True, scope="module")
+def test_a_sync_goes_on_when_another_has_changed_a_table(server, services, database):
+    """The server refuses a transaction that is older than a table with error 1412. On a Galera
+    cluster the sync of another node causes that now and then; here a trigger does it once."""
+    services.db_sync()
+    steps = server.sql("SELECT name FROM masakari_c_migrations ORDER BY 1", database)
+    server.sql("""DELETE FROM masakari_c_migrations WHERE name > '0002';
+        CREATE SEQUENCE attempts;\nDELIMITER //
+        CREATE TRIGGER changed BEFORE INSERT ON masakari_c_migrations FOR EACH ROW
+        IF NEXTVAL(attempts) = 1 THEN SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1412; END IF //
+        """, database)
+    services.db_sync()
+    assert server.sql("SELECT name FROM masakari_c_migrations ORDER BY 1", database) == steps
+
+
 def test_a_sync_of_the_released_programs_is_finished(old, server, services):
     """On MySQL they gave up in the middle."""
     if isinstance(server, MySql):
