@@ -192,7 +192,8 @@ def starting(instance: Instance, operation: Operation, faults: Faults) -> None:
 
 def finishing(instance: Instance, operation: Operation, faults: Faults) -> None:
     """nova-compute has just seen the new QEMU run, and is about to end its task."""
-    logs = {name: host.programs["nova-compute"].log for name, host in instance.chain.hosts.items()}
+    logs = {name: host.dir / "log" / "nova-compute.log"
+            for name, host in instance.chain.hosts.items()}
     ends = {name: log.stat().st_size for name, log in logs.items()}
     success = re.compile(rf"{instance.id}\] Instance (rebooted|running|spawned) successfully")
 
