@@ -88,7 +88,7 @@ def test_a_refused_report_leaves_no_doubt(server, nova, services, fault):
         else:
             server.sql("SET GLOBAL read_only = 1")
         status, headers, _ = services.rest.call("POST", "/notifications",
-                                                report(nova.boot("h1")))
+                                                report(nova.boot("h1", crashed=True)))
         assert status == 503 and headers.get("Retry-After")
         assert "it is not known whether" not in api.log.read_text(encoding="utf-8")
     finally:
@@ -96,7 +96,8 @@ def test_a_refused_report_leaves_no_doubt(server, nova, services, fault):
             server.start()
         else:
             server.sql("SET GLOBAL read_only = 0")
-    assert services.rest.call("POST", "/notifications", report(nova.boot("h1")))[0] == 202
+    crashed = nova.boot("h1", crashed=True)
+    assert services.rest.call("POST", "/notifications", report(crashed))[0] == 202
 
 
 @pytest.mark.parametrize("is_killed", [False, True])
@@ -104,7 +105,7 @@ def test_an_answer_to_a_commit_is_lost(server, nova, services, is_killed):
     """At the API when it stores a report, at the engine when it claims one. The server is away for
     so long that they cannot find out what became of it. With is_killed the server itself dies of
     it, so that it may have been done or not."""
-    claimed, posted = nova.boot("h1"), nova.boot("h1")
+    claimed, posted = nova.boot("h1", crashed=True), nova.boot("h1", crashed=True)
     statuses = collections.Counter()
 
     def cut(send_on):
@@ -171,7 +172,7 @@ def undo_before(data):
 @pytest.mark.parametrize("undo", [undo_behind, undo_before])
 def test_a_cluster_undoes_a_transaction_between_two_statements(server, nova, services, undo):
     """Nothing of it may be left: the token of a transaction that is gone told that it was done."""
-    guest = nova.boot("h1")
+    guest = nova.boot("h1", crashed=True)
     with Relay(server.port) as api_way, Relay(server.port) as engine_way:
         def configure(way):
             services.options["database"]["connection"] = server.url("masakari").replace(

@@ -61,7 +61,8 @@ def wait_all_recovered(rest, nova, instances):
     with nova.lock:
         for order, uuid in nova.orders:
             orders[uuid].append(order)
-    assert {uuid: orders[uuid] for uuid in instances} == {uuid: ONCE for uuid in instances}
+    wrong = {uuid: orders[uuid] for uuid in instances if orders[uuid] != ONCE}
+    assert not wrong, f"these instances did not get the requests {ONCE}: {wrong}"
 
 
 class Load:
@@ -81,7 +82,7 @@ class Load:
 
     def _run(self, rests):
         while not self._stop.wait(0.1):
-            instance = self._nova.boot("h1")
+            instance = self._nova.boot("h1", crashed=True)
             deliver(rests, instance, self.statuses)
             self.accepted.append(instance)
 
