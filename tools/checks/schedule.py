@@ -7,8 +7,9 @@ from collections.abc import Callable, Mapping
 from checks.results import Counts
 from checks.stage import Run, Stage, StageError
 
-# Most stages run one case at a time, or wait much of it, so it takes three to keep two cores busy.
-SIDE_BY_SIDE = 3
+# Stages wait much of their time, so two of them share the processors well. With three, the many
+# daemons of the others leave a stage's own commands so little time that cases reach their limit.
+SIDE_BY_SIDE = 2
 
 
 @dataclasses.dataclass(frozen=True)

@@ -19,7 +19,8 @@ TOOLS = pathlib.Path(__file__).resolve().parents[1]
 
 # Most tests wait for programs that wait; each has directories, ports and a host of its own.
 WORKERS = 4
-CASE_LIMIT_S = 600
+# Ends a case that hangs. The first case of a group also waits for its servers, or a whole cloud.
+CASE_LIMIT_S = 1200
 # Sanitizers and other stages slow a unit test down.
 MESON_TIMEOUT_MULTIPLIER = 5
 # Unit tests wait for the disk more than for anything else, and none takes the power away.

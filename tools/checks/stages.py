@@ -235,7 +235,7 @@ STAGES = {
 GROUPS = {
     "quick": ["lint-changed", "unit", "contract"],
     "check": ["style", "analysis", "unit", "contract", "model", "fuzz", "asan",
-              "role", "functional", "cloud", "chain", "functional-plain", "packages", "cluster",
+              "role", "cloud", "functional", "chain", "functional-plain", "packages", "cluster",
               "tsan"],
     "full": ["style", "analysis-full", "unit", "contract", "model", "fuzz",
              "role-full", "functional-full", "cloud-full", "chain-full", "cluster-full",
