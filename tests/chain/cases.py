@@ -4,7 +4,9 @@ the service that restarts at that moment. matrix.py runs the cases; test_matrix.
 
 A case is named OPERATION-MOMENT or OPERATION-MOMENT-SERVICE, such as resize-after-libvirtd.
 """
+import contextlib
 import re
+import signal
 import time
 import typing
 
@@ -236,7 +238,13 @@ def source(instance: Instance, operation: Operation, faults: Faults) -> None:
 
 def target(instance: Instance, operation: Operation, faults: Faults) -> None:
     """The QEMU that receives the memory dies."""
-    faults.crash(migrate_slowly(instance, operation, faults))
+    host = migrate_slowly(instance, operation, faults)
+    with faults.outage(host):
+        # When its libvirtd dies, the migration is aborted and that QEMU may exit first.
+        for pid in instance.chain.hosts[host].qemus(instance.id):
+            instance.note(f"TEST kills QEMU on {host}")
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                instance.chain.hosts[host].signal(pid, signal.SIGKILL)
 
 
 def after(instance: Instance, operation: Operation, faults: Faults) -> None:
@@ -286,9 +294,8 @@ class Case(typing.NamedTuple):
     @property
     def extra_s(self) -> float:
         """Time for the waits of the engine or of Nova that this case must sit out."""
-        is_stuck = (self.moment in ("starting", "copying")
-                    or self.moment == "before" and (self.operation == "soft_reboot"
-                                                    or self.service == "nova-compute"))
+        is_stuck = (self.moment in ("starting", "copying") or self.service == "nova-compute"
+                    or (self.operation, self.moment) == ("soft_reboot", "before"))
         return STUCK_TASK_S if is_stuck else 0
 
     def play(self, instance: Instance, faults: Faults) -> Outcome:
