@@ -112,6 +112,35 @@ def test_a_stuck_task_is_reset(nova, site):
     assert requests(nova) == ["os-resetState", *RESTART] and nova.runs(instance)
 
 
+def collide(nova, instance, **values):
+    """What Nova is left with when two operations have failed each other, minutes ago."""
+    with nova.lock:
+        nova.owner_did(instance, "rebuild", vm_state="error", task_state="rebuilding", **values)
+        nova.servers[instance].actions[0]["message"] = "Error"
+        nova.servers[instance].updated -= 200
+
+
+def test_a_task_that_failed_operations_have_left_is_reset(nova, site):
+    site.engine()
+    instance = nova.boot("cmp1")
+    collide(nova, instance, crashed=True)
+    site.finish(site.report("cmp1", instance))
+    assert requests(nova) == ["os-resetState", *RESTART] and nova.runs(instance)
+
+
+def test_an_instance_that_runs_after_its_start_is_not_left_in_error(nova, site):
+    site.engine()
+    instance = nova.boot("cmp1", vm_state="stopped")
+    nova.kill_host("cmp1")  # so that the start does not end by itself
+    notification = site.report("cmp1", instance)
+    wait_until(lambda: requests(nova) == ["os-start"], 60, "the start")
+    nova.start_host("cmp1")
+    collide(nova, instance, power_state=1)
+    site.finish(notification)
+    assert requests(nova) == ["os-start", "os-resetState"]
+    assert nova.servers[instance].vm_state == "active"
+
+
 @pytest.mark.parametrize("status", [401, 403])
 def test_without_the_actions_nothing_is_started(nova, site, status):
     engine = site.engine()

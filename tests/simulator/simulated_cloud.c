@@ -13,6 +13,7 @@
 #define CLOCKS_US     (5 * SECOND)   /* as the Nova driver asks for what changed a bit before */
 #define POWER_SYNC_US (600 * SECOND) /* its sync_power_state_interval */
 #define QUERY_US      (10 * SECOND)  /* the Nova driver's time limit for the hypervisor */
+#define GUEST_BOOT_US (3 * SECOND)   /* no guest can power itself off sooner */
 #define AGGREGATE     "rack"
 #define POWERING_OFF  "powering-off"
 #define MAX_PLACES    SIM_MAX_HOSTS
@@ -287,6 +288,7 @@ spawn(SimServer *server, SimHost *host)
 {
     server->copies |= bit(host);
     server->life++;
+    server->booted_us = sim_now_us();
     server->hangs = false;
     server->powered_itself_off = false;
     check_copies(server);
@@ -1152,7 +1154,8 @@ sim_halt(SimServer *server)
 void
 sim_shut_down(SimServer *server)
 {
-    if (!sim_runs_where_shown(server) || server->hangs || server->task_state != NULL) {
+    if (!sim_runs_where_shown(server) || server->hangs || server->task_state != NULL ||
+        sim_now_us() < server->booted_us + GUEST_BOOT_US) {
         return;
     }
     sim_log("the guest of %s powers itself off", server->uuid);

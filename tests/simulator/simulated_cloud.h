@@ -51,6 +51,7 @@ typedef struct {
     SimWish wish;
     unsigned copies;           /* a bit for each host where it runs */
     unsigned life;             /* counts its starts */
+    int64_t booted_us;         /* of the last one, on sim_now_us() */
     unsigned n_evacuations;    /* that ended on another host */
     bool hangs;                /* its guest, or a disk */
     bool powered_itself_off;   /* its guest did, and nobody has started it since */

@@ -97,6 +97,13 @@ send_report(void *data)
         report->happened_us = sim_now_us();
         uuid = is_down(report) ? post(report) : NULL;
     }
+    SimServer *server = report->server;
+
+    /* No monitor reports a domain that has left its host. */
+    if (uuid == NULL && server != NULL && server->host != report->host && server->copies == 0 &&
+        server->life == report->life && server->wish == SIM_WISH_ON) {
+        server->wish = SIM_WISH_OTHER;
+    }
 }
 
 static void

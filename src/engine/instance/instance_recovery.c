@@ -304,6 +304,27 @@ start_instance(MskAttempt *self)
     return MSK_PHASE_ENDED;
 }
 
+/* An operation that failed beside the start can leave a running instance in error. */
+static Request
+clear_error_state(MskAttempt *self)
+{
+    MskComputeCall call = {0};
+    g_autoptr(GError) error = NULL;
+
+    if (self->server->vm_state != MSK_VM_ERROR) {
+        return REQUEST_NONE;
+    }
+    if (!prepare_call(self, &call)) {
+        return REQUEST_FINAL;
+    }
+    msk_recovery_log(self->recovery, MSK_TASK_CONFIRM, 0.0,
+                     "Instance '%s' is running, but Nova shows it in error. Its state is reset",
+                     self->uuid);
+    (void) msk_compute_reset_state(self->recovery->context->compute, &call, self->uuid,
+                                   MSK_VM_ACTIVE, &error); /* it runs in either case */
+    return take_answer(self, &call, error);
+}
+
 static MskInstancePhase
 confirm_instance(MskAttempt *self)
 {
@@ -320,7 +341,7 @@ confirm_instance(MskAttempt *self)
     self->valid_until_us = 0; /* a second query catches a QEMU process that exits at once */
     MskVerdict verdict = msk_attempt_decide(self);
 
-    if (verdict == MSK_VERDICT_RUNNING) {
+    if (verdict == MSK_VERDICT_RUNNING && clear_error_state(self) != REQUEST_FINAL) {
         msk_recovery_log(self->recovery, MSK_TASK_CONFIRM, 1.0,
                          "Confirmed instance '%s' vm_state is ACTIVE", self->uuid);
         msk_attempt_finish(self, "the instance is active again");

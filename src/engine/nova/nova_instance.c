@@ -160,35 +160,42 @@ wish_of(const MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
                                            .crashed_us = earliest_failure_us(recovery)});
 }
 
-/* nova-compute waits without a time limit for a new QEMU process to be running, and never ends a
- * live snapshot whose QEMU process died. The same happens in a reboot, but there it holds a lock
- * that only its own restart releases. */
+/* Nova has left a task unchanged for so long that it may never end. */
 static bool
-may_be_stuck(const MskRecovery *recovery, const MskServer *server)
+has_old_task(const MskRecovery *recovery, const MskServer *server)
 {
-    static const char *const tasks[] = {"powering-on", "rebuild_spawning", "resize_finish",
-                                        "image_pending_upload", NULL};
-
-    return g_strv_contains(tasks, server->task_state) && is_on_notifying_host(recovery, server) &&
-           server->updated_us != 0 && g_get_real_time() - server->updated_us > MSK_STUCK_TASK_US;
+    return is_on_notifying_host(recovery, server) && server->updated_us != 0 &&
+           g_get_real_time() - server->updated_us > MSK_STUCK_TASK_US;
 }
 
-/* Of an instance whose task may be stuck. An operation that began after the crash may just be
- * slow, and only a start can be repeated without loss. */
-static MskObserved
-observe_old_task(MskRecovery *recovery, const MskServer *server, const GPtrArray *actions,
-                 MskObservation *details)
+/* Whether an old task is stuck if no QEMU process runs. nova-compute waits without a time limit for
+ * a new process to be running, and never ends a live snapshot whose process died. The same happens
+ * in a reboot, but there it holds a lock that only its own restart releases. */
+static bool
+is_stuck_without_qemu(const MskRecovery *recovery, const MskServer *server,
+                      const GPtrArray *actions)
 {
-    int64_t crashed_us = recovery->claim->notification->generated_time_us + MSK_CLOCK_SKEW_US;
-    /* A rebuild and a snapshot note the power state when they begin. */
-    bool has_crashed_in_task =
+    const char *task = server->task_state;
+    /* An operation that began after the crash may just be slow. */
+    bool began_before_crash =
         recovery->triage.incident == MSK_INCIDENT_DOWN &&
-        msk_last_operation_us(actions) <= crashed_us &&
-        (server->power_state != MSK_POWER_OFF || g_str_equal(server->task_state, "resize_finish"));
+        msk_last_operation_us(actions) <=
+            recovery->claim->notification->generated_time_us + MSK_CLOCK_SKEW_US;
 
-    if (!has_crashed_in_task && !g_str_equal(server->task_state, "powering-on")) {
-        return MSK_OBSERVED_BUSY;
+    if (server->vm_state == MSK_VM_ERROR && msk_has_last_request_failed(actions)) {
+        return true; /* two operations have collided, and both have failed */
     }
+    if (g_str_equal(task, "rebuild_spawning") || g_str_equal(task, "image_pending_upload")) {
+        /* These two note the power state when they begin. */
+        return began_before_crash && server->power_state != MSK_POWER_OFF;
+    }
+    return g_str_equal(task, "powering-on") ||
+           (g_str_equal(task, "resize_finish") && began_before_crash);
+}
+
+static MskObserved
+observe_stuck_task(MskRecovery *recovery, const MskServer *server, MskObservation *details)
+{
     MskObserved observed = ask_hypervisor(recovery, server, details);
 
     details->why = "it is running";
@@ -214,7 +221,6 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     if (server->vm_state == MSK_VM_STOPPED) {
         /* What has been off elsewhere since before the failure is not what has failed. */
         bool is_affected = is_here || details->started_us >= earliest_failure_us(recovery) ||
-                           msk_was_found_dead_since(actions, earliest_failure_us(recovery)) ||
                            query->stopped_by_recovery;
 
         return is_affected ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN : MSK_OBSERVED_MOVED;
@@ -235,7 +241,7 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
 {
     const MskServer *server = query->server;
 
-    if (server != NULL && (server->task_state != NULL ? !may_be_stuck(recovery, server)
+    if (server != NULL && (server->task_state != NULL ? !has_old_task(recovery, server)
                                                       : server->vm_state == MSK_VM_BUILDING)) {
         return MSK_OBSERVED_BUSY;
     }
@@ -256,6 +262,9 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     if (server == NULL) {
         return MSK_OBSERVED_MISSING;
     }
+    if (server->task_state != NULL && !is_stuck_without_qemu(recovery, server, actions)) {
+        return MSK_OBSERVED_BUSY;
+    }
     if (wish == MSK_WISH_STOPPED && !recovery->context->settings->restart_stopped_instances) {
         return MSK_OBSERVED_STOPPED_BY_OWNER;
     }
@@ -263,7 +272,7 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     details->started_us = msk_last_start_or_move_us(actions);
     details->request_failed = msk_has_last_request_failed(actions);
     MskObserved observed = server->task_state != NULL
-                               ? observe_old_task(recovery, server, actions, details)
+                               ? observe_stuck_task(recovery, server, details)
                                : observe_power(recovery, query, actions, details);
     /* The monitor reports it as an orderly stop when Nova ends a QEMU process, too. */
     bool was_ended_by_nova = wish == MSK_WISH_STOPPED || details->request_failed ||
