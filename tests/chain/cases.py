@@ -17,9 +17,10 @@ from kit.host import wait_until
 SERVICES = ("libvirtd", "nova-compute")
 # When QEMU dies at the moment "starting", Nova waits for it for ever. A reboot holds the lock of
 # the instance meanwhile, and an evacuated instance still belongs to the dead host. No request to
-# Nova helps then, only a restart of nova-compute.
+# Nova helps then: nova-compute has to be restarted, and the evacuation requested again.
 STUCK_FOR_GOOD = ("soft_reboot", "hard_reboot", "evacuation")
 REFUSAL_S = 30
+POWER_SYNC_S = 660  # Nova's sync_power_state_interval, and a minute
 STUCK_TASK_S = 240  # the engine gives a task of Nova some minutes before it takes it for stuck
 
 
@@ -105,6 +106,15 @@ def power_off_once_running(instance: Instance) -> None:
     count = instance.disk.count()
     wait_until(lambda: instance.disk.count() > count, LIMIT_S, "the guest to count", 0.1)
     instance.power_off_from_inside()
+
+
+def evacuate_by_hand(instance: Instance) -> None:
+    """The operator does what the failed notification of the host says."""
+    timeline, command = instance.chain.timeline, f"openstack server evacuate {instance.id}"
+    wait_until(lambda: command in str(timeline.notifications(instance.first_host)), LIMIT_S,
+               "the engine to give the evacuation up", 1)
+    instance.request("os-resetState", {"state": "error"}, True)
+    instance.request("evacuate", {}, True)
 
 
 HARD_REBOOT = action("reboot", {"type": "HARD"})
@@ -294,6 +304,10 @@ class Case(typing.NamedTuple):
     @property
     def extra_s(self) -> float:
         """Time for the waits of the engine or of Nova that this case must sit out."""
+        if self.operation in ("rebuild", "resize") and self[1:] == ("before", "nova-compute"):
+            # The request can collide with the engine's start. The instance runs then, but Nova
+            # corrects its power state only when it compares the states next time.
+            return POWER_SYNC_S
         is_stuck = (self.moment in ("starting", "copying") or self.service == "nova-compute"
                     or (self.operation, self.moment) == ("soft_reboot", "before"))
         return STUCK_TASK_S if is_stuck else 0
@@ -304,6 +318,8 @@ class Case(typing.NamedTuple):
         if operation.prepare is not None:
             operation.prepare(instance)
         MOMENTS[self.moment](instance, operation, faults)
+        if (self.operation, self.moment) == ("evacuation", "starting"):
+            evacuate_by_hand(instance)
         if operation.follow_up is not None:
             operation.follow_up(instance)
         return operation.outcome
