@@ -1155,7 +1155,7 @@ void
 sim_shut_down(SimServer *server)
 {
     if (!sim_runs_where_shown(server) || server->hangs || server->task_state != NULL ||
-        sim_now_us() < server->booted_us + GUEST_BOOT_US) {
+        (server->life > 1 && sim_now_us() < server->booted_us + GUEST_BOOT_US)) {
         return;
     }
     sim_log("the guest of %s powers itself off", server->uuid);
