@@ -13,6 +13,7 @@ import typing
 from kit.chain import BIGGER_FLAVOR_ID, LIMIT_S
 from kit.chain_instance import OFF, RUNNING, Instance, Outcome
 from kit.host import wait_until
+from kit.timeline import Notification
 
 SERVICES = ("libvirtd", "nova-compute")
 # When QEMU dies at the moment "starting", Nova waits for it for ever. A reboot holds the lock of
@@ -108,13 +109,20 @@ def power_off_once_running(instance: Instance) -> None:
     instance.power_off_from_inside()
 
 
-def evacuate_by_hand(instance: Instance) -> None:
-    """The operator does what the failed notification of the host says."""
-    timeline, command = instance.chain.timeline, f"openstack server evacuate {instance.id}"
-    wait_until(lambda: command in str(timeline.notifications(instance.first_host)), LIMIT_S,
-               "the engine to give the evacuation up", 1)
-    instance.request("os-resetState", {"state": "error"}, True)
-    instance.request("evacuate", {}, True)
+def evacuate_by_hand_if_lost(instance: Instance) -> None:
+    """Nova loses an evacuation whose target's nova-compute dies. The engine does not repeat it, so
+    the operator does what the notification of the host says."""
+    def last() -> Notification:
+        return list(instance.chain.timeline.notifications(instance.first_host).values())[-1]
+
+    def is_lost() -> bool:
+        return f"openstack server evacuate {instance.id}" in (last().message or "")
+
+    wait_until(lambda: last().status == "finished" or is_lost(), LIMIT_S, "the evacuation", 1)
+    if is_lost():
+        instance.request("os-resetState", {"state": "error"}, True)
+        instance.request("evacuate", {}, True)
+        wait_until(lambda: last().status == "finished", LIMIT_S, "the engine's next attempt", 1)
 
 
 HARD_REBOOT = action("reboot", {"type": "HARD"})
@@ -318,8 +326,8 @@ class Case(typing.NamedTuple):
         if operation.prepare is not None:
             operation.prepare(instance)
         MOMENTS[self.moment](instance, operation, faults)
-        if (self.operation, self.moment) == ("evacuation", "starting"):
-            evacuate_by_hand(instance)
+        if (self.operation, self.service) == ("evacuation", "nova-compute"):
+            evacuate_by_hand_if_lost(instance)
         if operation.follow_up is not None:
             operation.follow_up(instance)
         return operation.outcome
