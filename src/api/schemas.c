@@ -217,7 +217,8 @@ static const MskSchema uuid = {STRING, .is_valid = msk_uuid_is_like, .mistake = 
 const MskSchema msk_schema_payload_compute_host = {
     OBJECT,
     .fields = FIELDS({"host_status", &host_status}, {"cluster_status", &cluster_status},
-                     {"event", &event}, {"fenced", &fenced}),
+                     {"event", &event}, {"fenced", &fenced}, {"fenced_how", &text},
+                     {"fenced_by", &any_text}, {"fenced_at", &generated_time}),
     .required = WORDS("event"),
 };
 const MskSchema msk_schema_payload_process = {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-fence = static_library('fence', 'fence_agent.c', 'fence_file.c', 'fence_plan.c', 'fencing.c',
-  include_directories: inc, dependencies: host_dep)
+fence = static_library('fence', 'fence_agent.c', 'fence_file.c', 'fence_host.c', 'fence_plan.c',
+  'fencing.c', 'proof.c', include_directories: inc, dependencies: host_dep)
 fence_dep = declare_dependency(link_with: fence, dependencies: host_dep)
 
 foreach name : ['fence_agent', 'fence_file', 'fence_plan', 'fencing']

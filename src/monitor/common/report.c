@@ -3,6 +3,7 @@
 
 #include "base/datetime.h"
 #include "base/error.h"
+#include "fence/proof.h"
 
 #include <jansson.h>
 
@@ -79,7 +80,7 @@ msk_report_make_plain(MskReport *self)
     json_t *payload = json_loads(self->payload, 0, NULL);
 
     g_assert(payload != NULL);
-    if (json_object_del(payload, "fenced") != 0) {
+    if (!msk_proof_reduce_payload(payload)) {
         json_decref(payload);
         return false;
     }

@@ -39,8 +39,8 @@ MskReport *msk_report_copy(const MskReport *self);
 char *msk_report_body(const MskReport *self);
 
 /**
- * msk_report_make_plain: takes out of the payload what only our API knows, which is "fenced": the
- * Python API refuses it with 400.
+ * msk_report_make_plain: takes out of the payload what an older API refuses with 400: at the first
+ * call the details of a proof, at the second "fenced" (fence/proof.h).
  *
  * Returns: whether there was anything.
  */

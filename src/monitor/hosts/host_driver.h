@@ -12,12 +12,7 @@
 
 #include "config/config.h"
 #include "cluster/cluster_state.h"
-
-typedef enum {
-    MSK_POWER_UNKNOWN, /* its fence device does not answer */
-    MSK_POWER_ON,
-    MSK_POWER_OFF,
-} MskPower;
+#include "fence/fence_host.h"
 
 typedef struct {
     /** changed: it is worth to look now. */

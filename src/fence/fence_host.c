@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "fence/fence_host.h"
+
+#include "base/error.h"
+#include "fence/fence_agent.h"
+
+#define MAX_POLLS        5u
+#define MAX_FAILED_POLLS 2u /* each can take as long as the agent's own time-out */
+#define POLL_PAUSE_US    (2 * (int64_t) G_USEC_PER_SEC) /* a machine takes a moment to go down */
+
+typedef struct {
+    const MskFenceRequest *request;
+    bool is_stopped;
+    char *failure;                        /* (nullable) why the last device did not confirm */
+    char *refusal[MSK_FENCE_MAX_DEVICES]; /* (nullable) the output of a device's failed "off" */
+    bool hangs[MSK_FENCE_MAX_DEVICES];    /* its "status" ran into the time-out */
+} Fencing;
+
+static void
+fencing_clear(Fencing *self)
+{
+    g_free(self->failure);
+    for (size_t i = 0; i < G_N_ELEMENTS(self->refusal); i++) {
+        g_free(self->refusal[i]);
+    }
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Fencing, fencing_clear)
+
+static const MskFenceDevice *
+device_at(const Fencing *self, unsigned index)
+{
+    return g_ptr_array_index(self->request->plan->devices, index);
+}
+
+/* Returns: the index of the first device of the next level, or the number of devices. */
+static unsigned
+end_of_level(const Fencing *self, unsigned first)
+{
+    unsigned end = first;
+
+    while (end < self->request->plan->devices->len &&
+           device_at(self, end)->level == device_at(self, first)->level) {
+        end++;
+    }
+    return end;
+}
+
+static bool
+pause_for(Fencing *self, int64_t delay_us)
+{
+    self->is_stopped = self->is_stopped || !self->request->wait(delay_us, self->request->data);
+    return !self->is_stopped;
+}
+
+/* @line: (transfer full) */
+static void
+log_line(const Fencing *self, bool is_warning, char *line)
+{
+    if (self->request->log != NULL) {
+        self->request->log(is_warning, line, self->request->data);
+    }
+    g_free(line);
+}
+
+static const char *
+result_name(MskFenceVerb verb, MskFenceResult result)
+{
+    static const char *const names[] = {
+        [MSK_FENCE_DONE] = "succeeded",
+        [MSK_FENCE_IS_OFF] = "off",
+        [MSK_FENCE_ERROR] = "failed",
+        [MSK_FENCE_TIMEOUT] = "timed out",
+    };
+
+    return verb == MSK_FENCE_VERB_STATUS && result == MSK_FENCE_DONE ? "on" : names[result];
+}
+
+static void
+note_failure(Fencing *self, unsigned index, MskFenceVerb verb, MskFenceResult result,
+             const char *said)
+{
+    const MskFenceDevice *device = device_at(self, index);
+    const char *output = *said != '\0' ? said : self->refusal[index];
+    const char *what = result == MSK_FENCE_TIMEOUT     ? "did not answer in time"
+                       : verb != MSK_FENCE_VERB_STATUS ? "failed"
+                       : result == MSK_FENCE_DONE      ? "reports that the host is still on"
+                                                       : "cannot report the power status";
+
+    g_free(self->failure);
+    self->failure = g_strdup_printf("%s of fencing level %u %s%s%s", device->agent, device->level,
+                                    what, output != NULL ? ": " : "", output != NULL ? output : "");
+}
+
+static MskFenceResult
+run_agent(Fencing *self, unsigned index, MskFenceVerb verb)
+{
+    const MskFenceAgentRun run = {.directory = self->request->agents_dir,
+                                  .device = device_at(self, index),
+                                  .verb = verb,
+                                  .cancel_fd = self->request->cancel_fd};
+    g_autofree char *said = NULL;
+
+    if (!pause_for(self, 0)) {
+        return MSK_FENCE_TIMEOUT;
+    }
+    MskFenceResult result = msk_fence_agent_run(&run, &said);
+
+    log_line(self, false,
+             g_strdup_printf("%s %s of host %s: %s%s%s", run.device->agent,
+                             msk_fence_verb_name(verb), self->request->host,
+                             result_name(verb, result), *said != '\0' ? ": " : "", said));
+    note_failure(self, index, verb, result, said);
+    if (verb == MSK_FENCE_VERB_STATUS) {
+        self->hangs[index] = result == MSK_FENCE_TIMEOUT;
+    } else {
+        g_free(self->refusal[index]);
+        self->refusal[index] =
+            result != MSK_FENCE_DONE && *said != '\0' ? g_steal_pointer(&said) : NULL;
+    }
+    return result;
+}
+
+static bool
+await_power_off(Fencing *self, unsigned index)
+{
+    unsigned n_failed = 0;
+
+    for (unsigned i = 0; i < MAX_POLLS && n_failed < MAX_FAILED_POLLS; i++) {
+        if (i > 0 && !pause_for(self, POLL_PAUSE_US)) {
+            return false;
+        }
+        MskFenceResult result = run_agent(self, index, MSK_FENCE_VERB_STATUS);
+
+        if (result == MSK_FENCE_IS_OFF || result == MSK_FENCE_TIMEOUT) {
+            return result == MSK_FENCE_IS_OFF;
+        }
+        n_failed += result == MSK_FENCE_ERROR;
+    }
+    return false;
+}
+
+/* Returns: what the device has proven. */
+static MskProofKind
+fence_with_device(Fencing *self, unsigned index, bool is_retry)
+{
+    if (is_retry) {
+        MskFenceResult status =
+            self->hangs[index] ? MSK_FENCE_TIMEOUT : run_agent(self, index, MSK_FENCE_VERB_STATUS);
+
+        if (status != MSK_FENCE_DONE) {
+            return status == MSK_FENCE_IS_OFF ? MSK_PROOF_POWERED_OFF : MSK_PROOF_NONE;
+        }
+    }
+    return run_agent(self, index, MSK_FENCE_VERB_OFF) == MSK_FENCE_DONE &&
+                   await_power_off(self, index)
+               ? MSK_PROOF_POWERED_OFF
+               : MSK_PROOF_NONE;
+}
+
+static MskProof
+proof_of_level(const Fencing *self, unsigned first, MskProofKind kind)
+{
+    g_autofree char *name = msk_fence_device_name(device_at(self, first));
+    g_autofree char *source =
+        g_strdup_printf("%s of fencing level %u", name, device_at(self, first)->level);
+
+    return msk_proof_make(kind, source, g_get_real_time());
+}
+
+static MskProofKind
+fence_with_level(Fencing *self, unsigned first, bool is_retry)
+{
+    MskProofKind weakest = MSK_PROOF_POWERED_OFF;
+
+    for (unsigned i = first; i < end_of_level(self, first) && weakest != MSK_PROOF_NONE; i++) {
+        MskProofKind kind = fence_with_device(self, i, is_retry);
+
+        weakest = kind != MSK_PROOF_POWERED_OFF ? kind : weakest;
+    }
+    return weakest;
+}
+
+static bool
+fence_once(Fencing *self, bool is_retry, MskProof *ret)
+{
+    unsigned n_devices = self->request->plan->devices->len;
+
+    for (unsigned first = 0; first < n_devices; first = end_of_level(self, first)) {
+        MskProofKind kind = fence_with_level(self, first, is_retry);
+
+        if (kind != MSK_PROOF_NONE) {
+            *ret = proof_of_level(self, first, kind);
+            return true;
+        }
+        if (!self->is_stopped && end_of_level(self, first) < n_devices) {
+            log_line(
+                self, true,
+                g_strdup_printf("Host '%s' is not known to be off: %s; trying fencing level %u",
+                                self->request->host, self->failure,
+                                device_at(self, end_of_level(self, first))->level));
+        }
+    }
+    return false;
+}
+
+bool
+msk_fence_host(const MskFenceRequest *request, MskProof *ret, GError **error)
+{
+    g_auto(Fencing) self = {.request = request};
+
+    g_assert(request->plan->devices->len > 0);
+    if (fence_once(&self, false, ret) || fence_once(&self, true, ret)) {
+        return true;
+    }
+    if (!pause_for(&self, 0)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "Fencing of host '%s' was cancelled",
+                    request->host);
+    } else {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "Host '%s' is not known to be off: %s",
+                    request->host, self.failure);
+    }
+    return false;
+}
+
+static MskPower
+query_level(Fencing *self, unsigned first)
+{
+    for (unsigned i = first; i < end_of_level(self, first); i++) {
+        MskFenceResult result = run_agent(self, i, MSK_FENCE_VERB_STATUS);
+
+        if (result != MSK_FENCE_IS_OFF) {
+            return result == MSK_FENCE_DONE ? MSK_POWER_ON : MSK_POWER_UNKNOWN;
+        }
+    }
+    return MSK_POWER_OFF;
+}
+
+MskPower
+msk_fence_query_power(const MskFenceRequest *request, MskProof *ret_proof, char **ret_reason)
+{
+    g_auto(Fencing) self = {.request = request};
+    MskPower power = MSK_POWER_UNKNOWN;
+
+    *ret_proof = (MskProof){0};
+    *ret_reason = NULL;
+    for (unsigned first = 0; first < request->plan->devices->len;
+         first = end_of_level(&self, first)) {
+        MskPower of_level = query_level(&self, first);
+
+        if (of_level == MSK_POWER_OFF) {
+            *ret_proof = proof_of_level(&self, first, MSK_PROOF_POWERED_OFF);
+            g_free(*ret_reason);
+            *ret_reason = msk_proof_describe(ret_proof);
+            return MSK_POWER_OFF;
+        }
+        if (power == MSK_POWER_UNKNOWN) {
+            power = of_level;
+            g_free(*ret_reason);
+            *ret_reason = g_strdup(self.is_stopped ? "the query was cancelled" : self.failure);
+        }
+    }
+    return power;
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * fence_host: fences a host with the devices of its plan, or only queries its power status.
+ *
+ *   round 1   for each level, for each of its devices: off, then status until it says off.
+ *             The first failure ends the level, so a dead BMC delays the next level by one run.
+ *   round 2   if no level has confirmed: each level again, status first, because the host may be
+ *             off although the request failed. A device that hung twice is not tried again.
+ *
+ * A level confirms when all of its devices have. Only a status of "off" is believed, except from
+ * agents that have no status action, such as fence_kdump, and from fence_sbd (see fence_agent.h).
+ *
+ * Threads: any. Every function blocks.
+ * Source: fence-agents, doc/FenceAgentAPI.md.
+ */
+
+#include "fence/fence_plan.h"
+#include "fence/proof.h"
+
+typedef enum {
+    MSK_POWER_UNKNOWN, /* no device answers, or none can tell */
+    MSK_POWER_ON,
+    MSK_POWER_OFF,
+} MskPower;
+
+typedef struct {
+    const MskFencePlan *plan; /* with at least one device */
+    const char *host;
+    const char *agents_dir;
+    int cancel_fd; /* a running agent is killed as soon as this is readable; -1: none */
+    /** wait: sleeps for @delay_us. It is also called with 0 before every run of an agent.
+     *  Returns: false to stop. */
+    bool (*wait)(int64_t delay_us, void *data);
+    /** log: (nullable) one line for each run of an agent, and a warning for a failed level. */
+    void (*log)(bool is_warning, const char *line, void *data);
+    void *data; /* of both callbacks */
+} MskFenceRequest;
+
+/**
+ * msk_fence_host:
+ * @ret: (out) powered_off, crash_dump or watchdog, dated by g_get_real_time().
+ * @error: %MSK_ERROR_UNAVAILABLE with what the last device said; %MSK_ERROR_CONFLICT when wait()
+ *   returned false.
+ */
+bool msk_fence_host(const MskFenceRequest *request, MskProof *ret, GError **error);
+
+/**
+ * msk_fence_query_power: switches nothing. The host is off when all devices of one level say so.
+ * @ret_proof: (out) a new proof if the host is off, else none.
+ * @ret_reason: (out) (transfer full) what the devices said, for a message.
+ */
+MskPower msk_fence_query_power(const MskFenceRequest *request, MskProof *ret_proof,
+                               char **ret_reason);
