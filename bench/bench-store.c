@@ -10,6 +10,11 @@
  */
 
 #include "base/error.h"
+#include "store/claims.h"
+#include "store/host_rows.h"
+#include "store/notification_rows.h"
+#include "store/page.h"
+#include "store/segment_rows.h"
 #include "store/store.h"
 
 #include <glib/gstdio.h>

@@ -9,9 +9,12 @@
 #include "api/list_page.h"
 #include "api/uuid_like.h"
 #include "api/views.h"
-#include "base/number.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/number.h"
+#include "store/host_rows.h"
+#include "store/page.h"
+#include "store/segment_rows.h"
 
 #include <string.h>
 

@@ -14,6 +14,7 @@
  */
 
 #include "api/api_call.h"
+#include "store/page.h"
 
 typedef struct {
     int64_t limit;

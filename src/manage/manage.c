@@ -15,6 +15,8 @@
 #include "program/options.h"
 #include "program/program.h"
 #include "program/service_options.h"
+#include "store/claims.h"
+#include "store/purge.h"
 #include "store/store_options.h"
 
 #include <inttypes.h>

@@ -18,6 +18,7 @@
 #include "compute/server.h"
 #include "engine/core/engine_settings.h"
 #include "cluster/cluster_state.h"
+#include "store/host.h"
 #include "store/store.h"
 
 typedef enum { MSK_FINDING_OK, MSK_FINDING_WARNING, MSK_FINDING_PROBLEM } MskFindingLevel;

@@ -11,6 +11,8 @@
 #include "base/log.h"
 #include "status/status_commands.h"
 #include "status/story.h"
+#include "store/notification_rows.h"
+#include "store/page.h"
 
 #include <errno.h>
 #include <poll.h>

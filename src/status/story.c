@@ -4,6 +4,12 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "store/host_rows.h"
+#include "store/notification_rows.h"
+#include "store/page.h"
+#include "store/progress_rows.h"
+#include "store/vmove_rows.h"
+
 /* What the engine's messages begin with that tell of more than the progress of a task. */
 #define HELD          " is held: "
 #define GATE          "gate '"

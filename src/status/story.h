@@ -13,6 +13,7 @@
  * escapes it.
  */
 
+#include "store/notification.h"
 #include "store/store.h"
 
 typedef enum {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/claim_rows.h"
 
+#include "store/claims.h"
 #include "store/rows.h"
 #include "store/store_private.h"
 

@@ -4,6 +4,7 @@
 #include "store/store_private.h"
 
 #include "base/error.h"
+#include "store/claims.h"
 
 /* claim_take: gives an engine notifications to recover: new ones, those to be tried once more, and
  * what engines that are gone have left. */

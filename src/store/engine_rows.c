@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/claims.h"
 #include "store/store_private.h"
 
 static int64_t

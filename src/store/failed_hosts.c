@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/claim_rows.h"
+#include "store/failed_hosts.h"
 #include "store/rows.h"
 #include "store/store_private.h"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/list_query.h"
 
+#include "store/page.h"
 #include "store/store_private.h"
 
 #include <string.h>

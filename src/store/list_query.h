@@ -15,6 +15,7 @@
  */
 
 #include "store/db.h"
+#include "store/page.h"
 
 typedef enum {
     MSK_COLUMN_ID,  /* a number, never NULL */

@@ -4,6 +4,7 @@
 #include "store/store_private.h"
 
 #include "base/error.h"
+#include "store/notification_rows.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/notification_rows.h"
 #include "store/rows.h"
 #include "store/store_private.h"
 

@@ -2,6 +2,7 @@
 #include "store/store_private.h"
 
 #include "base/datetime.h"
+#include "store/progress_rows.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -2,6 +2,7 @@
 #include "store/store_private.h"
 
 #include "base/error.h"
+#include "store/purge.h"
 
 #include <string.h>
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/claims.h"
+#include "store/failed_hosts.h"
 #include "store/store_private.h"
 
 /* reserved_hosts: gives the recovery of a failed host one of the reserved hosts of its segment.

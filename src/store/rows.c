@@ -2,6 +2,7 @@
 #include "store/rows.h"
 
 #include "base/error.h"
+#include "store/page.h"
 #include "store/store_private.h"
 
 #include <string.h>

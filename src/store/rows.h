@@ -6,6 +6,9 @@
  */
 
 #include "store/list_query.h"
+#include "store/notification.h"
+#include "store/page.h"
+#include "store/segment.h"
 
 /* Times are stored cut to their second: what one marks happened at most this much later. */
 #define MSK_ROWS_SECOND_US (G_USEC_PER_SEC - 1)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/rows.h"
+#include "store/segment_rows.h"
 #include "store/store_private.h"
 
 /* segment_rows: the table failover_segments: groups of hosts that take over for one another. */

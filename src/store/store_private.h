@@ -6,6 +6,7 @@
  * piece of work, and the rules that more than one table needs.
  */
 
+#include "store/claims.h"
 #include "store/db.h"
 
 /* One transaction's work. Whatever it returns but %MSK_STORE_DONE undoes what it wrote. It may be

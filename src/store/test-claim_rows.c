@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/db.h"
 
+#include "store/claims.h"
+#include "store/notification_rows.h"
 #include "store/test_fixture.h"
 
 #define ENGINE_A "aaaaaaaa-0000-4000-8000-000000000001"

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/guest_rows.h"
+#include "store/host_rows.h"
 #include "store/test_fixture.h"
 
 static void

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/host_rows.h"
 #include "store/test_fixture.h"
 
 #define MISSING "00000000-0000-4000-8000-000000000000"

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/list_query.h"
 
+#include "store/notification_rows.h"
+#include "store/page.h"
+#include "store/segment_rows.h"
 #include "store/store_private.h"
 #include "store/test_fixture.h"
 

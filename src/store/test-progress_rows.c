@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/db.h"
 
+#include "store/claims.h"
+#include "store/progress_rows.h"
 #include "store/test_fixture.h"
 
 #define ENGINE "aaaaaaaa-0000-4000-8000-000000000001"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/purge.h"
 #include "store/test_fixture.h"
 
 #define DAY_S 86400

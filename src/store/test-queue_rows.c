@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/claims.h"
+#include "store/notification_rows.h"
 #include "store/test_fixture.h"
 
 #define ENGINE "aaaaaaaa-0000-4000-8000-000000000001"

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/db.h"
 
+#include "store/notification_rows.h"
+#include "store/segment_rows.h"
 #include "store/test_fixture.h"
 
 #include <sys/stat.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/log.h"
+#include "store/claims.h"
 #include "store/store_private.h"
 #include "store/test_fixture.h"
 

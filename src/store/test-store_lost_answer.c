@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/store_private.h"
 
+#include "store/claims.h"
+#include "store/notification_rows.h"
 #include "store/test_fixture.h"
 
 /* The connection is lost while a COMMIT is under way: before the database has done it, or after;

@@ -1,7 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/store_private.h"
 
+#include "store/claims.h"
+#include "store/failed_hosts.h"
+#include "store/host_rows.h"
+#include "store/notification_rows.h"
+#include "store/page.h"
+#include "store/progress_rows.h"
+#include "store/segment_rows.h"
 #include "store/test_fixture.h"
+#include "store/vmove_rows.h"
 
 /* Each call of the store is made again and again while the first, the second, … the n-th thing it
  * asks of the database fails. It must say so, change nothing, and succeed when asked once more. */

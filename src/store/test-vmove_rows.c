@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/claims.h"
+#include "store/failed_hosts.h"
 #include "store/test_fixture.h"
+#include "store/vmove_rows.h"
 
 #define ENGINE "aaaaaaaa-0000-4000-8000-000000000001"
 

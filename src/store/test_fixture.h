@@ -10,6 +10,10 @@
  */
 
 #include "base/error.h"
+#include "store/claims.h"
+#include "store/host_rows.h"
+#include "store/notification_rows.h"
+#include "store/segment_rows.h"
 #include "store/store_private.h"
 
 #include <glib/gstdio.h>

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/claim_rows.h"
+#include "store/claims.h"
+#include "store/failed_hosts.h"
 #include "store/rows.h"
 #include "store/store_private.h"
+#include "store/vmove_rows.h"
 
 /* vmove_rows: the table vmoves: each server that is evacuated from a failed host. The API shows it,
  * and the engine that evacuates them writes it. What another engine needs to go on with an

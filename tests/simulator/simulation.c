@@ -11,6 +11,10 @@
 #include "engine/core/engine.h"
 #include "engine/core/engine_settings.h"
 #include "simulated_libvirt.h"
+#include "store/claims.h"
+#include "store/host_rows.h"
+#include "store/notification_rows.h"
+#include "store/segment_rows.h"
 
 #define LOG_NAME "simulation"
 #include "base/log.h"

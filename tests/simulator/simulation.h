@@ -12,6 +12,8 @@
  */
 
 #include "simulated_cloud.h"
+#include "store/host.h"
+#include "store/notification.h"
 #include "store/store.h"
 
 /* ---- processes ------------------------------------------------------------------------------- */

@@ -20,6 +20,10 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "store/claims.h"
+#include "store/host_rows.h"
+#include "store/notification_rows.h"
+#include "store/segment_rows.h"
 #include "store/store.h"
 
 #include <stdio.h>

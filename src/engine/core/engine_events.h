@@ -15,6 +15,8 @@
 
 #include "bus/event_notifier.h"
 #include "engine/core/triage.h"
+#include "store/claims.h"
+#include "store/host.h"
 #include "store/store.h"
 
 /** msk_engine_notifies: whether @triage is a case of which events tell. */

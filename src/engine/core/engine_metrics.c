@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/core/engine_metrics.h"
 
+#include "store/claims.h"
+#include "store/notification_rows.h"
+
 enum {
     NOTIFICATIONS,
     TAKEN_OVER,

@@ -7,7 +7,9 @@
  */
 
 #include "base/metrics.h"
+#include "store/claims.h"
 #include "store/notification.h"
+#include "store/notification_rows.h"
 #include "store/notification_status.h"
 #include "store/store.h"
 

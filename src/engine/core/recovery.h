@@ -23,10 +23,12 @@
 #include "bus/event_notifier.h"
 #include "compute/compute.h"
 #include "engine/core/engine_settings.h"
-#include "engine/nova/heartbeats.h"
 #include "engine/core/outage_log.h"
-#include "engine/nova/server_poller.h"
 #include "engine/core/triage.h"
+#include "engine/nova/heartbeats.h"
+#include "engine/nova/server_poller.h"
+#include "store/claims.h"
+#include "store/host.h"
 #include "store/store.h"
 
 /* What all recoveries of an engine use. */

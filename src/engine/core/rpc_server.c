@@ -5,6 +5,8 @@
 
 #include "bus/bus_listener.h"
 #include "bus/rpc_objects.h"
+#include "store/notification_rows.h"
+#include "store/progress_rows.h"
 
 #define LOG_NAME "masakari.engine.rpc_server"
 #include "base/log.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/core/engine_events.h"
+#include "store/claims.h"
 
 #include <string.h>
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/core/engine_metrics.h"
+#include "store/claims.h"
+#include "store/notification_rows.h"
 
 #include <string.h>
 

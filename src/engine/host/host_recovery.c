@@ -2,8 +2,10 @@
 #include "engine/host/host_recovery.h"
 
 #include "engine/core/engine_events.h"
-#include "engine/nova/evacuation.h"
 #include "engine/core/hooks.h"
+#include "engine/nova/evacuation.h"
+#include "store/failed_hosts.h"
+#include "store/host_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

@@ -4,6 +4,9 @@
 #include "base/error.h"
 #include "engine/core/engine_events.h"
 #include "engine/core/engine_metrics.h"
+#include "store/failed_hosts.h"
+#include "store/guest_rows.h"
+#include "store/host_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

@@ -13,6 +13,7 @@
  */
 
 #include "engine/core/recovery.h"
+#include "store/failed_hosts.h"
 
 typedef struct MskHostReturn MskHostReturn;
 

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "engine/core/engine_events.h"
 #include "engine/core/hooks.h"
+#include "store/failed_hosts.h"
 
 #define MIN_POLL_US INT64_C(100000)
 

@@ -5,6 +5,9 @@
 #include "engine/host/host_recovery.h"
 #include "fence/fence_agent.h"
 #include "fence/fence_file.h"
+#include "store/failed_hosts.h"
+#include "store/host_rows.h"
+#include "store/notification_rows.h"
 
 #define LOG_NAME "masakari.engine.fencing"
 #include "base/log.h"

@@ -14,6 +14,7 @@
  */
 
 #include "engine/core/recovery.h"
+#include "store/failed_hosts.h"
 
 typedef struct {
     MskRecovery *recovery;

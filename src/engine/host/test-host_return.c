@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/host_return.h"
+#include "store/failed_hosts.h"
 
 #define S INT64_C(1000000)
 

@@ -2,6 +2,10 @@
 #include "engine/instance/instance_history.h"
 
 #include "engine/instance/time_limits.h"
+#include "store/host_rows.h"
+#include "store/notification_rows.h"
+#include "store/page.h"
+#include "store/progress_rows.h"
 
 #define LOOK_BACK_US      MSK_SECONDS(24 * 3600)
 #define MAX_NOTIFICATIONS 200

@@ -5,6 +5,7 @@
 #include "engine/core/hooks.h"
 #include "engine/instance/attempt.h"
 #include "engine/instance/instance_history.h"
+#include "store/claims.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

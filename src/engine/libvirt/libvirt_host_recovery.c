@@ -5,9 +5,11 @@
 
 #include "base/error.h"
 #include "engine/core/engine_metrics.h"
-#include "engine/nova/evacuation.h"
-#include "engine/host/safety_gates.h"
 #include "engine/host/host_recovery.h"
+#include "engine/host/safety_gates.h"
+#include "engine/nova/evacuation.h"
+#include "store/guest_rows.h"
+#include "store/host_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

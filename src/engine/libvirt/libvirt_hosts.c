@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "engine/host/evacuation_plan.h"
+#include "store/guest_rows.h"
 
 #define LOG_NAME "masakari.engine.guests"
 #include "base/log.h"

@@ -16,6 +16,7 @@
  */
 
 #include "engine/core/recovery.h"
+#include "store/guest_rows.h"
 
 /** msk_look_after_libvirt_host: looks once. Blocks.
  *  @hosts: (element-type MskGuestHost) all of them. */

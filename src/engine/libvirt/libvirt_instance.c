@@ -3,6 +3,7 @@
 
 #include "engine/core/recovery.h"
 #include "engine/instance/time_limits.h"
+#include "store/guest_rows.h"
 
 static MskObserved
 moved(MskObservation *details, const char *why)

@@ -8,6 +8,7 @@
 #include "engine/core/engine_metrics.h"
 #include "engine/instance/time_limits.h"
 #include "engine/nova/instance_actions.h"
+#include "store/failed_hosts.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

@@ -17,6 +17,7 @@
  */
 
 #include "engine/core/recovery.h"
+#include "store/failed_hosts.h"
 
 typedef enum {
     MSK_EVACUATION_PENDING,

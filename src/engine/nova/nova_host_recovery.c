@@ -5,10 +5,11 @@
 
 #include "base/error.h"
 #include "base/number.h"
-#include "engine/host/evacuation_plan.h"
 #include "engine/core/hooks.h"
+#include "engine/host/evacuation_plan.h"
 #include "engine/host/host_recovery.h"
 #include "engine/host/safety_gates.h"
+#include "store/claims.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

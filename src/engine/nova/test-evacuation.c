@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/nova/evacuation.h"
+#include "store/failed_hosts.h"
 
 #include <string.h>
 
