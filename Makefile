@@ -138,10 +138,10 @@ bench-peer: ## measure masakari-api beside the Python service, real Keystone and
 	@ninja -C $(BUILD) src/cmd/masakari-api src/cmd/masakari-manage
 	@MSK_BUILD="$(abspath $(BUILD))" $(PYTHON) bench/bench_peer.py
 
-docs: ## write the generated pages of docs/admin
+docs: ## write the generated pages of docs
 	@$(MAKE) --no-print-directory all
 	@tools/gen-config-docs
-	@tools/gen-role-docs >docs/admin/role-variables.md
+	@tools/gen-role-docs >docs/reference/role-variables.md
 
 dist: ## the release as BUILD/masakari-c-VERSION.tar.xz: the same commit, the same bits
 	@mkdir -p $(BUILD)

@@ -37,7 +37,7 @@ if get_option('b_sanitize').contains('thread')
   subdir('tools/tsan')
 endif
 
-# Unit tests are test-<file>.c beside <file>.c; see docs/dev/TESTING.md.
+# Unit tests are test-<file>.c beside <file>.c; see docs/develop/TESTING.md.
 test_env = ['G_SLICE=always-malloc', 'G_DEBUG=fatal-criticals', 'MALLOC_PERTURB_=90']
 
 if get_option('b_sanitize').contains('thread')

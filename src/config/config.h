@@ -5,9 +5,9 @@
  * config: configuration files and options as oslo.config reads them.
  *
  * An option is one row of an MskOption table, next to the module that uses it. From the tables come
- * the parser, the checks, --help, the sample file and docs/admin/configuration. A program registers
- * its tables in an MskConfigSchema, loads an MskConfig from it, and passes that down. An MskConfig
- * is an immutable snapshot: a reload makes a new one.
+ * the parser, the checks, --help, the sample file and docs/reference/configuration. A program
+ * registers its tables in an MskConfigSchema, loads an MskConfig from it, and passes that down. An
+ * MskConfig is an immutable snapshot: a reload makes a new one.
  *
  * Threads: a loaded MskConfig may be read by any thread; reference counts are atomic.
  * Source: oslo.config 9 (cfg.py, iniparser.py, types.py); ../contract in the tests.

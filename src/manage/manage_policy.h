@@ -22,5 +22,5 @@ bool msk_manage_policy_show(MskProgram *program, const char *argument, GError **
  */
 bool msk_manage_policy_validate(MskProgram *program, const char *argument, GError **error);
 
-/** msk_manage_policy_reference: the table of docs/admin/policy.md. */
+/** msk_manage_policy_reference: the table of docs/reference/policy.md. */
 bool msk_manage_policy_reference(MskProgram *program, const char *argument, GError **error);

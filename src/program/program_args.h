@@ -26,7 +26,7 @@ typedef struct {
     bool help;
     bool sample_config;
     bool check;     /* for daemons, see MskProgramSpec */
-    bool reference; /* undocumented: the page of docs/admin/configuration */
+    bool reference; /* undocumented: the page of docs/reference/configuration */
 } MskProgramArgs;
 
 /**

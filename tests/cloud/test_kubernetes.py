@@ -10,7 +10,7 @@ from kit.host import ROOT
 from kit.kubernetes import Kubernetes
 from kit.monitoring import Monitoring
 
-PAGE = ROOT / "docs" / "admin" / "hostmonitor.md"
+PAGE = ROOT / "docs" / "reference" / "hostmonitor.md"
 RIGHTS = "/apis/rbac.authorization.k8s.io/v1"
 OPENSTACK = "/api/v1/namespaces/openstack"
 

@@ -16,8 +16,8 @@ DEAD, OTHER = "cmp1", "cmp2"
 
 
 def commands(page, heading, begin):
-    """Those of a section of a page of docs/admin that begin so."""
-    text = (ROOT / "docs/admin" / page).read_text(encoding="utf-8")
+    """Those of a section of a page under docs/ that begin so."""
+    text = (ROOT / "docs" / page).read_text(encoding="utf-8")
     section = text.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
     found = re.findall(rf"(?:^    |`)({begin} [^`\n]+)", section, re.MULTILINE)
     assert found, (page, heading)
@@ -61,14 +61,14 @@ def test_a_notification_in_error_and_a_host_that_returns(cloud, openstack):
             assert "No valid host was found" in shown["message"]
 
             nova.enable(OTHER)
-            retry, _ = commands("runbooks.md", "A notification is in error, or failed",
+            retry, _ = commands("operate/runbooks.md", "A notification is in error, or failed",
                                 "masakari-manage")
             site.services.manage(*retry.replace("UUID", report).split()[1:])
             wait_until(lambda: site.is_over(report, ("finished",)), 400, "the second try")
             assert nova.server(guest)["OS-EXT-SRV-ATTR:host"] == OTHER
 
             nova.start_host(DEAD)
-            for command in commands("engine.md", "Hosts that return", "openstack"):
+            for command in commands("reference/engine.md", "Hosts that return", "openstack"):
                 command = command.replace("SEGMENT", segment).replace("HOST", DEAD)
                 wait_until(lambda c=command: openstack(c), 300, command)
             seen = nova.services()[DEAD]

@@ -186,7 +186,7 @@ def microhttpd_version():
 
 
 # From 0.9.77 on the library has a level of strictness that refuses the last four, too; see
-# docs/dev/http-server.md. 0.9.75 sends some of its own refusals twice.
+# docs/develop/http-server.md. 0.9.75 sends some of its own refusals twice.
 STRICT = microhttpd_version() >= (0, 9, 77)
 PROBES = {
     "a plain request": (b"GET / HTTP/1.1\r\n" + HEAD + b"\r\n", {200}),

@@ -375,7 +375,7 @@ def test_access_rules(keystone, services, options):
     assert allowed > (25 if options == {"service_type": "instance-ha"} else 0)
 
 
-# ---- what docs/admin/differences.md lists --------------------------------------------------------
+# ---- what docs/reference/differences.md lists ----------------------------------------------------
 
 def test_access_rules_that_only_we_refuse(keystone, services):
     services.options["keystone_authtoken"].update(

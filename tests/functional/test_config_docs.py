@@ -74,7 +74,9 @@ def test_examples_are_read(example, tmp_path):
 
 def samples_of_pages():
     """(page and line, project, text) of each sample of a configuration file."""
-    for page in sorted((ROOT / "docs/admin").glob("**/*.md")):
+    for page in sorted((ROOT / "docs").glob("**/*.md")):
+        if "develop" in page.relative_to(ROOT).parts:
+            continue
         text = page.read_text(encoding="utf-8")
         for block in re.finditer(r"(?ms)^```ini\n(.*?)^```$", text):
             line = text.count("\n", 0, block.start()) + 1

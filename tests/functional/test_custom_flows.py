@@ -12,7 +12,7 @@ from fakes.nova import ModelNova
 from kit.host import KitError, tail, wait_until, whole_lines
 from kit.recovery_site import TIMEOUT, Site
 
-GUIDE = pathlib.Path(__file__).parents[2] / "docs" / "admin" / "custom-flows.md"
+GUIDE = pathlib.Path(__file__).parents[2] / "docs" / "reference" / "custom-flows.md"
 INSTANCE = "instance_failure_recovery_tasks"
 
 

@@ -51,6 +51,6 @@ def test_the_page_of_masakari_status_has_its_options():
     said = subprocess.run([BUILD / "src/cmd/masakari-status", "--help"], capture_output=True,
                           text=True, check=True, timeout=60).stdout.split("\nOptions:\n")[0]
     options = set(re.findall(r"--[a-z-]+", said))
-    page = (ROOT / "docs/admin/status.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/status.md").read_text(encoding="utf-8")
     assert "--since" in options
     assert options == set(re.findall(r"--(?!name|property|is_|on_)[a-z][a-z-]+", page))

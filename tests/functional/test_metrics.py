@@ -23,7 +23,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 ALERTS = ROOT / "deploy/prometheus/alerts.yml"
 DASHBOARD = ROOT / "deploy/grafana/masakari.json"
 SCHEMA = ROOT / "tests/kit/grafana.ts"
-DOCS = ROOT / "docs/admin/metrics.md"
+DOCS = ROOT / "docs/reference/metrics.md"
 ENDS = ("finished", "ignored", "error", "failed")
 PORTS = {"api": free_port(), "engine": free_port(), "instancemonitor": free_port()}
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Every option of the Python services exists here, with the same type, default and secrecy, or
-docs/admin/differences.md names it. tests/data/options-*.json is what the Python services list."""
+docs/reference/differences.md names it. tests/data/options-*.json lists the Python options."""
 import json
 import os
 import pathlib
@@ -17,7 +17,7 @@ PROJECTS = ("masakari", "masakarimonitors")
 TYPES = {"String": "string", "Integer": "integer", "Boolean": "boolean", "Float": "number",
          "List": "list", "MultiString": "multi", "HostAddress": "host", "URI": "URI",
          "Dict": "flow", "type": "string"}
-DIFFERENCES = (ROOT / "docs/admin/differences.md").read_text()
+DIFFERENCES = (ROOT / "docs/reference/differences.md").read_text()
 
 
 def recorded(project):

@@ -231,7 +231,7 @@ def test_environment(tmp_path, monkeypatch):
     assert "OS_G__COUNT" in ours([path])["error"]
 
 
-# Narrower or wider than the Python library on purpose; docs/admin/differences.md names each.
+# Narrower or wider than the Python library on purpose; docs/reference/differences.md names each.
 DIFFERENT = {
     "not a number": ("[g]\nratio = nan\n", "error"),
     "more than 64 bits": ("[g]\nflow = main: []\ncount = 99999999999999999999\n", "error"),

@@ -8,7 +8,7 @@
  *   ended once    the row ends once, by who owns it (assert at the end)
  *   never lost    the row ends, as long as one engine lives (never_lost)
  *
- * docs/dev/model.md maps each step to its function and says what the model leaves out.
+ * docs/develop/model.md maps each step to its function and says what the model leaves out.
  *
  * Each of these makes a mutant, which must fail:
  *   NO_EPOCH     a write is not refused when the claim has gone to another engine

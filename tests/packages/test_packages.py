@@ -15,7 +15,7 @@ from kit.host import BUILD, KitError, ROOT, short_directory, tail, wait_until
 
 # The first case waits until the image is made and the packages are built, which all others use.
 pytestmark = [pytest.mark.xdist_group("packages"), pytest.mark.timeout(2400)]
-PAGE = ROOT / "docs/admin/packages.md"
+PAGE = ROOT / "docs/install/packages.md"
 GUEST = ("<domain type='qemu'><name>vm</name><memory unit='MiB'>32</memory>"
          "<os><type arch='x86_64'>hvm</type></os></domain>")
 PYTHON = ["masakari-api", "masakari-engine", "masakari-common", "python3-masakari",

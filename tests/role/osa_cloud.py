@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cloud of booted hosts, to which the role os_masakari is applied from its first host, as
-OpenStack-Ansible does it. See docs/dev/TESTING.md."""
+OpenStack-Ansible does it. See docs/develop/TESTING.md."""
 import json
 import pathlib
 import re

@@ -36,13 +36,13 @@ def test_a_checker_finds_nothing(checked, command):
 def test_the_reference_page_is_up_to_date():
     page = subprocess.run([ROOT / "tools/gen-role-docs"], capture_output=True, text=True,
                           check=True)
-    assert page.stdout == (ROOT / "docs/admin/role-variables.md").read_text(encoding="utf-8"), \
+    assert page.stdout == (ROOT / "docs/reference/role-variables.md").read_text(encoding="utf-8"), \
         "run make docs and commit it"
 
 
 def declared():
     """The variables that the reference page has."""
-    page = (ROOT / "docs/admin/role-variables.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/role-variables.md").read_text(encoding="utf-8")
     return set(re.findall(r"^(?:### |\| )(\w+)", page, re.MULTILINE))
 
 

@@ -234,7 +234,7 @@ def kill(cloud):
 
 
 def bring_back(cloud):
-    """What docs/admin/engine.md has for a host that returns."""
+    """What docs/reference/engine.md has for a host that returns."""
     cloud.site["compute2"].boot()
     cloud.nova("start_host", "compute2")
     nova, masakari = (["openstack", "--os-cloud", "default", *words] for words in (

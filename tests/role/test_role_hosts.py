@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Hosts come and go in a deployment that is in use, and its passwords change: what
-docs/admin/openstack-ansible.md says of that, word for word."""
+docs/install/openstack-ansible.md says of that, word for word."""
 import contextlib
 import json
 import subprocess

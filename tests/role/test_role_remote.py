@@ -19,7 +19,7 @@ def online(cloud):
 
 
 def test_a_remote_node_that_dies_is_recovered(cloud):
-    """With the two commands of docs/admin/openstack-ansible.md."""
+    """With the two commands of docs/install/openstack-ansible.md."""
     more_packages.offer(cloud)
     variables = {"masakari_cluster_mode": "remote", "masakari_evacuate_without_fencing": True,
                  "pacemaker_corosync_install": False, "cache_timeout": 0,

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The parts of tools/run-checks.py; docs/dev/TESTING.md describes them."""
+"""The parts of tools/run-checks.py; docs/develop/TESTING.md describes them."""

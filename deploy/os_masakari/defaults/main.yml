@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Every variable that a deployer may set, with its meaning and unit. `make docs` writes the page
-# docs/admin/role-variables.md from this file, so this is the only place to describe one. One that has no default stands
+# docs/reference/role-variables.md from this file, so this is the only place to describe one. One that has no default stands
 # in a comment.
 
 ## Secrets

@@ -28,7 +28,7 @@
     fail_msg: >-
       {{ masakari_cluster_group }} has {{ _masakari_members | length }} hosts, more than masakari_cluster_max_members
       ({{ masakari_cluster_max_members }}): Corosync is made for small clusters. Set masakari_cluster_mode: remote, as "More than 16
-      compute hosts" in docs/admin/openstack-ansible.md says. If a cluster of that size runs well already, raise
+      compute hosts" in docs/install/openstack-ansible.md says. If a cluster of that size runs well already, raise
       masakari_cluster_max_members.
     quiet: true
 

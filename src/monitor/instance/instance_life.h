@@ -25,7 +25,7 @@
  * a life.
  *
  * Pure: no I/O, no clock, no shared state; any thread.
- * Source: measured with libvirt 9.0 (docs/admin/instancemonitor.md), upstream
+ * Source: measured with libvirt 9.0 (docs/reference/instancemonitor.md), upstream
  * instancemonitor/instance.py for what is reported.
  */
 
