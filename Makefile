@@ -5,6 +5,7 @@ BUILD      ?= build
 PREFIX     ?= /usr/local
 SYSCONFDIR ?= /etc
 DESTDIR    ?=
+VERSION    := $(shell tools/version)
 PYTHON     := /usr/bin/python3
 PACKAGES   := tools/install-packages.sh
 # The stages install these programs. --check comes first, to say at once when conda is missing.
@@ -145,7 +146,7 @@ docs: ## write the generated pages of docs
 
 dist: ## the release as BUILD/masakari-c-VERSION.tar.xz: the same commit, the same bits
 	@mkdir -p $(BUILD)
-	@release=masakari-c-$$(sed -n "s/^ *version: '\([^']*\)'.*/\1/p" meson.build); \
+	@release=masakari-c-$(VERSION); \
 	git -c tar.umask=0022 archive --format=tar --prefix=$$release/ HEAD | xz -T1 -6 >$(BUILD)/$$release.tar.xz && \
 	echo "$(BUILD)/$$release.tar.xz"
 

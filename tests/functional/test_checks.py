@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from kit import programs
-from kit.host import ROOT, KitError
+from kit.host import ROOT, KitError, release_version
 
 pytestmark = pytest.mark.plain_build
 
@@ -104,7 +104,7 @@ def test_install_puts_programs_and_samples_in_place(tmp_path):
                  "masakari-processmonitor", "masakari-processmonitor-root", "masakari-status"):
         program = tmp_path / "opt/m/bin" / name
         shown = subprocess.run([program, "--version"], capture_output=True, text=True, check=True)
-        assert shown.stdout.strip().endswith("0.1.0")
+        assert shown.stdout.strip().endswith(release_version())
     samples = sorted(path.name for path in (tmp_path / "etc").rglob("*.conf*"))
     assert "masakari.conf.sample" in samples and "masakarimonitors.conf.sample" in samples
 

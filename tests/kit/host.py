@@ -59,6 +59,12 @@ class KitError(Exception):
     """Something of the kit did not work; the message says what, and where to look."""
 
 
+def release_version() -> str:
+    """The version of the sources."""
+    return subprocess.run([ROOT / "tools/version"], check=True, capture_output=True,
+                          text=True).stdout.strip()
+
+
 def tail(path, lines=15):
     """The last lines of a log file, for messages."""
     try:
