@@ -5,8 +5,6 @@
 
 #include <string.h>
 
-#define MAX_TEXT_BYTES 65535 /* of MariaDB's TEXT */
-
 void
 msk_call_clear(MskApiCall *self)
 {
@@ -35,12 +33,12 @@ msk_call_query(MskApiCall *self)
 bool
 msk_call_check_text(MskApiCall *self, const char *name, const char *value)
 {
-    if (value == NULL || strlen(value) <= MAX_TEXT_BYTES) {
+    if (value == NULL || strlen(value) <= MSK_API_MAX_TEXT_BYTES) {
         return true;
     }
     msk_fault(self, 400,
               "Invalid input for field/attribute %s. It is longer than %d bytes of UTF-8", name,
-              MAX_TEXT_BYTES);
+              MSK_API_MAX_TEXT_BYTES);
     return false;
 }
 

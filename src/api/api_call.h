@@ -21,8 +21,9 @@
 #include "config/policy.h"
 #include "store/store.h"
 
-#define MSK_API_V1      "/v1"
-#define MSK_API_MAX_IDS 2
+#define MSK_API_V1             "/v1"
+#define MSK_API_MAX_IDS        2
+#define MSK_API_MAX_TEXT_BYTES 65535 /* of MariaDB's TEXT */
 
 typedef struct MskApiAuth MskApiAuth;
 

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "bus/rpc_context.h"
 #include "bus/rpc_envelope.h"
 
 #define LOG_NAME "masakari.api.events"
@@ -22,20 +21,19 @@ context_of(const MskApiCall *call)
     };
 }
 
-bool
-msk_api_wants_events(const MskApiCall *call)
+MskEventSource
+msk_api_event_source(const MskApiCall *call)
 {
-    return msk_event_notifier_wanted(call->settings->events);
+    return (MskEventSource){.notifier = call->settings->events, .context = context_of(call)};
 }
 
 static void
-emit(const MskApiCall *call, const char *action, const char *phase, json_t *payload)
+emit(const MskEventSource *source, const char *action, const char *phase, json_t *payload)
 {
-    const MskRpcContext context = context_of(call);
     g_autofree char *event = g_strconcat(action, phase, NULL);
 
-    msk_event_notifier_emit(call->settings->events, event, payload,
-                            msk_rpc_context_of_event(&context));
+    msk_event_notifier_emit(source->notifier, event, payload,
+                            msk_rpc_context_of_event(&source->context));
 }
 
 /* Python's names for where a write to the database failed: "segment.create" is
@@ -49,38 +47,38 @@ function_name(const char *action)
 }
 
 void
-msk_api_tell_segment(const MskApiCall *call, const char *action, const MskSegment *segment,
+msk_api_tell_segment(const MskEventSource *source, const char *action, const MskSegment *segment,
                      const char *exception, const char *message)
 {
     g_autofree char *function = function_name(action);
     const MskWireFault fault = {"masakari.db.sqlalchemy.api", function, exception, message};
 
-    if (!msk_api_wants_events(call)) {
+    if (!msk_event_notifier_wanted(source->notifier)) {
         return;
     }
-    emit(call, action, ".start", msk_wire_segment_payload(segment, NULL));
+    emit(source, action, ".start", msk_wire_segment_payload(segment, NULL));
     if (exception == NULL) {
-        emit(call, action, ".end", msk_wire_segment_payload(segment, NULL));
+        emit(source, action, ".end", msk_wire_segment_payload(segment, NULL));
     } else {
-        emit(call, action, ".error", msk_wire_segment_payload(segment, &fault));
+        emit(source, action, ".error", msk_wire_segment_payload(segment, &fault));
     }
 }
 
 void
-msk_api_tell_host(const MskApiCall *call, const char *action, const MskHost *host,
+msk_api_tell_host(const MskEventSource *source, const char *action, const MskHost *host,
                   const char *exception, const char *message)
 {
     g_autofree char *function = function_name(action);
     const MskWireFault fault = {"masakari.db.sqlalchemy.api", function, exception, message};
 
-    if (!msk_api_wants_events(call)) {
+    if (!msk_event_notifier_wanted(source->notifier)) {
         return;
     }
-    emit(call, action, ".start", msk_wire_host_payload(host, NULL));
+    emit(source, action, ".start", msk_wire_host_payload(host, NULL));
     if (exception == NULL) {
-        emit(call, action, ".end", msk_wire_host_payload(host, NULL));
+        emit(source, action, ".end", msk_wire_host_payload(host, NULL));
     } else {
-        emit(call, action, ".error", msk_wire_host_payload(host, &fault));
+        emit(source, action, ".error", msk_wire_host_payload(host, &fault));
     }
 }
 
@@ -91,17 +89,18 @@ msk_api_tell_notification(const MskApiCall *call, const MskNotification *notific
     static const char action[] = "notification.create";
     const MskWireFault fault = {"masakari.db.sqlalchemy.api", "notification_create", exception,
                                 message};
+    const MskEventSource source = msk_api_event_source(call);
     MskNotification shown = *notification; /* its strings are lent */
 
-    if (!msk_api_wants_events(call)) {
+    if (!msk_event_notifier_wanted(source.notifier)) {
         return;
     }
     shown.meta.id = 0; /* the Python service tells of it before it has been stored */
-    emit(call, action, ".start", msk_wire_notification_payload(&shown, NULL));
+    emit(&source, action, ".start", msk_wire_notification_payload(&shown, NULL));
     if (exception == NULL) {
-        emit(call, action, ".end", msk_wire_notification_payload(&shown, NULL));
+        emit(&source, action, ".end", msk_wire_notification_payload(&shown, NULL));
     } else {
-        emit(call, action, ".error", msk_wire_notification_payload(&shown, &fault));
+        emit(&source, action, ".error", msk_wire_notification_payload(&shown, &fault));
     }
 }
 

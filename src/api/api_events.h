@@ -14,19 +14,25 @@
  */
 
 #include "api/api_call.h"
+#include "bus/rpc_context.h"
 #include "bus/rpc_objects.h"
 
-/** msk_api_wants_events: whether it pays to read what an event would show. */
-bool msk_api_wants_events(const MskApiCall *call);
+/* Where events go, and whose request they are about. Borrows everything. */
+typedef struct {
+    MskEventNotifier *notifier; /* (nullable) */
+    MskRpcContext context;
+} MskEventSource;
+
+MskEventSource msk_api_event_source(const MskApiCall *call);
 
 /*
  * @action: such as "segment.create". @exception: (nullable) a class of Python's that stands for the
  * failure, with @message; NULL: it was done.
  */
-void msk_api_tell_segment(const MskApiCall *call, const char *action, const MskSegment *segment,
-                          const char *exception, const char *message);
+void msk_api_tell_segment(const MskEventSource *source, const char *action,
+                          const MskSegment *segment, const char *exception, const char *message);
 /** msk_api_tell_host: @host: with its segment. */
-void msk_api_tell_host(const MskApiCall *call, const char *action, const MskHost *host,
+void msk_api_tell_host(const MskEventSource *source, const char *action, const MskHost *host,
                        const char *exception, const char *message);
 void msk_api_tell_notification(const MskApiCall *call, const MskNotification *notification,
                                const char *exception, const char *message);

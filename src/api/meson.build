@@ -4,8 +4,9 @@ api = static_library('api', 'api_call.c', 'api_events.c',
   'api_extensions.c', 'api_health.c', 'api_hosts.c', 'api_notifications.c', 'api_options.c',
   'api_segments.c', 'api_service.c', 'api_tls.c', 'api_versions.c', 'api_vmoves.c', 'authenticate.c',
   'authorize.c', 'authtoken_options.c', 'caller.c', 'client_view.c', 'cors.c', 'fault.c', 'field.c',
-  'json_body.c', 'json_schema.c', 'list_page.c', 'microversion.c', 'middleware_options.c',
-  'policy_rules.c', 'query.c', 'routes.c', 'schemas.c', 'uuid_like.c', 'views.c',
+  'inventory.c', 'json_body.c', 'json_schema.c', 'list_page.c', 'microversion.c',
+  'middleware_options.c', 'policy_rules.c', 'query.c', 'routes.c', 'schemas.c', 'uuid_like.c',
+  'views.c',
   include_directories: inc,
   dependencies: api_dependencies)
 api_dep = declare_dependency(link_with: api, dependencies: api_dependencies)

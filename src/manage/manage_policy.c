@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "manage/manage_policy.h"
+
+/*
+ * masakari-manage policy, in place of oslo.policy's tools (oslopolicy-sample-generator,
+ * -policy-generator, -validator, -list-redundant).
+ */
+
+#include "manage/commands.h"
 
 #include "api/policy_rules.h"
 #include "base/error.h"
@@ -9,17 +15,6 @@
 #include <stdio.h>
 
 #define SAMPLE_WIDTH 70u /* as oslo.policy's generator */
-
-static bool
-refuse_argument(const char *argument, GError **error)
-{
-    if (argument != NULL) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "the policy commands take no argument, not '%s'", argument);
-        return false;
-    }
-    return true;
-}
 
 static bool
 print(const char *text, GError **error)
@@ -55,13 +50,13 @@ append_rule(GString *out, const char *name, json_t *check)
 }
 
 bool
-msk_manage_policy_sample(MskProgram *program, const char *argument, GError **error)
+msk_manage_policy_sample(MskManageCall *call, GError **error)
 {
     g_autoptr(GString) text = g_string_new(
         "# SPDX-License-Identifier: Apache-2.0\n"
         "# Every policy rule with its default. Take the # away from a rule to change it.\n\n");
 
-    (void) program;
+    (void) call;
     for (size_t i = 0; i < msk_n_policy_rules; i++) {
         const MskPolicyDefault *rule = &msk_policy_rules[i];
 
@@ -73,16 +68,16 @@ msk_manage_policy_sample(MskProgram *program, const char *argument, GError **err
         append_rule(text, rule->name, json_string(rule->check));
         g_string_append_c(text, '\n');
     }
-    return refuse_argument(argument, error) && print(text->str, error);
+    return print(text->str, error);
 }
 
 bool
-msk_manage_policy_reference(MskProgram *program, const char *argument, GError **error)
+msk_manage_policy_reference(MskManageCall *call, GError **error)
 {
     g_autoptr(GString) text =
         g_string_new("| Rule | Default | Asked for | Meaning |\n|---|---|---|---|\n");
 
-    (void) program;
+    (void) call;
     for (size_t i = 0; i < msk_n_policy_rules; i++) {
         const MskPolicyDefault *rule = &msk_policy_rules[i];
 
@@ -92,17 +87,17 @@ msk_manage_policy_reference(MskProgram *program, const char *argument, GError **
         }
         g_string_append_printf(text, " | %s |\n", rule->description);
     }
-    return refuse_argument(argument, error) && print(text->str, error);
+    return print(text->str, error);
 }
 
 bool
-msk_manage_policy_show(MskProgram *program, const char *argument, GError **error)
+msk_manage_policy_show(MskManageCall *call, GError **error)
 {
-    g_autoptr(MskPolicy) policy = NULL;
+    g_autoptr(MskPolicy) policy = load(call->program, error);
     g_autoptr(GString) text = g_string_new(NULL);
     const GPtrArray *rules;
 
-    if (!refuse_argument(argument, error) || (policy = load(program, error)) == NULL) {
+    if (policy == NULL) {
         return false;
     }
     rules = msk_policy_in_force(policy);
@@ -115,16 +110,16 @@ msk_manage_policy_show(MskProgram *program, const char *argument, GError **error
 }
 
 bool
-msk_manage_policy_validate(MskProgram *program, const char *argument, GError **error)
+msk_manage_policy_validate(MskManageCall *call, GError **error)
 {
-    g_autoptr(MskPolicy) policy = NULL;
+    g_autoptr(MskPolicy) policy = load(call->program, error);
     g_autoptr(GString) text = g_string_new(NULL);
     g_auto(GStrv) warnings = NULL;
     const GPtrArray *rules;
     unsigned n_from_files = 0;
     unsigned n_wrong;
 
-    if (!refuse_argument(argument, error) || (policy = load(program, error)) == NULL) {
+    if (policy == NULL) {
         return false;
     }
     warnings = msk_policy_warnings(policy);

@@ -82,20 +82,26 @@ def test_a_killed_sync_is_finished_by_the_next(manage):
         assert manage("db", "version").stdout == NEWEST + "\n"
 
 
-@pytest.mark.parametrize("arguments, said", [
-    ([], "is no command"),
-    (["db"], "'db' is no command"),
-    (["db", "frobnicate"], "'db frobnicate' is no command"),
-    (["db", "sync", "1", "2"], "'db sync 1 2' is no command"),
-    (["db", "sync", "8"], "no longer supported"),
-    (["db", "sync", "cafe"], "the newest is " + NEWEST),
-    (["db", "version", "1"], "takes no argument"),
+@pytest.mark.parametrize("arguments, status, said", [
+    ([], EX_USAGE, "is no command"),
+    (["db"], EX_USAGE, "'db' is no command; the db commands are: sync, version, purge"),
+    (["db", "frobnicate"], EX_USAGE, "'db frobnicate' is no command"),
+    (["db", "sync", "1", "2"], EX_USAGE, "unexpected argument '2'; usage: masakari-manage db sync"),
+    (["db", "sync", "8"], 1, "no longer supported"),
+    (["db", "sync", "cafe"], 1, "the newest is " + NEWEST),
+    (["db", "version", "1"], EX_USAGE, "unexpected argument '1'"),
+    (["db", "purge", "--max_rows"], EX_USAGE, "--max_rows needs a value"),
+    (["db", "purge", "--max_rows=many"], EX_USAGE, "--max_rows takes a whole number, not 'many'"),
+    (["db", "purge", "--all"], EX_USAGE, "unknown option --all"),
+    (["host", "maintenance", "h1"], EX_USAGE, "on|off is missing"),
+    (["host", "maintenance", "h1", "soon"], EX_USAGE, "expected on or off, not 'soon'"),
+    (["segment", "remove", "s", "--yes=no"], EX_USAGE, "--yes takes no value"),
+    (["segment", "add", b"caf\xe9"], EX_USAGE, "is not valid UTF-8"),
 ])
-def test_bad_commands_are_named(manage, arguments, said):
+def test_bad_commands_are_named(manage, arguments, status, said):
     """With what is allowed, on standard error, and nothing is made."""
     result = manage(*arguments)
-    assert result.returncode == (1 if "is no command" not in said and "sync" in arguments
-                                 else EX_USAGE)
+    assert result.returncode == status
     assert said in result.stderr
     assert result.stdout == ""
     assert not manage.path.exists()

@@ -56,6 +56,6 @@ def test_what_cannot_be_ordered_is_told():
         for order in ("retry", "cancel"):
             with pytest.raises(KitError, match="(?s)status 1:.*there is no notification"):
                 site.services.manage("recovery", order, str(uuid.uuid4()))
-            for wrong in (["7"], []):
-                with pytest.raises(KitError, match="(?s)status 2:.*is no uuid"):
+            for wrong, said in (["7"], "is no uuid"), ([], "NOTIFICATION is missing"):
+                with pytest.raises(KitError, match=f"(?s)status 2:.*{said}"):
                     site.services.manage("recovery", order, *wrong)

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "manage/find.h"
+
+#include "base/error.h"
+#include "base/host_name.h"
+
+#define MAX_LISTED 10 /* segment names in a message */
+
+static void
+refuse_ambiguous_host(const GPtrArray *hosts, const MskHostNameSearch *search, GError **error)
+{
+    g_autoptr(GString) names = g_string_new(NULL);
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = hosts->pdata[i];
+
+        if (msk_host_name_match(search->wanted, host->name) == search->best) {
+            g_string_append_printf(names, "%s%s", names->len > 0 ? ", " : "", host->name);
+        }
+    }
+    g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                "'%s' fits several hosts: %s; give the full name", search->wanted, names->str);
+}
+
+MskHost *
+msk_manage_find_host(MskManageCall *call, const char *name, GError **error)
+{
+    MskStore *store = msk_manage_store(call, error);
+    g_autoptr(GPtrArray) hosts = NULL;
+    MskHostNameSearch search = {.wanted = name};
+
+    if (store == NULL || msk_store_host_list(store, NULL, NULL, &hosts, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = hosts->pdata[i];
+
+        if (g_ascii_strcasecmp(host->uuid, name) == 0) {
+            return msk_host_copy(host);
+        }
+        msk_host_name_search_offer(&search, host->name, host);
+    }
+    const MskHost *found = msk_host_name_search_result(&search);
+
+    if (found != NULL) {
+        return msk_host_copy(found);
+    }
+    if (search.is_ambiguous) {
+        refuse_ambiguous_host(hosts, &search, error);
+    } else {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "no segment has a host '%s'; check the name with 'masakari-status hosts', or "
+                    "add the host with 'masakari-manage host add'",
+                    name);
+    }
+    return NULL;
+}
+
+static bool
+is_segment(const MskSegment *segment, const char *name)
+{
+    g_autofree char *wanted = g_utf8_casefold(name, -1);
+    g_autofree char *own = g_utf8_casefold(segment->name, -1);
+
+    return g_str_equal(wanted, own) || g_ascii_strcasecmp(segment->uuid, name) == 0;
+}
+
+static void
+refuse_segment(const GPtrArray *segments, const char *name, GError **error)
+{
+    g_autoptr(GString) names = g_string_new(NULL);
+
+    for (unsigned i = 0; i < MIN(segments->len, MAX_LISTED); i++) {
+        const MskSegment *segment = segments->pdata[i];
+
+        g_string_append_printf(names, "%s%s", i > 0 ? ", " : "", segment->name);
+    }
+    if (segments->len > MAX_LISTED) {
+        g_string_append_printf(names, " and %u more", segments->len - MAX_LISTED);
+    }
+    if (segments->len == 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "there are no segments; create one with 'masakari-manage segment add'");
+    } else if (name == NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "there are several segments: %s; choose one with --segment", names->str);
+    } else {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "there is no segment '%s'; the segments are: %s", name, names->str);
+    }
+}
+
+MskSegment *
+msk_manage_find_segment(MskManageCall *call, const char *name, GError **error)
+{
+    static const MskSort by_name = {.key = "name"};
+    const MskPage all = {.sorts = &by_name, .n_sorts = 1, .limit = -1};
+    const MskSegmentFilter any = MSK_SEGMENT_FILTER_ANY;
+    MskStore *store = msk_manage_store(call, error);
+    g_autoptr(GPtrArray) segments = NULL;
+
+    if (store == NULL ||
+        msk_store_segment_list(store, &any, &all, &segments, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < segments->len; i++) {
+        if (name != NULL ? is_segment(segments->pdata[i], name) : segments->len == 1) {
+            return g_ptr_array_steal_index(segments, i);
+        }
+    }
+    refuse_segment(segments, name, error);
+    return NULL;
+}

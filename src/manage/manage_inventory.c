@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/*
+ * masakari-manage segment add and remove, host add, remove and maintenance. The values are checked
+ * against the schemas of the REST API, and the changes go through api/inventory.h as its own do.
+ */
+
+#include "manage/commands.h"
+
+#include "api/schemas.h"
+#include "base/error.h"
+#include "manage/find.h"
+#include "program/compute_new.h"
+#include "store/notification_rows.h"
+
+#include <string.h>
+
+/* Checks the request body that the API would have been sent. @body: (transfer full) */
+static bool
+check_body(const MskSchema *schema, json_t *body, GError **error)
+{
+    g_autofree char *mistake = msk_schema_check(schema, body);
+
+    json_decref(body);
+    if (mistake != NULL) {
+        g_set_error_literal(error, MSK_ERROR, MSK_ERROR_INVALID, mistake);
+    }
+    return mistake == NULL;
+}
+
+/* @text: (nullable) */
+static bool
+check_length(const char *option, const char *text, GError **error)
+{
+    if (text != NULL && strlen(text) > MSK_API_MAX_TEXT_BYTES) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s is longer than %d bytes", option,
+                    MSK_API_MAX_TEXT_BYTES);
+        return false;
+    }
+    return true;
+}
+
+static void
+refuse_in_use(MskStore *store, const MskSegment *segment, GError **error)
+{
+    const MskNotificationFilter unfinished = {
+        .failover_segment_uuid = segment->uuid,
+        .statuses = MSK_STATUS_BIT(MSK_NOTIFICATION_NEW) |
+                    MSK_STATUS_BIT(MSK_NOTIFICATION_RUNNING) |
+                    MSK_STATUS_BIT(MSK_NOTIFICATION_ERROR),
+    };
+    const MskPage first = {.limit = 1};
+    g_autoptr(GPtrArray) found = NULL;
+    const char *uuid = "NOTIFICATION";
+
+    if (msk_store_notification_list(store, &unfinished, &first, &found, NULL) == MSK_STORE_DONE &&
+        found->len > 0) {
+        uuid = ((const MskNotification *) found->pdata[0])->uuid;
+    }
+    g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                "segment %s and its hosts cannot be changed while one of its notifications is "
+                "being processed; wait for the recovery ('masakari-status watch'), or end it with "
+                "'masakari-manage recovery cancel %s'",
+                segment->name, uuid);
+}
+
+/* Sets @error for a change that was refused. @kind, @name: what was looked up before the change.
+ * Returns: whether the change was made. */
+static bool
+is_done(const MskInventory *inventory, MskStoreResult result, const MskSegment *segment,
+        const char *kind, const char *name, GError **error)
+{
+    if (result == MSK_STORE_IN_USE) {
+        refuse_in_use(inventory->store, segment, error);
+    } else if (result == MSK_STORE_NOT_FOUND) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "%s %s has just been removed by another operator; nothing was changed", kind,
+                    name);
+    }
+    return result == MSK_STORE_DONE;
+}
+
+/* ---- segments ----------------------------------------------------------------------------- */
+
+bool
+msk_manage_segment_add(MskManageCall *call, GError **error)
+{
+    g_autoptr(MskSegment) segment = g_new0(MskSegment, 1);
+
+    segment->name = g_strdup(call->arguments[0]);
+    segment->recovery_method = g_strdup(msk_manage_option(call, "--recovery-method", "auto"));
+    segment->service_type = g_strdup(msk_manage_option(call, "--service-type", "COMPUTE"));
+    segment->description = g_strdup(msk_manage_option(call, "--description", NULL));
+    segment->enabled = true;
+    if (!check_length("--description", segment->description, error) ||
+        !check_body(&msk_schema_segment_create_v12,
+                    json_pack("{s:{s:s, s:s, s:s, s:s?}}", "segment", "name", segment->name,
+                              "recovery_method", segment->recovery_method, "service_type",
+                              segment->service_type, "description", segment->description),
+                    error)) {
+        return false;
+    }
+    const MskInventory *inventory = msk_manage_inventory(call, error);
+
+    if (inventory == NULL) {
+        return false;
+    }
+    MskStoreResult result = msk_inventory_segment_create(inventory, segment, error);
+
+    if (result == MSK_STORE_NAME_TAKEN) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "a segment named %s already exists; choose another name, or add hosts to it "
+                    "with 'masakari-manage host add'",
+                    segment->name);
+    }
+    return result == MSK_STORE_DONE &&
+           msk_manage_say(error, "Added segment %s with recovery method %s.", segment->name,
+                          segment->recovery_method);
+}
+
+bool
+msk_manage_segment_remove(MskManageCall *call, GError **error)
+{
+    const MskInventory *inventory = msk_manage_inventory(call, error);
+    g_autoptr(MskSegment) segment =
+        inventory != NULL ? msk_manage_find_segment(call, call->arguments[0], error) : NULL;
+    g_autoptr(GPtrArray) hosts = NULL;
+    MskHostFilter members = MSK_HOST_FILTER_ANY;
+
+    if (segment == NULL) {
+        return false;
+    }
+    members.failover_segment_id = segment->uuid;
+    if (msk_store_host_list(inventory->store, &members, NULL, &hosts, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    const char *plural = hosts->len == 1 ? "" : "s";
+
+    if (hosts->len > 0 &&
+        !msk_manage_confirm(call, error,
+                            "Segment %s has %u host%s, whose failures will no longer be recovered.",
+                            segment->name, hosts->len, plural)) {
+        return false;
+    }
+    MskStoreResult result = msk_inventory_segment_delete(inventory, segment->uuid, error);
+
+    return is_done(inventory, result, segment, "segment", segment->name, error) &&
+           msk_manage_say(error, "Removed segment %s with %u host%s.", segment->name, hosts->len,
+                          plural);
+}
+
+/* ---- hosts -------------------------------------------------------------------------------- */
+
+/* Whether Nova, or without OpenStack the configuration, knows a host of this name. */
+static bool
+check_host_exists(MskManageCall *call, const char *name, GError **error)
+{
+    g_autofree char *lacks = NULL; /* the failed query repeats it */
+    g_autoptr(MskCompute) compute = msk_compute_new_hosts_only(call->config, &lacks, error);
+    MskComputeCall query = {.request_id = call->request_id};
+    g_autoptr(GError) cause = NULL;
+
+    if (compute == NULL) {
+        return false;
+    }
+    if (msk_compute_find_host(compute, &query, name, &cause)) {
+        return true;
+    }
+    bool is_nova =
+        g_str_equal(msk_config_string(call->config, "DEFAULT", "compute_driver"), "nova");
+
+    if (is_nova && g_error_matches(cause, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "cannot add host %s: Nova has no nova-compute service of that name; use the "
+                    "name that 'openstack compute service list' shows",
+                    name);
+    } else {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "cannot add host %s: %s", name,
+                    cause->message);
+    }
+    return false;
+}
+
+static void
+refuse_known_host(MskStore *store, const char *name, GError **error)
+{
+    g_autoptr(MskHost) known = NULL;
+    bool has_segment = msk_store_host_get_by_name(store, name, &known, NULL) == MSK_STORE_DONE &&
+                       known->segment != NULL;
+
+    g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                "host %s is already in %s%s; to move it, first run 'masakari-manage host remove'",
+                name, has_segment ? "segment " : "a segment",
+                has_segment ? known->segment->name : "");
+}
+
+bool
+msk_manage_host_add(MskManageCall *call, GError **error)
+{
+    g_autoptr(MskHost) host = g_new0(MskHost, 1);
+
+    host->name = g_strdup(call->arguments[0]);
+    host->type = g_strdup(msk_manage_option(call, "--type", "COMPUTE"));
+    host->control_attributes = g_strdup(msk_manage_option(call, "--control-attributes", "SSH"));
+    host->reserved = msk_manage_flag(call, "--reserved");
+    if (!check_length("--control-attributes", host->control_attributes, error) ||
+        !check_body(&msk_schema_host_create,
+                    json_pack("{s:{s:s, s:s, s:s}}", "host", "name", host->name, "type", host->type,
+                              "control_attributes", host->control_attributes),
+                    error)) {
+        return false;
+    }
+    const MskInventory *inventory = msk_manage_inventory(call, error);
+    const char *segment_name = msk_manage_option(call, "--segment", NULL);
+    g_autoptr(MskSegment) segment =
+        inventory != NULL ? msk_manage_find_segment(call, segment_name, error) : NULL;
+
+    if (segment == NULL || !check_host_exists(call, host->name, error)) {
+        return false;
+    }
+    MskStoreResult result = msk_inventory_host_create(inventory, segment, host, error);
+
+    if (result == MSK_STORE_NAME_TAKEN) {
+        refuse_known_host(inventory->store, host->name, error);
+    }
+    return is_done(inventory, result, segment, "segment", segment->name, error) &&
+           msk_manage_say(error, "Added %shost %s to segment %s.",
+                          host->reserved ? "reserved " : "", host->name, segment->name);
+}
+
+bool
+msk_manage_host_remove(MskManageCall *call, GError **error)
+{
+    const MskInventory *inventory = msk_manage_inventory(call, error);
+    g_autoptr(MskHost) host =
+        inventory != NULL ? msk_manage_find_host(call, call->arguments[0], error) : NULL;
+
+    if (host == NULL) {
+        return false;
+    }
+    MskStoreResult result =
+        msk_inventory_host_delete(inventory, host->failover_segment_id, host->uuid, error);
+
+    return is_done(inventory, result, host->segment, "host", host->name, error) &&
+           msk_manage_say(error, "Removed host %s from segment %s.", host->name,
+                          host->segment->name);
+}
+
+bool
+msk_manage_host_maintenance(MskManageCall *call, GError **error)
+{
+    const MskInventory *inventory = msk_manage_inventory(call, error);
+    g_autoptr(MskHost) host =
+        inventory != NULL ? msk_manage_find_host(call, call->arguments[0], error) : NULL;
+    g_autoptr(MskHost) changes = g_new0(MskHost, 1);
+    bool is_on = g_str_equal(call->arguments[1], "on");
+
+    if (host == NULL) {
+        return false;
+    }
+    if (host->on_maintenance == is_on) {
+        return msk_manage_say(error, "Host %s is %s on maintenance; nothing was changed.",
+                              host->name, is_on ? "already" : "not");
+    }
+    changes->on_maintenance = is_on;
+    MskStoreResult result =
+        msk_inventory_host_update(inventory, host, changes, MSK_HOST_ON_MAINTENANCE, error);
+
+    return is_done(inventory, result, host->segment, "host", host->name, error) &&
+           msk_manage_say(error,
+                          is_on ? "Host %s is on maintenance: its failures are not recovered."
+                                : "Host %s is back in service: its failures are recovered again.",
+                          host->name);
+}

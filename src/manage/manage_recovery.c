@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* masakari-manage recovery. */
+
+#include "manage/commands.h"
+
+#include "base/error.h"
+#include "store/claims.h"
+
+typedef MskStoreResult (*ChangeNotification)(MskStore *store, const char *uuid, GError **error);
+
+/* Applies @change to the notification that the argument names. */
+static bool
+change_notification(MskManageCall *call, ChangeNotification change, GError **error)
+{
+    const char *uuid = call->arguments[0];
+
+    if (!g_uuid_string_is_valid(uuid)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "'%s' is no uuid of a notification, as 'openstack notification list' shows it",
+                    uuid);
+        return false;
+    }
+    MskStore *store = msk_manage_store(call, error);
+
+    if (store == NULL) {
+        return false;
+    }
+    MskStoreResult result = change(store, uuid, error);
+
+    if (result == MSK_STORE_NOT_FOUND) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "there is no notification %s", uuid);
+    } else if (result == MSK_STORE_IN_USE) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "notification %s is being worked on already; to begin anew, cancel it first",
+                    uuid);
+    }
+    return result == MSK_STORE_DONE;
+}
+
+bool
+msk_manage_recovery_retry(MskManageCall *call, GError **error)
+{
+    return change_notification(call, msk_store_retry_now, error);
+}
+
+static MskStoreResult
+cancel(MskStore *store, const char *uuid, GError **error)
+{
+    return msk_store_cancel(store, uuid, "Cancelled with masakari-manage.", error);
+}
+
+bool
+msk_manage_recovery_cancel(MskManageCall *call, GError **error)
+{
+    return change_notification(call, cancel, error);
+}
