@@ -13,10 +13,22 @@ def host():
         yield made
 
 
-@pytest.fixture(scope="session", name="old")
-def released_programs():
-    """The build directory of the release that is upgraded from; see kit/released.py."""
+def built(commit):
+    """The build directory of a release; see kit/released.py."""
     try:
-        return released.build()
+        return released.build(commit)
     except released.NoHistory as error:
-        pytest.skip(str(error))
+        return pytest.skip(str(error))
+
+
+@pytest.fixture(scope="session", name="old")
+def first_release():
+    """The build directory of the first release."""
+    return built(released.FIRST)
+
+
+@pytest.fixture(scope="session", name="release", params=released.RELEASES,
+                ids=[commit[:7] for commit in released.RELEASES])
+def each_release(request):
+    """The build directory of each release in turn."""
+    return built(request.param)

@@ -91,7 +91,7 @@ UNKNOWN = "11111111-2222-3333-4444-555555555555"
 
 def routes():
     """(method, path) of each route of the released API that does something, from its own table."""
-    table = (released.DIRECTORY / "source/src/api/routes.c").read_text(encoding="utf-8")
+    table = (released.source(released.FIRST) / "src/api/routes.c").read_text(encoding="utf-8")
     return re.findall(r'\{"([A-Z]+)", "([^"]*)", "\w+",[^}]*\bmsk_api_', table)
 
 

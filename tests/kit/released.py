@@ -1,61 +1,74 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The programs of the release that clouds run today, built from this repository's history.
+"""The programs of the releases that clouds run today, built from this repository's history.
 
-    old = released.build()            # built once, then found in build/released
-    services.engine(build=old)        # its engine, beside today's programs
+    old = released.build(released.SECOND)     # built once, then found in build/released
+    services.engine(build=old)                # its engine
 
-A test takes them from the fixture `old`.
+Tests use the fixtures `old` (the first release) and `release` (each in turn). $MSK_RELEASED names
+another directory for the builds, for example one that several work trees share.
 """
 import fcntl
 import os
+import pathlib
 import subprocess
+import tempfile
+from typing import IO
 
 from kit.host import ROOT, KitError, tail
 
-COMMIT = "705bd90e9face4def17e9faed982215aa9b93347"
-DIRECTORY = ROOT / "build" / "released"
+FIRST = "705bd90e9face4def17e9faed982215aa9b93347"
+SECOND = "c7f40e398d8a0b3fc8c8145a7e50797e28ad7c69"
+RELEASES = (FIRST, SECOND)
+DIRECTORY = pathlib.Path(os.environ.get("MSK_RELEASED", ROOT / "build" / "released")).resolve()
 TARGETS = [*(f"src/cmd/masakari-{name}"
              for name in ("api", "engine", "instancemonitor", "manage", "status")),
            "tests/tools/schema-dump"]
-# Quick to compile: nobody debugs them, and their warnings are those of their time.
-OPTIONS = ["-Doptimization=0", "-Ddebug=false", "-Dwerror=false"]
+# Nobody debugs these programs, and a newer compiler may have new warnings.
+OPTIONS = ["-Ddebug=false", "-Dwerror=false"]
 
 
 class NoHistory(KitError):
-    """The clone is without the released commit."""
+    """The clone lacks a released commit."""
 
 
-def _run(argv, log):
-    status = subprocess.run(argv, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=False,
-                            env={**os.environ, "CCACHE_BASEDIR": str(DIRECTORY)}).returncode
+def _run(argv: list[str | pathlib.Path], log: IO[bytes]) -> None:
+    status = subprocess.run(argv, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                            check=False).returncode
     if status != 0:
         raise KitError(f"'{' '.join(map(str, argv))}' ended with status {status};"
                        f" {log.name} ends:\n{tail(log.name)}")
 
 
-def _unpack(source):
-    """Writes the released tree to a directory."""
-    git = ["git", "-C", ROOT]
-    if subprocess.run([*git, "cat-file", "-e", f"{COMMIT}^{{commit}}"], capture_output=True,
-                      check=False).returncode != 0:
-        raise NoHistory(f"commit {COMMIT[:7]}, the release to upgrade from, is not in this clone:"
-                        " get the whole history with 'git fetch --unshallow'")
-    source.mkdir()
-    archive = subprocess.run([*git, "archive", COMMIT], stdout=subprocess.PIPE, check=True).stdout
-    subprocess.run(["tar", "-x", "-C", source], input=archive, check=True)
-
-
-def build():
-    """Builds the released programs unless they are there; returns their build directory. Tests that
-    run side by side wait for the first."""
-    source, made = DIRECTORY / "source", DIRECTORY / "build"
-    DIRECTORY.mkdir(parents=True, exist_ok=True)
-    with open(DIRECTORY / "lock", "w", encoding="ascii") as lock, \
-            open(DIRECTORY / "build.log", "ab") as log:
+def source(commit: str) -> pathlib.Path:
+    """The source tree of a release, which is unpacked unless it is there."""
+    tree = DIRECTORY / commit[:7] / "source"
+    tree.parent.mkdir(parents=True, exist_ok=True)
+    with open(tree.parent / "source.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not source.exists():
-            _unpack(source)
+        if tree.exists():
+            return tree
+        archive = subprocess.run(["git", "-C", ROOT, "archive", commit], capture_output=True,
+                                 check=False)
+        if archive.returncode != 0:
+            raise NoHistory(f"commit {commit[:7]}, a release to upgrade from, is not in this clone:"
+                            " get the whole history with 'git fetch --unshallow'")
+        # An interrupted run must not leave half a tree under the final name.
+        unfinished = pathlib.Path(tempfile.mkdtemp(dir=tree.parent))
+        subprocess.run(["tar", "-x", "-C", unfinished], input=archive.stdout, check=True)
+        unfinished.chmod(0o755)
+        return unfinished.rename(tree)
+
+
+def build(commit: str = FIRST, optimized: bool = False) -> pathlib.Path:
+    """Builds the programs of a release unless they are there, and returns their build directory.
+    Tests that run side by side wait for the first. Only measurements need them optimized."""
+    tree = source(commit)
+    made = tree.parent / ("build-optimized" if optimized else "build")
+    with open(tree.parent / "build.lock", "w", encoding="ascii") as lock, \
+            open(tree.parent / "build.log", "ab") as log:
+        fcntl.flock(lock, fcntl.LOCK_EX)
         if not (made / "build.ninja").exists():
-            _run(["meson", "setup", made, source, *OPTIONS], log)
+            _run(["meson", "setup", made, tree, f"-Doptimization={2 if optimized else 0}",
+                  *OPTIONS], log)
         _run(["ninja", "-C", made, *TARGETS], log)
     return made
