@@ -13,6 +13,7 @@
 #include "api/policy_rules.h"
 #include "program/compute_new.h"
 #include "api/api_tls.h"
+#include "program/listen_check.h"
 #include "program/metrics_endpoint.h"
 #include "program/options.h"
 #include "program/program.h"
@@ -232,7 +233,10 @@ check(MskProgram *program, GError **error)
 
     return msk_api_read_options(self->config, &server_options, &self->settings, error) &&
            start_bus(self, error) && open_peers(self, program, error) &&
-           open_tls(self, &server_options, error) && msk_service_check_store(&store_options, error);
+           open_tls(self, &server_options, error) &&
+           msk_metrics_endpoint_check(self->config, "api_port", error) &&
+           msk_listen_check(server_options.address, server_options.port, error) &&
+           msk_service_check_store(&store_options, error);
 }
 
 static void

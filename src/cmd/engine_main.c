@@ -62,7 +62,6 @@ static bool
 start(MskProgram *program, GError **error)
 {
     g_autoptr(MskConfig) config = msk_program_config(program);
-    g_autofree char *bus_dir = msk_service_wakeup_dir(config);
     g_autoptr(MskBusSettings) bus = msk_bus_settings_new(config, NULL, error);
     g_autoptr(Engine) self = g_new0(Engine, 1);
     g_autoptr(MskCompute) compute = NULL;
@@ -79,8 +78,9 @@ start(MskProgram *program, GError **error)
         return false;
     }
     const char *host = msk_config_string(config, "DEFAULT", "host");
-    g_autofree char *locks_dir =
-        g_build_filename(msk_config_string(config, "DEFAULT", "state_path"), "engines", NULL);
+    bool has_state = msk_service_check_engine_state(config);
+    g_autofree char *locks_dir = has_state ? msk_service_locks_dir(config) : NULL;
+    g_autofree char *bus_dir = has_state ? msk_service_wakeup_dir(config) : NULL;
 
     self->engine = msk_engine_new(host, locks_dir, config, g_steal_pointer(&store),
                                   g_steal_pointer(&compute), self->events, error);
@@ -105,7 +105,9 @@ check(MskProgram *program, GError **error)
     g_auto(MskEngineSettings) settings = {0};
     const MskStoreOptions store_options = msk_store_options(config);
 
+    (void) msk_service_check_engine_state(config); /* a warning only */
     if (bus == NULL || !check_fencing(config, error) ||
+        !msk_metrics_endpoint_check(config, "engine_port", error) ||
         !msk_engine_settings_load(config, &settings, error)) {
         return false;
     }

@@ -10,6 +10,9 @@
 #include <sys/stat.h>
 #include <syslog.h>
 
+#define LOG_NAME "masakari.log"
+#include "base/log.h"
+
 #define DROP_TIMEOUT_MS 1000 /* for threads that are within the output at the end */
 
 #define DEFAULTS(option, kind, value)                                                              \
@@ -197,7 +200,7 @@ msk_log_output_reopen(MskLogOutput *self, GError **error)
 bool
 msk_log_output_is_on_stderr(const MskLogOutput *self)
 {
-    return self->to_stderr;
+    return self->to_stderr || (self->path != NULL && self->fd < 0);
 }
 
 static bool
@@ -236,11 +239,13 @@ write_file(MskLogOutput *self, const char *line)
     bool ok;
 
     g_mutex_lock(&self->lock);
-    if (self->fd >= 0 && !is_current(self)) {
+    if (self->fd < 0 || !is_current(self)) {
         int fd = open_log(self->path, NULL);
 
         if (fd >= 0) {
-            close(self->fd);
+            if (self->fd >= 0) {
+                close(self->fd);
+            }
             self->fd = fd;
         }
     }
@@ -311,8 +316,7 @@ read_options(MskLogOutput *self, const MskConfig *config, MskJournalSend send, G
     self->plain = read_format(config, "logging_default_format_string", error);
     return self->plain != NULL && msk_log_check_levels(config, error) &&
            find_facility(msk_config_string(config, "DEFAULT", "syslog_log_facility"),
-                         &self->facility, error) &&
-           msk_log_output_reopen(self, error);
+                         &self->facility, error);
 }
 
 static void
@@ -329,9 +333,9 @@ free_output(MskLogOutput *self)
     g_free(self);
 }
 
-MskLogOutput *
-msk_log_output_new(const MskConfig *config, const char *program, MskJournalSend send,
-                   GError **error)
+/* Returns: (transfer full) an output that has opened nothing yet, or NULL. */
+static MskLogOutput *
+configured_output(const MskConfig *config, const char *program, MskJournalSend send, GError **error)
 {
     MskLogOutput *self = g_new0(MskLogOutput, 1);
 
@@ -342,11 +346,51 @@ msk_log_output_new(const MskConfig *config, const char *program, MskJournalSend 
         free_output(self);
         return NULL;
     }
+    return self;
+}
+
+bool
+msk_log_output_check(const MskConfig *config, const char *program, MskJournalSend send,
+                     GError **error)
+{
+    MskLogOutput *self = configured_output(config, program, send, error);
+
+    if (self == NULL) {
+        return false;
+    }
+    if (self->path != NULL) {
+        g_autofree char *dir = g_path_get_dirname(self->path);
+        const char *needed = g_file_test(self->path, G_FILE_TEST_EXISTS) ? self->path : dir;
+
+        if (faccessat(AT_FDCWD, needed, W_OK, AT_EACCESS) != 0) {
+            log_warning("cannot open log file %s: %s; check [DEFAULT] log_file and log_dir. The "
+                        "program would log to stderr",
+                        self->path, g_strerror(errno));
+        }
+    }
+    free_output(self);
+    return true;
+}
+
+MskLogOutput *
+msk_log_output_new(const MskConfig *config, const char *program, MskJournalSend send,
+                   GError **error)
+{
+    MskLogOutput *self = configured_output(config, program, send, error);
+    g_autoptr(GError) file_error = NULL;
+
+    if (self == NULL) {
+        return NULL;
+    }
     if (self->to_syslog) {
         openlog(self->program, LOG_PID | LOG_NDELAY, self->facility);
     }
     msk_log_apply_levels(config);
     msk_log_set_sink(write_record, self);
+    /* No instance is recovered by a service that refuses to start over its log file. */
+    if (!msk_log_output_reopen(self, &file_error)) {
+        log_warning("%s. Logging to stderr until the file can be opened", file_error->message);
+    }
     return self;
 }
 

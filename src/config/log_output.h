@@ -33,8 +33,8 @@ typedef void (*MskJournalSend)(const char *identifier, int priority, const MskLo
  * @config: with msk_log_options.
  * @program: names the file in log_dir, and the program in syslog and the journal.
  * @send: (nullable) for use_journal; without it that option is an error.
- * @error: %MSK_ERROR_INVALID for a format, facility or level that is not known; %MSK_ERROR_DENIED,
- *   %MSK_ERROR_NOT_FOUND or %MSK_ERROR_UNAVAILABLE when the log file cannot be opened.
+ * @error: %MSK_ERROR_INVALID for a format, facility or level that is not known. A log file that
+ *   cannot be opened is only a warning.
  *
  * From here on base/log writes through it, at the levels of @config. One at a time.
  * Returns: (transfer full) or NULL, with the log as it was.
@@ -42,12 +42,17 @@ typedef void (*MskJournalSend)(const char *identifier, int priority, const MskLo
 MskLogOutput *msk_log_output_new(const MskConfig *config, const char *program, MskJournalSend send,
                                  GError **error);
 
+/** msk_log_output_check: fails and warns as msk_log_output_new would, and opens nothing. */
+bool msk_log_output_check(const MskConfig *config, const char *program, MskJournalSend send,
+                          GError **error);
+
 /** msk_log_output_free: @self: (nullable). The log goes back to stderr, also of threads that log
  * just now; when one of them hangs in the output, it is not freed. */
 void msk_log_output_free(MskLogOutput *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskLogOutput, msk_log_output_free)
 
-/** msk_log_output_reopen: Returns: false with @error as msk_log_output_new; the old file stays. */
+/** msk_log_output_reopen: @error: %MSK_ERROR_DENIED, %MSK_ERROR_NOT_FOUND or
+ *  %MSK_ERROR_UNAVAILABLE when the log file cannot be opened; the old file stays. */
 bool msk_log_output_reopen(MskLogOutput *self, GError **error);
 
 /** msk_log_output_is_on_stderr: whether every message goes to stderr (too). */

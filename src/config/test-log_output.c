@@ -220,8 +220,6 @@ test_bad_options(Fixture *fixture, const void *data)
         {"logging_default_format_string=%(x)s", MSK_ERROR_INVALID, "logging_default_format_string"},
         {"logging_context_format_string=%", MSK_ERROR_INVALID, "logging_context_format_string"},
         {"use_journal=1", MSK_ERROR_INVALID, "without systemd"},
-        {"log_file=/nonexistent/a.log", MSK_ERROR_NOT_FOUND, "cannot open log file /nonexistent"},
-        {"log_file=/proc/a.log", MSK_ERROR_NOT_FOUND, "cannot open log file /proc/a.log"},
     };
 
     (void) data;

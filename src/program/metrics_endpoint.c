@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "program/metrics_endpoint.h"
 
+#include "program/listen_check.h"
+
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -141,5 +143,18 @@ msk_metrics_endpoint_open(const MskConfig *config, const char *port_option,
     log_info("metrics are at http://%s:%u/metrics", server_options.address,
              msk_http_server_port(server));
     *ret = server;
+    return true;
+}
+
+bool
+msk_metrics_endpoint_check(const MskConfig *config, const char *port_option, GError **error)
+{
+    uint16_t port = (uint16_t) msk_config_int(config, "metrics", port_option);
+
+    if (port != 0 &&
+        !msk_listen_check(msk_config_string(config, "metrics", "listen_address"), port, error)) {
+        g_prefix_error(error, "[metrics] listen_address and %s: ", port_option);
+        return false;
+    }
     return true;
 }

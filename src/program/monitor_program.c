@@ -55,8 +55,10 @@ static bool
 check(MskProgram *program, GError **error)
 {
     g_autoptr(MskConfig) config = msk_program_config(program);
+    g_autofree char *port_option = g_strconcat(kind->name, "_port", NULL);
 
-    return msk_monitor_check(kind, config, error);
+    return msk_metrics_endpoint_check(config, port_option, error) &&
+           msk_monitor_check(kind, config, error);
 }
 
 int

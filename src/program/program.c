@@ -375,7 +375,8 @@ run_check(MskProgram *self)
     if (self->config != NULL) {
         msk_log_set_level(MSK_LOG_WARNING);
         log_notices(self, self->config);
-        if (self->spec->check(self, &error)) {
+        if (msk_log_output_check(self->config, self->spec->name, msk_journal_send, &error) &&
+            self->spec->check(self, &error)) {
             return EX_OK;
         }
     }

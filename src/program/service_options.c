@@ -3,9 +3,13 @@
 
 #include "bus/bus_settings.h"
 #include "bus/event_notifier.h"
-#include "base/error.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <glib/gstdio.h>
+
+#define LOG_NAME "masakari.program"
+#include "base/log.h"
 
 static const MskOption state_options[] = {
     {.group = "DEFAULT",
@@ -13,7 +17,7 @@ static const MskOption state_options[] = {
      .type = MSK_OPTION_STRING,
      .initial = "/var/lib/masakari",
      .help = "The directory in which the services keep what must outlive them. Those of one "
-             "machine share it."},
+             "machine share it. The engine also works when it is not writable, and warns once."},
 };
 
 void
@@ -32,6 +36,14 @@ msk_service_wakeup_dir(const MskConfig *config)
     return g_build_filename(state_path == NULL ? "" : state_path, "bus", NULL);
 }
 
+char *
+msk_service_locks_dir(const MskConfig *config)
+{
+    const char *state_path = msk_config_string(config, "DEFAULT", "state_path");
+
+    return g_build_filename(state_path == NULL ? "" : state_path, "engines", NULL);
+}
+
 void
 msk_service_make_state_dir(const MskConfig *config)
 {
@@ -42,15 +54,47 @@ msk_service_make_state_dir(const MskConfig *config)
     }
 }
 
+/* Whether a directory can be written to, or can be created. Otherwise errno says why not. */
+static bool
+is_writable(const char *dir)
+{
+    g_autofree char *existing = g_canonicalize_filename(dir, NULL);
+
+    while (faccessat(AT_FDCWD, existing, W_OK | X_OK, AT_EACCESS) != 0) {
+        g_autofree char *child = g_steal_pointer(&existing);
+
+        if (errno != ENOENT || strcmp(child, "/") == 0) {
+            return false;
+        }
+        existing = g_path_get_dirname(child);
+    }
+    return true;
+}
+
+bool
+msk_service_check_engine_state(const MskConfig *config)
+{
+    g_autofree char *locks_dir = msk_service_locks_dir(config);
+    g_autofree char *wakeup_dir = msk_service_wakeup_dir(config);
+    const char *const dirs[] = {locks_dir, wakeup_dir};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(dirs); i++) {
+        if (!is_writable(dirs[i])) {
+            log_warning("directory %s below [DEFAULT] state_path is not writable: %s. The engine "
+                        "works, but after a crash it resumes its recoveries only when its lease "
+                        "has expired, and without a broker it finds new notifications only when it "
+                        "polls. Make the directory writable for this user, or set another one",
+                        dirs[i], g_strerror(errno));
+            return false;
+        }
+    }
+    return true;
+}
+
 bool
 msk_service_check_store(const MskStoreOptions *options, GError **error)
 {
-    g_autoptr(GError) failure = NULL;
-    g_autoptr(MskStore) store = msk_store_open(options, &failure);
+    g_autoptr(MskStore) store = msk_store_open(options, error);
 
-    if (store == NULL && !g_error_matches(failure, MSK_ERROR, MSK_ERROR_CONFLICT)) {
-        g_propagate_error(error, g_steal_pointer(&failure));
-        return false;
-    }
-    return true;
+    return store != NULL;
 }

@@ -20,7 +20,14 @@ char *msk_service_wakeup_dir(const MskConfig *config);
  * tells when that was not possible. */
 void msk_service_make_state_dir(const MskConfig *config);
 
-/** msk_service_check_store: for --check: whether the database can be used once 'masakari-manage db
- *  sync' has made its tables. @error: as of msk_store_open(). */
+/** msk_service_locks_dir: Returns: (transfer full) the directory of the engines' lock files. */
+char *msk_service_locks_dir(const MskConfig *config);
+
+/** msk_service_check_engine_state: Returns: whether the engine can write its lock file and its
+ *  socket. If not, a warning has said what it loses. Creates nothing. */
+bool msk_service_check_engine_state(const MskConfig *config);
+
+/** msk_service_check_store: for --check: whether the database can be used, and has the tables of
+ *  this release. @error: as of msk_store_open(). */
 bool msk_service_check_store(const MskStoreOptions *options,
                              GError **error) G_GNUC_WARN_UNUSED_RESULT;

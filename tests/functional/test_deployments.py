@@ -120,8 +120,9 @@ def test_programs_take_it(path, tmp_path):
     text = text.replace("use_journal", "use_stderr").replace("ca-certificates.crt", "").replace(
         "192.0.2.", "127.0.0.")
     copy = tmp_path / path.name
-    copy.write_text(f"{text}\n[DEFAULT]\nstate_path = /proc/no\n[database]\n"
-                    "connection = sqlite:////proc/no/masakari.sqlite\n", encoding="utf-8")
+    copy.write_text(f"{text}\n[DEFAULT]\nstate_path = {tmp_path}\n[database]\n"
+                    "connection = sqlite:////proc/no/masakari.sqlite\n[api]\ncafile = /proc/no\n",
+                    encoding="utf-8")
     monitors = project_of(path) == "masakarimonitors"
     for name in ["masakari-instancemonitor"] if monitors else ["masakari-engine", "masakari-api"]:
         if name == "masakari-api":  # it can do without what OpenStack-Ansible leaves out

@@ -326,8 +326,6 @@ def test_a_read_only_disk(it):
     ({"api": {"auth_type": "none", "endpoint": "http:///v1"}}, "[api] endpoint"),
     ({"api": {"auth_type": "none", "endpoint": "http://x/v1", "cafile": "/nowhere/ca.pem"}},
      "[api] cafile = /nowhere/ca.pem: No such file or directory"),
-    ({"DEFAULT": {"state_path": "/proc/no"}, "api": {"auth_type": "none", "endpoint": "http://x"}},
-     "/proc/no"),
 ])
 def test_it_does_not_start_half_configured(tmp_path, options, said):
     path = write_config(tmp_path / "m.conf", {"DEFAULT": {"state_path": tmp_path}, **options})

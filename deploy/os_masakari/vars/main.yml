@@ -34,13 +34,13 @@ _masakari_canary: "{{ hostvars[_masakari_first_play_host]['masakari_canary'] | d
 # --check has nothing to compare a file with in a directory that it would make.
 _masakari_is_new_in_check: "{{ ansible_check_mode and (_masakari_directories | default({'changed': false})) is changed }}"
 
-# Commands with which the programs of this host check a new file, %s. A monitor that cannot look around yet, as libvirt or the
-# API is away, has nothing against the file: what it refuses ends with status 78.
+# Commands with which the programs of this host check a new file, %s. The tables are created or upgraded later, so a program
+# that only asks for that accepts the file. So does a monitor that cannot reach libvirt or the API yet: what it refuses ends with
+# status 78.
 _masakari_check_control: >-
-  sh -ec '{{
-    _masakari_here | select('in', ['masakari-api', 'masakari-engine'])
-      | map('regex_replace', '^', masakari_bin ~ '/') | map('regex_replace', '$', ' --config-file $0 --check') | join('; ')
-  }}' %s
+  sh -c 'for program in {{ _masakari_here | select('in', ['masakari-api', 'masakari-engine']) | join(' ') }}; do
+  said=$({{ masakari_bin }}/$program --config-file $0 --check 2>&1) || echo "$said" | tail -n 1 | grep -q "db sync" ||
+  { echo "$said" >&2; exit 1; }; done' %s
 _masakari_check_monitors: >-
   sh -c '{{
     _masakari_here | reject('in', ['masakari-api', 'masakari-engine'])

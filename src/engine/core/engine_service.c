@@ -51,9 +51,11 @@ msk_engine_service_new(MskEngine *engine, const char *host, const char *wakeup_d
     g_autofree char *name = g_uuid_string_random();
 
     self->engine = engine;
-    self->wakeup = msk_wakeup_listen(wakeup_dir, name, wake, engine, error);
-    if (self->wakeup == NULL) {
-        return NULL;
+    if (wakeup_dir != NULL) {
+        self->wakeup = msk_wakeup_listen(wakeup_dir, name, wake, engine, error);
+        if (self->wakeup == NULL) {
+            return NULL;
+        }
     }
     if (bus != NULL && !bus->local) {
         self->rpc_server = msk_rpc_server_new(bus, host, msk_engine_store(engine), wake, engine);

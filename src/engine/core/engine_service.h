@@ -16,7 +16,7 @@ typedef struct MskEngineService MskEngineService;
 /**
  * msk_engine_service_new: starts the engine.
  * @engine: (transfer full)
- * @wakeup_dir: of the datagrams.
+ * @wakeup_dir: (nullable) of the datagrams; NULL: the engine gets none.
  * @bus: (nullable) NULL or local: no RabbitMQ.
  * @error: %MSK_ERROR_DENIED when @wakeup_dir cannot be written.
  */

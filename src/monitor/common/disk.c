@@ -204,6 +204,12 @@ msk_disk_free(MskDisk *self)
 }
 
 void
+msk_disk_expect_failures(MskDisk *self)
+{
+    self->failing = true;
+}
+
+void
 msk_disk_put(MskDisk *self, const char *path, char *text)
 {
     push(self, path, text, false);

@@ -21,6 +21,10 @@ MskDisk *msk_disk_new(unsigned retry_ms);
 void msk_disk_free(MskDisk *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskDisk, msk_disk_free)
 
+/** msk_disk_expect_failures: the caller has logged that nothing can be written, so failed writes
+ *  are not logged again until one has succeeded. */
+void msk_disk_expect_failures(MskDisk *self);
+
 /** msk_disk_put: @path: in a directory that exists. @text: (transfer full) */
 void msk_disk_put(MskDisk *self, const char *path, char *text);
 

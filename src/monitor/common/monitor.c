@@ -24,7 +24,8 @@ struct MskMonitor {
     void *watch; /* NULL until the kind's start has returned */
     char *hostname;
     char *state_dir;
-    int lock_fd; /* -1: a full or read-only disk gave none */
+    bool has_state_dir; /* it was writable at the start */
+    int lock_fd;        /* -1: a full or read-only disk gave none */
     MskDisk *disk;
     MskSpool *spool;
     MskNotifier *notifier;
@@ -50,7 +51,8 @@ static const MskOption options[] = {
      .name = "state_path",
      .initial = "/var/lib/masakarimonitors",
      .own = true,
-     .help = "The directory of the notifications that are not delivered yet."},
+     .help = "The directory of the notifications that are not delivered yet. A monitor also works "
+             "when it is not writable, and warns once."},
     {.group = "callback",
      .name = "spool_max_reports",
      .type = MSK_OPTION_INT,
@@ -102,20 +104,19 @@ take_lock(MskMonitor *self, GError **error)
     return true;
 }
 
+/* A monitor that forgets at a restart is better than none, so this is only a warning. */
 static bool
-prepare_dir(const char *dir, GError **error)
+prepare_state(MskMonitor *self, const char *spool_dir)
 {
-    g_autoptr(GError) local = NULL;
+    g_autoptr(GError) error = NULL;
 
-    if (msk_disk_make_dir(dir, &local)) {
+    if (msk_disk_make_dir(self->state_dir, &error) && msk_disk_make_dir(spool_dir, &error)) {
         return true;
     }
-    if (g_error_matches(local, MSK_ERROR, MSK_ERROR_UNAVAILABLE)) {
-        /* Watching without a memory is better than not watching. */
-        log_error("%s; reports are kept in memory only, and a restart loses them", local->message);
-        return true;
-    }
-    g_propagate_error(error, g_steal_pointer(&local));
+    log_warning("%s. The %s works, but undelivered notifications and the last known states are "
+                "kept in memory only, and a restart loses them",
+                error->message, self->kind->title);
+    msk_disk_expect_failures(self->disk);
     return false;
 }
 
@@ -182,12 +183,14 @@ open_notifier(MskMonitor *self, const MskConfig *config, GError **error)
     };
     MskApiAccessOptions access;
 
-    if (!msk_api_access_read_options(config, g_intern_string(user_agent), &access, error) ||
-        !prepare_dir(self->state_dir, error) || !prepare_dir(spool_dir, error) ||
-        !take_lock(self, error)) {
+    if (!msk_api_access_read_options(config, g_intern_string(user_agent), &access, error)) {
         return false;
     }
     self->disk = msk_disk_new(DISK_RETRY_MS);
+    self->has_state_dir = prepare_state(self, spool_dir);
+    if (self->has_state_dir && !take_lock(self, error)) {
+        return false;
+    }
     self->spool = msk_spool_open(spool_dir, &limits, self->disk);
     self->notifier = msk_notifier_new(
         &notifier, &access, self->spool,
@@ -334,7 +337,7 @@ msk_monitor_free(MskMonitor *self)
         self->kind->free(self->watch);
     }
     msk_notifier_free(self->notifier);
-    if (self->disk != NULL && !msk_disk_flush(self->disk, DISK_FLUSH_MS)) {
+    if (self->disk != NULL && !msk_disk_flush(self->disk, DISK_FLUSH_MS) && self->has_state_dir) {
         log_warning("the disk did not take all that should be kept over a restart");
     }
     msk_spool_free(self->spool);
