@@ -66,15 +66,20 @@ find_errors(MskDb *db, const Request *request, GError **error)
         error);
 }
 
+/* Written so that only the index on the subject applies: the ended claims and the failed
+ * notifications are the whole history. */
 static GPtrArray *
 find_due(MskDb *db, const Request *request, GError **error)
 {
     return msk_rows_read_texts(
         db,
         "SELECT n.notification_uuid FROM masakari_c_claims c JOIN notifications n ON "
-        "n.notification_uuid = c.notification_uuid WHERE c.subject = '" MSK_CLAIM_RETRY "' AND "
-        "c.state = 'ended' AND n.status = 'failed' AND n.deleted = 0 AND "
-        "CAST(SUBSTR(c.saved_state, 7, 17) AS DECIMAL(20)) <= ? ORDER BY n.id LIMIT ?",
+        "n.notification_uuid = c.notification_uuid WHERE c.subject = '" MSK_CLAIM_RETRY
+        "' AND " MSK_DB_UNINDEXED("c.state") " = 'ended' AND " MSK_DB_UNINDEXED(
+            "n.status") " = 'failed' "
+                        "AND n.deleted = 0 AND "
+                        "CAST(SUBSTR(c.saved_state, 7, 17) AS DECIMAL(20)) <= ? ORDER BY n.id + 0 "
+                        "LIMIT ?",
         MSK_DB_ARGS(MSK_DB_I(request->now_us), MSK_DB_I(request->max)), error);
 }
 

@@ -42,6 +42,10 @@ typedef struct {
     (const MskDbValue[]){__VA_ARGS__}, G_N_ELEMENTS(((const MskDbValue[]){__VA_ARGS__}))
 #define MSK_DB_NO_ARGS NULL, 0
 
+/* A text column in a condition that is not to be looked up in the column's index. SQLite keeps no
+ * statistics here, so it takes a value that most rows have, such as "finished", for a rare one. */
+#define MSK_DB_UNINDEXED(column) "COALESCE(" column ", '')"
+
 static inline MskDbValue
 msk_db_text_value(const char *text)
 {
@@ -85,6 +89,7 @@ typedef struct {
     /* (nullable) lets the keys of tables that we have added be compared with those of others */
     bool (*align_collations)(MskDb *db, GError **error);
     bool (*has_table)(MskDb *db, const char *table, bool *ret, GError **error);
+    bool (*has_index)(MskDb *db, const char *index, bool *ret, GError **error);
     bool (*now_us)(MskDb *db, int64_t *ret, GError **error); /* the database's clock, UTC */
     bool (*check)(MskDb *db, GError **error); /* looks for damage, where that is quick */
     int64_t (*changes)(MskDb *db);            /* rows of the last UPDATE, INSERT or DELETE */

@@ -205,6 +205,14 @@ add_marker(MskListQuery *self, MskDb *db, const GArray *terms)
 
     g_string_insert(self->sql, (gssize) self->from_end, join);
     g_array_prepend_val(self->values, self->marker);
+    if (self->seeks_marker) {
+        const SortTerm *first = &g_array_index(terms, SortTerm, 0);
+        g_autofree char *own = sort_expression(db, first->column, "t");
+        g_autofree char *markers = sort_expression(db, first->column, "m");
+
+        g_string_append_printf(self->sql, " AND %s %s %s", own,
+                               first->descending ? "<=" : ">=", markers);
+    }
     g_string_append(self->sql, " AND (");
     for (unsigned i = 0; i < terms->len; i++) {
         g_string_append(self->sql, i > 0 ? " OR (" : "(");

@@ -70,6 +70,10 @@ struct MskListQuery {
     GPtrArray *texts;          /* char * that values point to */
     const char *marker_column; /* (nullable) NULL: the list has no marker */
     MskDbValue marker;         /* of that column */
+    /* Set before msk_list_query_page(): start at the marker in the index of the first sort key.
+     * This leaves out rows whose key is NULL, which come last, so only a full page can be trusted.
+     */
+    bool seeks_marker;
 };
 
 void msk_list_query_init(MskListQuery *self, const MskTable *table);

@@ -442,18 +442,33 @@ lock_schema(MskDb *db, GError **error)
 }
 
 static bool
-has_table(MskDb *db, const char *table, bool *ret, GError **error)
+is_in_catalog(MskDb *db, const char *count_sql, const char *name, bool *ret, GError **error)
 {
     int64_t count = 0;
 
-    if (msk_db_number(db,
-                      "SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = "
-                      "DATABASE() AND table_name = ?",
-                      MSK_DB_ARGS(MSK_DB_T(table)), &count, error) < 0) {
+    if (msk_db_number(db, count_sql, MSK_DB_ARGS(MSK_DB_T(name)), &count, error) < 0) {
         return false;
     }
     *ret = count > 0;
     return true;
+}
+
+static bool
+has_table(MskDb *db, const char *table, bool *ret, GError **error)
+{
+    return is_in_catalog(db,
+                         "SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = "
+                         "DATABASE() AND table_name = ?",
+                         table, ret, error);
+}
+
+static bool
+has_index(MskDb *db, const char *index, bool *ret, GError **error)
+{
+    return is_in_catalog(db,
+                         "SELECT COUNT(*) FROM information_schema.statistics WHERE table_schema = "
+                         "DATABASE() AND index_name = ?",
+                         index, ret, error);
 }
 
 static bool
@@ -548,6 +563,7 @@ const MskDbDriver msk_mariadb_driver = {
     .lock_schema = lock_schema,
     .align_collations = align_collations,
     .has_table = has_table,
+    .has_index = has_index,
     .now_us = now_us,
     .check = check,
     .changes = msk_mariadb_changes,

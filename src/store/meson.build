@@ -5,7 +5,10 @@ mariadb = dependency('libmariadb', version: '>=3.3')
 migrations = []
 common_steps = ['0001-8f848eb45d03', '0002-8bdf5929c5a6', '0003-13adff5efb9a', '0004-taskflow',
                 '0005-claims', '0006-moves']
-foreach kind, own_steps : {'sqlite': ['0007-guests'], 'mariadb': ['0007-writers', '0008-guests']}
+foreach kind, own_steps : {
+  'sqlite': ['0007-guests', '0008-indexes'],
+  'mariadb': ['0007-writers', '0008-guests', '0009-indexes'],
+}
   steps = []
   foreach step : common_steps + own_steps
     steps += files('migrations/@0@/@1@.sql'.format(kind, step))
@@ -33,8 +36,8 @@ store_dep = declare_dependency(link_with: [store, mariadb_driver],
   dependencies: [config_dep, sqlite])
 
 store_tests = ['claim_rows', 'database_url', 'db', 'engine_rows', 'failed_hosts', 'general_ci',
-  'group_commit', 'guest_rows', 'host', 'host_rows', 'lease_watch', 'list_query', 'migrate',
-  'notification', 'notification_rows', 'progress', 'progress_rows', 'purge', 'queue_rows',
+  'group_commit', 'growth', 'guest_rows', 'host', 'host_rows', 'lease_watch', 'list_query',
+  'migrate', 'notification', 'notification_rows', 'progress', 'progress_rows', 'purge', 'queue_rows',
   'reserved_hosts', 'segment', 'segment_rows', 'sqlite', 'store', 'store_options',
   'store_lost_answer', 'store_torture', 'vmove', 'vmove_rows']
 

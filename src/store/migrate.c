@@ -88,7 +88,11 @@ is_applied(MskDb *db, const MskMigration *step, GError **error)
     bool present = false;
 
     if (step->adds != NULL) {
-        return db->driver->has_table(db, step->adds, &present, error) ? present : -1;
+        bool ok = g_str_has_suffix(step->adds, "_idx")
+                      ? db->driver->has_index(db, step->adds, &present, error)
+                      : db->driver->has_table(db, step->adds, &present, error);
+
+        return ok ? present : -1;
     }
     return msk_db_number(db, "SELECT 1 FROM masakari_c_migrations WHERE name = ?",
                          MSK_DB_ARGS(MSK_DB_T(step->name)), &one, error);
@@ -276,9 +280,13 @@ take_over(MskDb *db, Sync *sync, GError **error)
 static bool
 apply_steps(MskDb *db, Sync *sync, int last, GError **error)
 {
+    /* Our own steps build on all of upstream's tables, so an earlier revision gets none of them. */
+    bool wants_all = last == index_of_revision(sync->steps, newest_revision(sync->steps));
+
     for (int i = 0; sync->steps[i].name != NULL; i++) {
         sync->step = &sync->steps[i];
-        if ((i <= last || sync->step->revision == NULL) && !transact(db, apply, sync, error)) {
+        if ((wants_all || i <= last || g_str_equal(sync->step->name, TASKFLOW_MIGRATION)) &&
+            !transact(db, apply, sync, error)) {
             g_prefix_error(error, "step %s: ", sync->step->name);
             return false;
         }

@@ -11,7 +11,8 @@ typedef struct {
     const char *revision; /* (nullable) the alembic revision of the Python service it equals */
     const char *sql;
     /* (nullable) Programs of before refuse a database with a recorded step that they do not know.
-     * One that only adds tables is not recorded: it is done when this table, its last, is there. */
+     * One that only adds tables or indexes is not recorded: it is done when the last of them,
+     * which this names, is there. The name of an index ends in "_idx". */
     const char *adds;
 } MskMigration;
 

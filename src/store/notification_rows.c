@@ -56,7 +56,10 @@ free_notification(void *data)
 static void
 filter_statuses(MskListQuery *query, unsigned statuses)
 {
-    const char *separator = " AND t.status IN (";
+    /* Most of the history has finished, and is found sooner in the order of the list. */
+    const char *separator = (statuses & MSK_STATUS_BIT(MSK_NOTIFICATION_FINISHED)) != 0
+                                ? " AND " MSK_DB_UNINDEXED("t.status") " IN ("
+                                : " AND t.status IN (";
 
     for (int i = 0; i < MSK_N_NOTIFICATION_STATUSES; i++) {
         if (statuses & MSK_STATUS_BIT(i)) {

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "store/purge.h"
+#include "store/rows.h"
 
 #include <string.h>
 
@@ -11,6 +12,12 @@
 
 #define MAX_DEPENDENTS 3
 
+/* Rows of another table that are removed with a row. @column: has that row's key, and an index. */
+typedef struct {
+    const char *table;
+    const char *column;
+} Dependent;
+
 /* In the order of the Python tool, which matters when the rows are limited: those that refer to
  * others come first. */
 static const struct {
@@ -18,34 +25,34 @@ static const struct {
     const char *key; /* names the row in other tables */
     const char *condition;
     const char *order;
-    const char *dependents[MAX_DEPENDENTS]; /* rows that make no sense without it */
+    Dependent dependents[MAX_DEPENDENTS];
 } kinds[] = {
     {"hosts",
      "uuid",
      "deleted_at < ?",
      "deleted_at, id",
-     {"DELETE FROM masakari_c_reserved_hosts WHERE notification_uuid = ?"}},
+     {{"masakari_c_reserved_hosts", "notification_uuid"}}},
     {"vmoves",
      "uuid",
      "deleted_at < ? OR NOT EXISTS (SELECT 1 FROM notifications n WHERE n.notification_uuid = "
      "vmoves.notification_uuid)",
      "deleted_at, id",
-     {"DELETE FROM masakari_c_moves WHERE vmove_uuid = ?"}},
+     {{"masakari_c_moves", "vmove_uuid"}}},
     {"notifications",
      "notification_uuid",
      "updated_at < ? AND status IN ('finished', 'failed', 'ignored') AND NOT EXISTS (SELECT 1 FROM "
      "masakari_c_claims c WHERE c.notification_uuid = notifications.notification_uuid AND "
      "c.state <> 'ended')",
      "status, id",
-     {"DELETE FROM masakari_c_claims WHERE notification_uuid = ?",
-      "DELETE FROM masakari_c_reserved_hosts WHERE notification_uuid = ?",
-      "DELETE FROM logbooks WHERE uuid = ?"}},
+     {{"masakari_c_claims", "notification_uuid"},
+      {"masakari_c_reserved_hosts", "notification_uuid"},
+      {"logbooks", "uuid"}}},
     {"failover_segments",
      "uuid",
      "deleted_at < ? AND NOT EXISTS (SELECT 1 FROM hosts h WHERE h.failover_segment_id = "
      "failover_segments.uuid)",
      "deleted_at, id",
-     {NULL}},
+     {{NULL, NULL}}},
 };
 
 G_STATIC_ASSERT(G_N_ELEMENTS(kinds) == MSK_PURGED_TABLES);
@@ -57,75 +64,114 @@ typedef struct {
     size_t kind;
     const char *before; /* as a datetime column keeps it */
     int64_t limit;
+    GArray *ids;     /* of int64_t: the rows to remove, in their order */
+    unsigned next;   /* the first of @ids in this batch */
     int64_t removed; /* by the last transaction */
 } Purge;
 
-typedef struct {
-    int64_t id;
-    char *key;
-} Row;
-
 static void
-free_row(void *data)
+purge_clear(Purge *self)
 {
-    Row *row = data;
-
-    g_free(row->key);
-    g_free(row);
+    g_clear_pointer(&self->ids, g_array_unref);
 }
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Purge, purge_clear)
 
-/* Read in full before the first is removed. */
-static GPtrArray *
-read_rows(MskDb *db, const Purge *purge, GError **error)
+/* Searches once, and without the writers' lock: a search for each batch would read the table again
+ * and again. */
+static MskStoreResult
+find_work(MskDb *db, void *data, GError **error)
 {
-    g_autoptr(GPtrArray) rows = g_ptr_array_new_with_free_func(free_row);
-    g_autofree char *sql = g_strdup_printf("SELECT id, %s FROM %s WHERE %s ORDER BY %s LIMIT ?",
-                                           kinds[purge->kind].key, kinds[purge->kind].table,
-                                           kinds[purge->kind].condition, kinds[purge->kind].order);
+    Purge *purge = data;
+    g_autofree char *sql =
+        g_strdup_printf("SELECT id FROM %s WHERE %s ORDER BY %s LIMIT ?", kinds[purge->kind].table,
+                        kinds[purge->kind].condition, kinds[purge->kind].order);
     g_autoptr(MskDbStatement) found =
         msk_db_query(db, sql, MSK_DB_ARGS(MSK_DB_T(purge->before), MSK_DB_I(purge->limit)), error);
     int more = found != NULL ? msk_db_step(found, error) : -1;
 
+    g_array_set_size(purge->ids, 0);
     for (; more == 1; more = msk_db_step(found, error)) {
-        Row *row = g_new0(Row, 1);
+        int64_t id = msk_db_int(found, 0);
 
-        row->id = msk_db_int(found, 0);
-        row->key = msk_db_dup(found, 1);
-        g_ptr_array_add(rows, row);
+        g_array_append_val(purge->ids, id);
     }
-    return more < 0 ? NULL : g_steal_pointer(&rows);
+    return more < 0 ? MSK_STORE_FAILED : MSK_STORE_DONE;
+}
+
+/* Returns: (transfer full) "?, ?, ?" */
+static char *
+placeholders(size_t n)
+{
+    GString *text = g_string_new("?");
+
+    for (size_t i = 1; i < n; i++) {
+        g_string_append(text, ", ?");
+    }
+    return g_string_free(text, FALSE);
+}
+
+static void *
+read_key_if_due(MskDbStatement *row)
+{
+    return msk_db_int(row, 1) != 0 ? msk_db_dup(row, 0) : NULL;
+}
+
+/* The condition is checked again, since a notification may have been retried after the search. It
+ * is not in the WHERE clause, where the database might prefer another index to the primary key.
+ * Returns: (transfer full) (nullable) the keys of the batch; NULL for a row that has to stay. */
+static GPtrArray *
+read_keys(MskDb *db, const Purge *purge, GError **error)
+{
+    size_t n = MIN(purge->ids->len - purge->next, BATCH);
+    g_autofree char *marks = placeholders(n);
+    g_autofree char *sql = g_strdup_printf(
+        "SELECT %s, CASE WHEN %s THEN 1 ELSE 0 END FROM %s WHERE id IN (%s)",
+        kinds[purge->kind].key, kinds[purge->kind].condition, kinds[purge->kind].table, marks);
+    g_autofree MskDbValue *values = g_new(MskDbValue, 1 + n);
+
+    values[0] = MSK_DB_T(purge->before);
+    for (size_t i = 0; i < n; i++) {
+        values[1 + i] = MSK_DB_I(g_array_index(purge->ids, int64_t, purge->next + i));
+    }
+    return msk_rows_read(db, sql, values, 1 + n, read_key_if_due, g_free, error);
 }
 
 static bool
-remove_row(MskDb *db, const Purge *purge, const Row *row, GError **error)
+remove_rows(MskDb *db, const char *table, const char *column, const MskDbValue *keys, size_t n_keys,
+            GError **error)
 {
-    g_autofree char *sql = g_strdup_printf("DELETE FROM %s WHERE id = ?", kinds[purge->kind].table);
+    g_autofree char *marks = placeholders(n_keys);
+    g_autofree char *sql = g_strdup_printf("DELETE FROM %s WHERE %s IN (%s)", table, column, marks);
 
-    for (size_t i = 0; i < MAX_DEPENDENTS && kinds[purge->kind].dependents[i] != NULL; i++) {
-        if (!msk_db_run(db, kinds[purge->kind].dependents[i], MSK_DB_ARGS(MSK_DB_T(row->key)), NULL,
-                        error)) {
-            return false;
-        }
-    }
-    return msk_db_run(db, sql, MSK_DB_ARGS(MSK_DB_I(row->id)), NULL, error);
+    return n_keys == 0 || msk_db_run(db, sql, keys, n_keys, NULL, error);
 }
 
 static MskStoreResult
-purge_work(MskDb *db, void *data, GError **error)
+remove_work(MskDb *db, void *data, GError **error)
 {
     Purge *purge = data;
-    g_autoptr(GPtrArray) rows = read_rows(db, purge, error);
+    const Dependent *dependents = kinds[purge->kind].dependents;
+    g_autoptr(GPtrArray) keys = read_keys(db, purge, error);
+    g_autofree MskDbValue *values = g_new(MskDbValue, BATCH);
+    size_t n = 0;
 
-    if (rows == NULL) {
+    if (keys == NULL) {
         return MSK_STORE_FAILED;
     }
-    for (unsigned i = 0; i < rows->len; i++) {
-        if (!remove_row(db, purge, g_ptr_array_index(rows, i), error)) {
+    for (unsigned i = 0; i < keys->len; i++) {
+        if (keys->pdata[i] != NULL) {
+            values[n++] = MSK_DB_T(keys->pdata[i]);
+        }
+    }
+    for (size_t i = 0; i < MAX_DEPENDENTS && dependents[i].table != NULL; i++) {
+        if (!remove_rows(db, dependents[i].table, dependents[i].column, values, n, error)) {
             return MSK_STORE_FAILED;
         }
     }
-    purge->removed = rows->len;
-    return MSK_STORE_DONE;
+    purge->removed = (int64_t) n;
+    return remove_rows(db, kinds[purge->kind].table, kinds[purge->kind].key, values, n, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
 }
 
 static MskStoreResult
@@ -153,19 +199,22 @@ msk_store_purge(MskStore *self, int64_t age_s, int64_t max_rows, int64_t ret[MSK
     g_autofree char *before = msk_db_format_moment(now_us - age_s * G_USEC_PER_SEC);
 
     memset(ret, 0, sizeof(int64_t) * MSK_PURGED_TABLES);
-    for (size_t i = 0; i < G_N_ELEMENTS(turns); i++) {
-        size_t kind = turns[i];
-        Purge purge = {.kind = kind, .before = before};
+    for (size_t i = 0; left > 0 && i < G_N_ELEMENTS(turns); i++) {
+        g_auto(Purge) purge = {.kind = turns[i],
+                               .before = before,
+                               .limit = left,
+                               .ids = g_array_new(FALSE, FALSE, sizeof(int64_t))};
 
-        do {
-            purge.limit = MIN(left, BATCH);
-            if (purge.limit > 0 &&
-                msk_store_write(self, purge_work, &purge, error) != MSK_STORE_DONE) {
+        if (msk_store_read(self, find_work, &purge, error) != MSK_STORE_DONE) {
+            return false;
+        }
+        for (; purge.next < purge.ids->len; purge.next += BATCH) {
+            if (msk_store_write(self, remove_work, &purge, error) != MSK_STORE_DONE) {
                 return false;
             }
-            ret[kind] += purge.removed;
+            ret[purge.kind] += purge.removed;
             left -= purge.removed;
-        } while (left > 0 && purge.removed == BATCH);
+        }
     }
     return true;
 }

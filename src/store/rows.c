@@ -132,18 +132,45 @@ find_marker(MskDb *db, const MskListQuery *query, GError **error)
     return msk_db_number(db, sql, MSK_DB_ARGS(query->marker), &id, error);
 }
 
+static bool
+read_page(MskDb *db, List *list, MskListQuery *query, GError **error)
+{
+    list->table->filter(query, db, list->filter);
+    msk_list_query_page(query, db, list->page);
+    g_clear_pointer(&list->rows, g_ptr_array_unref);
+    list->rows = run_query(db, query, error);
+    return list->rows != NULL;
+}
+
+/* Without this, every page of a long list would read all rows before it.
+ * Returns: 1 when that gave a full page, 0 when it has to be read again, -1 with @error. */
+static int
+seek_page(MskDb *db, List *list, GError **error)
+{
+    const MskPage *page = list->page;
+    g_auto(MskListQuery) query;
+
+    msk_list_query_init(&query, list->table);
+    if (list->table->order_index == NULL || page == NULL || page->limit <= 0 ||
+        (page->marker == 0 && page->marker_uuid == NULL)) {
+        return 0;
+    }
+    query.seeks_marker = true;
+    return read_page(db, list, &query, error) ? list->rows->len == page->limit : -1;
+}
+
 static MskStoreResult
 list_work(MskDb *db, void *data, GError **error)
 {
     List *list = data;
+    int sought = seek_page(db, list, error);
     g_auto(MskListQuery) query;
 
     msk_list_query_init(&query, list->table);
-    list->table->filter(&query, db, list->filter);
-    msk_list_query_page(&query, db, list->page);
-    g_clear_pointer(&list->rows, g_ptr_array_unref);
-    list->rows = run_query(db, &query, error);
-    if (list->rows == NULL) {
+    if (sought != 0) {
+        return msk_store_result_of(sought);
+    }
+    if (!read_page(db, list, &query, error)) {
         return MSK_STORE_FAILED;
     }
     if (list->rows->len > 0 || query.marker_column == NULL) {

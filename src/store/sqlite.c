@@ -267,16 +267,29 @@ rollback(MskDb *db)
 }
 
 static bool
-has_table(MskDb *db, const char *table, bool *ret, GError **error)
+is_in_catalog(MskDb *db, const char *count_sql, const char *name, bool *ret, GError **error)
 {
     int64_t count = 0;
 
-    if (msk_db_number(db, "SELECT count(*) FROM sqlite_master WHERE type = 'table' AND name = ?",
-                      MSK_DB_ARGS(MSK_DB_T(table)), &count, error) < 0) {
+    if (msk_db_number(db, count_sql, MSK_DB_ARGS(MSK_DB_T(name)), &count, error) < 0) {
         return false;
     }
     *ret = count > 0;
     return true;
+}
+
+static bool
+has_table(MskDb *db, const char *table, bool *ret, GError **error)
+{
+    return is_in_catalog(db, "SELECT count(*) FROM sqlite_master WHERE type = 'table' AND name = ?",
+                         table, ret, error);
+}
+
+static bool
+has_index(MskDb *db, const char *index, bool *ret, GError **error)
+{
+    return is_in_catalog(db, "SELECT count(*) FROM sqlite_master WHERE type = 'index' AND name = ?",
+                         index, ret, error);
 }
 
 static bool
@@ -462,6 +475,7 @@ const MskDbDriver msk_sqlite_driver = {
     .commit = commit,
     .rollback = rollback,
     .has_table = has_table,
+    .has_index = has_index,
     .now_us = now_us,
     .check = check,
     .changes = changes,

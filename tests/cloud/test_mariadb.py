@@ -137,7 +137,8 @@ def test_a_notification_comes_to_its_end(server, services, database, collation):
     if collation:
         server.sql(f"ALTER DATABASE {database} CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci")
         services.manage("db", "sync", "8bdf5929c5a6")
-        server.sql(f"DROP TABLE {OUR_TABLES}; ALTER DATABASE {database} COLLATE {collation}",
+        server.sql(f"DROP TABLE IF EXISTS {OUR_TABLES};"
+                   f" ALTER DATABASE {database} COLLATE {collation}",
                    database)
     services.db_sync()
     services.api()
@@ -154,7 +155,7 @@ def test_a_notification_comes_to_its_end(server, services, database, collation):
 @pytest.mark.parametrize("revision", ["8f848eb45d03", "8bdf5929c5a6", "13adff5efb9a"])
 def test_a_database_of_an_older_revision_is_taken_over(server, services, database, revision):
     services.manage("db", "sync", revision)
-    server.sql(f"DROP TABLE {OUR_TABLES};"
+    server.sql(f"DROP TABLE IF EXISTS {OUR_TABLES};"
                " INSERT INTO failover_segments (deleted, uuid, name, service_type,"
                " recovery_method) VALUES (0, 'u', 'kept', 'COMPUTE', 'auto')",
                database)
