@@ -222,38 +222,38 @@ msk_fence_host(const MskFenceRequest *request, MskProof *ret, GError **error)
     return false;
 }
 
-static MskPower
+static MskFencePower
 query_level(Fencing *self, unsigned first)
 {
     for (unsigned i = first; i < end_of_level(self, first); i++) {
         MskFenceResult result = run_agent(self, i, MSK_FENCE_VERB_STATUS);
 
         if (result != MSK_FENCE_IS_OFF) {
-            return result == MSK_FENCE_DONE ? MSK_POWER_ON : MSK_POWER_UNKNOWN;
+            return result == MSK_FENCE_DONE ? MSK_FENCE_POWER_ON : MSK_FENCE_POWER_UNKNOWN;
         }
     }
-    return MSK_POWER_OFF;
+    return MSK_FENCE_POWER_OFF;
 }
 
-MskPower
+MskFencePower
 msk_fence_query_power(const MskFenceRequest *request, MskProof *ret_proof, char **ret_reason)
 {
     g_auto(Fencing) self = {.request = request};
-    MskPower power = MSK_POWER_UNKNOWN;
+    MskFencePower power = MSK_FENCE_POWER_UNKNOWN;
 
     *ret_proof = (MskProof){0};
     *ret_reason = NULL;
     for (unsigned first = 0; first < request->plan->devices->len;
          first = end_of_level(&self, first)) {
-        MskPower of_level = query_level(&self, first);
+        MskFencePower of_level = query_level(&self, first);
 
-        if (of_level == MSK_POWER_OFF) {
+        if (of_level == MSK_FENCE_POWER_OFF) {
             *ret_proof = proof_of_level(&self, first, MSK_PROOF_POWERED_OFF);
             g_free(*ret_reason);
             *ret_reason = msk_proof_describe(ret_proof);
-            return MSK_POWER_OFF;
+            return MSK_FENCE_POWER_OFF;
         }
-        if (power == MSK_POWER_UNKNOWN) {
+        if (power == MSK_FENCE_POWER_UNKNOWN) {
             power = of_level;
             g_free(*ret_reason);
             *ret_reason = g_strdup(self.is_stopped ? "the query was cancelled" : self.failure);

@@ -20,10 +20,10 @@
 #include "fence/proof.h"
 
 typedef enum {
-    MSK_POWER_UNKNOWN, /* no device answers, or none can tell */
-    MSK_POWER_ON,
-    MSK_POWER_OFF,
-} MskPower;
+    MSK_FENCE_POWER_UNKNOWN, /* no device answers, or none can tell */
+    MSK_FENCE_POWER_ON,
+    MSK_FENCE_POWER_OFF,
+} MskFencePower;
 
 typedef struct {
     const MskFencePlan *plan; /* with at least one device */
@@ -51,5 +51,5 @@ bool msk_fence_host(const MskFenceRequest *request, MskProof *ret, GError **erro
  * @ret_proof: (out) a new proof if the host is off, else none.
  * @ret_reason: (out) (transfer full) what the devices said, for a message.
  */
-MskPower msk_fence_query_power(const MskFenceRequest *request, MskProof *ret_proof,
-                               char **ret_reason);
+MskFencePower msk_fence_query_power(const MskFenceRequest *request, MskProof *ret_proof,
+                                    char **ret_reason);

@@ -348,7 +348,7 @@ cluster_look(void *driver)
 typedef struct {
     Cluster *cluster;
     char *host;
-    MskPower power;
+    MskFencePower power;
     char *said;
     unsigned timeout_s;
     unsigned n_left;
@@ -367,12 +367,12 @@ question_free(void *data)
 }
 
 /* All have to say so: a host can have two power supplies. */
-static MskPower
+static MskFencePower
 ask_devices(const MskFencePlan *plan, const PowerQuestion *question, char **ret_said)
 {
-    MskPower power = MSK_POWER_OFF;
+    MskFencePower power = MSK_FENCE_POWER_OFF;
 
-    for (unsigned i = 0; i < plan->devices->len && power == MSK_POWER_OFF; i++) {
+    for (unsigned i = 0; i < plan->devices->len && power == MSK_FENCE_POWER_OFF; i++) {
         MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
         const MskFenceAgentRun run = {.directory = AGENTS_DIR,
                                       .device = device,
@@ -385,12 +385,12 @@ ask_devices(const MskFencePlan *plan, const PowerQuestion *question, char **ret_
         case MSK_FENCE_IS_OFF:
             break;
         case MSK_FENCE_DONE:
-            power = MSK_POWER_ON;
+            power = MSK_FENCE_POWER_ON;
             break;
         case MSK_FENCE_ERROR:
         case MSK_FENCE_TIMEOUT:
         default:
-            power = MSK_POWER_UNKNOWN;
+            power = MSK_FENCE_POWER_UNKNOWN;
         }
     }
     return power;
@@ -430,11 +430,11 @@ do_ask_power(void *data)
     } else {
         question->power = ask_devices(plan, question, &question->said);
     }
-    if (question->may_fence && question->power != MSK_POWER_OFF) {
+    if (question->may_fence && question->power != MSK_FENCE_POWER_OFF) {
         request_fencing(question->host);
         return;
     }
-    while (question->power == MSK_POWER_UNKNOWN && question->n_left > 0) {
+    while (question->power == MSK_FENCE_POWER_UNKNOWN && question->n_left > 0) {
         question->n_left--;
         g_usleep((gulong) question->pause_s * G_USEC_PER_SEC);
         question->power = ask_devices(plan, question, &question->said);

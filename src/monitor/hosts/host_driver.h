@@ -20,7 +20,7 @@ typedef struct {
     /** state: answers look(). @state: (transfer full) (nullable) NULL: @error says why. */
     void (*state)(MskClusterState *state, const GError *error, void *data);
     /** power: answers ask_power(). @said: what hinders it from knowing, or "". */
-    void (*power)(const char *host, MskPower power, const char *said, void *data);
+    void (*power)(const char *host, MskFencePower power, const char *said, void *data);
     /** joined: (nullable) another monitor has begun, and knows nothing yet. */
     void (*joined)(void *data);
     /** told: (nullable) another monitor has sent @text. NULL, for --check: this is none of them. */

@@ -19,7 +19,7 @@
 typedef struct {
     bool is_asked; /* and has not answered yet */
     bool has_answered;
-    MskPower power;
+    MskFencePower power;
     int64_t mono_us; /* of its answer */
 } PowerAnswer;
 
@@ -220,7 +220,7 @@ power_of(HostMonitor *self, const char *host)
 }
 
 static void
-on_power(const char *host, MskPower power, const char *said, void *data)
+on_power(const char *host, MskFencePower power, const char *said, void *data)
 {
     HostMonitor *self = data;
     PowerAnswer *answer = power_of(self, host);
@@ -228,13 +228,13 @@ on_power(const char *host, MskPower power, const char *said, void *data)
     answer->is_asked = false;
     answer->has_answered = true;
     answer->mono_us = g_get_monotonic_time();
-    if (power != answer->power || power == MSK_POWER_UNKNOWN) {
+    if (power != answer->power || power == MSK_FENCE_POWER_UNKNOWN) {
         log_info("the fence device of host %s says %s%s%s", host,
-                 power == MSK_POWER_OFF  ? "that it is off"
-                 : power == MSK_POWER_ON ? "that it is on"
-                                         : "neither on nor off",
-                 *said != '\0' && power == MSK_POWER_UNKNOWN ? ": " : "",
-                 power == MSK_POWER_UNKNOWN ? said : "");
+                 power == MSK_FENCE_POWER_OFF  ? "that it is off"
+                 : power == MSK_FENCE_POWER_ON ? "that it is on"
+                                               : "neither on nor off",
+                 *said != '\0' && power == MSK_FENCE_POWER_UNKNOWN ? ": " : "",
+                 power == MSK_FENCE_POWER_UNKNOWN ? said : "");
     }
     answer->power = power;
     look(self);
@@ -275,7 +275,7 @@ apply_powers(HostMonitor *self, MskClusterState *state)
             (void) g_hash_table_remove(self->powers, host->name); /* it is there */
             continue;
         }
-        host->is_off = answer->power == MSK_POWER_OFF;
+        host->is_off = answer->power == MSK_FENCE_POWER_OFF;
         if (!host->is_off && !answer->is_asked &&
             g_get_monotonic_time() - answer->mono_us >= self->interval_us) {
             answer->is_asked = true;
