@@ -15,7 +15,7 @@
 #include <mysql.h> /* has strcpy in its macros; only for the driver's own files */
 #endif
 
-/* With clang and _FORTIFY_SOURCE, glibc makes macros of these, and a macro cannot be poisoned. */
+/* With clang and _FORTIFY_SOURCE, glibc defines these as macros, and a macro cannot be poisoned. */
 #undef sprintf
 #undef vsprintf
 

@@ -3,7 +3,7 @@
 
 enum { MAX_TEXT_BYTES = 64, DAY_S = 24 * 3600 };
 
-/* The years 1 to 9999, beyond which neither GDateTime nor Python's datetime can write a moment. */
+/* The years 1 to 9999, which is the range of GDateTime and of Python's datetime. */
 static const int64_t min_s = -62135596800;
 static const int64_t max_s = 253402300799;
 
@@ -31,7 +31,7 @@ pattern(void)
     return g_once(&once, compile, NULL);
 }
 
-/* A group that took no part in the match has its default. All groups are a few digits. */
+/* Returns: the value of a named group, or @missing if the group did not match. */
 static int
 field(const GMatchInfo *match, const char *name, int missing)
 {
@@ -63,7 +63,7 @@ zone_offset_s(const GMatchInfo *match)
     return sign != NULL && *sign == '-' ? -offset : offset;
 }
 
-/* Returns: behind the two digits of @value. */
+/* Writes @value as two digits, followed by one character. Returns: the next position. */
 static char *
 put_pair(char *at, int value, char behind)
 {
@@ -73,8 +73,8 @@ put_pair(char *at, int value, char behind)
     return at + 3;
 }
 
-/* By hand, because strftime's %Y writes the year 1 as "1", and printf's directives take most of the
- * time that a list of rows is written in. */
+/* Avoids strftime, whose %Y writes the year 1 as "1", and printf, which would take most of the
+ * time needed to serialize a list of rows. */
 void
 msk_datetime_write(const MskDatetimeParts *parts, char separator, char *text)
 {
@@ -91,9 +91,9 @@ msk_datetime_write(const MskDatetimeParts *parts, char separator, char *text)
     (void) put_pair(at - 1, parts->us % 100, '\0');
 }
 
-/* Of the proleptic Gregorian calendar; years begin in March here, so that the leap day is the last.
- * The year 0 began so many days before 1970-01-01, and the calendar repeats itself every 400 years.
- */
+/* The proleptic Gregorian calendar. Years begin in March here, so that the leap day comes last.
+ * FIRST_DAY is the number of days from the year 0 to 1970-01-01; ERA_DAYS is the length of the
+ * calendar's 400-year cycle. */
 enum { FIRST_DAY = 719468, ERA_DAYS = 146097 };
 
 static int64_t
@@ -114,7 +114,7 @@ date_of_days(int64_t days, MskDatetimeParts *ret)
 {
     int since_first = (int) (days + FIRST_DAY);
     int day_of_era = since_first % ERA_DAYS;
-    /* One day less for each leap day of before. */
+    /* Subtracts the leap days of the earlier years of the era. */
     int year_of_era =
         (day_of_era - day_of_era / 1460 + day_of_era / 36524 - day_of_era / (ERA_DAYS - 1)) / 365;
     int day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
@@ -133,7 +133,7 @@ msk_datetime_of_parts(const MskDatetimeParts *parts)
     return ((hours * 60 + parts->minute) * 60 + parts->second) * G_USEC_PER_SEC + parts->us;
 }
 
-/* The number of @count digits. */
+/* Returns: the value of the first @count digits. */
 static int
 number(const char *digits, int count)
 {
@@ -145,8 +145,8 @@ number(const char *digits, int count)
     return value;
 }
 
-/* The form that nearly all have, with or without a Z, without the matcher's work and its library.
- * Returns: whether it is that and a date; another may be one all the same. */
+/* The fast path for the most common format, with or without a Z. Returns: false for any other
+ * text, which the regular expression may still accept. */
 static bool
 parse_plain(const char *text, MskDatetimeParts *ret)
 {
@@ -211,7 +211,7 @@ msk_datetime_parse(const char *text, int64_t *ret_us)
     return true;
 }
 
-/* Not with gmtime_r(), which takes a lock and several times as long. */
+/* Avoids gmtime_r(), which takes a lock and is several times slower. */
 static void
 write_moment(int64_t time_us, char separator, char *text)
 {

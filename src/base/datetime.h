@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * datetime: points in time as text. A point is int64_t microseconds since the epoch, UTC.
- * Pure; any thread.
+ * datetime: parses and formats timestamps. A timestamp is int64_t microseconds since the epoch,
+ * UTC. Pure; any thread.
  * Source: ISO 8601 as oslo.utils timeutils.parse_isotime (iso8601 1.0) accepts it.
  */
 
@@ -41,10 +41,12 @@ typedef struct {
 
 #define MSK_DATETIME_BYTES sizeof "2026-01-02T03:04:05.000006"
 
-/** msk_datetime_of_parts: @parts: of a date. Returns: microseconds since the epoch. */
+/** msk_datetime_of_parts: @parts: a valid date. Returns: microseconds since the epoch. */
 int64_t msk_datetime_of_parts(const MskDatetimeParts *parts);
-/** msk_datetime_write: @text: room for MSK_DATETIME_BYTES; gets "2026-01-02", @separator,
- *  "03:04:05.000006". */
+/**
+ * msk_datetime_write: writes "2026-01-02", @separator and "03:04:05.000006".
+ * @text: a buffer of MSK_DATETIME_BYTES.
+ */
 void msk_datetime_write(const MskDatetimeParts *parts, char separator, char *text);
-/** msk_datetime_write_rest: the same of a moment, as msk_datetime_format_rest has it. */
+/** msk_datetime_write_rest: like msk_datetime_format_rest(), into a buffer. */
 void msk_datetime_write_rest(int64_t time_us, char *text);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/error.h"
 
-/* GLib's macro for it writes a plain static variable, from whichever thread comes first. */
+/* GLib's G_DEFINE_QUARK writes a static variable without synchronization. */
 GQuark
 msk_error_quark(void)
 {

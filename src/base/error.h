@@ -11,11 +11,11 @@
 
 typedef enum {
     MSK_ERROR_INVALID,     /* the caller's input is wrong: 400, EX_USAGE or EX_CONFIG */
-    MSK_ERROR_DENIED,      /* the caller may not do this: 403, EX_NOPERM */
-    MSK_ERROR_NOT_FOUND,   /* the thing named does not exist: 404, EX_UNAVAILABLE */
+    MSK_ERROR_DENIED,      /* the caller lacks permission: 403, EX_NOPERM */
+    MSK_ERROR_NOT_FOUND,   /* the object does not exist: 404, EX_UNAVAILABLE */
     MSK_ERROR_CONFLICT,    /* the present state does not allow it: 409, EX_TEMPFAIL */
-    MSK_ERROR_UNAVAILABLE, /* a peer or a resource is not there now; trying again may help: 503 */
-    MSK_ERROR_INTERNAL,    /* none of the above; a person has to look: 500, EX_SOFTWARE */
+    MSK_ERROR_UNAVAILABLE, /* a peer or resource is unavailable; a retry may succeed: 503 */
+    MSK_ERROR_INTERNAL,    /* none of the above; needs an operator: 500, EX_SOFTWARE */
 } MskErrorCode;
 
 #define MSK_ERROR (msk_error_quark())

@@ -44,8 +44,7 @@ read_all(int fd, const char *path, size_t max_bytes, GString *content, GError **
         }
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                "%s is larger than %" G_GSIZE_FORMAT " bytes, the most such a file may have", path,
-                max_bytes);
+                "%s is larger than the limit of %" G_GSIZE_FORMAT " bytes", path, max_bytes);
     return false;
 }
 
@@ -72,7 +71,8 @@ msk_file_read(const char *path, size_t max_bytes, size_t *ret_length, GError **e
     return g_string_free(g_steal_pointer(&content), FALSE);
 }
 
-/* The encoding that the first bytes show, with or without a mark; NULL for one of single bytes. */
+/* Returns: "UTF-16" or "UTF-32" if the first bytes show that encoding, with or without a byte
+ * order mark; otherwise NULL. */
 static const char *
 wide_encoding(const char *content, size_t length)
 {
@@ -81,7 +81,7 @@ wide_encoding(const char *content, size_t length)
         size_t n_bytes;
         char bytes[5];
     } marks[] = {
-        {"UTF-32", 4, "\xff\xfe\0\0"}, /* before UTF-16, whose mark it begins with */
+        {"UTF-32", 4, "\xff\xfe\0\0"}, /* before UTF-16, whose mark is a prefix of this one */
         {"UTF-32", 4, "\0\0\xfe\xff"},
         {"UTF-16", 2, "\xff\xfe"},
         {"UTF-16", 2, "\xfe\xff"},
@@ -96,7 +96,7 @@ wide_encoding(const char *content, size_t length)
     for (size_t i = 0; length >= 4 && i < 4; i++) {
         n_zeros += content[i] == '\0';
     }
-    /* A file begins with characters of ASCII. */
+    /* Without a mark, assume that the file begins with ASCII characters. */
     if (n_zeros == 2 && (content[0] == '\0') == (content[2] == '\0')) {
         return "UTF-16";
     }
@@ -135,7 +135,7 @@ msk_file_check_utf8(const char *path, const char *text, size_t length, GError **
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s:%u: byte 0x%02x is %s", path, line,
                 (unsigned char) *bad,
-                *bad == '\0' ? "NUL, which text does not have"
+                *bad == '\0' ? "NUL, which a text file must not contain"
                              : "not UTF-8; the file may be in Latin-1 or Windows-1252");
     return false;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* file: whole files of a bounded size. Any thread. */
+/* file: reads whole files of a bounded size. Any thread. */
 
 #include <glib.h>
 #include <stdbool.h>
@@ -9,8 +9,8 @@
 
 /**
  * msk_file_read:
- * @max_bytes: what is larger is refused.
- * @ret_length: (out) (nullable) bytes, without the NUL that is put behind them.
+ * @max_bytes: a larger file is rejected.
+ * @ret_length: (out) (nullable) bytes, without the terminating NUL.
  * @error: %MSK_ERROR_NOT_FOUND, %MSK_ERROR_DENIED, %MSK_ERROR_UNAVAILABLE as the system says;
  *   %MSK_ERROR_INVALID for a directory or too many bytes. Each names @path.
  *
@@ -19,16 +19,18 @@
 char *msk_file_read(const char *path, size_t max_bytes, size_t *ret_length, GError **error);
 
 /**
- * msk_file_text: the text in what somebody has saved.
+ * msk_file_text: checks the encoding of a text file and skips its byte order mark.
  * @path: for messages.
- * @length: (inout) bytes of @content, then of the text.
- * @error: %MSK_ERROR_INVALID for UTF-16 and UTF-32, which is what Windows writes by itself. Other
- *   encodings have to be looked for by whoever cares, with msk_file_check_utf8().
+ * @length: (inout) the size of @content, then of the text.
+ * @error: %MSK_ERROR_INVALID for UTF-16 and UTF-32, which Windows tools write by default. To
+ * detect other encodings, call msk_file_check_utf8().
  *
- * Returns: (transfer none) the place in @content behind a byte order mark, or NULL.
+ * Returns: (transfer none) the start of the text within @content, or NULL.
  */
 const char *msk_file_text(const char *path, const char *content, size_t *length, GError **error);
 
-/** msk_file_check_utf8: @error: %MSK_ERROR_INVALID with "path:line: " and the byte that is none, or
- *  is NUL. */
+/**
+ * msk_file_check_utf8:
+ * @error: %MSK_ERROR_INVALID with "path:line: " and the first invalid or NUL byte.
+ */
 bool msk_file_check_utf8(const char *path, const char *text, size_t length, GError **error);

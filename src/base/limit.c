@@ -16,7 +16,7 @@ msk_limit_enter(MskLimit *self)
 
     g_mutex_unlock(&self->lock);
     if (next) {
-        msk_task_wake(&self->freed); /* it may have been woken when it was not its turn yet */
+        msk_task_wake(&self->freed); /* the next waiter may have woken before its turn */
     }
 }
 

@@ -18,8 +18,8 @@ typedef struct {
 
 static void write_to_stderr(const MskLogRecord *record, void *data);
 
-/* Held for reading by who is within the sink, so that its data can be freed while threads that were
- * left behind may still log. */
+/* Held for reading during each call of the sink, so that the sink's data can be freed safely
+ * while detached threads are still logging. */
 static pthread_rwlock_t sink_lock = PTHREAD_RWLOCK_INITIALIZER;
 static MskLogSink sink = write_to_stderr;
 static void *sink_data;

@@ -7,10 +7,10 @@
  *     #define LOG_NAME "masakari.engine"
  *     #include "base/log.h"
  *
- * Levels: ERROR something affecting recovery failed and a person should look; WARNING recovered or
- * ignored; INFO a state changed; DEBUG for developers. The layers base to cloud log at DEBUG only:
- * they return errors, and whoever decides what happens next logs, once.
- * Arguments are evaluated only when the level is enabled for the logger.
+ * Levels: ERROR something affecting recovery failed and needs an operator; WARNING a problem was
+ * handled or ignored; INFO a state changed; DEBUG for developers. The layers base to openstack
+ * return their errors; the caller that handles an error logs it, once. Arguments are evaluated only
+ * when the level is enabled for the logger.
  *
  * Any thread may log. The sink (stderr by default, see config/log_output.h) must be thread-safe.
  */
@@ -33,25 +33,25 @@ typedef struct {
     int64_t time_us;               /* UTC since the epoch */
     const char *logger;            /* such as "masakari.engine" */
     const char *request_id;        /* (nullable) "req-…" of the calling thread's context */
-    const char *global_request_id; /* (nullable) that of the service that asks, the same form */
+    const char *global_request_id; /* (nullable) the calling service's request ID */
     const char *message;           /* UTF-8, without the final newline */
 } MskLogRecord;
 
 typedef void (*MskLogSink)(const MskLogRecord *record, void *data);
 
-/** msk_log_set_sink: @sink: NULL restores stderr. Blocks until nobody is within the old one. */
+/** msk_log_set_sink: @sink: NULL restores stderr. Blocks until no thread is in the old sink. */
 void msk_log_set_sink(MskLogSink sink, void *data);
 
 /**
- * msk_log_drop_sink: restores stderr, for the end of a program: threads that were left behind may
- * log at any moment, and may hang in the sink.
+ * msk_log_drop_sink: restores stderr at shutdown, when detached threads may still be logging or
+ * may be blocked in the sink.
  *
- * Returns: true when the sink's data may be freed; false when a thread was within the sink for
- *   longer than @timeout_ms: then everything stays as it is.
+ * Returns: true if the sink's data may be freed; false if a thread stayed in the sink for longer
+ * than @timeout_ms, in which case the sink remains installed.
  */
 bool msk_log_drop_sink(unsigned timeout_ms) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_log_set_level: what loggers without a level of their own show; INFO at start. */
+/** msk_log_set_level: sets the default level of all loggers; initially INFO. */
 void msk_log_set_level(MskLogLevel level);
 
 /**
@@ -62,7 +62,7 @@ void msk_log_set_level(MskLogLevel level);
  */
 void msk_log_set_logger_levels(const char *const *levels);
 
-/** msk_log_parse_level: @ret: untouched when @name is no level of oslo.log's. */
+/** msk_log_parse_level: @ret: untouched if @name is not an oslo.log level. */
 bool msk_log_parse_level(const char *name, MskLogLevel *ret);
 
 /** msk_log_level_name: Returns: (static) "DEBUG", "INFO", "WARNING", "ERROR" or "CRITICAL". */
@@ -70,13 +70,13 @@ const char *msk_log_level_name(MskLogLevel level);
 
 bool msk_log_enabled(const char *logger, MskLogLevel level);
 
-/** msk_log_set_request_id: @request_id: (nullable) of this thread's work from now on; copied. */
+/** msk_log_set_request_id: @request_id: (nullable) the calling thread's request ID; copied. */
 void msk_log_set_request_id(const char *request_id);
 
 /** msk_log_request_id: Returns: (nullable) (owned by the log) what was set in this thread. */
 const char *msk_log_request_id(void);
 
-/** msk_log_set_global_request_id: @request_id: (nullable) of the service that asks; copied. */
+/** msk_log_set_global_request_id: @request_id: (nullable) the calling service's ID; copied. */
 void msk_log_set_global_request_id(const char *request_id);
 
 /** msk_log_global_request_id: Returns: (nullable) (owned by the log) what was set here. */

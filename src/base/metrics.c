@@ -12,7 +12,7 @@ typedef struct {
     char *labels; /* {a="b",c="d"} or "" */
     double value; /* or a histogram's sum */
     uint64_t count;
-    uint64_t *buckets; /* of a histogram, not cumulated; n_bounds of them */
+    uint64_t *buckets; /* a histogram's n_bounds counts, not cumulative */
 } Series;
 
 typedef struct {
@@ -129,7 +129,8 @@ labels_of(const MskMetricFamily *family, const char *first, const char *second)
     return g_string_free(text, FALSE);
 }
 
-/* Returns: (nullable) NULL when it is not shown, or has too many. Under lock. */
+/* Call with the lock held. Returns: (nullable) NULL if the family is not registered or has too
+ * many series. */
 static Series *
 find_series(const MskMetricFamily *family, const char *first, const char *second)
 {

@@ -2,12 +2,12 @@
 #pragma once
 
 /*
- * metrics: numbers that a program keeps about itself, and their text in Prometheus' format.
+ * metrics: counters, gauges and histograms, and their export in Prometheus' format.
  *
  *   msk_metrics_start(families) ─▶ msk_metric_add(), _set(), _observe() … ─▶ msk_metrics_text()
  *
- * A family is a static row beside the module that feeds it. Until msk_metrics_start() was called
- * everything below is a comparison and does nothing, so that modules feed without asking.
+ * A family is a static row beside the module that updates it. Updates do nothing until
+ * msk_metrics_start() is called, so modules need not check whether metrics are enabled.
  *
  * Threads: any; one lock is held for the time of a look-up.
  * Source: Prometheus, "Exposition formats", text format 0.0.4; "Metric and label naming".
@@ -21,8 +21,8 @@ typedef enum { MSK_METRIC_COUNTER, MSK_METRIC_GAUGE, MSK_METRIC_HISTOGRAM } MskM
 
 #define MSK_METRIC_MAX_LABELS 2
 
-/* No series beyond these are made of one family: a label whose values come from outside would fill
- * the memory. */
+/* The limit for one family. Without it, a label whose values come from outside could exhaust the
+ * memory. */
 #define MSK_METRIC_MAX_SERIES 256
 
 typedef struct {
@@ -34,7 +34,7 @@ typedef struct {
     size_t n_bounds;
 } MskMetricFamily;
 
-/* Bounds for times in seconds: of one request, and of a recovery. */
+/* Histogram bounds in seconds, for request durations and for recovery durations. */
 extern const double msk_metric_request_bounds[12];
 extern const double msk_metric_recovery_bounds[14];
 
@@ -42,26 +42,27 @@ extern const double msk_metric_recovery_bounds[14];
 #define MSK_METRIC_BOUNDS(array) .bounds = (array), .n_bounds = G_N_ELEMENTS(array)
 
 /**
- * msk_metrics_start: @families: (static) are shown from now on, those without labels as 0.
- * May be called once for each table. Before threads feed.
+ * msk_metrics_start: registers metric families. Call it once for each table, before any thread
+ * updates the metrics.
+ * @families: (static) those without labels start at 0.
  */
 void msk_metrics_start(const MskMetricFamily *families, size_t n_families);
 
-/** msk_metrics_stop: forgets all; for the end of the program, and for tests. */
+/** msk_metrics_stop: frees all metrics, at shutdown and in tests. */
 void msk_metrics_stop(void);
 
-/** msk_metrics_are_on: whether msk_metrics_start() was called: for figures that cost something. */
+/** msk_metrics_are_on: lets callers skip values that are expensive to compute. */
 bool msk_metrics_are_on(void);
 
 /**
  * msk_metric_add: to a counter or gauge.
- * @family: (static) one that was started; others are not counted.
+ * @family: (static) ignored unless it is registered.
  * @first, @second: (nullable) values of its labels, UTF-8; NULL where it has none.
  */
 void msk_metric_add(const MskMetricFamily *family, double value, const char *first,
                     const char *second);
 
-/** msk_metric_set: a gauge's value, or a counter's that somebody else counts; labels as above. */
+/** msk_metric_set: sets a gauge, or a counter that is counted elsewhere; labels as above. */
 void msk_metric_set(const MskMetricFamily *family, double value, const char *first,
                     const char *second);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* number: numbers and truth values from text, in full or not at all. Pure; any thread. */
+/* number: strict parsing of numbers and booleans. Pure; any thread. */
 
 #include <glib.h>
 #include <stdbool.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* percent: %XX in parts of URLs. Pure; any thread. Source: RFC 3986; Python's urllib.parse. */
+/* percent: percent-decoding of URL components. Pure; any thread. Source: RFC 3986; Python's
+ * urllib.parse. */
 
 #include <glib.h>
 
@@ -9,7 +10,7 @@
  * msk_percent_decode:
  * @text: a part of a URL; only its first @length bytes are read.
  *
- * A '%' that no two hexadecimal digits follow stays as it is, as in Python.
+ * A '%' that is not followed by two hexadecimal digits is kept, as in Python.
  *
  * Returns: (transfer full) (nullable) the decoded text; NULL when it would hold a NUL or would not
  *   be UTF-8.

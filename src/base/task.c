@@ -10,7 +10,7 @@ struct MskTask {
     void (*func)(void *data);
     void *data;
 
-    GMutex lock; /* of ended */
+    GMutex lock; /* guards ended */
     GCond changed;
     bool ended;
 };
@@ -82,7 +82,7 @@ msk_task_leave(MskTask *self, unsigned timeout_ms)
 
     g_mutex_unlock(&self->lock);
     if (ended) {
-        msk_task_join(self); /* what libraries keep for a thread is gone only then */
+        msk_task_join(self); /* libraries free their thread-local data only at thread exit */
     } else {
         g_thread_unref(self->thread);
         task_unref(self);
@@ -97,7 +97,7 @@ msk_task_wait(GCond *changed, GMutex *lock, int64_t until_us)
         g_cond_wait(changed, lock);
         return true;
     }
-    /* GLib's clock stands still while the machine sleeps. */
+    /* GLib's monotonic clock does not advance during suspend. */
     return g_cond_wait_until(changed, lock,
                              g_get_monotonic_time() + MAX(until_us - msk_now_us(), 0));
 }

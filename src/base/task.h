@@ -18,8 +18,7 @@
 
 typedef struct MskTask MskTask;
 
-/** msk_now_us: Returns: the time since some moment in the past. It never jumps, and goes on while
- *  the machine sleeps. */
+/** msk_now_us: Returns: monotonic time that keeps counting while the machine is suspended. */
 int64_t msk_now_us(void);
 
 /** msk_task_start: runs @func(@data) on a thread named @name (at most 15 bytes). */
@@ -28,26 +27,28 @@ MskTask *msk_task_start(const char *name, void (*func)(void *data), void *data);
 /** msk_task_join: waits until the task has ended, and frees it. */
 void msk_task_join(MskTask *self);
 
-/** msk_task_leave: waits for the end of a task that may hang, for @timeout_ms at most. Then it goes
- *  on alone, so that it has to own what it uses. Returns: whether it has ended. */
+/**
+ * msk_task_leave: waits up to @timeout_ms for a task that may hang, then detaches it. The task
+ * must therefore own all its data. Returns: whether the task has ended.
+ */
 bool msk_task_leave(MskTask *self, unsigned timeout_ms);
 
 /**
  * msk_task_wait: waits for msk_task_wake(@changed).
- * @lock: held by the caller, and free meanwhile.
- * @until_us: on msk_now_us(); INT64_MAX: for ever.
+ * @lock: held by the caller, and released during the wait.
+ * @until_us: on msk_now_us(); INT64_MAX: no deadline.
  *
  * Returns: false when @until_us came first.
  */
 bool msk_task_wait(GCond *changed, GMutex *lock, int64_t until_us);
 void msk_task_wake(GCond *changed);
 
-/* How many may do something at a time. Static ones are made with MSK_LIMIT(). */
+/* A counting semaphore with first-in, first-out order. Initialize a static one with MSK_LIMIT(). */
 typedef struct {
-    GMutex lock; /* of what follows */
+    GMutex lock; /* guards the following fields */
     GCond freed;
     unsigned n_free;
-    uint64_t n_came; /* to msk_limit_enter() */
+    uint64_t n_came; /* calls of msk_limit_enter() */
     uint64_t n_entered;
 } MskLimit;
 
@@ -56,8 +57,8 @@ typedef struct {
         .n_free = (n)                                                                              \
     }
 
-/** msk_limit_enter: waits until one more may. Whoever came first enters first. */
+/** msk_limit_enter: waits for a free slot and takes it. */
 void msk_limit_enter(MskLimit *self);
-/** msk_limit_try: Returns: whether one more may, and nobody waits. */
+/** msk_limit_try: takes a slot if one is free and no thread is waiting. Returns: whether it did. */
 bool msk_limit_try(MskLimit *self);
 void msk_limit_leave(MskLimit *self);

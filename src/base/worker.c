@@ -11,7 +11,7 @@ typedef struct {
     void *data;
 } Job;
 
-/* Kept alive by its owner, by the thread, and by an idle source that is due. */
+/* Referenced by its owner, by the thread, and by a pending idle source. */
 struct MskWorker {
     gatomicrefcount references;
     const char *name;
@@ -32,7 +32,7 @@ worker_unref(void *data)
     MskWorker *self = data;
 
     if (g_atomic_ref_count_dec(&self->references)) {
-        (void) pthread_cond_destroy(&self->changed); /* nobody waits: no reference is left */
+        (void) pthread_cond_destroy(&self->changed); /* no reference is left, so no waiter */
         (void) pthread_mutex_destroy(&self->lock);
         g_free(self);
     }
@@ -126,7 +126,7 @@ run(void *data)
             break;
         }
         if (job == NULL) {
-            (void) pthread_cond_wait(&self->changed, &self->lock); /* the loop looks again */
+            (void) pthread_cond_wait(&self->changed, &self->lock); /* the loop checks again */
             continue;
         }
         unlock(self);

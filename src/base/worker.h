@@ -24,9 +24,8 @@ typedef void (*MskWorkFunc)(void *data);
 MskWorker *msk_worker_new(const char *name);
 
 /**
- * msk_worker_free: jobs that wait are still worked on, by a thread that nobody waits for; their
- * done is not called but their @discard is, on that thread.
- * @self: (nullable)
+ * msk_worker_free: detaches the thread, which still runs the queued jobs. It then calls their
+ * @discard instead of their @done. @self: (nullable)
  */
 void msk_worker_free(MskWorker *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskWorker, msk_worker_free)
@@ -42,7 +41,7 @@ void msk_worker_push(MskWorker *self, MskWorkFunc work, MskWorkFunc done, MskWor
                      void *data);
 
 /**
- * msk_worker_wait: Blocks until every job pushed so far was worked on; its done may still be due.
+ * msk_worker_wait: Blocks until every job pushed so far has run; its @done may still be pending.
  *
  * Returns: false when that takes longer than @timeout_ms.
  */

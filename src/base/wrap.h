@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* wrap: words into lines. Pure; any thread. */
+/* wrap: word wrapping. Pure; any thread. */
 
 #include <glib.h>
 #include <stddef.h>

@@ -10,16 +10,16 @@
     .group = (g), .name = (n), .type = MSK_OPTION_##t, .initial = (i), .help = (why),              \
     .accepted_only = true
 
-#define PYTHON   "Only of use in Python."
-#define BUS      "This release uses no message bus."
-#define ROTATE   "Log files are rotated by logrotate; a moved file is made anew."
-#define LOGFMT   "Messages here do not have this part."
-#define LOG      "Not done by this log."
-#define RATE     "Messages are not limited."
+#define PYTHON   "Applies only to Python."
+#define BUS      "The monitors use no message bus."
+#define ROTATE   "Use logrotate; a log file that was moved is created again."
+#define LOGFMT   "Log lines of masakari-c do not have this field."
+#define LOG      "The logging of masakari-c does not support this."
+#define RATE     "Log messages are not rate-limited."
 #define BACKDOOR "There is no Python interpreter to connect to."
-#define LOCK     "Locks are not files of oslo.concurrency."
-#define MANAGER  "The classes of the Python services cannot be exchanged here."
-#define PERIODIC "Periodic work has its own intervals."
+#define LOCK     "The monitors do not use oslo.concurrency's lock files."
+#define MANAGER  "masakari-c cannot load Python classes."
+#define PERIODIC "Periodic tasks have their own interval options."
 #define TEMP     "No temporary files are written."
 
 const MskOption msk_accepted_masakarimonitors[] = {

@@ -34,12 +34,12 @@ typedef struct {
     GPtrArray *notices; /* char * */
 } Loader;
 
-/* What a $name inside the value of @option may see. */
+/* The context for resolving a $name inside the value of @option. */
 typedef struct {
     Loader *loader;
     const MskOption *option;
     const MskConfigGiven *given;
-    bool failed; /* the error is complete, not for this option's message */
+    bool failed; /* the error already names its option; do not wrap it */
 } LookupContext;
 
 static const MskOption *
@@ -185,7 +185,7 @@ msk_config_unref(MskConfig *self)
     g_free(self);
 }
 
-/* For people: a secret hidden, control characters visible, not longer than a line or two. */
+/* Formats a value for messages: hides a secret, escapes control characters, and truncates. */
 static char *
 show(const MskOption *option, const char *text)
 {
@@ -209,13 +209,14 @@ set_value_error(GError **error, const MskOption *option, const MskConfigGiven *g
 {
     g_autofree char *text = g_strjoinv("\n", given->texts);
     g_autofree char *shown = show(option, text);
-    const char *quote = option->secret ? "'" : ""; /* the log's own masking then sees its end */
+    const char *quote = option->secret ? "'" : ""; /* so that log masking sees where it ends */
 
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s: [%s] %s = %s%s%s: %s", given->where,
                 option->group, option->name, quote, shown, quote, reason);
 }
 
-/* Where "name" or "group.name" inside a value of @option leads: its own group, then DEFAULT. */
+/* Resolves "name" or "group.name" in a value of @option: first in its own group, then in
+ * DEFAULT. */
 static size_t
 find_reference(const MskConfig *config, const MskOption *option, const char *name)
 {
@@ -243,14 +244,15 @@ look_up(const char *name, void *data, GError **error)
     context->failed = true;
     if (position == 0) {
         g_autofree char *reason =
-            g_strdup_printf("'$%s' names no option; write '$$' for a dollar sign", name);
+            g_strdup_printf("'$%s' is not an option; write '$$' for a literal dollar sign", name);
 
         set_value_error(error, context->option, context->given, reason);
         return NULL;
     }
     position--;
     if (context->loader->states[position] == RESOLVING) {
-        g_autofree char *reason = g_strdup_printf("'$%s' leads back to this option", name);
+        g_autofree char *reason =
+            g_strdup_printf("'$%s' is a circular reference to this option", name);
 
         set_value_error(error, context->option, context->given, reason);
         return NULL;
@@ -333,7 +335,7 @@ resolve(Loader *loader, size_t position, GError **error)
         value->is_given = !given.is_default;
         if (given.old_name != NULL) {
             g_ptr_array_add(loader->notices,
-                            g_strdup_printf("%s is an old name; write [%s] %s", given.old_name,
+                            g_strdup_printf("%s is deprecated; use [%s] %s", given.old_name,
                                             option->group, option->name));
         }
     }

@@ -4,13 +4,13 @@
 /*
  * config: configuration files and options as oslo.config reads them.
  *
- * An option is one row of an MskOption table, next to the module that uses it. From the tables come
- * the parser, the checks, --help, the sample file and docs/reference/configuration. A program
- * registers its tables in an MskConfigSchema, loads an MskConfig from it, and passes that down. An
- * MskConfig is an immutable snapshot: a reload makes a new one.
+ * An option is one row of an MskOption table, next to the module that uses it. From the tables
+ * come the parser, the checks, --help, the sample file and docs/reference/configuration. A
+ * program registers its tables in an MskConfigSchema, loads an MskConfig from it, and passes
+ * that down. An MskConfig is an immutable snapshot: a reload makes a new one.
  *
  * Threads: a loaded MskConfig may be read by any thread; reference counts are atomic.
- * Source: oslo.config 9 (cfg.py, iniparser.py, types.py); ../contract in the tests.
+ * Source: oslo.config 9 (cfg.py, iniparser.py, types.py).
  */
 
 #include <glib.h>
@@ -46,9 +46,9 @@ typedef struct {
     int64_t max;
     bool has_bounds;
     bool is_mutable;    /* takes effect on SIGHUP without a restart */
-    bool ignore_case;   /* choices mean the same in any case */
+    bool ignore_case;   /* choices are case-insensitive */
     bool secret;        /* never shown: "***" */
-    bool own;           /* not an option of the Python services; docs say so */
+    bool own;           /* added by masakari-c; the docs say so */
     bool accepted_only; /* read and checked for compatibility, has no effect; help says why */
 } MskOption;
 
@@ -64,8 +64,9 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskConfigSchema, msk_config_schema_free)
 
 /**
  * msk_config_schema_add:
- * @options: (static) the table; a row that is there already (same group and name) must be the same
- * row. A row that is accepted_only gives way to one that is not. Not after the first load.
+ * @options: (static) the table; a row that is there already (same group and name) must be the
+ * same row. A row that is accepted_only is replaced by one that is not. Must be called before
+ * the first load.
  */
 void msk_config_schema_add(MskConfigSchema *self, const MskOption *options, size_t n_options);
 
@@ -109,7 +110,7 @@ void msk_config_unref(MskConfig *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskConfig, msk_config_unref)
 
 /**
- * msk_config_merge: what a running program may take over from a new configuration.
+ * msk_config_merge: builds the configuration that applies after a reload.
  *
  * Returns: (transfer full) the mutable options of @fresh and all others of @running; both are of
  * the same schema.
@@ -128,8 +129,8 @@ void msk_config_compare(const MskConfig *old_config, const MskConfig *new_config
 void msk_config_each(const MskConfig *self, MskConfigVisit visit, void *data);
 
 /**
- * msk_config_notices: what is probably not meant as it stands: names that no table knows, old
- * names, comments behind values.
+ * msk_config_notices: warnings about probable mistakes: unknown names, deprecated names and
+ * inline comments.
  *
  * Returns: (owned by @self) whole sentences that begin with "path:line: ".
  */
@@ -140,8 +141,8 @@ const char *const *msk_config_notices(const MskConfig *self);
 char *msk_config_without_effect(const MskConfig *self);
 
 /*
- * Reading. An option that is in no registered table, or of another type, is a bug of ours: the
- * functions assert. Strings are borrowed from @self.
+ * Getters. They assert that the option is registered and has the right type. Strings are
+ * borrowed from @self.
  */
 /** msk_config_string: for STRING, HOST, URI. Returns: (nullable) NULL when unset. */
 const char *msk_config_string(const MskConfig *self, const char *group, const char *name);
@@ -158,5 +159,5 @@ const char *const *msk_config_flow(const MskConfig *self, const char *group, con
                                    const char *stage);
 /** msk_config_is_set: whether it has a value, given or default. */
 bool msk_config_is_set(const MskConfig *self, const char *group, const char *name);
-/** msk_config_is_given: whether it was written somewhere, be it with the default's value. */
+/** msk_config_is_given: whether the option was set explicitly, even to its default. */
 bool msk_config_is_given(const MskConfig *self, const char *group, const char *name);

@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * config_doc: the option tables for people: --help, sample file, reference page.
+ * config_doc: generates --help, the sample file and the reference page from the options.
  *
  * Pure; the schema's thread.
  */

@@ -14,7 +14,7 @@ typedef struct {
     GString *value;
     unsigned line;
     unsigned key_line;
-    unsigned comment_line; /* where the value seems to have a comment; 0: nowhere */
+    unsigned comment_line; /* line of a suspected inline comment, or 0 */
 } Parser;
 
 static void
@@ -41,7 +41,7 @@ static const char *
 trim_end(const char *text, const char *end)
 {
     while (end > text) {
-        const char *last = g_utf8_find_prev_char(text, end); /* the environment holds any bytes */
+        const char *last = g_utf8_find_prev_char(text, end); /* may be invalid UTF-8 */
 
         if (last == NULL || !g_unichar_isspace(g_utf8_get_char(last))) {
             break;
@@ -96,7 +96,7 @@ flush(Parser *parser, GError **error)
     return true;
 }
 
-/* Whether people would take the end of @text, a line of a value, for a comment. */
+/* Whether @text, one line of a value, seems to end in an inline comment. */
 static bool
 seems_commented(const char *text, const char *end)
 {
@@ -118,7 +118,7 @@ start_section(Parser *parser, const char *line, const char *end, GError **error)
     g_autofree char *name = NULL;
 
     if (end[-1] != ']') {
-        return fail(parser, error, "a section must end with ']' and nothing behind it");
+        return fail(parser, error, "a section header must end with ']', with nothing after it");
     }
     if (end - line <= 2) {
         return fail(parser, error, "a section needs a name between '[' and ']'");
@@ -138,14 +138,14 @@ start_assignment(Parser *parser, const char *line, const char *end, GError **err
     const char *value;
 
     if (separator >= end) {
-        return fail(parser, error, "neither a section, 'option = value', nor a comment");
+        return fail(parser, error, "expected '[section]', 'option = value' or a comment");
     }
     key_end = trim_end(key, separator);
     if (key_end == key) {
         return fail(parser, error, "an option name is missing before '=' or ':'");
     }
     if (parser->group == NULL) {
-        return fail(parser, error, "an option before the first section; put [DEFAULT] above it");
+        return fail(parser, error, "this option is outside any section; put [DEFAULT] above it");
     }
     value = skip_space(separator + 1, end);
     if (value < end && (*value == '"' || *value == '\'') && end[-1] == *value) {
@@ -175,7 +175,8 @@ parse_line(Parser *parser, const char *line, const char *end, GError **error)
     if (indented) {
         if (parser->key == NULL) {
             return fail(parser, error,
-                        "an indented line continues the option above it, and there is none");
+                        "an indented line continues the previous option, but there is none; remove "
+                        "the indentation");
         }
         line = skip_space(line, end);
         if (parser->comment_line == 0 && seems_commented(line, end)) {
@@ -225,7 +226,7 @@ msk_config_file_parse(const char *path, const char *text, size_t length, GError 
 
     if (length > MSK_CONFIG_FILE_MAX_BYTES) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "%s: larger than %zu bytes, the most a configuration file may have", path,
+                    "%s: larger than %zu bytes, the limit for a configuration file", path,
                     MSK_CONFIG_FILE_MAX_BYTES);
         return NULL;
     }
@@ -256,7 +257,7 @@ msk_config_file_read(const char *path, GError **error)
     }
     if (g_file_test(file, G_FILE_TEST_IS_DIR)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "%s is a directory, not a configuration file; give it as --config-dir", path);
+                    "%s is a directory, not a configuration file; pass it with --config-dir", path);
         return NULL;
     }
     text = msk_file_read(file, MSK_CONFIG_FILE_MAX_BYTES, &length, error);

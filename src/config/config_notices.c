@@ -3,18 +3,18 @@
 
 #include <string.h>
 
-#define MAX_NAME 64u /* no option has a longer one */
+#define MAX_NAME 64u /* no option has a longer name */
 
 typedef struct {
     const MskOption *const *options;
     size_t n_options;
     GHashTable *names;    /* "group.name" of every option, old names too */
     GHashTable *sections; /* every group */
-    GHashTable *told;     /* "path group" of sections that had their notice */
+    GHashTable *told;     /* "path group" of the sections already warned about */
     GPtrArray *notices;
 } Reader;
 
-/* @name as it is compared: people write process-all-instances, or Debug. */
+/* Normalizes @name for comparison, because operators write process-all-instances or Debug. */
 static char *
 fold(const char *name)
 {
@@ -23,7 +23,7 @@ fold(const char *name)
     return g_strdelimit(g_strstrip(folded), "- ", '_');
 }
 
-/* How many characters have to be put in, left out or changed to make @b of @a. */
+/* The Levenshtein distance between @a and @b. */
 static size_t
 distance(const char *a, const char *b)
 {
@@ -49,7 +49,7 @@ distance(const char *a, const char *b)
     return row[length];
 }
 
-/* Whether @known is so near to @given that one was probably meant; the nearest one until now. */
+/* Whether @given looks like a misspelling of @known, and is closer to it than *@nearest. */
 static bool
 is_nearer(const char *given, const char *known, size_t *nearest)
 {
@@ -81,9 +81,8 @@ tell_section(Reader *self, const char *path, const MskConfigEntry *entry)
         }
     }
     g_ptr_array_add(self->notices,
-                    g_strdup_printf("%s:%u: [%s] is no section of this program, what stands in it "
-                                    "has no effect%s",
-                                    path, entry->line, entry->group, hint));
+                    g_strdup_printf("%s:%u: unknown section [%s]; its options are ignored%s", path,
+                                    entry->line, entry->group, hint));
 }
 
 static void
@@ -104,9 +103,8 @@ tell_option(Reader *self, const char *path, const MskConfigEntry *entry)
         }
     }
     g_ptr_array_add(self->notices,
-                    g_strdup_printf("%s:%u: [%s] %s is no option of this program "
-                                    "and has no effect%s",
-                                    path, entry->line, entry->group, entry->key, hint));
+                    g_strdup_printf("%s:%u: [%s] %s is an unknown option and is ignored%s", path,
+                                    entry->line, entry->group, entry->key, hint));
 }
 
 static void
@@ -120,11 +118,12 @@ look_at(const char *path, const MskConfigEntry *entry, void *data)
     } else if (!g_hash_table_contains(self->names, name)) {
         tell_option(self, path, entry);
     } else if (entry->comment_line != 0) {
-        g_ptr_array_add(self->notices,
-                        g_strdup_printf("%s:%u: what looks like a comment is part of the value of "
-                                        "[%s] %s; put it on a line of its own, or the value in "
-                                        "quotes if it is meant",
-                                        path, entry->comment_line, entry->group, entry->key));
+        g_ptr_array_add(
+            self->notices,
+            g_strdup_printf(
+                "%s:%u: what looks like a comment is part of the value of [%s] %s; move the "
+                "comment to its own line, or quote the value if this is intended",
+                path, entry->comment_line, entry->group, entry->key));
     }
 }
 

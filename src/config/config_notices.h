@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * config_notices: looks through files that could be read for what their author did not mean:
- * misspelt sections and options, and comments behind values, which oslo.config does not know.
+ * config_notices: finds probable mistakes in valid files: misspelt sections and options, and
+ * inline comments, which oslo.config treats as part of the value.
  *
  * Pure; any thread.
  */

@@ -173,7 +173,7 @@ find_environment(const MskOption *option, MskConfigGiven *ret)
     return true;
 }
 
-/* The entries of one name in one file, before those found in newer files. */
+/* Adds one file's entries for an option, ahead of those found in later files. */
 static void
 take_entries(const File *file, const GPtrArray *entries, const MskOption *option, bool is_old,
              GPtrArray *texts, MskConfigGiven *ret)

@@ -17,7 +17,7 @@ typedef struct {
     char **texts;     /* NULL-terminated; one, or many for MULTI */
     char *where;      /* "path:line", "environment variable X", "command line" or "default" */
     char *old_name;   /* (nullable) "path:line: [group] name" when a deprecated name gave it */
-    bool is_default;  /* nobody gave it */
+    bool is_default;  /* not set explicitly */
     bool has_comment; /* it holds what looks like a comment */
 } MskConfigGiven;
 

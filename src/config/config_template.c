@@ -31,8 +31,8 @@ name_length(const char *text)
 }
 
 /*
- * @text is behind a dollar sign. Returns the number of bytes that the placeholder takes, with the
- * name in @ret_name, or 0 when there is none.
+ * @text follows a dollar sign. Returns: the length of the placeholder, with its name in
+ * @ret_name, or 0 if there is no placeholder.
  */
 static size_t
 parse_placeholder(const char *text, char **ret_name)

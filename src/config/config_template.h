@@ -11,7 +11,7 @@
 
 #include <glib.h>
 
-/* The longest value after substitution, so that values that double each other stay small. */
+/* The limit after substitution, which stops values that refer to each other from exploding. */
 #define MSK_CONFIG_VALUE_MAX_BYTES ((size_t) 64 * 1024)
 
 /**

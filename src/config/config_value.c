@@ -126,7 +126,7 @@ parse_real(const MskOption *option, const char *text, double *ret)
     char *end = NULL;
     double value;
 
-    /* strtod also knows hexadecimal and names, which are no finite decimal number. */
+    /* strtod also accepts hexadecimal, "inf" and "nan". */
     if (plain[strspn(plain, "+-0123456789.eE")] != '\0') {
         return false;
     }
@@ -186,8 +186,8 @@ parse_list(const MskOption *option, const char *text, MskConfigValue *ret, char 
 }
 
 /*
- * The way of oslo's Dict with text values: parts between commas are joined until there is a colon,
- * so a part without one belongs to the key behind it.
+ * Like oslo's Dict with string values: comma-separated parts are joined until one has a colon,
+ * so a part without a colon belongs to the next key.
  */
 static bool
 parse_dict(const char *text, MskConfigValue *ret, char **ret_allowed)
@@ -212,7 +212,7 @@ parse_dict(const char *text, MskConfigValue *ret, char **ret_allowed)
                                   : g_strdup(colon + 1);
         key = msk_strip(raw_key);
         if (*key == '\0' || g_hash_table_contains(table, key)) {
-            *ret_allowed = g_strdup("NAME:VALUE pairs, each with a name of its own");
+            *ret_allowed = g_strdup("NAME:VALUE pairs with unique, non-empty names");
             return false;
         }
         g_hash_table_insert(table, g_steal_pointer(&key), msk_strip(raw_value));

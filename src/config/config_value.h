@@ -15,7 +15,7 @@ typedef struct {
     const MskOption *option;
     bool is_set;
     bool is_given; /* not the default; set by the loader */
-    char *text;    /* (nullable) what it was made of, for messages and to compare */
+    char *text;    /* (nullable) the source text, for messages and comparisons */
     union {
         char *string;      /* STRING, HOST, URI */
         bool boolean;      /* BOOL */

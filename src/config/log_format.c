@@ -20,7 +20,7 @@ typedef enum {
     FIELD_MESSAGE,
 } Field;
 
-/* What has no counterpart here shows as oslo.log shows it outside of any request. */
+/* A field that masakari-c does not have is rendered as oslo.log renders it outside a request. */
 static const struct {
     const char *name;
     Field field;
@@ -54,7 +54,7 @@ struct MskLogFormat {
     GArray *parts;
     char *date_format;
     GTimeZone *zone;
-    GMutex lock; /* guards what follows: the last date, which most messages have in common */
+    GMutex lock; /* guards the cached date, which most messages share */
     int64_t second;
     char *date; /* (nullable) */
 };
@@ -85,7 +85,7 @@ find_field(const char *name, Field *ret)
     return false;
 }
 
-/* @text: behind the closing bracket: flags, width, letter. Returns their length, or 0. */
+/* Parses the flags, width and letter after the closing bracket. Returns: their length, or 0. */
 static size_t
 parse_conversion(const char *text, Part *part)
 {
@@ -129,7 +129,7 @@ parse_part(const char *text, GArray *parts)
     return (size_t) (close + 1 - text) + conversion;
 }
 
-/* Returns: false where the format of the date is no good. */
+/* Returns: false if the date format is invalid. */
 static bool
 append_date(GString *out, MskLogFormat *self, int64_t time_us)
 {
@@ -164,10 +164,10 @@ msk_log_format_new(const char *format, const char *date_format, GError **error)
     g_array_set_clear_func(self->parts, clear_part);
     self->date_format = g_strdup(date_format);
     g_mutex_init(&self->lock);
-    self->zone = g_time_zone_new_local(); /* looks at files, too much for each message */
+    self->zone = g_time_zone_new_local(); /* reads files, so do it only once */
     if (!append_date(example, self, 0)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "'%s' is no date format of strftime(3), such as %%Y-%%m-%%d %%H:%%M:%%S",
+                    "'%s' is not a valid strftime(3) format, such as %%Y-%%m-%%d %%H:%%M:%%S",
                     date_format);
         return NULL;
     }
@@ -186,7 +186,7 @@ msk_log_format_new(const char *format, const char *date_format, GError **error)
                 g_string_append_printf(names, ", %s", fields[i].name);
             }
             g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                        "'%s' begins with no known field; write %%(field)s with one of: %s", next,
+                        "'%s' starts with an unknown field; write %%(field)s with one of: %s", next,
                         names->str);
             return NULL;
         }
@@ -214,7 +214,7 @@ append_field(GString *out, MskLogFormat *self, const Part *part, const MskLogRec
 {
     switch (part->field) {
     case FIELD_DATE:
-        (void) append_date(out, self, record->time_us); /* of a format that was tried */
+        (void) append_date(out, self, record->time_us); /* the format was validated */
         break;
     case FIELD_MSECS:
         g_string_append_printf(out, "%d", (int) (record->time_us / 1000 % 1000));
@@ -250,7 +250,7 @@ append_field(GString *out, MskLogFormat *self, const Part *part, const MskLogRec
     }
 }
 
-/* Makes what stands in @out from @start on as wide as @part wants it. */
+/* Pads the text from @start to the end of @out to the width of @part. */
 static void
 pad(GString *out, size_t start, const Part *part)
 {

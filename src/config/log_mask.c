@@ -6,7 +6,7 @@
 
 #define MASK "***"
 
-/* The value behind a name such as password. What stands before the \K stays. */
+/* Matches the value after a name such as password. Text before \K is kept. */
 #define NAME                                                                                       \
     "(?:password|passwd|passphrase|adminpass|admin_pass|new_pass|sys_pswd|token|secret_uuid|"      \
     "secret|encrypted_key|private_key|fernetkey|sslkey|api_key|rabbitcookie)"                      \
@@ -51,7 +51,7 @@ msk_mask_secrets(const char *message)
         g_free(masked);
         masked = next;
     }
-    return masked != NULL ? masked : g_strdup("(a message that is too long to look for secrets)");
+    return masked != NULL ? masked : g_strdup("(message omitted: too long to mask its secrets)");
 }
 
 char *

@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * log_mask: makes a message fit to be read by others: no secret, no control character.
+ * log_mask: removes secrets and control characters from a log message.
  *
  * Pure; any thread.
  * Source: oslo.utils strutils.py (mask_password) for the names; passwords inside URLs and

@@ -21,22 +21,20 @@ static const char *const old_dirs[] = {"DEFAULT.policy_dirs", NULL};
 
 const MskOption msk_policy_options[] = {
     {POLICY("policy_file", MSK_OPTION_STRING, NAME_YAML), .deprecated = old_file,
-     .help =
-         "The file with rules that differ from the defaults. A relative path is looked up in "
-         "the --config-dir directories, beside the configuration files, and in ~/.masakari, ~, "
-         "/etc/masakari and /etc. Where this is not set and there is no policy.yaml, policy.json "
-         "is taken. Without a file the defaults are in force."},
+     .help = "The file with rules that differ from the defaults. A relative path is looked up in "
+             "the --config-dir directories, beside the configuration files, and in ~/.masakari, ~, "
+             "/etc/masakari and /etc. If this option is not set and there is no policy.yaml, "
+             "policy.json is used. Without a file the defaults apply."},
     {POLICY("policy_dirs", MSK_OPTION_MULTI, "policy.d"), .deprecated = old_dirs,
-     .help = "Directories of more policy files, read after policy_file in the order of their "
-             "names; looked up as policy_file is. One that is not there is ignored."},
+     .help = "Directories with more policy files, which are read after policy_file in alphabetical "
+             "order. They are looked up like policy_file; a missing directory is ignored."},
     {POLICY("policy_default_rule", MSK_OPTION_STRING, "default"), .deprecated = old_default_rule,
-     .help = "The rule that stands in where a rule refers to one that is not defined. If it is "
-             "not defined either, such a rule refuses."},
+     .help = "The rule that is used in place of an undefined rule. If it is undefined too, the "
+             "check denies access."},
     {POLICY("enforce_scope", MSK_OPTION_BOOL, "false"), .accepted_only = true,
-     .help = "Refuses tokens of a scope that a rule is not meant for. No rule of Masakari has "
-             "scopes."},
+     .help = "No Masakari policy rule has a scope to enforce."},
     {POLICY("enforce_new_defaults", MSK_OPTION_BOOL, "false"), .accepted_only = true,
-     .help = "Stops allowing what only a deprecated default allows. No rule of Masakari has one."},
+     .help = "No Masakari policy rule has a deprecated default."},
 };
 const size_t msk_n_policy_options = G_N_ELEMENTS(msk_policy_options);
 
@@ -46,11 +44,11 @@ struct MskPolicy {
     const MskPolicyDefault *defaults;
     size_t n_defaults;
 
-    GMutex lock;      /* of what follows */
+    GMutex lock;      /* guards the following fields */
     GPtrArray *rules; /* of MskPolicyRule */
     char **warnings;
     char *file;  /* (nullable) the policy file */
-    char *state; /* of all files; changes when one of them does */
+    char *state; /* a fingerprint of all files, to detect changes */
     int64_t next_look_mono_us;
 };
 
@@ -92,8 +90,8 @@ compare_paths(const void *a, const void *b)
     return strcmp(*(const char *const *) a, *(const char *const *) b);
 }
 
-/* Returns: (transfer full) the files of a directory, by their names. Where @path is none that can
- * be read, it is listed itself, and reading it says why. */
+/* Returns: (transfer full) the files of a directory, sorted by name. If @path cannot be listed,
+ * it is returned itself, so that reading it reports the error. */
 static GPtrArray *
 list_directory(const char *path)
 {
@@ -146,7 +144,7 @@ state_of(const GPtrArray *files)
         const char *path = g_ptr_array_index(files, i);
         struct stat status = {0};
 
-        (void) stat(path, &status); /* one that has just gone is all zero */
+        (void) stat(path, &status); /* a file that was just removed counts as all zeros */
         g_string_append_printf(state, "%s %ju %jd %jd.%ld\n", path, (uintmax_t) status.st_ino,
                                (intmax_t) status.st_size, (intmax_t) status.st_mtim.tv_sec,
                                status.st_mtim.tv_nsec);
@@ -248,7 +246,8 @@ link_check(const GPtrArray *rules, MskPolicyRule *stand_in, const MskPolicyRule 
     if (found == NULL) {
         g_autofree char *what =
             g_strdup_printf("refers to the rule \"%s\", which is not defined: %s", check->match,
-                            stand_in != NULL ? "policy_default_rule stands in" : "it refuses");
+                            stand_in != NULL ? "policy_default_rule is used instead"
+                                             : "that check always denies access");
 
         warn_of(warnings, rule, what);
         found = stand_in;
@@ -259,7 +258,7 @@ link_check(const GPtrArray *rules, MskPolicyRule *stand_in, const MskPolicyRule 
     }
 }
 
-/* Returns: whether all rules give an answer. */
+/* Returns: false if a rule is circular or too large. */
 static bool
 link_rules(const GPtrArray *rules, MskPolicyRule *stand_in, GStrvBuilder *warnings, GError **error)
 {
@@ -278,13 +277,15 @@ link_rules(const GPtrArray *rules, MskPolicyRule *stand_in, GStrvBuilder *warnin
             return false;
         }
         if (!rule->is_asked && !rule->is_referred && rule != stand_in) {
-            warn_of(warnings, rule, "has no effect: nothing asks for it and no rule refers to it");
+            warn_of(warnings, rule,
+                    "has no effect: masakari-c does not check it and no other rule refers to it; "
+                    "check its spelling");
         }
     }
     return true;
 }
 
-/* Holds the lock. Takes the rules of the files, or leaves all as it was. */
+/* Call with the lock held. Replaces the rules, or changes nothing on failure. */
 static bool
 load(MskPolicy *self, const char *main_file, const GPtrArray *files, GError **error)
 {
@@ -299,7 +300,7 @@ load(MskPolicy *self, const char *main_file, const GPtrArray *files, GError **er
     add_defaults(self, rules);
     if (main_file == NULL && msk_config_is_given(self->config, GROUP, "policy_file")) {
         g_autofree char *warning = g_strdup_printf(
-            "[oslo_policy] policy_file: %s was not found: the defaults are in force", named);
+            "[oslo_policy] policy_file: %s was not found: using the default rules", named);
 
         g_strv_builder_add(warnings, warning);
     }
@@ -354,7 +355,7 @@ msk_policy_check(MskPolicy *self, const char *rule, const MskPolicyCredentials *
     const MskPolicyRule *found;
     bool allowed;
 
-    g_mutex_lock(&self->lock); /* an answer takes microseconds */
+    g_mutex_lock(&self->lock); /* a check takes microseconds */
     found = find_rule(self->rules, rule);
     if (found == NULL && default_rule != NULL) {
         found = find_rule(self->rules, default_rule);
@@ -373,8 +374,8 @@ msk_policy_is_admin(MskPolicy *self, const MskPolicyCredentials *caller)
     return msk_policy_check(self, "context_is_admin", &unknown);
 }
 
-/* Holds the lock. @is_forced: whether unchanged files are read as well, and one that has vanished
- * is given up. Returns: whether the files have changed. */
+/* Call with the lock held. @is_forced: read unchanged files too, and drop the rules of a file
+ * that was removed. Returns: whether the files have changed. */
 static bool
 look(MskPolicy *self, bool is_forced, GError **error)
 {
@@ -391,12 +392,12 @@ look(MskPolicy *self, bool is_forced, GError **error)
     }
     if (self->file != NULL && main_file == NULL && !is_forced) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND,
-                    "the policy file %s has vanished: its rules stay in force; restore it, or send "
-                    "SIGHUP to go back to the defaults",
+                    "the policy file %s was removed, but its rules still apply; restore it, or "
+                    "send SIGHUP to use the default rules",
                     self->file);
         return true;
     }
-    (void) load(self, main_file, files, error); /* the error says as much */
+    (void) load(self, main_file, files, error); /* @error tells the result */
     return has_changed;
 }
 

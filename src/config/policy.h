@@ -2,11 +2,11 @@
 #pragma once
 
 /*
- * policy: who may do what: the defaults of the program, and over them the rules of policy.yaml and
- * policy.d, which are read again when they change.
+ * policy: authorization rules: the defaults of the program, and over them the rules of
+ * policy.yaml and policy.d, which are read again when they change.
  *
- * A file that is bad at the start is an error. One that becomes bad later, or vanishes, leaves the
- * rules as they are.
+ * An invalid file is an error at startup. If a file becomes invalid or is removed later, the
+ * current rules are kept.
  *
  * Threads: all functions but _new, _free and _in_force may be called from any thread.
  * Source: oslo.policy 4 (policy.py Enforcer.load_rules, opts.py).
@@ -19,7 +19,7 @@
 extern const MskOption msk_policy_options[];
 extern const size_t msk_n_policy_options;
 
-/* A rule that the program asks for. */
+/* A rule that the program checks, with its default. */
 typedef struct {
     const char *name;
     const char *check;
@@ -45,8 +45,10 @@ MskPolicy *msk_policy_new(MskConfig *config, char **search_dirs, const MskPolicy
 void msk_policy_free(MskPolicy *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskPolicy, msk_policy_free)
 
-/** msk_policy_check: whether @rule allows @caller. One that is not defined is the default rule, or
- * refuses. */
+/**
+ * msk_policy_check: whether @rule allows @caller. An undefined rule falls back to the default
+ * rule, and denies access if there is none.
+ */
 bool msk_policy_check(MskPolicy *self, const char *rule, const MskPolicyCredentials *caller);
 
 /** msk_policy_is_admin: what the rule context_is_admin says. Its value belongs in @caller->is_admin
@@ -55,9 +57,9 @@ bool msk_policy_is_admin(MskPolicy *self, const MskPolicyCredentials *caller);
 
 /**
  * msk_policy_refresh:
- * @error: why the rules stay as they are although the files have changed; set once a change.
+ * @error: why changed files could not be loaded; set once for each change.
  *
- * Reads the files again if they have changed; looks at them once a second at the most. Returns:
+ * Reads the files again if they have changed; checks them at most once a second. Returns:
  * whether they have changed.
  */
 bool msk_policy_refresh(MskPolicy *self, GError **error);
@@ -74,10 +76,14 @@ bool msk_policy_reload(MskPolicy *self, GError **error);
  * rules that are referred to and not defined, rules that nothing asks for. */
 char **msk_policy_warnings(MskPolicy *self);
 
-/** msk_policy_in_force: for tools of one thread. Returns: (owned by @self) (element-type
- * MskPolicyRule) those of files, then the defaults. */
+/**
+ * msk_policy_in_force: for single-threaded tools. Returns: (owned by @self) (element-type
+ * MskPolicyRule) the rules from files, then the defaults.
+ */
 const GPtrArray *msk_policy_in_force(const MskPolicy *self);
 
-/** msk_policy_find_file: Returns: (transfer full) (nullable) where @name is, below the first of
- * @search_dirs that has it unless it is absolute. */
+/**
+ * msk_policy_find_file: Returns: (transfer full) (nullable) the path of @name in the first of
+ * @search_dirs that has it, or @name itself if it is absolute and exists.
+ */
 char *msk_policy_find_file(char **search_dirs, const char *name);

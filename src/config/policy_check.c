@@ -93,7 +93,7 @@ parse_check(const char *word, GError **error)
     }
     if (colon == NULL || is_quoted) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "\"%s\" is no check: write kind:match, such as role:admin", word);
+                    "\"%s\" is not a valid check: write kind:match, such as role:admin", word);
         return NULL;
     }
     self = new_check(MSK_POLICY_NOBODY, NULL, NULL);
@@ -163,8 +163,7 @@ parse_term(Parser *parser, GError **error)
     }
     word = next_word(parser);
     if (word == NULL) {
-        g_set_error_literal(error, MSK_ERROR, MSK_ERROR_INVALID,
-                            "it ends where a check is missing");
+        g_set_error_literal(error, MSK_ERROR, MSK_ERROR_INVALID, "a check is missing at the end");
         return NULL;
     }
     parser->next++;
@@ -199,8 +198,8 @@ add_word(GPtrArray *words, const char *text, size_t length)
     g_ptr_array_add(words, g_strndup(text, length));
 }
 
-/* Parentheses count at the ends of what stands between blanks only, as checks contain some:
- * "%(user_id)s". */
+/* Parentheses are syntax only at the start or end of a word, because checks such as
+ * "%(user_id)s" contain parentheses too. */
 static void
 add_text(GPtrArray *words, const char *text)
 {
@@ -249,9 +248,10 @@ add_list(GPtrArray *words, const json_t *list, GError **error)
             const char *check = json_string_value(json_array_get(checks, j));
 
             if (check == NULL) {
-                g_set_error_literal(error, MSK_ERROR, MSK_ERROR_INVALID,
-                                    "a member of the list is no text: write \"role:a and role:b "
-                                    "or role:c\", or [[\"role:a\", \"role:b\"], [\"role:c\"]]");
+                g_set_error_literal(
+                    error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "a member of the list is not a string: write \"role:a and role:b or role:c\", "
+                    "or [[\"role:a\", \"role:b\"], [\"role:c\"]]");
                 return false;
             }
             if (j > 0) {
@@ -314,7 +314,8 @@ msk_policy_check_ends(const MskPolicyCheck *self)
     return count_checks(self, 0) <= MSK_POLICY_MAX_CHECKS;
 }
 
-/* Returns: (transfer full) (nullable) NULL for a name that does not stand for anything. */
+/* Returns: (transfer full) (nullable) @match with its placeholders replaced; NULL if one is
+ * unknown. */
 static char *
 expand(const char *match, const MskPolicyCredentials *caller)
 {

@@ -17,9 +17,10 @@
  *   'TEXT':VALUE  True:VALUE  None:VALUE  7:VALUE          a constant
  *
  * In NAME of a role and in VALUE, %(project_id)s and %(user_id)s are those of the caller; %% is a
- * percent sign. What oslo.policy cannot read refuses every request there; here it is an error.
+ * percent sign. A rule with a syntax error denies every request in oslo.policy; here it is an
+ * error.
  *
- * Threads: a rule is made and linked by one owner; then any thread may ask.
+ * Threads: a rule is made and linked by one owner; then any thread may evaluate it.
  * Source: oslo.policy 4 (_parser.py, _checks.py), masakari/policy.py (is_admin).
  */
 
@@ -28,12 +29,13 @@
 #include <stdbool.h>
 
 typedef enum {
-    MSK_POLICY_ADMIN_UNKNOWN, /* while context_is_admin itself is asked: neither True nor False */
+    MSK_POLICY_ADMIN_UNKNOWN, /* while context_is_admin itself is evaluated */
     MSK_POLICY_ADMIN_NO,
     MSK_POLICY_ADMIN_YES,
 } MskPolicyAdmin;
 
-/* Who asks, as the token says. A NULL string reads as the text "None"; NULL roles are no roles. */
+/* The caller's identity, from the token. A NULL string reads as the text "None"; NULL roles are
+ * no roles. */
 typedef struct {
     const char *user_id;
     const char *user_domain_id;
@@ -74,8 +76,8 @@ struct MskPolicyCheck {
     const MskPolicyCheck *rule; /* what a RULE refers to, for its owner to fill in; NULL refuses */
 };
 
-/* Words and parentheses of a rule, and checks of an answer with those of all rules that it refers
- * to. Bounds the stack. */
+/* Limits the words of one rule, and the checks that one evaluation visits through references.
+ * This bounds the stack. */
 #define MSK_POLICY_MAX_CHECKS 2000
 
 /**
@@ -92,8 +94,8 @@ void msk_policy_check_free(MskPolicyCheck *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskPolicyCheck, msk_policy_check_free)
 
 /**
- * msk_policy_check_ends: whether an answer takes no more than %MSK_POLICY_MAX_CHECKS. Rules that
- * refer to one another in a circle would never give one.
+ * msk_policy_check_ends: whether evaluating the rule visits at most %MSK_POLICY_MAX_CHECKS
+ * checks. This is false for circular rules.
  */
 bool msk_policy_check_ends(const MskPolicyCheck *self);
 

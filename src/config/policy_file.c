@@ -36,8 +36,8 @@ msk_policy_rule_free(MskPolicyRule *self)
     }
 }
 
-/* Whether @node is a scalar that a text may be made of, and not "nothing" to YAML: that would allow
- * everybody. An unquoted ! is such a nothing, as it begins a tag. */
+/* Returns: the text of a scalar node, or NULL. An empty plain scalar is rejected because it
+ * would allow everybody; an unquoted ! parses as one, since it begins a YAML tag. */
 static const char *
 text_of(const yaml_node_t *node)
 {
@@ -71,7 +71,7 @@ read_check(MskYamlFile *file, const yaml_node_t *node, unsigned depth, unsigned 
          item < node->data.sequence.items.top; item++) {
         json_t *member = NULL;
 
-        if ((*n_left)-- == 0) { /* aliases make a large list of a few bytes */
+        if ((*n_left)-- == 0) { /* YAML aliases can expand enormously */
             (void) msk_yaml_refuse(file, node, error, "it has more than %d checks",
                                    MSK_POLICY_MAX_CHECKS);
             return NULL;
@@ -106,7 +106,8 @@ read_rule(MskYamlFile *file, const yaml_node_pair_t *pair, GPtrArray *rules, GEr
     return true;
 }
 
-/* What tools write that have no rules to write. */
+/* Whether the document is null, an empty string or an empty list, as deployment tools write when
+ * there are no rules. */
 static bool
 is_nothing(const yaml_node_t *root)
 {
@@ -134,7 +135,7 @@ msk_policy_file_read(const char *path, GPtrArray *rules, GError **error)
     }
     if (root->type != YAML_MAPPING_NODE) {
         return msk_yaml_refuse(&file, root, error,
-                               "a policy file has one \"rule name\": \"check\" after another");
+                               "a policy file must be a mapping of \"rule name\": \"check\"");
     }
     for (const yaml_node_pair_t *pair = root->data.mapping.pairs.start;
          pair < root->data.mapping.pairs.top; pair++) {

@@ -144,7 +144,8 @@ test_every_type_is_read(Fixture *fixture, const void *data)
     g_assert_cmpstr(msk_config_list(config, "a", "hooks")[1], ==, "two");
     g_assert_cmpstr(msk_config_flow(config, "a", "flow", "pre")[0], ==, "z");
     g_assert_null(msk_config_notices(config)[1]);
-    g_assert_nonnull(strstr(msk_config_notices(config)[0], "a.conf:13: [a] host is no option"));
+    g_assert_nonnull(
+        strstr(msk_config_notices(config)[0], "a.conf:13: [a] host is an unknown option"));
 }
 
 static void
@@ -168,11 +169,13 @@ test_bad_values_name_everything(Fixture *fixture, const void *data)
         {"[a]\nratio = nan\n", "[a] ratio = nan: must be a number"},
         {"[a]\npairs = x\n", "[a] pairs = x: must be NAME:VALUE pairs"},
         {"[a]\nflow = main\n", "[a] flow = main: must be {'pre'"},
-        {"[a]\nkey = $nothing-secret\n", "[a] key = '***': '$nothing' names no option"},
-        {"[DEFAULT]\nname = $name\n", "[DEFAULT] name = $name: '$name' leads back to this option"},
-        {"[DEFAULT]\nname = ${a.path}\n[a]\npath = $name\n", "leads back to this option"},
+        {"[a]\nkey = $nothing-secret\n", "[a] key = '***': '$nothing' is not an option"},
+        {"[DEFAULT]\nname = $name\n",
+         "[DEFAULT] name = $name: '$name' is a circular reference to this option"},
+        {"[DEFAULT]\nname = ${a.path}\n[a]\npath = $name\n",
+         "is a circular reference to this option"},
         {"[past]\nlimit = x\n", "a.conf:2: [a] limit = x: must be"},
-        {"[a]\nitems = ${a.colour}\n", "'$a.colour' names no option"},
+        {"[a]\nitems = ${a.colour}\n", "'$a.colour' is not an option"},
         {"[a]\nratio = a\x1b\n  b\n", "[a] ratio = a\\x1b\\nb: must be"},
     };
 
@@ -220,7 +223,8 @@ test_later_sources_win(Fixture *fixture, const void *data)
         g_string_append(hooks->str[0] != 0 ? g_string_append_c(hooks, ',') : hooks, *hook);
     }
     g_assert_cmpstr(hooks->str, ==, "0,a,b,c,d");
-    g_assert_nonnull(strstr(msk_config_notices(config)[0], "2.ini:3: [DEFAULT] hook is an old"));
+    g_assert_nonnull(
+        strstr(msk_config_notices(config)[0], "2.ini:3: [DEFAULT] hook is deprecated"));
     g_assert_nonnull(strstr(msk_config_notices(config)[1], "2.ini:2: [DEFAULT] old_limit is"));
     g_assert_null(msk_config_notices(config)[2]);
 }

@@ -68,9 +68,8 @@ test_sample(void)
                     "\n[b]\n"
                     "\n# Each.\n# (multi)\n#many = one\n#many = two\n"
                     "\n# How big. More words follow here.\n"
-                    "# (integer, at least 1, bytes; changes on SIGHUP; not known to the Python "
-                    "services)\n"
-                    "# Old name: [old] size\n#size = 3\n"
+                    "# (integer, at least 1, bytes; reloaded on SIGHUP; masakari-c only)\n"
+                    "# Deprecated name: [old] size\n#size = 3\n"
                     "\n# Quoted.\n# (string)\n#spaces = \" x \"\n"
                     "\n[z]\n"
                     "\n# Not here.\n# (string; accepted, has no effect)\n#python = \n");
@@ -117,11 +116,11 @@ test_reference(void)
     g_assert_nonnull(
         strstr(page, "### colour\n\nstring: red | green. Default: unset. Never shown in logs.\n"
                      "\nPaint.\n"));
-    g_assert_nonnull(strstr(page, "host. Default: the name of the machine.\n"));
+    g_assert_nonnull(strstr(page, "host. Default: the host name.\n"));
     g_assert_nonnull(strstr(page,
                             "integer, at least 1, bytes. Default: `3`. Takes effect on SIGHUP. "
-                            "Not an option of the Python services.\n"));
-    g_assert_nonnull(strstr(page, "Old name: `old.size`.\n"));
+                            "Added by masakari-c.\n"));
+    g_assert_nonnull(strstr(page, "Deprecated name: `old.size`.\n"));
     g_assert_nonnull(strstr(page, "| z | python | string | (empty) | Not here. |\n"));
 }
 

@@ -34,17 +34,17 @@ static const struct {
     const char *text;
     const char *message;
 } bad[] = {
-    {"x=1\n", "f:1: an option before the first section"},
-    {"[a]\nx\n", "f:2: neither a section"},
-    {"[a]\nx\ny=1\n", "f:2: neither a section"},
+    {"x=1\n", "f:1: this option is outside any section"},
+    {"[a]\nx\n", "f:2: expected '[section]'"},
+    {"[a]\nx\ny=1\n", "f:2: expected '[section]'"},
     {"[a]\n = 1\n", "f:2: an indented line"},
     {"[a]\n=1\n", "f:2: an option name is missing"},
     {"[a]\n\n  more\n", "f:3: an indented line"},
     {"[a]\nx=1\n# c\n  more\n", "f:4: an indented line"},
-    {"[a\n", "f:1: a section must end"},
-    {"[a] # c\n", "f:1: a section must end"},
+    {"[a\n", "f:1: a section header must end"},
+    {"[a] # c\n", "f:1: a section header must end"},
     {"[]\n", "f:1: a section needs a name"},
-    {"[\n", "f:1: a section must end"},
+    {"[\n", "f:1: a section header must end"},
     {"[a]\nx=\xff\n", "f:2: byte 0xff is not UTF-8"},
     {"[a]\nx=\xc3", "f:2: byte 0xc3 is not UTF-8"},
 };

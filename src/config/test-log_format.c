@@ -73,14 +73,14 @@ test_bad_formats(void)
         const char *date;
         const char *message;
     } cases[] = {
-        {"a %(nothing)s", "", "'%(nothing)s' begins with no known field"},
+        {"a %(nothing)s", "", "'%(nothing)s' starts with an unknown field"},
         {"%", "", "'%' begins"},
         {"%s", "", "'%s' begins"},
         {"%(message", "", "'%(message' begins"},
         {"%(message)", "", "'%(message)' begins"},
         {"%(message)x", "", "'%(message)x' begins"},
         {"%(message)201s", "", "'%(message)201s' begins"},
-        {"", "%!", "'%!' is no date format"},
+        {"", "%!", "'%!' is not a valid strftime(3) format"},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {

@@ -142,17 +142,18 @@ test_what_is_refused(Fixture *fixture, const void *data)
         const char *text;
         const char *says;
     } cases[] = {
-        {"a: role:x\nb: nonsense\n", "policy.yaml:2: rule \"b\": \"nonsense\" is no check"},
+        {"a: role:x\nb: nonsense\n",
+         "policy.yaml:2: rule \"b\": \"nonsense\" is not a valid check"},
         {"a: !\n", "policy.yaml:1: the check must be text"},
         {"a: @\n", "policy.yaml:1: this is no YAML"},
         {"a:\n", "policy.yaml:1: the check must be text"},
-        {"a: ~\n", "policy.yaml:1: rule \"a\": \"~\" is no check"},
+        {"a: ~\n", "policy.yaml:1: rule \"a\": \"~\" is not a valid check"},
         {"a: {b: c}\n", "policy.yaml:1: the check must be text"},
         {"a: [[[role:x]]]\n", "policy.yaml:1: the check must be text"},
         {"a: \"role:\\0\"\n", "policy.yaml:1: the check must be text"},
         {"? [a]\n: role:x\n", "policy.yaml:1: the name of a rule"},
-        {"text\n", "policy.yaml:1: a policy file has one"},
-        {"- a\n", "policy.yaml:1: a policy file has one"},
+        {"text\n", "policy.yaml:1: a policy file must be a mapping"},
+        {"- a\n", "policy.yaml:1: a policy file must be a mapping"},
         {"a: role:x\n---\nb: role:x\n", "policy.yaml:3: a second YAML document"},
         {"{\"a\": \"role:x\"", "this is no YAML"},
         {"a: \xff\n", "policy.yaml:1: byte 0xff is not UTF-8"},

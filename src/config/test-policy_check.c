@@ -128,16 +128,16 @@ test_what_is_no_rule(void)
         const char *rule;
         const char *says;
     } cases[] = {
-        {" ", "ends where a check"},
-        {"role:a or", "ends where a check"},
-        {"not", "ends where a check"},
+        {" ", "a check is missing"},
+        {"role:a or", "a check is missing"},
+        {"not", "a check is missing"},
         {"(role:a", "\")\" is missing"},
         {"role:a)", "\"and\" or \"or\" is missing before \")\""},
-        {"()", "\")\" is no check"},
+        {"()", "\")\" is not a valid check"},
         {"role:a role:b", "is missing before \"role:b\""},
-        {"and role:a", "\"and\" is no check"},
-        {"role:\xc3\xa4 or nonsense", "\"nonsense\" is no check"},
-        {"not 'a':'b'", "\"'a':'b'\" is no check"},
+        {"and role:a", "\"and\" is not a valid check"},
+        {"role:\xc3\xa4 or nonsense", "\"nonsense\" is not a valid check"},
+        {"not 'a':'b'", "\"'a':'b'\" is not a valid check"},
         {":x", "the kind \"\""},
         {"http://host/check", "not supported"},
         {"'a'b':x", "the kind"},
@@ -149,7 +149,7 @@ test_what_is_no_rule(void)
         {"[[\"\"]]", "no check"},
         {"[[[\"role:a\"]]]", "no text"},
         {"[1]", "no text"},
-        {abyss, "ends where a check"},
+        {abyss, "a check is missing"},
         {too_long, "more than 2000 words"},
     };
 

@@ -15,9 +15,9 @@ typedef struct {
 
 /**
  * msk_yaml_parse:
- * @path: for messages; as long as @ret lives.
+ * @path: for messages; must outlive @ret.
  * @ret: (out) clear it with msk_yaml_clear.
- * @error: %MSK_ERROR_INVALID: "path:line: why" for what is no UTF-8, no YAML, or more than one
+ * @error: %MSK_ERROR_INVALID: "path:line: why" for invalid UTF-8, invalid YAML, or more than one
  *   document.
  */
 bool msk_yaml_parse(const char *path, const char *text, size_t length, MskYamlFile *ret,

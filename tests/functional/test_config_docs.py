@@ -51,7 +51,7 @@ def unknown_options(program, path, tmp_path):
     done = subprocess.run(command, env=home, capture_output=True, text=True, timeout=60,
                           check=False)
     assert "must be" not in done.stderr
-    return re.findall(r"\[\w+\] (\w+) is no option", log.read_text())
+    return re.findall(r"\[\w+\] (\w+) is an unknown option", log.read_text())
 
 
 @pytest.mark.parametrize("sample", SAMPLES)

@@ -224,7 +224,7 @@ def test_a_file_that_vanishes_opens_nothing(services):
 
     def stays():
         assert call(services, rule)[0] == 403
-        return log_lines(process, " ERROR masakari.", "has vanished")
+        return log_lines(process, " ERROR masakari.", "was removed")
 
     wait_until(stays, 60, "the file to be missed")
     assert len(for_a_while(stays)) == 1
@@ -248,7 +248,7 @@ def test_hangup_reads_them_at_once(services):
 
 
 @pytest.mark.parametrize("text, says", [
-    ("a: role:x\nb: nonsense\n", "policy.yaml:2: rule \"b\": \"nonsense\" is no check"),
+    ("a: role:x\nb: nonsense\n", "policy.yaml:2: rule \"b\": \"nonsense\" is not a valid check"),
     ("admin_api: !\n", "policy.yaml:1: the check must be text"),
     ("a: rule:b\nb: rule:a\n", "policy.yaml:1: the policy rule \"a\" refers to itself"),
     ("a: https://check.example.org/\n", "policy.yaml:1: rule \"a\": https: checks"),

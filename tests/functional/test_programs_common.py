@@ -191,7 +191,7 @@ def test_what_an_argument_names_wins_over_what_is_found(home, tmp_path):
 
 
 CONFIG_ERRORS = {
-    "no section": ("x = 1\n", EX_CONFIG, "a.conf:1: an option before the first section"),
+    "no section": ("x = 1\n", EX_CONFIG, "a.conf:1: this option is outside any section"),
     "no number": ("[probe]\ndrain_ms = soon\n", EX_CONFIG,
                   "a.conf:2: [probe] drain_ms = soon: must be a whole number"),
     "secret": ("[probe]\npassword = $sesame\n", EX_CONFIG, "[probe] password = '***': '$sesame'"),
@@ -260,15 +260,15 @@ def test_notices_about_the_configuration(home, tmp_path):
         assert probe.end() == (EX_OK, "draining: yes\ndrained: yes\nstopped: yes\n", "")
     lines = messages((tmp_path / "program-probe.log").read_text())
     assert ("WARNING", "masakari.program",
-            f"{path}:2: [DEFAULT] logdir is an old name; write [DEFAULT] log_dir") in lines
+            f"{path}:2: [DEFAULT] logdir is deprecated; use [DEFAULT] log_dir") in lines
     assert [(level, message.removeprefix(f"{path}:")) for level, _, message in lines
             if message.startswith(str(path))][1:] == [
-        ("WARNING", "3: [DEFAULT] nothing is no option of this program and has no effect"),
-        ("WARNING", "6: [probe] gretting is no option of this program and has no effect; "
+        ("WARNING", "3: [DEFAULT] nothing is an unknown option and is ignored"),
+        ("WARNING", "6: [probe] gretting is an unknown option and is ignored; "
                     "did you mean [probe] greeting?"),
-        ("WARNING", "7: what looks like a comment is part of the value of [probe] password; put "
-                    "it on a line of its own, or the value in quotes if it is meant"),
-        ("WARNING", "9: [prob] is no section of this program, what stands in it has no effect; "
+        ("WARNING", "7: what looks like a comment is part of the value of [probe] password; move "
+                    "the comment to its own line, or quote the value if this is intended"),
+        ("WARNING", "9: unknown section [prob]; its options are ignored; "
                     "did you mean [probe]?")]
     assert ("INFO", "masakari.program",
             "without effect in this program: [probe] python_only") in lines

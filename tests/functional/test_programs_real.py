@@ -146,7 +146,7 @@ def test_a_file_of_the_python_services_is_read(home, tmp_path):
     assert " CRITICAL " in lines[-1] and "cannot listen on 192.0.2.5 port 15868" in lines[-1]
     (away,) = [line for line in lines if "cannot connect" in line and "masakari.store" in line]
     assert " WARNING " in away and "masakari@127.0.0.1:1/masakari" in away
-    assert [line for line in lines if " is no option of" in line] == []
+    assert [line for line in lines if " is an unknown option" in line] == []
     (effect,) = [line for line in lines if "without effect in this program: " in line]
     assert "heartbeat_in_pthread" in effect
     assert "[host_failure]" not in effect and "[database] max_pool" not in effect
@@ -170,7 +170,7 @@ def test_reload_and_drain(home, program, tmp_path):
             wait_for(log, "configuration reloaded", process)
             path.write_text(text + "nonsense\n")
             process.send_signal(signal.SIGHUP)
-            wait_for(log, "configuration not reloaded, the old one stays: .*neither a section",
+            wait_for(log, "configuration not reloaded, the old one stays: .*expected '.section.'",
                      process)
             assert process.poll() is None
         finally:
