@@ -25,7 +25,7 @@
 /* What the next frames belong to. */
 typedef enum { CONTENT_NONE, CONTENT_DELIVERY, CONTENT_RETURN } Content;
 
-/* How its sender has compressed a body. */
+/* How the sender compressed a message body. */
 typedef enum { COMPRESSION_NONE, COMPRESSION_ZLIB, COMPRESSION_UNKNOWN } Compression;
 
 struct MskAmqp {
@@ -36,17 +36,18 @@ struct MskAmqp {
     bool blocked;
 
     Content content;
-    bool headed; /* its header was read */
+    bool headed; /* the content header was read */
     uint64_t delivery_tag;
     uint64_t left; /* bytes of the body that are still to come */
     Compression compression;
-    GByteArray *body; /* (nullable) NULL: the body cannot be taken and is dropped */
+    GByteArray *body; /* (nullable) NULL: the body is unusable and is dropped */
     GQueue arrived;   /* GByteArray; NULL for one that was dropped */
 
-    uint64_t published; /* messages of this channel; the broker answers to the last one: */
-    bool confirmed;     /* it has it */
+    uint64_t
+        published;  /* messages published on this channel; the flags below are for the last one */
+    bool confirmed; /* basic.ack */
     bool refused;
-    bool returned; /* no queue takes it */
+    bool returned; /* basic.return: unroutable */
 };
 
 /* ---- failures ---------------------------------------------------------------------------- */
@@ -85,7 +86,7 @@ code_of_reply(uint16_t code)
     }
 }
 
-/* @method: channel.close or connection.close, or something else that was not asked for. */
+/* @method: channel.close, connection.close, or any other unexpected method. */
 static bool
 fail_method(MskAmqp *self, const char *what, const amqp_method_t *method, GError **error)
 {
@@ -103,14 +104,14 @@ fail_method(MskAmqp *self, const char *what, const amqp_method_t *method, GError
         code = closed->reply_code;
         text = closed->reply_text;
     } else {
-        return fail(self, MSK_ERROR_UNAVAILABLE, what, "an answer that was not asked for", error);
+        return fail(self, MSK_ERROR_UNAVAILABLE, what, "unexpected AMQP method", error);
     }
     g_autofree char *reply = g_utf8_make_valid(text.bytes, (gssize) text.len);
 
     return fail(self, code_of_reply(code), what, reply, error);
 }
 
-/* The answer to the last call that waits for one. */
+/* Checks the reply to the last synchronous call. */
 static bool
 check(MskAmqp *self, const char *what, GError **error)
 {
@@ -140,13 +141,13 @@ set_up_tls(MskAmqp *self, amqp_socket_t *socket, const MskAmqpTls *tls, GError *
     amqp_ssl_socket_set_verify_hostname(socket, check_peer && tls->check_host);
     (void) amqp_ssl_socket_set_ssl_versions(socket, AMQP_TLSv1_2, AMQP_TLSvLATEST);
     if (check_peer && amqp_ssl_socket_set_cacert(socket, tls->ca_file) != AMQP_STATUS_OK) {
-        return fail(self, MSK_ERROR_INVALID, "the file of certificate authorities cannot be used",
+        return fail(self, MSK_ERROR_INVALID, "cannot load the CA certificates in ssl_ca_file",
                     tls->ca_file, error);
     }
     if (tls->cert_file != NULL &&
         amqp_ssl_socket_set_key(socket, tls->cert_file, tls->key_file) != AMQP_STATUS_OK) {
-        return fail(self, MSK_ERROR_INVALID, "the certificate or its key cannot be used",
-                    tls->cert_file, error);
+        return fail(self, MSK_ERROR_INVALID, "cannot load ssl_cert_file or its key", tls->cert_file,
+                    error);
     }
     return true;
 }
@@ -202,7 +203,9 @@ log_in(MskAmqp *self, const MskAmqpPeer *peer, GError **error)
                                          peer->password);
 
     if (reply.reply_type == AMQP_RESPONSE_SERVER_EXCEPTION) {
-        return fail_method(self, "the login is refused", &reply.reply, error);
+        return fail_method(
+            self, "login refused (check the user, password and virtual host in transport_url)",
+            &reply.reply, error);
     }
     return reply.reply_type == AMQP_RESPONSE_NORMAL ||
            fail_library(self, "the login failed", reply.library_error, error);
@@ -217,7 +220,7 @@ open_channel(MskAmqp *self, GError **error)
     }
     self->published = 0;
     (void) amqp_confirm_select(self->state, CHANNEL);
-    return check(self, "it does not confirm messages", error);
+    return check(self, "cannot enable publisher confirms", error);
 }
 
 MskAmqp *
@@ -259,7 +262,7 @@ msk_amqp_free(MskAmqp *self)
     }
     if (!self->broken) {
         (void) amqp_set_rpc_timeout(self->state, &timeout);
-        (void) amqp_connection_close(self->state, AMQP_REPLY_SUCCESS); /* politeness */
+        (void) amqp_connection_close(self->state, AMQP_REPLY_SUCCESS); /* best effort */
     }
     (void) amqp_destroy_connection(self->state);
     g_queue_clear_full(&self->arrived, free_arrived);
@@ -297,8 +300,8 @@ fill_table(Table *self, const MskAmqpArgument *arguments, size_t n)
     self->table = (amqp_table_t){(int) n, self->entries};
 }
 
-/* Whether the last declaration failed because a service with other settings was first; then the
- * channel, which the broker has closed, is open again. */
+/* Whether the last declaration failed because the object already exists and is not durable. If
+ * so, reopens the channel, which the broker has closed. */
 static bool
 is_not_durable_there(MskAmqp *self, bool durable, GError **error)
 {
@@ -368,7 +371,7 @@ bool
 msk_amqp_prefetch(MskAmqp *self, uint16_t count, GError **error)
 {
     (void) amqp_basic_qos(self->state, CHANNEL, 0, count, 0);
-    return check(self, "cannot limit what it sends", error);
+    return check(self, "cannot set the prefetch count", error);
 }
 
 bool
@@ -385,7 +388,7 @@ msk_amqp_consume(MskAmqp *self, const char *queue, const MskAmqpArgument *argume
 
 /* ---- frames ------------------------------------------------------------------------------ */
 
-/* As kombu does it: what is false in Python is as good as no header. */
+/* As in kombu, a header whose value is false in Python counts as missing. */
 static Compression
 compression_named(const amqp_field_value_t *name)
 {
@@ -445,8 +448,9 @@ take_delivery(MskAmqp *self, GError **error)
     g_queue_push_tail(&self->arrived, body);
     int status = amqp_basic_ack(self->state, CHANNEL, self->delivery_tag, 0);
 
-    if (self->arrived.length > MAX_ARRIVED) { /* while a message of ours was not confirmed */
-        return fail(self, MSK_ERROR_UNAVAILABLE, "it sends too much", "10000 messages wait", error);
+    if (self->arrived.length > MAX_ARRIVED) { /* while waiting for a confirm */
+        return fail(self, MSK_ERROR_UNAVAILABLE, "too many deliveries", "10000 messages are queued",
+                    error);
     }
     return status == AMQP_STATUS_OK || fail_library(self, "cannot acknowledge", status, error);
 }
@@ -470,10 +474,10 @@ take_header(MskAmqp *self, const amqp_frame_t *frame, GError **error)
 {
     uint64_t size = frame->payload.properties.body_size;
 
-    /* Those of other classes have other properties. */
+    /* Other AMQP classes have other properties. */
     if (self->content == CONTENT_NONE || self->headed ||
         frame->payload.properties.class_id != AMQP_BASIC_CLASS) {
-        return fail(self, MSK_ERROR_UNAVAILABLE, "it sends nonsense", "a header out of place",
+        return fail(self, MSK_ERROR_UNAVAILABLE, "protocol error", "unexpected content header",
                     error);
     }
     self->headed = true;
@@ -490,7 +494,8 @@ static bool
 take_body(MskAmqp *self, amqp_bytes_t fragment, GError **error)
 {
     if (!self->headed || fragment.len > self->left) {
-        return fail(self, MSK_ERROR_UNAVAILABLE, "it sends nonsense", "a body out of place", error);
+        return fail(self, MSK_ERROR_UNAVAILABLE, "protocol error", "unexpected content body",
+                    error);
     }
     self->left -= fragment.len;
     if (self->body != NULL) {
@@ -503,7 +508,7 @@ static bool
 begin_content(MskAmqp *self, Content content, GError **error)
 {
     if (self->content != CONTENT_NONE) {
-        return fail(self, MSK_ERROR_UNAVAILABLE, "it sends nonsense",
+        return fail(self, MSK_ERROR_UNAVAILABLE, "protocol error",
                     "a message in the middle of another", error);
     }
     self->content = content;
@@ -511,14 +516,14 @@ begin_content(MskAmqp *self, Content content, GError **error)
     return true;
 }
 
-/* @tag: the number of a message, which may be named more than once; with @multiple all up to it,
- * and 0 is the last one then. */
+/* Handles an ack or nack. @tag: the message's number, which may repeat. With @multiple it covers
+ * all messages up to @tag, and 0 means all. */
 static bool
 take_answer(MskAmqp *self, uint64_t tag, bool multiple, bool confirmed, GError **error)
 {
     if (tag > self->published || (tag == 0 && !multiple)) {
-        return fail(self, MSK_ERROR_UNAVAILABLE, "it sends nonsense",
-                    "an answer to a message that was not sent", error);
+        return fail(self, MSK_ERROR_UNAVAILABLE, "protocol error",
+                    "confirm for a message that was not sent", error);
     }
     if (tag == 0 || tag == self->published) {
         self->confirmed = self->confirmed || confirmed;
@@ -550,10 +555,10 @@ take_method(MskAmqp *self, const amqp_method_t *method, GError **error)
         self->blocked = false;
         return true;
     case AMQP_BASIC_CANCEL_METHOD:
-        return fail(self, MSK_ERROR_UNAVAILABLE, "it ended the delivery", "its queue is gone",
-                    error);
+        return fail(self, MSK_ERROR_UNAVAILABLE, "consumer cancelled by the broker",
+                    "the queue was deleted or has moved", error);
     default:
-        return fail_method(self, "it closed the connection", method, error);
+        return fail_method(self, "connection closed by the broker", method, error);
     }
 }
 
@@ -572,7 +577,7 @@ take_frame(MskAmqp *self, const amqp_frame_t *frame, GError **error)
     }
 }
 
-/* Takes what is there. Returns: 1 when it took a frame, 0 when there was none, -1 with @error. */
+/* Handles one frame without blocking. Returns: 1 if there was one, 0 if not, -1 with @error. */
 static int
 take_next(MskAmqp *self, GError **error)
 {
@@ -584,7 +589,7 @@ take_next(MskAmqp *self, GError **error)
         return 0;
     }
     if (status != AMQP_STATUS_OK) {
-        (void) fail_library(self, "the connection is lost", status, error);
+        (void) fail_library(self, "connection lost", status, error);
         return -1;
     }
     bool taken = take_frame(self, &frame, error);
@@ -605,13 +610,13 @@ wait_for_input(MskAmqp *self, int64_t until_us, int wake_fd)
     if (heartbeat_ms > 0) {
         left_ms = MIN(left_ms, heartbeat_ms);
     }
-    (void) poll(fds, G_N_ELEMENTS(fds), (int) MIN(left_ms, 60000)); /* looked at again below */
+    (void) poll(fds, G_N_ELEMENTS(fds), (int) MIN(left_ms, 60000)); /* the caller retries */
     return (fds[1].revents & POLLIN) != 0;
 }
 
 /* ---- messages ---------------------------------------------------------------------------- */
 
-/* Returns: whether the broker has answered to the last message; false with @error. */
+/* Waits for the ack or nack of the last message. Returns: false with @error. */
 static bool
 wait_for_answer(MskAmqp *self, GError **error)
 {
@@ -624,7 +629,7 @@ wait_for_answer(MskAmqp *self, GError **error)
             return false;
         }
         if (taken == 0 && g_get_monotonic_time() >= until_us) {
-            return fail(self, MSK_ERROR_UNAVAILABLE, "a message is not confirmed",
+            return fail(self, MSK_ERROR_UNAVAILABLE, "no confirm for a message",
                         self->blocked ? "the broker is short of memory or disk" : "no answer",
                         error);
         }
@@ -663,8 +668,8 @@ msk_amqp_publish(MskAmqp *self, const MskAmqpMessage *message, GError **error)
         return MSK_AMQP_FAILED;
     }
     if (self->refused) {
-        (void) fail(self, MSK_ERROR_UNAVAILABLE, "a message is refused",
-                    "the broker could not take it", error);
+        (void) fail(self, MSK_ERROR_UNAVAILABLE, "a message is refused", "the broker sent a nack",
+                    error);
         return MSK_AMQP_FAILED;
     }
     return self->returned ? MSK_AMQP_UNROUTED : MSK_AMQP_SENT; /* returned before it is confirmed */

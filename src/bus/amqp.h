@@ -5,14 +5,15 @@
  * amqp: one connection to a broker of AMQP 0-9-1, with one channel, publisher confirms, and
  * messages that are acknowledged when they arrive.
  *
- * Whatever fails leaves the connection broken: free it and open another one. What the broker sends
- * is bounded: frames by what was negotiated, bodies by MSK_AMQP_MAX_BODY.
+ * Whatever fails leaves the connection broken: free it and open another one. What the broker
+ * sends is bounded: frames by what was negotiated, bodies by MSK_AMQP_MAX_BODY.
  *
  * Threads: a connection belongs to one thread, which must call msk_amqp_receive() or
- * msk_amqp_tick() more often than every half of the heartbeat.
- * Errors, of every call: %MSK_ERROR_UNAVAILABLE: the broker is away, hangs or answers nonsense;
- * %MSK_ERROR_DENIED: it refuses the login or the operation; %MSK_ERROR_CONFLICT: what is declared
- * exists already, but differently; %MSK_ERROR_INVALID: a file of the TLS settings cannot be used.
+ * msk_amqp_tick() at least twice per heartbeat interval. Errors, of every call:
+ * %MSK_ERROR_UNAVAILABLE: the broker is unreachable, hangs or violates the protocol;
+ * %MSK_ERROR_DENIED: it refuses the login or the operation; %MSK_ERROR_CONFLICT: what is
+ * declared exists already, but differently; %MSK_ERROR_INVALID: a file of the TLS settings
+ * cannot be used.
  * Source: AMQP 0-9-1; RabbitMQ's extensions (confirms, cancel, blocked).
  */
 
@@ -25,7 +26,7 @@
 typedef struct {
     const char *ca_file;   /* (nullable) NULL: the broker's certificate is not checked */
     const char *cert_file; /* (nullable) */
-    const char *key_file;  /* (nullable) of cert_file: there, if that is */
+    const char *key_file;  /* (nullable) required with cert_file */
     bool check_host;       /* whether the certificate must be for the host; with ca_file only */
 } MskAmqpTls;
 
@@ -39,7 +40,7 @@ typedef struct {
     const MskAmqpTls *tls; /* (nullable) */
     unsigned heartbeat_s;  /* 0: none */
     unsigned timeout_ms;   /* of every step that waits for the broker */
-    const char *name;      /* of the connection, for the broker's people */
+    const char *name;      /* of the connection, shown by the broker */
 } MskAmqpPeer;
 
 /* An argument of a queue or a consumer. */
@@ -47,14 +48,14 @@ typedef struct {
     const char *name;
     const char *text; /* (nullable) NULL: it is number */
     int64_t number;
-    bool is_flag; /* number is 0 or 1, and sent as a boolean: RabbitMQ takes none for the other */
+    bool is_flag; /* send number as a boolean, which RabbitMQ requires for flags */
 } MskAmqpArgument;
 
 typedef struct {
     const char *exchange; /* "" is the default exchange */
     const char *routing_key;
     const char *body; /* text, ends with a NUL */
-    bool mandatory;   /* tell when no queue takes it */
+    bool mandatory;   /* report an unroutable message */
 } MskAmqpMessage;
 
 typedef struct MskAmqp MskAmqp;
@@ -69,7 +70,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskAmqp, msk_amqp_free)
  * msk_amqp_declare_exchange:
  * @type: "topic" or "fanout".
  *
- * Where another service has made it, and not durable, that one is used. Blocks.
+ * If it already exists and is not durable, the existing exchange is used. Blocks.
  */
 bool msk_amqp_declare_exchange(MskAmqp *self, const char *name, const char *type, bool durable,
                                bool auto_delete, GError **error) G_GNUC_WARN_UNUSED_RESULT;
@@ -82,7 +83,7 @@ bool msk_amqp_declare_queue(MskAmqp *self, const char *name, bool durable, bool 
 bool msk_amqp_bind(MskAmqp *self, const char *queue, const char *exchange, const char *routing_key,
                    GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_amqp_prefetch: @count: how many messages may be under way to us; 0 is any number. */
+/** msk_amqp_prefetch: @count: the limit of unacknowledged deliveries; 0 is no limit. */
 bool msk_amqp_prefetch(MskAmqp *self, uint16_t count, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 bool msk_amqp_consume(MskAmqp *self, const char *queue, const MskAmqpArgument *arguments,
@@ -90,27 +91,28 @@ bool msk_amqp_consume(MskAmqp *self, const char *queue, const MskAmqpArgument *a
 
 typedef enum {
     MSK_AMQP_FAILED = -1,
-    MSK_AMQP_SENT = 0, /* the broker has it */
-    MSK_AMQP_UNROUTED, /* a mandatory message that no queue takes; it is gone */
+    MSK_AMQP_SENT = 0, /* confirmed by the broker */
+    MSK_AMQP_UNROUTED, /* a mandatory message that reached no queue */
 } MskAmqpSent;
 
-/** msk_amqp_publish: sends a message and waits until the broker has it. After a failure it may have
- *  it or not. Blocks. */
+/**
+ * msk_amqp_publish: sends a message and waits for the confirm. After a failure the message may
+ * or may not have been delivered. Blocks.
+ */
 MskAmqpSent msk_amqp_publish(MskAmqp *self, const MskAmqpMessage *message,
                              GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /**
  * msk_amqp_receive:
  * @wake_fd: a descriptor that ends the wait when it is readable, or -1.
- * @ret_body: (out) (transfer full) (nullable) ends with a NUL that does not count; what its sender
- *   has compressed as zlib does is what it was before. NULL for a message above the limit, or that
- *   cannot be read, which is dropped.
+ * @ret_body: (out) (transfer full) (nullable) NUL-terminated and decompressed; NULL for a
+ * message that was dropped because it is too large or unreadable.
  *
- * Blocks for @timeout_ms at most. Returns: 1 with a message, which is acknowledged already; 0 when
- * there is none; -1 with @error.
+ * Blocks for @timeout_ms at most. Returns: 1 with a message, which is acknowledged already; 0
+ * when there is none; -1 with @error.
  */
 int msk_amqp_receive(MskAmqp *self, unsigned timeout_ms, int wake_fd, char **ret_body,
                      size_t *ret_length, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_amqp_tick: heartbeats, and whether the connection still lives; does not wait. */
+/** msk_amqp_tick: handles heartbeats without blocking. Returns: whether the connection is alive. */
 bool msk_amqp_tick(MskAmqp *self, GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -15,7 +15,7 @@ struct MskBusLink {
     MskAmqp *amqp;   /* (nullable) */
     unsigned next;   /* broker to try */
     unsigned failed; /* attempts since it last worked */
-    bool down;       /* and it was said */
+    bool down;       /* the outage was logged */
 };
 
 MskBusLink *
@@ -80,13 +80,12 @@ msk_bus_open(const MskBusSettings *settings, unsigned broker, GError **error)
     return msk_amqp_open(&peer, error);
 }
 
-/* Said once, and then for those who debug. */
+/* Logs an outage once as an error, and after that at DEBUG. */
 static void
 say_down(MskBusLink *self, const char *why)
 {
     MSK_LOG_AT(self->down ? MSK_LOG_DEBUG : MSK_LOG_ERROR,
-               "The message bus is out of reach for %s, trying again until it is back: %s",
-               self->purpose, why);
+               "The message bus is unreachable for %s, retrying: %s", self->purpose, why);
     self->down = true;
 }
 

@@ -2,13 +2,13 @@
 #pragma once
 
 /*
- * bus_link: a connection to one of several brokers, made again when it is lost.
+ * bus_link: a connection to one of several brokers, reopened when it is lost.
  *
  *   connect ──failed──▶ next broker at once … after the last one: wait, then the first again
  *
  * The wait begins at rabbit_retry_interval and grows by rabbit_retry_backoff up to
- * rabbit_interval_max; kombu_reconnect_delay and up to kombu_reconnect_splay are added. Losing and
- * finding the bus are logged once.
+ * rabbit_interval_max; kombu_reconnect_delay and up to kombu_reconnect_splay are added. The start
+ * and the end of an outage are each logged once.
  *
  * Threads: belongs to one thread.
  * Source: oslo.messaging _drivers/impl_rabbit.py (Connection.ensure), kombu's failover.
@@ -24,8 +24,10 @@ MskBusLink *msk_bus_link_new(const MskBusSettings *settings, const char *purpose
 void msk_bus_link_free(MskBusLink *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskBusLink, msk_bus_link_free)
 
-/** msk_bus_open: @broker: of the hosts of transport_url, from 0; beyond the last one the first
- * comes again. Blocks. Returns: (transfer full) a connection of its own. */
+/**
+ * msk_bus_open: @broker: an index into the hosts of transport_url, which wraps around. Blocks.
+ * Returns: (transfer full) a new connection.
+ */
 MskAmqp *msk_bus_open(const MskBusSettings *settings, unsigned broker,
                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
@@ -36,7 +38,7 @@ MskAmqp *msk_bus_link_amqp(const MskBusLink *self);
  *  after a failure, which was logged; then call msk_bus_link_wait_ms(). */
 MskAmqp *msk_bus_link_connect(MskBusLink *self);
 
-/** msk_bus_link_settled: what the connection is for works: the next failure is a new one. */
+/** msk_bus_link_settled: marks the connection as working, which resets the backoff. */
 void msk_bus_link_settled(MskBusLink *self);
 
 /** msk_bus_link_drop: closes the connection because of @why, and logs it. */

@@ -12,7 +12,7 @@
 #define LOG_NAME "oslo.messaging._drivers.amqpdriver"
 #include "base/log.h"
 
-#define REMEMBERED  16 /* ids of requests; oslo.messaging's number */
+#define REMEMBERED  16 /* request IDs kept to detect duplicates, as in oslo.messaging */
 #define RECEIVE_MS  60000
 #define RETRY_MS    250
 #define MAX_REPLIES 1000
@@ -23,7 +23,7 @@ typedef struct {
     char *queue;
     char *body;
     int64_t next_us;    /* when it is sent */
-    int64_t give_up_us; /* 0: the queue was not missed yet */
+    int64_t give_up_us; /* 0 until the queue is first found missing */
 } Reply;
 
 /* Kept alive by its owner and by its thread, which may hang on a broker when the owner is gone. */
@@ -34,12 +34,12 @@ struct MskBusListener {
     int wake_fd; /* readable when the thread should stop */
     MskTask *task;
 
-    GMutex lock; /* of what follows; held while func runs */
+    GMutex lock; /* guards the next fields; held while func runs */
     bool stopping;
     MskBusRequestFunc func;
     void *data;
 
-    /* The thread's own. */
+    /* Used only by the thread. */
     MskBusLink *link;
     GQueue replies; /* of Reply, to be sent */
     char *remembered[REMEMBERED];
@@ -145,7 +145,7 @@ set_up(const MskBusListener *self, MskAmqp *amqp, GError **error)
 
 /* ---- replies ----------------------------------------------------------------------------- */
 
-/* Returns: whether @reply, whose queue is missing, is sent again later. */
+/* Schedules a retry of @reply, whose queue is missing. Returns: false when the time is up. */
 static bool
 wait_for_caller(const MskBusListener *self, Reply *reply)
 {
@@ -156,7 +156,7 @@ wait_for_caller(const MskBusListener *self, Reply *reply)
     }
     reply->next_us = now_us + RETRY_MS * INT64_C(1000);
     if (now_us >= reply->give_up_us) {
-        log_info("Nobody waits in queue %s any more, the reply is dropped", reply->queue);
+        log_info("The reply queue %s no longer exists; dropping the reply", reply->queue);
         return false;
     }
     return true;
@@ -250,9 +250,9 @@ take_message(MskBusListener *self, const char *body, size_t length)
     g_autoptr(GError) error = NULL;
 
     if (body == NULL) {
-        log_warning("A message is dropped: it has more than %u bytes, or is compressed in "
-                    "another way than with [oslo_messaging_rabbit] kombu_compression = gzip "
-                    "or zlib",
+        log_warning("Dropping an RPC message: it is larger than %u bytes or has an unsupported "
+                    "compression; [oslo_messaging_rabbit] kombu_compression of the sender must be "
+                    "gzip or zlib",
                     MSK_AMQP_MAX_BODY);
         return;
     }
@@ -261,9 +261,9 @@ take_message(MskBusListener *self, const char *body, size_t length)
         message == NULL ? NULL : msk_rpc_request_read(message, &error);
 
     if (request == NULL) {
-        log_warning("A message of the bus is dropped: %s", error->message);
+        log_warning("Dropping an invalid RPC message: %s", error->message);
     } else if (is_duplicate(self, request->unique_id)) {
-        log_debug("Request %s came twice and is dropped", request->unique_id);
+        log_debug("Dropping duplicate request %s", request->unique_id);
     } else {
         serve_request(self, request);
     }
@@ -358,6 +358,6 @@ msk_bus_listener_free(MskBusListener *self)
     g_mutex_lock(&self->lock);
     self->stopping = true;
     g_mutex_unlock(&self->lock);
-    (void) msk_task_leave(self->task, PATIENCE_MS); /* one that hangs owns what it uses */
+    (void) msk_task_leave(self->task, PATIENCE_MS); /* a hung thread holds its own reference */
     listener_unref(self);
 }

@@ -33,7 +33,9 @@ typedef json_t *(*MskBusRequestFunc)(const MskRpcRequest *request, json_t **ret_
 MskBusListener *msk_bus_listener_new(MskBusSettings *settings, const char *server,
                                      MskBusRequestFunc func, void *data);
 
-/** msk_bus_listener_free: @self: (nullable). func is not called any more. Blocks while it runs, and
- *  then for two seconds at most. */
+/**
+ * msk_bus_listener_free: @self: (nullable). The callback is not called again. Blocks while the
+ * callback runs, and  then for two seconds at most.
+ */
 void msk_bus_listener_free(MskBusListener *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskBusListener, msk_bus_listener_free)

@@ -7,7 +7,7 @@
 #define LOG_NAME "oslo.messaging._drivers.impl_rabbit"
 #include "base/log.h"
 
-#define IDLE_US     INT64_C(1000000) /* between two looks at a connection that nobody needs */
+#define IDLE_US     INT64_C(1000000) /* how often an idle connection is checked */
 #define PATIENCE_MS 2000
 
 typedef struct {
@@ -26,16 +26,16 @@ struct MskBusSender {
     unsigned max_attempts;
     MskTask *task;
 
-    GMutex lock; /* guards what follows */
+    GMutex lock; /* guards the following fields */
     GCond changed;
     GQueue queue; /* of Message */
     unsigned n_dropped;
     bool stopping;
     int64_t stop_at_us;
 
-    /* The thread's own. */
+    /* Used only by the thread. */
     MskBusLink *link;
-    GHashTable *declared; /* routing keys of this connection */
+    GHashTable *declared; /* routing keys declared on this connection */
 };
 
 static void
@@ -97,8 +97,8 @@ publish(MskBusSender *self, MskAmqp *amqp, const Message *message, GError **erro
            msk_amqp_publish(amqp, &sent, error) != MSK_AMQP_FAILED;
 }
 
-/* Without a @message it makes the connection, or keeps it alive. Returns: false when there is none
- * any more. */
+/* Publishes @message, or with NULL only opens or keeps alive the connection. Returns: false if
+ * the connection failed. */
 static bool
 work(MskBusSender *self, const Message *message)
 {
@@ -131,7 +131,7 @@ put_back(MskBusSender *self, Message *message)
     }
 }
 
-/* With the lock held. What still waits at the end is sent if there is a connection for it. */
+/* With the lock held. At shutdown, queued messages are still sent if a connection is open. */
 static bool
 goes_on(const MskBusSender *self)
 {
@@ -203,7 +203,7 @@ msk_bus_sender_free(MskBusSender *self)
     self->stop_at_us = msk_now_us() + PATIENCE_MS * INT64_C(1000);
     msk_task_wake(&self->changed);
     g_mutex_unlock(&self->lock);
-    (void) msk_task_leave(self->task, PATIENCE_MS); /* one that hangs owns what it uses */
+    (void) msk_task_leave(self->task, PATIENCE_MS); /* a hung thread holds its own reference */
     sender_unref(self);
 }
 
@@ -217,8 +217,8 @@ msk_bus_sender_push(MskBusSender *self, MskBusKind kind, const char *routing_key
     if (self->queue.length >= self->max_messages) {
         message_free(g_queue_pop_head(&self->queue));
         if (self->n_dropped++ % self->max_messages == 0) {
-            log_warning("More than %u messages wait for the message bus (%s): the oldest are "
-                        "dropped, %u so far",
+            log_warning("More than %u messages are waiting for the message bus (%s); dropping the "
+                        "oldest, %u so far. Check that RabbitMQ is reachable",
                         self->max_messages, self->purpose, self->n_dropped);
         }
     }

@@ -2,13 +2,13 @@
 #pragma once
 
 /*
- * bus_sender: a thread that brings messages to the broker, so that nobody else waits for it.
+ * bus_sender: a thread that publishes messages, so that no other thread waits for the broker.
  *
  *   push ──▶ [bounded queue] ──▶ thread: connect, declare, publish, wait for the confirmation
  *
- * A message leaves the queue when the broker has it. While the bus is away they wait; when the
- * queue is full the oldest goes. A message that is sent again because the confirmation was lost
- * has the same _unique_id, by which receivers know it.
+ * A message leaves the queue when the broker confirms it. While the bus is unreachable, messages
+ * stay queued; when the queue is full, the oldest is dropped. A message that is sent again because
+ * the confirmation was lost has the same _unique_id, so receivers detect the duplicate.
  *
  * Threads: push from any thread; new and free on one.
  * Source: oslo.messaging _drivers/impl_rabbit.py (topic_send, notify_send).
@@ -20,7 +20,7 @@ typedef struct MskBusSender MskBusSender;
 
 typedef enum {
     MSK_BUS_CAST,  /* to the engines */
-    MSK_BUS_EVENT, /* its queue is made if nobody listens yet */
+    MSK_BUS_EVENT, /* its queue is declared even without a consumer */
 } MskBusKind;
 
 /**
@@ -28,7 +28,7 @@ typedef enum {
  * @settings: (transfer full) not local.
  * @purpose: (static) for the log, such as "events".
  * @max_messages: how many may wait.
- * @attempts: how often a message is tried; 0 is without end.
+ * @attempts: how often a message is tried; 0 is no limit.
  */
 MskBusSender *msk_bus_sender_new(MskBusSettings *settings, const char *purpose,
                                  unsigned max_messages, unsigned attempts);

@@ -13,13 +13,14 @@
 #define FROM(low) .has_bounds = true, .min = (low), .max = INT32_MAX
 
 static const MskOption options[] = {
-    {OPTION("DEFAULT", "transport_url", STRING, "rabbit://",
-            "The message bus: rabbit://user:password@host:port,user:password@host:port/"
-            "virtual_host, several hosts being brokers to choose from. User, password and virtual "
-            "host are percent-encoded. Options of [oslo_messaging_rabbit] may follow as "
-            "?ssl=1&heartbeat_rate=3. local:// and fake:// use no broker: the API wakes the "
-            "engines of its own machine. The database is the queue in any case; a message only "
-            "says that there is work."),
+    {OPTION(
+         "DEFAULT", "transport_url", STRING, "rabbit://",
+         "The message bus: rabbit://user:password@host:port,user:password@host:port/virtual_host. "
+         "Several hosts are alternative brokers. User, password and virtual host are "
+         "percent-encoded. Options of [oslo_messaging_rabbit] may follow, as in "
+         "?ssl=1&heartbeat_rate=3. local:// and fake:// use no broker: the API then wakes the "
+         "engines on its own machine. Notifications are always queued in the database; a message "
+         "only tells the engine to poll at once."),
      .secret = true},
     {OPTION("DEFAULT", "control_exchange", STRING, "masakari",
             "The exchange of the services' messages.")},
@@ -27,92 +28,99 @@ static const MskOption options[] = {
     {OPTION("DEFAULT", "rpc_ping_enabled", BOOL, "false",
             "Whether an engine answers oslo_rpc_server_ping.")},
     {OPTION(RABBIT, "amqp_durable_queues", BOOL, "false",
-            "Whether queues outlive a restart of the broker.")},
+            "Whether queues survive a restart of the broker.")},
     {OPTION(RABBIT, "amqp_auto_delete", BOOL, "false",
-            "Whether queues vanish with their last consumer."),
+            "Whether a queue is deleted when its last consumer disconnects."),
      .deprecated = STRINGS("DEFAULT.amqp_auto_delete")},
     {OPTION(RABBIT, "ssl", BOOL, "false", "Whether to use TLS (1.2 or newer)."),
      .deprecated = STRINGS("oslo_messaging_rabbit.rabbit_use_ssl")},
     {OPTION(RABBIT, "ssl_ca_file", STRING, "",
-            "Certificate authorities, PEM. Empty: the broker's certificate is not checked."),
+            "The file of CA certificates, in PEM format. If it is empty, the broker's certificate "
+            "is not verified."),
      .deprecated = STRINGS("oslo_messaging_rabbit.kombu_ssl_ca_certs")},
-    {OPTION(RABBIT, "ssl_cert_file", STRING, "", "Our certificate, PEM."),
+    {OPTION(RABBIT, "ssl_cert_file", STRING, "", "The client certificate, in PEM format."),
      .deprecated = STRINGS("oslo_messaging_rabbit.kombu_ssl_certfile")},
-    {OPTION(RABBIT, "ssl_key_file", STRING, "", "Its key, PEM. Empty: it is in ssl_cert_file."),
+    {OPTION(RABBIT, "ssl_key_file", STRING, "",
+            "The key of the client certificate, in PEM format. If it is empty, the key is read "
+            "from ssl_cert_file."),
      .deprecated = STRINGS("oslo_messaging_rabbit.kombu_ssl_keyfile")},
     {OPTION(RABBIT, "ssl_enforce_hostname_verification", BOOL, "false",
-            "With ssl_ca_file: whether the broker's certificate must be for its host.")},
+            "Whether the broker's certificate must match its host name. Needs ssl_ca_file.")},
     {OPTION(RABBIT, "heartbeat_timeout_threshold", INT, "60",
             "How long a broker may be silent before the connection counts as lost; 0 turns "
             "heartbeats off."),
      .unit = "seconds", FROM(0)},
-    {OPTION(RABBIT, "direct_mandatory_flag", BOOL, "true",
-            "Whether to learn that a caller's reply queue is missing.")},
+    {OPTION(
+        RABBIT, "direct_mandatory_flag", BOOL, "true",
+        "Whether replies are sent with the mandatory flag, which detects a missing reply queue.")},
     {OPTION(RABBIT, "enable_cancel_on_failover", BOOL, "false",
-            "Whether the broker ends a delivery when a mirrored queue moves.")},
+            "Whether the broker cancels consumers when a mirrored queue fails over.")},
     {OPTION(RABBIT, "kombu_failover_strategy", STRING, "round-robin",
             "The order in which brokers are tried."),
      .choices = STRINGS("round-robin", "shuffle")},
     {OPTION(RABBIT, "kombu_missing_consumer_retry_timeout", INT, "60",
-            "How long a reply waits for the queue of a caller that reconnects."),
+            "How long a reply is retried while the caller's reply queue is missing."),
      .unit = "seconds", .deprecated = STRINGS("oslo_messaging_rabbit.kombu_reconnect_timeout"),
      FROM(0)},
     {OPTION(RABBIT, "kombu_reconnect_delay", FLOAT, "1.0",
-            "Added to every wait before a new connection."),
+            "An extra delay before each reconnection."),
      .unit = "seconds", .deprecated = STRINGS("DEFAULT.kombu_reconnect_delay")},
     {OPTION(RABBIT, "kombu_reconnect_splay", FLOAT, "0.0",
-            "Up to so much is added as well, by chance, so that not all connect at once."),
+            "The maximum of a random extra delay, so that not all services reconnect at once."),
      .unit = "seconds", .own = true},
     {OPTION(RABBIT, "rabbit_ha_queues", BOOL, "false",
-            "Whether queues have x-ha-policy: all, as mirrored queues of old brokers want it."),
+            "Whether queues are declared with x-ha-policy: all, which old brokers need for "
+            "mirroring."),
      .deprecated = STRINGS("DEFAULT.rabbit_ha_queues")},
-    {OPTION(RABBIT, "rabbit_interval_max", INT, "30", "The longest wait between two attempts."),
+    {OPTION(RABBIT, "rabbit_interval_max", INT, "30",
+            "The longest delay between connection attempts."),
      .unit = "seconds", FROM(1)},
     {OPTION(RABBIT, "rabbit_login_method", STRING, "AMQPLAIN",
-            "EXTERNAL logs in by the certificate. The others send user and password, which is "
-            "always done as PLAIN."),
+            "EXTERNAL authenticates with the client certificate. All other methods send the user "
+            "and password as PLAIN."),
      .choices = STRINGS("PLAIN", "AMQPLAIN", "EXTERNAL", "RABBIT-CR-DEMO"),
      .deprecated = STRINGS("DEFAULT.rabbit_login_method")},
     {OPTION(RABBIT, "rabbit_qos_prefetch_count", INT, "0",
-            "How many messages may be under way to a process; 0 is any number."),
+            "The limit of unacknowledged messages for one process; 0 sets no limit."),
      .has_bounds = true, .min = 0, .max = UINT16_MAX},
     {OPTION(RABBIT, "rabbit_quorum_delivery_limit", INT, "0",
             "How often a quorum queue delivers a message; 0 sets no limit."),
      FROM(0)},
     {OPTION(RABBIT, "rabbit_quroum_max_memory_bytes", INT, "0",
-            "The memory of a quorum queue in bytes; 0 sets no limit."),
+            "The memory limit of a quorum queue in bytes; 0 sets no limit."),
      .deprecated = STRINGS("oslo_messaging_rabbit.rabbit_quorum_max_memory_bytes"),
      .has_bounds = true, .min = 0, .max = INT64_MAX},
     {OPTION(RABBIT, "rabbit_quroum_max_memory_length", INT, "0",
-            "The messages of a quorum queue that are kept in memory; 0 sets no limit."),
+            "How many messages a quorum queue keeps in memory; 0 sets no limit."),
      .deprecated = STRINGS("oslo_messaging_rabbit.rabbit_quorum_max_memory_length"),
      .has_bounds = true, .min = 0, .max = INT64_MAX},
     {OPTION(RABBIT, "rabbit_quorum_queue", BOOL, "false",
             "Whether the services' queues are quorum queues, which are durable.")},
     {OPTION(RABBIT, "rabbit_retry_backoff", INT, "2",
-            "How much longer each further attempt to connect waits."),
+            "How much the delay grows with each further connection attempt."),
      .unit = "seconds", .deprecated = STRINGS("DEFAULT.rabbit_retry_backoff"), FROM(0)},
-    {OPTION(RABBIT, "rabbit_retry_interval", INT, "1", "The first wait between two attempts."),
+    {OPTION(RABBIT, "rabbit_retry_interval", INT, "1",
+            "The initial delay between connection attempts."),
      .unit = "seconds", FROM(1)},
     {OPTION(RABBIT, "rabbit_stream_fanout", BOOL, "false",
             "Whether the engines share a stream for fanout messages instead of a queue each. "
             "Needs rabbit_transient_quorum_queue and rabbit_qos_prefetch_count."),
      .own = true},
     {OPTION(RABBIT, "rabbit_transient_queues_ttl", INT, "1800",
-            "How long a queue of one process outlives it; with rabbit_stream_fanout, how long "
-            "the stream keeps messages. 0 is for ever."),
+            "How long an unused transient queue is kept; with rabbit_stream_fanout, how long the "
+            "stream keeps messages. 0 sets no limit."),
      .unit = "seconds", FROM(0)},
     {OPTION(RABBIT, "rabbit_transient_quorum_queue", BOOL, "false",
-            "Whether queues of one process are quorum queues, too."),
+            "Whether transient (fanout) queues are quorum queues too."),
      .own = true},
     {OPTION(RABBIT, "use_queue_manager", BOOL, "false",
-            "Whether queues of one process have the same name after each start."),
+            "Whether transient queues keep their names across restarts."),
      .own = true},
     {OPTION(RABBIT, "hostname", STRING, MSK_OPTION_HOST_NAME,
-            "With use_queue_manager: the host in the names."),
+            "The host name in queue names, with use_queue_manager."),
      .own = true},
     {OPTION(RABBIT, "processname", STRING, "masakari-engine",
-            "With use_queue_manager: the process in the names."),
+            "The process name in queue names, with use_queue_manager."),
      .own = true},
 };
 
@@ -127,7 +135,7 @@ msk_bus_add_options(MskConfigSchema *schema)
 typedef struct {
     const MskConfig *config;
     GHashTable *query;
-    GError *error; /* (nullable) of the first one that cannot be used */
+    GError *error; /* (nullable) for the first invalid option */
 } Reader;
 
 static void
@@ -154,8 +162,8 @@ read_bool(Reader *self, const char *name)
     return value;
 }
 
-/* A misspelt ssl=1 must not lead to a connection without it. Names that have no effect are those of
- * oslo.messaging. */
+/* Rejects unknown options, so that a misspelt ssl=1 cannot cause a connection without TLS.
+ * @others are options of oslo.messaging that have no effect here. */
 static void
 check_query(Reader *self)
 {
@@ -187,7 +195,7 @@ check_query(Reader *self)
     }
 }
 
-/* Newer releases spell two options right. */
+/* Newer releases of oslo.messaging correct the spelling of two options. */
 static const char *
 right_name(const char *name)
 {
@@ -211,7 +219,7 @@ read_int(Reader *self, const char *name)
         return msk_config_int(self->config, RABBIT, name);
     }
     if (!msk_parse_int64(text, 0, INT32_MAX, &value)) {
-        refuse(self, name, "a whole number from 0");
+        refuse(self, name, "a whole number of 0 or more");
     }
     return value;
 }
@@ -227,7 +235,7 @@ read_float(Reader *self, const char *name)
         return msk_config_float(self->config, RABBIT, name);
     }
     if (end == text || *end != '\0' || !(value >= 0.0)) {
-        refuse(self, name, "a number from 0");
+        refuse(self, name, "a number of 0 or more");
     }
     return value;
 }
@@ -269,7 +277,7 @@ read_queues(MskBusSettings *self, Reader *reader)
     }
 }
 
-/* What is no number is no pause. */
+/* A negative value or NaN means no delay. */
 static int64_t
 to_pause_ms(double seconds)
 {
@@ -296,8 +304,7 @@ read_connection(MskBusSettings *self, Reader *reader)
     self->tls.cert_file = read_text(reader, "ssl_cert_file");
     self->tls.key_file = read_text(reader, "ssl_key_file");
     if (self->tls.key_file == NULL) {
-        self->tls.key_file =
-            g_strdup(self->tls.cert_file); /* as OpenSSL has it: one file for both */
+        self->tls.key_file = g_strdup(self->tls.cert_file); /* as in OpenSSL: one file holds both */
     }
     self->tls.check_host = read_bool(reader, "ssl_enforce_hostname_verification");
 }
@@ -325,7 +332,7 @@ read_url(MskBusSettings *self, const MskConfig *config, const char *url, GError 
 {
     const char *text = url != NULL ? url : msk_config_string(config, "DEFAULT", "transport_url");
 
-    /* An empty one is none: there is no broker to talk to. */
+    /* An empty URL means that there is no broker. */
     self->url = msk_transport_url_parse(text == NULL || text[0] == '\0' ? "local://" : text, error);
     if (self->url == NULL) {
         g_prefix_error(error, "transport_url: ");
@@ -334,8 +341,8 @@ read_url(MskBusSettings *self, const MskConfig *config, const char *url, GError 
     self->local = msk_transport_url_is_local(self->url);
     if (!self->local && strcmp(self->url->transport, "rabbit") != 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "transport_url: '%s' is no transport of this program; it has rabbit://, "
-                    "local:// and fake://",
+                    "transport_url: the transport '%s' is not supported; use rabbit://, local:// "
+                    "or fake://",
                     self->url->transport);
         return false;
     }

@@ -2,11 +2,11 @@
 #pragma once
 
 /*
- * bus_settings: what the configuration says of the message bus, and the names, arguments and
- * durability of exchanges and queues that follow from it.
+ * bus_settings: the message bus options, and the names, arguments and durability of exchanges
+ * and queues that follow from it.
  *
- * Two services meet on a queue only when both declare it alike, so these follow oslo.messaging
- * option for option.
+ * Two services can share a queue only if both declare it with the same arguments, so these
+ * follow oslo.messaging option for option.
  *
  * Threads: settings never change once they are read; any thread may read them.
  * Source: oslo.messaging _drivers/impl_rabbit.py, _drivers/amqp.py, rpc/client.py,
@@ -46,7 +46,7 @@ typedef struct {
     int64_t retry_backoff_s;
     int64_t retry_max_s;
     int64_t reconnect_delay_ms;
-    int64_t reconnect_splay_ms;    /* up to so much more, by chance */
+    int64_t reconnect_splay_ms;    /* the maximum random extra delay */
     int64_t missing_reply_queue_s; /* how long a caller's queue may be missing */
     bool shuffle;
     bool external_login;

@@ -17,22 +17,23 @@ static const MskOption options[] = {
     {.group = GROUP,
      .name = "driver",
      .type = MSK_OPTION_MULTI,
-     .help = "Where events go, once for each: messagingv2 (to the message bus), messaging (the "
-             "same without an envelope), log, or noop and test, which drop them. Without a driver "
-             "there are no events.",
+     .help =
+         "Where versioned notifications (events) are sent; repeat the option for several drivers. "
+         "The drivers are messagingv2 (the message bus), messaging (the same without an envelope), "
+         "log, and noop and test, which drop events. Without a driver no events are sent.",
      .deprecated = STRINGS("DEFAULT.notification_driver")},
     {.group = GROUP,
      .name = "transport_url",
      .type = MSK_OPTION_STRING,
      .secret = true,
-     .help = "The message bus of the events, when it is not [DEFAULT] transport_url.",
+     .help = "The message bus for events, if it differs from [DEFAULT] transport_url.",
      .deprecated = STRINGS("DEFAULT.notification_transport_url")},
     {.group = GROUP,
      .name = "retry",
      .type = MSK_OPTION_INT,
      .initial = "-1",
-     .help = "How often an event is sent again after a failure; -1 is without end. Up to 10000 "
-             "events wait for a bus that is away.",
+     .help = "How often an event is retried after a failure; -1 sets no limit. Up to 10000 events "
+             "are queued while the bus is unreachable.",
      .has_bounds = true,
      .min = -1,
      .max = INT32_MAX - 1},
@@ -55,8 +56,8 @@ msk_event_notifier_add_options(MskConfigSchema *schema)
 static bool
 add_driver(MskEventNotifier *self, const char *driver, GError **error)
 {
-    /* [DEFAULT] notification_driver, the old name, is an option of Masakari's as well, with this
-     * value in every file of its own. */
+    /* The deprecated name, [DEFAULT] notification_driver, is also an option of Masakari itself,
+     * whose value is always "taskflow_driver". */
     static const char *const silent[] = {"noop", "test", "taskflow_driver", "", NULL};
 
     if (g_str_equal(driver, "messagingv2")) {
@@ -66,10 +67,11 @@ add_driver(MskEventNotifier *self, const char *driver, GError **error)
     } else if (g_str_equal(driver, "log")) {
         self->log = true;
     } else if (!g_strv_contains(silent, driver)) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "[" GROUP "] driver: '%s' is no driver of this program; it has messagingv2, "
-                    "messaging, log, noop and test",
-                    driver);
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_INVALID,
+            "[" GROUP
+            "] driver: '%s' is not supported; use messagingv2, messaging, log, noop or test",
+            driver);
         return false;
     }
     return true;

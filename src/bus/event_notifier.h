@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * event_notifier: events ("versioned notifications") for whoever listens to them.
+ * event_notifier: publishes events ("versioned notifications").
  *
  *   emit ──▶ messagingv2, messaging: versioned_notifications.info or .error, see bus_sender.h
  *        ──▶ log: a line of logger oslo.messaging.notification.<event>
@@ -37,8 +37,10 @@ MskEventNotifier *msk_event_notifier_new(const MskConfig *config, const char *bi
 void msk_event_notifier_free(MskEventNotifier *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskEventNotifier, msk_event_notifier_free)
 
-/** msk_event_notifier_wanted: @self: (nullable). Whether anybody gets events: if not, none need to
- *  be made. */
+/**
+ * msk_event_notifier_wanted: @self: (nullable). Whether any driver is configured; if not,
+ * callers can skip building events.
+ */
 bool msk_event_notifier_wanted(const MskEventNotifier *self);
 
 /**

@@ -5,7 +5,7 @@
 
 #include "base/datetime.h"
 
-/* What is no UTF-8 cannot be written: it is null then. */
+/* Invalid UTF-8 becomes null. */
 static void
 set(json_t *context, const char *name, const char *text)
 {

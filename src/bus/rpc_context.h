@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * rpc_context: who asked for something, as the Python services tell one another in messages and
+ * rpc_context: the caller's identity, as the Python services pass it in messages and
  * events.
  *
  * Pure; any thread.
@@ -16,9 +16,9 @@
 
 #include "config/policy_check.h"
 
-/* All strings are (nullable) and lent. */
+/* All strings are nullable and borrowed. */
 typedef struct {
-    const MskPolicyCredentials *credentials; /* (nullable) NULL: a service by itself, an admin */
+    const MskPolicyCredentials *credentials; /* (nullable) NULL: the service itself, as an admin */
     const char *user_name;
     const char *project_name;
     const char *request_id;

@@ -27,7 +27,7 @@ msk_rpc_unique_id(void)
     return id;
 }
 
-/* Text that came from outside was checked before; what cannot be put into JSON is a bug. */
+/* Input was validated earlier, so a value that cannot be serialized is a bug. */
 static char *
 dump(const json_t *value)
 {
@@ -67,7 +67,7 @@ load_object(const char *text, size_t length, GError **error)
     if (json_is_object(value)) {
         return value;
     }
-    g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "the message is no JSON object: %s",
+    g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "the message is not a JSON object: %s",
                 value == NULL ? why.text : "another type");
     json_decref(value);
     return NULL;
@@ -96,7 +96,7 @@ msk_rpc_open(const char *body, size_t length, GError **error)
     return load_object(json_string_value(inner), json_string_length(inner), error);
 }
 
-/* Returns: false when it is there and no text. @ret: (out) (nullable) (transfer full) */
+/* Returns: false if the field exists but is not a string. @ret: (out) (nullable) (transfer full) */
 static bool
 take_text(const json_t *message, const char *name, char **ret)
 {
@@ -139,8 +139,8 @@ msk_rpc_request_read(json_t *message, GError **error)
 
     if (!good || self->method == NULL || (args != NULL && !json_is_object(args))) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "the message is no request: method, args or one of its ids is missing or of "
-                    "another type");
+                    "the message is not an RPC request: its method, args or IDs are missing or "
+                    "have the wrong type");
         return NULL;
     }
     if (self->version == NULL) {

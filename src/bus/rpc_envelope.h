@@ -48,7 +48,7 @@ typedef struct {
     char *msg_id;    /* (nullable) NULL for a cast */
     char *reply_q;   /* (nullable) */
     json_t *args;    /* an object */
-    json_t *context; /* an object: the _context_ keys without that word */
+    json_t *context; /* an object: the _context_ keys without that prefix */
 } MskRpcRequest;
 
 /**

@@ -6,8 +6,8 @@
 #include "base/datetime.h"
 #include "store/progress.h"
 
-/* Releases before 1.2, which added two fields, refuse that version; newer ones take this one with
- * the fields. */
+/* Python releases that predate version 1.2 reject it, whereas newer ones accept 1.1 with the two
+ * fields that 1.2 added. */
 #define NOTIFICATION_VERSION "1.1"
 
 static json_t *
@@ -63,7 +63,7 @@ set_id(json_t *data, const MskRowMeta *meta, const char *name, const char *uuid)
     }
 }
 
-/* The payload is JSON of our own database, but a Python service may have written it. */
+/* The payload comes from the database, where a Python service may have written it. */
 static void
 set_payload(json_t *data, const char *text)
 {

@@ -28,7 +28,7 @@ const char *msk_wire_notification_uuid(const json_t *object);
 /** msk_wire_segment: FailoverSegment 1.1. */
 json_t *msk_wire_segment(const MskSegment *segment);
 
-/* What went wrong, in an event. Python names a module and a function; ours have none. */
+/* The fault in an event. Python names the module and function that raised it. */
 typedef struct {
     const char *module;
     const char *function;

@@ -52,7 +52,7 @@ decode(const char *text, size_t length, const char *what, char **ret, GError **e
     if (*ret != NULL) {
         return true;
     }
-    message = g_strdup_printf("the %s is no text once it is decoded", what);
+    message = g_strdup_printf("the %s is not valid UTF-8 after percent-decoding", what);
     return refuse(error, message);
 }
 
@@ -65,14 +65,14 @@ parse_port(const char *text, MskTransportHost *host, GError **error)
         return true;
     }
     if (!msk_parse_int64(text, 1, UINT16_MAX, &port)) {
-        return refuse(error, "the port is no number from 1 to 65535");
+        return refuse(error, "the port must be a number from 1 to 65535");
     }
     host->port = (uint16_t) port;
     return true;
 }
 
-/* @text: "host", "host:port", "[address]", "[address]:port", or an IPv6 address. No port behind a
- * colon is none. */
+/* @text: "host", "host:port", "[address]", "[address]:port", or an IPv6 address. An empty port
+ * means the default. */
 static bool
 parse_place(const char *text, MskTransportHost *host, GError **error)
 {
@@ -195,7 +195,7 @@ msk_transport_url_parse(const char *text, GError **error)
     self->query = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     self->transport = take_scheme(text, &rest);
     if (self->transport[0] == '\0') {
-        (void) refuse(error, "there is no transport in front of a ':'");
+        (void) refuse(error, "the transport, such as rabbit://, is missing");
         return NULL;
     }
     g_autofree char *work = g_strndup(rest, strcspn(rest, "#"));

@@ -17,7 +17,7 @@
 
 typedef struct {
     char *host;     /* a name or an address, without brackets */
-    uint16_t port;  /* 0: the transport's own */
+    uint16_t port;  /* 0: the default port */
     char *username; /* (nullable) */
     char *password; /* (nullable) */
 } MskTransportHost;

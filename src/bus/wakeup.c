@@ -12,7 +12,7 @@
 #include "base/error.h"
 
 #define SUFFIX    ".sock"
-#define MAX_DRAIN 1024u /* more than a socket's queue holds; a sender that never rests waits */
+#define MAX_DRAIN 1024u /* more than a socket queues; bounds the loop */
 #define MAX_PEERS 64u   /* listeners of one machine */
 
 struct MskWakeup {
@@ -52,8 +52,8 @@ close_socket(int fd)
     (void) close(fd); /* nothing is buffered here */
 }
 
-/* Returns: whether @file was told, or has messages that it has not read yet; ECONNREFUSED when
- * nobody listens there any more. */
+/* Returns: whether @file got the datagram or already has unread ones. errno is ECONNREFUSED if
+ * its listener is gone. */
 static bool
 send_to(int fd, int dir_fd, const char *file)
 {
@@ -99,7 +99,7 @@ on_readable(int fd, GIOCondition condition, void *data)
     unsigned drained = 0;
 
     (void) condition;
-    /* All that came so far means the same. */
+    /* Any number of datagrams means one wake-up. */
     while (drained < MAX_DRAIN && recv(fd, &byte, sizeof byte, MSG_TRUNC) >= 0) {
         drained++;
     }
@@ -148,8 +148,8 @@ msk_wakeup_listen(const char *dir, const char *name, MskWakeupFunc func, void *d
     int saved_errno = errno;
 
     g_set_error(error, MSK_ERROR, code_of(saved_errno),
-                "cannot listen for wake-ups at %s/%s%s: %s; check that the directory may be "
-                "written by this user ([DEFAULT] state_path)",
+                "cannot listen for wake-ups at %s/%s%s: %s; check that the directory is writable "
+                "by this user ([DEFAULT] state_path)",
                 dir, name, SUFFIX, g_strerror(saved_errno));
     return NULL;
 }
@@ -192,7 +192,7 @@ msk_wakeup_send(const char *dir)
         if (send_to(fd, dir_fd, file)) {
             reached++;
         } else if (errno == ECONNREFUSED) {
-            (void) unlinkat(dir_fd, file, 0); /* its engine died; somebody may have been first */
+            (void) unlinkat(dir_fd, file, 0); /* its engine died; a race is harmless */
         }
     }
     if (fd >= 0) {

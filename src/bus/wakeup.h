@@ -2,15 +2,15 @@
 #pragma once
 
 /*
- * wakeup: "look now", between processes of one machine. A listener binds a datagram socket
- * <dir>/<name>.sock; a sender sends one empty-handed datagram to every *.sock of the directory, up
- * to 64 of them.
+ * wakeup: tells the engines on this machine to poll the database now. A listener binds a datagram
+ * socket <dir>/<name>.sock; a sender sends one one-byte datagram to every *.sock of the directory,
+ * up to 64 of them.
  *
- *   api ── send ──▶ <dir>/<engine 1>.sock ──▶ engine 1 looks into the database
- *              └──▶ <dir>/<engine 2>.sock ──▶ engine 2 looks, too, and finds it claimed
+ *   api ── send ──▶ <dir>/<engine 1>.sock ──▶ engine 1 polls the database
+ *              └──▶ <dir>/<engine 2>.sock ──▶ engine 2 polls too, and finds it claimed
  *
  * It carries no content and may be lost: the receiver polls as well, so a lost one costs a poll
- * interval. Nothing sent to it can do more than make the receiver look once.
+ * interval. Nothing sent to it can do more than make the receiver poll once.
  */
 
 #include <glib.h>
@@ -42,7 +42,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskWakeup, msk_wakeup_free)
  * msk_wakeup_send:
  * @dir: as given to msk_wakeup_listen(); a missing one has no listeners.
  *
- * Any thread; never blocks on a listener (a full queue means that it is about to look anyway).
+ * Any thread; never blocks on a listener (a full queue means that it is about to poll anyway).
  * Sockets that nobody listens on any more are removed.
  *
  * Returns: how many listeners were reached.

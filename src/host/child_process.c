@@ -17,13 +17,13 @@
 
 enum { FD_ENDED, FD_CANCEL, FD_OUTPUT, FD_ERRORS, FD_INPUT, N_FDS };
 
-/* One run under way. Ends of ours and theirs are -1 when they are closed. */
+/* One running program. A descriptor is -1 once it is closed. */
 typedef struct {
     const MskChildRun *run;
     pid_t pid; /* the guard, which leads a process group of its own */
     int pidfd;
-    int guard;   /* our end of a socket; closed by our death, it ends the group */
-    int ours[3]; /* of its standard input, output and error */
+    int guard;   /* our end of a socket; when it closes, the guard kills the group */
+    int ours[3]; /* our ends of stdin, stdout and stderr */
     int theirs[3];
     size_t n_sent;
 } Child;
@@ -77,7 +77,7 @@ open_ends(Child *self)
            (self->run->merged_errors || open_pipe(self, STDERR_FILENO));
 }
 
-/* @group: whether what it has left behind ends as well. Returns: its wait status. */
+/* @group: also kill the processes that it left behind. Returns: the guard's wait status. */
 static int
 reap(const Child *self, bool group)
 {
@@ -96,15 +96,15 @@ reap(const Child *self, bool group)
 /* ---- the guard ---------------------------------------------------------------------------- */
 
 /*
- * Between us and the program stands a process that is forked and executes nothing. It leads the
- * group, and kills it when our end of a socket is closed, which the kernel does when we die. Until
- * it has started the program it has but one thread of a program of many: it calls nothing that
- * could wait for another's lock. Signals are blocked in it: they would run our handlers.
+ * The guard is a forked process between us and the program. It leads the process group, and
+ * kills the group when our end of a socket closes, which the kernel does when we die. As the
+ * fork of a multi-threaded process, it must not call anything that takes a lock. Its signals are
+ * blocked, because they would run our handlers.
  */
 
 enum { GUARD_FD = STDERR_FILENO + 1, FIRST_FREE_FD };
 
-/* What is made before the fork, as it needs memory. */
+/* Prepared before the fork, because the guard must not allocate. */
 typedef struct {
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
@@ -145,7 +145,7 @@ plan_clear(Plan *self)
     g_strfreev(self->arguments);
 }
 
-/* The program's three files, and the socket; nothing else is left open. */
+/* Installs the program's stdin, stdout and stderr and the socket, and closes everything else. */
 static void
 guard_take_files(const Child *self, int socket_fd)
 {
@@ -163,7 +163,7 @@ guard_take_files(const Child *self, int socket_fd)
     (void) close_range(FIRST_FREE_FD, ~0U, 0);
 }
 
-/* Ends as the program did. */
+/* Exits with the program's status or signal. */
 static G_NORETURN void
 guard_end(int status)
 {
@@ -217,7 +217,7 @@ guard_run(const Child *self, const Plan *plan, int socket_fd)
     guard_end(status);
 }
 
-/* Returns: 0, or the errno with which the program was not started. */
+/* Returns: 0, or the errno with which starting the program failed. */
 static int
 await_start(Child *self)
 {
@@ -281,14 +281,14 @@ send_input(Child *self)
             return true;
         }
         if (n <= 0) {
-            return false; /* it does not want it */
+            return false; /* the program closed its input */
         }
         self->n_sent += (size_t) n;
     }
     return false;
 }
 
-/* Returns: false when it has closed that output. */
+/* Returns: false when the program has closed that output. */
 static bool
 read_output(const Child *self, int number)
 {
@@ -345,7 +345,7 @@ wait_for_end(Child *self)
             continue;
         }
         if (poll(fds, N_FDS, (int) ((MIN(deadline_us, watch_us) - now_us) / 1000 + 1)) < 0) {
-            continue; /* EINTR is all that can be */
+            continue; /* only EINTR is possible */
         }
         if (fds[FD_CANCEL].revents != 0) {
             return MSK_CHILD_CANCELLED;
@@ -357,7 +357,7 @@ wait_for_end(Child *self)
     }
 }
 
-/* What it wrote just before its end; a pipe's worth at most. */
+/* Drains what the program wrote just before it exited; a pipe's capacity at most. */
 static void
 read_rest(const Child *self, int number)
 {

@@ -4,10 +4,10 @@
 /*
  * child_process: runs a program once, with a text for its standard input, and waits for its end.
  *
- * The program leads a process group of its own, which is killed when the program has ended, its
- * time is over, the run is cancelled, or whoever runs it dies in any way, so that nothing it
- * started is left behind, unless that is what it is for. It begins with no open files but its
- * three, default signal handlers, the root directory, and an environment of PATH and LC_ALL alone.
+ * The program leads a process group of its own, which is killed when the program exits or times
+ * out, the run is cancelled, or the caller dies. So nothing that it started is left behind,
+ * unless starts_others is set. The program starts with only stdin, stdout and stderr open,
+ * default signal handlers, the root directory, and an environment of PATH and LC_ALL alone.
  *
  * Threads: any; runs are independent of one another.
  */
@@ -18,13 +18,15 @@
 typedef enum {
     MSK_CHILD_NOT_STARTED,
     MSK_CHILD_EXITED,    /* by itself, with status */
-    MSK_CHILD_SIGNALLED, /* by a signal of others, in status */
+    MSK_CHILD_SIGNALLED, /* killed by the signal in status */
     MSK_CHILD_TIMEOUT,
     MSK_CHILD_CANCELLED,
 } MskChildEnd;
 
-/** MskChildOutput: some bytes that it wrote; on the thread that runs it. @errors: to its standard
- *  error. */
+/**
+ * MskChildOutput: receives the program's output, on the calling thread. @errors: it came from
+ * stderr.
+ */
 typedef void (*MskChildOutput)(const char *bytes, size_t length, bool errors, void *data);
 
 /** MskChildWatch: called five times a second. Returns: false to cancel the run. */
@@ -32,16 +34,16 @@ typedef bool (*MskChildWatch)(void *data);
 
 typedef struct {
     const char *path;
-    const char *const *arguments; /* (nullable) NULL-terminated, behind its name */
-    const char *input;            /* what it reads; it need not read it */
+    const char *const *arguments; /* (nullable) NULL-terminated, without argv[0] */
+    const char *input;            /* written to stdin; the program may ignore it */
     size_t input_length;
     unsigned timeout_ms;
     int cancel_fd;      /* the run ends early once this is readable; -1: none */
-    bool merged_errors; /* standard error is standard output */
-    bool starts_others; /* what it has started goes on when it ends by itself */
+    bool merged_errors; /* redirect stderr to stdout */
+    bool starts_others; /* its children survive its normal exit */
     MskChildOutput output;
     MskChildWatch watch; /* (nullable) */
-    void *data;          /* of both */
+    void *data;          /* for both callbacks */
 } MskChildRun;
 
 /**

@@ -20,8 +20,8 @@ check_uri(const char *uri, const char *option, GError **error)
         return true;
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                "[libvirt] %s: '%s' is no URI of a libvirt daemon (%s); one looks like "
-                "qemu:///system or qemu+tls://host/system",
+                "[libvirt] %s: '%s' is not a valid libvirt URI (%s); examples are qemu:///system "
+                "and qemu+tls://host/system",
                 option, uri == NULL ? "" : uri, reason == NULL ? "it is empty" : reason->message);
     return false;
 }
@@ -90,7 +90,8 @@ msk_configured_hosts_find(const MskConfiguredHosts *self, const char *host, GErr
         name != NULL ? g_strdup_printf("; it is called '%s' there", name) : g_strdup("");
 
     g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND,
-                "host '%s' is not one of [libvirt] host_uris, nor [DEFAULT] host%s", host, hint);
+                "host '%s' is neither in [libvirt] host_uris nor equal to [DEFAULT] host%s", host,
+                hint);
     return false;
 }
 
@@ -134,7 +135,7 @@ typedef struct {
 static bool
 hosts_only_find(MskCompute *compute, MskComputeCall *call, const char *host, GError **error)
 {
-    (void) call; /* asks nobody */
+    (void) call; /* no remote call */
     return msk_configured_hosts_find(((HostsOnly *) compute)->hosts, host, error);
 }
 
@@ -145,7 +146,7 @@ hosts_only_refuse(MskCompute *compute, MskComputeCall *call, const MskServerRef 
     (void) compute;
     (void) call;
     g_set_error(error, MSK_ERROR, MSK_ERROR_INTERNAL,
-                "this program does not handle servers (asked for %s)", ref->uuid);
+                "this program cannot act on instances (requested for %s)", ref->uuid);
     return false;
 }
 

@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * configured_hosts: the hosts that the configuration names, and the daemon of each. It knows no
- * libvirt, so that a program which only asks for hosts does not load it.
+ * configured_hosts: the hosts that the configuration names, and the daemon of each. It does not
+ * use libvirt, so a program that only looks up hosts need not link it.
  *
  * Threads: any thread may call; nothing changes after msk_configured_hosts_new().
  */

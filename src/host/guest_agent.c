@@ -82,7 +82,7 @@ msk_guest_agents_new(const char *uri, const char *socket_path, GError **error)
         }
     }
     msk_libvirt_silence_errors();
-    /* Without it libvirt has no keepalive, and a daemon that hangs would be waited for for ever. */
+    /* libvirt's keepalive needs an event loop; without it a hung daemon would block us forever. */
     g_assert(virEventRegisterDefaultImpl() == 0);
     self = g_new0(MskGuestAgents, 1);
     g_atomic_ref_count_init(&self->references);
@@ -130,7 +130,7 @@ get_connection(MskGuestAgents *self, GError **error)
 
     g_mutex_lock(&self->lock);
     if (self->conn != NULL && virConnectIsAlive(self->conn) != 1) {
-        (void) virConnectClose(self->conn); /* others may use it on, and fail */
+        (void) virConnectClose(self->conn); /* other threads hold their own references */
         self->conn = NULL;
     }
     if (self->conn == NULL) {
@@ -138,7 +138,7 @@ get_connection(MskGuestAgents *self, GError **error)
         if (self->conn == NULL) {
             set_error(error, "connecting to libvirt");
         } else {
-            /* Refused by drivers that have no peer to lose. */
+            /* Fails harmlessly for local drivers. */
             (void) virConnectSetKeepAlive(self->conn, KEEPALIVE_S, KEEPALIVE_COUNT);
         }
     }
@@ -150,7 +150,7 @@ get_connection(MskGuestAgents *self, GError **error)
     return conn;
 }
 
-/* ---- questions ------------------------------------------------------------------------------ */
+/* ---- queries -------------------------------------------------------------------------------- */
 
 static void
 clear_guest(void *item)
@@ -171,7 +171,7 @@ msk_guest_agents_list(MskGuestAgents *self, GError **error)
     }
     n_domains = virConnectListAllDomains(conn, &domains, VIR_CONNECT_LIST_DOMAINS_ACTIVE);
     if (n_domains < 0) {
-        set_error(error, "listing the guests");
+        set_error(error, "listing the instances");
     } else {
         guests = g_array_new(FALSE, TRUE, sizeof(MskActiveGuest));
         g_array_set_clear_func(guests, clear_guest);
@@ -190,7 +190,7 @@ msk_guest_agents_list(MskGuestAgents *self, GError **error)
     return guests;
 }
 
-/* Neither paused nor on its way to another host, nor saved or copied just now. */
+/* Whether the domain is running and has no job, such as a migration, save or block copy. */
 static bool
 is_at_work(virDomainPtr domain)
 {
@@ -247,7 +247,7 @@ msk_guest_agents_ping(MskGuestAgents *self, const char *uuid, int timeout_s, cha
         state = ping(self, domain, timeout_s);
         *ret_reason = g_strdup(state == MSK_AGENT_NOT_RUNNING ? "no agent runs in the guest"
                                                               : virGetLastErrorMessage());
-        /* It may have been paused or sent away while the agent was waited for. */
+        /* The domain may have been paused or migrated during the ping. */
         if (state == MSK_AGENT_SILENT && !is_at_work(domain)) {
             state = MSK_AGENT_UNKNOWN;
         }

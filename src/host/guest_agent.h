@@ -16,15 +16,15 @@
 typedef struct {
     char uuid[37];
     char *name;
-    int id; /* another one for each life of the guest */
+    int id; /* changes with each start of the domain */
 } MskActiveGuest;
 
 typedef enum {
-    MSK_AGENT_UNKNOWN, /* not to be judged now: the guest is paused, migrates or is saved, libvirt
-                        * is away, or the agent answers with an error */
-    MSK_AGENT_NONE,    /* the guest has no channel for one */
+    MSK_AGENT_UNKNOWN, /* the domain is paused or has a job, libvirt is unreachable, or the agent
+                          returned an error */
+    MSK_AGENT_NONE,    /* the domain has no agent channel */
     MSK_AGENT_ANSWERS,
-    MSK_AGENT_SILENT,      /* no answer in time, or no sense in it */
+    MSK_AGENT_SILENT,      /* no valid answer in time */
     MSK_AGENT_NOT_RUNNING, /* the guest keeps the channel closed, as while it boots or shuts down */
 } MskAgentState;
 
@@ -38,10 +38,10 @@ typedef struct MskGuestAgents MskGuestAgents;
 
 /**
  * msk_guest_agents_new: connects with the first call, and again when the connection was lost.
- * @uri: such as "qemu:///system"; needs the right to write.
+ * @uri: such as "qemu:///system"; needs read-write access.
  * @socket_path: (nullable) a regular expression that the path of an agent's socket has to begin
  *   with.
- * @error: %MSK_ERROR_INVALID for one that is none.
+ * @error: %MSK_ERROR_INVALID for an invalid expression.
  */
 MskGuestAgents *msk_guest_agents_new(const char *uri, const char *socket_path, GError **error);
 MskGuestAgents *msk_guest_agents_ref(MskGuestAgents *self);
@@ -57,9 +57,9 @@ GArray *msk_guest_agents_list(MskGuestAgents *self, GError **error);
 
 /**
  * msk_guest_agents_ping:
- * @timeout_s: for its answer. libvirt waits a few seconds before, until it and the agent agree on
- *   where answers begin.
- * @ret_reason: (out) (transfer full) (nullable) libvirt's words, where it is silent or unknown.
+ * @timeout_s: for its answer. libvirt's guest-sync may add a few seconds.
+ * @ret_reason: (out) (transfer full) (nullable) libvirt's error, if the state is SILENT or
+ * UNKNOWN.
  */
 MskAgentState msk_guest_agents_ping(MskGuestAgents *self, const char *uuid, int timeout_s,
                                     char **ret_reason);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "host/journal.h"
 
-/* The place in the source would be this file for every message. */
+/* The source location would be this file for every message. */
 #define SD_JOURNAL_SUPPRESS_LOCATION
 #include <systemd/sd-journal.h>
 
@@ -9,7 +9,7 @@ void
 msk_journal_send(const char *identifier, int priority, const MskLogRecord *record,
                  const char *message)
 {
-    /* A journal that is away loses the message, as with oslo.log; there is nobody to tell. */
+    /* If the journal is unavailable the message is lost, as with oslo.log. */
     (void) sd_journal_send("MESSAGE=%s", message, "PRIORITY=%d", priority, "SYSLOG_IDENTIFIER=%s",
                            identifier, "LOGGER_NAME=%s", record->logger, "LOGGER_LEVEL=%s",
                            msk_log_level_name(record->level), "REQUEST_ID=%s",

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-/* The kernel's struct pidfd_info in its first size; Debian's headers are older than the call. */
+/* The first version of the kernel's struct pidfd_info, which Debian's headers lack. */
 typedef struct {
     uint64_t mask;
     uint64_t cgroup_id;
@@ -143,7 +143,7 @@ msk_pidfd_open(const MskProcessId *process, GError **error)
                     g_strerror(errno));
         return -1;
     }
-    /* Looked at after the open: from here on the number cannot come to mean another process. */
+    /* Checked after the open, because from then on the PID cannot be reused unnoticed. */
     if (!msk_process_id(process->pid, &now) || now.start_time != process->start_time) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND, "watching process %d: it has ended",
                     process->pid);
@@ -153,7 +153,7 @@ msk_pidfd_open(const MskProcessId *process, GError **error)
     return fd;
 }
 
-/* The kernel shows 0 to others, whatever the process ended with. */
+/* The kernel shows the exit code 0 to other users, whatever the real one is. */
 static bool
 may_read_end(pid_t pid)
 {
@@ -172,7 +172,7 @@ msk_pidfd_end(int pidfd, const MskProcessId *process)
     uint64_t start_time;
     int exit_code;
 
-    /* The zombie first: it goes away at any moment, the pidfd's own record stays. */
+    /* Read the zombie first: it can be reaped at any moment, whereas the pidfd's record stays. */
     if (read_stat(process->pid, &state, &start_time, &exit_code) && state == 'Z' &&
         start_time == process->start_time) {
         end.known = exit_code != 0 || may_read_end(process->pid);

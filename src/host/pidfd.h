@@ -2,12 +2,12 @@
 #pragma once
 
 /*
- * pidfd: watching a process that is not our child: that it ends, and how.
+ * pidfd: detects when and how a process that is not our child exits.
  *
- * A process is named by its number and its start time, so that a number used again is noticed. Its
+ * A process is identified by its PID and start time, so that PID reuse is detected. Its
  * end makes the pidfd readable within a millisecond. How it ended is kept by the kernel in two
  * places, one after the other: /proc/<pid>/stat while the process is a zombie, and, from Linux
- * 6.15, the pidfd itself once the parent has collected it. An older kernel forgets it with the
+ * 6.15, the pidfd itself once the parent has reaped it. An older kernel forgets it with the
  * zombie, so the answer may be "unknown".
  *
  * Threads: any.
@@ -27,10 +27,13 @@ typedef struct {
 typedef struct {
     bool known;
     int wait_status;      /* as of waitpid(2); valid when known */
-    bool sigterm_pending; /* it died with a SIGTERM that it never took */
+    bool sigterm_pending; /* it died with an unhandled SIGTERM pending */
 } MskProcessEnd;
 
-/** msk_boot_id: Returns: (transfer full) the name of this boot, from which start times count. */
+/**
+ * msk_boot_id: Returns: (transfer full) the kernel's boot ID; start times are relative to a
+ * boot.
+ */
 char *msk_boot_id(void);
 
 /** msk_process_id: @ret: (out). Returns: whether a process (not a zombie) has number @pid. */
@@ -48,8 +51,8 @@ bool msk_process_stat_parse(const char *text, char *ret_state, uint64_t *ret_sta
                             int *ret_exit) G_GNUC_WARN_UNUSED_RESULT;
 
 /**
- * msk_process_sigterm_pending: whether a SIGTERM waits for the process, which means that somebody
- * asked it to end and it is too stuck to notice. False when it cannot be read.
+ * msk_process_sigterm_pending: whether a SIGTERM is pending, which means that the process was
+ * asked to stop and is too stuck to react. False if its status cannot be read.
  */
 bool msk_process_sigterm_pending(pid_t pid);
 

@@ -33,7 +33,7 @@ is_qemu_of(pid_t pid, const char *uuid, MskProcessId *ret)
     MskProcessId before;
     MskProcessId after;
 
-    /* The start time on both sides of the look proves that it was one process all along. */
+    /* The same start time before and after the read proves that the PID was not reused. */
     if (!msk_process_id(pid, &before) || !g_file_get_contents(path, &command_line, &length, NULL) ||
         length > MAX_COMMAND_LINE || !msk_qemu_command_line_has_uuid(command_line, length, uuid) ||
         !msk_process_id(pid, &after) || before.start_time != after.start_time) {

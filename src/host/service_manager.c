@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <systemd/sd-daemon.h>
 
-/* A service manager that cannot be told notices by itself, by its timeouts. */
+/* A failure is ignored: systemd notices it through its timeouts. */
 static void
 tell(const char *state)
 {

@@ -2,7 +2,8 @@
 #pragma once
 
 /*
- * service_manager: tells systemd how the daemon is. Does nothing outside of a systemd unit.
+ * service_manager: reports the daemon's state to systemd. Does nothing outside of a systemd
+ * unit.
  *
  * Threads: any. Source: sd_notify(3), sd_watchdog_enabled(3), sd_listen_fds(3).
  */
@@ -18,8 +19,7 @@ void msk_service_alive(void);
 /** msk_service_status: @text: one line that systemctl status shows. */
 void msk_service_status(const char *text);
 
-/** msk_service_watchdog_us: Returns: how often at least msk_service_alive is expected; 0 is never.
- */
+/** msk_service_watchdog_us: Returns: the watchdog interval for msk_service_alive(), or 0. */
 int64_t msk_service_watchdog_us(void);
 
 /**

@@ -42,9 +42,9 @@ read_job(sd_bus *bus, const char *path, uint32_t *ret)
     return ok;
 }
 
-/* An active service whose main process is older than the one that has ended goes on without it. A
- * younger one has taken its place, though it may not be the program yet; and that it still is the
- * main process says that systemd has not noticed yet. */
+/* Whether an active service simply continues without the process that ended, which is so if its
+ * main process is older. A younger main process is a replacement, perhaps still starting. If the
+ * ended process is still the main process, systemd has not noticed its exit yet. */
 static bool
 goes_on_without(sd_bus *bus, const char *path, const MskProcessId *ended)
 {
@@ -81,7 +81,7 @@ read_state(sd_bus *bus, const char *path, const MskProcessId *ended)
     return MSK_UNIT_LEFT;
 }
 
-/* A bus that takes connections and answers none would hold sd_bus_open_system() for long. */
+/* sd_bus_open_system() would block for long on a bus that accepts connections but hangs. */
 static sd_bus *
 open_bus(void)
 {

@@ -23,8 +23,8 @@ typedef enum {
     MSK_UNIT_UNKNOWN, /* systemd does not answer, or is not there */
     MSK_UNIT_LEFT,    /* it failed, or runs without the process: systemd does nothing more */
     MSK_UNIT_BUSY,    /* systemd starts or stops it, has just done so, or has not noticed yet */
-    MSK_UNIT_STOPPED, /* in order */
+    MSK_UNIT_STOPPED, /* stopped on purpose */
 } MskUnitState;
 
-/** msk_systemd_unit_state: @ended: the process of it that has ended. */
+/** msk_systemd_unit_state: @ended: the unit's process that exited. */
 MskUnitState msk_systemd_unit_state(const char *unit, const MskProcessId *ended);

@@ -52,7 +52,7 @@ next_step(const char *pattern, Step *ret)
     return 1;
 }
 
-/* After a byte: where each place before it leads. Places: 0..n_steps, inclusive. */
+/* Advances the set of pattern positions (0 to n_steps) by one byte of the path. */
 static void
 advance(const Step *steps, size_t n_steps, char byte, const bool *before, bool *after)
 {
@@ -74,7 +74,7 @@ advance(const Step *steps, size_t n_steps, char byte, const bool *before, bool *
     }
 }
 
-/* "Any" may be nothing. */
+/* "**" also matches the empty string. */
 static void
 skip_any(const Step *steps, size_t n_steps, bool *places)
 {

@@ -24,7 +24,7 @@ typedef struct {
 /** msk_access_rule_free: @self: (nullable) */
 void msk_access_rule_free(void *self);
 
-/** msk_access_path_matches: whether @path is one of @pattern; both are bounded by the callers. */
+/** msk_access_path_matches: whether @path matches @pattern. Callers bound both lengths. */
 bool msk_access_path_matches(const char *pattern, const char *path);
 
 /** msk_access_rules_allow: @rules: of MskAccessRule. @path: without a query. */

@@ -36,7 +36,7 @@ method_of(const MskKeystoneAuth *self)
     return METHOD_UNKNOWN;
 }
 
-/* An option without a value means that there is none. */
+/* An empty option counts as unset. */
 static const char *
 read_option(const MskConfig *config, const char *group, const char *name)
 {
@@ -110,8 +110,8 @@ missing_option(const MskKeystoneAuth *self, Method method)
     }
 }
 
-/* The types for version 3 alone want to know the domain of every name, and have no default for it.
- * Returns: (static) (nullable) what is missing. */
+/* The v3 auth types need a domain for every name and have no default domain. Returns: (static)
+ * (nullable) the missing option. */
 static const char *
 missing_domain(const MskKeystoneAuth *self, Method method)
 {
@@ -138,15 +138,16 @@ check_scope(const MskKeystoneAuth *self, Method method, GError **error)
     n_scopes += self->project_id != NULL || self->project_name != NULL;
     n_scopes += self->trust_id != NULL;
     if (method != METHOD_CREDENTIAL && n_scopes > 1) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "[%s] has more than one of a project, a domain and a trust; a token is for one "
-                    "of them",
-                    self->section);
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_INVALID,
+            "[%s] sets more than one of project, domain and trust; a token has only one scope",
+            self->section);
         return false;
     }
     if (self->system_scope != NULL && strcmp(self->system_scope, "all") != 0) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "[%s] system_scope = %s: it has to be all",
-                    self->section, self->system_scope);
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "[%s] system_scope = %s: the only valid value is all", self->section,
+                    self->system_scope);
         return false;
     }
     return true;
@@ -163,8 +164,8 @@ check_url(const MskKeystoneAuth *self, GError **error)
         return true;
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                "[%s] auth_url is no URL of Keystone: it has to be http:// or https:// and a host, "
-                "such as https://keystone.example.org:5000/v3",
+                "[%s] auth_url must be an http:// or https:// URL, such as "
+                "https://keystone.example.org:5000/v3",
                 self->section);
     return false;
 }
@@ -177,8 +178,8 @@ msk_keystone_auth_check(const MskKeystoneAuth *self, GError **error)
 
     if (method == METHOD_UNKNOWN) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "[%s] auth_type = %s: it has to be password, v3password, "
-                    "v3applicationcredential, token or v3token",
+                    "[%s] auth_type = %s: must be password, v3password, v3applicationcredential, "
+                    "token or v3token",
                     self->section, self->auth_type == NULL ? "(unset)" : self->auth_type);
         return false;
     }
@@ -216,8 +217,8 @@ msk_keystone_auth_who(const MskKeystoneAuth *self)
 
 /* ---- the request ---------------------------------------------------------------------------- */
 
-/* Adds "domain": {"id": s} or {"name": s}. An id goes before a name, even one by default, as in
- * keystoneauth. */
+/* Adds "domain": {"id": s} or {"name": s}. An ID takes precedence over a name, even a default
+ * ID, as in keystoneauth. */
 static void
 add_domain(json_t *object, const MskKeystoneAuth *self, const char *id, const char *name)
 {
@@ -274,7 +275,7 @@ identity_of(const MskKeystoneAuth *self, Method method)
     }
 }
 
-/* Returns: (nullable) NULL for the scope that Keystone gives by itself. */
+/* Returns: (nullable) NULL to let Keystone choose the scope. */
 static json_t *
 scope_of(const MskKeystoneAuth *self, Method method)
 {
@@ -321,12 +322,12 @@ msk_keystone_auth_body(const MskKeystoneAuth *self)
     body = json_pack("{s:o}", "auth", auth);
     text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
     json_decref(body);
-    return text != NULL ? text : g_strdup("{}"); /* options that are no UTF-8 */
+    return text != NULL ? text : g_strdup("{}"); /* an option is not UTF-8 */
 }
 
 /* ---- versions ------------------------------------------------------------------------------- */
 
-/* Returns: (nullable) (owned by @version) where it is, if it is a version 3. */
+/* Returns: (nullable) (owned by @version) its URL, if it is version 3. */
 static const char *
 href_of_v3(const json_t *version)
 {

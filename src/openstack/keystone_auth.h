@@ -14,7 +14,7 @@
 
 #include <glib.h>
 
-/* What to say to Keystone; strings are borrowed and nullable. */
+/* Keystone credentials; strings are borrowed and nullable. */
 typedef struct {
     const char *section; /* for messages: "[keystone_authtoken]" */
     const char *auth_type;
@@ -63,12 +63,14 @@ typedef struct {
         {MSK_KEYSTONE_AUTH_ROW(g, "project_domain_id", "The id of the project's domain.")},        \
         {MSK_KEYSTONE_AUTH_ROW(g, "project_domain_name", "The name of the project's domain.")},    \
         {MSK_KEYSTONE_AUTH_ROW(g, "domain_id", "The id of the domain that the token is for.")},    \
-        {MSK_KEYSTONE_AUTH_ROW(g, "domain_name", "The name of the domain that it is for.")},       \
+        {MSK_KEYSTONE_AUTH_ROW(g, "domain_name",                                                   \
+                               "The name of the domain that the token is for.")},                  \
         {MSK_KEYSTONE_AUTH_ROW(g, "default_domain_id",                                             \
-                               "The id of the domain of user and project, where they have none "   \
-                               "of their own.")},                                                  \
-        {MSK_KEYSTONE_AUTH_ROW(g, "default_domain_name", "The same, by its name.")},               \
-        {MSK_KEYSTONE_AUTH_ROW(g, "system_scope", "'all' for a token of the whole system.")},      \
+                               "The ID of the domain for a user or project that has none set.")},  \
+        {MSK_KEYSTONE_AUTH_ROW(                                                                    \
+            g, "default_domain_name",                                                              \
+            "The name of the domain for a user or project that has none set.")},                   \
+        {MSK_KEYSTONE_AUTH_ROW(g, "system_scope", "Set to 'all' for a system-scoped token.")},     \
     {                                                                                              \
         MSK_KEYSTONE_AUTH_ROW(g, "trust_id", "The id of the trust that the token is for.")         \
     }
@@ -77,9 +79,11 @@ typedef struct {
     {MSK_KEYSTONE_AUTH_ROW(g, "application_credential_id",                                         \
                            "The id of the application credential, for auth_type = "                \
                            "v3applicationcredential.")},                                           \
-        {MSK_KEYSTONE_AUTH_ROW(g, "application_credential_name",                                   \
-                               "Its name, in place of its id; the user is needed then.")},         \
-        {MSK_KEYSTONE_AUTH_ROW(g, "application_credential_secret", "Its secret."),                 \
+        {MSK_KEYSTONE_AUTH_ROW(                                                                    \
+            g, "application_credential_name",                                                      \
+            "The name of the application credential, in place of its ID. Needs the user too.")},   \
+        {MSK_KEYSTONE_AUTH_ROW(g, "application_credential_secret",                                 \
+                               "The application credential's secret."),                            \
          .secret = true},                                                                          \
     {                                                                                              \
         MSK_KEYSTONE_AUTH_ROW(g, "token", "The token, for auth_type = v3token."), .secret = true   \
@@ -93,8 +97,8 @@ typedef struct {
 void msk_keystone_auth_read(const MskConfig *config, const char *group, MskKeystoneAuth *ret);
 
 /**
- * msk_keystone_auth_check: whether a token can be asked for.
- * @error: %MSK_ERROR_INVALID with the option that is missing or of no use.
+ * msk_keystone_auth_check: validates the options.
+ * @error: %MSK_ERROR_INVALID with the option that is missing or invalid.
  */
 bool msk_keystone_auth_check(const MskKeystoneAuth *self, GError **error);
 

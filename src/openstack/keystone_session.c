@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define RENEW_BEFORE_US (INT64_C(30) * G_USEC_PER_SEC) /* as keystoneauth does */
-#define RETRY_AFTER_US  (INT64_C(5) * G_USEC_PER_SEC)  /* a failed renewal, while the old is good */
+#define RETRY_AFTER_US  (INT64_C(5) * G_USEC_PER_SEC)  /* after a failed renewal, if still valid */
 #define SHOWN_BYTES     300
 #define TOKENS          "/auth/tokens" /* behind Keystone's URL */
 
@@ -17,14 +17,14 @@ struct MskKeystoneSession {
     char *auth_url;
     char *token_request; /* JSON with the secrets */
     MskHttpClient *http;
-    GMutex mutex; /* guards what follows */
+    GMutex mutex; /* guards the following fields */
     GCond changed;
     char *v3_url; /* (nullable) until discovered */
     MskKeystoneToken *token;
-    int64_t end_mono_us;      /* of @token's life */
-    int64_t renew_at_mono_us; /* no renewal before, while @token is good */
+    int64_t end_mono_us;      /* when @token expires */
+    int64_t renew_at_mono_us; /* the earliest renewal while @token is valid */
     bool is_renewing;
-    unsigned n_renewals; /* that have ended, well or not */
+    unsigned n_renewals; /* completed attempts, including failures */
     GError *failure;     /* (nullable) of the last one */
 };
 
@@ -69,7 +69,7 @@ msk_keystone_session_free(MskKeystoneSession *self)
 
 /* ---- where Keystone's v3 API is ------------------------------------------------------------- */
 
-/* Without a document of versions the form of the URL itself decides. */
+/* If Keystone returns no version document, the v3 URL is derived from auth_url. */
 static char *
 discover_v3(MskKeystoneSession *self, int64_t deadline_mono_us, GError **error)
 {
@@ -88,9 +88,10 @@ discover_v3(MskKeystoneSession *self, int64_t deadline_mono_us, GError **error)
         return NULL;
     }
     if (answer.status >= 500) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "Keystone at %s answers with %u instead of its versions", self->auth_url,
-                    answer.status);
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+            "Keystone at %s answers version discovery with status %u; check Keystone and auth_url",
+            self->auth_url, answer.status);
         return NULL;
     }
     return msk_keystone_v3_url(self->auth_url, answer.body, answer.body_length);
@@ -133,9 +134,8 @@ message_of(const MskHttpAnswer *answer)
     return message;
 }
 
-/* Passwords and tokens follow no redirect, but to https of the same host, so the user has to
- * correct auth_url. @url: where the token was asked for. Returns: (transfer full) (nullable) how.
- */
+/* Credentials follow a redirect only to HTTPS on the same host, so the operator must correct
+ * auth_url. @url: the token request's URL. Returns: (transfer full) (nullable) the advice. */
 static char *
 advice_for_redirect(const char *url, const MskHttpAnswer *answer)
 {
@@ -156,14 +156,13 @@ advice_for_redirect(const char *url, const MskHttpAnswer *answer)
         return NULL;
     }
     if (!g_str_has_suffix(shown, TOKENS)) {
-        return g_strdup_printf("; it sends us to %s: check auth_url there", shown);
+        return g_strdup_printf("; it redirects to %s: check auth_url in that section", shown);
     }
-    return g_strdup_printf("; it has moved to %.*s: write that into auth_url there",
+    return g_strdup_printf("; it has moved to %.*s: set auth_url in that section to this URL",
                            (int) (strlen(shown) - strlen(TOKENS)), shown);
 }
 
-/* Whether what somebody wanted exists is not known without a token, so nothing here is NOT_FOUND.
- */
+/* Never sets NOT_FOUND, which callers would take to mean that their own object does not exist. */
 static void
 set_refusal(MskKeystoneSession *self, const char *v3_url, const char *url,
             const MskHttpAnswer *answer, GError **error)
@@ -177,15 +176,16 @@ set_refusal(MskKeystoneSession *self, const char *v3_url, const char *url,
         advice = redirect;
     } else if (answer->status == 401 || answer->status == 403) {
         code = MSK_ERROR_DENIED;
-        advice = "; check name, password, domains and project there";
+        advice = "; check the user name, password, domains and project in that section";
     } else if (answer->status == 400) {
         code = MSK_ERROR_INVALID;
-        advice = "; check the options there";
+        advice = "; check the options in that section";
     } else if (answer->status == 404) {
-        advice = "; check auth_url there";
+        advice = "; check auth_url in that section";
     }
-    g_set_error(error, MSK_ERROR, (int) code, "Keystone at %s gives %s of [%s] no token (%u): %s%s",
-                v3_url, self->user, self->section, answer->status, reason, advice);
+    g_set_error(error, MSK_ERROR, (int) code,
+                "Keystone at %s refused a token for %s of [%s] (%u): %s%s", v3_url, self->user,
+                self->section, answer->status, reason, advice);
 }
 
 static MskKeystoneToken *
@@ -225,7 +225,7 @@ request_token(MskKeystoneSession *self, int64_t deadline_mono_us, GError **error
 
 /* ---- one token for all ---------------------------------------------------------------------- */
 
-/* By Keystone's clock alone, whatever ours says. */
+/* The token's lifetime by Keystone's clock, so that clock skew does not matter. */
 static int64_t
 life_of(const MskKeystoneToken *token)
 {
@@ -234,7 +234,7 @@ life_of(const MskKeystoneToken *token)
     return MAX(token->expires_us - begin_us, 0);
 }
 
-/* The mutex is held, but not while Keystone is asked. */
+/* Called with the mutex held; releases it during the request. */
 static void
 renew_token(MskKeystoneSession *self, int64_t deadline_mono_us)
 {
@@ -303,7 +303,7 @@ ensure_token(MskKeystoneSession *self, int64_t deadline_mono_us, GError **error)
         renew_token(self, deadline_mono_us);
     } else if (!has_good_token(self, now) && !wait_for_renewal(self, deadline_mono_us)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "Keystone at %s has not given a token in time", self->auth_url);
+                    "timed out waiting for a token from Keystone at %s", self->auth_url);
         return false;
     }
     if (has_good_token(self, g_get_monotonic_time())) {
@@ -313,7 +313,9 @@ ensure_token(MskKeystoneSession *self, int64_t deadline_mono_us, GError **error)
         g_propagate_error(error, g_error_copy(self->failure));
     } else {
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "Keystone at %s gives tokens that have ended already", self->auth_url);
+                    "Keystone at %s issues tokens that have already expired; check its clock and "
+                    "[token] expiration",
+                    self->auth_url);
     }
     return false;
 }
@@ -408,7 +410,7 @@ msk_keystone_session_call(MskKeystoneSession *self, const MskKeystoneCall *call,
         g_autoptr(MskKeystoneToken) token = NULL;
 
         if (call->ret_sent != NULL) {
-            *call->ret_sent = false; /* what a service answers with 401 it has not carried out */
+            *call->ret_sent = false; /* a request answered with 401 had no effect */
         }
         token = msk_keystone_session_token(self, call->deadline_mono_us, error);
         if (token == NULL || !call_with_token(self, call, token, ret, error)) {
@@ -429,7 +431,7 @@ msk_keystone_parse_catalog_info(const char *text, GError **error)
 
     if (g_strv_length(parts) != 3 || *parts[0] == '\0' || *parts[2] == '\0') {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "'%s' is not service type, name and interface, such as compute:nova:publicURL",
+                    "'%s' is not of the form type:name:interface, such as compute:nova:publicURL",
                     text);
         return NULL;
     }

@@ -2,15 +2,16 @@
 #pragma once
 
 /*
- * keystone_session: calls to the services of a cloud with one token for all of them. The token is
- * got when it is first needed and renewed when it nears its end: by one caller, while the others
- * use the old one as long as it is good, and wait for the new one after that. A service that
- * refuses the token (401) makes it renewed once.
+ * keystone_session: calls OpenStack services with one shared token. The token is fetched on
+ * first use and renewed shortly before it expires. One caller renews it; the others keep using
+ * the old token while it is valid, and wait after that. A 401 from a service causes one renewal
+ * and one retry.
  *
  * Threads: any number at once. Every call blocks, no longer than its deadline.
- * Errors: those of http_client.h; %MSK_ERROR_DENIED when Keystone refuses who we are,
- * %MSK_ERROR_NOT_FOUND when there is no Keystone v3 there or the catalogue has no such endpoint.
- * Source: keystoneauth1 session.py, identity/base.py (a token is renewed 30 s before its end).
+ * Errors: those of http_client.h; %MSK_ERROR_DENIED when Keystone rejects the credentials;
+ * %MSK_ERROR_UNAVAILABLE when there is no Keystone v3 at auth_url or the catalog lacks the
+ * endpoint.
+ * Source: keystoneauth1 session.py, identity/base.py (renewal 30 s before expiry).
  */
 
 #include "openstack/keystone_auth.h"
@@ -25,7 +26,7 @@ typedef struct MskKeystoneSession MskKeystoneSession;
  * @http: copied; used for Keystone and for the services.
  * @error: see msk_keystone_auth_check().
  *
- * Asks nobody yet. Returns: (transfer full) the session, or NULL.
+ * Makes no request. Returns: (transfer full) the session, or NULL.
  */
 MskKeystoneSession *msk_keystone_session_new(const MskKeystoneAuth *auth,
                                              const MskHttpClientOptions *http, GError **error);
@@ -34,9 +35,9 @@ void msk_keystone_session_free(MskKeystoneSession *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskKeystoneSession, msk_keystone_session_free)
 
 /**
- * msk_keystone_session_token: Blocks when a token has to be got.
+ * msk_keystone_session_token: Blocks if a token must be fetched.
  *
- * Returns: (transfer full) a token that is good for a while, with its catalogue.
+ * Returns: (transfer full) a valid token with its catalog.
  */
 MskKeystoneToken *msk_keystone_session_token(MskKeystoneSession *self, int64_t deadline_mono_us,
                                              GError **error);
@@ -45,7 +46,7 @@ MskKeystoneToken *msk_keystone_session_token(MskKeystoneSession *self, int64_t d
  * msk_keystone_session_peek: never blocks on Keystone.
  * @ret_is_due: (out) (nullable) whether msk_keystone_session_token() would get another one.
  *
- * Returns: (transfer full) (nullable) the token that is there, if it is good.
+ * Returns: (transfer full) (nullable) the current token, if it is valid.
  */
 MskKeystoneToken *msk_keystone_session_peek(MskKeystoneSession *self, bool *ret_is_due);
 
@@ -65,12 +66,12 @@ typedef struct {
     const char *method;
     const MskKeystoneFilter *service; /* where it goes: an endpoint of the catalogue, */
     const char *endpoint;             /* (nullable) or this one in its place */
-    const char *path; /* put behind the endpoint without its last slashes: "/servers/detail?x=y" */
-    const char *const *headers; /* (nullable) further ones, NULL-terminated "Name: value" */
-    const char *body;           /* (nullable) */
-    int64_t deadline_mono_us;   /* of g_get_monotonic_time() */
-    bool fresh_connection;      /* see MskHttpClientRequest */
-    bool *ret_sent;             /* (out) (nullable) whether the service may have read the call */
+    const char *path;                 /* appended to the endpoint: "/servers/detail?x=y" */
+    const char *const *headers;       /* (nullable) further ones, NULL-terminated "Name: value" */
+    const char *body;                 /* (nullable) */
+    int64_t deadline_mono_us;         /* of g_get_monotonic_time() */
+    bool fresh_connection;            /* see MskHttpClientRequest */
+    bool *ret_sent; /* (out) (nullable) whether the service may have read the call */
 } MskKeystoneCall;
 
 /**

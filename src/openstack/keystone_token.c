@@ -91,7 +91,7 @@ read_party(const json_t *object, MskKeystoneParty *ret)
     ret->domain_name = copy_string(domain, "name");
 }
 
-/* Zero, when it is not there or no time. */
+/* Returns: 0 if the field is missing or invalid. */
 static int64_t
 read_time(const json_t *token, const char *key)
 {
@@ -216,7 +216,7 @@ read_token(const json_t *token, MskKeystoneToken *self)
     self->domain_name = copy_string(domain, "name");
     self->system_scope = json_is_true(json_object_get(system, "all")) ? g_strdup("all") : NULL;
     self->roles = read_roles(json_object_get(token, "roles"));
-    self->is_admin_project = !json_is_false(admin_project); /* said only of other projects */
+    self->is_admin_project = !json_is_false(admin_project); /* missing means true */
     self->issued_us = read_time(token, "issued_at");
     self->expires_us = read_time(token, "expires_at");
     read_services(catalog, self->services);
@@ -237,8 +237,9 @@ msk_keystone_token_parse(const char *id, const char *body, size_t length, GError
     read_token(token, self);
     json_decref(json);
     if (self->user.id == NULL || self->expires_us == 0) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "Keystone's answer is no token: it has no user or no end of its life");
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+            "Keystone's response is not a valid token: it lacks the user or the expiry time");
         return NULL;
     }
     return g_steal_pointer(&self);
@@ -354,8 +355,7 @@ msk_keystone_token_endpoint(const MskKeystoneToken *self, const MskKeystoneFilte
     g_autofree char *there = describe_service(self, filter);
 
     g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                "Keystone's catalogue has no %s endpoint of service type %s in region %s; it has: "
-                "%s",
+                "Keystone's catalog has no %s endpoint of service type %s in region %s; it has: %s",
                 wanted->str, filter->type, filter->region != NULL ? filter->region : "(any)",
                 there);
     return NULL;

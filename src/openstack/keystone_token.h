@@ -52,8 +52,8 @@ typedef struct {
     char *system_scope; /* (nullable) "all" */
     char **roles;       /* names, NULL-terminated */
     bool is_admin_project;
-    int64_t issued_us;   /* since the epoch, by Keystone's clock; 0 when not said */
-    int64_t expires_us;  /* the same, always said */
+    int64_t issued_us;   /* by Keystone's clock; 0 if missing */
+    int64_t expires_us;  /* by Keystone's clock; always set */
     GPtrArray *services; /* of MskKeystoneService */
     /* (nullable) of MskAccessRule: all that the application credential may be used for */
     GPtrArray *access_rules;
@@ -99,8 +99,8 @@ bool msk_keystone_token_has_service(const MskKeystoneToken *self, const char *ty
 
 /**
  * msk_keystone_token_endpoint:
- * @error: %MSK_ERROR_UNAVAILABLE with what is wanted and what there is: the service cannot be
- * asked, which says nothing of what it would be asked for.
+ * @error: %MSK_ERROR_UNAVAILABLE naming the wanted and the available endpoints; not NOT_FOUND,
+ * which would be taken to refer to the caller's object.
  *
  * Returns: (owned by @self) the URL as the catalogue has it, or NULL.
  */

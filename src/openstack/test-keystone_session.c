@@ -215,7 +215,8 @@ test_where_keystone_has_moved(Fixture *self, const void *unused)
          "moved to https://new:5000/identity/v3: write"},
         {"https://new/v3/auth/tokens/?a=/auth/tokens#b", "moved to https://new/v3: write"},
         {"/identity/v3/auth/tokens", "moved to %s/identity/v3: write"},
-        {"https://sso/login?next=/v3/auth/tokens", "sends us to https://sso/login: check auth_url"},
+        {"https://sso/login?next=/v3/auth/tokens",
+         "redirects to https://sso/login: check auth_url"},
         {"https://[broken/v3/auth/tokens", "not you"},
     };
     g_autofree char *base = test_server_url(self->server, "");

@@ -6,8 +6,8 @@
 #include "base/log.h"
 #include "store/store_private.h"
 
-/* A caller waits for a connection for at most so many busy timeouts, as each of those before it may
- * wait for one; and after so long, one beyond the pool is opened. */
+/* A caller waits for a connection for up to WAIT_FACTOR busy timeouts, because the callers ahead
+ * of it may each wait for one. After OVERFLOW_WAIT_US it opens an overflow connection. */
 #define WAIT_FACTOR      2
 #define OVERFLOW_WAIT_US (100 * G_TIME_SPAN_MILLISECOND)
 
@@ -16,16 +16,16 @@ struct MskConnectionPool {
     char *location;           /* as the driver takes it: it may hold a password */
     char *name;               /* the same for messages */
     char *identity;           /* (nullable) of the database as it was opened first */
-    unsigned max_connections; /* that may rest */
-    unsigned most_open;       /* while callers wait */
+    unsigned max_connections; /* the most that stay open while idle */
+    unsigned most_open;       /* including overflow connections */
     unsigned busy_timeout_ms;
     int64_t timeout_us;
     int64_t recycle_us; /* close connections that are older; 0 or less: never */
     bool of_python;     /* see MskStoreOptions */
     GMutex mutex;
     GCond changed;      /* a connection came back, or one less is open */
-    GPtrArray *resting; /* MskDb; the last used is taken first: its cache is warm */
-    unsigned n_open;    /* resting and lent */
+    GPtrArray *resting; /* idle MskDb; taken last in, first out, for a warm cache */
+    unsigned n_open;    /* idle and in use */
     unsigned n_waiting; /* callers */
 };
 
@@ -44,11 +44,11 @@ open_checked(const MskConnectionPool *self, GError **error)
     if (db == NULL) {
         return NULL;
     }
-    /* Before anything is read: what lies beside another file may not be its own. */
+    /* Checked before any read: the WAL beside a replaced file may belong to the old one. */
     if (self->identity != NULL && g_strcmp0(db->identity, self->identity) != 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "database %s was replaced while it was in use; put it back, or stop all "
-                    "programs that use it before they are started with the other one",
+                    "database %s was replaced while it was in use; restore the original file, or "
+                    "stop all programs that use it and start them again",
                     self->name);
         return NULL;
     }
@@ -69,7 +69,7 @@ open_first(MskConnectionPool *self, GError **error)
 
     if (db == NULL && self->driver->is_server &&
         g_error_matches(failure, MSK_ERROR, MSK_ERROR_UNAVAILABLE)) {
-        log_warning("%s; going on without it until it answers", failure->message);
+        log_warning("%s; starting without the database and retrying", failure->message);
         g_error_free(failure);
         return true;
     }
@@ -155,7 +155,7 @@ retire(MskConnectionPool *self, unsigned index, GPtrArray *stale)
     self->n_open--;
 }
 
-/* A server, or what is between, may have forgotten them. */
+/* The server or a proxy may have dropped old connections. */
 static void
 retire_old(MskConnectionPool *self, GPtrArray *stale)
 {
@@ -166,7 +166,7 @@ retire_old(MskConnectionPool *self, GPtrArray *stale)
     }
 }
 
-/* Waits until a connection rests, or fewer than @most are open. Returns: whether that came true. */
+/* Waits until a connection is idle or fewer than @most are open. Returns: false on a timeout. */
 static bool
 wait_for_one(MskConnectionPool *self, unsigned most, int64_t until_us, GPtrArray *stale)
 {
@@ -182,7 +182,7 @@ wait_for_one(MskConnectionPool *self, unsigned most, int64_t until_us, GPtrArray
     return self->resting->len > 0 || self->n_open < most;
 }
 
-/* Returns: (nullable) a connection that rested. @ret_open: whether the caller is to open one. */
+/* Returns: (nullable) an idle connection. @ret_open: whether the caller may open a new one. */
 static MskDb *
 take_resting(MskConnectionPool *self, bool *ret_open)
 {
@@ -251,7 +251,7 @@ msk_connection_pool_give_back(MskConnectionPool *self, MskDb *db)
     if (is_spent || is_surplus) {
         retire(self, self->resting->len - 1, stale);
     }
-    /* Those that rest were to the same server, and are lost as well as a rule. */
+    /* The idle connections go to the same server, so they are probably lost too. */
     while (db->broken && self->driver->is_server && self->resting->len > 0) {
         retire(self, self->resting->len - 1, stale);
     }

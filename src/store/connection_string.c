@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The connection string of [database]: which driver it is for, and what place that opens. */
+/* Parses [database] connection into a driver and the location that the driver opens. */
 #include "store/store_private.h"
 
 #include "base/error.h"
@@ -51,10 +51,10 @@ msk_store_locate(const MskStoreOptions *options, char **ret_location, GError **e
     }
     /* The string may hold a password, so no message repeats it. */
     if (!g_str_has_prefix(connection, prefix) || connection[strlen(prefix)] == '\0') {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "[database] connection names a database that this release does not know; use "
-                    "sqlite:////<absolute path> or "
-                    "mysql+pymysql://<user>:<password>@<host>/<database>");
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_INVALID,
+            "[database] connection names an unsupported kind of database; use sqlite:////<absolute "
+            "path> or mysql+pymysql://<user>:<password>@<host>/<database>");
         return NULL;
     }
     const char *path = connection + strlen(prefix);

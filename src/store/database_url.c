@@ -65,7 +65,8 @@ decode(const char *text, size_t length, const char *part, char **ret, GError **e
 
     if (decoded == NULL) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    WHERE "the %s is no text once it is decoded; write '%%' as %%25", part);
+                    WHERE "the %s is not valid UTF-8 after percent-decoding; write '%%' as %%25",
+                    part);
         return false;
     }
     g_free(*ret);
@@ -122,7 +123,7 @@ read_host(MskDatabaseUrl *self, const char *text, GError **error)
         start = text + 1;
         end = strchr(text, ']');
         if (end == NULL || (end[1] != '\0' && end[1] != ':')) {
-            return refuse(error, "an IPv6 address has to stand in [ and ]");
+            return refuse(error, "an IPv6 address must be enclosed in [ and ]");
         }
     }
     if (end > start) {
@@ -196,7 +197,7 @@ read_parameter(Query *query, const char *name, char **value, GError **error)
 {
     MskDatabaseUrl *url = query->url;
     static const char *const charsets[] = {"utf8", "utf8mb3", "utf8mb4", NULL};
-    /* They change nothing that a program here could see. */
+    /* PyMySQL parameters that have no effect here. */
     static const char *const ignored[] = {
         "use_unicode",  "local_infile", "binary_prefix", "max_allowed_packet",
         "program_name", "client_flag",  "autocommit",    NULL};
@@ -281,16 +282,17 @@ settle_tls(MskDatabaseUrl *self, const Query *query, GError **error)
 
     self->tls = self->tls && !query->disabled;
     self->verify_cert = self->tls && (query->verify_given ? query->verify : has_authority);
-    /* As in PyMySQL: with ssl_verify_cert, the name is a matter of ssl_verify_identity. Without an
-     * authority of one's own, whoever has any certificate at all would do then. */
+    /* As in PyMySQL, with ssl_verify_cert the host name is checked only if ssl_verify_identity
+     * is set. Without a CA of our own it is always checked, or any public certificate would
+     * pass. */
     self->verify_name = self->verify_cert && !query->no_name_check &&
                         (!query->verify_given || query->name_check || !has_authority);
     if (self->verify_cert && !self->verify_name && !has_authority) {
-        return refuse(error, "ssl_check_hostname=false needs ssl_ca or ssl_capath, as it is the "
-                             "authority alone that is checked then");
+        return refuse(error, "ssl_check_hostname=false needs ssl_ca or ssl_capath; otherwise any "
+                             "publicly signed certificate would be accepted");
     }
     if (self->ssl_cert != NULL && self->ssl_key == NULL) {
-        self->ssl_key = g_strdup(self->ssl_cert); /* as OpenSSL has it: one file for both */
+        self->ssl_key = g_strdup(self->ssl_cert); /* as in OpenSSL: one file holds both */
     }
     return true;
 }
@@ -366,7 +368,7 @@ msk_database_url_extend(const char *text, const char *parameters)
     const char *scheme = strstr(text, "://");
     const char *place = scheme != NULL ? scheme + strlen("://") : text;
 
-    /* A password may hold a question mark. What cannot be read is refused by whoever parses it. */
+    /* A password may hold a question mark. Syntax errors are reported later, by the parser. */
     (void) read_user(scratch, place, &place, NULL);
     return g_strconcat(text, strchr(place, '?') != NULL ? "&" : "?", parameters, NULL);
 }

@@ -26,15 +26,15 @@ typedef struct {
     unsigned connect_timeout_s;
     unsigned read_timeout_s;
     unsigned write_timeout_s;
-    bool tls;         /* only an encrypted connection will do */
-    bool verify_cert; /* by an authority of ssl_ca (or the system's) */
+    bool tls;         /* TLS is required */
+    bool verify_cert; /* against ssl_ca, or the system's CAs */
     bool verify_name; /* and for this host's name */
     char *ssl_ca;     /* (nullable) each: paths */
     char *ssl_capath;
     char *ssl_cert;
     char *ssl_key;
     char *ssl_cipher;         /* (nullable) as OpenSSL writes it */
-    char *bind_address;       /* (nullable) what to connect from */
+    char *bind_address;       /* (nullable) the source address */
     GPtrArray *init_commands; /* char *: SQL to begin a connection with */
 } MskDatabaseUrl;
 
@@ -55,7 +55,9 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskDatabaseUrl, msk_database_url_free)
 /** msk_database_url_name: Returns: (transfer full) "user@host:port/database", for messages. */
 char *msk_database_url_name(const MskDatabaseUrl *self);
 
-/** msk_database_url_extend: Returns: (transfer full) @text, a URL, with more parameters, "a=b&c=d";
- *  of one that is there already, the last counts. But each init_command is run, and of ssl,
- *  ssl_verify_cert and ssl_verify_identity a true one counts wherever it stands. */
+/**
+ * msk_database_url_extend: Returns: (transfer full) the URL @text with @parameters ("a=b&c=d")
+ * appended. The last of a repeated parameter wins, except that every init_command is run, and
+ * that ssl, ssl_verify_cert and ssl_verify_identity are true if any occurrence is.
+ */
 char *msk_database_url_extend(const char *text, const char *parameters);

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-/* Lists come in a few shapes, so this holds all the SQL of a busy server; odd sort orders of
- * clients push out only what is used least. */
+/* Enough for all the statements of a busy server; unusual sort orders evict only the least
+ * recently used. */
 #define MAX_STATEMENTS 96
 
 /* The first and last second that a datetime column can keep: years 1 to 9999. */
@@ -135,7 +135,7 @@ msk_db_done(MskDbStatement *statement)
     if (g_hash_table_size(db->statements) >= MAX_STATEMENTS) {
         forget_least_used(db);
     }
-    /* Another one of the same SQL, which was used meanwhile, makes room for it. */
+    /* Replaces a statement with the same SQL that was cached meanwhile. */
     g_hash_table_replace(db->statements, statement->sql, statement);
 }
 

@@ -60,12 +60,11 @@ typedef enum {
 /* What a kind of database has to offer. Functions take the connection that open() made. */
 typedef struct {
     const char *name;
-    bool is_server;         /* it may be away for a while, and come back */
+    bool is_server;         /* it may be unreachable for a while */
     const char *collate;    /* follows a text column or value where text is compared */
     const char *for_update; /* ends a SELECT whose rows the transaction is going to change */
-    const char *by_index;   /* (nullable) behind a table and before "(<index>)": the index that has
-                               the order, which the database would not always take by itself */
-    const char *now; /* in a SELECT, what now_us() asks for; NULL where that costs no question */
+    const char *by_index;   /* (nullable) the index hint keyword, between a table and "(<index>)" */
+    const char *now;        /* SQL for the current time; NULL if now_us() needs no round trip */
 
     const MskMigration *migrations;
 
@@ -74,26 +73,26 @@ typedef struct {
     MskDb *(*open)(const char *location, MskDbMode mode, unsigned busy_timeout_ms, GError **error);
     void (*close)(MskDb *db);
     bool (*script)(MskDb *db, const char *sql, GError **error); /* several statements */
-    /* write: the transaction may write; nobody else does meanwhile, unless there is begin_turn. */
+    /* write: the transaction may write. It is the only writer, unless the driver has begin_turn. */
     bool (*begin)(MskDb *db, bool write, GError **error);
     /* (nullable, both) For a server whose answer to a COMMIT may be lost.
-     * begin_turn: begins a transaction while nobody else writes. @writer: > 1. @ret_kept:
-     * (nullable) asks for the last token of @writer that was committed; 0: none. What @writer has
-     * sent before is over then.
-     * keep_token: keeps @token with what the transaction writes; > 0, greater each time. */
+     * begin_turn: begins a transaction and takes the write lock, after which no earlier
+     * transaction of @writer (> 1) is in flight. @ret_kept: (nullable) gets the last token that
+     * @writer committed, or 0.
+     * keep_token: stores @token (> 0, increasing) as part of the transaction. */
     bool (*begin_turn)(MskDb *db, int64_t writer, int64_t *ret_kept, GError **error);
     bool (*keep_token)(MskDb *db, int64_t writer, int64_t token, GError **error);
     bool (*commit)(MskDb *db, GError **error);
     void (*rollback)(MskDb *db);
     bool (*lock_schema)(MskDb *db, GError **error); /* (nullable) until the connection is closed */
-    /* (nullable) lets the keys of tables that we have added be compared with those of others */
+    /* (nullable) gives the keys of our tables the collation of upstream's tables */
     bool (*align_collations)(MskDb *db, GError **error);
     bool (*has_table)(MskDb *db, const char *table, bool *ret, GError **error);
     bool (*has_index)(MskDb *db, const char *index, bool *ret, GError **error);
     bool (*now_us)(MskDb *db, int64_t *ret, GError **error); /* the database's clock, UTC */
-    bool (*check)(MskDb *db, GError **error); /* looks for damage, where that is quick */
-    int64_t (*changes)(MskDb *db);            /* rows of the last UPDATE, INSERT or DELETE */
-    int64_t (*last_id)(MskDb *db);            /* of the row that the last INSERT made */
+    bool (*check)(MskDb *db, GError **error);                /* a quick integrity check */
+    int64_t (*changes)(MskDb *db); /* rows of the last UPDATE, INSERT or DELETE */
+    int64_t (*last_id)(MskDb *db); /* of the row that the last INSERT made */
 
     void *(*prepare)(MskDb *db, const char *sql, GError **error);
     void (*finalize)(void *native);
@@ -109,14 +108,14 @@ typedef struct {
 /* The part of a connection that is the same for all; a driver's own struct begins with it. */
 struct MskDb {
     const MskDbDriver *driver;
-    GHashTable *statements; /* SQL to MskDbStatement: the ones that rest */
-    uint64_t uses;          /* counts, to tell the least recently used */
+    GHashTable *statements; /* the cache: SQL to idle MskDbStatement */
+    uint64_t uses;          /* a counter for least-recently-used eviction */
     uint64_t n_writes;      /* counts calls of msk_db_run */
     int64_t now_us;         /* of this transaction, once it was asked for; else 0 */
     bool broken;            /* set by the driver: close it rather than use it again */
-    bool again;       /* set by the driver: what failed last may succeed if all is run again */
-    bool commit_lost; /* a COMMIT of this work was sent, now or before, and got no answer */
-    /* Set by the driver: it was told of an index that is not there. What names one does without. */
+    bool again;             /* set by the driver: retrying the transaction may succeed */
+    bool commit_lost;       /* a COMMIT of this work was sent, now or before, and got no answer */
+    /* Set by the driver when an index is missing; queries then omit their index hints. */
     bool lacks_index;
     int64_t opened_mono_us;
     char *identity; /* (nullable) differs when another database is at the same place */
@@ -156,11 +155,13 @@ int64_t msk_db_int(MskDbStatement *statement, int column);
 /** msk_db_text: Returns: (nullable) valid until the next step */
 const char *msk_db_text(MskDbStatement *statement, int column);
 char *msk_db_dup(MskDbStatement *statement, int column);
-/** msk_db_time: Returns: microseconds, 0 for NULL or a text that is no time. */
+/** msk_db_time: Returns: microseconds; 0 for NULL or an invalid time. */
 int64_t msk_db_time(MskDbStatement *statement, int column);
 
-/** msk_db_parse_time: @text: (nullable) "2026-01-02 03:04:05" with or without ".000006". Returns:
- *  microseconds, 0 for a text that is no time. */
+/**
+ * msk_db_parse_time: @text: (nullable) "2026-01-02 03:04:05" with or without ".000006". Returns:
+ * microseconds, 0 for an invalid time.
+ */
 int64_t msk_db_parse_time(const char *text);
 /** msk_db_time_of: Returns: microseconds, 0 where month or day are 0. */
 int64_t msk_db_time_of(const MskDatetimeParts *parts);

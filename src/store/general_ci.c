@@ -4,8 +4,8 @@
 #include <glib.h>
 #include <stdint.h>
 
-/* Characters that do not weigh what they are: count of them from first on, step apart; the first
- * weighs weight, each next one weight_step more. */
+/* A run of characters whose weight differs from their code point: @count characters from @first,
+ * @step apart. The first has @weight, and each further one @weight_step more. */
 typedef struct {
     uint16_t first;
     uint16_t count;
@@ -125,8 +125,8 @@ weigh(gunichar c)
     return c;
 }
 
-/* The weight at *@at, which moves on; a blank once the text has ended. A byte that starts no
- * character weighs more than any character, as itself. */
+/* Returns the weight at *@at and advances it; past the end, that of a space. An invalid byte
+ * sorts after every character. */
 static unsigned
 next_weight(const char **at, const char *end)
 {

@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 
-/* Bounds how long those wait that come while a group is at work. */
+/* Bounds the wait of writers that arrive while a group is being committed. */
 #define MAX_GROUP 64
 
 typedef struct {
@@ -12,7 +12,7 @@ typedef struct {
     MskStoreResult result;
     GError *error; /* (nullable) of a result that is FAILED */
     bool done;
-    GCond turn; /* it is done, or the first in the queue while nobody leads */
+    GCond turn; /* signalled when it is done or should become the leader */
 } Writer;
 
 struct MskGroupCommit {
@@ -20,13 +20,13 @@ struct MskGroupCommit {
     void *store;
     GMutex mutex;
     GQueue waiting; /* of Writer, on the stacks of their threads */
-    bool led;       /* a group is at work */
+    bool led;       /* a leader is committing a group */
 };
 
 typedef struct {
     Writer *writers[MAX_GROUP];
     unsigned n_writers;
-    Writer *culprit;  /* (nullable) the one that failed by itself in the last attempt */
+    Writer *culprit;  /* (nullable) the writer that caused the last attempt to fail */
     bool commit_lost; /* an attempt before that one may have been committed */
 } Group;
 
@@ -53,8 +53,8 @@ msk_group_commit_free(MskGroupCommit *self)
     g_free(self);
 }
 
-/* A refusal without a change needs nothing undone; one after a change spoils the transaction, and
- * so does a failure. */
+/* A writer that is refused before it changes anything needs no rollback. A refusal after a
+ * change, or a failure, aborts the whole transaction. */
 static MskStoreResult
 run_one(MskDb *db, Group *group, unsigned i, GError **error)
 {
@@ -74,7 +74,7 @@ run_one(MskDb *db, Group *group, unsigned i, GError **error)
     if (writer->result != MSK_STORE_DONE && db->n_writes != n_before) {
         group->culprit = writer;
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "what another request had begun has to be undone; try again");
+                    "the transaction was rolled back because of another request; try again");
         return MSK_STORE_FAILED;
     }
     return writer->result;
@@ -105,7 +105,7 @@ write_alone(MskGroupCommit *self, Writer *writer)
     writer->result = self->write(self->store, writer->work, writer->data, &writer->error);
 }
 
-/* Nothing of it was committed as far as is known; everybody is told why. */
+/* Gives the error to every writer of the group. */
 static void
 fail_all(const Group *group, const GError *failure)
 {
@@ -115,7 +115,7 @@ fail_all(const Group *group, const GError *failure)
         writer->result = MSK_STORE_FAILED;
         writer->error = g_error_copy(failure);
         if (group->culprit != NULL && writer != group->culprit) {
-            writer->error->code = MSK_ERROR_UNAVAILABLE; /* it has done nothing wrong */
+            writer->error->code = MSK_ERROR_UNAVAILABLE; /* it may retry */
         }
     }
 }
@@ -141,7 +141,7 @@ write_group(MskGroupCommit *self, Group *group)
     }
 }
 
-/* The mutex is held, and is not while the group is at work. */
+/* Called with the mutex held; releases it while the group is committed. */
 static void
 lead(MskGroupCommit *self)
 {

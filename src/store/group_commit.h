@@ -2,16 +2,15 @@
 #pragma once
 
 /*
- * group_commit: pieces of work that write, and wait for their turn at the same time, share one
- * transaction, and with it one turn among the writers and one sync of the disk.
+ * group_commit: concurrent writes share one transaction, one write lock and one disk sync.
  *
  *   threads ──write──▶ queue ──▶ one of them leads: BEGIN, all work, COMMIT ──▶ each its result
  *
- * With a transaction for each, all of them together could write as often as the disk syncs, some
- * hundred times a second, and the reports of hundreds of VMs that die at once would wait for it.
+ * With one transaction each, writes would be limited to the disk's few hundred syncs a second,
+ * which delays the notifications when hundreds of instances fail at once.
  *
- * Nobody waits for company: whoever finds no leader leads at once, with all that has queued up
- * meanwhile. A call returns only after the commit that has its work.
+ * There is no batching delay: a writer that finds no leader commits the whole queue at once. A
+ * call returns only after its work is committed.
  *
  * Threads: any number of them.
  */
@@ -27,8 +26,10 @@ typedef MskStoreResult (*MskWriteFunc)(void *store, MskStoreWork work, void *dat
 MskGroupCommit *msk_group_commit_new(MskWriteFunc write, void *store);
 /** msk_group_commit_free: @self: (nullable); no call of it is under way. */
 void msk_group_commit_free(MskGroupCommit *self);
-/** msk_group_commit_write: runs @work in a transaction with that of others. One that fails by
- *  itself, or refuses, leaves the others as they are. */
+/**
+ * msk_group_commit_write: runs @work in a transaction shared with other writers. One writer's
+ * failure or refusal does not affect the others.
+ */
 MskStoreResult msk_group_commit_write(MskGroupCommit *self, MskStoreWork work, void *data,
                                       GError **error);
 /** msk_group_commit_waiting: how many wait for a leader; for tests. */

@@ -195,8 +195,8 @@ add_comparison(GString *sql, MskDb *db, const SortTerm *term, bool after)
     g_string_append_c(sql, ')');
 }
 
-/* Joins the marker's row as m, and adds: (a after) OR (a equal AND b after) OR … A statement of its
- * own for that row would be one more round trip to a server. */
+/* Joins the marker's row as m, and adds: (a after) OR (a equal AND b after) OR … Reading that
+ * row separately would cost another round trip. */
 static void
 add_marker(MskListQuery *self, MskDb *db, const GArray *terms)
 {

@@ -8,7 +8,7 @@
 #include <mysqld_error.h>
 #include <string.h>
 
-/* Ids of Galera's and MariaDB's refusals that are not in the client's headers. */
+/* Error numbers of Galera and MariaDB that the client's headers lack. */
 #define WSREP_NOT_READY     1047
 #define CONNECTION_KILLED   1927
 #define STATEMENT_TIMED_OUT 1969
@@ -20,7 +20,7 @@
 
 #define NOW "UTC_TIMESTAMP(6)"
 
-/* What went wrong, as the caller can act on it. */
+/* Maps error numbers to our error codes and to a remedy. */
 static const struct {
     unsigned number;
     MskErrorCode code;
@@ -28,27 +28,30 @@ static const struct {
     bool again;  /* nothing was changed: the transaction can be run once more */
     bool broken; /* the connection is of no more use */
 } results[] = {
-    {ER_DUP_ENTRY, MSK_ERROR_CONFLICT, "a row with this key is there already", false, false},
-    {ER_DUP_ENTRY_WITH_KEY_NAME, MSK_ERROR_CONFLICT, "a row with this key is there already", false,
+    {ER_DUP_ENTRY, MSK_ERROR_CONFLICT, "a row with this key already exists", false, false},
+    {ER_DUP_ENTRY_WITH_KEY_NAME, MSK_ERROR_CONFLICT, "a row with this key already exists", false,
      false},
-    {ER_LOCK_DEADLOCK, MSK_ERROR_UNAVAILABLE, "another writer was faster; try again", true, false},
-    {ER_LOCK_WAIT_TIMEOUT, MSK_ERROR_UNAVAILABLE, "another writer holds its lock; try again", true,
-     false},
-    {ER_CHECKREAD, MSK_ERROR_UNAVAILABLE, "another writer was faster; try again", true, false},
+    {ER_LOCK_DEADLOCK, MSK_ERROR_UNAVAILABLE,
+     "the transaction conflicted with another writer; try again", true, false},
+    {ER_LOCK_WAIT_TIMEOUT, MSK_ERROR_UNAVAILABLE,
+     "timed out waiting for another writer's lock; try again", true, false},
+    {ER_CHECKREAD, MSK_ERROR_UNAVAILABLE,
+     "the transaction conflicted with another writer; try again", true, false},
     {ER_NEED_REPREPARE, MSK_ERROR_UNAVAILABLE, "the tables were changed; try again", true, true},
     {ER_TABLE_DEF_CHANGED, MSK_ERROR_UNAVAILABLE, "the tables were changed; try again", true,
      false},
     {ER_KEY_DOES_NOT_EXISTS, MSK_ERROR_UNAVAILABLE,
-     "an index of masakari-c is missing; make it again as in the release's migrations", true,
+     "an index of masakari-c is missing; create it again as in src/store/migrations", true, false},
+    {STATEMENT_TIMED_OUT, MSK_ERROR_UNAVAILABLE, "the statement timed out; try again", false,
      false},
-    {STATEMENT_TIMED_OUT, MSK_ERROR_UNAVAILABLE, "it took too long; try again", false, false},
-    {WSREP_NOT_READY, MSK_ERROR_UNAVAILABLE, "the node is not part of its cluster now; try again",
-     true, true},
+    {WSREP_NOT_READY, MSK_ERROR_UNAVAILABLE,
+     "the Galera node is not synced with its cluster; try again", true, true},
     {ER_ERROR_DURING_COMMIT, MSK_ERROR_UNAVAILABLE, "the cluster refused the commit; try again",
      true, true},
     {ER_SERVER_SHUTDOWN, MSK_ERROR_UNAVAILABLE, "the server is being stopped", true, true},
-    {ER_QUERY_INTERRUPTED, MSK_ERROR_UNAVAILABLE, "somebody ended the query", true, true},
-    {CONNECTION_KILLED, MSK_ERROR_UNAVAILABLE, "somebody ended the connection", true, true},
+    {ER_QUERY_INTERRUPTED, MSK_ERROR_UNAVAILABLE, "the query was killed on the server", true, true},
+    {CONNECTION_KILLED, MSK_ERROR_UNAVAILABLE, "the connection was killed on the server", true,
+     true},
     {IDLE_TIMED_OUT, MSK_ERROR_UNAVAILABLE, "the connection was idle for too long", true, true},
     {CR_SERVER_GONE_ERROR, MSK_ERROR_UNAVAILABLE, "the connection was lost", true, true},
     {CR_SERVER_LOST, MSK_ERROR_UNAVAILABLE, "the connection was lost", true, true},
@@ -60,38 +63,41 @@ static const struct {
     {CR_UNKNOWN_HOST, MSK_ERROR_UNAVAILABLE,
      "the host's name cannot be resolved; check it in [database] connection", false, true},
     {CR_SSL_CONNECTION_ERROR, MSK_ERROR_UNAVAILABLE,
-     "no trusted encrypted connection; check ssl_ca and the other ssl_ parameters of [database] "
+     "the TLS connection failed; check ssl_ca and the other ssl_ parameters of [database] "
      "connection, and the server's certificate",
      true, true}, /* also when an encrypted connection was lost */
     {ER_CON_COUNT_ERROR, MSK_ERROR_UNAVAILABLE,
-     "the server has no connection left; raise its max_connections or lower [database] "
+     "the server has reached its connection limit; raise its max_connections or lower [database] "
      "max_pool_size",
      false, true},
     {ER_TOO_MANY_USER_CONNECTIONS, MSK_ERROR_UNAVAILABLE,
-     "the user has no connection left; raise its limit or lower [database] max_pool_size", false,
-     true},
+     "the user has reached its connection limit; raise that limit or lower [database] "
+     "max_pool_size",
+     false, true},
     {ER_OPTION_PREVENTS_STATEMENT, MSK_ERROR_UNAVAILABLE,
-     "the server only reads now; name the one that writes in [database] connection", false, true},
+     "the server is read-only; set [database] connection to the writable server", false, true},
     {ER_ACCESS_DENIED_ERROR, MSK_ERROR_INVALID,
      "user and password are refused; correct them in [database] connection", false, true},
     {ER_ACCESS_DENIED_NO_PASSWORD_ERROR, MSK_ERROR_INVALID,
      "the user is refused; correct it in [database] connection", false, true},
     {ER_DBACCESS_DENIED_ERROR, MSK_ERROR_INVALID,
-     "the user may not use the database; create it and GRANT ALL on it to the user", false, true},
+     "the user has no access to the database; create it and GRANT ALL on it to the user", false,
+     true},
     {ER_BAD_DB_ERROR, MSK_ERROR_INVALID,
      "there is no such database; create it and GRANT ALL on it to the user", false, true},
     {ER_TABLEACCESS_DENIED_ERROR, MSK_ERROR_UNAVAILABLE,
-     "the user may not do this; GRANT ALL on the database to the user", false, false},
+     "the user lacks a privilege; GRANT ALL on the database to the user", false, false},
     {ER_DATA_TOO_LONG, MSK_ERROR_INVALID, "a value is longer than its column", false, false},
     {ER_TRUNCATED_WRONG_VALUE_FOR_FIELD, MSK_ERROR_INVALID,
-     "a value has characters that the column cannot keep", false, false},
-    {ER_WARN_DATA_OUT_OF_RANGE, MSK_ERROR_INVALID, "a number is beyond what the column keeps",
+     "a value has characters that the column cannot store", false, false},
+    {ER_WARN_DATA_OUT_OF_RANGE, MSK_ERROR_INVALID, "a number is out of range for its column", false,
+     false},
+    {ER_TRUNCATED_WRONG_VALUE, MSK_ERROR_INVALID, "a value is invalid for its column", false,
+     false},
+    {ER_RECORD_FILE_FULL, MSK_ERROR_UNAVAILABLE, "the server's disk is full; free some space",
      false, false},
-    {ER_TRUNCATED_WRONG_VALUE, MSK_ERROR_INVALID, "a value is beyond what the column keeps", false,
+    {ER_DISK_FULL, MSK_ERROR_UNAVAILABLE, "the server's disk is full; free some space", false,
      false},
-    {ER_RECORD_FILE_FULL, MSK_ERROR_UNAVAILABLE, "the server's disk is full; make room", false,
-     false},
-    {ER_DISK_FULL, MSK_ERROR_UNAVAILABLE, "the server's disk is full; make room", false, false},
 };
 
 static bool
@@ -126,7 +132,7 @@ fail(Mariadb *self, const char *doing, GError **error)
     msk_mariadb_fail(self, mysql_errno(&self->handle), mysql_error(&self->handle), doing, error);
 }
 
-/* Ends what a text protocol command has sent back; @error: of any of its statements. */
+/* Consumes all results of a text protocol command. @error: from any of its statements. */
 static bool
 finish_results(Mariadb *self, GError **error)
 {
@@ -180,8 +186,9 @@ set_tls(Mariadb *self, const MskDatabaseUrl *url)
     my_bool verify = url->verify_name ? 1 : 0;
 
     if (url->tls) {
-        /* An authority that is named is always asked, so it is named only when it is to be; the
-         * name of the host is then an option of its own. It copies, and is always 0. */
+        /* The library always verifies against a CA that is passed, so pass it only to verify.
+         * Host name verification is a separate option. The call copies its arguments and cannot
+         * fail. */
         (void) mysql_ssl_set(&self->handle, url->ssl_key, url->ssl_cert,
                              url->verify_cert ? url->ssl_ca : NULL,
                              url->verify_cert ? url->ssl_capath : NULL, url->ssl_cipher);
@@ -224,8 +231,8 @@ is_mysql(Mariadb *self)
     return strstr(mysql_get_server_info(&self->handle), "MariaDB") == NULL;
 }
 
-/* Strict as oslo.db asks for it; a writer that stops in the middle of a transaction loses it, and
- * its locks, instead of holding up everybody. */
+/* Strict mode, as in oslo.db. The idle timeout makes a writer that stalls within a transaction
+ * lose its locks instead of blocking all others. */
 static bool
 set_session(Mariadb *self, unsigned busy_timeout_ms, GError **error)
 {
@@ -240,8 +247,8 @@ set_session(Mariadb *self, unsigned busy_timeout_ms, GError **error)
     return msk_mariadb_script(&self->db, sql, error);
 }
 
-/* A node of a Galera cluster answers before it has what the others have done, and a look at the
- * schema is worth nothing then. Other servers do not know the word. */
+/* A Galera node may answer before it has applied the other nodes' writes, so turn on causal
+ * reads. Other servers do not know the variable. */
 static bool
 wait_for_other_nodes(Mariadb *self, GError **error)
 {
@@ -333,7 +340,7 @@ check_in_transaction(Mariadb *self, GError **error)
     self->db.broken = true;
     self->db.again = true;
     g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                "database %s: the server has ended a transaction by itself; try again", self->name);
+                "database %s: the server aborted a transaction; try again", self->name);
     return false;
 }
 
@@ -351,13 +358,13 @@ check_locked(Mariadb *self, GError **error)
 }
 
 /*
- * Writers take turns by the first row of masakari_c_lock, on all nodes of a Galera cluster: there
- * two that met are told apart by the certification of that row. Whoever has it knows that what was
- * sent before is over.
+ * Writers are serialized by updating the first row of masakari_c_lock. Across Galera nodes,
+ * certification of that row rejects one of two concurrent writers. Once a writer holds the row,
+ * its earlier transactions have ended.
  *
- * Nothing follows the UPDATE in its command. A cluster may undo a transaction between two
- * statements of one command; MariaDB then runs what is left of the command without a transaction,
- * and tells only afterwards. Between two commands it tells at once.
+ * The UPDATE must be the last statement of its command. Galera may abort a transaction between
+ * two statements of one command; MariaDB then runs the rest without a transaction and reports
+ * the abort only afterwards. Between two commands it reports the abort at once.
  */
 static bool
 begin_turn(MskDb *db, int64_t writer, int64_t *ret_kept, GError **error)
@@ -365,8 +372,8 @@ begin_turn(MskDb *db, int64_t writer, int64_t *ret_kept, GError **error)
     Mariadb *self = (Mariadb *) db;
 
     self->has_turn = true;
-    /* What was lost may have been committed on a node that is ahead of this one; then the work,
-     * done again, would be refused for what it does not see yet. The connection goes on so. */
+    /* The lost commit may have succeeded on a node that is ahead of this one, and a retry on
+     * stale data would be refused. The setting stays for the rest of the connection. */
     if (ret_kept != NULL && !wait_for_other_nodes(self, error)) {
         return false;
     }
@@ -379,8 +386,8 @@ begin_turn(MskDb *db, int64_t writer, int64_t *ret_kept, GError **error)
                           MSK_DB_ARGS(MSK_DB_I(writer)), ret_kept, error) >= 0);
 }
 
-/* Each writer has a row beside the one of the lock. Tokens are asked for within a minute, so those
- * of a day ago are of nobody's interest; the first write of a program removes them. */
+/* Each writer has a row beside the lock's row. A token is needed for a minute at most, so a
+ * program's first write deletes those older than a day. */
 static bool
 keep_token(MskDb *db, int64_t writer, int64_t token, GError **error)
 {
@@ -401,14 +408,14 @@ commit(MskDb *db, GError **error)
 {
     Mariadb *self = (Mariadb *) db;
 
-    /* The server would agree to a COMMIT of nothing. Changes of tables end their transaction. */
+    /* The server accepts a COMMIT without a transaction. Schema changes commit implicitly. */
     if (self->has_turn && !check_in_transaction(self, error)) {
         return false;
     }
     if (msk_mariadb_script(db, "COMMIT", error)) {
         return true;
     }
-    /* A node that leaves its cluster meanwhile refuses what the others may have taken. */
+    /* A node that leaves its cluster may fail a commit that the other nodes have applied. */
     db->commit_lost = db->broken;
     return false;
 }
@@ -421,7 +428,7 @@ rollback(MskDb *db)
     }
 }
 
-/* Two that bring the schema up to date at once; released with the connection. */
+/* Serializes concurrent runs of db sync; released with the connection. */
 static bool
 lock_schema(MskDb *db, GError **error)
 {
@@ -434,7 +441,7 @@ lock_schema(MskDb *db, GError **error)
     if (got != 1) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
                     "database %s: another 'masakari-manage db sync' has been running for 60 s; "
-                    "wait for its end",
+                    "wait until it has finished",
                     ((Mariadb *) db)->name);
         return false;
     }
@@ -486,11 +493,11 @@ now_us(MskDb *db, int64_t *ret, GError **error)
 static bool
 check(G_GNUC_UNUSED MskDb *db, G_GNUC_UNUSED GError **error)
 {
-    return true; /* InnoDB looks after its pages itself */
+    return true; /* InnoDB verifies its own pages */
 }
 
-/* MySQL knows IF NOT EXISTS for tables, but not for columns and indexes. There each command is sent
- * alone, and what is there already was made by a sync that did not get to its end. */
+/* MySQL supports IF NOT EXISTS for tables, but not for columns and indexes. So send each
+ * statement separately, and ignore duplicates, which an interrupted db sync left behind. */
 static bool
 change_schema(MskDb *db, const char *sql, GError **error)
 {

@@ -11,8 +11,8 @@
 
 #include <mysql.h>
 
-/* The answer to a call is waited for so many times longer than a lock, so that a lock that is held
- * is told from a server that hangs. */
+/* The call timeout is this multiple of the lock timeout, so that a held lock can be told from a
+ * hung server. */
 #define MSK_MARIADB_CALL_FACTOR 2
 /* Changing the schema of a large table. */
 #define MSK_MARIADB_SYNC_TIMEOUT_S 3600

@@ -10,8 +10,8 @@
 /* Room for a number or a time, whatever the library says of its length. */
 #define MIN_COLUMN_BYTES 64UL
 
-/* How a column is fetched: numbers and times as they are, as the library and we would only write
- * them as text and read it again. */
+/* How a column is fetched. Numbers and times are fetched in binary, to avoid formatting and
+ * parsing them. */
 typedef enum {
     FETCH_TEXT,
     FETCH_NUMBER,
@@ -37,7 +37,7 @@ typedef struct {
     MYSQL_BIND *results;
     Column *columns;
     bool executed;
-    bool is_empty; /* executed, and there are no rows for the server to tell of */
+    bool is_empty; /* executed, and known to match no row */
 } Statement;
 
 static void
@@ -52,7 +52,7 @@ msk_mariadb_finalize(void *native)
 {
     Statement *self = native;
 
-    (void) mysql_stmt_close(self->handle); /* the connection may be gone; then so is it */
+    (void) mysql_stmt_close(self->handle); /* fails harmlessly on a lost connection */
     for (unsigned i = 0; i < self->n_columns; i++) {
         g_free(self->columns[i].text);
     }
@@ -71,7 +71,7 @@ msk_mariadb_prepare(MskDb *db, const char *sql, GError **error)
     my_bool yes = 1;
 
     self->handle = mysql_stmt_init(&connection->handle);
-    g_assert(self->handle != NULL); /* but for memory */
+    g_assert(self->handle != NULL); /* fails only without memory */
     if (mysql_stmt_prepare(self->handle, sql, strlen(sql)) != 0) {
         fail(db, self, "cannot prepare a command", error);
         msk_mariadb_finalize(self);
@@ -182,8 +182,8 @@ take_rows(MskDb *db, Statement *self, GError **error)
     return true;
 }
 
-/* The server refuses to compare a column with text that its character set does not have: no row has
- * such a text. */
+/* The server refuses to compare a column with text outside its character set. No row can match
+ * such text. */
 static bool
 matches_nothing(const Statement *self)
 {
@@ -264,8 +264,8 @@ msk_mariadb_reset(void *native)
     Statement *self = native;
 
     if (self->executed && self->n_columns > 0 && !self->is_empty) {
-        /* Behind the last row, the library would keep all of them until it runs this again. Where
-         * there is none, it would wait for rows if it was sent back to the first. */
+        /* Positioned after the last row, the library would keep all rows until the next
+         * execution. With no rows, seeking to the start would make it wait for rows. */
         if (mysql_stmt_num_rows(self->handle) > 0) {
             mysql_stmt_data_seek(self->handle, 0);
         }

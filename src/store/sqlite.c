@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Pages are looked through for damage at the start as long as that takes milliseconds; damage in a
- * larger file is found when it is read. */
+/* The integrity check at startup is limited to files for which it takes milliseconds. Damage in
+ * a larger file is found when it is read. */
 #define CHECK_MAX_BYTES ((off_t) 16 * 1024 * 1024)
 #define WAL_RETRY_US    10000
 
@@ -21,31 +21,28 @@ typedef struct {
     sqlite3 *handle;
     char *path;
     unsigned busy_timeout_ms;
-    dev_t device; /* these two tell the file that was opened */
+    dev_t device; /* these two identify the open file */
     ino_t inode;
 } Sqlite;
 
-/* What went wrong, as the caller can act on it; the most telling row that matches is used. */
+/* Maps SQLite's results to our error codes and to a remedy. The first matching row is used. */
 static const struct {
     int result;
     MskErrorCode code;
     const char *hint;
-    bool keep; /* the connection is as good as before */
+    bool keep; /* the connection stays usable */
 } results[] = {
-    {SQLITE_CONSTRAINT_UNIQUE, MSK_ERROR_CONFLICT, "a row with this key is there already", true},
-    {SQLITE_CONSTRAINT_PRIMARYKEY, MSK_ERROR_CONFLICT, "a row with this key is there already",
-     true},
+    {SQLITE_CONSTRAINT_UNIQUE, MSK_ERROR_CONFLICT, "a row with this key already exists", true},
+    {SQLITE_CONSTRAINT_PRIMARYKEY, MSK_ERROR_CONFLICT, "a row with this key already exists", true},
     {SQLITE_BUSY, MSK_ERROR_UNAVAILABLE, "another program holds its lock; try again", true},
     {SQLITE_LOCKED, MSK_ERROR_UNAVAILABLE, "another program holds its lock; try again", true},
-    {SQLITE_FULL, MSK_ERROR_UNAVAILABLE, "the disk is full; make room and try again", false},
+    {SQLITE_FULL, MSK_ERROR_UNAVAILABLE, "the disk is full; free some space and try again", false},
     {SQLITE_READONLY, MSK_ERROR_UNAVAILABLE,
      "it cannot be written; check the permissions of the file and its directory, and the mount",
      false},
-    {SQLITE_IOERR, MSK_ERROR_UNAVAILABLE, "the disk does not read or write; see the kernel's log",
-     false},
+    {SQLITE_IOERR, MSK_ERROR_UNAVAILABLE, "disk I/O error; see the kernel log", false},
     {SQLITE_CANTOPEN, MSK_ERROR_UNAVAILABLE,
-     "it cannot be opened; check that the file and its directory are there and may be written",
-     false},
+     "it cannot be opened; check that the file and its directory exist and are writable", false},
     {SQLITE_PERM, MSK_ERROR_UNAVAILABLE, "access is refused; check the permissions", false},
     {SQLITE_CORRUPT, MSK_ERROR_INTERNAL, "the file is damaged; restore it from a backup", false},
     {SQLITE_NOTADB, MSK_ERROR_INTERNAL,
@@ -110,8 +107,8 @@ sync_directory(const char *path, GError **error)
     return true;
 }
 
-/* Makes the file before SQLite does, for its mode: the names of VMs and hosts are not for all. The
- * journals get the file's mode from SQLite. */
+/* Creates the file before SQLite does, so that it is not world-readable. SQLite gives the
+ * journals the same mode. */
 static bool
 create_file(const char *path, GError **error)
 {
@@ -122,8 +119,8 @@ create_file(const char *path, GError **error)
     }
     if (fd < 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "database %s: cannot create the file: %s; make its directory, writable by this "
-                    "user",
+                    "database %s: cannot create the file: %s; create its directory and make it "
+                    "writable by this user",
                     path, g_strerror(errno));
         return false;
     }
@@ -173,9 +170,8 @@ check_is_file(const char *path, struct stat *ret, GError **error)
     return true;
 }
 
-/* A file that was moved away is still open here, and all that is written to it would be lost with
- * us. One that was put in its place must not be used either: the log beside it is of the old one.
- */
+/* Writes to a file that was moved or deleted would be lost when we exit. A replacement must not
+ * be used either, because the WAL beside it belongs to the old file. */
 static bool
 check_is_in_place(const Sqlite *self, GError **error)
 {
@@ -228,7 +224,7 @@ open_connection(const char *location, MskDbMode mode, unsigned busy_timeout_ms, 
     (void) sqlite3_busy_timeout(self->handle, (int) MIN(busy_timeout_ms, (unsigned) G_MAXINT));
     (void) sqlite3_db_config(self->handle, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
     (void) sqlite3_create_collation(self->handle, "msk_general_ci", SQLITE_UTF8, NULL, collate);
-    /* None of these touches the file. A commit has to outlive a power cut: synchronous = FULL. */
+    /* None of these touches the file. A commit must survive a power cut: synchronous = FULL. */
     if (!script(&self->db,
                 "PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON; PRAGMA trusted_schema = OFF;"
                 "PRAGMA cell_size_check = ON; PRAGMA temp_store = MEMORY;"
@@ -260,7 +256,7 @@ rollback(MskDb *db)
 {
     Sqlite *self = (Sqlite *) db;
 
-    /* Some failures have rolled back already; a connection that cannot is of no more use. */
+    /* Some failures have already rolled back. A connection that cannot roll back is unusable. */
     if (sqlite3_get_autocommit(self->handle) == 0 && !script(db, "ROLLBACK", NULL)) {
         db->broken = true;
     }
@@ -311,9 +307,8 @@ is_wal(MskDb *db, bool *ret, GError **error)
     return true;
 }
 
-/* Readers and the writer do not wait for each other with a write-ahead log. Two that set it at the
- * same time are both holding a lock that the other wants, for which SQLite waits not at all: so the
- * waiting is done here. */
+/* Turns on the write-ahead log, so that readers and the writer do not block each other. When two
+ * programs do so at once, SQLite fails one of them without waiting, so retry here. */
 static bool
 make_wal(MskDb *db, GError **error)
 {

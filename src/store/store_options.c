@@ -21,18 +21,18 @@ static const MskOption options[] = {
      .name = "connection_parameters",
      .type = MSK_OPTION_STRING,
      .initial = "",
-     .help =
-         "Parameters that are put behind those of 'connection' for a MariaDB server, such as "
-         "ssl_ca=<file>&connect_timeout=5. Of one that is given more than once, the last counts; "
-         "but each init_command is run, and of ssl, ssl_verify_cert and "
-         "ssl_verify_identity a true one counts wherever it stands. For a file of SQLite they have "
-         "no effect, which is warned of."},
+     .help = "Extra URL parameters for a MariaDB connection, such as "
+             "ssl_ca=<file>&connect_timeout=5. They are appended to those of 'connection'. The "
+             "last of a repeated parameter wins, except that every init_command is run, and that "
+             "ssl, ssl_verify_cert and ssl_verify_identity are true if any occurrence is. With "
+             "SQLite they are ignored with a warning."},
     {.group = "database",
      .name = "connection_recycle_time",
      .type = MSK_OPTION_INT,
      .initial = "3600",
      .unit = "seconds",
-     .help = "A connection to MariaDB is replaced when it is as old; 0 or less: never."},
+     .help =
+         "A connection to MariaDB is replaced when it reaches this age; 0 or less means never."},
     {.group = "database",
      .name = "max_pool_size",
      .type = MSK_OPTION_INT,
@@ -40,7 +40,7 @@ static const MskOption options[] = {
      .min = 0,
      .max = INT32_MAX,
      .has_bounds = true,
-     .help = "How many connections a program keeps open at most; 0 is no limit."},
+     .help = "How many idle connections a program keeps open; 0 sets no limit."},
     {.group = "database",
      .name = "max_overflow",
      .type = MSK_OPTION_INT,
@@ -49,8 +49,8 @@ static const MskOption options[] = {
      .max = INT32_MAX,
      .has_bounds = true,
      .deprecated = STRINGS("DEFAULT.sql_max_overflow", "database.sqlalchemy_max_overflow"),
-     .help = "How many more connections masakari-api opens while all of them are in use for longer "
-             "than a moment; they are closed after use. -1 is no limit."},
+     .help = "How many connections masakari-api may open beyond max_pool_size while all are busy. "
+             "They are closed after use. -1 sets no limit."},
     {.group = "database",
      .name = "mysql_wsrep_sync_wait",
      .type = MSK_OPTION_INT,
@@ -58,9 +58,8 @@ static const MskOption options[] = {
      .max = 15,
      .has_bounds = true,
      .own = true,
-     .help = "Of a Galera cluster: what a connection waits for until its node has what the others "
-             "have, as the variable wsrep_sync_wait says it (1: reads). Unset: as the node has "
-             "it."},
+     .help = "The value of wsrep_sync_wait for connections to a Galera cluster; 1 makes reads wait "
+             "until the node has caught up. If it is not set, the node's own setting applies."},
     {.group = "database",
      .name = "pool_timeout",
      .type = MSK_OPTION_INT,
@@ -69,7 +68,7 @@ static const MskOption options[] = {
      .max = 86400,
      .has_bounds = true,
      .deprecated = STRINGS("database.sqlalchemy_pool_timeout"),
-     .help = "How long a call waits for a connection while all are in use. Unset: twice "
+     .help = "How long to wait for a connection while all are in use. If it is not set, twice "
              "sqlite_busy_timeout."},
     {.group = "database",
      .name = "sqlite_busy_timeout",
@@ -80,9 +79,8 @@ static const MskOption options[] = {
      .max = 300,
      .has_bounds = true,
      .own = true,
-     .help = "How long a call waits while another program writes to the database, before it "
-             "fails as unavailable; a MariaDB server that does not answer at all is given twice as "
-             "long."},
+     .help = "How long to wait for another writer's lock before failing, with SQLite and MariaDB "
+             "alike. A MariaDB server that does not answer at all is given twice as long."},
 };
 
 enum { MS_PER_S = 1000 };

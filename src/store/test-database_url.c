@@ -115,8 +115,8 @@ test_refusals_say_why_and_keep_the_password(void)
         {"postgresql://u:secret@h/d", "begin with"},
         {"mysql://u:secret@h", "names no database"},
         {"mysql://u:secret@h/?charset=utf8", "names no database"},
-        {"mysql://u:secret%00@h/d", "the password is no text"},
-        {"mysql://u%ff:secret@h/d", "the user is no text"},
+        {"mysql://u:secret%00@h/d", "the password is not valid UTF-8"},
+        {"mysql://u%ff:secret@h/d", "the user is not valid UTF-8"},
         {"mysql://u:secret@h:0/d", "the port"},
         {"mysql://u:secret@h:99999/d", "the port"},
         {"mysql://u:secret@[fd00::1/d", "IPv6"},
@@ -127,7 +127,7 @@ test_refusals_say_why_and_keep_the_password(void)
         {"mysql://u:secret@h/d?ssl_check=1", "unknown parameter 'ssl_check'"},
         {"mysql://u:secret@h/d?ssl_verify_cert=1&ssl_check_hostname=false", "needs ssl_ca"},
         {"mysql://u:secret@h/d?charset=%", "charset"},
-        {"mysql://u:secret@h/d?charset=%ff", "the query is no text"},
+        {"mysql://u:secret@h/d?charset=%ff", "the query is not valid UTF-8"},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {

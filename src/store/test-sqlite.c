@@ -160,7 +160,7 @@ test_paths_that_cannot_be_used_are_named(void)
 
     g_assert_false(msk_store_sync(&options, NULL, &error));
     g_assert_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE);
-    g_assert_nonnull(strstr(error->message, "make its directory"));
+    g_assert_nonnull(strstr(error->message, "create its directory"));
     fixture_clear(&fixture);
 }
 

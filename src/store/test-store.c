@@ -13,13 +13,13 @@ test_connection_strings_are_checked(void)
     } rows[] = {
         {NULL, "not set"},
         {"", "not set"},
-        {"sqlite://", "does not know"},
-        {"sqlite:///", "does not know"},
+        {"sqlite://", "unsupported kind"},
+        {"sqlite:///", "unsupported kind"},
         {"sqlite:///relative.sqlite", "absolute"},
         {"sqlite:///:memory:", "absolute"},
         {"sqlite:////tmp/x.sqlite?mode=ro", "absolute"},
-        {"postgresql://masakari:sesame@db/masakari", "does not know"},
-        {"/var/lib/masakari/masakari.sqlite", "does not know"},
+        {"postgresql://masakari:sesame@db/masakari", "unsupported kind"},
+        {"/var/lib/masakari/masakari.sqlite", "unsupported kind"},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {

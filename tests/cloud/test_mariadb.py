@@ -198,8 +198,8 @@ def test_two_that_sync_at_once_do_not_hinder_each_other(services):
 
 def test_mistakes_of_the_connection_are_told(server, services):
     for url, why in ((server.url("masakari", password="wrong"), "user and password are refused"),
-                     (server.url("nothere", user="masakari"), "may not use the database"),
-                     (server.url("masakari", query="ssl_ca=/nowhere"), "encrypted connection")):
+                     (server.url("nothere", user="masakari"), "has no access to the database"),
+                     (server.url("masakari", query="ssl_ca=/nowhere"), "TLS connection failed")):
         services.options["database"]["connection"] = url
         with pytest.raises(KitError, match=why) as caught:
             services.db_sync()

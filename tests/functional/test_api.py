@@ -51,7 +51,7 @@ def test_the_answer_is_json_whatever_the_client_accepts(services):
 def test_keystone_without_a_user_for_it_is_refused_at_start(services):
     services.options["DEFAULT"]["auth_strategy"] = "keystone"
     log = ends_with(services, EX_CONFIG)
-    assert "[keystone_authtoken] auth_type = (unset): it has to be password" in log
+    assert "[keystone_authtoken] auth_type = (unset): must be password" in log
     services.options["keystone_authtoken"] = {
         "auth_type": "password", "auth_url": "http://127.0.0.1:1", "username": "masakari"}
     log = ends_with(services, EX_CONFIG)

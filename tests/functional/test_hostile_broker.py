@@ -193,7 +193,7 @@ def test_nonsense_of_a_broker():
         wait_until(lambda: min(broker.met.values()) > 0, 120,
                    f"every kind of nonsense: {broker.met}")
         for engine in engines:
-            wait_until(lambda e=engine: "out of reach" in e.log.read_text(encoding="utf-8"), 60,
+            wait_until(lambda e=engine: "message bus is unreachable" in e.log.read_text(encoding="utf-8"), 60,
                        "a word")
             assert engine.stop() == 0
     broker.close()
@@ -206,7 +206,7 @@ def test_messages_with_an_empty_header_are_not_compressed():
         tune(services, broker)
         engine = services.engine()
         wait_until(lambda: engine.log.read_text(encoding="utf-8").count(
-            "A message of the bus is dropped") >= len(NOT_COMPRESSED), 120, "all of them")
+            "Dropping an invalid RPC message") >= len(NOT_COMPRESSED), 120, "all of them")
         assert "compressed" not in engine.log.read_text(encoding="utf-8")
         assert engine.stop() == 0
     broker.close()

@@ -395,7 +395,7 @@ def test_started_anew_while_the_monitor_was_dead(it, host):
     wait_until(lambda: is_down(host), 60, "libvirt to notice")
     host.virsh("start", "vm")
     it.start_monitor()
-    it.wait_log("was started anew")
+    it.wait_log("was restarted while")
     settle()
     assert it.events() == []
     host.kill_guest("vm")
@@ -434,7 +434,7 @@ def test_a_memory_of_another_boot_is_not_used(it, host):
     memory.write_text(re.sub(r'"boot_id": "[^"]*"', '"boot_id": "another"', text),
                       encoding="utf-8")
     it.start_monitor()
-    it.wait_log("before the host was started")
+    it.wait_log("before the host's last boot")
     settle()
     assert it.events() == []
 
@@ -527,7 +527,7 @@ def test_a_qemu_that_libvirt_has_lost_is_no_failure(it, host):
     for path in ("/run/libvirt/qemu/vm.xml", "/etc/libvirt/qemu/vm.xml"):
         host.run(["rm", "-f", path])
     host.libvirtd_process = host.libvirtd()
-    it.wait_log("it is watched on")
+    it.wait_log("is still watched")
     settle()
     assert it.events() == []
     host.kill_guest("vm")

@@ -157,7 +157,7 @@ def test_who_is_not_judged(it, site):
     answers(it, one)
     host.virsh("suspend", "one")
     try:
-        it.wait_log("is not judged now", count=3)
+        it.wait_log("in this poll", count=3)
         it.wait_log(f"the agent of two ({two.uuid}) does not answer, 0 times", count=3)
         assert it.posts() == []
     finally:
@@ -186,7 +186,7 @@ def test_libvirtd_is_away_for_a_while(tmp_path):
         it.options["libvirt"]["connection_uri"] = "qemu+unix:///system?socket=/nowhere"
         it.start_api()
         it.start_monitor()
-        it.wait_log("no guest is watched until libvirt answers")
+        it.wait_log("no instance is polled until libvirt is reachable")
         started = time.monotonic()
         it.stop_cleanly()
         assert time.monotonic() - started < 30

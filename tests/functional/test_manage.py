@@ -109,11 +109,11 @@ def test_bad_commands_are_named(manage, arguments, status, said):
 
 @pytest.mark.parametrize("connection, said", [
     ("", "connection is not set"),
-    ("postgresql://u:sesame@db/masakari", "does not know"),
+    ("postgresql://u:sesame@db/masakari", "unsupported kind"),
     ("mysql+pymysql://u:sesame@127.0.0.1:1/masakari", "server cannot be reached"),
     ("mysql+pymysql://u:sesame@127.0.0.1/", "names no database"),
     ("sqlite:///relative.sqlite", "four slashes"),
-    ("sqlite:////no/such/directory/x.sqlite", "make its directory"),
+    ("sqlite:////no/such/directory/x.sqlite", "create its directory"),
 ])
 def test_connections_that_cannot_be_used_are_explained(tmp_path, connection, said):
     """And a password in one is never shown."""

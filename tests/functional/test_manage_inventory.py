@@ -90,7 +90,7 @@ def test_bad_input_is_explained_and_changes_nothing(services):
         ("host maintenance cmp1 on", 1, "'cmp1' fits several hosts: "),
         ("host add cmp2.a", 1, "several segments: rack1, rack2; choose one with --segment"),
         ("host add cmp2.a --segment rack9", 1, "'rack9'; the segments are: rack1, rack2"),
-        ("host add cmp9 --segment rack1", 1, "not one of [libvirt] host_uris"),
+        ("host add cmp9 --segment rack1", 1, "neither in [libvirt] host_uris"),
         ("host add cmp1.a --segment rack2", 1, "host cmp1.a is already in segment rack1"),
         ("host add cmp2.a --segment rack1 --type K/V", 2, "field/attribute type"),
         ("segment add Rack1", 1, "a segment named Rack1 already exists"),

@@ -125,7 +125,7 @@ def test_a_read_only_disk_refuses_and_recovers(disk, tmp_path):
         if answer == "done":
             answer = store.ask("post during")
         assert answer.startswith("failed unavailable "), answer
-        assert "permissions" in answer or "may be written" in answer
+        assert "permissions" in answer or "are writable" in answer
         disk.remount("rw")
         # As a daemon does, it tries to open the store until it is there.
         assert store.ask("open") == "done"
@@ -218,7 +218,7 @@ def test_a_read_only_database_is_named_and_left_alone(disk, tmp_path, name):
     status, said = start_and_fail(name, path, disk.inside())
     assert status == os.EX_TEMPFAIL
     assert f"database {path}: " in said
-    assert "may be written" in said or "cannot be written" in said
+    assert "are writable" in said or "cannot be written" in said
     assert subprocess.check_output(digest) == before
     disk.remount("rw")
     # The service manager starts it again, and then it stays.

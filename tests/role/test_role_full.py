@@ -96,7 +96,7 @@ def test_a_setting_that_is_refused_leaves_the_services_alone(deployed, variables
 
 @pytest.mark.parametrize("overrides, reason, remedy", [
     ({"keystone_authtoken": {"password": "wrong"}},
-     "gives user 'masakari' of [keystone_authtoken] no token", "correct [keystone_authtoken]"),
+     "refused a token for user 'masakari' of [keystone_authtoken]", "correct [keystone_authtoken]"),
     ({"DEFAULT": {"masakari_api_listen_port": 15869}},
      "https://10.99.0.1:15868/: Status code was -1", "see that masakari-api listens there"),
     ({"DEFAULT": {"transport_url": "rabbit://masakari:wrong@10.99.0.1:5672/masakari"}},

@@ -16,7 +16,7 @@
 
 #define MAX_FILE_BYTES (16 << 20)
 
-enum { N_AT_ONCE = 4 }; /* of each lane; libvirtd takes five requests of a connection */
+enum { N_AT_ONCE = 4 }; /* per lane; libvirtd serves five requests of a connection at a time */
 enum { NOT_LISTED = -1 };
 
 static const MskOption options[] = {
@@ -25,20 +25,21 @@ static const MskOption options[] = {
      .type = MSK_OPTION_INT,
      .initial = "10",
      .unit = "seconds",
-     .help = "How often each guest agent is asked. A guest that shuts down does not answer for a "
-             "while before its end: (guest_monitoring_failure_threshold + 2) intervals have to be "
-             "longer."},
+     .help = "How often each guest agent is polled. A guest does not answer while it shuts down, "
+             "so (guest_monitoring_failure_threshold + 2) intervals must be longer than a shutdown "
+             "takes."},
     {.group = GROUP,
      .name = "guest_monitoring_timeout",
      .type = MSK_OPTION_INT,
      .initial = "2",
      .unit = "seconds",
-     .help = "How long an agent has for its answer."},
+     .help = "How long to wait for an agent's answer."},
     {.group = GROUP,
      .name = "guest_monitoring_failure_threshold",
      .type = MSK_OPTION_INT,
      .initial = "3",
-     .help = "A guest is reported with the second missing answer after so many."},
+     .help =
+         "An instance is reported when its agent has missed this many polls in a row, plus two."},
     {.group = GROUP,
      .name = "guest_reboot_grace_period",
      .type = MSK_OPTION_INT,
@@ -51,8 +52,8 @@ static const MskOption options[] = {
      .name = "qemu_guest_agent_sock_path",
      .type = MSK_OPTION_STRING,
      .initial = "/var/lib/libvirt/qemu/org\\.qemu\\.guest_agent\\..*\\.instance-.*\\.sock",
-     .help = "A regular expression: only guests whose agent has such a socket are asked. Unless it "
-             "is given, all guests with a channel for an agent are."},
+     .help = "A regular expression for the agent's socket path; only matching instances are "
+             "polled. If it is not set, every instance with a guest agent channel is polled."},
 };
 
 void
@@ -66,7 +67,7 @@ enum { SILENT_GUESTS };
 static const MskMetricFamily metrics[] = {
     [SILENT_GUESTS] = {.name = "masakari_monitor_silent_guests",
                        .type = MSK_METRIC_GAUGE,
-                       .help = "Guests whose agent has answered before, and does not now"},
+                       .help = "Instances whose guest agent has stopped answering"},
 };
 
 typedef struct GuestMonitor GuestMonitor;
@@ -74,11 +75,11 @@ typedef struct GuestMonitor GuestMonitor;
 typedef struct {
     char *uuid;
     char *name;
-    int id;            /* of this life; NOT_LISTED since it was read from the memory */
-    bool is_asked;     /* just now, or waits for it */
-    bool is_doubtful;  /* reported by an earlier run, and not asked since */
-    bool has_answered; /* since its start: it has an agent */
-    bool has_no_agent; /* no channel for one */
+    int id;            /* libvirt's domain ID; NOT_LISTED if only loaded from disk */
+    bool is_asked;     /* a ping is queued or running */
+    bool is_doubtful;  /* reported before the monitor restarted, and not pinged since */
+    bool has_answered; /* since the domain started, so it has an agent */
+    bool has_no_agent; /* the domain has no agent channel */
     unsigned n_silent; /* answers missing in a row */
     bool is_reported;
     /* When it rebooted; 0 if it has not since the agent's last answer. */
@@ -86,7 +87,7 @@ typedef struct {
     MskProcessId process; /* its QEMU, once it has answered */
 } Guest;
 
-/* Some workers with a connection. */
+/* A few workers that share one libvirt connection. */
 typedef struct {
     GuestMonitor *monitor;
     MskGuestAgents *agents;
@@ -104,7 +105,7 @@ struct GuestMonitor {
     MskLibvirtWatch *events;
     MskWorker *lister;
     bool is_listing;
-    bool is_away; /* libvirt, and that was said */
+    bool is_away; /* libvirt is unreachable, and that was logged */
     int timeout_s;
     unsigned threshold;
     int grace_s;
@@ -148,7 +149,8 @@ question_free(void *data)
     g_free(self);
 }
 
-/* ---- what is remembered: the guests that have answered, and whether they are reported -------- */
+/* ---- saved state: which agents have answered, and which instances were reported
+ * --------------- */
 
 static void
 save(GuestMonitor *self)
@@ -176,7 +178,7 @@ save(GuestMonitor *self)
     if (g_strcmp0(text, self->memory_text) != 0) {
         g_free(self->memory_text);
         self->memory_text = g_strdup(text);
-        /* After the report: a kill in between must not lose it. */
+        /* Written after the notification, so that a kill in between cannot lose it. */
         msk_disk_put_in_turn(msk_monitor_disk(self->monitor), self->memory_path,
                              g_steal_pointer(&text));
     }
@@ -192,7 +194,7 @@ load(GuestMonitor *self)
         text == NULL ? NULL : msk_life_memory_from_text(text, length, self->boot_id, &error);
 
     if (records == NULL && !g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
-        log_warning("which guests have answered before is not known, %s is not used: %s",
+        log_warning("cannot load the saved agent state from %s; starting without it: %s",
                     self->memory_path, error->message);
     }
     for (unsigned i = 0; records != NULL && i < records->len; i++) {
@@ -210,7 +212,7 @@ load(GuestMonitor *self)
     }
 }
 
-/* Reports of an earlier run are posted once it is known which of their guests answer by now. */
+/* Notifications spooled before a restart are held until their agents have been pinged again. */
 static void
 release_reports(const GuestMonitor *self)
 {
@@ -237,7 +239,7 @@ report(GuestMonitor *self, const Guest *guest)
 
     item->vital = true;
     item->says_down = true;
-    (void) msk_monitor_report(self->monitor, item); /* the same news may wait already */
+    (void) msk_monitor_report(self->monitor, item); /* it may already be spooled */
     save(self);
 }
 
@@ -272,8 +274,9 @@ take_missing_answer(GuestMonitor *self, Guest *guest, const char *reason)
     log_debug("the agent of %s (%s) does not answer, %u times: %s", guest->name, guest->uuid,
               guest->n_silent, reason);
     if (guest->n_silent >= self->threshold + 2 && !guest->is_reported) {
-        log_error("%s (%s) hangs: its agent has not answered %u times: %s", guest->name,
-                  guest->uuid, guest->n_silent, reason);
+        log_error("instance %s (%s) hangs and is reported: its guest agent has missed %u polls in "
+                  "a row: %s",
+                  guest->name, guest->uuid, guest->n_silent, reason);
         guest->is_reported = true;
         report(self, guest);
     }
@@ -309,7 +312,7 @@ take_state(GuestMonitor *self, Guest *guest, const Question *question)
         break;
     case MSK_AGENT_UNKNOWN:
     default:
-        log_debug("%s (%s) is not judged now: %s", guest->name, guest->uuid, question->reason);
+        log_debug("skipping %s (%s) in this poll: %s", guest->name, guest->uuid, question->reason);
         break;
     }
 }
@@ -328,7 +331,7 @@ count_silent(const GuestMonitor *self)
     msk_metric_set(&metrics[SILENT_GUESTS], n_silent, NULL, NULL);
 }
 
-/* ---- asking --------------------------------------------------------------------------------- */
+/* ---- pings ---------------------------------------------------------------------------------- */
 
 static void
 run_question(void *data)
@@ -349,7 +352,7 @@ on_asked(void *data)
     Guest *guest = g_hash_table_lookup(self->guests, question->uuid);
 
     lane->is_busy[question->slot] = false;
-    if (guest != NULL && guest->id == question->id) { /* else it was started anew */
+    if (guest != NULL && guest->id == question->id) { /* else the domain restarted */
         guest->is_asked = false;
         take_state(self, guest, question);
         count_silent(self);
@@ -482,7 +485,8 @@ on_listed(void *data)
         }
         take_list(self, listing->guests);
     } else if (!self->is_away) {
-        log_warning("%s; no guest is watched until libvirt answers", listing->error->message);
+        log_warning("%s; no instance is polled until libvirt is reachable",
+                    listing->error->message);
     }
     self->is_away = listing->guests == NULL;
     listing_free(listing);
@@ -532,7 +536,7 @@ on_events_disconnected(const GError *reason, G_GNUC_UNUSED void *data)
     log_debug("libvirt's reboot events are not received: %s", reason->message);
 }
 
-/* ---- beginning and end ---------------------------------------------------------------------- */
+/* ---- start and stop ------------------------------------------------------------------------- */
 
 static MskGuestAgents *
 open_agents(const MskConfig *config, GError **error)
@@ -652,17 +656,17 @@ check_guest(MskGuestAgents *agents, const MskActiveGuest *guest, int timeout_s)
         break;
     case MSK_AGENT_SILENT:
     case MSK_AGENT_NOT_RUNNING:
-        msk_check_say("%s (%s): its agent does not answer: %s. Would be reported if it stays so, "
-                      "and has answered before.",
+        msk_check_say("%s (%s): its agent does not answer: %s. It would be reported if this "
+                      "continues and the agent has answered before.",
                       guest->name, guest->uuid, reason);
         break;
     case MSK_AGENT_NONE:
-        msk_check_say("%s (%s): it has no channel for an agent, and is not watched.", guest->name,
+        msk_check_say("%s (%s): it has no guest agent channel and is not watched.", guest->name,
                       guest->uuid);
         break;
     case MSK_AGENT_UNKNOWN:
     default:
-        msk_check_say("%s (%s): it is paused, migrates or is saved, and is not judged now.",
+        msk_check_say("%s (%s): it is paused, migrating or being saved, and is skipped.",
                       guest->name, guest->uuid);
     }
 }
@@ -676,7 +680,7 @@ check(MskConfig *config, GError **error)
     if (guests == NULL) {
         return false;
     }
-    msk_check_say("%u guests run.", guests->len);
+    msk_check_say("%u instances are running.", guests->len);
     for (unsigned i = 0; i < guests->len; i++) {
         check_guest(agents, &g_array_index(guests, MskActiveGuest, i),
                     read_seconds(config, "guest_monitoring_timeout"));
@@ -687,8 +691,7 @@ check(MskConfig *config, GError **error)
 const MskMonitorKind msk_guest_monitor = {
     .name = "introspectiveinstancemonitor",
     .title = "introspective instance monitor",
-    .summary = "Asks the agents in the virtual machines of this host, and reports machines that "
-               "hang.",
+    .summary = "Polls the guest agents of this host's instances and reports instances that hang.",
     .retry_group = "callback",
     .retry_max = "retry_max",
     .retry_interval = "retry_interval",

@@ -11,7 +11,7 @@
 #include <poll.h>
 
 enum {
-    /* For an event that libvirt sent before QEMU ended and that is not dispatched yet. */
+    /* Time for an event that libvirt sent before QEMU exited to be dispatched. */
     GRACE_MS = 3,
     /* libvirt stops a panicked domain some 200 ms later, or keeps it. */
     PANIC_MS = 1000,
@@ -51,7 +51,7 @@ on_process_ended(int fd, GIOCondition condition, void *data)
     input.end = msk_pidfd_end(fd, &self->process);
     log_debug("instance %s: QEMU %d ended, %s, status 0x%x%s", self->uuid, self->process.pid,
               input.end.known ? "known" : "unknown", (unsigned) input.end.wait_status,
-              input.end.sigterm_pending ? ", a SIGTERM was waiting" : "");
+              input.end.sigterm_pending ? ", with a SIGTERM pending" : "");
     msk_domain_watch_step(self, &input);
     return G_SOURCE_REMOVE;
 }
@@ -90,7 +90,7 @@ on_word_overdue(void *data)
     return G_SOURCE_REMOVE;
 }
 
-/* False when the process has ended: libvirt's word has to tell. */
+/* Returns: false if the process has already exited; only libvirt can then tell why. */
 static bool
 attach(MskDomainWatch *self, const MskProcessId *process)
 {
@@ -130,7 +130,7 @@ static void
 arm(MskDomainWatch *self, unsigned *source, unsigned delay_ms, GSourceFunc callback)
 {
     clear_source(source);
-    /* After what is ready to be read: events that are here come first. */
+    /* Idle priority, so that events that have already arrived are handled first. */
     *source = g_timeout_add_full(G_PRIORITY_DEFAULT_IDLE, delay_ms, callback, self, NULL);
 }
 
@@ -166,7 +166,7 @@ msk_domain_watch_new(const char *uuid, const char *name, const MskQemuPlace *pla
 {
     MskDomainWatch *self = g_new0(MskDomainWatch, 1);
 
-    (void) g_strlcpy(self->uuid, uuid, sizeof(self->uuid)); /* longer is no uuid */
+    (void) g_strlcpy(self->uuid, uuid, sizeof(self->uuid)); /* a UUID fits */
     self->name = g_strdup(name);
     self->place = *place;
     self->output = output;
@@ -195,7 +195,7 @@ msk_domain_watch_resume(MskDomainWatch *self)
         return;
     }
     if (!attach(self, &process)) {
-        /* How it ended is not known any more. */
+        /* Its exit status is no longer available. */
         msk_domain_watch_step(self, &(MskLifeInput){.kind = MSK_LIFE_PROCESS_ENDED});
     }
 }
@@ -240,7 +240,7 @@ msk_domain_watch_look_for_sigterm(MskDomainWatch *self)
 {
     if (self->life.phase == MSK_LIFE_RUNNING && self->pidfd_source != 0 && !self->life.ordered &&
         msk_process_sigterm_pending(self->process.pid)) {
-        log_debug("instance %s: a SIGTERM waits for QEMU %d", self->uuid, self->process.pid);
+        log_debug("instance %s: QEMU %d has a SIGTERM pending", self->uuid, self->process.pid);
         msk_domain_watch_step(self, &(MskLifeInput){.kind = MSK_LIFE_SIGTERM_SEEN});
     }
 }

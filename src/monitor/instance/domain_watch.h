@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * domain_watch: one domain as the monitor sees it: its life, the pidfd of its QEMU, and the timers
- * that the life asks for. It turns all of them into inputs of the life.
+ * domain_watch: connects one domain's state machine (instance_life.h) to the pidfd of its QEMU
+ * and to the timers that the state machine requests.
  *
  * Threads: belongs to the thread that iterates the default GMainContext.
  */
@@ -12,7 +12,7 @@
 
 typedef struct MskDomainWatch MskDomainWatch;
 
-/** Called with each output of the life that asks for more than timers and pidfds. */
+/** Called for each output of the state machine other than timers and pidfds. */
 typedef void (*MskDomainWatchOutput)(MskDomainWatch *watch, const MskLifeOutput *output,
                                      void *data);
 
@@ -28,7 +28,7 @@ struct MskDomainWatch {
     MskLife life;
     MskProcessId process;    /* the last QEMU; pid 0: none was found */
     int64_t since_us;        /* UTC; when this life was first seen */
-    int64_t touched_mono_us; /* of the last event: older lists do not count */
+    int64_t touched_mono_us; /* time of the last event; older listings are ignored */
 
     MskQemuPlace place;
     MskDomainWatchOutput output;
@@ -46,17 +46,14 @@ MskDomainWatch *msk_domain_watch_new(const char *uuid, const char *name, const M
 /** msk_domain_watch_free: @self: (nullable) */
 void msk_domain_watch_free(MskDomainWatch *self);
 
-/** msk_domain_watch_step: gives @input to the life and does what it asks. */
+/** msk_domain_watch_step: feeds @input to the state machine and carries out its actions. */
 void msk_domain_watch_step(MskDomainWatch *self, const MskLifeInput *input);
 
-/**
- * msk_domain_watch_resume: goes on with a life that was read from the memory; its QEMU may have
- * ended meanwhile.
- */
+/** msk_domain_watch_resume: resumes watching from saved state; QEMU may have exited meanwhile. */
 void msk_domain_watch_resume(MskDomainWatch *self);
 
 /**
- * msk_domain_watch_listed_active: libvirt's list has it; looks for its QEMU first.
+ * msk_domain_watch_listed_active: libvirt lists the domain as active.
  * @first_start: see MskLifeInput.
  */
 void msk_domain_watch_listed_active(MskDomainWatch *self, const MskDomainStatus *status,
@@ -72,5 +69,5 @@ bool msk_domain_watch_settle_process(MskDomainWatch *self);
 /** msk_domain_watch_look_for_sigterm: see MSK_LIFE_SIGTERM_SEEN. */
 void msk_domain_watch_look_for_sigterm(MskDomainWatch *self);
 
-/** msk_domain_watch_is_down: neither its life nor /proc knows a QEMU of it. */
+/** msk_domain_watch_is_down: whether neither the state machine nor /proc shows a QEMU. */
 bool msk_domain_watch_is_down(const MskDomainWatch *self);

@@ -27,8 +27,8 @@ typedef struct {
 const MskEventNames *msk_event_filter(MskDomainEventId id, int type, int detail);
 
 /**
- * msk_event_is_vital: whether an engine recovers on it; such a report is never given up for want of
- * space while others are there.
+ * msk_event_is_vital: whether the event triggers a recovery. A full spool drops other
+ * notifications first.
  */
 bool msk_event_is_vital(const char *vir_domain_event);
 

@@ -10,8 +10,8 @@ stopped(MskStopped detail)
     return msk_event_filter(MSK_DOMAIN_EVENT_LIFECYCLE, MSK_LIFECYCLE_STOPPED, (int) detail);
 }
 
-/* Signals that no orderly stop sends. libvirt sends SIGKILL too, but only ten seconds after a
- * SIGTERM that QEMU did not take, which shows as pending. */
+/* Whether QEMU died of a signal that no orderly stop sends. libvirt sends SIGKILL too, but only
+ * ten seconds after a SIGTERM that QEMU did not handle, which then shows as pending. */
 static bool
 was_killed(const MskProcessEnd *end)
 {
@@ -46,7 +46,7 @@ begin(MskLife *life, bool elsewhere)
     return (MskLifeOutput){.actions = MSK_LIFE_DO_WATCH | MSK_LIFE_DO_SAVE};
 }
 
-/* The life is over for this reason, by libvirt's event or by its list. */
+/* The domain has stopped for this reason, according to libvirt's event or listing. */
 static MskLifeOutput
 finish(MskLife *life, MskStopped detail)
 {
@@ -101,7 +101,7 @@ step_lifecycle(MskLife *life, const MskLifeInput *input)
         break;
     case MSK_LIFECYCLE_RESUMED:
         output.actions = set_elsewhere(life, false);
-        /* A reboot through the guest's power button: SHUTDOWN, then it goes on. */
+        /* A reboot through the power button sends SHUTDOWN, then RESUMED. */
         if (life->phase == MSK_LIFE_RUNNING && life->ordered) {
             life->ordered = false;
             output.actions = MSK_LIFE_DO_SAVE;
@@ -132,7 +132,7 @@ step_grace_over(MskLife *life, const MskProcessEnd *end)
     if (life->phase != MSK_LIFE_ENDED || life->reported) {
         return output;
     }
-    /* The second look may know more, but cannot see a pending signal any more. */
+    /* The second read may have the exit status, but no longer shows a pending signal. */
     if (end->known && !life->end.known) {
         life->end = *end;
     }
@@ -168,14 +168,14 @@ step_panic_over(MskLife *life)
                                                 (int) MSK_LIFECYCLE_CRASHED, MSK_CRASHED_PANICKED)};
 }
 
-/* A panic that nobody was told of, because the list is the first word of it. */
+/* Handles a guest panic that is first seen in a listing, not in an event. */
 static unsigned
 notice_panic(MskLife *life, const MskLifeInput *input)
 {
     if (!input->crashed || life->panicked || life->panic_told) {
         return 0;
     }
-    /* Without a memory nobody knows whether a person keeps it for a look. */
+    /* Without saved state, an operator may be keeping the crashed guest for debugging. */
     life->panicked = !input->first_start;
     life->panic_told = input->first_start;
     return life->panicked ? MSK_LIFE_DO_ARM_PANIC : 0;
@@ -202,8 +202,7 @@ step_listed_active(MskLife *life, const MskLifeInput *input)
     return output;
 }
 
-/* A libvirtd that was away calls every QEMU it finds dead crashed; what was seen here knows more.
- */
+/* A restarted libvirtd calls every dead QEMU "crashed", so prefer what the monitor saw. */
 static MskLifeOutput
 finish_failed(MskLife *life)
 {
@@ -236,8 +235,8 @@ static MskLifeOutput
 step_listed_down(MskLife *life, const MskLifeInput *input)
 {
     if (life->phase == MSK_LIFE_NONE) {
-        /* Without a memory only libvirt's and the operator's words count: it crashed since
-         * libvirtd started, and it is to run whenever the host runs. */
+        /* Without saved state, report only a domain that crashed since libvirtd started and that
+         * the operator marked for autostart. */
         if (input->first_start && input->autostart && input->reason == MSK_SHUTOFF_CRASHED) {
             return finish(life, MSK_STOPPED_FAILED);
         }

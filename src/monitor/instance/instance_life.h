@@ -2,9 +2,9 @@
 #pragma once
 
 /*
- * instance_life: one domain from its start to its end, and what is reported of it. Two witnesses
- * tell of an end: the pidfd of QEMU, at once, and libvirt, later but with the reason. One incident
- * makes one report, whichever comes first; the next life of the same domain makes another.
+ * instance_life: the state machine of one domain from start to stop (a "life"). Two sources signal
+ * a stop: QEMU's pidfd at once, and libvirt later but with the reason. Each incident causes one
+ * notification, from whichever source is first.
  *
  *            started, or listed as active
  *   NONE ────────────────▶ RUNNING ◀───────────────────────────────┐
@@ -13,16 +13,16 @@
  *                           ▼                              ▲       │
  *                         ENDED ── libvirt: STOPPED, or listed as inactive
  *
- * ENDED: QEMU is gone and libvirt has not said why. If a signal killed QEMU that nobody uses to
- * stop a domain in order, and no order is known (SHUTDOWN was seen, a SIGTERM waits), that is a
- * crash and is reported after a grace of some milliseconds, in which an event on its way can
- * arrive. In all other cases libvirt's word is waited for: a wrong report could start a VM that an
- * operator has stopped.
+ * ENDED: QEMU is gone and libvirt has not said why. If QEMU died of a signal that no orderly stop
+ * uses, and no stop request is known (a SHUTDOWN event or a pending SIGTERM), it crashed. That is
+ * reported after a few milliseconds, in which an event in flight can arrive. In all other cases
+ * the monitor waits for libvirt's reason, because a wrong notification could start an instance
+ * that an operator has stopped.
  *
- * A guest that migrates has a QEMU on two hosts, and runs on one of them. On the other one the end
- * of its QEMU is no failure: where it has not arrived (STARTED/MIGRATED, and no RESUMED since), and
- * where it was handed over (SUSPENDED/MIGRATED, and no RESUMED since). Nothing is reported of such
- * a life.
+ * A migrating instance has a QEMU on two hosts and runs on one of them. The exit of the other QEMU
+ * is not a failure and is not reported: on the target before the instance arrives
+ * (STARTED/MIGRATED, and no RESUMED since), and on the source after the handover
+ * (SUSPENDED/MIGRATED, and no RESUMED since).
  *
  * Pure: no I/O, no clock, no shared state; any thread.
  * Source: measured with libvirt 9.0 (docs/reference/instancemonitor.md), upstream
@@ -42,21 +42,21 @@ typedef enum {
 
 typedef struct {
     MskLifePhase phase;
-    bool ordered;    /* somebody asked for the end of this life */
+    bool ordered;    /* a stop was requested */
     bool reported;   /* its failure was reported */
     bool elsewhere;  /* its guest runs on another host: not here yet, or not any more */
     bool panicked;   /* the guest's kernel panicked; not yet reported */
-    bool panic_told; /* the panic of a guest that is kept was reported, or is no news */
+    bool panic_told; /* the panic of a preserved guest needs no further notification */
     MskProcessEnd end;
 } MskLife;
 
 typedef enum {
     MSK_LIFE_EVENT,         /* libvirt's event: id, type, detail */
     MSK_LIFE_PROCESS_ENDED, /* the pidfd: end */
-    MSK_LIFE_GRACE_OVER,    /* the time of ARM_GRACE is over: end, read once more */
-    MSK_LIFE_PANIC_OVER,    /* the time of ARM_PANIC is over */
-    MSK_LIFE_WORD_OVERDUE,  /* the time of ARM_WORD is over */
-    MSK_LIFE_SIGTERM_SEEN,  /* QEMU lives and has a SIGTERM waiting */
+    MSK_LIFE_GRACE_OVER,    /* ARM_GRACE expired: end, read once more */
+    MSK_LIFE_PANIC_OVER,    /* ARM_PANIC expired */
+    MSK_LIFE_WORD_OVERDUE,  /* ARM_WORD expired without a reason from libvirt */
+    MSK_LIFE_SIGTERM_SEEN,  /* QEMU is alive with a SIGTERM pending */
     MSK_LIFE_LISTED_ACTIVE, /* libvirt's list: crashed, first_start, new_process when it is not the
                                one watched so far */
     MSK_LIFE_LISTED_DOWN,   /* libvirt's list: shut off, or not there: reason, autostart,
@@ -74,25 +74,25 @@ typedef struct {
     bool migrating; /* see MskDomainStatus */
     MskShutoffReason reason;
     bool autostart;
-    bool first_start; /* this monitor has no memory of the time before */
+    bool first_start; /* the monitor has no saved state */
 } MskLifeInput;
 
 enum {
     MSK_LIFE_DO_WATCH = 1 << 0,     /* find the QEMU and watch it; ends all timers */
-    MSK_LIFE_DO_UNWATCH = 1 << 1,   /* the life is over; ends all timers */
+    MSK_LIFE_DO_UNWATCH = 1 << 1,   /* stop watching; cancels all timers */
     MSK_LIFE_DO_ARM_GRACE = 1 << 2, /* then GRACE_OVER */
     MSK_LIFE_DO_ARM_PANIC = 1 << 3, /* then PANIC_OVER */
     MSK_LIFE_DO_ARM_WORD = 1 << 4,  /* then WORD_OVERDUE */
     MSK_LIFE_DO_LIST = 1 << 5,      /* ask libvirt for its list */
-    MSK_LIFE_DO_SAVE = 1 << 6,      /* what is remembered on disk has changed */
+    MSK_LIFE_DO_SAVE = 1 << 6,      /* the saved state has changed */
 };
 
 typedef enum {
     MSK_LIFE_NOTE_NONE,
-    MSK_LIFE_NOTE_ORDERED_AFTER_ALL, /* reported as failed; libvirt says it was an order */
-    MSK_LIFE_NOTE_UNKNOWN_END,       /* down, nobody knows why: not reported */
+    MSK_LIFE_NOTE_ORDERED_AFTER_ALL, /* reported as failed, but stopped on purpose */
+    MSK_LIFE_NOTE_UNKNOWN_END,       /* down for an unknown reason: not reported */
     MSK_LIFE_NOTE_ELSEWHERE, /* its QEMU ended, its guest runs on another host: not reported */
-    MSK_LIFE_NOTE_MISSED,    /* died and came back while nobody watched: not reported */
+    MSK_LIFE_NOTE_MISSED,    /* restarted while unwatched: not reported */
 } MskLifeNote;
 
 typedef struct {

@@ -14,7 +14,7 @@
 #include <inttypes.h>
 
 enum {
-    /* libvirt kills a QEMU that does not take its SIGTERM after 10 s: within, it is seen. */
+    /* libvirt kills a QEMU that ignores SIGTERM after 10 s, so check more often than that. */
     SIGTERM_LOOK_S = 4,
 };
 
@@ -25,7 +25,7 @@ typedef struct {
 } Check;
 
 typedef struct {
-    MskMonitor *monitor; /* NULL for --check: nothing is reported or kept */
+    MskMonitor *monitor; /* NULL for --check: nothing is reported or saved */
     Check *check;        /* (nullable) */
     char *uri;
     char *boot_id;
@@ -34,12 +34,12 @@ typedef struct {
     MskLibvirtWatch *libvirt;
     GHashTable *domains;    /* uuid to MskDomainWatch, owned */
     int64_t forgot_mono_us; /* when the last entry was dropped: older lists may have it */
-    bool first_start;       /* nothing is remembered, and no list was seen yet */
+    bool first_start;       /* no saved state, and no listing yet */
     unsigned save_source;
     unsigned sigterm_source;
 } InstanceMonitor;
 
-/* ---- what is remembered ---------------------------------------------------------------------- */
+/* ---- saved state ---------------------------------------------------------------------------- */
 
 static void
 save(InstanceMonitor *self)
@@ -64,7 +64,7 @@ save(InstanceMonitor *self)
             g_array_append_val(records, record);
         }
     }
-    /* A VM is forgotten when its report is on disk: a kill in between must not lose both. */
+    /* Written after the notification is spooled, so that a kill in between cannot lose both. */
     msk_disk_put_in_turn(msk_monitor_disk(self->monitor), self->memory_path,
                          msk_life_memory_to_text(records, self->boot_id));
 }
@@ -83,13 +83,12 @@ static void
 save_soon(InstanceMonitor *self)
 {
     if (self->save_source == 0 && self->check == NULL) {
-        /* After the report of the same step, before any answer to it: the files keep that order. */
+        /* Runs after this step's notification is spooled and before the API answers it. */
         self->save_source = g_idle_add_full(G_PRIORITY_DEFAULT, on_save, self, NULL);
     }
 }
 
-/* ---- what a life asks for ----------------------------------------------------------------------
- */
+/* ---- outputs of the state machine ----------------------------------------------------------- */
 
 static char *
 incident_of(const MskDomainWatch *domain, const MskEventNames *names)
@@ -108,8 +107,9 @@ report(InstanceMonitor *self, const MskDomainWatch *domain, const MskEventNames 
     MskReport *item;
 
     if (self->check != NULL) {
-        msk_check_say("Would report %s %s of %s (%s): it ran when the monitor last looked.",
-                      names->event, names->vir_domain_event, domain->name, domain->uuid);
+        msk_check_say(
+            "Would report %s %s of %s (%s): it was running when the monitor last saved its state.",
+            names->event, names->vir_domain_event, domain->name, domain->uuid);
         return;
     }
     payload = json_pack("{s:s, s:s, s:s}", "event", names->event, "instance_uuid", domain->uuid,
@@ -121,7 +121,7 @@ report(InstanceMonitor *self, const MskDomainWatch *domain, const MskEventNames 
     log_info("instance %s (%s): %s %s", domain->uuid, domain->name, names->event,
              names->vir_domain_event);
     if (!msk_monitor_report(self->monitor, item)) {
-        log_debug("instance %s: the report is there already", domain->uuid);
+        log_debug("instance %s: the notification is already spooled", domain->uuid);
     }
 }
 
@@ -130,13 +130,13 @@ log_note(const MskDomainWatch *domain, MskLifeNote note)
 {
     switch (note) {
     case MSK_LIFE_NOTE_ORDERED_AFTER_ALL:
-        log_warning("instance %s (%s) was reported as failed, but libvirt says that its end was "
-                    "an order",
+        log_warning("instance %s (%s) was reported as failed, but libvirt says that it was stopped "
+                    "on purpose; if the engine has restarted it, stop it again",
                     domain->uuid, domain->name);
         break;
     case MSK_LIFE_NOTE_UNKNOWN_END:
-        log_warning("instance %s (%s) ran and is down now, and neither libvirt nor its log in "
-                    "%s says why: not reported. If it should run, start it.",
+        log_warning("instance %s (%s) has stopped, but neither libvirt nor its log in %s gives a "
+                    "reason, so it is not reported. If it should be running, start it.",
                     domain->uuid, domain->name, MSK_DOMAIN_LOG_DIR);
         break;
     case MSK_LIFE_NOTE_ELSEWHERE:
@@ -145,7 +145,7 @@ log_note(const MskDomainWatch *domain, MskLifeNote note)
                  domain->uuid, domain->name);
         break;
     case MSK_LIFE_NOTE_MISSED:
-        log_info("instance %s (%s) was started anew while it was not watched: not reported",
+        log_info("instance %s (%s) was restarted while the monitor was not watching: not reported",
                  domain->uuid, domain->name);
         break;
     case MSK_LIFE_NOTE_NONE:
@@ -189,7 +189,8 @@ domain_of(InstanceMonitor *self, const char *uuid, const char *name)
 /* ---- libvirt -----------------------------------------------------------------------------------
  */
 
-/* Transient domains come and go, each with a uuid of its own, and the next list may be far. */
+/* Forgets stopped domains at once, because transient domains would pile up until the next
+ * listing. */
 static void
 forget_if_over(InstanceMonitor *self, const MskDomainWatch *domain, bool undefined)
 {
@@ -197,7 +198,7 @@ forget_if_over(InstanceMonitor *self, const MskDomainWatch *domain, bool undefin
     bool is_alive = life->phase == MSK_LIFE_RUNNING || life->phase == MSK_LIFE_ENDED;
     bool is_over = life->phase == MSK_LIFE_DOWN && !life->panicked && !life->panic_told;
 
-    /* The very first list judges by what was seen before it. */
+    /* The first listing needs the events seen before it. */
     if (is_alive || (!undefined && (!is_over || self->first_start))) {
         return;
     }
@@ -231,8 +232,8 @@ step_listed_down(InstanceMonitor *self, MskDomainWatch *domain, MskShutoffReason
     bool was_alive;
 
     if (msk_domain_watch_settle_process(domain)) {
-        log_warning("instance %s (%s): libvirt does not have it as active, but its QEMU %d runs; "
-                    "it is watched on",
+        log_warning("instance %s (%s): libvirt does not list it as active, but its QEMU %d is "
+                    "running and is still watched; check libvirtd's log",
                     domain->uuid, domain->name, domain->process.pid);
         return;
     }
@@ -246,7 +247,7 @@ step_listed_down(InstanceMonitor *self, MskDomainWatch *domain, MskShutoffReason
                                                   .first_start = self->first_start});
 }
 
-/* Those that libvirt does not know (any more). */
+/* Handles the domains that libvirt no longer lists. */
 static void
 settle_missing(InstanceMonitor *self, GHashTable *listed, int64_t asked_mono_us)
 {
@@ -285,7 +286,7 @@ settle_listed(InstanceMonitor *self, const MskDomainStatus *status, int64_t aske
     }
     domain = domain_of(self, status->uuid, status->name);
     if (domain->touched_mono_us > asked_mono_us) {
-        return true; /* an event since then is newer, and told all */
+        return true; /* a newer event has superseded the listing */
     }
     if (status->active) {
         msk_domain_watch_listed_active(domain, status, self->first_start);
@@ -299,15 +300,15 @@ static void
 say_status(const InstanceMonitor *self, const MskDomainStatus *status)
 {
     static const char *const reasons[] = {
-        [MSK_SHUTOFF_UNKNOWN] = "nobody knows why",
+        [MSK_SHUTOFF_UNKNOWN] = "the reason is unknown",
         [MSK_SHUTOFF_SHUTDOWN] = "it was shut down",
-        [MSK_SHUTOFF_DESTROYED] = "it was switched off",
+        [MSK_SHUTOFF_DESTROYED] = "it was destroyed (forced off)",
         [MSK_SHUTOFF_CRASHED] = "it crashed",
-        [MSK_SHUTOFF_MIGRATED] = "it was moved to another host",
+        [MSK_SHUTOFF_MIGRATED] = "it was migrated to another host",
         [MSK_SHUTOFF_SAVED] = "it was saved",
         [MSK_SHUTOFF_FAILED] = "it could not be started",
-        [MSK_SHUTOFF_FROM_SNAPSHOT] = "its snapshot was of a guest that is off",
-        [MSK_SHUTOFF_DAEMON] = "libvirtd ended it",
+        [MSK_SHUTOFF_FROM_SNAPSHOT] = "it was reverted to a snapshot of a stopped guest",
+        [MSK_SHUTOFF_DAEMON] = "libvirtd stopped it",
     };
     const MskDomainWatch *domain = g_hash_table_lookup(self->domains, status->uuid);
     const char *runs = status->crashed     ? "runs, but its kernel has crashed"
@@ -333,7 +334,7 @@ end_check(const InstanceMonitor *self, const MskDomainList *list)
         say_status(self, &g_array_index(list->domains, MskDomainStatus, i));
     }
     if (list->domains->len == 0) {
-        msk_check_say("libvirt at %s has no guests.", self->uri);
+        msk_check_say("libvirt at %s has no domains.", self->uri);
     }
     self->check->is_listed = true;
 }
@@ -428,8 +429,7 @@ on_sigterm_look(void *data)
     return G_SOURCE_CONTINUE;
 }
 
-/* ---- beginning and end -------------------------------------------------------------------------
- */
+/* ---- start and stop ------------------------------------------------------------------------- */
 
 static void
 load_memory(InstanceMonitor *self)
@@ -442,7 +442,9 @@ load_memory(InstanceMonitor *self)
     self->first_start = true;
     if (!g_file_get_contents(self->memory_path, &text, &length, &error)) {
         if (!g_error_matches(error, G_FILE_ERROR, G_FILE_ERROR_NOENT)) {
-            log_warning("what ran before is not known: %s", error->message);
+            log_warning("cannot read the saved instance state; instances that crashed while the "
+                        "monitor was down may be missed: %s",
+                        error->message);
         }
         return;
     }
@@ -451,8 +453,9 @@ load_memory(InstanceMonitor *self)
         if (g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
             log_info("%s is not used: %s", self->memory_path, error->message);
         } else {
-            log_warning("what ran before is not known, %s is damaged: %s", self->memory_path,
-                        error->message);
+            log_warning("the saved instance state in %s is damaged; instances that crashed while "
+                        "the monitor was down may be missed: %s",
+                        self->memory_path, error->message);
         }
         return;
     }
@@ -505,7 +508,7 @@ watch_new(MskMonitor *monitor, Check *for_check, const char *state_dir, const Ms
 static void *
 start(MskMonitor *monitor, MskConfig *config, GError **error)
 {
-    (void) error; /* a libvirt that is away is waited for */
+    (void) error; /* an unreachable libvirt is retried */
     return watch_new(monitor, NULL, msk_monitor_state_dir(monitor), config);
 }
 
@@ -569,7 +572,7 @@ check(MskConfig *config, GError **error)
 const MskMonitorKind msk_instance_monitor = {
     .name = "instancemonitor",
     .title = "instance monitor",
-    .summary = "Watches the virtual machines of this host and reports those that fail.",
+    .summary = "Watches the instances of this host and reports those that fail.",
     .retry_group = "callback",
     .retry_max = "retry_max",
     .retry_interval = "retry_interval",

@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * instance_monitor: the shell around instance_life. It feeds each domain's life with libvirt's
- * events and lists, pidfds and timers, and does what the life answers: watch, report, remember.
+ * instance_monitor: the I/O around instance_life. It feeds each domain's state machine with
+ * libvirt's events and listings, pidfds and timers, and carries out the resulting actions.
  *
  *   <state_dir>/running.json  life_memory
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* Apart from the monitor, as all monitors know these options, and only this one needs libvirt. */
+/* A separate file, because all monitors accept these options but not all link libvirt. */
 
 #include "monitor/instance/instance_monitor.h"
 
@@ -9,19 +9,20 @@ static const MskOption options[] = {
      .name = "connection_uri",
      .type = MSK_OPTION_STRING,
      .initial = "qemu:///system",
-     .help = "Which libvirt to watch."},
+     .help = "The URI of the libvirt daemon to watch."},
     {.group = "callback",
      .name = "retry_max",
      .type = MSK_OPTION_INT,
      .initial = "12",
-     .help = "After so many failed tries in a row to report to the API, an error is logged. "
-             "Nothing is given up."},
+     .help = "An error is logged after this many failed attempts in a row to post a notification. "
+             "The monitor keeps retrying."},
     {.group = "callback",
      .name = "retry_interval",
      .type = MSK_OPTION_INT,
      .initial = "10",
      .unit = "seconds",
-     .help = "The longest pause between tries; the first ones are shorter."},
+     .help = "The longest delay between attempts to post a notification; the first delays are "
+             "shorter."},
 };
 
 void

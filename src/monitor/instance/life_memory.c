@@ -114,12 +114,13 @@ memory_from_json(json_t *memory, const char *boot_id, GError **error)
         return NULL;
     }
     if (version != VERSION || !json_is_array(domains)) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "its version or list is not usable");
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "unsupported version or invalid domain list");
         return NULL;
     }
     if (!g_str_equal(their_boot_id, boot_id)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND,
-                    "it is of the time before the host was started");
+                    "it was written before the host's last boot");
         return NULL;
     }
     json_array_foreach(domains, i, object)

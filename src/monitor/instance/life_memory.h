@@ -2,16 +2,16 @@
 #pragma once
 
 /*
- * life_memory: which domains were running, as kept on disk, so that a monitor that was away knows
- * what it missed. The guest monitor keeps those whose agents have answered in the same way.
+ * life_memory: the file that lists the running domains, so that a restarted monitor can tell what
+ * it missed. The guest monitor uses the same format for the agents that have answered.
  *
  *   {"version": 1, "boot_id": s, "domains": [{"uuid": s, "name": s, "pid": i, "start_time": i,
  *    "since": s, "ended": b, "ordered": b, "reported": b, "elsewhere": b}]}
  *
- * "elsewhere" is only there while it is true: a version that does not know it refuses the file, and
- * after a way back it would forget which guests ran.
+ * "elsewhere" is written only when true: an older release rejects a file with that key, and would
+ * lose its state after a downgrade.
  *
- * A memory of another boot is not used: what ran on a host that crashed is the host monitor's
+ * A file from another boot is ignored: what ran on a host that crashed is the host monitor's
  * business, and may run elsewhere by now.
  * Pure; any thread.
  */
