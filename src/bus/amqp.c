@@ -303,7 +303,7 @@ fill_table(Table *self, const MskAmqpArgument *arguments, size_t n)
 /* Whether the last declaration failed because the object already exists and is not durable. If
  * so, reopens the channel, which the broker has closed. */
 static bool
-is_not_durable_there(MskAmqp *self, bool durable, GError **error)
+exists_as_transient(MskAmqp *self, bool durable, GError **error)
 {
     if (!durable || !g_error_matches(*error, MSK_ERROR, MSK_ERROR_CONFLICT) ||
         strstr((*error)->message, "inequivalent arg 'durable'") == NULL) {
@@ -327,7 +327,7 @@ msk_amqp_declare_exchange(MskAmqp *self, const char *name, const char *type, boo
     if (check(self, "cannot declare an exchange", &problem)) {
         return true;
     }
-    if (!is_not_durable_there(self, durable, &problem)) {
+    if (!exists_as_transient(self, durable, &problem)) {
         g_propagate_error(error, g_steal_pointer(&problem));
         return false;
     }
@@ -349,7 +349,7 @@ msk_amqp_declare_queue(MskAmqp *self, const char *name, bool durable, bool auto_
     if (check(self, "cannot declare a queue", &problem)) {
         return true;
     }
-    if (!is_not_durable_there(self, durable, &problem)) {
+    if (!exists_as_transient(self, durable, &problem)) {
         g_propagate_error(error, g_steal_pointer(&problem));
         return false;
     }
@@ -519,7 +519,7 @@ begin_content(MskAmqp *self, Content content, GError **error)
 /* Handles an ack or nack. @tag: the message's number, which may repeat. With @multiple it covers
  * all messages up to @tag, and 0 means all. */
 static bool
-take_answer(MskAmqp *self, uint64_t tag, bool multiple, bool confirmed, GError **error)
+take_confirm(MskAmqp *self, uint64_t tag, bool multiple, bool confirmed, GError **error)
 {
     if (tag > self->published || (tag == 0 && !multiple)) {
         return fail(self, MSK_ERROR_UNAVAILABLE, "protocol error",
@@ -545,9 +545,9 @@ take_method(MskAmqp *self, const amqp_method_t *method, GError **error)
     case AMQP_BASIC_RETURN_METHOD:
         return begin_content(self, CONTENT_RETURN, error);
     case AMQP_BASIC_ACK_METHOD:
-        return take_answer(self, ack->delivery_tag, ack->multiple != 0, true, error);
+        return take_confirm(self, ack->delivery_tag, ack->multiple != 0, true, error);
     case AMQP_BASIC_NACK_METHOD:
-        return take_answer(self, nack->delivery_tag, nack->multiple != 0, false, error);
+        return take_confirm(self, nack->delivery_tag, nack->multiple != 0, false, error);
     case AMQP_CONNECTION_BLOCKED_METHOD:
         self->blocked = true;
         return true;
@@ -618,7 +618,7 @@ wait_for_input(MskAmqp *self, int64_t until_us, int wake_fd)
 
 /* Waits for the ack or nack of the last message. Returns: false with @error. */
 static bool
-wait_for_answer(MskAmqp *self, GError **error)
+wait_for_confirm(MskAmqp *self, GError **error)
 {
     int64_t until_us = g_get_monotonic_time() + self->timeout_ms * INT64_C(1000);
 
@@ -664,7 +664,7 @@ msk_amqp_publish(MskAmqp *self, const MskAmqpMessage *message, GError **error)
         (void) fail_library(self, "cannot publish", status, error);
         return MSK_AMQP_FAILED;
     }
-    if (!wait_for_answer(self, error)) {
+    if (!wait_for_confirm(self, error)) {
         return MSK_AMQP_FAILED;
     }
     if (self->refused) {

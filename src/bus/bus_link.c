@@ -82,7 +82,7 @@ msk_bus_open(const MskBusSettings *settings, unsigned broker, GError **error)
 
 /* Logs an outage once as an error, and after that at DEBUG. */
 static void
-say_down(MskBusLink *self, const char *why)
+log_outage(MskBusLink *self, const char *why)
 {
     MSK_LOG_AT(self->down ? MSK_LOG_DEBUG : MSK_LOG_ERROR,
                "The message bus is unreachable for %s, retrying: %s", self->purpose, why);
@@ -101,7 +101,7 @@ msk_bus_link_connect(MskBusLink *self)
     if (self->amqp == NULL) {
         self->next++;
         self->failed++;
-        say_down(self, error->message);
+        log_outage(self, error->message);
     }
     return self->amqp;
 }
@@ -122,7 +122,7 @@ msk_bus_link_drop(MskBusLink *self, const GError *why)
     g_clear_pointer(&self->amqp, msk_amqp_free);
     self->next++;
     self->failed++;
-    say_down(self, why->message);
+    log_outage(self, why->message);
 }
 
 int64_t

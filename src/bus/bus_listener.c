@@ -12,12 +12,12 @@
 #define LOG_NAME "oslo.messaging._drivers.amqpdriver"
 #include "base/log.h"
 
-#define REMEMBERED  16 /* request IDs kept to detect duplicates, as in oslo.messaging */
-#define RECEIVE_MS  60000
-#define RETRY_MS    250
-#define MAX_REPLIES 1000
-#define MAX_NAME    255 /* of a queue */
-#define PATIENCE_MS 2000
+#define REMEMBERED          16 /* request IDs kept to detect duplicates, as in oslo.messaging */
+#define RECEIVE_MS          60000
+#define RETRY_MS            250
+#define MAX_REPLIES         1000
+#define MAX_NAME            255 /* of a queue */
+#define SHUTDOWN_TIMEOUT_MS 2000
 
 typedef struct {
     char *queue;
@@ -358,6 +358,7 @@ msk_bus_listener_free(MskBusListener *self)
     g_mutex_lock(&self->lock);
     self->stopping = true;
     g_mutex_unlock(&self->lock);
-    (void) msk_task_leave(self->task, PATIENCE_MS); /* a hung thread holds its own reference */
+    (void) msk_task_leave(self->task,
+                          SHUTDOWN_TIMEOUT_MS); /* a hung thread holds its own reference */
     listener_unref(self);
 }

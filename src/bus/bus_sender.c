@@ -7,8 +7,8 @@
 #define LOG_NAME "oslo.messaging._drivers.impl_rabbit"
 #include "base/log.h"
 
-#define IDLE_US     INT64_C(1000000) /* how often an idle connection is checked */
-#define PATIENCE_MS 2000
+#define IDLE_US             INT64_C(1000000) /* how often an idle connection is checked */
+#define SHUTDOWN_TIMEOUT_MS 2000
 
 typedef struct {
     MskBusKind kind;
@@ -133,7 +133,7 @@ put_back(MskBusSender *self, Message *message)
 
 /* With the lock held. At shutdown, queued messages are still sent if a connection is open. */
 static bool
-goes_on(const MskBusSender *self)
+should_continue(const MskBusSender *self)
 {
     return !self->stopping || (self->queue.length > 0 && msk_bus_link_amqp(self->link) != NULL &&
                                msk_now_us() < self->stop_at_us);
@@ -147,7 +147,7 @@ run(void *data)
     self->link = msk_bus_link_new(self->settings, self->purpose);
     self->declared = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     g_mutex_lock(&self->lock);
-    while (goes_on(self)) {
+    while (should_continue(self)) {
         Message *message = g_queue_pop_head(&self->queue);
 
         g_mutex_unlock(&self->lock);
@@ -200,10 +200,11 @@ msk_bus_sender_free(MskBusSender *self)
     }
     g_mutex_lock(&self->lock);
     self->stopping = true;
-    self->stop_at_us = msk_now_us() + PATIENCE_MS * INT64_C(1000);
+    self->stop_at_us = msk_now_us() + SHUTDOWN_TIMEOUT_MS * INT64_C(1000);
     msk_task_wake(&self->changed);
     g_mutex_unlock(&self->lock);
-    (void) msk_task_leave(self->task, PATIENCE_MS); /* a hung thread holds its own reference */
+    (void) msk_task_leave(self->task,
+                          SHUTDOWN_TIMEOUT_MS); /* a hung thread holds its own reference */
     sender_unref(self);
 }
 

@@ -369,8 +369,8 @@ msk_config_load(MskConfigSchema *schema, const MskConfigSources *sources, GError
             return NULL;
         }
     }
-    msk_config_look_over(files, &g_array_index(schema->options, const MskOption *, 0), n_options,
-                         notices);
+    msk_config_find_mistakes(files, &g_array_index(schema->options, const MskOption *, 0),
+                             n_options, notices);
     g_ptr_array_add(notices, NULL);
     config->notices = (char **) g_ptr_array_free(g_steal_pointer(&notices), FALSE);
     return g_steal_pointer(&config);

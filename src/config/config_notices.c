@@ -10,7 +10,7 @@ typedef struct {
     size_t n_options;
     GHashTable *names;    /* "group.name" of every option, old names too */
     GHashTable *sections; /* every group */
-    GHashTable *told;     /* "path group" of the sections already warned about */
+    GHashTable *warned;   /* "path group" of the sections already warned about */
     GPtrArray *notices;
 } Reader;
 
@@ -65,13 +65,13 @@ is_nearer(const char *given, const char *known, size_t *nearest)
 }
 
 static void
-tell_section(Reader *self, const char *path, const MskConfigEntry *entry)
+warn_unknown_section(Reader *self, const char *path, const MskConfigEntry *entry)
 {
     g_autofree char *place = g_strdup_printf("%s %s", path, entry->group);
     g_autofree char *hint = g_strdup("");
     size_t nearest = SIZE_MAX;
 
-    if (!g_hash_table_add(self->told, g_steal_pointer(&place))) {
+    if (!g_hash_table_add(self->warned, g_steal_pointer(&place))) {
         return;
     }
     for (size_t i = 0; i < self->n_options; i++) {
@@ -86,7 +86,7 @@ tell_section(Reader *self, const char *path, const MskConfigEntry *entry)
 }
 
 static void
-tell_option(Reader *self, const char *path, const MskConfigEntry *entry)
+warn_unknown_option(Reader *self, const char *path, const MskConfigEntry *entry)
 {
     g_autofree char *hint = g_strdup("");
     size_t nearest = SIZE_MAX;
@@ -108,15 +108,15 @@ tell_option(Reader *self, const char *path, const MskConfigEntry *entry)
 }
 
 static void
-look_at(const char *path, const MskConfigEntry *entry, void *data)
+check_entry(const char *path, const MskConfigEntry *entry, void *data)
 {
     Reader *self = data;
     g_autofree char *name = g_strdup_printf("%s.%s", entry->group, entry->key);
 
     if (!g_hash_table_contains(self->sections, entry->group)) {
-        tell_section(self, path, entry);
+        warn_unknown_section(self, path, entry);
     } else if (!g_hash_table_contains(self->names, name)) {
-        tell_option(self, path, entry);
+        warn_unknown_option(self, path, entry);
     } else if (entry->comment_line != 0) {
         g_ptr_array_add(
             self->notices,
@@ -136,17 +136,17 @@ add_known(Reader *self, const char *full_name)
 }
 
 void
-msk_config_look_over(const MskConfigFiles *files, const MskOption *const *options, size_t n_options,
-                     GPtrArray *notices)
+msk_config_find_mistakes(const MskConfigFiles *files, const MskOption *const *options,
+                         size_t n_options, GPtrArray *notices)
 {
     g_autoptr(GHashTable) names = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     g_autoptr(GHashTable) sections = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
-    g_autoptr(GHashTable) told = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+    g_autoptr(GHashTable) warned = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     Reader reader = {.options = options,
                      .n_options = n_options,
                      .names = names,
                      .sections = sections,
-                     .told = told,
+                     .warned = warned,
                      .notices = notices};
 
     for (size_t i = 0; i < n_options; i++) {
@@ -158,5 +158,5 @@ msk_config_look_over(const MskConfigFiles *files, const MskOption *const *option
             add_known(&reader, options[i]->deprecated[j]);
         }
     }
-    msk_config_files_each(files, look_at, &reader);
+    msk_config_files_each(files, check_entry, &reader);
 }

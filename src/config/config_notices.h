@@ -11,9 +11,9 @@
 #include "config/config_source.h"
 
 /**
- * msk_config_look_over:
+ * msk_config_find_mistakes:
  * @options: all options of the program, @n_options of them.
  * @notices: (of char *) gets a sentence for each finding, "path:line: ..."
  */
-void msk_config_look_over(const MskConfigFiles *files, const MskOption *const *options,
-                          size_t n_options, GPtrArray *notices);
+void msk_config_find_mistakes(const MskConfigFiles *files, const MskOption *const *options,
+                              size_t n_options, GPtrArray *notices);

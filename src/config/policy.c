@@ -49,7 +49,7 @@ struct MskPolicy {
     char **warnings;
     char *file;  /* (nullable) the policy file */
     char *state; /* a fingerprint of all files, to detect changes */
-    int64_t next_look_mono_us;
+    int64_t next_check_mono_us;
 };
 
 /* ---- the files ------------------------------------------------------------------------------ */
@@ -213,7 +213,7 @@ add_defaults(const MskPolicy *self, GPtrArray *rules)
             g_assert_no_error(error);
             g_ptr_array_add(rules, rule);
         }
-        rule->is_asked = true;
+        rule->is_checked = true;
     }
 }
 
@@ -276,7 +276,7 @@ link_rules(const GPtrArray *rules, MskPolicyRule *stand_in, GStrvBuilder *warnin
                         MSK_POLICY_MAX_CHECKS);
             return false;
         }
-        if (!rule->is_asked && !rule->is_referred && rule != stand_in) {
+        if (!rule->is_checked && !rule->is_referred && rule != stand_in) {
             warn_of(warnings, rule,
                     "has no effect: masakari-c does not check it and no other rule refers to it; "
                     "check its spelling");
@@ -377,7 +377,7 @@ msk_policy_is_admin(MskPolicy *self, const MskPolicyCredentials *caller)
 /* Call with the lock held. @is_forced: read unchanged files too, and drop the rules of a file
  * that was removed. Returns: whether the files have changed. */
 static bool
-look(MskPolicy *self, bool is_forced, GError **error)
+check_files(MskPolicy *self, bool is_forced, GError **error)
 {
     g_autofree char *main_file = find_main_file(self);
     g_autoptr(GPtrArray) files = list_files(self, main_file);
@@ -386,7 +386,7 @@ look(MskPolicy *self, bool is_forced, GError **error)
 
     g_free(self->state);
     self->state = state;
-    self->next_look_mono_us = g_get_monotonic_time() + REFRESH_US;
+    self->next_check_mono_us = g_get_monotonic_time() + REFRESH_US;
     if (!has_changed && !is_forced) {
         return false;
     }
@@ -407,7 +407,8 @@ msk_policy_refresh(MskPolicy *self, GError **error)
     bool has_changed;
 
     g_mutex_lock(&self->lock);
-    has_changed = g_get_monotonic_time() >= self->next_look_mono_us && look(self, false, error);
+    has_changed =
+        g_get_monotonic_time() >= self->next_check_mono_us && check_files(self, false, error);
     g_mutex_unlock(&self->lock);
     return has_changed;
 }
@@ -418,7 +419,7 @@ msk_policy_reload(MskPolicy *self, GError **error)
     g_autoptr(GError) reason = NULL;
 
     g_mutex_lock(&self->lock);
-    (void) look(self, true, &reason);
+    (void) check_files(self, true, &reason);
     g_mutex_unlock(&self->lock);
     if (reason != NULL) {
         g_propagate_error(error, g_steal_pointer(&reason));

@@ -17,7 +17,7 @@ typedef struct {
     json_t *text; /* as written: a string, or an array in the older form */
     char *where;  /* (nullable) "path:line"; NULL: a default of the program */
     MskPolicyCheck *check;
-    bool is_asked;     /* the program checks this rule */
+    bool is_checked;   /* the program checks this rule */
     bool is_referred;  /* another rule refers to it */
     bool is_redundant; /* a file repeats the default */
 } MskPolicyRule;

@@ -62,7 +62,7 @@ test_what_was_not_meant_is_told(void)
         g_assert_true(g_file_set_contents(path, text, -1, NULL));
         read = msk_config_files_read(files, NULL);
         g_assert_nonnull(read);
-        msk_config_look_over(read, known, G_N_ELEMENTS(known), notices);
+        msk_config_find_mistakes(read, known, G_N_ELEMENTS(known), notices);
         g_assert_cmpuint(notices->len, ==, rows[i].notice != NULL);
         if (rows[i].notice != NULL) {
             g_test_message("%s", (const char *) g_ptr_array_index(notices, 0));

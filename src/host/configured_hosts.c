@@ -107,19 +107,19 @@ msk_configured_hosts_uri(const MskConfiguredHosts *self, const char *host)
 void
 msk_configured_hosts_each_uri(const MskConfiguredHosts *self, GFunc func, void *data)
 {
-    g_autoptr(GHashTable) told = g_hash_table_new(g_str_hash, g_str_equal);
+    g_autoptr(GHashTable) uris = g_hash_table_new(g_str_hash, g_str_equal);
     GHashTableIter iter;
     void *uri = NULL;
 
     if (g_hash_table_size(self->uris) == 0 ||
         msk_config_is_given(self->config, "libvirt", "connection_uri")) {
-        g_hash_table_add(told, (void *) (uintptr_t) self->default_uri); /* only read */
+        g_hash_table_add(uris, (void *) (uintptr_t) self->default_uri); /* only read */
     }
     g_hash_table_iter_init(&iter, self->uris);
     while (g_hash_table_iter_next(&iter, NULL, &uri)) {
-        g_hash_table_add(told, uri);
+        g_hash_table_add(uris, uri);
     }
-    g_hash_table_iter_init(&iter, told);
+    g_hash_table_iter_init(&iter, uris);
     while (g_hash_table_iter_next(&iter, &uri, NULL)) {
         func(uri, data);
     }

@@ -192,7 +192,7 @@ msk_guest_agents_list(MskGuestAgents *self, GError **error)
 
 /* Whether the domain is running and has no job, such as a migration, save or block copy. */
 static bool
-is_at_work(virDomainPtr domain)
+is_running_without_job(virDomainPtr domain)
 {
     virDomainJobInfo job = {0};
     int state = VIR_DOMAIN_NOSTATE;
@@ -216,7 +216,7 @@ ping(const MskGuestAgents *self, virDomainPtr domain, int timeout_s)
     if (channel == MSK_CHANNEL_NONE) {
         return MSK_AGENT_NONE;
     }
-    if (!is_at_work(domain)) {
+    if (!is_running_without_job(domain)) {
         return MSK_AGENT_UNKNOWN;
     }
     if (channel == MSK_CHANNEL_CLOSED) {
@@ -248,7 +248,7 @@ msk_guest_agents_ping(MskGuestAgents *self, const char *uuid, int timeout_s, cha
         *ret_reason = g_strdup(state == MSK_AGENT_NOT_RUNNING ? "no agent runs in the guest"
                                                               : virGetLastErrorMessage());
         /* The domain may have been paused or migrated during the ping. */
-        if (state == MSK_AGENT_SILENT && !is_at_work(domain)) {
+        if (state == MSK_AGENT_SILENT && !is_running_without_job(domain)) {
             state = MSK_AGENT_UNKNOWN;
         }
         (void) virDomainFree(domain); /* only fails on a bad pointer */

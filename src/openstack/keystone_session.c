@@ -21,7 +21,7 @@ struct MskKeystoneSession {
     GCond changed;
     char *v3_url; /* (nullable) until discovered */
     MskKeystoneToken *token;
-    int64_t end_mono_us;      /* when @token expires */
+    int64_t expires_mono_us;  /* when @token expires */
     int64_t renew_at_mono_us; /* the earliest renewal while @token is valid */
     bool is_renewing;
     unsigned n_renewals; /* completed attempts, including failures */
@@ -227,7 +227,7 @@ request_token(MskKeystoneSession *self, int64_t deadline_mono_us, GError **error
 
 /* The token's lifetime by Keystone's clock, so that clock skew does not matter. */
 static int64_t
-life_of(const MskKeystoneToken *token)
+lifetime_of(const MskKeystoneToken *token)
 {
     int64_t begin_us = token->issued_us != 0 ? token->issued_us : g_get_real_time();
 
@@ -250,12 +250,12 @@ renew_token(MskKeystoneSession *self, int64_t deadline_mono_us)
     self->n_renewals++;
     g_clear_error(&self->failure);
     if (token != NULL) {
-        int64_t life_us = life_of(token);
+        int64_t lifetime_us = lifetime_of(token);
 
         msk_keystone_token_unref(self->token);
         self->token = token;
-        self->end_mono_us = asked_mono_us + life_us;
-        self->renew_at_mono_us = self->end_mono_us - MIN(RENEW_BEFORE_US, life_us / 2);
+        self->expires_mono_us = asked_mono_us + lifetime_us;
+        self->renew_at_mono_us = self->expires_mono_us - MIN(RENEW_BEFORE_US, lifetime_us / 2);
     } else {
         self->failure = g_steal_pointer(&error);
         self->renew_at_mono_us = g_get_monotonic_time() + RETRY_AFTER_US;
@@ -281,16 +281,16 @@ wait_for_renewal(MskKeystoneSession *self, int64_t deadline_mono_us)
 
 /* The mutex is held. */
 static bool
-has_good_token(const MskKeystoneSession *self, int64_t now)
+has_valid_token(const MskKeystoneSession *self, int64_t now)
 {
-    return self->token != NULL && now < self->end_mono_us;
+    return self->token != NULL && now < self->expires_mono_us;
 }
 
 /* The mutex is held. */
 static bool
 needs_renewal(const MskKeystoneSession *self, int64_t now)
 {
-    return !has_good_token(self, now) || now >= self->renew_at_mono_us;
+    return !has_valid_token(self, now) || now >= self->renew_at_mono_us;
 }
 
 /* The mutex is held. Returns: whether @self->token is good. */
@@ -301,12 +301,12 @@ ensure_token(MskKeystoneSession *self, int64_t deadline_mono_us, GError **error)
 
     if (!self->is_renewing && needs_renewal(self, now)) {
         renew_token(self, deadline_mono_us);
-    } else if (!has_good_token(self, now) && !wait_for_renewal(self, deadline_mono_us)) {
+    } else if (!has_valid_token(self, now) && !wait_for_renewal(self, deadline_mono_us)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
                     "timed out waiting for a token from Keystone at %s", self->auth_url);
         return false;
     }
-    if (has_good_token(self, g_get_monotonic_time())) {
+    if (has_valid_token(self, g_get_monotonic_time())) {
         return true;
     }
     if (self->failure != NULL) {
@@ -340,7 +340,7 @@ msk_keystone_session_peek(MskKeystoneSession *self, bool *ret_is_due)
     MskKeystoneToken *token = NULL;
 
     g_mutex_lock(&self->mutex);
-    if (has_good_token(self, now)) {
+    if (has_valid_token(self, now)) {
         token = msk_keystone_token_ref(self->token);
     }
     if (ret_is_due != NULL) {

@@ -17,14 +17,14 @@ struct MskConnectionPool {
     char *name;               /* the same for messages */
     char *identity;           /* (nullable) of the database as it was opened first */
     unsigned max_connections; /* the most that stay open while idle */
-    unsigned most_open;       /* including overflow connections */
+    unsigned max_open;        /* including overflow connections */
     unsigned busy_timeout_ms;
     int64_t timeout_us;
     int64_t recycle_us; /* close connections that are older; 0 or less: never */
     bool of_python;     /* see MskStoreOptions */
     GMutex mutex;
     GCond changed;      /* a connection came back, or one less is open */
-    GPtrArray *resting; /* idle MskDb; taken last in, first out, for a warm cache */
+    GPtrArray *idle;    /* idle MskDb; taken last in, first out, for a warm cache */
     unsigned n_open;    /* idle and in use */
     unsigned n_waiting; /* callers */
 };
@@ -81,7 +81,7 @@ open_first(MskConnectionPool *self, GError **error)
         return false;
     }
     self->identity = g_strdup(db->identity);
-    g_ptr_array_add(self->resting, g_steal_pointer(&db));
+    g_ptr_array_add(self->idle, g_steal_pointer(&db));
     self->n_open = 1;
     return true;
 }
@@ -99,12 +99,12 @@ msk_connection_pool_new(const MskDbDriver *driver, const char *location,
     self->location = g_strdup(location);
     self->name = driver->describe(location);
     self->max_connections = MAX(options->max_connections, 1);
-    self->most_open = self->max_connections + options->max_overflow;
+    self->max_open = self->max_connections + options->max_overflow;
     self->busy_timeout_ms = options->busy_timeout_ms;
     self->timeout_us = timeout_ms * G_TIME_SPAN_MILLISECOND;
     self->recycle_us = options->recycle_s * G_USEC_PER_SEC;
     self->of_python = options->of_python;
-    self->resting = g_ptr_array_new_with_free_func(close_item);
+    self->idle = g_ptr_array_new_with_free_func(close_item);
     g_mutex_init(&self->mutex);
     g_cond_init(&self->changed);
     if (!open_first(self, error)) {
@@ -119,8 +119,8 @@ msk_connection_pool_free(MskConnectionPool *self)
     if (self == NULL) {
         return;
     }
-    g_assert(self->n_open == self->resting->len);
-    g_ptr_array_unref(self->resting);
+    g_assert(self->n_open == self->idle->len);
+    g_ptr_array_unref(self->idle);
     g_mutex_clear(&self->mutex);
     g_cond_clear(&self->changed);
     g_free(self->location);
@@ -151,7 +151,7 @@ is_old(const MskConnectionPool *self, const MskDb *db)
 static void
 retire(MskConnectionPool *self, unsigned index, GPtrArray *stale)
 {
-    g_ptr_array_add(stale, g_ptr_array_steal_index(self->resting, index));
+    g_ptr_array_add(stale, g_ptr_array_steal_index(self->idle, index));
     self->n_open--;
 }
 
@@ -159,8 +159,8 @@ retire(MskConnectionPool *self, unsigned index, GPtrArray *stale)
 static void
 retire_old(MskConnectionPool *self, GPtrArray *stale)
 {
-    for (unsigned i = self->resting->len; i > 0; i--) {
-        if (is_old(self, g_ptr_array_index(self->resting, i - 1))) {
+    for (unsigned i = self->idle->len; i > 0; i--) {
+        if (is_old(self, g_ptr_array_index(self->idle, i - 1))) {
             retire(self, i - 1, stale);
         }
     }
@@ -173,18 +173,18 @@ wait_for_one(MskConnectionPool *self, unsigned most, int64_t until_us, GPtrArray
     bool in_time = true;
 
     retire_old(self, stale);
-    while (self->resting->len == 0 && self->n_open >= most && in_time) {
+    while (self->idle->len == 0 && self->n_open >= most && in_time) {
         self->n_waiting++;
         in_time = g_cond_wait_until(&self->changed, &self->mutex, until_us);
         self->n_waiting--;
         retire_old(self, stale);
     }
-    return self->resting->len > 0 || self->n_open < most;
+    return self->idle->len > 0 || self->n_open < most;
 }
 
 /* Returns: (nullable) an idle connection. @ret_open: whether the caller may open a new one. */
 static MskDb *
-take_resting(MskConnectionPool *self, bool *ret_open)
+take_idle(MskConnectionPool *self, bool *ret_open)
 {
     g_autoptr(GPtrArray) stale = g_ptr_array_new_with_free_func(close_item);
     int64_t now_us = g_get_monotonic_time();
@@ -194,10 +194,10 @@ take_resting(MskConnectionPool *self, bool *ret_open)
     g_mutex_lock(&self->mutex);
     bool there = wait_for_one(self, self->max_connections, MIN(now_us + OVERFLOW_WAIT_US, until_us),
                               stale) ||
-                 wait_for_one(self, self->most_open, until_us, stale);
+                 wait_for_one(self, self->max_open, until_us, stale);
 
-    if (self->resting->len > 0) {
-        db = g_ptr_array_steal_index(self->resting, self->resting->len - 1);
+    if (self->idle->len > 0) {
+        db = g_ptr_array_steal_index(self->idle, self->idle->len - 1);
     } else if (there) {
         self->n_open++;
         *ret_open = true;
@@ -210,7 +210,7 @@ MskDb *
 msk_connection_pool_take(MskConnectionPool *self, GError **error)
 {
     bool may_open = false;
-    MskDb *db = take_resting(self, &may_open);
+    MskDb *db = take_idle(self, &may_open);
 
     if (db != NULL) {
         return db;
@@ -219,7 +219,7 @@ msk_connection_pool_take(MskConnectionPool *self, GError **error)
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
                     "database %s: all %u connections are busy; try again, or raise [database] "
                     "max_pool_size",
-                    self->name, self->most_open);
+                    self->name, self->max_open);
         return NULL;
     }
     GError *failure = NULL;
@@ -247,13 +247,13 @@ msk_connection_pool_give_back(MskConnectionPool *self, MskDb *db)
     g_mutex_lock(&self->mutex);
     bool is_surplus = self->n_open > self->max_connections && self->n_waiting == 0;
 
-    g_ptr_array_add(self->resting, db);
+    g_ptr_array_add(self->idle, db);
     if (is_spent || is_surplus) {
-        retire(self, self->resting->len - 1, stale);
+        retire(self, self->idle->len - 1, stale);
     }
     /* The idle connections go to the same server, so they are probably lost too. */
-    while (db->broken && self->driver->is_server && self->resting->len > 0) {
-        retire(self, self->resting->len - 1, stale);
+    while (db->broken && self->driver->is_server && self->idle->len > 0) {
+        retire(self, self->idle->len - 1, stale);
     }
     g_cond_signal(&self->changed);
     g_mutex_unlock(&self->mutex);

@@ -75,12 +75,12 @@ typedef struct GuestMonitor GuestMonitor;
 typedef struct {
     char *uuid;
     char *name;
-    int id;            /* libvirt's domain ID; NOT_LISTED if only loaded from disk */
-    bool is_asked;     /* a ping is queued or running */
-    bool is_doubtful;  /* reported before the monitor restarted, and not pinged since */
-    bool has_answered; /* since the domain started, so it has an agent */
-    bool has_no_agent; /* the domain has no agent channel */
-    unsigned n_silent; /* answers missing in a row */
+    int id;             /* libvirt's domain ID; NOT_LISTED if only loaded from disk */
+    bool is_pinging;    /* a ping is queued or running */
+    bool needs_recheck; /* reported before the monitor restarted, and not pinged since */
+    bool has_answered;  /* since the domain started, so it has an agent */
+    bool has_no_agent;  /* the domain has no agent channel */
+    unsigned n_silent;  /* answers missing in a row */
     bool is_reported;
     /* When it rebooted; 0 if it has not since the agent's last answer. */
     int64_t grace_began_mono_us;
@@ -91,7 +91,7 @@ typedef struct {
 typedef struct {
     GuestMonitor *monitor;
     MskGuestAgents *agents;
-    GQueue waiting; /* of Question */
+    GQueue waiting; /* of Ping */
     MskWorker *workers[N_AT_ONCE];
     bool is_busy[N_AT_ONCE];
 } Lane;
@@ -105,7 +105,7 @@ struct GuestMonitor {
     MskLibvirtWatch *events;
     MskWorker *lister;
     bool is_listing;
-    bool is_away; /* libvirt is unreachable, and that was logged */
+    bool is_unreachable; /* libvirt is unreachable, and that was logged */
     int timeout_s;
     unsigned threshold;
     int grace_s;
@@ -123,10 +123,10 @@ typedef struct {
     char *uuid;
     int id;
     int timeout_s;
-    int64_t asked_mono_us;
+    int64_t sent_mono_us;
     MskAgentState state;
     char *reason; /* (nullable) */
-} Question;
+} Ping;
 
 static void
 guest_free(void *data)
@@ -139,9 +139,9 @@ guest_free(void *data)
 }
 
 static void
-question_free(void *data)
+ping_free(void *data)
 {
-    Question *self = data;
+    Ping *self = data;
 
     msk_guest_agents_unref(self->agents);
     g_free(self->uuid);
@@ -207,7 +207,7 @@ load(GuestMonitor *self)
         guest->process = record->process;
         guest->has_answered = true;
         guest->is_reported = record->life.reported;
-        guest->is_doubtful = guest->is_reported;
+        guest->needs_recheck = guest->is_reported;
         (void) g_hash_table_replace(self->guests, guest->uuid, guest); /* either way */
     }
 }
@@ -221,7 +221,7 @@ release_reports(const GuestMonitor *self)
 
     g_hash_table_iter_init(&iter, self->guests);
     while (g_hash_table_iter_next(&iter, NULL, &guest)) {
-        if (((const Guest *) guest)->is_doubtful) {
+        if (((const Guest *) guest)->needs_recheck) {
             return;
         }
     }
@@ -283,12 +283,12 @@ take_missing_answer(GuestMonitor *self, Guest *guest, const char *reason)
 }
 
 static void
-take_state(GuestMonitor *self, Guest *guest, const Question *question)
+take_state(GuestMonitor *self, Guest *guest, const Ping *ping)
 {
-    if (question->asked_mono_us < guest->grace_began_mono_us) {
+    if (ping->sent_mono_us < guest->grace_began_mono_us) {
         return; /* an answer from before the reboot must not end the grace period */
     }
-    switch (question->state) {
+    switch (ping->state) {
     case MSK_AGENT_ANSWERS:
         if (!guest->has_answered || guest->is_reported || guest->grace_began_mono_us != 0) {
             log_info("the agent of %s (%s) answers", guest->name, guest->uuid);
@@ -305,14 +305,14 @@ take_state(GuestMonitor *self, Guest *guest, const Question *question)
         break;
     case MSK_AGENT_NOT_RUNNING:
     case MSK_AGENT_SILENT:
-        take_missing_answer(self, guest, question->reason);
+        take_missing_answer(self, guest, ping->reason);
         break;
     case MSK_AGENT_NONE:
         guest->has_no_agent = true;
         break;
     case MSK_AGENT_UNKNOWN:
     default:
-        log_debug("skipping %s (%s) in this poll: %s", guest->name, guest->uuid, question->reason);
+        log_debug("skipping %s (%s) in this poll: %s", guest->name, guest->uuid, ping->reason);
         break;
     }
 }
@@ -334,68 +334,68 @@ count_silent(const GuestMonitor *self)
 /* ---- pings ---------------------------------------------------------------------------------- */
 
 static void
-run_question(void *data)
+run_ping(void *data)
 {
-    Question *self = data;
+    Ping *self = data;
 
     self->state = msk_guest_agents_ping(self->agents, self->uuid, self->timeout_s, &self->reason);
 }
 
-static void ask_next(Lane *lane);
+static void start_pings(Lane *lane);
 
 static void
-on_asked(void *data)
+on_ping_done(void *data)
 {
-    Question *question = data;
-    Lane *lane = question->lane;
+    Ping *ping = data;
+    Lane *lane = ping->lane;
     GuestMonitor *self = lane->monitor;
-    Guest *guest = g_hash_table_lookup(self->guests, question->uuid);
+    Guest *guest = g_hash_table_lookup(self->guests, ping->uuid);
 
-    lane->is_busy[question->slot] = false;
-    if (guest != NULL && guest->id == question->id) { /* else the domain restarted */
-        guest->is_asked = false;
-        take_state(self, guest, question);
+    lane->is_busy[ping->slot] = false;
+    if (guest != NULL && guest->id == ping->id) { /* else the domain restarted */
+        guest->is_pinging = false;
+        take_state(self, guest, ping);
         count_silent(self);
-        if (guest->is_doubtful) {
-            guest->is_doubtful = false;
+        if (guest->needs_recheck) {
+            guest->needs_recheck = false;
             release_reports(self);
         }
     }
-    question_free(question);
-    ask_next(lane);
+    ping_free(ping);
+    start_pings(lane);
 }
 
 static void
-ask_next(Lane *lane)
+start_pings(Lane *lane)
 {
     for (unsigned i = 0; i < N_AT_ONCE; i++) {
-        Question *question = lane->is_busy[i] ? NULL : g_queue_pop_head(&lane->waiting);
+        Ping *ping = lane->is_busy[i] ? NULL : g_queue_pop_head(&lane->waiting);
 
-        if (question != NULL) {
-            question->slot = i;
+        if (ping != NULL) {
+            ping->slot = i;
             lane->is_busy[i] = true;
-            msk_worker_push(lane->workers[i], run_question, on_asked, question_free, question);
+            msk_worker_push(lane->workers[i], run_ping, on_ping_done, ping_free, ping);
         }
     }
 }
 
 static void
-ask(GuestMonitor *self, Guest *guest)
+queue_ping(GuestMonitor *self, Guest *guest)
 {
     bool is_answering =
         guest->has_answered && guest->n_silent == 0 && guest->grace_began_mono_us == 0;
     Lane *lane = &self->lanes[is_answering ? ANSWERING : SILENT];
-    Question *question = g_new0(Question, 1);
+    Ping *ping = g_new0(Ping, 1);
 
-    guest->is_asked = true;
-    question->lane = lane;
-    question->agents = msk_guest_agents_ref(lane->agents);
-    question->uuid = g_strdup(guest->uuid);
-    question->id = guest->id;
-    question->timeout_s = self->timeout_s;
-    question->asked_mono_us = g_get_monotonic_time();
-    g_queue_push_tail(&lane->waiting, question);
-    ask_next(lane);
+    guest->is_pinging = true;
+    ping->lane = lane;
+    ping->agents = msk_guest_agents_ref(lane->agents);
+    ping->uuid = g_strdup(guest->uuid);
+    ping->id = guest->id;
+    ping->timeout_s = self->timeout_s;
+    ping->sent_mono_us = g_get_monotonic_time();
+    g_queue_push_tail(&lane->waiting, ping);
+    start_pings(lane);
 }
 
 /* ---- which guests there are ----------------------------------------------------------------- */
@@ -457,8 +457,8 @@ take_list(GuestMonitor *self, const GArray *list)
         Guest *guest = guest_of(self, &g_array_index(list, MskActiveGuest, i));
 
         (void) g_hash_table_add(active, guest->uuid); /* libvirt lists each once */
-        if (!guest->is_asked && !guest->has_no_agent) {
-            ask(self, guest);
+        if (!guest->is_pinging && !guest->has_no_agent) {
+            queue_ping(self, guest);
         }
     }
     g_hash_table_iter_init(&iter, self->guests);
@@ -480,15 +480,15 @@ on_listed(void *data)
 
     self->is_listing = false;
     if (listing->guests != NULL) {
-        if (self->is_away) {
+        if (self->is_unreachable) {
             log_info("libvirt answers again");
         }
         take_list(self, listing->guests);
-    } else if (!self->is_away) {
+    } else if (!self->is_unreachable) {
         log_warning("%s; no instance is polled until libvirt is reachable",
                     listing->error->message);
     }
-    self->is_away = listing->guests == NULL;
+    self->is_unreachable = listing->guests == NULL;
     listing_free(listing);
 }
 
@@ -581,7 +581,7 @@ free_watch(void *watch)
         for (unsigned j = 0; j < N_AT_ONCE; j++) {
             msk_worker_free(lane->workers[j]);
         }
-        g_queue_clear_full(&lane->waiting, question_free);
+        g_queue_clear_full(&lane->waiting, ping_free);
         msk_guest_agents_unref(lane->agents);
     }
     save(self);

@@ -15,7 +15,7 @@ enum {
     GRACE_MS = 3,
     /* libvirt stops a panicked domain some 200 ms later, or keeps it. */
     PANIC_MS = 1000,
-    WORD_MS = 5000,
+    REASON_MS = 5000,
 };
 
 static void
@@ -33,7 +33,7 @@ unwatch(MskDomainWatch *self)
     clear_source(&self->pidfd_source);
     clear_source(&self->grace_source);
     clear_source(&self->panic_source);
-    clear_source(&self->word_source);
+    clear_source(&self->reason_source);
     if (self->pidfd >= 0) {
         (void) close(self->pidfd); /* nothing was written to it */
         self->pidfd = -1;
@@ -81,12 +81,12 @@ on_panic_over(void *data)
 }
 
 static gboolean
-on_word_overdue(void *data)
+on_reason_timeout(void *data)
 {
     MskDomainWatch *self = data;
 
-    self->word_source = 0;
-    msk_domain_watch_step(self, &(MskLifeInput){.kind = MSK_LIFE_WORD_OVERDUE});
+    self->reason_source = 0;
+    msk_domain_watch_step(self, &(MskLifeInput){.kind = MSK_LIFE_REASON_TIMEOUT});
     return G_SOURCE_REMOVE;
 }
 
@@ -151,8 +151,8 @@ msk_domain_watch_step(MskDomainWatch *self, const MskLifeInput *input)
     if ((output.actions & MSK_LIFE_DO_ARM_PANIC) != 0) {
         arm(self, &self->panic_source, PANIC_MS, on_panic_over);
     }
-    if ((output.actions & MSK_LIFE_DO_ARM_WORD) != 0) {
-        arm(self, &self->word_source, WORD_MS, on_word_overdue);
+    if ((output.actions & MSK_LIFE_DO_ARM_REASON) != 0) {
+        arm(self, &self->reason_source, REASON_MS, on_reason_timeout);
     }
     if ((output.actions & (MSK_LIFE_DO_SAVE | MSK_LIFE_DO_LIST)) != 0 || output.report != NULL ||
         output.note != MSK_LIFE_NOTE_NONE) {
@@ -236,10 +236,10 @@ msk_domain_watch_settle_process(MskDomainWatch *self)
 }
 
 void
-msk_domain_watch_look_for_sigterm(MskDomainWatch *self)
+msk_domain_watch_check_sigterm(MskDomainWatch *self)
 {
-    if (self->life.phase == MSK_LIFE_RUNNING && self->pidfd_source != 0 && !self->life.ordered &&
-        msk_process_sigterm_pending(self->process.pid)) {
+    if (self->life.phase == MSK_LIFE_RUNNING && self->pidfd_source != 0 &&
+        !self->life.stop_requested && msk_process_sigterm_pending(self->process.pid)) {
         log_debug("instance %s: QEMU %d has a SIGTERM pending", self->uuid, self->process.pid);
         msk_domain_watch_step(self, &(MskLifeInput){.kind = MSK_LIFE_SIGTERM_SEEN});
     }

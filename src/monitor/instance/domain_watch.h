@@ -37,7 +37,7 @@ struct MskDomainWatch {
     unsigned pidfd_source;
     unsigned grace_source;
     unsigned panic_source;
-    unsigned word_source;
+    unsigned reason_source;
 };
 
 /** msk_domain_watch_new: @place: copied. */
@@ -66,8 +66,8 @@ void msk_domain_watch_listed_active(MskDomainWatch *self, const MskDomainStatus 
  */
 bool msk_domain_watch_settle_process(MskDomainWatch *self);
 
-/** msk_domain_watch_look_for_sigterm: see MSK_LIFE_SIGTERM_SEEN. */
-void msk_domain_watch_look_for_sigterm(MskDomainWatch *self);
+/** msk_domain_watch_check_sigterm: see MSK_LIFE_SIGTERM_SEEN. */
+void msk_domain_watch_check_sigterm(MskDomainWatch *self);
 
 /** msk_domain_watch_is_down: whether neither the state machine nor /proc shows a QEMU. */
 bool msk_domain_watch_is_down(const MskDomainWatch *self);

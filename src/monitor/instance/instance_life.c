@@ -34,7 +34,7 @@ was_killed(const MskProcessEnd *end)
 }
 
 static bool
-ended_by_itself(const MskProcessEnd *end)
+exited_cleanly(const MskProcessEnd *end)
 {
     return end->known && WIFEXITED(end->wait_status) && WEXITSTATUS(end->wait_status) == 0;
 }
@@ -58,7 +58,7 @@ finish(MskLife *life, MskStopped detail)
     } else if (!failed) {
         output.report = stopped(detail);
         if (life->reported) {
-            output.note = MSK_LIFE_NOTE_ORDERED_AFTER_ALL;
+            output.note = MSK_LIFE_NOTE_STOPPED_ON_PURPOSE;
         }
     } else if (!life->reported) {
         output.report = stopped(detail);
@@ -89,7 +89,7 @@ step_lifecycle(MskLife *life, const MskLifeInput *input)
     case MSK_LIFECYCLE_STOPPED:
         return finish(life, (MskStopped) input->detail);
     case MSK_LIFECYCLE_SHUTDOWN:
-        life->ordered = true;
+        life->stop_requested = true;
         output.actions = MSK_LIFE_DO_SAVE;
         break;
     case MSK_LIFECYCLE_SUSPENDED:
@@ -102,8 +102,8 @@ step_lifecycle(MskLife *life, const MskLifeInput *input)
     case MSK_LIFECYCLE_RESUMED:
         output.actions = set_elsewhere(life, false);
         /* A reboot through the power button sends SHUTDOWN, then RESUMED. */
-        if (life->phase == MSK_LIFE_RUNNING && life->ordered) {
-            life->ordered = false;
+        if (life->phase == MSK_LIFE_RUNNING && life->stop_requested) {
+            life->stop_requested = false;
             output.actions = MSK_LIFE_DO_SAVE;
         }
         break;
@@ -136,7 +136,7 @@ step_grace_over(MskLife *life, const MskProcessEnd *end)
     if (end->known && !life->end.known) {
         life->end = *end;
     }
-    if (was_killed(&life->end) && !life->ordered && !life->panicked && !life->elsewhere) {
+    if (was_killed(&life->end) && !life->stop_requested && !life->panicked && !life->elsewhere) {
         life->reported = true;
         output.report = stopped(MSK_STOPPED_FAILED);
         output.actions = MSK_LIFE_DO_SAVE;
@@ -152,7 +152,7 @@ step_process_ended(MskLife *life, const MskProcessEnd *end)
     }
     life->phase = MSK_LIFE_ENDED;
     life->end = *end;
-    return (MskLifeOutput){.actions = MSK_LIFE_DO_ARM_GRACE | MSK_LIFE_DO_ARM_WORD};
+    return (MskLifeOutput){.actions = MSK_LIFE_DO_ARM_GRACE | MSK_LIFE_DO_ARM_REASON};
 }
 
 static MskLifeOutput
@@ -162,7 +162,7 @@ step_panic_over(MskLife *life)
         return (MskLifeOutput){0};
     }
     life->panicked = false;
-    life->panic_told = true;
+    life->panic_reported = true;
     return (MskLifeOutput){.report =
                                msk_event_filter(MSK_DOMAIN_EVENT_LIFECYCLE,
                                                 (int) MSK_LIFECYCLE_CRASHED, MSK_CRASHED_PANICKED)};
@@ -172,12 +172,12 @@ step_panic_over(MskLife *life)
 static unsigned
 notice_panic(MskLife *life, const MskLifeInput *input)
 {
-    if (!input->crashed || life->panicked || life->panic_told) {
+    if (!input->crashed || life->panicked || life->panic_reported) {
         return 0;
     }
     /* Without saved state, an operator may be keeping the crashed guest for debugging. */
     life->panicked = !input->first_start;
-    life->panic_told = input->first_start;
+    life->panic_reported = input->first_start;
     return life->panicked ? MSK_LIFE_DO_ARM_PANIC : 0;
 }
 
@@ -194,7 +194,7 @@ step_listed_active(MskLife *life, const MskLifeInput *input)
     }
     if (life->phase == MSK_LIFE_ENDED && !input->new_process) {
         /* libvirt has not noticed yet. */
-        return (MskLifeOutput){.actions = MSK_LIFE_DO_ARM_WORD};
+        return (MskLifeOutput){.actions = MSK_LIFE_DO_ARM_REASON};
     }
     output = begin(life, input->migrating);
     output.actions |= notice_panic(life, input);
@@ -209,7 +209,7 @@ finish_failed(MskLife *life)
     if (life->panicked) {
         return finish(life, MSK_STOPPED_CRASHED);
     }
-    if (life->ordered || ended_by_itself(&life->end)) {
+    if (life->stop_requested || exited_cleanly(&life->end)) {
         return finish(life, MSK_STOPPED_SHUTDOWN);
     }
     return finish(life, MSK_STOPPED_FAILED);
@@ -223,7 +223,7 @@ finish_unknown(MskLife *life)
     if (life->reported || life->elsewhere) {
         return finish(life, MSK_STOPPED_FAILED);
     }
-    if (life->ordered || ended_by_itself(&life->end)) {
+    if (life->stop_requested || exited_cleanly(&life->end)) {
         return finish(life, MSK_STOPPED_SHUTDOWN);
     }
     output = finish(life, MSK_STOPPED_SAVED); /* a stop that is not reported */
@@ -285,14 +285,14 @@ step(MskLife *life, const MskLifeInput *input)
         return step_grace_over(life, &input->end);
     case MSK_LIFE_PANIC_OVER:
         return step_panic_over(life);
-    case MSK_LIFE_WORD_OVERDUE:
+    case MSK_LIFE_REASON_TIMEOUT:
         if (life->phase == MSK_LIFE_ENDED) {
             output.actions = MSK_LIFE_DO_LIST;
         }
         return output;
     case MSK_LIFE_SIGTERM_SEEN:
-        if (life->phase == MSK_LIFE_RUNNING && !life->ordered) {
-            life->ordered = true;
+        if (life->phase == MSK_LIFE_RUNNING && !life->stop_requested) {
+            life->stop_requested = true;
             output.actions = MSK_LIFE_DO_SAVE;
         }
         return output;

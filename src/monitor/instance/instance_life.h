@@ -42,25 +42,25 @@ typedef enum {
 
 typedef struct {
     MskLifePhase phase;
-    bool ordered;    /* a stop was requested */
-    bool reported;   /* its failure was reported */
-    bool elsewhere;  /* its guest runs on another host: not here yet, or not any more */
-    bool panicked;   /* the guest's kernel panicked; not yet reported */
-    bool panic_told; /* the panic of a preserved guest needs no further notification */
+    bool stop_requested; /* a stop was requested */
+    bool reported;       /* its failure was reported */
+    bool elsewhere;      /* its guest runs on another host: not here yet, or not any more */
+    bool panicked;       /* the guest's kernel panicked; not yet reported */
+    bool panic_reported; /* the panic of a preserved guest needs no further notification */
     MskProcessEnd end;
 } MskLife;
 
 typedef enum {
-    MSK_LIFE_EVENT,         /* libvirt's event: id, type, detail */
-    MSK_LIFE_PROCESS_ENDED, /* the pidfd: end */
-    MSK_LIFE_GRACE_OVER,    /* ARM_GRACE expired: end, read once more */
-    MSK_LIFE_PANIC_OVER,    /* ARM_PANIC expired */
-    MSK_LIFE_WORD_OVERDUE,  /* ARM_WORD expired without a reason from libvirt */
-    MSK_LIFE_SIGTERM_SEEN,  /* QEMU is alive with a SIGTERM pending */
-    MSK_LIFE_LISTED_ACTIVE, /* libvirt's list: crashed, first_start, new_process when it is not the
-                               one watched so far */
-    MSK_LIFE_LISTED_DOWN,   /* libvirt's list: shut off, or not there: reason, autostart,
-                               first_start */
+    MSK_LIFE_EVENT,          /* libvirt's event: id, type, detail */
+    MSK_LIFE_PROCESS_ENDED,  /* the pidfd: end */
+    MSK_LIFE_GRACE_OVER,     /* ARM_GRACE expired: end, read once more */
+    MSK_LIFE_PANIC_OVER,     /* ARM_PANIC expired */
+    MSK_LIFE_REASON_TIMEOUT, /* ARM_REASON expired without a reason from libvirt */
+    MSK_LIFE_SIGTERM_SEEN,   /* QEMU is alive with a SIGTERM pending */
+    MSK_LIFE_LISTED_ACTIVE,  /* libvirt's list: crashed, first_start, new_process when it is not the
+                                one watched so far */
+    MSK_LIFE_LISTED_DOWN,    /* libvirt's list: shut off, or not there: reason, autostart,
+                                first_start */
 } MskLifeInputKind;
 
 typedef struct {
@@ -78,19 +78,19 @@ typedef struct {
 } MskLifeInput;
 
 enum {
-    MSK_LIFE_DO_WATCH = 1 << 0,     /* find the QEMU and watch it; ends all timers */
-    MSK_LIFE_DO_UNWATCH = 1 << 1,   /* stop watching; cancels all timers */
-    MSK_LIFE_DO_ARM_GRACE = 1 << 2, /* then GRACE_OVER */
-    MSK_LIFE_DO_ARM_PANIC = 1 << 3, /* then PANIC_OVER */
-    MSK_LIFE_DO_ARM_WORD = 1 << 4,  /* then WORD_OVERDUE */
-    MSK_LIFE_DO_LIST = 1 << 5,      /* ask libvirt for its list */
-    MSK_LIFE_DO_SAVE = 1 << 6,      /* the saved state has changed */
+    MSK_LIFE_DO_WATCH = 1 << 0,      /* find the QEMU and watch it; ends all timers */
+    MSK_LIFE_DO_UNWATCH = 1 << 1,    /* stop watching; cancels all timers */
+    MSK_LIFE_DO_ARM_GRACE = 1 << 2,  /* then GRACE_OVER */
+    MSK_LIFE_DO_ARM_PANIC = 1 << 3,  /* then PANIC_OVER */
+    MSK_LIFE_DO_ARM_REASON = 1 << 4, /* then REASON_TIMEOUT */
+    MSK_LIFE_DO_LIST = 1 << 5,       /* ask libvirt for its list */
+    MSK_LIFE_DO_SAVE = 1 << 6,       /* the saved state has changed */
 };
 
 typedef enum {
     MSK_LIFE_NOTE_NONE,
-    MSK_LIFE_NOTE_ORDERED_AFTER_ALL, /* reported as failed, but stopped on purpose */
-    MSK_LIFE_NOTE_UNKNOWN_END,       /* down for an unknown reason: not reported */
+    MSK_LIFE_NOTE_STOPPED_ON_PURPOSE, /* reported as failed, but stopped on purpose */
+    MSK_LIFE_NOTE_UNKNOWN_END,        /* down for an unknown reason: not reported */
     MSK_LIFE_NOTE_ELSEWHERE, /* its QEMU ended, its guest runs on another host: not reported */
     MSK_LIFE_NOTE_MISSED,    /* restarted while unwatched: not reported */
 } MskLifeNote;

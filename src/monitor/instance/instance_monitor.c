@@ -15,7 +15,7 @@
 
 enum {
     /* libvirt kills a QEMU that ignores SIGTERM after 10 s, so check more often than that. */
-    SIGTERM_LOOK_S = 4,
+    SIGTERM_CHECK_S = 4,
 };
 
 /* What --check waits for. */
@@ -129,7 +129,7 @@ static void
 log_note(const MskDomainWatch *domain, MskLifeNote note)
 {
     switch (note) {
-    case MSK_LIFE_NOTE_ORDERED_AFTER_ALL:
+    case MSK_LIFE_NOTE_STOPPED_ON_PURPOSE:
         log_warning("instance %s (%s) was reported as failed, but libvirt says that it was stopped "
                     "on purpose; if the engine has restarted it, stop it again",
                     domain->uuid, domain->name);
@@ -192,11 +192,11 @@ domain_of(InstanceMonitor *self, const char *uuid, const char *name)
 /* Forgets stopped domains at once, because transient domains would pile up until the next
  * listing. */
 static void
-forget_if_over(InstanceMonitor *self, const MskDomainWatch *domain, bool undefined)
+forget_if_stopped(InstanceMonitor *self, const MskDomainWatch *domain, bool undefined)
 {
     const MskLife *life = &domain->life;
     bool is_alive = life->phase == MSK_LIFE_RUNNING || life->phase == MSK_LIFE_ENDED;
-    bool is_over = life->phase == MSK_LIFE_DOWN && !life->panicked && !life->panic_told;
+    bool is_over = life->phase == MSK_LIFE_DOWN && !life->panicked && !life->panic_reported;
 
     /* The first listing needs the events seen before it. */
     if (is_alive || (!undefined && (!is_over || self->first_start))) {
@@ -220,9 +220,9 @@ on_event(const MskDomainEvent *event, void *data)
                                                   .id = event->id,
                                                   .type = event->type,
                                                   .detail = event->detail});
-    forget_if_over(self, domain,
-                   event->id == MSK_DOMAIN_EVENT_LIFECYCLE &&
-                       event->type == MSK_LIFECYCLE_UNDEFINED);
+    forget_if_stopped(self, domain,
+                      event->id == MSK_DOMAIN_EVENT_LIFECYCLE &&
+                          event->type == MSK_LIFECYCLE_UNDEFINED);
 }
 
 static void
@@ -345,18 +345,18 @@ on_listed(const MskDomainList *list, void *data)
     InstanceMonitor *self = data;
     g_autoptr(GHashTable) listed = g_hash_table_new(g_str_hash, g_str_equal);
     unsigned n_active = 0;
-    bool is_sure = true;
+    bool is_current = true;
 
     for (unsigned i = 0; i < list->domains->len; i++) {
         MskDomainStatus *status = &g_array_index(list->domains, MskDomainStatus, i);
 
         (void) g_hash_table_add(listed, status->uuid); /* libvirt lists each once */
         n_active += status->active;
-        is_sure = settle_listed(self, status, list->asked_mono_us) && is_sure;
+        is_current = settle_listed(self, status, list->asked_mono_us) && is_current;
     }
     settle_missing(self, listed, list->asked_mono_us);
     log_debug("libvirt has %u domains, %u of them active", list->domains->len, n_active);
-    if (!is_sure) {
+    if (!is_current) {
         msk_libvirt_watch_list(self->libvirt);
         return;
     }
@@ -416,7 +416,7 @@ still_down(const MskReport *item, void *watch)
 }
 
 static gboolean
-on_sigterm_look(void *data)
+on_sigterm_check(void *data)
 {
     const InstanceMonitor *self = data;
     GHashTableIter iter;
@@ -424,7 +424,7 @@ on_sigterm_look(void *data)
 
     g_hash_table_iter_init(&iter, self->domains);
     while (g_hash_table_iter_next(&iter, NULL, &domain)) {
-        msk_domain_watch_look_for_sigterm(domain);
+        msk_domain_watch_check_sigterm(domain);
     }
     return G_SOURCE_CONTINUE;
 }
@@ -500,7 +500,7 @@ watch_new(MskMonitor *monitor, Check *for_check, const char *state_dir, const Ms
     self->libvirt = msk_libvirt_watch_new(self->uri, &libvirt_callbacks, self);
     load_memory(self);
     if (self->place.is_local) {
-        self->sigterm_source = g_timeout_add_seconds(SIGTERM_LOOK_S, on_sigterm_look, self);
+        self->sigterm_source = g_timeout_add_seconds(SIGTERM_CHECK_S, on_sigterm_check, self);
     }
     return self;
 }

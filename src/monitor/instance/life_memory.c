@@ -27,12 +27,12 @@ static json_t *
 record_to_json(const MskLifeRecord *record)
 {
     g_autofree char *since = msk_datetime_format_rest(record->since_us);
-    json_t *object =
-        json_pack("{s:s, s:s, s:i, s:I, s:s, s:b, s:b, s:b, s:o*}", "uuid", record->uuid, "name",
-                  record->name, "pid", record->process.pid, "start_time",
-                  (json_int_t) record->process.start_time, "since", since, "ended",
-                  record->life.phase == MSK_LIFE_ENDED, "ordered", record->life.ordered, "reported",
-                  record->life.reported, "elsewhere", record->life.elsewhere ? json_true() : NULL);
+    json_t *object = json_pack("{s:s, s:s, s:i, s:I, s:s, s:b, s:b, s:b, s:o*}", "uuid",
+                               record->uuid, "name", record->name, "pid", record->process.pid,
+                               "start_time", (json_int_t) record->process.start_time, "since",
+                               since, "ended", record->life.phase == MSK_LIFE_ENDED, "ordered",
+                               record->life.stop_requested, "reported", record->life.reported,
+                               "elsewhere", record->life.elsewhere ? json_true() : NULL);
 
     g_assert(object != NULL);
     return object;
@@ -90,7 +90,7 @@ record_from_json(json_t *object, GArray *records, json_error_t *problem)
     record.name = g_strdup(name);
     record.process = (MskProcessId){.pid = pid, .start_time = (uint64_t) start_time};
     record.life = (MskLife){.phase = ended != 0 ? MSK_LIFE_ENDED : MSK_LIFE_RUNNING,
-                            .ordered = ordered != 0,
+                            .stop_requested = ordered != 0,
                             .reported = reported != 0,
                             .elsewhere = elsewhere != 0};
     g_array_append_val(records, record);

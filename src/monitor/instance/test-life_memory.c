@@ -25,7 +25,7 @@ test_there_and_back(void)
             .process = {.pid = (pid_t) i, .start_time = 1000 + i},
             .since_us = 1795417729733897 + i,
             .life = {.phase = (i & 1) != 0 ? MSK_LIFE_ENDED : MSK_LIFE_RUNNING,
-                     .ordered = (i & 2) != 0,
+                     .stop_requested = (i & 2) != 0,
                      .reported = (i & 4) != 0,
                      .elsewhere = (i & 8) != 0},
         };
@@ -46,7 +46,7 @@ test_there_and_back(void)
         g_assert_cmpuint(right->process.start_time, ==, left->process.start_time);
         g_assert_cmpint(right->since_us, ==, left->since_us);
         g_assert_cmpint(right->life.phase, ==, left->life.phase);
-        g_assert_cmpint(right->life.ordered, ==, left->life.ordered);
+        g_assert_cmpint(right->life.stop_requested, ==, left->life.stop_requested);
         g_assert_cmpint(right->life.reported, ==, left->life.reported);
         g_assert_cmpint(right->life.elsewhere, ==, left->life.elsewhere);
     }
