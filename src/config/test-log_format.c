@@ -74,12 +74,12 @@ test_bad_formats(void)
         const char *message;
     } cases[] = {
         {"a %(nothing)s", "", "'%(nothing)s' starts with an unknown field"},
-        {"%", "", "'%' begins"},
-        {"%s", "", "'%s' begins"},
-        {"%(message", "", "'%(message' begins"},
-        {"%(message)", "", "'%(message)' begins"},
-        {"%(message)x", "", "'%(message)x' begins"},
-        {"%(message)201s", "", "'%(message)201s' begins"},
+        {"%", "", "'%' starts"},
+        {"%s", "", "'%s' starts"},
+        {"%(message", "", "'%(message' starts"},
+        {"%(message)", "", "'%(message)' starts"},
+        {"%(message)x", "", "'%(message)x' starts"},
+        {"%(message)201s", "", "'%(message)201s' starts"},
         {"", "%!", "'%!' is not a valid strftime(3) format"},
     };
 

@@ -278,7 +278,7 @@ test_warnings(Fixture *fixture, const void *data)
     g_assert_nonnull(strstr(warnings, "x:1: the policy rule \"svc:typo\" has no effect"));
     g_assert_nonnull(strstr(warnings,
                             "x:3: the policy rule \"svc:list\" refers to the rule \"no\", "
-                            "which is not defined: it refuses"));
+                            "which is not defined: that check always denies access"));
 }
 
 typedef struct {

@@ -146,9 +146,9 @@ test_what_is_no_rule(void)
         {"user_id:100%", "\"100%\" is not understood"},
         {"role:%s", "%(user_id)s"},
         {"user_id:%(user_id)r", "%(user_id)s"},
-        {"[[\"\"]]", "no check"},
-        {"[[[\"role:a\"]]]", "no text"},
-        {"[1]", "no text"},
+        {"[[\"\"]]", "not a valid check"},
+        {"[[[\"role:a\"]]]", "not a string"},
+        {"[1]", "not a string"},
         {abyss, "a check is missing"},
         {too_long, "more than 2000 words"},
     };

@@ -196,7 +196,7 @@ test_what_keystone_refuses(Fixture *self, const void *unused)
         g_assert_error(error, MSK_ERROR, (int) cases[i].code);
         g_assert_nonnull(strstr(error->message, "user 'u' of [api]"));
         g_assert_nonnull(strstr(error->message, "not you"));
-        g_assert_true((strstr(error->message, "moved to https://new/v3: write") != NULL) ==
+        g_assert_true((strstr(error->message, "moved to https://new/v3: set") != NULL) ==
                       (cases[i].status / 100 == 3));
     }
     self->status = 0;
@@ -211,10 +211,9 @@ test_where_keystone_has_moved(Fixture *self, const void *unused)
         const char *location;
         const char *advice; /* %s: the server as it is */
     } cases[] = {
-        {"https://new:5000/identity/v3/auth/tokens",
-         "moved to https://new:5000/identity/v3: write"},
-        {"https://new/v3/auth/tokens/?a=/auth/tokens#b", "moved to https://new/v3: write"},
-        {"/identity/v3/auth/tokens", "moved to %s/identity/v3: write"},
+        {"https://new:5000/identity/v3/auth/tokens", "moved to https://new:5000/identity/v3: set"},
+        {"https://new/v3/auth/tokens/?a=/auth/tokens#b", "moved to https://new/v3: set"},
+        {"/identity/v3/auth/tokens", "moved to %s/identity/v3: set"},
         {"https://sso/login?next=/v3/auth/tokens",
          "redirects to https://sso/login: check auth_url"},
         {"https://[broken/v3/auth/tokens", "not you"},
