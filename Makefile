@@ -11,13 +11,14 @@ PACKAGES   := tools/install-packages.sh
 # The stages install these programs. --check comes first, to say at once when conda is missing.
 PROGRAMS   := tools/install-programs.sh
 CHECKS     := $(PYTHON) tools/run-checks.py
-CHECK_SETS := build demo test cloud cluster chain role packages lint
+CHECK_SETS := build demo test cloud cluster chain role packages lint docs
 
 .DEFAULT_GOAL := help
 .PHONY: help deps all demo quick check check-full check-unit check-contract check-functional \
         check-functional-full check-cloud check-cloud-full check-chain check-chain-full \
         check-role check-role-full check-cluster check-cluster-full check-packages \
-        check-packages-full check-fuzz check-sanitizers lint bench bench-peer docs dist install clean
+        check-packages-full check-fuzz check-sanitizers lint bench bench-peer docs docs-site dist \
+        install clean
 
 help: ## list the targets
 	@echo 'masakari-c: make TARGET'
@@ -42,7 +43,7 @@ demo: ## kill real virtual machines and a host, and watch how they come back (ro
 	@MSK_BUILD="$(abspath $(BUILD))" PYTHONPATH=tests PYTHONDONTWRITEBYTECODE=1 $(PYTHON) demo/demo.py
 
 quick: ## build, lint what changed, unit tests, simulator, contract tests (about 3 min once built)
-	@$(PACKAGES) build test lint
+	@$(PACKAGES) build test lint docs
 	@$(CHECKS) quick
 
 check: ## what CI runs: every kind of test; ends with "N passed, N failed, N skipped" (root, 30 min)
@@ -124,7 +125,7 @@ check-sanitizers: ## whole suites under ASan+UBSan (clang) and TSan (GCC) (root)
 	@$(CHECKS) asan-full tsan-full
 
 lint: ## layers, format, clang-tidy, cppcheck, mypy and the other style checks, on all files
-	@$(PACKAGES) build lint
+	@$(PACKAGES) build lint docs
 	@$(CHECKS) style analysis-full
 
 bench: ## measure start, memory, detection, API rate, and recoveries beside the Python engine (root, about 55 min)
@@ -143,6 +144,10 @@ docs: ## write the generated pages of docs
 	@$(MAKE) --no-print-directory all
 	@tools/gen-config-docs
 	@tools/gen-role-docs >docs/reference/role-variables.md
+
+docs-site: ## build the manual as a site in BUILD/site; a broken link fails the build
+	@$(PACKAGES) docs
+	@tools/docs-site --build $(BUILD)
 
 dist: ## the release as BUILD/masakari-c-VERSION.tar.xz: the same commit, the same bits
 	@mkdir -p $(BUILD)
