@@ -197,7 +197,7 @@ CONFIG_ERRORS = {
     "secret": ("[probe]\npassword = $sesame\n", EX_CONFIG, "[probe] password = '***': '$sesame'"),
     "no effect": ("[probe]\npython_only = x\n", EX_CONFIG, "[probe] python_only = x: must be"),
     "facility": ("[DEFAULT]\nsyslog_log_facility = x\n", EX_CONFIG, "syslog_log_facility = x"),
-    "format": ("[DEFAULT]\nlogging_default_format_string = %(x)s\n", EX_CONFIG, "'%(x)s' begins"),
+    "format": ("[DEFAULT]\nlogging_default_format_string = %(x)s\n", EX_CONFIG, "'%(x)s' starts"),
     "levels": ("[DEFAULT]\ndefault_log_levels = a=b\n", EX_CONFIG, "'a=b' must be logger=LEVEL"),
     "timeout": ("[DEFAULT]\ngraceful_shutdown_timeout = -1\n", EX_CONFIG, "from 0 to 2147483647"),
 }
