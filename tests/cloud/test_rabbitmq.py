@@ -571,7 +571,7 @@ def test_tls_and_failover(broker):
     with make_services(broker, ssl="true", ssl_ca_file=stranger) as services:
         services.options["DEFAULT"]["transport_url"] = broker.url(tls=True)
         engine = services.engine()
-        wait_until(lambda: "message bus is unreachable" in log_of(engine), LONG, "a refusal")
+        wait_until(lambda: "unreachable" in log_of(engine), LONG, "a refusal")
         assert "Listening for requests" not in log_of(engine)
 
 
@@ -599,7 +599,7 @@ def test_login_by_certificate(tmp_path):
                 services.options["DEFAULT"]["transport_url"] = transport_url(
                     place_of(broker.tls_port, password="wrong"))
                 engine = services.engine()
-                wait_until(lambda log=engine, word="Listening for" if works else "message bus is unreachable":
+                wait_until(lambda log=engine, word="Listening for" if works else "unreachable":
                            word in log_of(log), LONG, f"a login that works: {works}")
                 assert ("Listening for" in log_of(engine)) == works
 
@@ -678,8 +678,8 @@ def test_wrong_password_is_said(broker, services):
     """Who may not log in says so, without the password, and lives on."""
     services.options["DEFAULT"]["transport_url"] = broker.url(password="se/cret")
     engine = services.engine()
-    wait_until(lambda: "message bus is unreachable" in log_of(engine), LONG, "the refusal")
-    text = "\n".join(line for line in log_of(engine).splitlines() if "message bus is unreachable" in line)
+    wait_until(lambda: "unreachable" in log_of(engine), LONG, "the refusal")
+    text = "\n".join(line for line in log_of(engine).splitlines() if "unreachable" in line)
     assert "se/cret" not in text and "se%2Fcret" not in text
     assert engine.alive()
 

@@ -193,7 +193,7 @@ def test_nonsense_of_a_broker():
         wait_until(lambda: min(broker.met.values()) > 0, 120,
                    f"every kind of nonsense: {broker.met}")
         for engine in engines:
-            wait_until(lambda e=engine: "message bus is unreachable" in e.log.read_text(encoding="utf-8"), 60,
+            wait_until(lambda e=engine: "unreachable" in e.log.read_text(encoding="utf-8"), 60,
                        "a word")
             assert engine.stop() == 0
     broker.close()

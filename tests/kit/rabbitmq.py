@@ -102,7 +102,8 @@ class RabbitMq:
 
     # -- life
 
-    def _env(self):
+    def env(self):
+        """The environment of the broker and of its command-line tools."""
         return kit_host.environment(
             HOME=str(self._home), RABBITMQ_NODENAME=self.node, ERL_EPMD_ADDRESS="127.0.0.1",
             ERL_EPMD_PORT=str(self._epmd_port), RABBITMQ_DIST_PORT=str(self._dist_port),
@@ -145,7 +146,7 @@ class RabbitMq:
                 "epmd", [*WITH_MAKER, "epmd", "-port", str(self._epmd_port), "-address",
                          "127.0.0.1"], self.dir / "log" / "epmd.log")
         self.process = kit_host.start("rabbitmq", [*WITH_MAKER, SERVER],
-                                      self.dir / "log" / "out.log", self._env())
+                                      self.dir / "log" / "out.log", self.env())
         wait_until(lambda: self.process.must_live() or self._answers(), timeout,
                    f"RabbitMQ in {self.dir} to answer", interval=0.1)
         return self
@@ -193,7 +194,7 @@ class RabbitMq:
 
     def ctl(self, *args, timeout=120):
         """Runs rabbitmqctl; returns what it printed. Takes a second or two."""
-        result = subprocess.run([CTL, "-q", *args], env=self._env(),
+        result = subprocess.run([CTL, "-q", *args], env=self.env(),
                                 capture_output=True, text=True, timeout=timeout, check=False)
         if result.returncode != 0:
             raise KitError(f"rabbitmqctl {' '.join(args)} failed: {result.stdout}{result.stderr}")

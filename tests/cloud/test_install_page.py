@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The commands of docs/install/openstack.md and docs/operate/testing-recovery.md, as they stand,
+against real MariaDB, RabbitMQ, Keystone and Nova.
+
+They run in a mount namespace with its own /etc and /var/lib. apt-get, systemctl and the fence agent
+are stand-ins there; tests/packages covers the packages and their units. The page's Corosync step is
+in tests/cluster/test_install_page_corosync.py.
+"""
+import re
+import shlex
+import subprocess
+
+import pytest
+
+from kit import rabbitmq
+from kit.daemon import SYSTEM_PATH
+from kit.host import BUILD, environment, wait_until
+from kit.keystone import REGION
+from kit.pages import shell_blocks
+from kit.python_twin import KeystoneRest
+from kit.services import free_port
+
+PAGE = "install/openstack.md"
+TESTING = "operate/testing-recovery.md"
+HOST = "cmp1"
+
+PREPARE = f"""
+hostname {HOST}
+mount -t tmpfs tmpfs /var/lib
+cp -a /etc /var/lib/etc
+mount --bind /var/lib/etc /etc
+rm -rf /etc/masakari /etc/masakarimonitors
+mkdir /etc/masakari /etc/masakarimonitors
+install -d -o masakari /var/lib/masakari /var/lib/masakarimonitors
+mkdir /var/lib/bin
+for name in api engine instancemonitor manage status; do
+    install -m 0755 {BUILD}/src/cmd/masakari-$name /var/lib/bin
+done
+"""
+# Nothing here has Corosync, so the host monitor is not started.
+STAND_INS = {
+    "apt-get": "",
+    "mariadb": 'exec /usr/bin/mariadb --no-defaults -uroot -S "$DB_SOCKET"',
+    "rabbitmqctl": f'exec env $RABBIT_ENV {rabbitmq.CTL} "$@"',
+    "fence_ipmilan": "grep -qx action=status",
+    "systemctl": """[ "$1" = start ] || exit 0
+shift
+for unit; do
+    [ "$unit" != masakari-hostmonitor ] || continue
+    runuser -u masakari -- "$unit" >"$LOGS/$unit.log" 2>&1 &
+    until grep -q 'is ready' "$LOGS/$unit.log"; do kill -0 $!; sleep 0.1; done
+done""",
+}
+
+
+def unregister(cloud):
+    """Removes the cloud's own entries for Masakari, which the page creates."""
+    for kind in ("service", "user"):
+        for found in cloud.keystone.admin("GET", f"/{kind}s?name=masakari")[f"{kind}s"]:
+            cloud.keystone.admin("DELETE", f"/{kind}s/{found['id']}")
+
+
+@pytest.fixture(name="port")
+def fixture_port():
+    return free_port()
+
+
+@pytest.fixture(name="shell")
+def fixture_shell(cloud, port, tmp_path):
+    """shell(script, **variables): runs it with the variables of the page's first step set."""
+    variables = {
+        "KEYSTONE_URL": cloud.keystone.base, "REGION": REGION, "API_ADDRESS": "127.0.0.1",
+        "API_URL": f"http://127.0.0.1:{port}", "DB_HOST": f"127.0.0.1:{cloud.mariadb.port}",
+        "RABBIT_HOST": f"127.0.0.1:{cloud.rabbitmq.port}", "COMPUTES": " ".join(cloud.nova.hosts),
+        "SERVICE_PASS": "pass1", "DB_PASS": "pass2", "RABBIT_PASS": "pass3", "BMC_PASS": "pass4"}
+    assert list(variables) == re.findall(r"(?m)^(\w+)=", shell_blocks(PAGE, "1.")[0])
+    env = environment(
+        **variables, **cloud.keystone.openrc(), PATH=f"/var/lib/bin:{SYSTEM_PATH}",
+        LOGS=str(tmp_path), DB_SOCKET=str(cloud.mariadb.socket),
+        RABBIT_ENV=" ".join(f"{name}={value}" for name, value in cloud.rabbitmq.env().items()
+                            if " " not in value),
+        OS_DEFAULT__MASAKARI_API_LISTEN_PORT=str(port), OS_FENCING__AGENTS_DIR="/var/lib/bin",
+        OS_LIBVIRT__CONNECTION_URI="test:///default")
+
+    def run(script, **more):
+        done = subprocess.run(
+            ["nsenter", f"--mount=/proc/{holder.pid}/ns/mnt", f"--uts=/proc/{holder.pid}/ns/uts",
+             f"--pid=/proc/{holder.pid}/ns/pid_for_children", "sh", "-ec", script],
+            env={**env, **more}, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+            timeout=300, check=False)
+        logs = "".join(log.read_text(encoding="utf-8") for log in tmp_path.glob("*.log"))
+        assert done.returncode == 0, f"{script}\n{done.stdout}{done.stderr}{logs}"
+        return done.stdout
+
+    unregister(cloud)
+    # The namespaces, and every service in them, end when the holder's standard input closes.
+    with subprocess.Popen(["unshare", "--mount", "--uts", "--pid", "--fork", "--mount-proc", "sh",
+                           "-c", "echo; exec cat"],
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+        try:
+            assert holder.stdout.readline(), "unshare failed"
+            run(PREPARE)
+            for name, body in STAND_INS.items():
+                text = shlex.quote(f"#!/bin/sh -e\n{body}")
+                run(f"printf '%s\\n' {text} >/var/lib/bin/{name}; chmod 0755 /var/lib/bin/{name}")
+            yield run
+        finally:
+            holder.stdin.close()
+            holder.wait()
+            unregister(cloud)
+            cloud.keystone.register("masakari", "instance-ha",
+                                    "http://127.0.0.1:15868/v1/%(tenant_id)s")
+            cloud.mariadb.sql("DROP DATABASE IF EXISTS masakari; DROP USER IF EXISTS masakari")
+
+
+def test_installation_by_hand_recovers_an_instance(cloud, shell, port):
+    instance = cloud.nova.boot("by-hand", HOST)
+    try:
+        for step in ("2.", "3.", "4.", "5.", "6.", "8."):
+            for block in shell_blocks(PAGE, step):
+                shell(block)
+        # Its other subjects, such as room, depend on what earlier tests left in the cloud.
+        doctor = shell(shell_blocks(PAGE, "9.")[0].rstrip() + " || true")
+        for subject in ("database", "engine", "broker", "Keystone", "Nova", "fencing"):
+            assert re.search(rf"(?m)^OK +{subject}:", doctor), doctor
+        assert not re.search(r"PROBLEM +(permissions|names|fencing)", doctor), doctor
+
+        # The page asks for an instance that has been running for over a minute.
+        cloud.mariadb.sql("UPDATE instance_actions SET start_time = start_time - INTERVAL 1 HOUR,"
+                          " updated_at = updated_at - INTERVAL 1 HOUR"
+                          f" WHERE instance_uuid = '{instance}';"
+                          "UPDATE instances SET launched_at = launched_at - INTERVAL 1 HOUR"
+                          f" WHERE uuid = '{instance}'", "nova")
+        shell(shell_blocks(TESTING, "2.")[0], INSTANCE=instance, HOST=HOST)
+        rest = KeystoneRest(port, cloud.keystone)
+        wait_until(lambda: [one["status"] for one in rest.notifications()] == ["finished"], 120,
+                   "the notification to finish", 0.2)
+        actions = cloud.nova.call("GET", f"/servers/{instance}/os-instance-actions")
+        assert {"stop", "start"} <= {one["action"] for one in actions["instanceActions"]}
+    finally:
+        cloud.nova.delete(instance)
