@@ -190,7 +190,12 @@ check_name(MskApiCall *call, const char *name)
     const char *global_id = msk_log_global_request_id();
     MskComputeCall question = {.request_id = global_id != NULL ? global_id : msk_log_request_id()};
 
-    if (msk_compute_find_host(call->settings->compute, &question, name, &error)) {
+    /* A slow Nova must not occupy the workers that store notifications. */
+    msk_http_request_leave_place(call->http);
+    bool is_known = msk_compute_find_host(call->settings->compute, &question, name, &error);
+
+    (void) msk_http_request_take_place(call->http); /* never refused a second time */
+    if (is_known) {
         return true;
     }
     if (g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {

@@ -84,7 +84,10 @@ const MskOption msk_api_options[] = {
      .name = "default_pool_size",
      NUMBER(1, 100000),
      .initial = "1000",
-     .help = "How many connections there may be at the same time; each has a thread."},
+     .help =
+         "How many connections may be open at the same time; each has a thread. At this limit a "
+         "new connection replaces the one that has been idle longest, so there may be more "
+         "monitors than this."},
     {.group = "wsgi",
      .name = "max_header_line",
      NUMBER(4096, 1048576),
@@ -157,8 +160,8 @@ const MskOption msk_api_options[] = {
      NUMBER(1, 100000),
      .initial = "500",
      .own = true,
-     .help = "How many requests may wait for a worker; further ones are answered 503 with "
-             "Retry-After."},
+     .help = "How many requests that read, and how many that write, may wait for a worker; further "
+             "ones are answered 503 with Retry-After."},
 };
 const size_t msk_n_api_options = G_N_ELEMENTS(msk_api_options);
 
@@ -235,7 +238,9 @@ msk_api_read_options(const MskConfig *config, MskHttpServerOptions *ret_server,
         .workers = count_workers(config),
         .writers = count_workers(config) * WRITERS_FACTOR,
         .queue_size = wsgi_number(config, "max_queued_requests"),
+        .handler_takes_place = true,
         .max_connections = wsgi_number(config, "default_pool_size"),
+        .max_connections_option = "[wsgi] default_pool_size",
         .max_body_bytes =
             (size_t) msk_config_int(config, "oslo_middleware", "max_request_body_size"),
         .max_header_bytes = wsgi_number(config, "max_header_line"),

@@ -268,7 +268,9 @@ serve_v1(MskApiCall *call)
     if (!check_size(call)) {
         return;
     }
-    if (!msk_call_authenticate(call)) {
+    /* Only now does the request occupy a worker: a slow Keystone must not delay requests with a
+     * cached token. /healthcheck and the version documents never need one. */
+    if (!msk_call_authenticate(call) || !msk_http_request_take_place(call->http)) {
         return;
     }
     if (is_broken_form(call->http)) {

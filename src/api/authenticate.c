@@ -17,6 +17,7 @@ enum {
     MAX_TOKENS = 10000,
     MAX_ANSWER_BYTES = 4 * 1024 * 1024, /* with a large catalogue */
     MAX_IDLE = 16,
+    MAX_WAITING = 400, /* for Keystone; leaves most of the default 1,000 connections to others */
 };
 
 struct MskApiAuth {
@@ -143,6 +144,8 @@ validator_options(const MskConfig *config)
         .cache_time_s =
             (unsigned) MAX(msk_config_int(config, MSK_AUTHTOKEN, "token_cache_time"), 0),
         .max_tokens = MAX_TOKENS,
+        .max_queries = MAX_IDLE,
+        .max_waiting = MAX_WAITING,
         .timeout_ms = timeout_of(config),
         .max_retries = (unsigned) msk_config_int(config, MSK_AUTHTOKEN, "http_request_max_retries"),
         .interface = interface == NULL ? "public" : interface, /* when it is there and empty */

@@ -26,6 +26,7 @@ struct MskHttpClient {
     unsigned timeout_ms;
     size_t max_answer_bytes;
     unsigned max_connections;
+    unsigned max_kept;
 
     GMutex mutex;           /* guards idle and tls_places */
     GPtrArray *idle;        /* of CURL, owned, with their connections */
@@ -606,6 +607,7 @@ multi_new(MskHttpClient *self)
     (void) curl_multi_setopt(multi, CURLMOPT_TIMERFUNCTION, want_timer);
     (void) curl_multi_setopt(multi, CURLMOPT_TIMERDATA, self);
     (void) curl_multi_setopt(multi, CURLMOPT_MAX_TOTAL_CONNECTIONS, (long) self->max_connections);
+    (void) curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long) self->max_kept);
     return multi;
 }
 
@@ -661,6 +663,7 @@ msk_http_client_new(const MskHttpClientOptions *options)
     self->timeout_ms = options->timeout_ms;
     self->max_answer_bytes = options->max_answer_bytes;
     self->max_connections = options->max_connections;
+    self->max_kept = options->max_kept;
     g_mutex_init(&self->mutex);
     self->idle = g_ptr_array_new_with_free_func(curl_easy_cleanup);
     self->tls_places = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);

@@ -35,6 +35,7 @@ typedef struct {
     /* Kept open between requests. An asynchronous request waits for one of them, a blocking one
      * opens another. */
     unsigned max_connections;
+    unsigned max_kept; /* fewer than that stay open after asynchronous requests; 0: all do */
 } MskHttpClientOptions;
 
 /** MskHttpPart: some bytes of an answer that goes on. Returns: false to break it off. */

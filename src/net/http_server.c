@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#define LOG_NAME "masakari.http"
 #include "net/http_server.h"
 
 #include "base/error.h"
+#include "base/log.h"
 #include "net/http_head.h"
 #include "net/http_listen.h"
 
@@ -20,11 +22,15 @@
 #define SPARE_FDS   128
 /* A body this much too large is still read, so that the client reads the answer and not a reset. */
 #define DISCARD_BYTES ((size_t) 1024 * 1024)
+/* A new connection counts as idle only after this time: its first request is on its way. */
+#define FIRST_REQUEST_US (2 * G_TIME_SPAN_SECOND)
+#define REFUSALS_LOG_US  (10 * G_TIME_SPAN_SECOND)
 
 /* Requests of a kind that may be worked on at the same time. */
 typedef struct {
     unsigned limit;
     unsigned busy;
+    unsigned waiting;
     GCond left;
 } Gate;
 
@@ -39,9 +45,12 @@ struct MskHttpServer {
     GMutex lock; /* guards what follows */
     Gate reads;
     Gate writes;
-    unsigned waiting; /* requests in front of either gate */
-    unsigned active;  /* requests whose head is complete and whose answer is not all sent */
+    unsigned active; /* requests whose head is complete and whose answer is not all sent */
     GQueue connections;
+    GQueue idle;        /* those without a request, the oldest first */
+    unsigned n_closing; /* of @connections: closed to make room, and not gone yet */
+    unsigned n_refused; /* connections, since that was last logged */
+    int64_t next_refusal_log_mono_us;
     MskTlsCredentials *tls;     /* (nullable) for the next connection */
     MskHttpDrainedFunc drained; /* (nullable) set once it drains */
     void *drained_data;
@@ -53,14 +62,21 @@ typedef struct {
     int64_t deadline_mono_us; /* guarded by the server's lock; 0: none */
     MskTlsCredentials *tls;   /* (nullable) what it began with */
     char client[NI_MAXHOST];
+    /* Guarded by the server's lock. */
+    GList link;               /* in the server's connections */
+    GList idle_link;          /* in the server's idle ones, if its data is set */
+    int64_t closable_mono_us; /* while idle: from when on it may be closed to make room */
+    bool is_closing;
 } Connection;
 
-typedef struct {
+typedef struct MskHttpExchange {
     MskHttpServer *server;
     struct MHD_Connection *connection;
     Connection *peer;
     bool has_head; /* which was checked, and is counted in server->active */
     bool is_answered;
+    Gate *place; /* (nullable) where it has one */
+    bool had_place;
     bool close_after;
     char *target;
     GString *body;
@@ -74,15 +90,10 @@ typedef struct {
 
 /* ---- time-outs ---------------------------------------------------------------------------- */
 
-/* libmicrohttpd's own time-out starts anew with each byte, so a client that sends one at a time
- * could hold a connection for ever. */
-static gboolean
-cut_overdue(void *data)
+/* With the lock held. */
+static void
+cut_overdue(MskHttpServer *self, int64_t now_us)
 {
-    MskHttpServer *self = data;
-    int64_t now_us = g_get_monotonic_time();
-
-    g_mutex_lock(&self->lock);
     for (GList *at = self->connections.head; at != NULL; at = at->next) {
         Connection *peer = at->data;
 
@@ -91,7 +102,32 @@ cut_overdue(void *data)
             (void) shutdown(peer->fd, SHUT_RDWR); /* the peer may be gone already */
         }
     }
+}
+
+/* libmicrohttpd's own time-out starts anew with each byte, so a client that sends one at a time
+ * could hold a connection for ever. */
+static gboolean
+on_second(void *data)
+{
+    MskHttpServer *self = data;
+    const char *option = self->options.max_connections_option;
+    int64_t now_us = g_get_monotonic_time();
+    unsigned n_refused = 0;
+
+    g_mutex_lock(&self->lock);
+    cut_overdue(self, now_us);
+    if (self->n_refused > 0 && now_us >= self->next_refusal_log_mono_us) {
+        n_refused = self->n_refused;
+        self->n_refused = 0;
+        self->next_refusal_log_mono_us = now_us + REFUSALS_LOG_US;
+    }
     g_mutex_unlock(&self->lock);
+    if (n_refused > 0) {
+        log_warning("port %u refused %u connections because all %u open ones were busy%s%s",
+                    self->port, n_refused, self->options.max_connections,
+                    option != NULL ? "; if this goes on, raise " : "",
+                    option != NULL ? option : "");
+    }
     return G_SOURCE_CONTINUE;
 }
 
@@ -103,6 +139,73 @@ set_deadline(MskHttpServer *self, Connection *peer, unsigned seconds)
     peer->deadline_mono_us =
         seconds == 0 ? 0 : g_get_monotonic_time() + (int64_t) seconds * G_USEC_PER_SEC;
     g_mutex_unlock(&self->lock);
+}
+
+/* ---- the limit of connections -------------------------------------------------------------- */
+
+/* With the lock held. */
+static void
+mark_busy(MskHttpServer *self, Connection *peer)
+{
+    if (peer->idle_link.data != NULL) {
+        g_queue_unlink(&self->idle, &peer->idle_link);
+        peer->idle_link.data = NULL;
+    }
+}
+
+/* With the lock held. */
+static void
+mark_idle(MskHttpServer *self, Connection *peer, int64_t grace_us)
+{
+    mark_busy(self, peer);
+    if (!peer->is_closing) {
+        peer->closable_mono_us = g_get_monotonic_time() + grace_us;
+        peer->idle_link.data = peer;
+        g_queue_push_tail_link(&self->idle, &peer->idle_link);
+    }
+}
+
+static bool
+has_unread_bytes(const Connection *peer)
+{
+    char byte;
+
+    return recv(peer->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+}
+
+/* With the lock held. Returns: whether there was an idle connection. */
+static bool
+close_oldest_idle(MskHttpServer *self)
+{
+    int64_t now_us = g_get_monotonic_time();
+
+    for (GList *at = self->idle.head; at != NULL; at = at->next) {
+        Connection *peer = at->data;
+
+        if (peer->closable_mono_us <= now_us && !has_unread_bytes(peer)) {
+            mark_busy(self, peer);
+            peer->is_closing = true;
+            self->n_closing++;
+            /* Only the reading side: a request that its thread has just read is still answered. */
+            (void) shutdown(peer->fd, SHUT_RD);
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum MHD_Result
+on_accept(void *data, G_GNUC_UNUSED const struct sockaddr *address, G_GNUC_UNUSED socklen_t size)
+{
+    MskHttpServer *self = data;
+
+    g_mutex_lock(&self->lock);
+    bool has_room = self->connections.length - self->n_closing < self->options.max_connections ||
+                    close_oldest_idle(self);
+
+    self->n_refused += has_room ? 0 : 1;
+    g_mutex_unlock(&self->lock);
+    return has_room ? MHD_YES : MHD_NO;
 }
 
 /* ---- answers ------------------------------------------------------------------------------ */
@@ -202,33 +305,61 @@ check_head(Request *self)
     return why == NULL;
 }
 
-/* Waits for a place. Returns: false when too many wait already. */
+/* Waits for a place. Returns: false when @may_refuse and too many wait already. */
 static bool
-enter_gate(MskHttpServer *self, Gate *gate)
+enter_gate(MskHttpServer *self, Gate *gate, bool may_refuse)
 {
     g_autoptr(GMutexLocker) G_GNUC_UNUSED locker = g_mutex_locker_new(&self->lock);
 
     if (gate->busy >= gate->limit) {
-        if (self->waiting >= self->options.queue_size) {
+        if (may_refuse && gate->waiting >= self->options.queue_size) {
             return false;
         }
-        self->waiting++;
+        gate->waiting++;
         while (gate->busy >= gate->limit) {
             g_cond_wait(&gate->left, &self->lock);
         }
-        self->waiting--;
+        gate->waiting--;
     }
     gate->busy++;
     return true;
 }
 
-static void
-leave_gate(MskHttpServer *self, Gate *gate)
+bool
+msk_http_request_take_place(const MskHttpRequest *request)
 {
-    g_mutex_lock(&self->lock);
-    gate->busy--;
-    g_cond_signal(&gate->left);
-    g_mutex_unlock(&self->lock);
+    Request *self = request->exchange;
+
+    if (self == NULL || self->place != NULL) {
+        return true;
+    }
+    MskHttpServer *server = self->server;
+    bool reads = strcmp(request->method, "GET") == 0 || strcmp(request->method, "HEAD") == 0;
+    Gate *gate = reads || server->writes.limit == 0 ? &server->reads : &server->writes;
+
+    if (!enter_gate(server, gate, !self->had_place)) {
+        refuse(self, MHD_HTTP_SERVICE_UNAVAILABLE, "Too many requests are waiting; try again.");
+        msk_http_response_add_header(&self->response, "Retry-After", "1");
+        return false;
+    }
+    self->place = gate;
+    self->had_place = true;
+    return true;
+}
+
+void
+msk_http_request_leave_place(const MskHttpRequest *request)
+{
+    Request *self = request->exchange;
+
+    if (self == NULL || self->place == NULL) {
+        return;
+    }
+    g_mutex_lock(&self->server->lock);
+    self->place->busy--;
+    g_cond_signal(&self->place->left);
+    g_mutex_unlock(&self->server->lock);
+    self->place = NULL;
 }
 
 /* All of the request is there, or as much of it as is read. */
@@ -237,8 +368,6 @@ handle_request(Request *self)
 {
     MskHttpServer *server = self->server;
     MskHttpRequest *request = &self->request;
-    bool reads = strcmp(request->method, "GET") == 0 || strcmp(request->method, "HEAD") == 0;
-    Gate *gate = reads || server->writes.limit == 0 ? &server->reads : &server->writes;
 
     set_deadline(server, self->peer, 0);
     request->received_mono_us = g_get_monotonic_time();
@@ -246,12 +375,9 @@ handle_request(Request *self)
         request->body = self->body->str;
         request->body_size = self->body->len;
     }
-    if (enter_gate(server, gate)) {
+    if (server->options.handler_takes_place || msk_http_request_take_place(request)) {
         server->handler(request, &self->response, server->handler_data);
-        leave_gate(server, gate);
-    } else {
-        refuse(self, MHD_HTTP_SERVICE_UNAVAILABLE, "Too many requests are waiting; try again.");
-        msk_http_response_add_header(&self->response, "Retry-After", "1");
+        msk_http_request_leave_place(request);
     }
     return send_answer(self);
 }
@@ -272,7 +398,8 @@ take_head(Request *self, const char *method, const char *version)
                                 .headers = self->headers,
                                 .body = "",
                                 .client = self->peer->client,
-                                .is_tls = self->peer->tls != NULL};
+                                .is_tls = self->peer->tls != NULL,
+                                .exchange = self};
     (void) MHD_get_connection_values(self->connection, MHD_HEADER_KIND, collect_header, self);
     if (!check_head(self)) {
         self->close_after = true;
@@ -345,6 +472,9 @@ on_target(void *data, const char *target, struct MHD_Connection *connection)
     self->values = g_string_chunk_new(READ_STEP);
     self->response.status = MHD_HTTP_OK;
     set_deadline(server, self->peer, server->options.request_timeout_s);
+    g_mutex_lock(&server->lock);
+    mark_busy(server, self->peer);
+    g_mutex_unlock(&server->lock);
     return self;
 }
 
@@ -388,6 +518,7 @@ on_completed(void *data, struct MHD_Connection *connection, void **request,
     /* The next request's line has no event before it is complete; this bounds it. */
     set_deadline(server, self->peer, idle_s == 0 ? 0 : idle_s + server->options.request_timeout_s);
     g_mutex_lock(&server->lock);
+    mark_idle(server, self->peer, 0);
     if (self->has_head) {
         server->active--;
         check_drained(server);
@@ -483,12 +614,16 @@ on_connection(void *data, struct MHD_Connection *connection, void **context,
         begin_tls(self, connection, peer);
         set_deadline(self, peer, self->options.request_timeout_s);
         g_mutex_lock(&self->lock);
-        g_queue_push_tail(&self->connections, peer);
+        peer->link.data = peer;
+        g_queue_push_tail_link(&self->connections, &peer->link);
+        mark_idle(self, peer, FIRST_REQUEST_US);
         g_mutex_unlock(&self->lock);
         return;
     }
     g_mutex_lock(&self->lock);
-    (void) g_queue_remove(&self->connections, peer); /* it is there */
+    mark_busy(self, peer);
+    g_queue_unlink(&self->connections, &peer->link);
+    self->n_closing -= peer->is_closing ? 1 : 0;
     g_mutex_unlock(&self->lock);
     msk_tls_credentials_unref(peer->tls);
     g_free(peer);
@@ -504,6 +639,13 @@ keep_escapes(void *data, struct MHD_Connection *connection, char *text)
 }
 
 /* ---- the server --------------------------------------------------------------------------- */
+
+/* on_accept() keeps the limit. libmicrohttpd also counts the connections that are being closed. */
+static unsigned
+with_closing(const MskHttpServerOptions *options)
+{
+    return 2 * options->max_connections + SPARE_FDS;
+}
 
 /* Each connection is a descriptor; the usual soft limit of 1024 is for programs with select(). */
 static void
@@ -524,7 +666,7 @@ start_daemon(MskHttpServer *self)
     const MskHttpServerOptions *options = &self->options;
     struct MHD_OptionItem items[] = {
         {MHD_OPTION_LISTEN_SOCKET, self->listen_fd, NULL},
-        {MHD_OPTION_CONNECTION_LIMIT, (intptr_t) options->max_connections, NULL},
+        {MHD_OPTION_CONNECTION_LIMIT, (intptr_t) with_closing(options), NULL},
         {MHD_OPTION_CONNECTION_TIMEOUT, (intptr_t) options->idle_timeout_s, NULL},
         /* The head, its copy with the arguments split, and room to read the body into. */
         {MHD_OPTION_CONNECTION_MEMORY_LIMIT, (intptr_t) (options->max_header_bytes * 2 + READ_STEP),
@@ -546,12 +688,12 @@ start_daemon(MskHttpServer *self)
                            MHD_USE_POLL | MHD_USE_ITC;
 
     if (self->tls == NULL) {
-        return MHD_start_daemon(flags, 0, NULL, NULL, on_access, self, MHD_OPTION_ARRAY, items,
+        return MHD_start_daemon(flags, 0, on_accept, self, on_access, self, MHD_OPTION_ARRAY, items,
                                 MHD_OPTION_END);
     }
-    return MHD_start_daemon(flags | MHD_USE_TLS, 0, NULL, NULL, on_access, self, MHD_OPTION_ARRAY,
-                            items, MHD_OPTION_HTTPS_CERT_CALLBACK, offer_no_certificate,
-                            MHD_OPTION_END);
+    return MHD_start_daemon(flags | MHD_USE_TLS, 0, on_accept, self, on_access, self,
+                            MHD_OPTION_ARRAY, items, MHD_OPTION_HTTPS_CERT_CALLBACK,
+                            offer_no_certificate, MHD_OPTION_END);
 }
 
 MskHttpServer *
@@ -576,7 +718,7 @@ msk_http_server_new(const MskHttpServerOptions *options, MskHttpHandler handler,
         return NULL;
     }
     self->port = msk_http_listener_port(self->listen_fd);
-    allow_descriptors(options->max_connections);
+    allow_descriptors(with_closing(options));
     self->daemon = start_daemon(self);
     if (self->daemon == NULL) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INTERNAL,
@@ -584,7 +726,7 @@ msk_http_server_new(const MskHttpServerOptions *options, MskHttpHandler handler,
                     g_strerror(errno));
         return NULL;
     }
-    self->timer = g_timeout_add_seconds(1, cut_overdue, self);
+    self->timer = g_timeout_add_seconds(1, on_second, self);
     return g_steal_pointer(&self);
 }
 

@@ -8,9 +8,10 @@
  *
  * Handlers may block. So many at a time as there are workers run, the others wait for a place; when
  * too many wait, a request is answered 503 with Retry-After. A connection whose request is not
- * complete in time, or whose answer is not taken, is cut.
- * Messages whose end two parties could see differently (two lengths, length and chunks, two Hosts,
- * …) are answered 400 and the connection is closed, before any handler.
+ * complete in time, or whose answer is not taken, is cut. At the limit of connections, a new one
+ * replaces the one that has been idle longest; it is refused, and that is logged, only when none
+ * is. Messages whose end two parties could see differently (two lengths, length and chunks, two
+ * Hosts, …) are answered 400 and the connection is closed, before any handler.
  *
  * Threads: new, drain and free belong to the thread of the default main context, which has to run
  * for the time-outs.
@@ -24,6 +25,7 @@
 #include <stdint.h>
 
 typedef struct MskHttpServer MskHttpServer;
+typedef struct MskHttpExchange MskHttpExchange; /* the server's own state of a request */
 
 typedef struct {
     const char *name;
@@ -39,11 +41,24 @@ typedef struct {
     size_t n_headers;
     const char *body; /* bytes, never NULL; followed by a NUL that does not count */
     size_t body_size;
-    bool body_too_large;      /* it had more than max_body_bytes; @body is empty */
-    int64_t received_mono_us; /* when the last byte of it was read */
-    const char *client;       /* address of the peer, such as "127.0.0.1" */
-    bool is_tls;              /* it came over TLS to this server */
+    bool body_too_large;       /* it had more than max_body_bytes; @body is empty */
+    int64_t received_mono_us;  /* when the last byte of it was read */
+    const char *client;        /* address of the peer, such as "127.0.0.1" */
+    bool is_tls;               /* it came over TLS to this server */
+    MskHttpExchange *exchange; /* (nullable) NULL for a request that no server has received */
 } MskHttpRequest;
+
+/**
+ * msk_http_request_take_place: waits for a place among the workers; see handler_takes_place.
+ *
+ * Returns: false when too many requests are waiting; the response is then a 503. A request that has
+ *   had a place before is never refused.
+ */
+bool msk_http_request_take_place(const MskHttpRequest *self);
+
+/** msk_http_request_leave_place: lets others work while the handler waits for a slow peer. The
+ *  server calls it when the handler returns. */
+void msk_http_request_leave_place(const MskHttpRequest *self);
 
 /**
  * msk_http_request_header:
@@ -92,8 +107,10 @@ typedef struct {
     unsigned workers;    /* requests that are worked on at the same time, from 1 */
     unsigned writers;    /* the same of those other than GET and HEAD, which wait for the disk and
                             are not to hold up the others; 0: all count as one kind */
-    unsigned queue_size; /* requests that may wait for their turn */
+    unsigned queue_size; /* requests of each of these kinds that may wait for a place */
+    bool handler_takes_place; /* it starts without one, and calls msk_http_request_take_place() */
     unsigned max_connections;
+    const char *max_connections_option; /* (static) (nullable) for the log: what sets that limit */
     size_t max_body_bytes;
     size_t max_header_bytes;    /* of one request's head */
     unsigned idle_timeout_s;    /* of a kept-alive connection without a request; 0: none */

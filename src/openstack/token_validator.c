@@ -34,6 +34,8 @@ struct MskTokenValidator {
     GHashTable *entries; /* key to Entry */
     GQueue ages;         /* of remembered entries, the oldest first */
     unsigned weight;     /* of all of them */
+    unsigned n_queries;  /* under way */
+    unsigned n_waiting;  /* callers that query Keystone or wait for its answer */
     bool has_failed;     /* Keystone did not answer the last time it was asked */
     bool is_trying;      /* after that, somebody asks it again */
 };
@@ -154,10 +156,9 @@ ask_once(MskTokenValidator *self, const char *token, bool allow_expired, int64_t
 }
 
 static bool
-ask(MskTokenValidator *self, const char *token, bool allow_expired, MskHttpAnswer *ret,
-    GError **error)
+ask(MskTokenValidator *self, const char *token, bool allow_expired, int64_t deadline_mono_us,
+    MskHttpAnswer *ret, GError **error)
 {
-    int64_t deadline_mono_us = g_get_monotonic_time() + (int64_t) self->options.timeout_ms * 1000;
     int64_t pause_ms = RETRY_FIRST_MS;
 
     for (unsigned n_tries = 0;; n_tries++) {
@@ -256,20 +257,39 @@ remember(MskTokenValidator *self, Entry *entry)
     }
 }
 
+/* Returns: whether another query may start before the deadline. The mutex is held. */
+static bool
+wait_for_turn(MskTokenValidator *self, int64_t deadline_mono_us, GError **error)
+{
+    while (self->options.max_queries > 0 && self->n_queries >= self->options.max_queries) {
+        if (!g_cond_wait_until(&self->changed, &self->mutex, deadline_mono_us)) {
+            g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                        "Keystone has not answered %u earlier queries in time", self->n_queries);
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Asks Keystone for @entry. The mutex is held, and is not while it is asked. */
 static void
 find_out(MskTokenValidator *self, Entry *entry, const char *token, bool allow_expired)
 {
     g_auto(MskHttpAnswer) answer = {0};
     MskTokenVerdict verdict = MSK_TOKEN_UNAVAILABLE;
+    int64_t deadline_mono_us = g_get_monotonic_time() + (int64_t) self->options.timeout_ms * 1000;
     bool tries = self->has_failed;
 
     self->is_trying = self->is_trying || tries;
-    g_mutex_unlock(&self->mutex);
-    if (ask(self, token, allow_expired, &answer, &entry->error)) {
-        verdict = read_answer(self, &answer, &entry->token, &entry->error);
+    if (wait_for_turn(self, deadline_mono_us, &entry->error)) {
+        self->n_queries++;
+        g_mutex_unlock(&self->mutex);
+        if (ask(self, token, allow_expired, deadline_mono_us, &answer, &entry->error)) {
+            verdict = read_answer(self, &answer, &entry->token, &entry->error);
+        }
+        g_mutex_lock(&self->mutex);
+        self->n_queries--;
     }
-    g_mutex_lock(&self->mutex);
     if (tries) {
         self->is_trying = false;
     }
@@ -338,6 +358,27 @@ may_be_token(const char *text)
     return length > 0 && length <= MAX_TOKEN_BYTES;
 }
 
+/* Whether the caller may go on with @entry (nullable), which can mean waiting for Keystone. The
+ * mutex is held. */
+static bool
+may_go_on(const MskTokenValidator *self, const Entry *entry, GError **error)
+{
+    if (entry != NULL && entry->is_known) {
+        return true;
+    }
+    if (entry == NULL && self->has_failed && self->is_trying) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                    "Keystone did not answer the last time, and is being asked again");
+        return false;
+    }
+    if (self->options.max_waiting > 0 && self->n_waiting >= self->options.max_waiting) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                    "%u requests are already waiting for Keystone", self->n_waiting);
+        return false;
+    }
+    return true;
+}
+
 MskTokenVerdict
 msk_token_validator_check(MskTokenValidator *self, const char *token, bool allow_expired,
                           MskKeystoneToken **ret, GError **error)
@@ -352,12 +393,11 @@ msk_token_validator_check(MskTokenValidator *self, const char *token, bool allow
     }
     g_mutex_lock(&self->mutex);
     entry = find(self, key);
-    if (entry == NULL && self->has_failed && self->is_trying) {
+    if (!may_go_on(self, entry, error)) {
         g_mutex_unlock(&self->mutex);
-        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "Keystone did not answer the last time, and is being asked again");
         return MSK_TOKEN_UNAVAILABLE;
     }
+    self->n_waiting++;
     if (entry != NULL) {
         entry->n_users++;
         while (!entry->is_known) { /* the thread that asks has a deadline */
@@ -368,6 +408,7 @@ msk_token_validator_check(MskTokenValidator *self, const char *token, bool allow
         entry->n_users++;
         find_out(self, entry, text, allow_expired);
     }
+    self->n_waiting--;
     verdict = tell(entry, allow_expired, ret, error);
     if (--entry->n_users == 0 && !entry->is_in_table) {
         entry_free(entry);

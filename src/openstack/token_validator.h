@@ -29,6 +29,8 @@
 typedef struct {
     unsigned cache_time_s; /* 0: nothing is remembered */
     unsigned max_tokens;   /* remembered, fewer large ones; the oldest are forgotten first */
+    unsigned max_queries;  /* to Keystone at a time; 0: any number */
+    unsigned max_waiting;  /* callers that wait for Keystone; more are refused; 0: any number */
     unsigned timeout_ms;   /* for one answer, with all tries */
     unsigned max_retries;  /* when Keystone cannot be reached */
     const char *interface; /* "internal", of the identity endpoint of the catalogue */

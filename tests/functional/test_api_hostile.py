@@ -396,25 +396,6 @@ def test_a_burst_is_answered():
             connection.close()
 
 
-def test_connections_above_the_limit_do_not_hurt_those_below():
-    with running_api(wsgi__default_pool_size=10, wsgi__request_timeout=20) as (services, _):
-        first = http.client.HTTPConnection("127.0.0.1", services.port, timeout=PATIENCE)
-        first.request("GET", "/v1/segments")
-        assert first.getresponse().read()
-        others = [socket.create_connection(("127.0.0.1", services.port)) for _ in range(30)]
-        first.request("GET", "/v1/segments")
-        assert first.getresponse().status == 200
-        first.close()
-        for connection in others:
-            connection.close()
-        deadline = time.monotonic() + PATIENCE
-        while time.monotonic() < deadline:
-            with contextlib.suppress(OSError, http.client.HTTPException):
-                if is_well(services):
-                    return
-        pytest.fail("the API does not take connections again")
-
-
 # ---- faults of the database and of ourselves --------------------------------------------------
 
 def notification(host, name):

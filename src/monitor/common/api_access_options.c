@@ -16,7 +16,8 @@ enum {
     TIMEOUT_S = 30,
     MAX_TIMEOUT_S = 3600,
     MAX_ANSWER_BYTES = 16 * 1024 * 1024, /* a large cloud's catalogue, or a segment's hosts */
-    MAX_CONNECTIONS = 8,
+    MAX_CONNECTIONS = 8,                 /* while several notifications are being sent */
+    MAX_KEPT = 1,                        /* afterwards, since thousands of monitors share the API */
 };
 
 static const MskOption options[] = {
@@ -147,6 +148,7 @@ msk_api_access_read_options(const MskConfig *config, const char *user_agent,
                  .timeout_ms = timeout_ms_of(config),
                  .max_answer_bytes = MAX_ANSWER_BYTES,
                  .max_connections = MAX_CONNECTIONS,
+                 .max_kept = MAX_KEPT,
                  .cafile = text_of(config, "cafile"),
                  .certfile = text_of(config, "certfile"),
                  .keyfile = text_of(config, "keyfile"),

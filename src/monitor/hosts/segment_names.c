@@ -2,8 +2,7 @@
 #include "monitor/hosts/segment_names.h"
 
 #include "base/host_name.h"
-
-#include <jansson.h>
+#include "monitor/common/host_listing.h"
 
 #define LOG_NAME "masakari.monitor.hosts"
 #include "base/log.h"
@@ -15,11 +14,9 @@ struct MskSegmentNames {
     MskMonitor *monitor;
     void (*changed)(void *data);
     void *data;
-    GPtrArray *names;   /* of char *: those of all segments */
-    GPtrArray *reading; /* (nullable) the same, not complete yet */
-    GPtrArray *hosts;   /* of char *: the cluster's, to be compared with them */
-    unsigned n_open;    /* requests */
-    bool has_failed;
+    GPtrArray *names;        /* of char *: those of all segments */
+    MskHostListing *listing; /* (nullable) while they are being read */
+    GPtrArray *hosts;        /* of char *: the cluster's, to be compared with them */
     int64_t next_mono_us;
     GHashTable *logged; /* set of char *: hosts whose difference was told */
 };
@@ -63,80 +60,21 @@ log_differences(MskSegmentNames *self)
 }
 
 static void
-end_request(MskSegmentNames *self)
+on_listed(GPtrArray *names, void *data)
 {
-    if (--self->n_open > 0) {
-        return;
-    }
-    self->next_mono_us = g_get_monotonic_time() + (self->has_failed ? RETRY_US : REFRESH_US);
-    if (!self->has_failed) {
+    MskSegmentNames *self = data;
+    /* Monitors that were started together must not keep asking together. */
+    double share = g_random_double_range(0.5, 1);
+
+    g_clear_pointer(&self->listing, msk_host_listing_free);
+    self->next_mono_us =
+        g_get_monotonic_time() + (int64_t) (share * (names == NULL ? RETRY_US : REFRESH_US));
+    if (names != NULL) {
         g_ptr_array_unref(self->names);
-        self->names = g_steal_pointer(&self->reading);
+        self->names = names;
         log_differences(self);
         self->changed(self->data);
     }
-    g_clear_pointer(&self->reading, g_ptr_array_unref);
-}
-
-/* Returns: (transfer full) (nullable) the list of that name. */
-static json_t *
-take_list(MskSegmentNames *self, const MskHttpAnswer *answer, const char *name)
-{
-    json_t *body = NULL;
-    json_t *list;
-
-    if (answer != NULL && answer->status == 200) {
-        body = json_loadb(answer->body, answer->body_length, 0, NULL);
-    }
-    list = json_incref(json_object_get(body, name));
-    json_decref(body);
-    self->has_failed = self->has_failed || !json_is_array(list);
-    return list;
-}
-
-static void
-on_hosts(const MskHttpAnswer *answer, const GError *error, void *data)
-{
-    MskSegmentNames *self = data;
-    json_t *hosts = take_list(self, answer, "hosts");
-    size_t place;
-    json_t *host;
-
-    (void) error; /* what has failed is tried again */
-    json_array_foreach(hosts, place, host)
-    {
-        const char *name = json_string_value(json_object_get(host, "name"));
-
-        if (name != NULL) {
-            g_ptr_array_add(self->reading, g_strdup(name));
-        }
-    }
-    json_decref(hosts);
-    end_request(self);
-}
-
-static void
-on_segments(const MskHttpAnswer *answer, const GError *error, void *data)
-{
-    MskSegmentNames *self = data;
-    json_t *segments = take_list(self, answer, "segments");
-    size_t place;
-    json_t *segment;
-
-    (void) error; /* as above */
-    json_array_foreach(segments, place, segment)
-    {
-        const char *uuid = json_string_value(json_object_get(segment, "uuid"));
-        g_autofree char *path = g_strdup_printf("/segments/%s/hosts", uuid != NULL ? uuid : "");
-
-        if (msk_monitor_get(self->monitor, path, on_hosts, self)) {
-            self->n_open++;
-        } else {
-            self->has_failed = true;
-        }
-    }
-    json_decref(segments);
-    end_request(self);
 }
 
 void
@@ -155,14 +93,10 @@ msk_segment_names_refresh(MskSegmentNames *self, const MskClusterState *state)
 
         g_ptr_array_add(self->hosts, g_strdup(host->name));
     }
-    if (self->n_open > 0 || g_get_monotonic_time() < self->next_mono_us) {
+    if (self->listing != NULL || g_get_monotonic_time() < self->next_mono_us) {
         return;
     }
-    self->has_failed = false;
-    if (msk_monitor_get(self->monitor, "/segments", on_segments, self)) {
-        self->n_open = 1;
-        self->reading = g_ptr_array_new_with_free_func(g_free);
-    }
+    self->listing = msk_host_listing_start(self->monitor, on_listed, self);
 }
 
 MskSegmentNames *
@@ -185,7 +119,7 @@ msk_segment_names_free(MskSegmentNames *self)
     if (self != NULL) {
         g_ptr_array_unref(self->names);
         g_ptr_array_unref(self->hosts);
-        g_clear_pointer(&self->reading, g_ptr_array_unref);
+        msk_host_listing_free(self->listing);
         g_hash_table_unref(self->logged);
         g_free(self);
     }

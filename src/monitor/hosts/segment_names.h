@@ -6,7 +6,8 @@
  * that a host has in its failover segment, and a cluster may have that name in other letter case,
  * or with or without the domain (base/host_name.h).
  *
- * The names are read at the start, and each hour; until then a host has its name in the cluster.
+ * The names are read at the start, and at least hourly; until then a host has its name in the
+ * cluster.
  *
  * Threads: belongs to the thread that iterates the default GMainContext.
  */
