@@ -110,10 +110,8 @@ void msk_hypervisor_free(void *data);
 /** msk_doctor_compare: what follows from the facts. Asks nobody. */
 void msk_doctor_compare(const MskDoctor *self, GPtrArray *findings);
 
-/* Parts of it. */
-void msk_doctor_compare_room(const MskDoctor *self, GPtrArray *findings);
-/** msk_doctor_find_service: Returns: (nullable) (owned by @self) the nova-compute of @host. */
-const MskComputeService *msk_doctor_find_service(const MskDoctor *self, const char *host);
+/* Parts of it. @services: {host name: MskComputeService} */
+void msk_doctor_compare_room(const MskDoctor *self, GHashTable *services, GPtrArray *findings);
 /** msk_doctor_is_on_host: Returns: whether it is there, and not deleted. */
 bool msk_doctor_is_on_host(const MskServer *server);
 /** msk_doctor_is_wanted: Returns: whether the engine evacuates it when its host dies. */

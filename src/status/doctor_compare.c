@@ -10,30 +10,20 @@
 
 #include <string.h>
 
-static const MskHost *
-find_host(const MskDoctor *self, const char *name)
+/* Returns: (transfer container) {host name: MskComputeService} */
+static GHashTable *
+index_services(const GPtrArray *services)
 {
-    for (unsigned i = 0; name != NULL && i < self->facts.hosts->len; i++) {
-        const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
+    GHashTable *by_host = g_hash_table_new(g_str_hash, g_str_equal);
 
-        if (strcmp(host->name, name) == 0) {
-            return host;
+    for (unsigned i = 0; i < services->len; i++) {
+        MskComputeService *service = g_ptr_array_index(services, i);
+
+        if (!g_hash_table_contains(by_host, service->host)) {
+            g_hash_table_insert(by_host, service->host, service);
         }
     }
-    return NULL;
-}
-
-const MskComputeService *
-msk_doctor_find_service(const MskDoctor *self, const char *host)
-{
-    for (unsigned i = 0; i < self->facts.services->len; i++) {
-        const MskComputeService *service = g_ptr_array_index(self->facts.services, i);
-
-        if (strcmp(service->host, host) == 0) {
-            return service;
-        }
-    }
-    return NULL;
+    return by_host;
 }
 
 /* ---- names ------------------------------------------------------------------------------- */
@@ -52,7 +42,7 @@ list_service_hosts(const MskDoctor *self)
 
 /* Nova knows a host only by its exact spelling, so the segment has to use that. */
 static void
-compare_names(const MskDoctor *self, GPtrArray *findings)
+compare_names(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
 {
     g_autoptr(GPtrArray) in_segments = msk_host_list_names(self->facts.hosts);
     g_autoptr(GPtrArray) in_nova = list_service_hosts(self);
@@ -61,7 +51,7 @@ compare_names(const MskDoctor *self, GPtrArray *findings)
 
     for (unsigned i = 0; i < self->facts.hosts->len; i++) {
         const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
-        const MskComputeService *service = msk_doctor_find_service(self, host->name);
+        const MskComputeService *service = g_hash_table_lookup(services, host->name);
         const char *alike =
             service == NULL ? msk_host_name_translate(host->name, in_segments, in_nova) : NULL;
 
@@ -104,10 +94,10 @@ look_at_segments(const MskDoctor *self, GPtrArray *findings)
     g_auto(MskNames) on_maintenance = {0};
 
     if (self->facts.hosts->len == 0) {
-        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "segments",
-                       "add the compute hosts: openstack segment create, openstack segment host "
-                       "create",
-                       "no host is in any segment, so no failure is taken");
+        msk_doctor_add(
+            findings, MSK_FINDING_PROBLEM, "segments",
+            "add the compute hosts: masakari-manage segment add, then masakari-manage host add",
+            "no host is in any segment, so no failure is taken");
         return;
     }
     for (unsigned i = 0; i < self->facts.segments->len; i++) {
@@ -167,8 +157,12 @@ look_for_unprotected(const MskDoctor *self, GPtrArray *findings)
 {
     g_auto(MskNames) without_segment = {0};
     g_auto(MskNames) unwanted = {0};
+    g_autoptr(GHashTable) in_segments = g_hash_table_new(g_str_hash, g_str_equal);
     unsigned n = 0;
 
+    for (unsigned i = 0; i < self->facts.hosts->len; i++) {
+        g_hash_table_add(in_segments, ((MskHost *) self->facts.hosts->pdata[i])->name);
+    }
     for (unsigned i = 0; i < self->facts.servers->len; i++) {
         const MskServer *server = g_ptr_array_index(self->facts.servers, i);
 
@@ -176,7 +170,7 @@ look_for_unprotected(const MskDoctor *self, GPtrArray *findings)
             continue;
         }
         n++;
-        if (find_host(self, server->host) == NULL) {
+        if (!g_hash_table_contains(in_segments, server->host)) {
             msk_names_add(&without_segment, "%s on %s",
                           server->name != NULL ? server->name : server->uuid, server->host);
         } else if (!msk_doctor_is_wanted(self, server)) {
@@ -185,7 +179,7 @@ look_for_unprotected(const MskDoctor *self, GPtrArray *findings)
     }
     if (without_segment.n > 0) {
         msk_doctor_add(findings, MSK_FINDING_WARNING, "protection",
-                       "add the host: openstack segment host create HOST COMPUTE SSH SEGMENT",
+                       "add the host: masakari-manage host add HOST --segment SEGMENT",
                        "%u of %u servers are on a host in no segment: %s", without_segment.n, n,
                        msk_names_text(&without_segment));
     }
@@ -256,15 +250,20 @@ msk_doctor_compare(const MskDoctor *self, GPtrArray *findings)
         return; /* the database was told of */
     }
     look_at_segments(self, findings);
-    if (self->is_cloud && facts->services != NULL) {
-        compare_names(self, findings);
+    if (facts->services == NULL) {
+        return;
     }
-    if (facts->services == NULL || facts->servers == NULL) {
+    g_autoptr(GHashTable) services = index_services(facts->services);
+
+    if (self->is_cloud) {
+        compare_names(self, services, findings);
+    }
+    if (facts->servers == NULL) {
         return;
     }
     if (self->is_cloud) {
         look_for_local_disks(self, findings);
     }
     look_for_unprotected(self, findings);
-    msk_doctor_compare_room(self, findings);
+    msk_doctor_compare_room(self, services, findings);
 }

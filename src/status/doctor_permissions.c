@@ -372,20 +372,31 @@ text_of(const json_t *object, const char *name)
     return json_string_value(json_object_get(object, name));
 }
 
+/* @host: (nullable) */
+static bool
+is_known_to_be_down(const MskDoctor *doctor, const char *host)
+{
+    const GPtrArray *services = doctor->facts.services;
+
+    for (unsigned i = 0; services != NULL && i < services->len; i++) {
+        const MskComputeService *service = g_ptr_array_index(services, i);
+
+        if (g_strcmp0(service->host, host) == 0) {
+            return !service->up;
+        }
+    }
+    return false;
+}
+
 /* Diagnostics of any other instance would add a fault to its record, or take a minute. */
 static bool
 is_running(const MskDoctor *doctor, const json_t *server)
 {
-    const char *host = text_of(server, "OS-EXT-SRV-ATTR:host");
-    const MskComputeService *service = host != NULL && doctor->facts.services != NULL
-                                           ? msk_doctor_find_service(doctor, host)
-                                           : NULL;
-
     return g_strcmp0(text_of(server, "OS-EXT-STS:vm_state"), "active") == 0 &&
            text_of(server, "OS-EXT-STS:task_state") == NULL &&
            json_integer_value(json_object_get(server, "OS-EXT-STS:power_state")) ==
                MSK_POWER_RUNNING &&
-           (service == NULL || service->up);
+           !is_known_to_be_down(doctor, text_of(server, "OS-EXT-SRV-ATTR:host"));
 }
 
 /* An instance of the account's own project proves the least: most rules allow their owner. */

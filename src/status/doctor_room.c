@@ -197,72 +197,94 @@ msk_doctor_placement(MskDoctorCheck *self)
 
 /* ---- what follows ------------------------------------------------------------------------ */
 
-static const MskHypervisor *
-find_hypervisor(const MskDoctor *self, const char *host)
-{
-    for (unsigned i = 0; i < self->facts.hypervisors->len; i++) {
-        const MskHypervisor *one = g_ptr_array_index(self->facts.hypervisors, i);
+/* The facts by name. Every host is tried, so nothing may be searched for each of them. */
+typedef struct {
+    GHashTable *services;    /* {host name: MskComputeService}, borrowed */
+    GHashTable *hypervisors; /* {host name: MskHypervisor} */
+    GHashTable *servers;     /* {host name: GPtrArray of the MskServer that would be evacuated} */
+    GHashTable *hosts;       /* {segment uuid: GPtrArray of the MskHost not on maintenance} */
+} Index;
 
-        if (strcmp(one->name, host) == 0) {
-            return one;
-        }
-    }
-    return NULL;
+static void
+clear_index(Index *self)
+{
+    g_hash_table_unref(self->hypervisors);
+    g_hash_table_unref(self->servers);
+    g_hash_table_unref(self->hosts);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Index, clear_index)
+
+static GHashTable *
+new_groups(void)
+{
+    return g_hash_table_new_full(g_str_hash, g_str_equal, NULL, (GDestroyNotify) g_ptr_array_unref);
 }
 
-typedef struct {
-    const char *name;
-    MskAmounts free;
-    bool is_second; /* it gets only what the first way of the recovery method has left */
-} Target;
-
-/* The other hosts of the segment that its recovery method uses. Of the reserved ones the engine
- * takes the newest, which the database lists first, and sends servers there even if it is down. */
-static GArray *
-targets_of(const MskDoctor *self, const MskHost *failed)
+static void
+add_to_group(GHashTable *groups, char *key, void *item)
 {
-    GArray *targets = g_array_new(FALSE, FALSE, sizeof(Target));
-    MskRecoveryMethod method = msk_recovery_method(failed);
-    bool has_reserved = false;
+    GPtrArray *group = g_hash_table_lookup(groups, key);
 
-    for (unsigned i = 0; i < self->facts.hosts->len; i++) {
-        const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
-        const MskComputeService *service = msk_doctor_find_service(self, host->name);
-        const MskHypervisor *hypervisor = find_hypervisor(self, host->name);
-        bool is_second = host->reserved != msk_method_takes_reserved(method, false);
+    if (group == NULL) {
+        group = g_ptr_array_new();
+        g_hash_table_insert(groups, key, group);
+    }
+    g_ptr_array_add(group, item);
+}
 
-        if (strcmp(host->uuid, failed->uuid) == 0 || host->on_maintenance || service == NULL ||
-            strcmp(host->failover_segment_id, failed->failover_segment_id) != 0 ||
-            (is_second && !msk_method_has_second_way(method)) ||
-            (host->reserved ? has_reserved : !service->enabled)) {
-            continue;
-        }
-        has_reserved = has_reserved || host->reserved;
-        if (service->up && hypervisor != NULL) {
-            const Target target = {host->name, hypervisor->free, is_second};
+static Index
+make_index(const MskDoctor *self, GHashTable *services)
+{
+    const MskDoctorFacts *facts = &self->facts;
+    Index index = {services, g_hash_table_new(g_str_hash, g_str_equal), new_groups(), new_groups()};
 
-            g_array_append_val(targets, target);
+    for (unsigned i = 0; i < facts->hypervisors->len; i++) {
+        MskHypervisor *hypervisor = g_ptr_array_index(facts->hypervisors, i);
+
+        if (!g_hash_table_contains(index.hypervisors, hypervisor->name)) {
+            g_hash_table_insert(index.hypervisors, hypervisor->name, hypervisor);
         }
     }
-    return targets;
+    for (unsigned i = 0; i < facts->servers->len; i++) {
+        MskServer *server = g_ptr_array_index(facts->servers, i);
+
+        if (msk_doctor_is_on_host(server) && msk_doctor_is_wanted(self, server)) {
+            add_to_group(index.servers, server->host, server);
+        }
+    }
+    for (unsigned i = 0; i < facts->hosts->len; i++) {
+        MskHost *host = g_ptr_array_index(facts->hosts, i);
+
+        if (!host->on_maintenance) {
+            add_to_group(index.hosts, host->failover_segment_id, host);
+        }
+    }
+    return index;
 }
 
 typedef struct {
     const MskHost *host;
-    GArray *servers; /* MskAmounts: what each needs, most memory first */
-    int64_t memory_mib;
-    GArray *targets;           /* Target */
-    unsigned n_left;           /* servers that found no room */
-    bool lacks[MSK_N_AMOUNTS]; /* no target had enough for one of them */
-} Trial;
+    MskAmounts free;
+    bool is_up;
+    bool is_second;    /* it gets only what the first way of the recovery method has left */
+    unsigned taken_by; /* the number of the last trial that has made its own copy of it */
+} Target;
+
+/* The hosts of a segment that its recovery method uses. Built once, for the trials of all hosts. */
+typedef struct {
+    GArray *ordinary; /* Target: those that are up, with most free memory first */
+    GArray *reserved; /* Target: the newest first, as the database lists them */
+    MskAmounts most;  /* that any ordinary one has free, of each amount */
+    unsigned n_trials;
+} Pool;
 
 static void
-clear_trial(Trial *self)
+clear_pool(Pool *self)
 {
-    g_clear_pointer(&self->servers, g_array_unref);
-    g_clear_pointer(&self->targets, g_array_unref);
+    g_array_unref(self->ordinary);
+    g_array_unref(self->reserved);
 }
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Trial, clear_trial)
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Pool, clear_pool)
 
 static int
 compare_memory(const void *a, const void *b)
@@ -273,19 +295,81 @@ compare_memory(const void *a, const void *b)
     return left > right ? -1 : left < right ? 1 : 0;
 }
 
-static void
-collect_servers(const MskDoctor *self, Trial *trial)
+static int
+compare_targets(const void *a, const void *b)
 {
-    const MskHypervisor *hypervisor = find_hypervisor(self, trial->host->name);
+    return compare_memory(&((const Target *) a)->free, &((const Target *) b)->free);
+}
 
-    trial->servers = g_array_new(FALSE, FALSE, sizeof(MskAmounts));
-    for (unsigned i = 0; i < self->facts.servers->len; i++) {
-        const MskServer *server = g_ptr_array_index(self->facts.servers, i);
+static void
+raise_to(MskAmounts *most, const MskAmounts *other)
+{
+    for (unsigned i = 0; i < MSK_N_AMOUNTS; i++) {
+        most->of[i] = MAX(most->of[i], other->of[i]);
+    }
+}
 
-        if (!msk_doctor_is_on_host(server) || strcmp(server->host, trial->host->name) != 0 ||
-            !msk_doctor_is_wanted(self, server)) {
+static Pool
+make_pool(const Index *index, const GPtrArray *hosts)
+{
+    Pool pool = {.ordinary = g_array_new(FALSE, FALSE, sizeof(Target)),
+                 .reserved = g_array_new(FALSE, FALSE, sizeof(Target))};
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(hosts, i);
+        const MskComputeService *service = g_hash_table_lookup(index->services, host->name);
+        const MskHypervisor *hypervisor = g_hash_table_lookup(index->hypervisors, host->name);
+        MskRecoveryMethod method = msk_recovery_method(host);
+        const Target target = {
+            .host = host,
+            .free = hypervisor != NULL ? hypervisor->free : (MskAmounts){{0}},
+            .is_up = service != NULL && service->up && hypervisor != NULL,
+            .is_second = host->reserved != msk_method_takes_reserved(method, false),
+        };
+
+        if (service == NULL || (target.is_second && !msk_method_has_second_way(method))) {
             continue;
         }
+        if (host->reserved) {
+            g_array_append_val(pool.reserved, target);
+        } else if (service->enabled && target.is_up) {
+            g_array_append_val(pool.ordinary, target);
+            raise_to(&pool.most, &target.free);
+        }
+    }
+    g_array_sort(pool.ordinary, compare_targets);
+    return pool;
+}
+
+/* The failure of one host. */
+typedef struct {
+    const MskHost *host;
+    GArray *servers; /* MskAmounts: what each needs, most memory first */
+    int64_t memory_mib;
+    GArray *used;     /* Target: its own copies of those that it changes */
+    unsigned n_left;  /* servers that found no room */
+    bool finds_lacks; /* what follows is wanted; that reads all targets */
+    unsigned n_targets;
+    bool lacks[MSK_N_AMOUNTS]; /* no target had enough for one of the servers */
+} Trial;
+
+static void
+clear_trial(Trial *self)
+{
+    g_clear_pointer(&self->servers, g_array_unref);
+    g_clear_pointer(&self->used, g_array_unref);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Trial, clear_trial)
+
+static void
+collect_servers(const Index *index, Trial *trial)
+{
+    const MskHypervisor *hypervisor = g_hash_table_lookup(index->hypervisors, trial->host->name);
+    const GPtrArray *servers = g_hash_table_lookup(index->servers, trial->host->name);
+
+    trial->servers = g_array_new(FALSE, FALSE, sizeof(MskAmounts));
+    for (unsigned i = 0; servers != NULL && i < servers->len; i++) {
+        const MskServer *server = g_ptr_array_index(servers, i);
         const MskAmounts *taken =
             hypervisor != NULL ? g_hash_table_lookup(hypervisor->taken, server->uuid) : NULL;
         const MskAmounts asked = {.of = {[MSK_AMOUNT_MEMORY_MIB] = (int64_t) server->memory_mib,
@@ -296,6 +380,20 @@ collect_servers(const MskDoctor *self, Trial *trial)
         trial->memory_mib += needed->of[MSK_AMOUNT_MEMORY_MIB];
     }
     g_array_sort(trial->servers, compare_memory);
+}
+
+/* Of the reserved hosts the engine takes the newest, and sends servers there even if it is down. */
+static void
+take_reserved(const Pool *pool, Trial *trial)
+{
+    for (unsigned i = 0; i < pool->reserved->len; i++) {
+        const Target *target = &g_array_index(pool->reserved, Target, i);
+
+        if (target->host != trial->host) {
+            g_array_append_vals(trial->used, target, target->is_up ? 1 : 0);
+            return;
+        }
+    }
 }
 
 static bool
@@ -309,54 +407,94 @@ fits(const MskAmounts *needed, const MskAmounts *target)
     return true;
 }
 
-static void
-note_lack(Trial *trial, const MskAmounts *needed, const GArray *targets)
+static bool
+is_unused(const Pool *pool, const Trial *trial, const Target *target)
 {
-    bool enough[MSK_N_AMOUNTS] = {false};
+    return target->taken_by != pool->n_trials && target->host != trial->host;
+}
 
-    trial->n_left++;
-    for (unsigned j = 0; j < targets->len; j++) {
-        const MskAmounts *target = &g_array_index(targets, Target, j).free;
+/* Returns: (nullable) of the targets that the trial has not used, the one with most memory. */
+static Target *
+find_unused(const Pool *pool, const Trial *trial, const MskAmounts *needed)
+{
+    for (unsigned i = 0; fits(needed, &pool->most) && i < pool->ordinary->len; i++) {
+        Target *target = &g_array_index(pool->ordinary, Target, i);
 
-        for (unsigned i = 0; i < MSK_N_AMOUNTS; i++) {
-            enough[i] = enough[i] || needed->of[i] <= target->of[i];
+        if (is_unused(pool, trial, target) && fits(needed, &target->free)) {
+            return target;
         }
     }
-    for (unsigned i = 0; i < MSK_N_AMOUNTS; i++) {
-        trial->lacks[i] = trial->lacks[i] || (needed->of[i] > 0 && !enough[i]);
-    }
+    return NULL;
 }
 
 static bool
 is_better(const Target *one, const Target *other)
 {
-    return one->is_second != other->is_second ? other->is_second
-                                              : compare_memory(&one->free, &other->free) < 0;
+    return one->is_second != other->is_second ? other->is_second : compare_targets(one, other) < 0;
 }
 
-/* Gives each server to the host with most memory that it fits on, of the first way if it can. */
-static void
-place(const MskDoctor *self, Trial *trial)
+/* Returns: (nullable) (owned by @trial) the host with most memory that a server fits on, of the
+ * first way if there is one. */
+static Target *
+choose_target(const Pool *pool, Trial *trial, const MskAmounts *needed)
 {
-    GArray *targets = targets_of(self, trial->host);
+    Target *unused = find_unused(pool, trial, needed);
+    Target *best = unused;
 
-    trial->targets = targets;
+    for (unsigned i = 0; i < trial->used->len; i++) {
+        Target *one = &g_array_index(trial->used, Target, i);
+
+        if (fits(needed, &one->free) && (best == NULL || is_better(one, best))) {
+            best = one;
+        }
+    }
+    if (best == NULL || best != unused) {
+        return best;
+    }
+    unused->taken_by = pool->n_trials;
+    g_array_append_vals(trial->used, unused, 1);
+    return &g_array_index(trial->used, Target, trial->used->len - 1);
+}
+
+static void
+note_lack(const Pool *pool, Trial *trial, const MskAmounts *needed)
+{
+    MskAmounts most = {0};
+
+    trial->n_targets = trial->used->len;
+    for (unsigned i = 0; i < trial->used->len; i++) {
+        raise_to(&most, &g_array_index(trial->used, Target, i).free);
+    }
+    for (unsigned i = 0; i < pool->ordinary->len; i++) {
+        const Target *target = &g_array_index(pool->ordinary, Target, i);
+
+        if (is_unused(pool, trial, target)) {
+            raise_to(&most, &target->free);
+            trial->n_targets++;
+        }
+    }
+    for (unsigned i = 0; i < MSK_N_AMOUNTS; i++) {
+        trial->lacks[i] = trial->lacks[i] || needed->of[i] > most.of[i];
+    }
+}
+
+static void
+run_trial(const Index *index, Pool *pool, Trial *trial)
+{
+    pool->n_trials++;
+    trial->used = g_array_new(FALSE, FALSE, sizeof(Target));
+    collect_servers(index, trial);
+    take_reserved(pool, trial);
     for (unsigned i = 0; i < trial->servers->len; i++) {
         const MskAmounts *needed = &g_array_index(trial->servers, MskAmounts, i);
-        Target *best = NULL;
+        Target *target = choose_target(pool, trial, needed);
 
-        for (unsigned j = 0; j < targets->len; j++) {
-            Target *one = &g_array_index(targets, Target, j);
-
-            if (fits(needed, &one->free) && (best == NULL || is_better(one, best))) {
-                best = one;
-            }
+        for (unsigned k = 0; target != NULL && k < MSK_N_AMOUNTS; k++) {
+            target->free.of[k] -= needed->of[k];
         }
-        for (unsigned k = 0; best != NULL && k < MSK_N_AMOUNTS; k++) {
-            best->free.of[k] -= needed->of[k];
-        }
-        if (best == NULL) {
-            note_lack(trial, needed, targets);
+        trial->n_left += target == NULL ? 1 : 0;
+        if (target == NULL && trial->finds_lacks) {
+            note_lack(pool, trial, needed);
         }
     }
 }
@@ -379,7 +517,7 @@ tell(const MskSegment *segment, const Trial *trial, GPtrArray *findings)
         msk_doctor_add(findings, MSK_FINDING_OK, "room", NULL,
                        "segment %s has room for the servers of its largest host %s, %.1f GiB",
                        segment->name, trial->host->name, memory_gib);
-    } else if (trial->targets->len == 0) {
+    } else if (trial->n_targets == 0) {
         msk_doctor_add(findings, MSK_FINDING_WARNING, "room",
                        only_reserved ? reserve : "add a host to the segment",
                        "segment %s has no other host in service that could take the %u servers of "
@@ -387,9 +525,9 @@ tell(const MskSegment *segment, const Trial *trial, GPtrArray *findings)
                        segment->name, trial->servers->len, trial->host->name);
     } else {
         g_autofree char *where =
-            only_reserved
-                ? g_strdup_printf("reserved host %s", g_array_index(trial->targets, Target, 0).name)
-                : g_strdup_printf("%u others that could take them", trial->targets->len);
+            only_reserved ? g_strdup_printf("reserved host %s",
+                                            g_array_index(trial->used, Target, 0).host->name)
+                          : g_strdup_printf("%u others that could take them", trial->n_targets);
 
         msk_doctor_add(
             findings, MSK_FINDING_WARNING, "room",
@@ -401,39 +539,48 @@ tell(const MskSegment *segment, const Trial *trial, GPtrArray *findings)
     }
 }
 
-/* The host that leaves most servers without a place is told of; else the largest. */
+/* Reports the host that leaves most servers without a place, or else the largest. */
 static void
-try_segment(const MskDoctor *self, const MskSegment *segment, GPtrArray *findings)
+try_segment(const Index *index, const MskSegment *segment, const GPtrArray *hosts,
+            GPtrArray *findings)
 {
-    g_auto(Trial) worst = {0};
+    g_auto(Pool) pool = make_pool(index, hosts);
+    g_auto(Trial) worst = {.finds_lacks = true};
+    unsigned most_left = 0;
+    int64_t its_memory_mib = 0;
 
-    for (unsigned i = 0; i < self->facts.hosts->len; i++) {
-        g_auto(Trial) trial = {.host = g_ptr_array_index(self->facts.hosts, i)};
+    for (unsigned i = 0; i < hosts->len; i++) {
+        g_auto(Trial) trial = {.host = g_ptr_array_index(hosts, i)};
 
-        if (strcmp(trial.host->failover_segment_id, segment->uuid) != 0 ||
-            trial.host->on_maintenance) {
-            continue;
-        }
-        collect_servers(self, &trial);
-        place(self, &trial);
+        run_trial(index, &pool, &trial);
         if (trial.servers->len > 0 &&
-            (worst.host == NULL || trial.n_left > worst.n_left ||
-             (trial.n_left == worst.n_left && trial.memory_mib > worst.memory_mib))) {
-            Trial better = trial;
-
-            trial = worst;
-            worst = better;
+            (worst.host == NULL || trial.n_left > most_left ||
+             (trial.n_left == most_left && trial.memory_mib > its_memory_mib))) {
+            worst.host = trial.host;
+            most_left = trial.n_left;
+            its_memory_mib = trial.memory_mib;
         }
     }
-    if (worst.host != NULL && segment->enabled) {
+    if (worst.host != NULL) {
+        run_trial(index, &pool, &worst);
         tell(segment, &worst, findings);
     }
 }
 
 void
-msk_doctor_compare_room(const MskDoctor *self, GPtrArray *findings)
+msk_doctor_compare_room(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
 {
-    for (unsigned i = 0; self->facts.hypervisors != NULL && i < self->facts.segments->len; i++) {
-        try_segment(self, g_ptr_array_index(self->facts.segments, i), findings);
+    if (self->facts.hypervisors == NULL) {
+        return;
+    }
+    g_auto(Index) index = make_index(self, services);
+
+    for (unsigned i = 0; i < self->facts.segments->len; i++) {
+        const MskSegment *segment = g_ptr_array_index(self->facts.segments, i);
+        const GPtrArray *hosts = g_hash_table_lookup(index.hosts, segment->uuid);
+
+        if (segment->enabled && hosts != NULL) {
+            try_segment(&index, segment, hosts, findings);
+        }
     }
 }
