@@ -47,6 +47,7 @@ typedef struct {
     bool has_bounds;
     bool is_mutable;    /* takes effect on SIGHUP without a restart */
     bool ignore_case;   /* choices are case-insensitive */
+    bool not_empty;     /* a string must have more than blanks */
     bool secret;        /* never shown: "***" */
     bool own;           /* added by masakari-c; the docs say so */
     bool accepted_only; /* read and checked for compatibility, has no effect; help says why */

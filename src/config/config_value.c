@@ -41,6 +41,10 @@ parse_string(const MskOption *option, const char *text, MskConfigValue *ret, cha
         *ret_allowed = g_strdup_printf("one of: %s", names);
         return false;
     }
+    if (option->not_empty && text[strspn(text, " \t")] == '\0') {
+        *ret_allowed = g_strdup("a name; remove the line to use the default");
+        return false;
+    }
     if (option->type == MSK_OPTION_HOST && !msk_is_host_address(text)) {
         *ret_allowed = g_strdup("an IP address or a host name of letters, digits, '-' and '.'");
         return false;

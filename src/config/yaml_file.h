@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <yaml.h>
 
+#define MSK_YAML_MAX_DEPTH 32
+
 typedef struct {
     const char *path; /* for messages */
     yaml_document_t document;
@@ -17,13 +19,17 @@ typedef struct {
  * msk_yaml_parse:
  * @path: for messages; must outlive @ret.
  * @ret: (out) clear it with msk_yaml_clear.
- * @error: %MSK_ERROR_INVALID: "path:line: why" for invalid UTF-8, invalid YAML, or more than one
- *   document.
+ * @error: %MSK_ERROR_INVALID: "path:line: why" for invalid UTF-8, invalid YAML, too deep nesting,
+ * or more than one document.
  */
 bool msk_yaml_parse(const char *path, const char *text, size_t length, MskYamlFile *ret,
                     GError **error);
 void msk_yaml_clear(MskYamlFile *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskYamlFile, msk_yaml_clear)
+
+/** msk_yaml_check_keys: refuses a key that is repeated in a mapping, where other readers take the
+ *  last one. @error: as msk_yaml_refuse(). */
+bool msk_yaml_check_keys(MskYamlFile *self, GError **error);
 
 /** msk_yaml_node: @id: as pairs and items have it; 1 is the root. Returns: (owned by @self)
  * (nullable) the node; NULL in an empty file. */

@@ -13,7 +13,7 @@ import pytest
 
 from kit.host import wait_until
 from kit.monitoring import Monitoring
-from kit.services import program
+from kit.services import Rest, free_port, program
 
 KEYS = ("start_command", "pre_start_command", "post_start_command", "restart_command",
         "pre_restart_command", "post_restart_command")
@@ -91,6 +91,32 @@ def fixture_place():
         monitoring.stop_cleanly()
         while (pid := place.pid()) is not None:
             os.kill(pid, signal.SIGKILL)
+
+
+@pytest.mark.parametrize("title", ["{name}: {path} -D [listener]", "master of {path} (2 workers)"])
+def test_a_daemon_that_rewrites_its_command_line_is_not_restarted(place, title):
+    """As sshd: its unit runs `sshd -t` first, which the monitor may take for the program."""
+    place.write_list({"restart_command": place.starter("restart")})
+    title = title.format(name=place.name, path=place.victim)
+    with contextlib.ExitStack() as stack:
+        check = stack.enter_context(subprocess.Popen([place.victim, "1000"]))
+        stack.callback(check.kill)
+        place.it.start_monitor()
+        place.it.wait_log(f"is process {check.pid}")
+        daemon = stack.enter_context(subprocess.Popen([title, "1000"], executable=place.victim))
+        stack.callback(daemon.kill)
+        check.kill()
+        place.it.wait_log(f"is process {daemon.pid}")
+        assert place.runs("restart") == []
+
+
+def test_a_process_that_never_started_has_its_metric(place):
+    port = free_port()
+    place.it.options["metrics"] = {"processmonitor_port": port}
+    place.write_list({"restart_command": place.script("restart")})
+    place.it.start_monitor()
+    page = Rest(port, prefix="").call("GET", "/metrics")[2].decode()
+    assert f'masakari_monitor_process_up{{process="{place.name}"}} 0' in page
 
 
 def test_a_process_that_dies_is_restarted_at_once(place):

@@ -45,6 +45,7 @@ static const MskOption options[] = {
      .name = "hostname",
      .initial = MSK_OPTION_HOST_NAME,
      .deprecated = old_hostname,
+     .not_empty = true,
      .help = "The name of this machine in notifications; a host of a failover segment has to have "
              "the same name."},
     {.group = "DEFAULT",

@@ -145,10 +145,13 @@ read_row(Reading *reading, const yaml_node_t *row, GError **error)
                                    "'%s' is no action; there is recovery", text_of(item));
         }
     }
-    if (!matrix->is_known[down]) { /* the first row that fits counts */
-        matrix->is_known[down] = true;
-        matrix->recovers[down] = length_of(action) > 0;
+    if (matrix->is_known[down] && matrix->recovers[down] != (length_of(action) > 0)) {
+        return msk_yaml_refuse(
+            &reading->file, health, error,
+            "an earlier row has the same 'health' and another 'action'; remove one of them");
     }
+    matrix->is_known[down] = true;
+    matrix->recovers[down] = length_of(action) > 0;
     return true;
 }
 
@@ -181,7 +184,7 @@ msk_health_matrix_parse(const char *path, const char *text, size_t length, MskHe
     if (!msk_yaml_parse(path, text, length, &reading.file, error)) {
         return false;
     }
-    ok = read_document(&reading, error);
+    ok = msk_yaml_check_keys(&reading.file, error) && read_document(&reading, error);
     msk_yaml_clear(&reading.file);
     if (ok) {
         *ret = reading.matrix;

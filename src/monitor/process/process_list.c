@@ -70,10 +70,6 @@ read_text(const MskYamlFile *list, const char *key, const yaml_node_t *value, ch
     if (value->type != YAML_SCALAR_NODE || strlen(text) != value->data.scalar.length) {
         return msk_yaml_refuse(list, value, error, "%s has to be one line of text", key);
     }
-    if (*ret != NULL) {
-        return msk_yaml_refuse(list, value, error,
-                               "%s is there twice; each process begins with a '-'", key);
-    }
     if (!is_null(value)) {
         *ret = g_strstrip(g_strdup(text));
     }
@@ -191,7 +187,8 @@ msk_process_list_parse(const char *path, const char *text, size_t length, GError
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_process_entry_free);
     g_auto(MskYamlFile) list = {0};
 
-    return msk_yaml_parse(path, text, length, &list, error) && read_entries(&list, entries, error)
+    return msk_yaml_parse(path, text, length, &list, error) && msk_yaml_check_keys(&list, error) &&
+                   read_entries(&list, entries, error)
                ? g_steal_pointer(&entries)
                : NULL;
 }

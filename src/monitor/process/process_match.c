@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { MAX_COMMAND_LINE = 64 * 1024 };
+enum { MAX_COMMAND_LINE = 64 * 1024, KERNEL_NAME_BYTES = 15 };
 
 static const char *
 base_name(const char *path)
@@ -83,6 +83,13 @@ shown_as(const char *command_line, size_t length)
     return shown;
 }
 
+/* A daemon that rewrites its command line begins it with its name: "sshd: /usr/sbin/sshd -D". */
+static bool
+has_title(const char *shown, const char *program)
+{
+    return g_str_has_prefix(shown, program) && shown[strlen(program)] == ':';
+}
+
 MskProcessMatch
 msk_process_match(const char *name, const char *command_line, size_t length)
 {
@@ -96,7 +103,8 @@ msk_process_match(const char *name, const char *command_line, size_t length)
     if (strstr(shown, name) != NULL) {
         match |= MSK_MATCH_TEXT;
     }
-    if (wanted != NULL && strcmp(program_of(command_line, length), wanted) == 0) {
+    if (wanted != NULL && (strcmp(program_of(command_line, length), wanted) == 0 ||
+                           (match == MSK_MATCH_TEXT && has_title(shown, wanted)))) {
         match |= MSK_MATCH_PROGRAM;
     }
     return (MskProcessMatch) match;
@@ -121,11 +129,25 @@ read_command_line(pid_t pid, char buffer[MAX_COMMAND_LINE])
     return (size_t) MAX(length, 0);
 }
 
+/* The kernel's name of a process stays when the process rewrites its command line. */
+static bool
+has_kernel_name(pid_t pid, const char *program)
+{
+    g_autofree char *path = g_strdup_printf("/proc/%d/comm", pid);
+    g_autofree char *name = NULL;
+
+    return program != NULL && g_file_get_contents(path, &name, NULL, NULL) &&
+           strncmp(g_strchomp(name), program, KERNEL_NAME_BYTES) == 0;
+}
+
 static void
 compare(const char *name, pid_t pid, const char *command_line, size_t length, MskFoundProcess *best)
 {
     MskFoundProcess found = {.match = msk_process_match(name, command_line, length)};
 
+    if (found.match == MSK_MATCH_TEXT && has_kernel_name(pid, wanted_program(name))) {
+        found.match = MSK_MATCH_BOTH;
+    }
     if (found.match == MSK_MATCH_NONE || found.match < best->match ||
         !msk_process_id(pid, &found.process)) {
         return;

@@ -8,6 +8,7 @@
  * "tail -f /var/log/nova/nova-compute.log" as well, and it does not find /usr/bin/nova-compute for
  * an entry that has /usr/local/bin/nova-compute. So a process whose program has the name goes
  * before one that only has the text, and once such a program was seen, the text is not enough.
+ * A daemon that rewrites its command line, as sshd does, still counts as the program.
  *
  * Threads: any.
  * Source: upstream processmonitor/process_handler/handle_process.py.

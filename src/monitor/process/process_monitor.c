@@ -751,6 +751,7 @@ take_list(ProcessMonitor *self, GPtrArray *list, bool is_first)
             process->monitor = self;
             process->pidfd = -1;
             process->is_started = !is_first;
+            msk_metric_set(&metrics[IS_UP], 0, short_name(entry), NULL);
         }
         process->entry = msk_process_entry_copy(entry);
         g_ptr_array_add(processes, process);

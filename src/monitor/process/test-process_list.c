@@ -67,6 +67,8 @@ static const struct {
     {NAME "  Restart_Command: b\n", "list.yaml:2: 'Restart_Command' is no key"},
     {NAME, "list.yaml:1: /usr/sbin/libvirtd has no restart_command"},
     {"\n- restart_command: b\n", "list.yaml:2: this process has no process_name"},
+    {NAME RESTART "  run_as_root: true\n  run_as_root: false\n",
+     "list.yaml:4: run_as_root is there twice"},
     {NAME RESTART RESTART, "list.yaml:3: restart_command is there twice"},
     {NAME RESTART NAME RESTART, "list.yaml:3: /usr/sbin/libvirtd is there twice"},
     {NAME "  restart_command: [systemctl, restart]\n", "list.yaml:2: restart_command has to be "},

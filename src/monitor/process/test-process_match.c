@@ -33,7 +33,7 @@ static const struct {
     {"/usr/sbin/dnsmasq --conf-file=/a", "/usr/sbin/dnsmasq|--conf-file=/a", MSK_MATCH_TEXT},
     {"/usr/sbin/dnsmasq --conf-file=/a", "/usr/sbin/dnsmasq|--conf-file=/b", MSK_MATCH_NONE},
     /* a title that the program has given itself */
-    {"/usr/sbin/sshd", "sshd: /usr/sbin/sshd -D [listener] 0 of 10-100 startups", MSK_MATCH_TEXT},
+    {"/usr/sbin/sshd", "sshd: /usr/sbin/sshd -D [listener] 0 of 10-100 startups", MSK_MATCH_BOTH},
     {"/usr/sbin/sshd", "sshd: root@pts/0", MSK_MATCH_NONE},
     {"x", "", MSK_MATCH_NONE},
 };
