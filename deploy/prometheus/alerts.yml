@@ -88,3 +88,20 @@ groups:
           description: >-
             {{ $value }} reports wait in its spool. Does the API answer, and is the monitor's user
             allowed to post?
+      - alert: MasakariFenceDeviceFails
+        expr: masakari_fence_devices{result="failed"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} fence devices failed their check on {{ $labels.instance }}"
+          description: >-
+            Their hosts may not be evacuated after a failure. The engine's log and
+            masakari-status doctor name the devices.
+      - alert: MasakariFenceFileInvalid
+        expr: masakari_fence_file_invalid > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: The file of fence devices on {{ $labels.instance }} is invalid
+          description: >-
+            The engine uses the last valid version, and will not start again until the file is
+            corrected. masakari-status doctor names the line.

@@ -11,7 +11,6 @@ host_free(void *data)
     g_free(self->name);
     g_free(self->id);
     g_free(self->device);
-    g_free(self->fencing);
     g_free(self->note);
     g_free(self);
 }
@@ -22,6 +21,7 @@ msk_cluster_state_new(void)
     MskClusterState *self = g_new0(MskClusterState, 1);
 
     self->hosts = g_ptr_array_new_with_free_func(host_free);
+    self->by_name = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     return self;
 }
 
@@ -29,6 +29,7 @@ void
 msk_cluster_state_free(MskClusterState *self)
 {
     if (self != NULL) {
+        g_hash_table_unref(self->by_name);
         g_ptr_array_unref(self->hosts);
         g_free(self);
     }
@@ -41,20 +42,18 @@ msk_cluster_state_add(MskClusterState *self, const char *name)
 
     host->name = g_strdup(name);
     g_ptr_array_add(self->hosts, host);
+    if (*name != '\0' && msk_cluster_state_host(self, name) == NULL) {
+        (void) g_hash_table_insert(self->by_name, msk_host_name_key(name), host); /* it is new */
+    }
     return host;
 }
 
 MskClusterHost *
 msk_cluster_state_host(const MskClusterState *self, const char *name)
 {
-    for (unsigned i = 0; i < self->hosts->len; i++) {
-        MskClusterHost *host = g_ptr_array_index(self->hosts, i);
+    g_autofree char *key = msk_host_name_key(name);
 
-        if (msk_host_name_match(host->name, name) >= MSK_HOST_NAME_SAME_LABELS) {
-            return host;
-        }
-    }
-    return NULL;
+    return g_hash_table_lookup(self->by_name, key);
 }
 
 MskClusterHost *

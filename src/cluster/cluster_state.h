@@ -12,6 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "fence/proof.h"
+
 typedef enum {
     MSK_HOST_UNKNOWN, /* it may live: it is joining, about to be fenced, or without Pacemaker */
     MSK_HOST_UP,
@@ -23,23 +25,27 @@ typedef struct {
     char *id; /* (nullable) Pacemaker's */
     MskHostCondition condition;
     bool is_remote;     /* a node of pacemaker_remote */
-    bool is_member;     /* while unknown: Corosync has it, Pacemaker has not */
+    bool is_member;     /* while unknown: Corosync has it, so it may be alive */
     bool is_disabled;   /* a remote node that the cluster is told not to connect to */
     bool left_in_order; /* while down: its cluster programs were stopped, it did not vanish */
     bool is_given_up;   /* while down: it has died, and the cluster will not fence it */
     bool has_device;    /* while down: a fence device is configured for it */
     char *device;       /* (nullable) its agent and address, which other hosts may share */
-    bool is_off;        /* while down: its fence device says that it is off */
-    char *fencing;      /* (nullable) names its last fencing that succeeded; another one differs */
-    int64_t fenced_us;  /* when that was, UTC since the epoch by the cluster's clocks; 0: unknown */
-    char *note;         /* (nullable) what the monitor there has written for the others */
+    bool
+        relies_on_sbd; /* while not up: Pacemaker may have assumed that its watchdog has reset it */
+    bool is_being_fenced; /* a fencing is pending */
+    MskProof fencing; /* the last one in Pacemaker's history, dated by the clock of some member */
+    MskProof power;   /* while down: its fence devices have reported that it is off */
+    char *note;       /* (nullable) what the monitor there has written for the others */
 } MskClusterHost;
 
 typedef struct {
     bool is_quorate;
+    bool follows_gap;    /* events may have been missed, and another member may be answering now */
     bool can_fence;      /* the cluster fences at all */
     bool in_maintenance; /* the cluster leaves all hosts alone now */
     GPtrArray *hosts;    /* of MskClusterHost, owned */
+    GHashTable *by_name; /* private */
 } MskClusterState;
 
 MskClusterState *msk_cluster_state_new(void);

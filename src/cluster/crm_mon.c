@@ -21,8 +21,8 @@ typedef struct {
 
 typedef struct {
     char *host;
-    char *completed;
-    int64_t time_us;
+    bool is_pending;
+    MskProof proof;
 } Fencing;
 
 static void
@@ -31,7 +31,6 @@ fencing_free(void *data)
     Fencing *self = data;
 
     g_free(self->host);
-    g_free(self->completed);
     g_free(self);
 }
 
@@ -105,9 +104,8 @@ read_resource(xmlTextReader *reader, const MskClusterState *state)
     }
 }
 
-/* "2026-12-19 19:31:09Z", or with " +01:00" behind it. */
-static int64_t
-read_time(const char *text)
+int64_t
+msk_crm_mon_time(const char *text)
 {
     g_auto(GStrv) words = g_strsplit(text, " ", 0);
     g_autofree char *joined = NULL;
@@ -119,23 +117,40 @@ read_time(const char *text)
     return msk_datetime_parse(joined != NULL ? joined : text, &time_us) ? time_us : 0;
 }
 
+static MskProof
+proof_of(const char *action, const char *host, const char *delegate, int64_t when_us)
+{
+    if (g_strcmp0(delegate, "a human") == 0) {
+        return msk_proof_make(MSK_PROOF_CONFIRMED, "stonith_admin --confirm", when_us);
+    }
+    g_autofree char *source = delegate != NULL && !g_str_equal(delegate, host)
+                                  ? g_strdup_printf("Pacemaker on %s", delegate)
+                                  : g_strdup("Pacemaker");
+
+    return msk_proof_make(g_str_equal(action, "off") ? MSK_PROOF_POWERED_OFF : MSK_PROOF_REBOOTED,
+                          source, when_us);
+}
+
 static void
 read_fencing(xmlTextReader *reader, GPtrArray *fencings)
 {
     g_autofree char *status = msk_xml_attribute(reader, "status");
     g_autofree char *action = msk_xml_attribute(reader, "action");
     g_autofree char *host = msk_xml_attribute(reader, "target");
+    g_autofree char *delegate = msk_xml_attribute(reader, "delegate");
     g_autofree char *completed = msk_xml_attribute(reader, "completed");
+    int64_t when_us = completed != NULL ? msk_crm_mon_time(completed) : 0;
     Fencing *fencing;
 
-    if (g_strcmp0(status, "success") != 0 || host == NULL || completed == NULL ||
-        (g_strcmp0(action, "off") != 0 && g_strcmp0(action, "reboot") != 0)) {
+    if (host == NULL || (g_strcmp0(action, "off") != 0 && g_strcmp0(action, "reboot") != 0)) {
         return;
     }
     fencing = g_new0(Fencing, 1);
-    fencing->time_us = read_time(completed);
+    fencing->is_pending = g_strcmp0(status, "pending") == 0;
+    if (g_strcmp0(status, "success") == 0 && when_us != 0) {
+        fencing->proof = proof_of(action, host, delegate, when_us);
+    }
     fencing->host = g_steal_pointer(&host);
-    fencing->completed = g_steal_pointer(&completed);
     g_ptr_array_add(fencings, fencing);
 }
 
@@ -158,7 +173,8 @@ read_element(xmlTextReader *reader, const char *name, bool is_end, void *data)
     } else if (g_str_equal(name, "current_dc")) {
         answer->state->is_quorate = is_true(reader, "with_quorum");
     } else if (g_str_equal(name, "cluster_options")) {
-        answer->state->can_fence = is_true(reader, "stonith-enabled");
+        answer->state->can_fence =
+            is_true(reader, "fencing-enabled") || is_true(reader, "stonith-enabled");
         answer->state->in_maintenance = is_true(reader, "maintenance-mode");
     } else if (g_str_equal(name, "fence_event")) {
         read_fencing(reader, answer->fencings);
@@ -179,10 +195,10 @@ settle_fencings(Answer *answer)
         const Fencing *fencing = g_ptr_array_index(answer->fencings, i);
         MskClusterHost *host = msk_cluster_state_host(answer->state, fencing->host);
 
-        if (host != NULL && (host->fencing == NULL || fencing->time_us > host->fenced_us)) {
-            g_free(host->fencing);
-            host->fencing = g_strdup(fencing->completed);
-            host->fenced_us = fencing->time_us;
+        if (host != NULL) {
+            host->is_being_fenced |= fencing->is_pending;
+            host->fencing =
+                fencing->proof.when_us > host->fencing.when_us ? fencing->proof : host->fencing;
         }
     }
 }

@@ -17,9 +17,14 @@
  * @error: %MSK_ERROR_INVALID with what is wrong, when it is not a whole answer of crm_mon;
  *   %MSK_ERROR_UNAVAILABLE when crm_mon says in it why it has nothing to tell.
  *
- * Returns: (transfer full) (nullable) without has_device and is_off.
+ * Returns: (transfer full) (nullable) without what only the CIB knows: has_device, and whether a
+ *   fencing that is called "off" or "reboot" really switched the power.
  */
 MskClusterState *msk_crm_mon_parse(const char *text, size_t length, GError **error);
+
+/** msk_crm_mon_time: @text: "2026-12-19 19:31:09Z", or with " +01:00" in place of the Z.
+ *  Returns: microseconds since the epoch; 0 if it is no time. */
+int64_t msk_crm_mon_time(const char *text);
 
 /**
  * msk_crm_mon_settle_remotes:

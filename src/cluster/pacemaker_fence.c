@@ -29,24 +29,13 @@ read_element(xmlTextReader *reader, const char *name, bool is_end, void *data)
     }
 }
 
-/* What this cluster does to hosts that it fences. */
-static const char *
-option_of_action(void)
-{
-    static const char *const arguments[] = {"--type=crm_config", "--name=stonith-action",
-                                            "--query",           "--default=reboot",
-                                            "--quiet",           NULL};
-    g_autoptr(GString) action = msk_pacemaker_command("crm_attribute", arguments, NULL);
-
-    return action != NULL && g_str_has_suffix(g_strchomp(action->str), "off") ? "--fence"
-                                                                              : "--reboot";
-}
-
 bool
-msk_pacemaker_fence(const char *host, GError **error)
+msk_pacemaker_fence(const char *host, bool turns_off, unsigned tolerance_s, GError **error)
 {
     static const char *const roots[] = {"pacemaker-result", NULL};
-    const char *const arguments[] = {option_of_action(), host, "--output-as=xml", NULL};
+    g_autofree char *tolerance = g_strdup_printf("--tolerance=%u", tolerance_s);
+    const char *const arguments[] = {turns_off ? "--fence" : "--reboot", host, tolerance,
+                                     "--output-as=xml", NULL};
     g_autoptr(GString) text = msk_pacemaker_command("stonith_admin", arguments, error);
     Answer answer = {.status = -1};
     bool is_fenced;

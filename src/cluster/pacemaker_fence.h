@@ -5,7 +5,7 @@
  * pacemaker_fence: asks Pacemaker to fence a host with its own devices, as its administrator can.
  *
  * Threads: any.
- * Source: stonith_admin(8), and the cluster option stonith-action of Pacemaker 2.1 and 3.0. Users
+ * Source: stonith_admin(8) of Pacemaker 2.1 and 3.0. Users
  * other than root have to be in the group haclient.
  */
 
@@ -13,10 +13,11 @@
 #include <stdbool.h>
 
 /**
- * msk_pacemaker_fence: turns @host off, or reboots it if that is what this cluster does.
+ * msk_pacemaker_fence: turns @host off, or reboots it.
+ * @tolerance_s: nothing is done if the same fencing has succeeded within this time.
  * @error: %MSK_ERROR_UNAVAILABLE with what hinders Pacemaker. After half a minute without an answer
  *   Pacemaker goes on all the same.
  *
  * Blocks, at most a minute. Returns: whether Pacemaker has fenced it.
  */
-bool msk_pacemaker_fence(const char *host, GError **error);
+bool msk_pacemaker_fence(const char *host, bool turns_off, unsigned tolerance_s, GError **error);

@@ -148,6 +148,12 @@ msk_pacemaker_watch_start(void (*changed)(void *data), void *data)
 }
 
 bool
+msk_pacemaker_watch_is_new(void)
+{
+    return watch.fencer != NULL && watch.is_new;
+}
+
+bool
 msk_pacemaker_watch_correct(const MskClusterState *state)
 {
     if (watch.fencer == NULL || watch.is_lost) {

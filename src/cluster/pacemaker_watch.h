@@ -24,6 +24,9 @@
  */
 bool msk_pacemaker_watch_start(void (*changed)(void *data), void *data);
 
+/** msk_pacemaker_watch_is_new: whether it has connected since msk_pacemaker_watch_correct(). */
+bool msk_pacemaker_watch_is_new(void);
+
 /**
  * msk_pacemaker_watch_correct:
  * @state: of crm_mon. Hosts that have died are no longer said to have left in good order.

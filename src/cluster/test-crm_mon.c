@@ -47,15 +47,15 @@ test_hosts(void)
         MskHostCondition condition;
         bool is_remote;
         bool left_in_order;
-        const char *fencing;
+        MskProofKind fencing;
         int64_t fenced_us;
     } rows[] = {
-        {"up", MSK_HOST_UP, false, false, NULL, 0},
-        {"joins", MSK_HOST_UNKNOWN, false, false, NULL, 0},
-        {"to-be-fenced", MSK_HOST_UNKNOWN, false, false, NULL, 0},
-        {"dead", MSK_HOST_DOWN, false, false, "2026-12-19 21:31:10.5 +02:00", 1797708670500000},
-        {"stopped", MSK_HOST_DOWN, false, true, NULL, 0},
-        {"far", MSK_HOST_UP, true, false, NULL, 0},
+        {"up", MSK_HOST_UP, false, false, MSK_PROOF_NONE, 0},
+        {"joins", MSK_HOST_UNKNOWN, false, false, MSK_PROOF_NONE, 0},
+        {"to-be-fenced", MSK_HOST_UNKNOWN, false, false, MSK_PROOF_NONE, 0},
+        {"dead", MSK_HOST_DOWN, false, false, MSK_PROOF_REBOOTED, 1797708670500000},
+        {"stopped", MSK_HOST_DOWN, false, true, MSK_PROOF_NONE, 0},
+        {"far", MSK_HOST_UP, true, false, MSK_PROOF_NONE, 0},
     };
     g_autoptr(GError) error = NULL;
     g_autoptr(MskClusterState) state = msk_crm_mon_parse(answer, strlen(answer), &error);
@@ -73,8 +73,8 @@ test_hosts(void)
         g_assert_cmpint(host->condition, ==, rows[i].condition);
         g_assert_cmpint(host->is_remote, ==, rows[i].is_remote);
         g_assert_cmpint(host->left_in_order, ==, rows[i].left_in_order);
-        g_assert_cmpstr(host->fencing, ==, rows[i].fencing);
-        g_assert_cmpint(host->fenced_us, ==, rows[i].fenced_us);
+        g_assert_cmpint(host->fencing.kind, ==, rows[i].fencing);
+        g_assert_cmpint(host->fencing.when_us, ==, rows[i].fenced_us);
         g_assert_cmpstr(host->note, ==, rows[i].is_remote ? "running" : NULL);
     }
 }
@@ -116,8 +116,8 @@ test_pacemaker_3(void)
     host = msk_cluster_state_host(state, "h2");
     g_assert_cmpint(host->condition, ==, MSK_HOST_DOWN);
     g_assert_cmpstr(host->id, ==, "2");
-    g_assert_cmpstr(host->fencing, ==, "2026-12-23 17:16:49.148854Z");
-    g_assert_cmpint(host->fenced_us, ==, 1798046209148854);
+    g_assert_cmpint(host->fencing.kind, ==, MSK_PROOF_POWERED_OFF);
+    g_assert_cmpint(host->fencing.when_us, ==, 1798046209148854);
 }
 
 /* What the CIB says of remote nodes counts; 3.0 has points in time there. */
@@ -255,6 +255,23 @@ test_many_hosts(void)
     g_assert_cmpuint(state->hosts->len, ==, 5000);
 }
 
+static void
+test_a_confirmation_and_a_pending_fencing(void)
+{
+    static const char text[] =
+        "<pacemaker-result><summary><cluster_options fencing-enabled='true'/></summary>"
+        "<nodes><node name='h3' online='false' type='member'/></nodes><fence_history>"
+        "<fence_event action='reboot' target='h3' status='pending'/>"
+        "<fence_event action='off' target='h3' status='success' delegate='a human' "
+        "completed='2026-12-19 19:31:09Z'/></fence_history></pacemaker-result>";
+    g_autoptr(MskClusterState) state = msk_crm_mon_parse(text, strlen(text), NULL);
+    const MskClusterHost *host = msk_cluster_state_host(state, "h3");
+
+    g_assert_true(state->can_fence);
+    g_assert_true(host->is_being_fenced);
+    g_assert_cmpint(host->fencing.kind, ==, MSK_PROOF_CONFIRMED);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -266,5 +283,6 @@ main(int argc, char **argv)
     g_test_add_func("/crm_mon/what_cannot_be_used", test_failures);
     g_test_add_func("/crm_mon/a_cluster_that_begins", test_little);
     g_test_add_func("/crm_mon/many_hosts", test_many_hosts);
+    g_test_add_func("/crm_mon/confirmation", test_a_confirmation_and_a_pending_fencing);
     return g_test_run();
 }

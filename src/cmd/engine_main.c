@@ -14,6 +14,7 @@
 #include "engine/core/engine_service.h"
 #include "engine/core/engine_metrics.h"
 #include "bus/event_notifier.h"
+#include "fence/device_check.h"
 #include "fence/fence_file.h"
 #include "store/store_options.h"
 
@@ -21,12 +22,14 @@ typedef struct {
     MskEventNotifier *events;
     MskEngine *engine; /* of the service */
     MskEngineService *service;
-    MskHttpServer *metrics; /* (nullable) */
+    MskFenceChecker *fence_checker; /* uses the store of the engine */
+    MskHttpServer *metrics;         /* (nullable) */
 } Engine;
 
 static void
 engine_main_free(Engine *self)
 {
+    msk_fence_checker_stop(self->fence_checker);
     if (!msk_engine_service_free(self->service)) {
         return;
     }
@@ -42,6 +45,7 @@ show_metrics(Engine *self, const MskConfig *config, GError **error)
     const MskMetricTable tables[] = {
         {msk_engine_metrics, msk_n_engine_metrics},
         {msk_compute_metrics, msk_n_compute_metrics},
+        {msk_fence_metrics, msk_n_fence_metrics},
     };
 
     return msk_metrics_endpoint_open(config, "engine_port", tables, G_N_ELEMENTS(tables),
@@ -90,6 +94,7 @@ start(MskProgram *program, GError **error)
     if (self->service == NULL) {
         return false;
     }
+    self->fence_checker = msk_fence_checker_start(config, msk_engine_store(self->engine));
     msk_program_set_data(program, g_steal_pointer(&self));
     return true;
 }

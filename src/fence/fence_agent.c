@@ -8,6 +8,56 @@
 #define MAX_OUTPUT 4096u
 #define IS_OFF     2 /* the exit status of "status" */
 
+const char *
+msk_fence_verb_name(MskFenceVerb verb)
+{
+    static const char *const names[] = {
+        [MSK_FENCE_VERB_OFF] = "off",
+        [MSK_FENCE_VERB_STATUS] = "status",
+        [MSK_FENCE_VERB_REBOOT] = "reboot",
+        [MSK_FENCE_VERB_METADATA] = "metadata",
+    };
+
+    return names[verb];
+}
+
+MskProofKind
+msk_fence_agent_proves(const char *agent)
+{
+    static const char *const of_sbd[] = {"fence_sbd", "external/sbd", "fence_watchdog", NULL};
+
+    return g_str_equal(agent, "fence_kdump") ? MSK_PROOF_CRASH_DUMP
+           : g_strv_contains(of_sbd, agent)  ? MSK_PROOF_WATCHDOG
+                                             : MSK_PROOF_POWERED_OFF;
+}
+
+bool
+msk_fence_agent_is_bmc(const char *agent)
+{
+    static const char *const prefixes[] = {"fence_amt",     "fence_drac", "fence_idrac",
+                                           "fence_ilo",     "fence_imm",  "fence_ipmi",
+                                           "fence_redfish", "fence_rsa",  "fence_rsb"};
+
+    /* The chassis manager of HPE Moonshot has a power supply of its own. */
+    for (size_t i = 0; i < G_N_ELEMENTS(prefixes) && !g_str_equal(agent, "fence_ilo_moonshot");
+         i++) {
+        if (g_str_has_prefix(agent, prefixes[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The actions are the last element of the metadata, so they are in the part that is kept. */
+static bool
+lacks_status(const char *metadata)
+{
+    const char *actions = strstr(metadata, "<actions>");
+
+    return actions != NULL && strstr(actions, "name=\"status\"") == NULL &&
+           strstr(actions, "name='status'") == NULL;
+}
+
 /* Keeps the end of what it says. */
 static void
 on_output(const char *bytes, size_t length, bool errors, void *data)
@@ -22,7 +72,7 @@ on_output(const char *bytes, size_t length, bool errors, void *data)
 }
 
 static MskFenceResult
-result_of(const MskFenceAgentRun *run, MskChildEnd end, int status)
+result_of(const MskFenceAgentRun *run, MskChildEnd end, int status, const char *output)
 {
     if (end == MSK_CHILD_TIMEOUT || end == MSK_CHILD_CANCELLED) {
         return MSK_FENCE_TIMEOUT;
@@ -31,7 +81,8 @@ result_of(const MskFenceAgentRun *run, MskChildEnd end, int status)
         return MSK_FENCE_ERROR;
     }
     if (status == 0) {
-        return MSK_FENCE_DONE;
+        return run->verb == MSK_FENCE_VERB_METADATA && lacks_status(output) ? MSK_FENCE_NO_STATUS
+                                                                            : MSK_FENCE_DONE;
     }
     return run->verb == MSK_FENCE_VERB_STATUS && status == IS_OFF ? MSK_FENCE_IS_OFF
                                                                   : MSK_FENCE_ERROR;
@@ -41,8 +92,9 @@ MskFenceResult
 msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_said)
 {
     g_autofree char *path = g_build_filename(run->directory, run->device->agent, NULL);
-    g_autofree char *input =
-        g_strdup_printf("%saction=%s\n", run->device->input, msk_fence_verb_name(run->verb));
+    g_autofree char *input = g_strdup_printf(
+        "%s%saction=%s\n", run->device->input,
+        run->verb == MSK_FENCE_VERB_REBOOT ? "method=cycle\n" : "", msk_fence_verb_name(run->verb));
     g_autoptr(GString) said = g_string_new(NULL);
     MskChildRun child = {.path = path,
                          .input = input,
@@ -57,11 +109,11 @@ msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_said)
 
     memset(input, 0, child.input_length);
     if (end == MSK_CHILD_NOT_STARTED) {
-        *ret_said = g_strdup_printf("%s cannot be run: %s; it is of the package fence-agents, and "
-                                    "[fencing] agents_dir says where",
+        *ret_said = g_strdup_printf("%s cannot be run: %s; install the package fence-agents, or "
+                                    "correct [fencing] agents_dir",
                                     path, g_strerror(status));
     } else {
         *ret_said = msk_fence_plan_mask(run->device, said->str, said->len);
     }
-    return result_of(run, end, status);
+    return result_of(run, end, status, said->str);
 }

@@ -9,7 +9,39 @@
  * Source: fence-agents, doc/FenceAgentAPI.md: exit statuses; status ends with 2 when it is off.
  */
 
-#include "fence/fencing.h"
+#include "fence/fence_plan.h"
+#include "fence/proof.h"
+
+typedef enum {
+    MSK_FENCE_VERB_OFF,
+    MSK_FENCE_VERB_STATUS,
+    MSK_FENCE_VERB_REBOOT,   /* in one step (method=cycle), not as off and on */
+    MSK_FENCE_VERB_METADATA, /* finds out whether the agent has a status action */
+} MskFenceVerb;
+
+typedef enum {
+    MSK_FENCE_DONE,      /* it succeeded; for status: the host is on */
+    MSK_FENCE_IS_OFF,    /* status: the host is off */
+    MSK_FENCE_ERROR,     /* it failed, or could not be started */
+    MSK_FENCE_TIMEOUT,   /* it was killed because it took too long, or was cancelled */
+    MSK_FENCE_NO_STATUS, /* metadata: its list of actions lacks status */
+} MskFenceResult;
+
+/** msk_fence_verb_name: Returns: (static) as agents take it. */
+const char *msk_fence_verb_name(MskFenceVerb verb);
+
+/**
+ * msk_fence_agent_proves: what a successful fencing with @agent shows. Metadata do not say that.
+ *
+ * Returns: %MSK_PROOF_CRASH_DUMP for fence_kdump, which only waits for a message of the crash
+ *   kernel. %MSK_PROOF_WATCHDOG for the agents of sbd, whose status is "off" as soon as a message
+ * is written, before the host has read it. Else %MSK_PROOF_POWERED_OFF.
+ */
+MskProofKind msk_fence_agent_proves(const char *agent);
+
+/** msk_fence_agent_is_bmc: whether @agent talks to the host's own management controller, which
+ *  shares the host's power supply. */
+bool msk_fence_agent_is_bmc(const char *agent);
 
 typedef struct {
     const char *directory; /* of the agents, such as "/usr/sbin" */

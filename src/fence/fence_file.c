@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -10,7 +12,231 @@
 #include "base/file.h"
 #include "base/host_name.h"
 
-#define MAX_BYTES 4194304u
+typedef struct {
+    char *title; /* between the brackets */
+    char *host;  /* its first word, as msk_host_name_key() has it */
+    char *label; /* the rest in lower case, or "" */
+    unsigned line;
+    MskFenceDevice *device;
+} Section;
+
+struct MskFenceFile {
+    char *path;
+    GPtrArray *sections; /* Section, in the order of the file */
+    GHashTable *by_name; /* a host's first label, to a GPtrArray of its Sections */
+};
+
+/* What msk_fence_file_load() falls back on. A program has one such file. */
+static struct {
+    pthread_mutex_t lock;
+    MskFenceFile *file; /* (nullable) */
+} last_good = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+/* ---- parsing ----------------------------------------------------------------------------- */
+
+static void
+section_free(void *data)
+{
+    Section *self = data;
+
+    g_free(self->title);
+    g_free(self->host);
+    g_free(self->label);
+    msk_fence_device_free(self->device);
+    g_free(self);
+}
+
+static void
+file_clear(void *data)
+{
+    MskFenceFile *self = data;
+
+    g_free(self->path);
+    g_hash_table_unref(self->by_name);
+    g_ptr_array_unref(self->sections);
+}
+
+void
+msk_fence_file_unref(MskFenceFile *self)
+{
+    if (self != NULL) {
+        g_atomic_rc_box_release_full(self, file_clear);
+    }
+}
+
+static bool G_GNUC_PRINTF(4, 5)
+    refuse(const MskFenceFile *self, unsigned line, GError **error, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    g_autofree char *reason = g_strdup_vprintf(format, arguments);
+
+    va_end(arguments);
+    g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "[fencing] devices_file %s:%u: %s", self->path,
+                line, reason);
+    return false;
+}
+
+static bool
+refuse_in(const MskFenceFile *self, const Section *section, unsigned line, const GError *reason,
+          GError **error)
+{
+    return refuse(self, line, error, "section [%s]: %s", section->title, reason->message);
+}
+
+static bool
+refuse_repeated(const MskFenceFile *self, const Section *first, const Section *second,
+                GError **error)
+{
+    return refuse(self, second->line, error,
+                  "section [%s] repeats section [%s] of line %u; remove one, or give each device "
+                  "of the host its own label, such as [%s pdu1] and [%s pdu2]",
+                  second->title, first->title, first->line, first->host, first->host);
+}
+
+/* Returns: (transfer full) what all spellings of a host's name have in common. */
+static char *
+first_label(const char *host)
+{
+    return g_ascii_strdown(host, (ssize_t) strcspn(host, "."));
+}
+
+static bool
+index_section(MskFenceFile *self, Section *section, GError **error)
+{
+    g_autofree char *key = first_label(section->host);
+    GPtrArray *similar = g_hash_table_lookup(self->by_name, key);
+    unsigned n_of_host = 1;
+
+    if (similar == NULL) {
+        similar = g_ptr_array_new();
+        (void) g_hash_table_insert(self->by_name, g_steal_pointer(&key), similar); /* it is new */
+    }
+    for (unsigned i = 0; i < similar->len; i++) {
+        const Section *other = g_ptr_array_index(similar, i);
+
+        if (g_str_equal(other->host, section->host)) {
+            if (g_str_equal(other->label, section->label)) {
+                return refuse_repeated(self, other, section, error);
+            }
+            n_of_host++;
+        }
+    }
+    g_ptr_array_add(similar, section);
+    return n_of_host <= MSK_FENCE_MAX_DEVICES ||
+           refuse(self, section->line, error, "a host can have at most %d devices",
+                  MSK_FENCE_MAX_DEVICES);
+}
+
+/* @title: what stands between the brackets; it is changed. */
+static bool
+begin_section(MskFenceFile *self, char *title, unsigned line, GError **error)
+{
+    (void) g_strstrip(g_strdelimit(title, "\t", ' ')); /* in place */
+    g_autofree char *host = g_strndup(title, strcspn(title, " "));
+
+    if (*host == '\0' || strpbrk(title, "[]") != NULL) {
+        return refuse(self, line, error,
+                      "a section has to be named after one host, as in [cmp1] or [cmp1 pdu]");
+    }
+    if (self->sections->len >= MSK_FENCE_FILE_MAX_SECTIONS) {
+        return refuse(self, line, error, "the file is limited to %u sections",
+                      MSK_FENCE_FILE_MAX_SECTIONS);
+    }
+    Section *section = g_new0(Section, 1);
+
+    section->title = g_strdup(title);
+    section->host = msk_host_name_key(host);
+    section->label = g_strchug(g_ascii_strdown(title + strlen(host), -1));
+    section->line = line;
+    section->device = msk_fence_device_new();
+    g_ptr_array_add(self->sections, section);
+    return index_section(self, section, error);
+}
+
+/* @text: "name = value"; it is changed. */
+static bool
+read_option(const MskFenceFile *self, char *text, unsigned line, GError **error)
+{
+    const Section *section = g_ptr_array_index(self->sections, self->sections->len - 1);
+    size_t name_length = strcspn(text, "=");
+    char *value = g_strstrip(text + name_length + 1);
+    size_t length = strlen(value);
+    g_autoptr(GError) reason = NULL;
+
+    text[name_length] = '\0';
+    /* As in masakari.conf: one pair of quotes is dropped. */
+    if (length >= 2 && (*value == '"' || *value == '\'') && value[length - 1] == *value) {
+        value[length - 1] = '\0';
+        value++;
+    } else if (strstr(value, " # ") != NULL || strstr(value, "\t#") != NULL) {
+        return refuse(self, line, error,
+                      "a comment follows the value; put the comment on a line of its own, or quote "
+                      "the value if the # is part of it");
+    }
+    return msk_fence_device_set(section->device, g_strchomp(text), value, &reason) ||
+           refuse_in(self, section, line, reason, error);
+}
+
+/* No message quotes the line, because a password may be in it. */
+static bool
+read_line(MskFenceFile *self, char *text, unsigned line, GError **error)
+{
+    if (*text == '\0' || *text == '#') {
+        return true;
+    }
+    if (*text == '[' && g_str_has_suffix(text, "]")) {
+        text[strlen(text) - 1] = '\0';
+        return begin_section(self, text + 1, line, error);
+    }
+    if (self->sections->len == 0 || strchr(text, '=') == NULL) {
+        return refuse(self, line, error,
+                      "this line is neither a [host], nor name = value below one, nor a # comment");
+    }
+    return read_option(self, text, line, error);
+}
+
+MskFenceFile *
+msk_fence_file_parse(const char *path, const char *content, size_t length, GError **error)
+{
+    const char *start = msk_file_text(path, content, &length, error);
+
+    if (start == NULL || !msk_file_check_utf8(path, start, length, error)) {
+        g_prefix_error(error, "[fencing] devices_file ");
+        return NULL;
+    }
+    g_autofree char *text = g_strndup(start, length);
+    g_autoptr(MskFenceFile) self = g_atomic_rc_box_new0(MskFenceFile);
+    unsigned line = 1;
+
+    self->path = g_strdup(path);
+    self->sections = g_ptr_array_new_with_free_func(section_free);
+    self->by_name =
+        g_hash_table_new_full(g_str_hash, g_str_equal, g_free, (GDestroyNotify) g_ptr_array_unref);
+    for (char *at = text; *at != '\0'; line++) {
+        char *end = at + strcspn(at, "\r\n");
+        char *next = end + (end[0] == '\r' && end[1] == '\n' ? 2 : *end != '\0');
+
+        *end = '\0';
+        if (!read_line(self, g_strstrip(at), line, error)) {
+            return NULL;
+        }
+        at = next;
+    }
+    for (unsigned i = 0; i < self->sections->len; i++) {
+        const Section *section = g_ptr_array_index(self->sections, i);
+        g_autoptr(GError) reason = NULL;
+
+        if (!msk_fence_device_is_complete(section->device, &reason)) {
+            (void) refuse_in(self, section, section->line, reason, error); /* it is false */
+            return NULL;
+        }
+    }
+    return g_steal_pointer(&self);
+}
+
+/* ---- reading ----------------------------------------------------------------------------- */
 
 static bool
 fail(const char *path, int number, GError **error)
@@ -57,8 +283,11 @@ read_all(const char *path, int fd, GString *text, GError **error)
         if (n > 0) {
             g_string_append_len(text, part, n);
         }
-        if (text->len > MAX_BYTES) {
-            return fail(path, EFBIG, error);
+        if (text->len > MSK_FENCE_FILE_MAX_BYTES) {
+            g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                        "[fencing] devices_file %s is larger than the limit of %u bytes", path,
+                        MSK_FENCE_FILE_MAX_BYTES);
+            return false;
         }
     }
     return true;
@@ -78,94 +307,166 @@ read_file(const char *path, GString *text, GError **error)
     return done;
 }
 
-static MskFencePlan *
-plan_of_file(const char *path, const char *host, GError **error)
+MskFenceFile *
+msk_fence_file_read(const char *path, GError **error)
 {
     g_autoptr(GString) content = g_string_new(NULL);
-    GError *reason = NULL;
-    MskFencePlan *plan;
-    const char *text;
-    size_t length;
 
-    if (!read_file(path, content, error)) {
-        return NULL;
-    }
-    length = content->len;
-    text = msk_file_text(path, content->str, &length, error);
-    if (text == NULL || !msk_file_check_utf8(path, text, length, error)) {
-        g_prefix_error(error, "[fencing] devices_file ");
-        return NULL;
-    }
-    plan = msk_fence_plan_from_file(text, length, host, &reason);
-    if (plan == NULL) {
-        g_propagate_prefixed_error(error, reason, "[fencing] devices_file %s: ", path);
-    }
-    return plan;
+    return read_file(path, content, error)
+               ? msk_fence_file_parse(path, content->str, content->len, error)
+               : NULL;
 }
 
-/* @similar_names: see MskFencePlan. @ret: (out) (transfer full) (nullable) NULL when those sections
- * are other hosts'. */
+MskFenceFile *
+msk_fence_file_in_force(const char *path, GError **error)
+{
+    MskFenceFile *file;
+
+    (void) pthread_mutex_lock(&last_good.lock); /* it cannot fail */
+    file = msk_fence_file_read(path, error);
+    if (file != NULL) {
+        msk_fence_file_unref(last_good.file);
+        last_good.file = g_atomic_rc_box_acquire(file);
+    } else if (last_good.file != NULL && g_str_equal(last_good.file->path, path)) {
+        file = g_atomic_rc_box_acquire(last_good.file);
+    }
+    (void) pthread_mutex_unlock(&last_good.lock);
+    return file;
+}
+
+/* ---- the devices of a host --------------------------------------------------------------- */
+
+/* Returns: (transfer container) the sections whose name matches @host at least so closely. */
+static GPtrArray *
+sections_matching(const MskFenceFile *self, const char *host, MskHostNameMatch least)
+{
+    g_autofree char *key = first_label(host);
+    const GPtrArray *similar = self != NULL ? g_hash_table_lookup(self->by_name, key) : NULL;
+    GPtrArray *found = g_ptr_array_new();
+
+    for (unsigned i = 0; similar != NULL && i < similar->len; i++) {
+        Section *section = g_ptr_array_index(similar, i);
+
+        if (msk_host_name_match(section->host, host) >= least) {
+            g_ptr_array_add(found, section);
+        }
+    }
+    return found;
+}
+
+/* Takes out of @sections those that have another host's name, and refuses the ambiguous ones. */
 static bool
-plan_of_similar_name(const char *path, const MskFenceHost *host, const GPtrArray *similar_names,
-                     MskFencePlan **ret, GError **error)
+settle_similar_names(const MskFenceFile *self, const MskFenceHost *host, GPtrArray *sections,
+                     GError **error)
 {
     g_autoptr(GPtrArray) hosts = host->list_names(host->data, error);
     g_autoptr(GPtrArray) unclaimed = g_ptr_array_new();
+    const Section *first = NULL;
 
     if (hosts == NULL) {
         return false;
     }
-    for (unsigned i = 0; i < similar_names->len; i++) {
-        char *name = g_ptr_array_index(similar_names, i);
+    for (unsigned i = sections->len; i-- > 0;) {
+        Section *section = g_ptr_array_index(sections, i);
 
-        if (msk_host_name_match(name, msk_host_name_find(hosts, name)) <
+        if (msk_host_name_match(section->host, host->name) >= MSK_HOST_NAME_SAME_LABELS) {
+            continue;
+        }
+        if (msk_host_name_match(section->host, msk_host_name_find(hosts, section->host)) >=
             MSK_HOST_NAME_SAME_LABELS) {
-            g_ptr_array_add(unclaimed, name);
+            (void) g_ptr_array_remove_index(sections, i); /* the file owns it */
+        } else {
+            g_ptr_array_add(unclaimed, section->host);
+            first = section;
         }
     }
-    if (unclaimed->len == 0) {
-        *ret = NULL;
-        return true;
-    }
-    const char *section = msk_host_name_translate(host->name, hosts, unclaimed);
+    return first == NULL || msk_host_name_translate(host->name, hosts, unclaimed) != NULL ||
+           refuse(self, first->line, error,
+                  "section [%s] may or may not mean host %s, because the short name fits several "
+                  "hosts; name each section exactly as its host is named in its segment",
+                  first->title, host->name);
+}
 
-    if (section == NULL) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "[fencing] devices_file %s: section [%s] may or may not mean host %s, because "
-                    "the short name fits several hosts; name each section exactly as its host is "
-                    "named in its segment",
-                    path, (const char *) g_ptr_array_index(unclaimed, 0), host->name);
+static bool
+add_sections(const MskFenceFile *self, const GPtrArray *sections, MskFencePlan *plan,
+             GError **error)
+{
+    for (unsigned i = 0; i < sections->len; i++) {
+        const Section *section = g_ptr_array_index(sections, i);
+        g_autoptr(GError) reason = NULL;
+
+        for (unsigned j = 0; j < i; j++) {
+            const Section *other = g_ptr_array_index(sections, j);
+
+            if (g_str_equal(other->label, section->label)) { /* with and without the domain */
+                return refuse_repeated(self, other, section, error);
+            }
+        }
+        if (!msk_fence_plan_add(plan, section->device, &reason)) {
+            return refuse_in(self, section, section->line, reason, error);
+        }
+    }
+    return true;
+}
+
+bool
+msk_fence_file_find(const MskFenceFile *self, const MskFenceHost *host, MskFencePlan **ret,
+                    GError **error)
+{
+    g_autoptr(GPtrArray) exact = sections_matching(self, host->name, MSK_HOST_NAME_SAME_LABELS);
+    g_autoptr(GPtrArray) all = sections_matching(self, host->name, MSK_HOST_NAME_SHORT_AND_FULL);
+    g_autoptr(MskFencePlan) plan =
+        msk_fence_plan_from_attributes(exact->len == 0 ? host->attributes : NULL, error);
+
+    if (plan == NULL) {
         return false;
     }
-    *ret = plan_of_file(path, section, error);
-    return *ret != NULL;
+    if (plan->devices->len == 0 &&
+        ((all->len > exact->len && !settle_similar_names(self, host, all, error)) ||
+         !add_sections(self, all, plan, error))) {
+        return false;
+    }
+    *ret = plan->devices->len > 0 ? g_steal_pointer(&plan) : NULL;
+    return true;
+}
+
+GPtrArray *
+msk_fence_file_list_strays(const MskFenceFile *self, const GPtrArray *host_names)
+{
+    g_autoptr(GHashTable) used = g_hash_table_new(NULL, NULL);
+    GPtrArray *strays = g_ptr_array_new_with_free_func(g_free);
+
+    for (unsigned i = 0; i < host_names->len; i++) {
+        g_autoptr(GPtrArray) sections =
+            sections_matching(self, g_ptr_array_index(host_names, i), MSK_HOST_NAME_SHORT_AND_FULL);
+
+        for (unsigned j = 0; j < sections->len; j++) {
+            (void) g_hash_table_add(used, g_ptr_array_index(sections, j)); /* if it is new */
+        }
+    }
+    for (unsigned i = 0; i < self->sections->len; i++) {
+        const Section *section = g_ptr_array_index(self->sections, i);
+
+        if (!g_hash_table_contains(used, section)) {
+            g_ptr_array_add(strays,
+                            g_strdup_printf("[fencing] devices_file %s:%u: section [%s] matches no "
+                                            "host of any segment, so its device is never used",
+                                            self->path, section->line, section->title));
+        }
+    }
+    return strays;
 }
 
 bool
 msk_fence_file_load(const char *path, const MskFenceHost *host, MskFencePlan **ret, GError **error)
 {
-    g_autoptr(MskFencePlan) of_file = NULL;
-    g_autoptr(MskFencePlan) plan = NULL;
+    g_autoptr(GError) reason = NULL;
+    g_autoptr(MskFenceFile) file = path != NULL ? msk_fence_file_in_force(path, &reason) : NULL;
 
-    if (path != NULL &&
-        (of_file = plan_of_file(path, host != NULL ? host->name : NULL, error)) == NULL) {
+    if (path != NULL && file == NULL) {
+        g_propagate_error(error, g_steal_pointer(&reason));
         return false;
     }
-    if (of_file != NULL && of_file->devices->len > 0) {
-        *ret = g_steal_pointer(&of_file);
-        return true;
-    }
-    plan = msk_fence_plan_from_attributes(host != NULL ? host->attributes : NULL, error);
-    if (plan == NULL) {
-        return false;
-    }
-    if (host != NULL && plan->devices->len == 0 && of_file != NULL &&
-        of_file->similar_names->len > 0) {
-        g_clear_pointer(&plan, msk_fence_plan_free);
-        if (!plan_of_similar_name(path, host, of_file->similar_names, &plan, error)) {
-            return false;
-        }
-    }
-    *ret = plan != NULL && plan->devices->len > 0 ? g_steal_pointer(&plan) : NULL;
-    return true;
+    *ret = NULL;
+    return host == NULL || msk_fence_file_find(file, host, ret, error);
 }

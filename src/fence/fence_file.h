@@ -4,12 +4,40 @@
 /*
  * fence_file: the file of fencing devices, [fencing] devices_file. It holds secrets, so it is
  * refused when anybody but its owner may read or write it.
- * Threads: any. Blocks (reads a file).
+ * Whatever could be read in two ways is refused with its line. Lines end in LF, CRLF or CR.
+ *
+ * Threads: any; a parsed file never changes.
  */
 
-#include <stdbool.h>
-
 #include "fence/fence_plan.h"
+#include "fence/fencing.h"
+
+#define MSK_FENCE_FILE_MAX_BYTES    4194304u
+#define MSK_FENCE_FILE_MAX_SECTIONS 16384u
+
+typedef struct MskFenceFile MskFenceFile;
+
+/** msk_fence_file_unref: @self: (nullable) */
+void msk_fence_file_unref(MskFenceFile *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskFenceFile, msk_fence_file_unref)
+
+/** msk_fence_file_parse: @path: for messages. @content: any bytes. @error: %MSK_ERROR_INVALID with
+ *  "path:line: " and the remedy; it shows no values. Returns: (transfer full) (nullable) */
+MskFenceFile *msk_fence_file_parse(const char *path, const char *content, size_t length,
+                                   GError **error);
+
+/** msk_fence_file_read: Blocks. @error: as msk_fence_file_parse(); %MSK_ERROR_DENIED for its mode;
+ *  %MSK_ERROR_NOT_FOUND or %MSK_ERROR_UNAVAILABLE when it cannot be read. */
+MskFenceFile *msk_fence_file_read(const char *path, GError **error);
+
+/**
+ * msk_fence_file_in_force: reads the file again. Blocks.
+ * @error: as msk_fence_file_read(). It is set also when an earlier version is returned.
+ *
+ * Returns: (transfer full) (nullable) the file, or the last valid version of it that this function
+ *   has read.
+ */
+MskFenceFile *msk_fence_file_in_force(const char *path, GError **error);
 
 typedef struct {
     const char *name;       /* as in its segment */
@@ -21,16 +49,25 @@ typedef struct {
 } MskFenceHost;
 
 /**
- * msk_fence_file_load: the devices of one host, from the first of these that has any:
- *   1. the sections with its name, in any letter case;
- *   2. its control_attributes;
- *   3. the sections with its name with or without a domain, unless they have another host's name.
- *      When they may mean several hosts, that is an error: no device is used on a guess.
- * @path: (nullable) no file when NULL.
- * @host: (nullable) whose devices are wanted; NULL only checks.
+ * msk_fence_file_find: the devices of one host. They come from the sections with its name, in any
+ * letter case and with or without a domain, unless that is another host's name. Devices in its
+ * control_attributes are used instead when no section has the host's name with the same domain.
+ * @self: (nullable) NULL: there is no file.
  * @ret: (out) (transfer full) (nullable) NULL when the host has no devices.
- * @error: %MSK_ERROR_INVALID for what is in it or in the attributes, %MSK_ERROR_DENIED for its
- * mode, %MSK_ERROR_NOT_FOUND or %MSK_ERROR_UNAVAILABLE when it cannot be read. Shows no secrets.
+ * @error: %MSK_ERROR_INVALID when a section may mean several hosts, two sections mean the same
+ *   device, or the attributes are wrong; or that of list_names().
+ */
+bool msk_fence_file_find(const MskFenceFile *self, const MskFenceHost *host, MskFencePlan **ret,
+                         GError **error);
+
+/** msk_fence_file_list_strays: Returns: (transfer full) (element-type char*) a message for each
+ *  section that matches none of @host_names. */
+GPtrArray *msk_fence_file_list_strays(const MskFenceFile *self, const GPtrArray *host_names);
+
+/**
+ * msk_fence_file_load: msk_fence_file_find() in msk_fence_file_in_force(). Blocks.
+ * @path: (nullable) no file when NULL.
+ * @host: (nullable) NULL only checks that there is a file in force.
  */
 bool msk_fence_file_load(const char *path, const MskFenceHost *host, MskFencePlan **ret,
                          GError **error);

@@ -70,6 +70,7 @@ result_name(MskFenceVerb verb, MskFenceResult result)
         [MSK_FENCE_IS_OFF] = "off",
         [MSK_FENCE_ERROR] = "failed",
         [MSK_FENCE_TIMEOUT] = "timed out",
+        [MSK_FENCE_NO_STATUS] = "no status action",
     };
 
     return verb == MSK_FENCE_VERB_STATUS && result == MSK_FENCE_DONE ? "on" : names[result];
@@ -89,6 +90,15 @@ note_failure(Fencing *self, unsigned index, MskFenceVerb verb, MskFenceResult re
     g_free(self->failure);
     self->failure = g_strdup_printf("%s of fencing level %u %s%s%s", device->agent, device->level,
                                     what, output != NULL ? ": " : "", output != NULL ? output : "");
+}
+
+static void
+note_no_status(Fencing *self, unsigned index)
+{
+    g_free(self->failure);
+    self->failure =
+        g_strdup_printf("%s of fencing level %u has no action that reports the power status",
+                        device_at(self, index)->agent, device_at(self, index)->level);
 }
 
 static MskFenceResult
@@ -120,6 +130,23 @@ run_agent(Fencing *self, unsigned index, MskFenceVerb verb)
     return result;
 }
 
+/* Runs after a failed status only: starting an agent takes time, and nearly all have a status. */
+static bool
+lacks_status(Fencing *self, unsigned index)
+{
+    const MskFenceAgentRun run = {.directory = self->request->agents_dir,
+                                  .device = device_at(self, index),
+                                  .verb = MSK_FENCE_VERB_METADATA,
+                                  .cancel_fd = self->request->cancel_fd};
+    g_autofree char *metadata = NULL;
+
+    if (!pause_for(self, 0) || msk_fence_agent_run(&run, &metadata) != MSK_FENCE_NO_STATUS) {
+        return false;
+    }
+    note_no_status(self, index);
+    return true;
+}
+
 static bool
 await_power_off(Fencing *self, unsigned index)
 {
@@ -134,27 +161,42 @@ await_power_off(Fencing *self, unsigned index)
         if (result == MSK_FENCE_IS_OFF || result == MSK_FENCE_TIMEOUT) {
             return result == MSK_FENCE_IS_OFF;
         }
-        n_failed += result == MSK_FENCE_ERROR;
+        if (result == MSK_FENCE_ERROR && n_failed++ == 0 && lacks_status(self, index)) {
+            return false;
+        }
     }
     return false;
 }
 
-/* Returns: what the device has proven. */
-static MskProofKind
-fence_with_device(Fencing *self, unsigned index, bool is_retry)
+static bool
+switch_off(Fencing *self, unsigned index, bool is_retry)
 {
     if (is_retry) {
         MskFenceResult status =
             self->hangs[index] ? MSK_FENCE_TIMEOUT : run_agent(self, index, MSK_FENCE_VERB_STATUS);
 
         if (status != MSK_FENCE_DONE) {
-            return status == MSK_FENCE_IS_OFF ? MSK_PROOF_POWERED_OFF : MSK_PROOF_NONE;
+            return status == MSK_FENCE_IS_OFF;
         }
     }
     return run_agent(self, index, MSK_FENCE_VERB_OFF) == MSK_FENCE_DONE &&
-                   await_power_off(self, index)
-               ? MSK_PROOF_POWERED_OFF
-               : MSK_PROOF_NONE;
+           await_power_off(self, index);
+}
+
+/* Returns: what the device has proven. */
+static MskProofKind
+fence_with_device(Fencing *self, unsigned index, bool is_retry)
+{
+    MskProofKind kind = msk_fence_agent_proves(device_at(self, index)->agent);
+
+    if (kind == MSK_PROOF_POWERED_OFF) {
+        return switch_off(self, index, is_retry) ? kind : MSK_PROOF_NONE;
+    }
+    /* The "off" of fence_sbd succeeds at once if an earlier run has left its message on the disk,
+     * although the host may not have read it yet. Its "reboot" always waits for msgwait. */
+    MskFenceVerb verb = kind == MSK_PROOF_WATCHDOG ? MSK_FENCE_VERB_REBOOT : MSK_FENCE_VERB_OFF;
+
+    return !is_retry && run_agent(self, index, verb) == MSK_FENCE_DONE ? kind : MSK_PROOF_NONE;
 }
 
 static MskProof
@@ -222,17 +264,28 @@ msk_fence_host(const MskFenceRequest *request, MskProof *ret, GError **error)
     return false;
 }
 
+/* Devices that cannot tell are left out: they switch no power. */
 static MskFencePower
 query_level(Fencing *self, unsigned first)
 {
+    MskFencePower power = MSK_FENCE_POWER_UNKNOWN;
+
     for (unsigned i = first; i < end_of_level(self, first); i++) {
+        if (msk_fence_agent_proves(device_at(self, i)->agent) != MSK_PROOF_POWERED_OFF) {
+            if (self->failure == NULL) {
+                note_no_status(self, i);
+            }
+            continue;
+        }
         MskFenceResult result = run_agent(self, i, MSK_FENCE_VERB_STATUS);
 
-        if (result != MSK_FENCE_IS_OFF) {
+        if (result == MSK_FENCE_IS_OFF) {
+            power = MSK_FENCE_POWER_OFF;
+        } else if (result != MSK_FENCE_ERROR || !lacks_status(self, i)) {
             return result == MSK_FENCE_DONE ? MSK_FENCE_POWER_ON : MSK_FENCE_POWER_UNKNOWN;
         }
     }
-    return MSK_FENCE_POWER_OFF;
+    return power;
 }
 
 MskFencePower

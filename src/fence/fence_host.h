@@ -7,10 +7,10 @@
  *   round 1   for each level, for each of its devices: off, then status until it says off.
  *             The first failure ends the level, so a dead BMC delays the next level by one run.
  *   round 2   if no level has confirmed: each level again, status first, because the host may be
- *             off although the request failed. A device that hung twice is not tried again.
+ *             off although the request failed. A device that does not answer is given up.
  *
- * A level confirms when all of its devices have. Only a status of "off" is believed, except from
- * agents that have no status action, such as fence_kdump, and from fence_sbd (see fence_agent.h).
+ * A level confirms when all of its devices have. Only a status of "off" is believed, except for
+ * fence_kdump and fence_sbd, whose success is the proof (see msk_fence_agent_proves()).
  *
  * Threads: any. Every function blocks.
  * Source: fence-agents, doc/FenceAgentAPI.md.

@@ -5,36 +5,60 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/host_name.h"
 #include "base/number.h"
 
 #define MAX_SHOWN 400u
 
-/* One device while it is read. */
-typedef struct {
-    MskFenceDevice *device;
-    GString *input;
-    const char *place; /* for messages: "section [h1 pdu]" */
-} Reading;
-
-static void
-free_device(void *data)
+MskFenceDevice *
+msk_fence_device_new(void)
 {
-    MskFenceDevice *self = data;
+    MskFenceDevice *self = g_new0(MskFenceDevice, 1);
 
-    g_free(self->agent);
-    g_free(self->input);
-    g_ptr_array_unref(self->secrets);
-    g_free(self);
+    self->level = 1;
+    self->timeout_s = MSK_FENCE_TIMEOUT_S;
+    self->input = g_strdup("");
+    self->secrets = g_ptr_array_new_with_free_func(g_free);
+    self->names = g_ptr_array_new_with_free_func(g_free);
+    return self;
 }
 
-static MskFencePlan *
-plan_new(void)
+static void *
+copy_text(const void *text, void *unused)
+{
+    (void) unused;
+    return g_strdup(text);
+}
+
+MskFenceDevice *
+msk_fence_device_copy(const MskFenceDevice *self)
+{
+    MskFenceDevice *copy = g_memdup2(self, sizeof *self);
+
+    copy->agent = g_strdup(self->agent);
+    copy->input = g_strdup(self->input);
+    copy->secrets = g_ptr_array_copy(self->secrets, copy_text, NULL);
+    copy->names = g_ptr_array_copy(self->names, copy_text, NULL);
+    return copy;
+}
+
+void
+msk_fence_device_free(MskFenceDevice *self)
+{
+    if (self != NULL) {
+        g_free(self->agent);
+        g_free(self->input);
+        g_ptr_array_unref(self->secrets);
+        g_ptr_array_unref(self->names);
+        g_free(self);
+    }
+}
+
+MskFencePlan *
+msk_fence_plan_new(void)
 {
     MskFencePlan *self = g_new0(MskFencePlan, 1);
 
-    self->devices = g_ptr_array_new_with_free_func(free_device);
-    self->similar_names = g_ptr_array_new_with_free_func(g_free);
+    self->devices = g_ptr_array_new_with_free_func((GDestroyNotify) msk_fence_device_free);
     return self;
 }
 
@@ -43,7 +67,6 @@ msk_fence_plan_free(MskFencePlan *self)
 {
     if (self != NULL) {
         g_ptr_array_unref(self->devices);
-        g_ptr_array_unref(self->similar_names);
         g_free(self);
     }
 }
@@ -67,293 +90,221 @@ is_secret(const char *name)
     return false;
 }
 
-static void
-begin_device(Reading *reading, const char *place)
+static bool G_GNUC_PRINTF(2, 3) refuse(GError **error, const char *format, ...)
 {
-    MskFenceDevice *device = g_new0(MskFenceDevice, 1);
-
-    device->level = 1;
-    device->timeout_s = MSK_FENCE_TIMEOUT_S;
-    device->secrets = g_ptr_array_new_with_free_func(g_free);
-    *reading = (Reading){.device = device, .input = g_string_new(NULL), .place = place};
-}
-
-static void
-end_reading(Reading *reading)
-{
-    g_string_free(reading->input, TRUE);
-    if (reading->device != NULL) {
-        free_device(reading->device);
-    }
-}
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Reading, end_reading)
-
-static bool G_GNUC_PRINTF(3, 4)
-    refuse(const Reading *reading, GError **error, const char *format, ...)
-{
-    g_autofree char *what = NULL;
     va_list arguments;
 
     va_start(arguments, format);
-    what = g_strdup_vprintf(format, arguments);
+    g_propagate_error(error, g_error_new_valist(MSK_ERROR, MSK_ERROR_INVALID, format, arguments));
     va_end(arguments);
-    g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s: %s", reading->place, what);
     return false;
 }
 
 static bool
-read_number(const Reading *reading, const char *name, const char *value, unsigned max,
-            unsigned *ret, GError **error)
+read_number(const char *name, const char *value, unsigned max, unsigned *ret, GError **error)
 {
     int64_t number = 0;
 
     if (!msk_parse_int64(value, 1, max, &number)) {
-        return refuse(reading, error, "%s has to be a whole number from 1 to %u", name, max);
+        return refuse(error, "%s has to be a whole number from 1 to %u", name, max);
     }
     *ret = (unsigned) number;
     return true;
 }
 
 static bool
-read_agent(const Reading *reading, const char *value, GError **error)
+read_agent(MskFenceDevice *self, const char *value, GError **error)
 {
     if (!g_str_has_prefix(value, "fence_") || !is_word(value)) {
-        return refuse(reading, error,
-                      "agent has to be the name of a fence agent such as fence_ipmilan, without "
-                      "a path");
+        return refuse(
+            error,
+            "agent has to be the name of a fence agent such as fence_ipmilan, without a path");
     }
-    g_free(reading->device->agent);
-    reading->device->agent = g_strdup(value);
+    self->agent = g_strdup(value);
     return true;
 }
 
-static bool
-read_option(Reading *reading, const char *name, const char *value, GError **error)
+/* Returns: (transfer full) one spelling for all names that agents take for the same option. */
+static char *
+canonical_name(const char *name)
 {
-    MskFenceDevice *device = reading->device;
+    static const char *const aliases[][2] = {{"ipaddr", "ip"},
+                                             {"login", "username"},
+                                             {"passwd", "password"},
+                                             {"passwd_script", "password_script"},
+                                             {"port", "plug"}};
+    char *canonical = g_strdelimit(g_strdup(name), "-", '_');
 
-    if (strcmp(name, "agent") == 0) {
-        return read_agent(reading, value, error);
+    for (size_t i = 0; i < G_N_ELEMENTS(aliases); i++) {
+        if (g_str_equal(canonical, aliases[i][0])) {
+            g_free(canonical);
+            return g_strdup(aliases[i][1]);
+        }
     }
-    if (strcmp(name, "level") == 0) {
-        return read_number(reading, name, value, MSK_FENCE_MAX_DEVICES, &device->level, error);
-    }
-    if (strcmp(name, "timeout") == 0) {
-        return read_number(reading, name, value, MSK_FENCE_MAX_TIMEOUT_S, &device->timeout_s,
-                           error);
-    }
-    if (!is_word(name)) {
-        return refuse(reading, error, "an option has a name that no fence agent has");
-    }
+    return canonical;
+}
+
+bool
+msk_fence_device_has(const MskFenceDevice *self, const char *name)
+{
+    g_autofree char *canonical = canonical_name(name);
+
+    return g_ptr_array_find_with_equal_func(self->names, canonical, g_str_equal, NULL);
+}
+
+static bool
+add_input(MskFenceDevice *self, const char *name, const char *value, GError **error)
+{
     if (strcmp(name, "action") == 0 || strcmp(name, "option") == 0) {
-        return refuse(reading, error, "%s cannot be set: the engine chooses it; remove it", name);
+        return refuse(error, "%s cannot be set: the engine chooses it; remove it", name);
     }
     for (const char *at = value; *at != '\0'; at++) {
         if (g_ascii_iscntrl(*at)) {
-            return refuse(reading, error, "the value of %s has a control character in it", name);
+            return refuse(error, "the value of %s has a control character in it; remove it", name);
         }
+    }
+    if (strlen(self->input) + strlen(name) + strlen(value) + strlen("=\n") > MSK_FENCE_MAX_INPUT) {
+        return refuse(error, "the options of one device are limited to %d bytes",
+                      MSK_FENCE_MAX_INPUT);
     }
     if (is_secret(name) && *value != '\0') {
-        g_ptr_array_add(device->secrets, g_strdup(value));
+        g_ptr_array_add(self->secrets, g_strdup(value));
     }
-    g_string_append_printf(reading->input, "%s=%s\n", name, value);
+    g_autofree char *before = self->input;
+
+    self->input = g_strconcat(before, name, "=", value, "\n", NULL);
     return true;
 }
 
-static bool
-end_device(Reading *reading, GPtrArray *devices, GError **error)
+bool
+msk_fence_device_set(MskFenceDevice *self, const char *name, const char *value, GError **error)
 {
-    if (reading->device->agent == NULL) {
-        return refuse(reading, error, "agent is missing, such as agent = fence_ipmilan");
+    if (!is_word(name)) {
+        return refuse(error, "an option has a name that no fence agent has; use only lower-case "
+                             "letters, digits and underscores");
     }
-    if (reading->input->len > MSK_FENCE_MAX_INPUT) {
-        return refuse(reading, error, "the options are longer than %d bytes", MSK_FENCE_MAX_INPUT);
+    if (msk_fence_device_has(self, name)) {
+        return refuse(error,
+                      "%s is set twice, perhaps under another name such as port and plug; remove "
+                      "one, or make each device an entry of its own",
+                      name);
     }
-    if (devices->len >= MSK_FENCE_MAX_DEVICES) {
-        return refuse(reading, error, "a host can have %d devices", MSK_FENCE_MAX_DEVICES);
+    g_ptr_array_add(self->names, canonical_name(name));
+    if (strcmp(name, "agent") == 0) {
+        return read_agent(self, value, error);
     }
-    reading->device->input = g_strdup(reading->input->str);
-    g_ptr_array_add(devices, g_steal_pointer(&reading->device));
+    if (strcmp(name, "level") == 0) {
+        return read_number(name, value, MSK_FENCE_MAX_DEVICES, &self->level, error);
+    }
+    if (strcmp(name, "timeout") == 0) {
+        return read_number(name, value, MSK_FENCE_MAX_TIMEOUT_S, &self->timeout_s, error);
+    }
+    return add_input(self, name, value, error);
+}
+
+bool
+msk_fence_device_is_complete(const MskFenceDevice *self, GError **error)
+{
+    return self->agent != NULL ||
+           refuse(error, "agent is missing; add a line such as agent = fence_ipmilan");
+}
+
+bool
+msk_fence_plan_add(MskFencePlan *self, const MskFenceDevice *device, GError **error)
+{
+    unsigned place = self->devices->len;
+
+    if (!msk_fence_device_is_complete(device, error)) {
+        return false;
+    }
+    if (place >= MSK_FENCE_MAX_DEVICES) {
+        return refuse(error, "a host can have at most %d devices", MSK_FENCE_MAX_DEVICES);
+    }
+    while (place > 0 &&
+           ((MskFenceDevice *) self->devices->pdata[place - 1])->level > device->level) {
+        place--;
+    }
+    g_ptr_array_insert(self->devices, (int) place, msk_fence_device_copy(device));
     return true;
-}
-
-/* By level; devices of one level stay in order. */
-static void
-sort_levels(GPtrArray *devices)
-{
-    for (unsigned i = 1; i < devices->len; i++) {
-        for (unsigned j = i; j > 0; j--) {
-            MskFenceDevice *before = devices->pdata[j - 1];
-            MskFenceDevice *after = devices->pdata[j];
-
-            if (before->level <= after->level) {
-                break;
-            }
-            devices->pdata[j - 1] = after;
-            devices->pdata[j] = before;
-        }
-    }
-}
-
-/* ---- the file ---------------------------------------------------------------------------- */
-
-/* GKeyFile's own message would show the line, and a secret may be in it. */
-static bool
-check_lines(const char *text, GError **error)
-{
-    g_auto(GStrv) lines = g_strsplit(text, "\n", -1);
-    bool in_section = false;
-
-    for (unsigned i = 0; lines[i] != NULL; i++) {
-        const char *line = g_strstrip(lines[i]);
-
-        if (*line == '[' && g_str_has_suffix(line, "]")) {
-            in_section = true;
-        } else if (*line != '\0' && *line != '#' && (!in_section || strchr(line, '=') == NULL)) {
-            g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                        "line %u is neither a [host], nor name = value below one, nor a # comment",
-                        i + 1);
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool
-read_section(GKeyFile *file, const char *section, GPtrArray *devices, GError **error)
-{
-    g_autofree char *place = g_strdup_printf("section [%s]", section);
-    g_auto(GStrv) names = g_key_file_get_keys(file, section, NULL, NULL);
-    g_auto(Reading) reading;
-
-    begin_device(&reading, place);
-    for (unsigned i = 0; names != NULL && names[i] != NULL; i++) {
-        g_autofree char *text = g_key_file_get_value(file, section, names[i], NULL);
-        char *value = g_strchomp(text);
-        size_t length = strlen(value);
-
-        /* As in masakari.conf: one pair of quotes is dropped. */
-        if (length >= 2 && (*value == '"' || *value == '\'') && value[length - 1] == *value) {
-            value[length - 1] = '\0';
-            value++;
-        } else if (strstr(value, " # ") != NULL) {
-            return refuse(&reading, error,
-                          "there is a comment behind the value of %s; put it on a line of its own, "
-                          "or the value in quotes if it is meant",
-                          names[i]);
-        }
-        if (!read_option(&reading, names[i], value, error)) {
-            return false;
-        }
-    }
-    return end_device(&reading, devices, error);
-}
-
-MskFencePlan *
-msk_fence_plan_from_file(const char *text, size_t length, const char *host, GError **error)
-{
-    g_autoptr(MskFencePlan) plan = plan_new();
-    g_autoptr(GKeyFile) file = g_key_file_new();
-    g_autofree char *copy = g_strndup(text, length);
-
-    if (strlen(copy) != length || !g_utf8_validate(copy, -1, NULL)) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "it is no text in UTF-8");
-        return NULL;
-    }
-    if (!check_lines(copy, error)) {
-        return NULL;
-    }
-    if (*copy != '\0' && !g_key_file_load_from_data(file, copy, length, G_KEY_FILE_NONE, NULL)) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "a section or an option has a name that cannot be read");
-        return NULL;
-    }
-    g_auto(GStrv) sections = g_key_file_get_groups(file, NULL);
-
-    for (unsigned i = 0; sections[i] != NULL; i++) {
-        g_autoptr(GPtrArray) others = g_ptr_array_new_with_free_func(free_device);
-        g_autofree char *name = g_strndup(sections[i], strcspn(sections[i], " "));
-        MskHostNameMatch match = msk_host_name_match(name, host);
-
-        if (!read_section(file, sections[i],
-                          match >= MSK_HOST_NAME_SAME_LABELS ? plan->devices : others, error)) {
-            return NULL;
-        }
-        if (match == MSK_HOST_NAME_SHORT_AND_FULL) {
-            g_ptr_array_add(plan->similar_names, msk_host_name_key(name));
-        }
-    }
-    sort_levels(plan->devices);
-    return g_steal_pointer(&plan);
 }
 
 /* ---- control_attributes ------------------------------------------------------------------ */
 
 static bool
-read_member(Reading *reading, const char *name, json_t *value, GError **error)
+read_member(MskFenceDevice *device, const char *name, const json_t *value, GError **error)
 {
     g_autofree char *number = NULL;
 
     if (json_is_string(value)) {
-        return read_option(reading, name, json_string_value(value), error);
+        return msk_fence_device_set(device, name, json_string_value(value), error);
     }
     if (json_is_integer(value)) {
         number = g_strdup_printf("%" JSON_INTEGER_FORMAT, json_integer_value(value));
-        return read_option(reading, name, number, error);
+        return msk_fence_device_set(device, name, number, error);
     }
     if (json_is_boolean(value)) {
-        return read_option(reading, name, json_is_true(value) ? "1" : "0", error);
+        return msk_fence_device_set(device, name, json_is_true(value) ? "1" : "0", error);
     }
-    return refuse(reading, error,
-                  "the value of an option has to be a string, a whole number, "
-                  "true or false");
+    return refuse(error,
+                  "the value of an option has to be a string, a whole number, true or false");
 }
 
 static bool
-read_object(json_t *object, const char *place, GPtrArray *devices, GError **error)
+read_object(json_t *object, MskFencePlan *plan, GError **error)
 {
-    g_auto(Reading) reading;
+    g_autoptr(MskFenceDevice) device = msk_fence_device_new();
     const char *name;
     json_t *value;
 
-    begin_device(&reading, place);
     if (!json_is_object(object)) {
-        return refuse(&reading, error, "it has to be an object");
+        return refuse(error, "it has to be an object");
     }
     json_object_foreach(object, name, value)
     {
-        if (!read_member(&reading, name, value, error)) {
+        if (!read_member(device, name, value, error)) {
             return false;
         }
     }
-    return end_device(&reading, devices, error);
+    return msk_fence_plan_add(plan, device, error);
 }
 
 static bool
-read_devices(json_t *fencing, MskFencePlan *plan, GError **error)
+read_devices(const json_t *fencing, MskFencePlan *plan, GError **error)
 {
     if (!json_is_array(fencing)) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "control_attributes: fencing has to be a list of devices");
-        return false;
+        return refuse(error, "control_attributes: fencing has to be a list of devices");
     }
     for (size_t i = 0; i < json_array_size(fencing); i++) {
-        g_autofree char *place = g_strdup_printf("control_attributes: device %zu", i + 1);
-
-        if (!read_object(json_array_get(fencing, i), place, plan->devices, error)) {
+        if (!read_object(json_array_get(fencing, i), plan, error)) {
+            g_prefix_error(error, "control_attributes: device %zu: ", i + 1);
             return false;
         }
     }
-    sort_levels(plan->devices);
     return true;
 }
 
 MskFencePlan *
 msk_fence_plan_from_attributes(const char *text, GError **error)
 {
-    g_autoptr(MskFencePlan) plan = plan_new();
-    json_t *root = text == NULL || strchr(text, '{') == NULL ? NULL : json_loads(text, 0, NULL);
-    json_t *fencing = json_object_get(root, "fencing");
+    g_autoptr(MskFencePlan) plan = msk_fence_plan_new();
+    json_error_t mistake;
+
+    if (text == NULL || strchr(text, '{') == NULL || strstr(text, "\"fencing\"") == NULL) {
+        return g_steal_pointer(&plan);
+    }
+    json_t *root = json_loads(text, JSON_REJECT_DUPLICATES, &mistake);
+
+    if (root == NULL) {
+        /* jansson's own message quotes the text, which has passwords in it. */
+        (void) refuse(
+            error,
+            "control_attributes: %s at character %d; correct it with openstack segment host update",
+            json_error_code(&mistake) == json_error_duplicate_key ? "a key is repeated"
+                                                                  : "the JSON is invalid",
+            mistake.position);
+        return NULL;
+    }
+    const json_t *fencing = json_object_get(root, "fencing");
     bool fine = fencing == NULL || read_devices(fencing, plan, error);
 
     json_decref(root);

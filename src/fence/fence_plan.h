@@ -20,6 +20,7 @@
  */
 
 #include <glib.h>
+#include <stdbool.h>
 
 #define MSK_FENCE_MAX_DEVICES   16
 #define MSK_FENCE_MAX_INPUT     16384 /* bytes of one agent's options */
@@ -32,32 +33,43 @@ typedef struct {
     unsigned timeout_s;
     char *input;        /* "name=value\n"…: holds secrets, for nobody's eyes */
     GPtrArray *secrets; /* the values in it that must not be shown */
+    GPtrArray *names;   /* of the options that were set */
 } MskFenceDevice;
+
+/** msk_fence_device_new: Returns: (transfer full) a device of level 1 without an agent. */
+MskFenceDevice *msk_fence_device_new(void);
+MskFenceDevice *msk_fence_device_copy(const MskFenceDevice *self);
+/** msk_fence_device_free: @self: (nullable) */
+void msk_fence_device_free(MskFenceDevice *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskFenceDevice, msk_fence_device_free)
+
+/** msk_fence_device_set: @error: %MSK_ERROR_INVALID, also for an option that is set already. It
+ *  shows no values. */
+bool msk_fence_device_set(MskFenceDevice *self, const char *name, const char *value,
+                          GError **error);
+
+/** msk_fence_device_has: whether the option is set, under this name or an alias. */
+bool msk_fence_device_has(const MskFenceDevice *self, const char *name);
+
+/** msk_fence_device_is_complete: @error: %MSK_ERROR_INVALID when it has no agent. */
+bool msk_fence_device_is_complete(const MskFenceDevice *self, GError **error);
 
 typedef struct {
     GPtrArray *devices; /* MskFenceDevice, by level, then in the order they were given */
-    /* Of char *: the names in the file's sections that differ from the host's only in that one of
-     * the two lacks the domain. fence_file.h decides whether they mean this host. */
-    GPtrArray *similar_names;
 } MskFencePlan;
 
+MskFencePlan *msk_fence_plan_new(void);
 /** msk_fence_plan_free: @self: (nullable) */
 void msk_fence_plan_free(MskFencePlan *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskFencePlan, msk_fence_plan_free)
 
-/**
- * msk_fence_plan_from_file: @text: of the file; any bytes. All sections are checked.
- * @host: (nullable) whose devices are wanted. Letter case and a final dot do not matter.
- * @error: %MSK_ERROR_INVALID with the section and what is wrong; shows no values.
- *
- * Returns: (transfer full) without devices when the file has no section of @host.
- */
-MskFencePlan *msk_fence_plan_from_file(const char *text, size_t length, const char *host,
-                                       GError **error);
+/** msk_fence_plan_add: adds a copy. @error: %MSK_ERROR_INVALID for an incomplete device, or one too
+ *  many. */
+bool msk_fence_plan_add(MskFencePlan *self, const MskFenceDevice *device, GError **error);
 
 /**
- * msk_fence_plan_from_attributes: @text: (nullable) a host's control_attributes. What is no JSON
- * object with "fencing" in it has other meanings, and no devices.
+ * msk_fence_plan_from_attributes: @text: (nullable) a host's control_attributes. A text without
+ * the JSON key "fencing" has other meanings, and no devices.
  * @error: %MSK_ERROR_INVALID when "fencing" is there and cannot be used; shows no values.
  *
  * Returns: (transfer full)

@@ -5,12 +5,6 @@
 #define MAX_LOOKS     5u
 #define LOOK_PAUSE_US INT64_C(2000000) /* a machine takes a moment to go down */
 
-const char *
-msk_fence_verb_name(MskFenceVerb verb)
-{
-    return verb == MSK_FENCE_VERB_OFF ? "off" : "status";
-}
-
 void
 msk_fence_act_clear(MskFenceAct *self)
 {

@@ -19,17 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "fence/fence_plan.h"
-
-typedef enum { MSK_FENCE_VERB_OFF, MSK_FENCE_VERB_STATUS } MskFenceVerb;
-
-/* What a run of an agent came to. */
-typedef enum {
-    MSK_FENCE_DONE,    /* off: it says that it went well; status: the host is on */
-    MSK_FENCE_IS_OFF,  /* status: the host is off */
-    MSK_FENCE_ERROR,   /* it says that it failed, or could not be started */
-    MSK_FENCE_TIMEOUT, /* it was stopped because it took too long */
-} MskFenceResult;
+#include "fence/fence_agent.h"
 
 typedef enum {
     MSK_FENCE_ACT_RUN,  /* device's agent with verb; answered by msk_fencing_answer() */
@@ -72,6 +62,3 @@ MskFenceAct msk_fencing_go_on(MskFencing *self) G_GNUC_WARN_UNUSED_RESULT;
  *  agent. */
 MskFenceAct msk_fencing_answer(MskFencing *self, MskFenceResult result,
                                const char *said) G_GNUC_WARN_UNUSED_RESULT;
-
-/** msk_fence_verb_name: Returns: (static) as agents take it. */
-const char *msk_fence_verb_name(MskFenceVerb verb);

@@ -30,10 +30,11 @@ setup(Fixture *self, const char *script, unsigned timeout_s)
         g_assert_no_error(error);
         g_assert_cmpint(g_chmod(path, 0700), ==, 0);
     }
-    g_autofree char *file =
-        g_strdup_printf("[h1]\nagent = fence_test\npassword = geheim\ntimeout = %u\n", timeout_s);
+    g_autofree char *attributes = g_strdup_printf(
+        "{\"fencing\": [{\"agent\": \"fence_test\", \"password\": \"geheim\", \"timeout\": %u}]}",
+        timeout_s);
 
-    self->plan = msk_fence_plan_from_file(file, strlen(file), "h1", &error);
+    self->plan = msk_fence_plan_from_attributes(attributes, &error);
     g_assert_no_error(error);
 }
 

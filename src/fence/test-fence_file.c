@@ -88,7 +88,7 @@ test_what_is_wrong_is_named(void)
     setup(&fixture, "[h2]\nip = 1\n", 0600);
     g_assert_false(msk_fence_file_load(fixture.path, &(MskFenceHost){.name = "h1"}, &plan, &bad));
     g_assert_error(bad, MSK_ERROR, MSK_ERROR_INVALID);
-    g_assert_nonnull(strstr(bad->message, "fencing.conf: section [h2]: agent is missing"));
+    g_assert_nonnull(strstr(bad->message, "fencing.conf:1: section [h2]: agent is missing"));
     g_assert_false(msk_fence_file_load("/nonexistent/fencing.conf", NULL, &plan, &missing));
     g_assert_error(missing, MSK_ERROR, MSK_ERROR_NOT_FOUND);
     clear(&fixture);
@@ -115,7 +115,9 @@ test_sections_follow_the_rule_for_host_names(void)
 {
     static const char file[] = "[h1]\nagent = fence_h1\n[H1. pdu]\nagent = fence_pdu\n"
                                "[h2.a]\nagent = fence_h2a\n[h2.b]\nagent = fence_h2b\n"
-                               "[h3.a]\nagent = fence_h3a\n";
+                               "[h3.a]\nagent = fence_h3a\n"
+                               "[h4 psu1]\nagent = fence_psu1\n[h4.a psu2]\nagent = fence_psu2\n"
+                               "[h5]\nagent = fence_one\n[h5.a]\nagent = fence_other\n";
     static const char own_device[] = "{\"fencing\": [{\"agent\": \"fence_own\"}]}";
     static const struct {
         const char *host;
@@ -129,12 +131,15 @@ test_sections_follow_the_rule_for_host_names(void)
         {"h1.a", NULL, "h1.a h2.a", "fence_h1 fence_pdu "},
         {"h3", NULL, "h3", "fence_h3a "},
         {"h1.a", own_device, "h1.a", "fence_own "},
+        {"h4.a", NULL, "h4.a", "fence_psu1 fence_psu2 "},
         /* The section is another host's. */
+        {"h5.a", NULL, "h5 h5.a", "fence_other "},
         {"h1.a", NULL, "h1 h1.a", ""},
         {"h3", NULL, "h3 h3.a", ""},
         /* It is not known whose it is. */
         {"h1.a", NULL, "h1.a h1.b", NULL},
         {"h2", NULL, "h2", NULL},
+        {"h5.a", NULL, "h5.a", NULL},
         {"h1.a", NULL, NULL, NULL},
     };
     Fixture fixture;
@@ -157,6 +162,41 @@ test_sections_follow_the_rule_for_host_names(void)
     clear(&fixture);
 }
 
+static void
+test_a_section_without_a_host_is_named(void)
+{
+    static const char text[] =
+        "[H1]\nagent = fence_a\n[h2.b]\nagent = fence_a\n[h3]\nagent = fence_a\n";
+    g_autoptr(MskFenceFile) file = msk_fence_file_parse("f", text, strlen(text), NULL);
+    g_autoptr(GPtrArray) hosts = split_names("h1 h2.a h3.a", NULL);
+    g_autoptr(GPtrArray) strays = msk_fence_file_list_strays(file, hosts);
+
+    g_assert_cmpuint(strays->len, ==, 1);
+    g_assert_nonnull(strstr(strays->pdata[0], "f:3: section [h2.b] matches no host"));
+}
+
+static void
+test_the_last_valid_file_stays_in_force(void)
+{
+    static const char *const versions[][2] = {{"[h1]\nagent = fence_a\n", "fence_a"},
+                                              {"[h1]\nagent = fence_b\n", "fence_b"},
+                                              {"[h1]\nagent = fence_c\n[h1]\n", "fence_b"},
+                                              {"[h1]\nagent = fence_d\n", "fence_d"}};
+    Fixture fixture;
+
+    setup(&fixture, "", 0600);
+    for (size_t i = 0; i < G_N_ELEMENTS(versions); i++) {
+        g_autoptr(MskFencePlan) plan = NULL;
+
+        g_assert_true(g_file_set_contents_full(fixture.path, versions[i][0], -1,
+                                               G_FILE_SET_CONTENTS_CONSISTENT, 0600, NULL));
+        g_assert_true(
+            msk_fence_file_load(fixture.path, &(MskFenceHost){.name = "h1"}, &plan, NULL));
+        g_assert_cmpstr(((MskFenceDevice *) plan->devices->pdata[0])->agent, ==, versions[i][1]);
+    }
+    clear(&fixture);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -165,5 +205,7 @@ main(int argc, char **argv)
     g_test_add_func("/fence_file/order", test_the_file_goes_before_the_attributes);
     g_test_add_func("/fence_file/wrong", test_what_is_wrong_is_named);
     g_test_add_func("/fence_file/host_names", test_sections_follow_the_rule_for_host_names);
+    g_test_add_func("/fence_file/strays", test_a_section_without_a_host_is_named);
+    g_test_add_func("/fence_file/last_valid", test_the_last_valid_file_stays_in_force);
     return g_test_run();
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "fence/fence_plan.h"
+#include "fence/fence_file.h"
 
 #include <string.h>
 
@@ -16,14 +16,45 @@ device(const MskFencePlan *plan, unsigned index)
     return g_ptr_array_index(plan->devices, index);
 }
 
+static MskFencePlan *
+plan_of(const char *text, const char *host, GError **error)
+{
+    g_autoptr(MskFenceFile) parsed = msk_fence_file_parse("f", text, strlen(text), error);
+    MskFencePlan *plan = NULL;
+
+    return parsed != NULL &&
+                   msk_fence_file_find(parsed, &(MskFenceHost){.name = host}, &plan, error)
+               ? plan
+               : NULL;
+}
+
+static void
+test_line_ends_and_blanks(void)
+{
+    static const char *const texts[] = {
+        "[h1]\ragent = fence_a\rplug = 7\r",
+        "\xef\xbb\xbf[h1]\r\n\r\nagent = fence_a\r\nplug = 7",
+        "  [ H1. ]  \n\tagent\t=\tfence_a\n  plug = 7  \n",
+        "[h1\tpdu]\nagent = fence_a\nplug = 7\n",
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(texts); i++) {
+        g_autoptr(MskFencePlan) plan = plan_of(texts[i], "h1", NULL);
+
+        g_assert_nonnull(plan);
+        g_assert_cmpstr(device(plan, 0)->agent, ==, "fence_a");
+        g_assert_cmpstr(device(plan, 0)->input, ==, "plug=7\n");
+    }
+}
+
 static void
 test_file(void)
 {
     g_autoptr(GError) error = NULL;
-    g_autoptr(MskFencePlan) plan = msk_fence_plan_from_file(file, strlen(file), "h1", &error);
-    g_autoptr(MskFencePlan) other = msk_fence_plan_from_file(file, strlen(file), "h2", NULL);
-    g_autoptr(MskFencePlan) quoted = msk_fence_plan_from_file(file, strlen(file), "h10", NULL);
-    g_autoptr(MskFencePlan) empty = msk_fence_plan_from_file("", 0, "h2", NULL);
+    g_autoptr(MskFencePlan) plan = plan_of(file, "h1", &error);
+    g_autoptr(MskFencePlan) other = plan_of(file, "h2", NULL);
+    g_autoptr(MskFencePlan) quoted = plan_of(file, "h10", NULL);
+    g_autoptr(MskFencePlan) empty = plan_of("", "h2", NULL);
     g_autofree char *ipmi = msk_fence_device_name(device(plan, 0));
     g_autofree char *pdu = msk_fence_device_name(device(plan, 1));
     g_autofree char *virsh = msk_fence_device_name(device(quoted, 0));
@@ -40,8 +71,8 @@ test_file(void)
     g_assert_cmpstr(ipmi, ==, "fence_ipmilan 10.0.0.1");
     g_assert_cmpstr(pdu, ==, "fence_apc");
     g_assert_cmpstr(virsh, ==, "fence_virsh ::1");
-    g_assert_cmpuint(other->devices->len, ==, 0);
-    g_assert_cmpuint(empty->devices->len, ==, 0);
+    g_assert_null(other);
+    g_assert_null(empty);
 }
 
 static void
@@ -77,12 +108,23 @@ static const struct {
     {"[h1]\nagent = fence_a\naction = on\n", "action cannot be set"},
     {"[h1]\nagent = fence_a\nlevel = 0\n", "level has to be a whole number from 1 to 16"},
     {"[h1]\nagent = fence_a\ntimeout = geheim\n", "timeout has to be a whole number"},
-    {"agent = geheim\n", "line 1 is neither"},
-    {"[h1]\nagent = fence_a\ngeheim\n", "line 3 is neither"},
+    {"agent = geheim\n", "f:1: this line is neither"},
+    {"[h1]\nagent = fence_a\ngeheim\n", "f:3: this line is neither"},
     {"[h1]\nagent = fence_a\nIP Geheim = geheim\n", "an option has a name"},
     {"[h2]\nip = 1\n", "section [h2]: agent is missing"},
-    {"[h1]\nagent = fence_a\nip = geheim # bmc\n", "a comment behind the value of ip"},
-    {"[h1]\n\xff", "no text in UTF-8"},
+    {"[h1]\nagent = fence_a\nip = geheim # bmc\n", "f:3: a comment follows the value"},
+    {"[h1]\n\xff", "f:2: "},
+    {"[h1]\nagent = fence_a\n[h1]\nplug = geheim\n",
+     "f:3: section [h1] repeats section [h1] of line 1"},
+    {"[h1 pdu]\r\nagent = fence_a\r\n[H1.  PDU]\r\n",
+     "f:3: section [H1.  PDU] repeats section [h1 pdu]"},
+    {"[h1]\ragent = fence_a\rplug = 1\rplug = geheim\r", "f:4: section [h1]: plug is set twice"},
+    {"[h1]\nagent = fence_a\nplug = 1\nport = geheim\n", "f:4: section [h1]: port is set twice"},
+    {"[h1]\nagent = fence_a\nagent = fence_b\n", "f:3: section [h1]: agent is set twice"},
+    {"[ ]\nagent = fence_a\n", "f:1: a section has to be named after one host"},
+    {"{\"fencing\": [{\"agent\": \"fence_a\", \"plug\": 1, \"plug\": \"geheim\"}]}",
+     "a key is repeated"},
+    {"{\"fencing\": [{\"agent\": \"fence_a\", \"x\": geheim}]}", "the JSON is invalid"},
     {"{\"fencing\": {}}", "fencing has to be a list"},
     {"{\"fencing\": [\"geheim\"]}", "device 1: it has to be an object"},
     {"{\"fencing\": [{\"agent\": \"fence_a\"}, {}]}", "device 2: agent is missing"},
@@ -97,9 +139,8 @@ test_refusals_show_no_values(void)
     for (size_t i = 0; i < G_N_ELEMENTS(bad); i++) {
         const char *text = bad[i].text;
         g_autoptr(GError) error = NULL;
-        MskFencePlan *plan = *text == '{'
-                                 ? msk_fence_plan_from_attributes(text, &error)
-                                 : msk_fence_plan_from_file(text, strlen(text), "h1", &error);
+        MskFencePlan *plan = *text == '{' ? msk_fence_plan_from_attributes(text, &error)
+                                          : plan_of(text, "h1", &error);
 
         g_assert_null(plan);
         g_assert_error(error, MSK_ERROR, MSK_ERROR_INVALID);
@@ -113,7 +154,7 @@ static void
 test_words_of_agents_are_masked(void)
 {
     g_autoptr(GError) error = NULL;
-    g_autoptr(MskFencePlan) plan = msk_fence_plan_from_file(file, strlen(file), "h1", &error);
+    g_autoptr(MskFencePlan) plan = plan_of(file, "h1", &error);
     g_autofree char *line = msk_fence_plan_mask(device(plan, 0), "\nP a=b [c] #d\nx\xff\n", 17);
     g_autofree char *flood = g_strnfill(5000, 'x');
     g_autofree char *cut = msk_fence_plan_mask(device(plan, 0), flood, 5000);
@@ -131,5 +172,6 @@ main(int argc, char **argv)
     g_test_add_func("/fence_plan/attributes", test_attributes);
     g_test_add_func("/fence_plan/refusals", test_refusals_show_no_values);
     g_test_add_func("/fence_plan/mask", test_words_of_agents_are_masked);
+    g_test_add_func("/fence_plan/line_ends", test_line_ends_and_blanks);
     return g_test_run();
 }

@@ -14,7 +14,8 @@ monitor = static_library('monitor', 'common/api_access.c', 'common/api_access_op
 monitor_dep = declare_dependency(link_with: monitor, dependencies: [cluster_dep, openstack_dep])
 
 foreach name : ['common/api_access', 'common/disk', 'common/report', 'common/spool',
-    'hosts/health_matrix', 'hosts/host_decision', 'hosts/host_memory', 'hosts/monitor_notes', 'instance/domain_log',
+    'hosts/health_matrix', 'hosts/host_decision', 'hosts/host_memory',
+    'hosts/host_proof', 'hosts/monitor_notes', 'instance/domain_log',
     'instance/event_filter', 'instance/instance_life', 'instance/life_memory',
     'process/process_list', 'process/process_match']
   place = name.split('/')

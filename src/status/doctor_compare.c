@@ -26,6 +26,15 @@ index_services(const GPtrArray *services)
     return by_host;
 }
 
+/* Returns: (transfer full) @word for a command that the operator pastes into a shell. */
+static char *
+shell_word(const char *word)
+{
+    const char *plain = G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "_.-:";
+
+    return word[strspn(word, plain)] == '\0' ? g_strdup(word) : g_shell_quote(word);
+}
+
 /* ---- names ------------------------------------------------------------------------------- */
 
 /* Returns: (transfer container) Nova's names of its compute hosts. */
@@ -56,8 +65,9 @@ compare_names(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
             service == NULL ? msk_host_name_translate(host->name, in_segments, in_nova) : NULL;
 
         if (alike != NULL) {
+            g_autofree char *name = shell_word(alike);
             g_autofree char *remedy =
-                g_strdup_printf("openstack segment host update --name %s %s %s", alike,
+                g_strdup_printf("openstack segment host update --name %s %s %s", name,
                                 host->failover_segment_id, host->uuid);
 
             msk_doctor_add(findings, MSK_FINDING_PROBLEM, "names", remedy,
@@ -184,10 +194,12 @@ look_for_unprotected(const MskDoctor *self, GPtrArray *findings)
                        msk_names_text(&without_segment));
     }
     if (unwanted.n > 0) {
-        g_autofree char *remedy = g_strdup_printf(
-            "openstack server set --property %s=True SERVER, or set [host_failure] "
-            "evacuate_all_instances = true",
+        g_autofree char *key = shell_word(
             self->engine->host_ha_key != NULL ? self->engine->host_ha_key : "HA_Enabled");
+        g_autofree char *remedy =
+            g_strdup_printf("openstack server set --property %s=True SERVER, or set [host_failure] "
+                            "evacuate_all_instances = true",
+                            key);
 
         msk_doctor_add(findings, MSK_FINDING_WARNING, "protection", remedy,
                        "%u of %u servers stay on a host that dies, as they are not marked: %s",

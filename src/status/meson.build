@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-status = static_library('status', 'doctor_compare.c', 'doctor_peers.c', 'doctor_permissions.c',
+status = static_library('status', 'doctor_compare.c', 'doctor_fencing.c',
+  'doctor_peers.c', 'doctor_permissions.c',
   'doctor_room.c', 'report_page.c', 'status.c', 'status_doctor.c', 'status_report.c', 'status_upgrade.c',
   'status_watch.c', 'story.c',
   include_directories: inc, dependencies: program_dep)

@@ -68,6 +68,23 @@ same_generated_time(const Create *create, MskDbStatement *row)
     return uuid != NULL && g_str_has_suffix(uuid, digest);
 }
 
+/* Each monitor dates the same fencing by its own clock and its own device query. */
+static bool
+same_but_for_proof(json_t *one, json_t *other)
+{
+    json_t *copies[] = {json_copy(one), json_copy(other)};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(copies); i++) {
+        (void) json_object_del(copies[i], "fenced_at"); /* if it is there */
+        (void) json_object_del(copies[i], "fenced_by");
+    }
+    bool same = json_equal(copies[0], copies[1]) == 1;
+
+    json_decref(copies[0]);
+    json_decref(copies[1]);
+    return same;
+}
+
 static bool
 same_payload(const Create *create, const char *stored)
 {
@@ -75,7 +92,7 @@ same_payload(const Create *create, const char *stored)
         return true;
     }
     json_t *other = stored != NULL ? json_loads(stored, JSON_DECODE_ANY, NULL) : NULL;
-    bool same = json_equal(other, create->payload) == 1;
+    bool same = same_but_for_proof(other, create->payload);
 
     json_decref(other);
     return same;

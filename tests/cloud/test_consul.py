@@ -43,3 +43,42 @@ def test_without_a_leader_nothing_is_reported(consul, it):
     assert it.log().count("no quorum here") == 1
     consul.start("h2")
     it.wait_host_reports(("h3", "STOPPED"))
+
+
+def test_acls_and_tls():
+    """Each setting that is missing is named; the environment of Consul's own clients works too."""
+    with Consul("h1", "h2", "h3", secure=True) as consul, \
+            Monitoring(name="masakari-hostmonitor") as it:
+        token = consul.new_token('node_prefix "" { policy = "read" }')
+        cert, key = consul.authority.issue("monitor", usage="clientAuth")
+        agent = {"agent_storage": consul.https_address("h1")}
+        tls = {"use_ssl": "true", "cafile": consul.authority.ca_file, "certfile": cert,
+               "keyfile": key}
+        it.options["host"] = {"monitoring_driver": "consul", "monitoring_interval": 1}
+        it.start_api()
+
+        def check(options, **env):
+            it.options["consul"] = {**agent, **options}
+            process = it.services.start("masakari-hostmonitor", monitor=True, ready=False,
+                                        args=["--check"], env=env, log_name="check")
+            process.popen.wait(60)
+            said = process.log.read_text(encoding="utf-8")
+            process.log.unlink()
+            assert token not in said
+            return said
+
+        assert "set [consul] use_ssl = true" in check({})
+        assert "certificate" in check({"use_ssl": "true", "token": token})
+        assert "lists no members; set [consul] token" in check(tls)
+        assert "set [consul] token to a valid ACL token" in check({**tls, "token": "wrong"})
+        assert "the cluster has 3 hosts" in check({**tls, "token": "wrong", "token_storage": token})
+        assert "the cluster has 3 hosts" in check(
+            {}, CONSUL_HTTP_SSL="true", CONSUL_CACERT=str(consul.authority.ca_file),
+            CONSUL_CLIENT_CERT=str(cert), CONSUL_CLIENT_KEY=str(key), CONSUL_HTTP_TOKEN=token)
+        it.options["consul"] = {**agent, **tls, "token": token}
+        it.start_monitor()
+        it.wait_log("its 3 hosts are watched")
+        consul.kill("h3")
+        it.wait_host_reports(("h3", "STOPPED"))
+        it.stop_cleanly()
+        assert token not in it.log()

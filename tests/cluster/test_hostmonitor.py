@@ -62,6 +62,7 @@ def test_somebody_confirms_that_a_host_is_off():
         it.wait_reports("h3 STOPPED UNKNOWN")
         it.cluster["h1"].run(["stonith_admin", "--confirm", "h3"])
         it.wait_reports("h3 STOPPED UNKNOWN", "h3 STOPPED NORMAL fenced")
+        assert it.proofs() == ["confirmed"]
 
 
 @pytest.mark.full
@@ -69,9 +70,9 @@ def test_an_api_of_the_python_service():
     """It refuses the field 'fenced' with 400, and takes the report without it."""
     with HostMonitoring() as it:
         it.start_monitors()
-        it.mode("400 202")
+        it.mode("400 400 202")
         it.cluster.crash("h2")
-        it.wait_reports("h2 STOPPED NORMAL fenced", "h2 STOPPED NORMAL")
+        it.wait_reports(*["h2 STOPPED NORMAL fenced"] * 2, "h2 STOPPED NORMAL")
 
 
 def test_the_monitor_that_reports_dies():

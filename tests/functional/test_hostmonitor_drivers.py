@@ -3,14 +3,18 @@
 come in pieces. tests/cloud/test_consul.py and test_kubernetes.py have the real servers."""
 import http.server
 import json
+import re
 import ssl
+import statistics
 import threading
+import time
 
 import pytest
 
 from kit import pki
-from kit.host import wait_until
+from kit.host import environment, start as start_process, wait_until
 from kit.monitoring import Monitoring
+from kit.services import program
 
 ALIVE, FAILED = 1, 4
 
@@ -24,11 +28,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.server.asked.append((self.path, self.headers.get("Authorization")))
         path, _, query = self.path.partition("?")
         answer = self.server.answers.get(path)
+        status = 200 if answer is not None else 500
         if "watch=true" in query:
-            self.stream()
-            return
+            if self.server.may_watch:
+                self.stream()
+                return
+            status, answer = 403, {"kind": "Status", "reason": "Forbidden"}
         body = json.dumps(answer).encode()
-        self.send_response(200 if answer is not None else 500)
+        self.send_response(status)
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -63,6 +70,7 @@ class Server(http.server.ThreadingHTTPServer):
         self.events = []
         self.news = threading.Condition()
         self.is_over = False
+        self.may_watch = True
         if certificate is not None:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(*certificate)
@@ -139,6 +147,33 @@ def test_consul_by_default_storage_decides(it, agents):
     assert monitor.stop() == 0
 
 
+@pytest.mark.parametrize("unknown", ["leader", "members"])
+def test_consul_the_known_networks_decide_where_they_suffice(it, agents, unknown):
+    """Storage decides alone, so the management network need not be known; the reverse is not so."""
+    path, nothing = (("/v1/status/leader", "") if unknown == "leader"
+                     else ("/v1/agent/members", []))
+    monitor = start(it)
+    agents["manage"].answers[path], before = nothing, agents["manage"].answers[path]
+    monitor.wait_log("the Consul agent of the network 'manage'", "where the other networks suffice")
+    see(agents["storage"], "h3", FAILED)
+    it.wait_host_reports(("h3", "STOPPED"))
+    agents["storage"].answers[path], storage = nothing, agents["storage"].answers[path]
+    agents["manage"].answers[path] = before
+    see(agents["manage"], "h2", FAILED)
+    monitor.wait_log("the Consul agent of the network 'storage'")
+    agents["storage"].answers[path] = storage
+    see(agents["storage"], "h3", ALIVE)
+    it.wait_host_reports(("h3", "STOPPED"), ("h3", "STARTED"))
+
+
+def test_an_empty_host_name_is_refused_with_its_line(it, agents):
+    it.options.setdefault("DEFAULT", {})["hostname"] = ""
+    process = it.services.start("masakari-hostmonitor", monitor=True, ready=False, args=["--check"])
+    assert process.popen.wait(60) == 78
+    assert re.search(r"\.conf:\d+: \[DEFAULT\] hostname.*remove the line",
+                     process.log.read_text(encoding="utf-8"))
+
+
 def test_consul_with_a_matrix(it, agents):
     matrix = it.dir / "matrix.yaml"
     matrix.write_text("sequence: [manage, storage]\nmatrix:\n- health: [down, down]\n"
@@ -203,24 +238,29 @@ def node(name, ready, version):
                                       {"type": "Ready", "status": ready}]}}
 
 
-@pytest.mark.threads
-def test_kubernetes_watches_its_nodes(it, tmp_path):
-    """The interval is long: only the watch can be this quick."""
-    authority = pki.Authority(tmp_path)
-    certificate = authority.issue("127.0.0.1")
+def kubernetes(it, directory, *names):
+    """An API server with these nodes, and the environment of a pod that reaches it."""
+    authority = pki.Authority(directory)
     server = Server({"/api/v1/nodes": {"metadata": {"resourceVersion": "7"},
-                                       "items": [node("h2", "True", 5), node("h3", "True", 6),
-                                                 node("h4", "True", 6)]}},
-                    certificate)
-    account = tmp_path / "account"
+                                       "items": [node(name, "True", 6) for name in names]}},
+                    authority.issue("127.0.0.1"))
+    account = directory / "account"
     account.mkdir()
     (account / "token").write_text("geheim-5\n", encoding="ascii")
     (account / "ca.crt").write_bytes(authority.ca_file.read_bytes())
-    it.options["host"].update(monitoring_driver="kubernetes", monitoring_interval=3600)
+    it.options["host"]["monitoring_driver"] = "kubernetes"
     it.options["kubernetes"] = {"monitoring_node_labels": "compute=enabled,zone=a",
                                 "service_account_dir": account}
-    start(it, env={"KUBERNETES_SERVICE_HOST": "127.0.0.1",
-                   "KUBERNETES_SERVICE_PORT": str(server.server_port)})
+    return server, {"KUBERNETES_SERVICE_HOST": "127.0.0.1",
+                    "KUBERNETES_SERVICE_PORT": str(server.server_port)}
+
+
+@pytest.mark.threads
+def test_kubernetes_watches_its_nodes(it, tmp_path):
+    """The interval is long: only the watch can be this quick."""
+    server, env = kubernetes(it, tmp_path, "h2", "h3", "h4")
+    it.options["host"]["monitoring_interval"] = 3600
+    start(it, env=env)
     server.tell({"type": "MODIFIED", "object": node("h2", "True", 8)},
                 {"type": "DELETED", "object": node("h2", "Unknown", 9)},
                 {"type": "MODIFIED", "object": node("h4", "False", 10)},
@@ -231,3 +271,72 @@ def test_kubernetes_watches_its_nodes(it, tmp_path):
     assert token == "Bearer geheim-5"
     assert "resourceVersion=7" in server.asked[1][0]
     server.close()
+
+
+def test_kubernetes_without_the_right_to_watch_keeps_the_interval(it, tmp_path):
+    server, env = kubernetes(it, tmp_path, "h2", "h3")
+    server.may_watch = False
+    it.options["host"]["monitoring_interval"] = 3600
+    monitor = start(it, env=env)
+    monitor.wait_log("may list nodes but not watch them")
+    time.sleep(7)  # whoever lists them again and again needs time to do it
+    lists = [path for path, _ in server.asked if "watch=true" not in path]
+    assert len(lists) <= 2  # the second one follows the reading of the segments
+    assert monitor.log.read_text(encoding="utf-8").count("may list nodes") == 1
+    server.close()
+
+
+def large_cluster(it, directory, driver, count):
+    """(server, environment, a function that kills a0000); the monitor's own h1 sorts last."""
+    names = [*(f"a{number:04}" for number in range(count - 1)), "h1"]
+    if driver == "kubernetes":
+        server, env = kubernetes(it, directory, *names)
+        server.may_watch = False  # so that every poll lists all nodes
+        items = server.answers["/api/v1/nodes"]["items"]
+        return server, env, lambda: items[0].update(node("a0000", "Unknown", 8))
+    server = agent(**dict.fromkeys(names, ALIVE))
+    it.options["host"]["monitoring_driver"] = "consul"
+    it.options["consul"] = {"agent_storage": f"127.0.0.1:{server.server_port}"}
+    return server, {}, lambda: see(server, "a0000", FAILED)
+
+
+@pytest.mark.parametrize("driver", ["consul", "kubernetes"])
+def test_the_last_of_2000_monitors_does_not_wait_for_the_others(it, tmp_path, driver):
+    """test-host_decision.c has the exact wait."""
+    server, env, kill = large_cluster(it, tmp_path, driver, 2000)
+    it.options["host"]["monitoring_interval"] = 3
+    start(it, env=env)
+    kill()
+    it.wait_host_reports(("a0000", "STOPPED"))
+    server.close()
+
+
+def instructions_per_poll(directory, driver, count):
+    """Callgrind writes its counts at the end of each poll."""
+    directory.mkdir()
+    with Monitoring() as it:
+        it.start_api()
+        it.options["host"] = {"monitoring_interval": 1}
+        server, env, _ = large_cluster(it, directory, driver, count)
+        monitor = start_process("callgrind", [
+            "valgrind", "--tool=callgrind", "--dump-after=on_state",
+            f"--callgrind-out-file={directory}/counts", program("masakari-hostmonitor"),
+            "--config-file", it.services.config_file(True)], directory / "log", environment(**env))
+        try:
+            wait_until((directory / "counts.7").exists, 600, "seven polls", 0.2)
+        finally:
+            monitor.kill()
+            server.close()
+    return statistics.median(
+        int(re.search(r"^(?:summary|totals): (\d+)", text, re.MULTILINE)[1])
+        for text in ((directory / f"counts.{poll}").read_text() for poll in range(4, 7)))
+
+
+@pytest.mark.full
+@pytest.mark.plain_build
+@pytest.mark.parametrize("driver", ["consul", "kubernetes"])
+def test_the_cost_of_a_poll_grows_with_the_nodes_and_no_faster(tmp_path, driver):
+    small, large = (instructions_per_poll(tmp_path / str(count), driver, count)
+                    for count in (200, 2000))
+    print(f"{driver}: {small} instructions for 200 nodes, {large} for 2000: {large / small:.1f}")
+    assert large <= 12 * small

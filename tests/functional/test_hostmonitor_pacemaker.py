@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """masakari-hostmonitor beside a Pacemaker whose commands are slow, or answer with nonsense.
 tests/cluster has the real one."""
+import datetime
 import json
 import struct
 
@@ -24,7 +25,7 @@ ANSWER = """<pacemaker-result api-version="2.25" request="crm_mon"><summary>
 <nodes>{nodes}</nodes><fence_history>{fencings}</fence_history><status code="0" message="OK"/>
 </pacemaker-result>
 """
-FENCED = '<fence_event action="off" target="{}" status="success" completed="2026-12-19 19:31:09Z"/>'
+FENCED = '<fence_event action="off" target="{}" status="success" completed="{:%F %T.%f}Z"/>'
 NODE = ('<node name="{}" id="{}" online="{}" standby="false" maintenance="false" pending="false" '
         'unclean="{}" expected_up="true" type="{}"/>\n')
 CIB = """<configuration><resources><primitive id="d" class="stonith" type="fence_apc">
@@ -54,8 +55,9 @@ class Pacemaker:
         new.write_text(text, encoding="utf-8")
         new.rename(self.dir / name)
 
-    def has(self, down=(), fenced=(), kind="member", fences=False):
-        """The cluster has the hosts h1 to h3, of which some are down, or were fenced."""
+    def has(self, down=(), fenced=(), kind="member", fences=False, clock_s=0):
+        """The cluster has the hosts h1 to h3, of which some are down, or were fenced just now."""
+        now = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=clock_s)
         names = ("h1", "h2", "h3")
         nodes = "".join(NODE.format(name, number, str(name not in down).lower(),
                                     str(name in down).lower(), kind if number > 1 else "member")
@@ -64,7 +66,7 @@ class Pacemaker:
             f'<node_state uname="{name}" in_ccm="{str(name not in down).lower()}"/>'
             for name in names) + "</xpath-query>\n")
         answer = ANSWER.format(nodes=nodes, fences=str(fences).lower(),
-                               fencings="".join(map(FENCED.format, fenced)))
+                               fencings="".join(FENCED.format(name, now) for name in fenced))
         self.tell("crm_mon.xml", answer)
         return answer
 
@@ -114,17 +116,19 @@ def test_an_answer_that_cannot_be_used(it, spoil, message):
     assert it.log().count(message) == 1
 
 
-def test_only_a_second_400_is_final(it):
-    """The first may be a Python API's, which does not know the field "fenced"."""
+def test_only_a_third_400_is_final(it):
+    """A released API does not know the details of a proof, and a Python API not even "fenced"."""
     it.pacemaker.has(fences=True)
     it.start_monitor()
     it.wait_log("are watched")
-    it.mode("400 400 202")
+    it.mode("400 400 400 202")
     it.pacemaker.has(down=["h3"], fenced=["h3"], fences=True)
     it.wait_log("is given up, the API refuses it (400)")
     plain = {"event": "STOPPED", "cluster_status": "OFFLINE", "host_status": "NORMAL"}
-    assert [post["body"]["notification"]["payload"] for post in it.posts()] == [
-        {**plain, "fenced": True}, plain]
+    full, *reduced = [post["body"]["notification"]["payload"] for post in it.posts()]
+    assert full.pop("fenced_at") < it.posts()[0]["body"]["notification"]["generated_time"]
+    assert full == {**plain, "fenced": True, "fenced_how": "powered_off", "fenced_by": "Pacemaker"}
+    assert reduced == [{**plain, "fenced": True}, plain]
     wait_until(lambda: not it.spooled(), 60, "the end of the report")
 
 
@@ -172,7 +176,7 @@ def test_a_clock_that_jumps(it, step):
     looks = len(it.pacemaker.lines("looks"))
     wait_until(lambda: len(it.pacemaker.lines("looks")) > looks + 2, 60, "two more looks")
     assert it.posts() == []
-    it.pacemaker.has(down=["h3"], fenced=["h3"], fences=True)
+    it.pacemaker.has(down=["h3"], fenced=["h3"], fences=True, clock_s=step)
     it.wait_host_reports(("h3", "STOPPED"))
     assert it.posts()[0]["body"]["notification"]["payload"]["fenced"]
 

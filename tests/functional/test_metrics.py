@@ -260,6 +260,8 @@ ALERT_SERIES = {
     "MasakariComputeCallsFail":
         {'masakari_compute_call_errors_total{call="evacuate",code="unavailable"}': "0+3x50",
          'masakari_compute_call_seconds_count{call="evacuate"}': "0+9x50"},
+    "MasakariFenceDeviceFails": {'masakari_fence_devices{result="failed"}': "0x9 1x40"},
+    "MasakariFenceFileInvalid": {"masakari_fence_file_invalid": "0x9 1x40"},
     "MasakariApiFails": {'masakari_api_requests_total{method="GET",code="500"}': "0+1x50",
                          'masakari_api_requests_total{method="GET",code="200"}': "0+9x50"},
     "MasakariReportsWait": {"masakari_monitor_reports_waiting": "1x50",

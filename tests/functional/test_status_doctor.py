@@ -17,6 +17,9 @@ from kit.services import Services, program
 
 pytestmark = pytest.mark.one_thread
 
+# The doctor only checks that the watchdog is a character device; it never opens it.
+WATCHDOG = {"watchdog_s": 14, "sbd": 'SBD_WATCHDOG_DEV="/dev/zero"\r\nSBD_WATCHDOG_TIMEOUT=7\r\n'}
+
 
 @contextlib.contextmanager
 def site_of(nova, *hosts, fenced=(), **devices):
@@ -134,6 +137,25 @@ def test_a_host_of_another_domain_is_another_host():
     one(lines, "WARNING", "fencing", "no device for", "cmp2.a")
 
 
+def test_mistakes_in_the_file_of_fence_devices():
+    with ModelNova() as nova, site_of(nova, "cmp1", "cmp2", fenced=("cmp1", "cmp22"),
+                                      cmp2={"agent": "fence_redfish"}) as site:
+        _, lines = doctor(site.services)
+        one(lines, "PROBLEM", "fencing", "section [cmp22] matches no host")
+        one(lines, "WARNING", "fencing", "of cmp2 is the host's own BMC")
+        path = site.services.options["fencing"]["devices_file"]
+        path.write_text("[cmp1]\ragent = fence_kit\r[CMP1]\r")
+        _, lines = doctor(site.services)
+        one(lines, "PROBLEM", "fencing", f"{path}:3: section [CMP1] repeats", "last valid version")
+
+
+def test_a_name_in_a_command_is_quoted():
+    with ModelNova() as nova, site_of(nova, "cmp1", "cmp2") as site:
+        host = nova.hosts["cmp1.a;$(id)"] = nova.hosts.pop("cmp1")
+        host.name = "cmp1.a;$(id)"
+        one(doctor(site.services)[1], "PROBLEM", "names", "update --name 'cmp1.a;$(id)' ")
+
+
 def test_a_fence_device_under_a_short_name():
     hosts = ("cmp1.a", "cmp2.a", "cmp2.b")
     with ModelNova(hosts=hosts) as nova, site_of(nova, *hosts, fenced=("CMP1", "cmp2")) as site:
@@ -159,7 +181,13 @@ def test_nothing_is_claimed_of_a_cluster_that_is_not_seen():
     ({"fenced": "cmp1"}, 1, ("WARNING", "fencing", "no device for 1 of 2 hosts: cmp2;")),
     ({"fenced": ""}, 1, ("WARNING", "fencing", "stonith-enabled is false")),
     ({"action": "reboot"}, 1, ("WARNING", "fencing", "stonith-action is reboot:")),
-    ({"failing": "crm_attribute"}, 1, ("WARNING", "fencing", "stonith-action is not known")),
+    ({"agent": "fence_ipmilan"}, 1, ("WARNING", "fencing", "cmp1, cmp2 is the host's own BMC")),
+    ({"agent": "fence_ipmilan", **WATCHDOG}, 0, ("OK", "watchdog", "/dev/zero", "time-out of 7 s")),
+    ({**WATCHDOG, "watchdog_s": 13}, 2, ("PROBLEM", "watchdog", "waits 13 s", "--update 14")),
+    ({**WATCHDOG, "watchdog_s": -1}, 1, ("WARNING", "watchdog", "is negative")),
+    ({**WATCHDOG, "two_node": True}, 2, ("PROBLEM", "watchdog", "keeps its quorum")),
+    ({**WATCHDOG, "sbd": "SBD_WATCHDOG_DEV=/dev/null"}, 2, ("PROBLEM", "watchdog", "not a watch")),
+    ({**WATCHDOG, "sbd": None}, 2, ("PROBLEM", "watchdog", "sbd, which does not run here")),
     ({"failing": "cibadmin", "remotes": ()}, 1, ("WARNING", "fencing", "devices are not known")),
     ({"quorate": False}, 2, ("PROBLEM", "quorum", "has none")),
     ({"failing": "crm_mon"}, 2, ("PROBLEM", "quorum", "Not connected", "as root on a member")),
@@ -169,7 +197,7 @@ def test_the_cluster_alone_needs_no_configuration(tmp_path, cluster, status, fin
                               **{"fenced": "cmp1 cmp2", "remotes": ["cmp2"], **cluster})
     one(lines, *finding)
     assert ended == status, lines
-    assert {line.split()[1] for line in lines} <= {"quorum:", "fencing:"}
+    assert {line.split()[1] for line in lines} <= {"quorum:", "fencing:", "watchdog:"}
 
 
 def test_only_takes_nothing_else():

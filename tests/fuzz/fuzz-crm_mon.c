@@ -41,7 +41,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
         g_assert_true(g_utf8_validate(host->name, -1, NULL));
         g_assert_true(!host->left_in_order || host->condition == MSK_HOST_DOWN);
-        g_assert_true(host->fencing != NULL || host->fenced_us == 0);
+        g_assert_true(host->fencing.kind != MSK_PROOF_NONE || host->fencing.when_us == 0);
     }
     return 0;
 }

@@ -5,7 +5,7 @@
 #include "fuzz.h"
 
 #include "base/error.h"
-#include "fence/fence_plan.h"
+#include "fence/fence_file.h"
 
 static void
 check(MskFencePlan *plan, const GError *error)
@@ -28,6 +28,15 @@ check(MskFencePlan *plan, const GError *error)
     msk_fence_plan_free(plan);
 }
 
+static GPtrArray *
+only_h1(G_GNUC_UNUSED const void *data, G_GNUC_UNUSED GError **error)
+{
+    GPtrArray *names = g_ptr_array_new_with_free_func(g_free);
+
+    g_ptr_array_add(names, g_strdup("h1"));
+    return names;
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -35,10 +44,15 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     g_autoptr(GError) of_file = NULL;
     g_autoptr(GError) of_attributes = NULL;
 
-    MskFencePlan *plan =
-        msk_fence_plan_from_file(size == 0 ? "" : (const char *) data, size, "h1", &of_file);
+    g_autoptr(MskFenceFile) file =
+        msk_fence_file_parse("f", size == 0 ? "" : (const char *) data, size, &of_file);
+    MskFencePlan *plan = NULL;
 
-    check(plan, of_file);
+    if (file == NULL ||
+        !msk_fence_file_find(file, &(MskFenceHost){"h1", NULL, only_h1, NULL}, &plan, &of_file) ||
+        plan != NULL) {
+        check(plan, of_file);
+    }
     plan = msk_fence_plan_from_attributes(text, &of_attributes);
     check(plan, of_attributes);
     return 0;

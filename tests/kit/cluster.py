@@ -22,6 +22,7 @@ import socket
 import subprocess
 import threading
 import time
+import typing
 
 from kit.host import Host, KitError, environment, tail, wait_until
 from kit.programs import DIRECTORY
@@ -42,6 +43,7 @@ totem {{
 }}
 quorum {{
   provider: corosync_votequorum
+  two_node: {two_node}
 }}
 logging {{
   to_stderr: yes
@@ -56,19 +58,17 @@ nodelist {{
 """
 
 # dc-deadtime: the first election waits so long for members that never come.
+PROPERTIES = {"dc-deadtime": "2s", "stonith-action": "off", "startup-fencing": "false"}
 CIB = """\
 <cib crm_feature_set="3.15.0" validate-with="pacemaker-3.7" epoch="1" num_updates="0"
      admin_epoch="0">
   <configuration>
     <crm_config><cluster_property_set id="kit">
-      <nvpair id="kit-1" name="stonith-enabled" value="{fencing}"/>
-      <nvpair id="kit-2" name="dc-deadtime" value="2s"/>
-      <nvpair id="kit-3" name="stonith-action" value="off"/>
-      <nvpair id="kit-4" name="startup-fencing" value="false"/>
+      {properties}
     </cluster_property_set></crm_config>
     <nodes/>
     <resources>{resources}</resources>
-    <constraints/>
+    <constraints/>{topology}
   </configuration>
   <status/>
 </cib>
@@ -81,11 +81,8 @@ REMOTE = """<primitive id="{name}" class="ocf" provider="pacemaker" type="remote
   </instance_attributes>
   <operations><op id="{name}-m" name="monitor" interval="5s" timeout="20s"/></operations>
   </primitive>"""
-DEVICE = """<primitive id="power" class="stonith" type="fence_dummy">
-  <instance_attributes id="power-a">
-    <nvpair id="power-1" name="pcmk_host_list" value="{names}"/>
-    <nvpair id="power-2" name="pcmk_host_check" value="static-list"/>
-  </instance_attributes></primitive>"""
+DEVICE = """<primitive id="{name}" class="stonith" type="{agent}">
+  <instance_attributes id="{name}-a">{pairs}</instance_attributes></primitive>"""
 
 # Each host has this agent where Pacemaker looks for it, perhaps in place of Debian's fence_dummy.
 # The answer of the power switch is the exit status.
@@ -108,6 +105,8 @@ if action == "metadata":
 <action name="status"/><action name="list"/><action name="monitor"/><action name="metadata"/>
 </actions></resource-agent>""")
     sys.exit(0)
+if options.get("broken") and action != "monitor":
+    sys.exit("no answer")
 with socket.socket(socket.AF_UNIX) as power:
     power.connect("@SOCKET@")
     power.sendall(f"{action} {options.get('port') or options.get('plug') or '-'}\n".encode())
@@ -118,14 +117,25 @@ with socket.socket(socket.AF_UNIX) as power:
 REMOTE_PROGRAM = "/run/pacemaker-remoted"
 
 
+def nvpairs(prefix: str, values: dict[str, typing.Any]) -> str:
+    """Names and values as the CIB has them."""
+    return "".join(f'<nvpair id="{prefix}-{name}" name="{name}" value="{value}"/>'
+                   for name, value in values.items())
+
+
 class PowerSwitch:
     """Turns hosts off when the fence agent says so. `order`: "obey", "refuse" (fails at once) or
-    "hang" (no answer until the order changes); `delay_s` is how long each order takes."""
+    "hang" (no answer until the order changes); `delay_s` is how long each order takes.
+    A plug is a host's name, or outlets such as "h3.a,h3.b": a host has power while one of its
+    outlets, `outlets[host]`, is not in `off_outlets`."""
 
     def __init__(self, path, turn_off, is_on):
         self.order = "obey"
         self.delay_s = 0.0
         self.runs = []  # (time.time(), action, host, exit status)
+        self.stays_on = False  # every status is "on", as after a reboot
+        self.outlets = {}
+        self.off_outlets = set()
         self._turn_off = turn_off
         self._is_on = is_on
         self._listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_CLOEXEC)
@@ -160,9 +170,21 @@ class PowerSwitch:
             except OSError:
                 pass  # the agent was killed
 
+    def _act_on_outlets(self, action, outlets):
+        if action == "status":
+            return 2 if outlets <= self.off_outlets else 0
+        if action == "off" and self.order == "obey":
+            self.off_outlets |= outlets
+            for host, feeds in self.outlets.items():
+                if feeds <= self.off_outlets:
+                    self._turn_off(host)
+        return int(self.order != "obey")
+
     def _act(self, action, name):
+        if "." in name:
+            return self._act_on_outlets(action, set(name.split(",")))
         if action not in ("off", "reboot"):
-            return 2 if action == "status" and not self._is_on(name) else 0
+            return 2 if action == "status" and not (self.stays_on or self._is_on(name)) else 0
         deadline = time.monotonic() + POWER_S
         time.sleep(self.delay_s)
         while self.order == "hang" and time.monotonic() < deadline:
@@ -198,10 +220,12 @@ def remote_daemon(debian=None):
 
 
 class Cluster:
-    """See above. `binds` are directories that all hosts share."""
+    """See above. `binds` are directories that all hosts share. `properties` take the place of
+    PROPERTIES. `devices` are {id: parameters of fence_dummy, or with "agent" of another one}, and
+    `levels` the devices of each fencing level of all hosts, such as ["bmc", "pdu1,pdu2"]."""
 
     def __init__(self, names=("h1", "h2", "h3"), pacemaker=True, fencing=True, token_ms=3000,
-                 binds=(), remotes=(), debian=None):
+                 binds=(), remotes=(), debian=None, properties=None, devices=None, levels=()):
         self.names = list(names)
         self.remotes = list(remotes)
         self.dir = None  # that of the switch, which all hosts share
@@ -211,6 +235,10 @@ class Cluster:
         self._pacemaker = pacemaker
         self._fencing = fencing and pacemaker
         self._token_ms = token_ms
+        self._properties = PROPERTIES if properties is None else properties
+        self._devices = devices if devices is not None else {"power": {
+            "pcmk_host_list": " ".join([*names, *remotes]), "pcmk_host_check": "static-list"}}
+        self._levels = levels
         self._binds = list(binds)
         self._debian = debian
         if debian is not None:
@@ -256,18 +284,30 @@ class Cluster:
             host.close()
         self.switch.close()
 
+    def describe(self) -> str:
+        """What helps to understand a failed test."""
+        return str(self.crm_mon())
+
     def _write_files(self):
         nodes = "".join(f"  node {{\n    name: {name}\n    nodeid: {number}\n"
                         f"    ring0_addr: {self.address(name)}\n  }}\n"
                         for number, name in enumerate(self.names, 1))
         resources = "".join(REMOTE.format(name=name, address=self.address(name))
                             for name in self.remotes)
-        if self._fencing:
-            resources += DEVICE.format(names=" ".join([*self.names, *self.remotes]))
+        for name, device in self._devices.items() if self._fencing else ():
+            parameters = dict(device)
+            resources += DEVICE.format(name=name, agent=parameters.pop("agent", "fence_dummy"),
+                                       pairs=nvpairs(name, parameters))
+        levels = "".join(f'<fencing-level id="level-{index}" target-pattern=".*" index="{index}"'
+                         f' devices="{devices}"/>' for index, devices in enumerate(self._levels, 1))
+        properties = {"stonith-enabled": str(self._fencing).lower(), **self._properties}
         (self.dir / "corosync.conf").write_text(
-            COROSYNC_CONF.format(token_ms=self._token_ms, nodes=nodes), encoding="ascii")
+            COROSYNC_CONF.format(token_ms=self._token_ms, nodes=nodes,
+                                 two_node=int(len(self.names) == 2)), encoding="ascii")
         (self.dir / "cib.xml").write_text(
-            CIB.format(fencing=str(self._fencing).lower(), resources=resources), encoding="ascii")
+            CIB.format(properties=nvpairs("kit", properties), resources=resources,
+                       topology=levels and f"<fencing-topology>{levels}</fencing-topology>"),
+            encoding="ascii")
         agent = self.dir / "fence_dummy"
         agent.write_text(AGENT.replace("@SOCKET@", str(self.dir / "power")), encoding="ascii")
         agent.chmod(0o755)
@@ -373,6 +413,9 @@ class Cluster:
             60, f"corosync of {name} to answer; its log ends:\n{tail(process.log)}", 0.05)
 
     def _prepare_pacemaker(self, host):
+        # A Pacemaker that panics writes there, which would reboot the machine that runs the tests.
+        if host.path("/proc/sysrq-trigger").exists():
+            host.run(["mount", "--bind", "/dev/null", "/proc/sysrq-trigger"])
         cib = host.path("/var/lib/pacemaker/cib")
         for file in cib.glob("*"):
             file.unlink()

@@ -5,12 +5,14 @@
         cluster.address("h1")                # "127.0.0.1:…", of its HTTP API
         cluster.kill("h3"); cluster.start("h3")
 
-The others notice a killed agent after some seconds.
+The others notice a killed agent after some seconds. With secure=True ACLs deny all by default, and
+cluster.https_address("h1") wants a client certificate of cluster.authority.
 """
 import json
 import shutil
+import uuid
 
-from kit import programs
+from kit import pki, programs
 from kit.daemon import Daemon
 from kit.host import KitError, short_directory, wait_until
 from kit.services import Rest, free_port
@@ -21,8 +23,12 @@ ALIVE = 1
 class Consul:
     """The cluster; a context manager."""
 
-    def __init__(self, *hosts):
+    def __init__(self, *hosts, secure=False):
         self.dir = short_directory("consul")
+        self.authority = pki.Authority(self.dir / "pki") if secure else None
+        self._root_token = str(uuid.uuid4())
+        self._headers = {"X-Consul-Token": self._root_token} if secure else {}
+        self._https = {host: free_port() if secure else -1 for host in hosts}
         self._serf = {host: free_port() for host in hosts}
         self._http = {host: free_port() for host in hosts}
         self._agents = {host: self._agent(host) for host in hosts}
@@ -37,11 +43,33 @@ class Consul:
             "retry_interval": "1s", "rejoin_after_leave": True, "disable_update_check": True,
             "performance": {"raft_multiplier": 1},
             "ports": {"serf_lan": self._serf[host], "http": self._http[host],
+                      "https": self._https[host],
                       "server": free_port(), "serf_wan": -1, "dns": -1, "grpc": -1},
+            **(self._security(host) if self.authority else {}),
         }), encoding="ascii")
         return Daemon(f"consul-{host}", [programs.find("consul", "consul"), "agent",
                                          f"-config-file={config}"], self.dir,
                       ready=lambda: self._is_ready(host))
+
+    def _security(self, host):
+        cert, key = self.authority.issue(host)
+        return {"ca_file": str(self.authority.ca_file), "cert_file": str(cert),
+                "key_file": str(key), "verify_incoming_https": True, "primary_datacenter": "dc1",
+                "acl": {"enabled": True, "default_policy": "deny",
+                        "tokens": {"master": self._root_token, "agent": self._root_token}}}
+
+    def https_address(self, host: str) -> str:
+        """As address(), of a secure cluster."""
+        return f"127.0.0.1:{self._https[host]}"
+
+    def new_token(self, rules: str) -> str:
+        """An ACL token with a policy of these rules."""
+        api = Rest(next(iter(self._http.values())))
+        policy = {"Name": uuid.uuid4().hex, "Rules": rules}
+        wait_until(lambda: api.call("PUT", "/acl/policy", policy, self._headers)[0] == 200, 60,
+                   "Consul's ACLs to start", 0.2)
+        token = {"Policies": [{"Name": policy["Name"]}]}
+        return str(api.call("PUT", "/acl/token", token, self._headers)[2]["SecretID"])
 
     def __enter__(self):
         try:
@@ -68,7 +96,9 @@ class Consul:
 
     def _alive(self, host):
         """The hosts that the agent of `host` sees alive."""
-        return {member["Name"] for member in Rest(self._http[host]).get("/agent/members")
+        status, _, members = Rest(self._http[host]).call("GET", "/agent/members",
+                                                         headers=self._headers)
+        return {member["Name"] for member in (members if status == 200 else [])
                 if member["Status"] == ALIVE}
 
     def _is_ready(self, host):

@@ -11,10 +11,12 @@ from kit.services import program, write_config
 
 CLUSTER = """#!/bin/sh
 case " {failing} " in *" ${{0##*/}} "*) echo "Not connected" >&2; exit 102;; esac
-[ "$1" != --type=crm_config ] || exec echo {action}
+[ "$2" != runtime.votequorum.two_node ] || exec echo "$2 (u8) = {two_node}"
 [ "$3" != --no-children ] || exec echo '<xpath-query/>'
 [ "$1" != --query ] || exec cat <<'END'
-<configuration><resources><primitive id="d" class="stonith" type="fence_apc">
+<configuration><crm_config><nvpair name="stonith-action" value="{action}"/>
+<nvpair name="stonith-watchdog-timeout" value="{watchdog_s}"/></crm_config>
+<resources><primitive id="d" class="stonith" type="{agent}">
 <instance_attributes id="a"><nvpair id="p" name="pcmk_host_list" value="{fenced}"/>
 </instance_attributes></primitive></resources></configuration>
 END
@@ -28,7 +30,13 @@ unclean="false" expected_up="true" type="member"/>{remotes}</nodes><status code=
 END
 """
 IN_PLACE_OF_PACEMAKER = """
-for tool in crm_mon cibadmin crm_attribute; do mount --bind "$0" /usr/sbin/$tool || exit; done
+for tool in crm_mon cibadmin corosync-cmapctl; do
+    [ ! -e /usr/sbin/$tool ] || mount --bind "$0" /usr/sbin/$tool || exit
+done
+if [ -d "$0.default" ]; then
+    mount --bind "$0.default" /etc/default && mount -t tmpfs run /run || exit
+    echo $$ >/run/sbd.pid
+fi
 exec "$@"
 """
 
@@ -40,13 +48,18 @@ def doctor(services, *arguments, **cluster):
 
 
 def run_doctor(directory, *arguments, quorate=True, fenced="", action="off", remotes=(),
-               failing=""):
+               failing="", agent="fence_apc", watchdog_s=0, two_node=False, sbd=None):
     """Returns (exit status, its lines). No Pacemaker of this machine is asked: the cluster has the
-    member cmp1, and a fence device for the hosts `fenced`; the tools `failing` get no answer."""
+    member cmp1, and a fence device for the hosts `fenced`; the tools `failing` get no answer.
+    `sbd` is the text of /etc/default/sbd; the doctor's own process then stands in for sbd."""
+    if sbd is not None:
+        (directory / "pacemaker.default").mkdir(exist_ok=True)
+        (directory / "pacemaker.default" / "sbd").write_text(sbd)
     pacemaker = directory / "pacemaker"
     pacemaker.write_text(CLUSTER.format(
         quorate=str(quorate).lower(), fenced=fenced, fences=str(fenced != "").lower(),
-        action=action, failing=failing,
+        action=action, failing=failing, agent=agent, watchdog_s=watchdog_s,
+        two_node=int(two_node),
         remotes="".join(f'<node name="{name}" online="true" type="remote"/>' for name in remotes)))
     pacemaker.chmod(0o755)
     alone = ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() != 0 else [])]

@@ -58,7 +58,7 @@ def turn_off():
         os.kill(int(options["plug"].partition("-")[0]), signal.SIGKILL)
 
 
-if verb == "status":
+if verb == "status" and not told("lock-out"):
     sys.exit(0 if is_on() else 2)
 if verb != "off" or told("refuse"):
     sys.exit("no access with " + options.get("password", "no password"))
@@ -114,7 +114,8 @@ class Agents:
         return {"agent": "fence_kit", "plug": machine.plug, "password": SECRET, **values}
 
     def order(self, order, given=True):
-        """Makes fence_kit "refuse", "lie" (say that it went well and do nothing) or "hang"."""
+        """Makes fence_kit "refuse", "lie" (say that it went well and do nothing), "hang", or
+        "lock-out" (refuse also a status)."""
         if given:
             (self.dir / order).touch()
         else:

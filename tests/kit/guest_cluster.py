@@ -24,13 +24,18 @@ class GuestCluster(HostMonitoring):
         self.engines = None
         self.disks = []
 
+    def _machines(self) -> list[str]:
+        """The hosts that are QEMU machines; their libvirtd is reached only over the network."""
+        return list(getattr(self.cluster, "machines", ()))
+
     def __enter__(self):
         super().__enter__()
         try:
-            for host in self.cluster.hosts.values():
-                host.libvirtd()
+            ordinary = [name for name in self.cluster.names if name not in self._machines()]
+            for name in ordinary:
+                self.cluster[name].libvirtd(tcp=bool(self._machines()))
             self.engines.engine()
-            self.start_monitors()
+            self.start_monitors(ordinary)
         except BaseException:
             self.__exit__(None)
             raise
@@ -49,10 +54,11 @@ class GuestCluster(HostMonitoring):
         directory = self.cluster.dir / "site"  # which all hosts see
         directory.mkdir()
         self.api = Services(directory, host=self.cluster.switch)
-        self.engines = Services(directory)
+        self.engines = Services(directory, host=self.cluster.switch if self._machines() else None)
         self.api.options["DEFAULT"]["masakari_api_listen"] = "0.0.0.0"
         self.api.options["libvirt"] = {"host_uris": ",".join(
-            f"{name}:{host.libvirt_uri()}" for name, host in self.cluster.hosts.items())}
+            f"{name}:qemu+tcp://{self.cluster.address(name)}/system" if self._machines()
+            else f"{name}:{host.libvirt_uri()}" for name, host in self.cluster.hosts.items())}
         self.engines.options = self.api.options
         self.api.db_sync()
         self.api.api()

@@ -364,7 +364,7 @@ class Host:
         if not (etc / "libvirtd.conf").exists():
             (etc / "libvirtd.conf").write_text(LIBVIRTD_CONF.format(uuid=uuid), encoding="ascii")
             (etc / "qemu.conf").write_text(QEMU_CONF, encoding="ascii")
-            self._add_libvirt_user()
+            self.add_libvirt_user()
             if CAPABILITIES.exists():
                 shutil.copytree(CAPABILITIES, self.path(LIBVIRT_CACHE), dirs_exist_ok=True)
         process = self.spawn(["/usr/sbin/libvirtd", *(["--listen"] if tcp else [])],
@@ -374,7 +374,7 @@ class Host:
         self._keep_capabilities()
         return process
 
-    def _add_libvirt_user(self):
+    def add_libvirt_user(self):
         """libvirtd wants its user to exist even when it is told to use another; the package that
         makes it brings a libvirtd of the machine's own, so it may not be there."""
         for name, line in (("passwd", "libvirt-qemu:x:64055:64055::/var/lib/libvirt:/bin/false\n"),

@@ -28,8 +28,8 @@ PYTHON_CONFIG = "/run/python.conf"
 class HostMonitoring:
     """The cluster, its monitors, and what they reported. `options` go into [host]."""
 
-    def __init__(self, *args, options=None, **kwargs):
-        self.cluster = Cluster(*args, **kwargs)
+    def __init__(self, *args, options=None, cluster=None, **kwargs):
+        self.cluster = cluster or Cluster(*args, **kwargs)
         debian = kwargs.get("debian")
         self._program = (debian.build("masakari-hostmonitor") if debian
                          else program("masakari-hostmonitor"))
@@ -51,6 +51,7 @@ class HostMonitoring:
         if failure is not None:  # pytest shows it with the failure
             for name in self.monitors:
                 print(f"--- the monitor of {name}\n{self.log(name).partition('is ready')[2]}")
+            print(self.cluster.describe())
         self.cluster.close()
 
     # -- the API
@@ -85,6 +86,11 @@ class HostMonitoring:
             found.append(f"{notification['hostname']} {payload['event']} {payload['host_status']}"
                          + (" fenced" if payload.get("fenced") else ""))
         return found
+
+    def proofs(self) -> list[str]:
+        """How the hosts were fenced, for each report that says so."""
+        payloads = [post["body"]["notification"]["payload"] for post in self.posts()]
+        return [payload["fenced_how"] for payload in payloads if "fenced_how" in payload]
 
     def wait_reports(self, *wanted, timeout=120):
         """Waits until there are so many reports, and checks that they are these."""

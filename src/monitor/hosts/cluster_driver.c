@@ -14,12 +14,10 @@
 #include "cluster/cib_devices.h"
 #include "cluster/corosync.h"
 #include "cluster/crm_mon.h"
-#include "fence/fence_agent.h"
 #include "cluster/pacemaker_fence.h"
 #include "cluster/pacemaker_watch.h"
 #include "monitor/hosts/monitor_notes.h"
 
-#include <string.h>
 #include <unistd.h>
 
 #define LOG_NAME "masakari.monitor.hosts"
@@ -30,7 +28,7 @@
 #define AGENTS_DIR "/usr/sbin"
 #define GROUP      "masakari-hostmonitor"
 
-enum { LAST_NOTE_MS = 10000 };
+enum { LAST_NOTE_MS = 10000, FENCING_TOLERANCE_S = 5 };
 
 typedef struct {
     const MskHostDriverCallbacks *callbacks;
@@ -44,7 +42,8 @@ typedef struct {
     char *note;             /* (nullable) as it was written there last */
     bool is_note_refused;
     bool is_corosync_silent;
-    int place; /* by the notes; -1: unknown */
+    bool has_reconnected; /* to Pacemaker, since the last state */
+    int place;            /* by the notes; -1: unknown */
     unsigned power_timeout_s;
     unsigned power_retries;
     unsigned power_pause_s;
@@ -60,33 +59,46 @@ has_pacemaker(void)
 
 /* ---- the state ------------------------------------------------------------------------------- */
 
-/* Where it cannot be read, a device may be there, and proof is waited for. */
-static void
-find_devices(MskClusterState *state)
+/* The history says "off" or "reboot" also when a watchdog or a crash dump has done the fencing. */
+static MskProofKind
+kind_of_fencing(MskProofKind in_history, const MskCibFencing *fencing)
 {
-    g_autofree char *cib = NULL;
+    MskProofKind kind = in_history == MSK_PROOF_POWERED_OFF ? fencing->off_proves
+                        : in_history == MSK_PROOF_REBOOTED  ? fencing->reboot_proves
+                                                            : in_history;
+
+    return kind == MSK_PROOF_NONE && in_history != MSK_PROOF_NONE ? MSK_PROOF_UNSPECIFIED : kind;
+}
+
+static void
+find_devices(const MskClusterState *state)
+{
+    g_autoptr(MskCib) cib = NULL;
+    bool has_read = false;
 
     for (unsigned i = 0; state->can_fence && i < state->hosts->len; i++) {
         MskClusterHost *host = g_ptr_array_index(state->hosts, i);
+        /* Where the CIB cannot be read, the host may have any device. */
+        MskCibFencing fencing = {.has_device = true, .relies_on_sbd = true};
 
         if (host->condition == MSK_HOST_UP) {
             continue;
         }
-        if (cib == NULL) {
+        if (!has_read) {
             cib = msk_cib_read(NULL);
+            has_read = true;
         }
-        host->has_device = true;
         if (cib != NULL) {
-            g_autoptr(MskFencePlan) plan = NULL;
+            g_autoptr(MskFencePlan) plan = msk_cib_power_plan(cib, host->name);
 
-            plan = msk_cib_devices_parse(cib, strlen(cib), host->name, &host->has_device, NULL);
-            host->device = plan != NULL && plan->devices->len > 0
+            fencing = msk_cib_fencing_of(cib, host->name);
+            host->device = plan->devices->len > 0
                                ? msk_fence_device_name(g_ptr_array_index(plan->devices, 0))
                                : NULL;
         }
-    }
-    if (cib != NULL) {
-        memset(cib, 0, strlen(cib)); /* it has the passwords of the devices */
+        host->has_device = fencing.has_device;
+        host->relies_on_sbd = fencing.relies_on_sbd;
+        host->fencing.kind = kind_of_fencing(host->fencing.kind, &fencing);
     }
 }
 
@@ -264,7 +276,7 @@ keep_members(const Cluster *self, const MskClusterState *state)
     for (unsigned i = 0; self->corosync != NULL && i < state->hosts->len; i++) {
         MskClusterHost *host = g_ptr_array_index(state->hosts, i);
 
-        if (host->condition == MSK_HOST_DOWN && !host->is_remote && host->id != NULL &&
+        if (host->condition != MSK_HOST_UP && !host->is_remote && host->id != NULL &&
             msk_corosync_has_member(self->corosync,
                                     (uint32_t) g_ascii_strtoull(host->id, NULL, 10))) {
             host->condition = MSK_HOST_UNKNOWN;
@@ -295,6 +307,7 @@ on_looked(void *data)
 
     if (look->state != NULL) {
         (void) msk_pacemaker_watch_start(on_pacemaker_changed, self); /* else after the next look */
+        self->has_reconnected |= msk_pacemaker_watch_is_new();
         if (!msk_pacemaker_watch_correct(look->state)) {
             look_free(look);
             cluster_look(self);
@@ -304,6 +317,8 @@ on_looked(void *data)
             !msk_corosync_is_quorate(self->corosync)) {
             look->state->is_quorate = false; /* Pacemaker has not heard of it yet */
         }
+        look->state->follows_gap = self->has_reconnected;
+        self->has_reconnected = false;
         keep_members(self, look->state);
         note_corosync(self);
         self->in_maintenance = look->state->in_maintenance;
@@ -349,11 +364,14 @@ typedef struct {
     Cluster *cluster;
     char *host;
     MskFencePower power;
+    MskProof proof;
     char *said;
     unsigned timeout_s;
     unsigned n_left;
     unsigned pause_s;
     bool may_fence;
+    bool is_being_fenced;
+    int64_t asked_mono_us;
 } PowerQuestion;
 
 static void
@@ -366,48 +384,45 @@ question_free(void *data)
     g_free(self);
 }
 
-/* All have to say so: a host can have two power supplies. */
-static MskFencePower
-ask_devices(const MskFencePlan *plan, const PowerQuestion *question, char **ret_said)
+static bool
+never_stop(int64_t delay_us, void *data)
 {
-    MskFencePower power = MSK_FENCE_POWER_OFF;
+    (void) data;
+    g_usleep((gulong) delay_us);
+    return true;
+}
 
-    for (unsigned i = 0; i < plan->devices->len && power == MSK_FENCE_POWER_OFF; i++) {
-        MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
-        const MskFenceAgentRun run = {.directory = AGENTS_DIR,
-                                      .device = device,
-                                      .verb = MSK_FENCE_VERB_STATUS,
-                                      .cancel_fd = -1};
+static void
+query_power(const MskFencePlan *plan, PowerQuestion *question)
+{
+    const MskFenceRequest request = {.plan = plan,
+                                     .host = question->host,
+                                     .agents_dir = AGENTS_DIR,
+                                     .cancel_fd = -1,
+                                     .wait = never_stop};
 
-        device->timeout_s = question->timeout_s;
-        g_clear_pointer(ret_said, g_free);
-        switch (msk_fence_agent_run(&run, ret_said)) {
-        case MSK_FENCE_IS_OFF:
-            break;
-        case MSK_FENCE_DONE:
-            power = MSK_FENCE_POWER_ON;
-            break;
-        case MSK_FENCE_ERROR:
-        case MSK_FENCE_TIMEOUT:
-        default:
-            power = MSK_FENCE_POWER_UNKNOWN;
-        }
+    for (unsigned i = 0; i < plan->devices->len; i++) {
+        ((MskFenceDevice *) g_ptr_array_index(plan->devices, i))->timeout_s = question->timeout_s;
     }
-    return power;
+    g_clear_pointer(&question->said, g_free);
+    question->power = msk_fence_query_power(&request, &question->proof, &question->said);
 }
 
 /* The cluster's history then says that it was fenced. */
 static void
-request_fencing(const char *host)
+request_fencing(const PowerQuestion *question, bool turns_off)
 {
     g_autoptr(GError) error = NULL;
+    /* Another monitor may have had the host fenced while its power was queried. */
+    int64_t waited_s = (g_get_monotonic_time() - question->asked_mono_us) / G_USEC_PER_SEC;
 
-    log_info("host %s has died together with the host that decided for the cluster, so Pacemaker "
-             "does not fence it: it is asked to do so now",
-             host);
-    if (!msk_pacemaker_fence(host, &error)) {
-        log_warning("Pacemaker was asked to fence host %s, and has not confirmed it: %s", host,
-                    error->message);
+    log_info("host %s died together with the cluster's designated controller, so Pacemaker does "
+             "not fence it by itself; requesting the fencing now",
+             question->host);
+    if (!msk_pacemaker_fence(question->host, turns_off, (unsigned) waited_s + FENCING_TOLERANCE_S,
+                             &error)) {
+        log_warning("Pacemaker was asked to fence host %s, and has not confirmed it: %s",
+                    question->host, error->message);
     }
 }
 
@@ -416,28 +431,33 @@ do_ask_power(void *data)
 {
     PowerQuestion *question = data;
     g_autoptr(GError) error = NULL;
-    g_autoptr(MskFencePlan) plan = NULL;
-    g_autofree char *cib = msk_cib_read(&error);
-    bool has_device = false;
+    g_autoptr(MskCib) cib = msk_cib_read(&error);
 
-    if (cib != NULL) {
-        plan = msk_cib_devices_parse(cib, strlen(cib), question->host, &has_device, &error);
-        memset(cib, 0, strlen(cib)); /* it has the passwords of the devices */
+    if (cib == NULL) {
+        question->said = g_strdup(error->message);
+        return;
     }
-    if (plan == NULL || plan->devices->len == 0) {
-        question->said = g_strdup(error != NULL ? error->message : "its device cannot be asked");
+    g_autoptr(MskFencePlan) plan = msk_cib_power_plan(cib, question->host);
+
+    if (plan->devices->len == 0) {
+        question->said = g_strdup("none of its fence devices can report the power status");
         question->n_left = 0;
     } else {
-        question->power = ask_devices(plan, question, &question->said);
+        query_power(plan, question);
     }
     if (question->may_fence && question->power != MSK_FENCE_POWER_OFF) {
-        request_fencing(question->host);
+        request_fencing(question, msk_cib_turns_off(cib));
         return;
     }
     while (question->power == MSK_FENCE_POWER_UNKNOWN && question->n_left > 0) {
         question->n_left--;
         g_usleep((gulong) question->pause_s * G_USEC_PER_SEC);
-        question->power = ask_devices(plan, question, &question->said);
+        query_power(plan, question);
+    }
+    /* In the middle of a reboot the power is off only for a moment. */
+    if (question->power == MSK_FENCE_POWER_OFF && question->is_being_fenced &&
+        !msk_cib_turns_off(cib)) {
+        question->proof.kind = MSK_PROOF_REBOOTED;
     }
 }
 
@@ -447,7 +467,7 @@ on_power(void *data)
     PowerQuestion *question = data;
     const Cluster *self = question->cluster;
 
-    self->callbacks->power(question->host, question->power,
+    self->callbacks->power(question->host, question->power, &question->proof,
                            question->said != NULL ? question->said : "", self->data);
     question_free(question);
 }
@@ -468,7 +488,7 @@ worker_of(const Cluster *self, const MskClusterHost *host)
 }
 
 static void
-cluster_ask_power(void *driver, const MskClusterHost *host)
+cluster_ask_power(void *driver, const MskClusterHost *host, bool may_fence)
 {
     Cluster *self = driver;
     PowerQuestion *question = g_new0(PowerQuestion, 1);
@@ -476,7 +496,9 @@ cluster_ask_power(void *driver, const MskClusterHost *host)
     question->cluster = self;
     question->host = g_strdup(host->name);
     question->may_fence =
-        self->requests_fencing && !self->in_maintenance && host->is_given_up && !host->is_remote;
+        may_fence && self->requests_fencing && !self->in_maintenance && !host->is_remote;
+    question->is_being_fenced = host->is_being_fenced;
+    question->asked_mono_us = g_get_monotonic_time();
     question->timeout_s = self->power_timeout_s;
     question->n_left = self->power_retries;
     question->pause_s = self->power_pause_s;

@@ -5,7 +5,8 @@
  * health matrix says which networks have to fail for a host to count as down.
  *
  * A network whose Consul has no leader tells nothing of its hosts: this host may be the one that is
- * cut off. When none has a leader, there is no quorum.
+ * cut off. The other networks decide where the matrix gives one answer whatever the state of that
+ * network is. When none has a leader, there is no quorum.
  *
  * Source: Consul's HTTP API, /v1/agent/members and /v1/status/leader.
  */
@@ -13,7 +14,9 @@
 #include "monitor/hosts/host_driver.h"
 
 #include "base/error.h"
+#include "base/file.h"
 #include "base/host_name.h"
+#include "base/number.h"
 #include "monitor/hosts/health_matrix.h"
 #include "net/http_client.h"
 
@@ -22,16 +25,28 @@
 #define LOG_NAME "masakari.monitor.consul"
 #include "base/log.h"
 
-enum { PORT = 8500, TIMEOUT_MS = 10000, MAX_ANSWER_BYTES = 64 << 20, ALIVE = 1, LEFT = 3 };
+enum {
+    PORT = 8500,
+    TIMEOUT_MS = 10000,
+    MAX_ANSWER_BYTES = 64 << 20,
+    MAX_TOKEN_BYTES = 4096,
+    ALIVE = 1,
+    LEFT = 3
+};
 
 typedef struct Consul Consul;
 
 typedef struct {
     Consul *consul;
-    const char *name; /* of the network */
-    char *url;        /* "http://10.0.0.1:8500/v1" */
-    json_t *members;  /* (nullable) of the present look */
+    const char *name;   /* of the network */
+    char *url;          /* "http://10.0.0.1:8500/v1" */
+    char *token_header; /* (nullable) */
+    /* Of the present poll. */
+    json_t *members;     /* (nullable) */
+    GHashTable *by_name; /* msk_host_name_key() to its element of members */
     bool has_leader;
+    char *problem;    /* (nullable) why its hosts are not known */
+    bool was_unknown; /* at the poll before */
 } Network;
 
 struct Consul {
@@ -41,50 +56,52 @@ struct Consul {
     MskHealthMatrix matrix;
     Network networks[MSK_MAX_NETWORKS];
     unsigned n_open; /* requests of the present look */
-    GError *error;   /* (nullable) its first */
 };
 
 /* ---- from members to hosts ------------------------------------------------------------------- */
 
-static json_t *
-member_of(const Network *network, const char *name)
+/* @down, @unknown: networks as bits. Returns: whether the matrix says @recovers for every state
+ * that the unknown networks can have. */
+static bool
+always_says(const MskHealthMatrix *matrix, unsigned down, unsigned unknown, bool recovers)
 {
-    size_t place;
-    json_t *member;
-
-    json_array_foreach(network->members, place, member)
-    {
-        const char *other = json_string_value(json_object_get(member, "Name"));
-
-        if (msk_host_name_match(other, name) >= MSK_HOST_NAME_SAME_LABELS) {
-            return member;
+    for (unsigned more = 0; more <= unknown; more++) {
+        if ((more & ~unknown) == 0 &&
+            (matrix->is_known[down | more] && matrix->recovers[down | more]) != recovers) {
+            return false;
         }
     }
-    return NULL;
+    return true;
 }
 
 static void
 add_host(const Consul *self, const char *name, MskClusterState *state)
 {
+    g_autofree char *key = msk_host_name_key(name);
     unsigned down = 0;
-    bool is_sure = true;
+    unsigned unknown = 0;
     bool left = true;
     MskClusterHost *host = msk_cluster_state_add(state, name);
 
     for (unsigned i = 0; i < self->matrix.n_networks; i++) {
         const Network *network = &self->networks[i];
-        json_t *member = network->has_leader ? member_of(network, name) : NULL;
+        const json_t *member =
+            network->has_leader ? g_hash_table_lookup(network->by_name, key) : NULL;
         json_int_t status = json_integer_value(json_object_get(member, "Status"));
 
-        is_sure = is_sure && member != NULL;
-        down |= status != ALIVE ? 1U << i : 0;
-        left = left && (status == ALIVE || status == LEFT);
+        if (member == NULL) {
+            unknown |= 1U << i;
+        } else if (status != ALIVE) {
+            down |= 1U << i;
+            left = left && status == LEFT;
+        }
     }
-    if (is_sure && down == 0) {
-        host->condition = MSK_HOST_UP;
-    } else if (is_sure && self->matrix.is_known[down] && self->matrix.recovers[down]) {
+    if (down != 0 && always_says(&self->matrix, down, unknown, true)) {
         host->condition = MSK_HOST_DOWN;
         host->left_in_order = left;
+    } else if (down == 0 && unknown != (1U << self->matrix.n_networks) - 1 &&
+               (unknown == 0 || always_says(&self->matrix, 0, unknown, false))) {
+        host->condition = MSK_HOST_UP;
     }
 }
 
@@ -97,7 +114,8 @@ make_state(const Consul *self)
         size_t place;
         json_t *member;
 
-        state->is_quorate = state->is_quorate || self->networks[i].has_leader;
+        state->is_quorate = state->is_quorate ||
+                            (self->networks[i].has_leader && self->networks[i].members != NULL);
         json_array_foreach(self->networks[i].members, place, member)
         {
             const char *name = json_string_value(json_object_get(member, "Name"));
@@ -113,10 +131,22 @@ make_state(const Consul *self)
 /* ---- asking ---------------------------------------------------------------------------------- */
 
 static void
+log_changes(Network *network)
+{
+    if (network->problem != NULL && !network->was_unknown) {
+        log_warning("%s. Hosts are reported only where the other networks suffice",
+                    network->problem);
+    } else if (network->problem == NULL && network->was_unknown) {
+        log_info("the Consul cluster of the network '%s' is available again", network->name);
+    }
+    network->was_unknown = network->problem != NULL;
+}
+
+static void
 end_look(Consul *self)
 {
     MskClusterState *state = NULL;
-    g_autoptr(GError) error = g_steal_pointer(&self->error);
+    g_autoptr(GError) error = NULL;
     bool has_members = false;
 
     for (unsigned i = 0; i < self->matrix.n_networks; i++) {
@@ -124,56 +154,98 @@ end_look(Consul *self)
     }
     if (has_members) {
         state = make_state(self);
-        if (error != NULL) {
-            log_debug("one network is not known: %s", error->message);
-        }
+    } else {
+        error = g_error_new_literal(MSK_ERROR, MSK_ERROR_UNAVAILABLE, self->networks[0].problem);
     }
     for (unsigned i = 0; i < self->matrix.n_networks; i++) {
-        json_decref(self->networks[i].members);
-        self->networks[i].members = NULL;
+        Network *network = &self->networks[i];
+
+        if (state != NULL && state->is_quorate) { /* else the monitor logs that nothing is known */
+            log_changes(network);
+        }
+        g_hash_table_remove_all(network->by_name);
+        g_clear_pointer(&network->members, json_decref);
+        g_clear_pointer(&network->problem, g_free);
     }
     self->callbacks->state(state, error, self->data);
 }
 
+static void
+note_problem(Network *network, const char *what)
+{
+    g_free(network->problem);
+    network->problem =
+        g_strdup_printf("the Consul agent of the network '%s' %s", network->name, what);
+}
+
+/* Returns: (transfer full) */
+static char *
+describe_failure(const MskHttpAnswer *answer, const GError *error)
+{
+    if (answer == NULL) {
+        return g_strdup_printf("is unreachable: %s", error->message);
+    }
+    return g_strdup_printf("answers with HTTP status %u%s", answer->status,
+                           answer->status == 403 ? "; set [consul] token to a valid ACL token"
+                           : answer->status == 400
+                               ? "; if it serves HTTPS, set [consul] use_ssl = true"
+                               : "");
+}
+
 /* Returns: (transfer full) (nullable) */
 static json_t *
-take_json(const Network *network, const MskHttpAnswer *answer, const GError *error)
+take_json(const MskHttpAnswer *answer)
 {
-    Consul *self = network->consul;
-    json_t *json = NULL;
-
-    if (answer != NULL && answer->status == 200) {
-        json = json_loadb(answer->body, answer->body_length, JSON_DECODE_ANY, NULL);
-    }
-    if (json == NULL && self->error == NULL) {
-        self->error =
-            g_error_new(MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                        "the Consul agent of the network '%s' does not tell: %s", network->name,
-                        error != NULL ? error->message : "it answers with an error");
-    }
-    return json;
+    return answer != NULL && answer->status == 200
+               ? json_loadb(answer->body, answer->body_length, JSON_DECODE_ANY, NULL)
+               : NULL;
 }
 
 static void
 on_members(const MskHttpAnswer *answer, const GError *error, void *data)
 {
     Network *network = data;
+    size_t place;
+    json_t *member;
 
-    network->members = take_json(network, answer, error);
+    network->members = take_json(answer);
+    json_array_foreach(network->members, place, member)
+    {
+        const char *name = json_string_value(json_object_get(member, "Name"));
+
+        if (name != NULL) {
+            (void) g_hash_table_insert(network->by_name, msk_host_name_key(name),
+                                       member); /* if it is new */
+        }
+    }
+    if (network->members == NULL) {
+        g_autofree char *failure = describe_failure(answer, error);
+
+        note_problem(network, failure);
+    } else if (g_hash_table_size(network->by_name) == 0) {
+        /* An agent is a member itself. ACLs filter the list without an error. */
+        note_problem(
+            network,
+            "lists no members; set [consul] token to an ACL token that may read all nodes");
+        g_clear_pointer(&network->members, json_decref);
+    }
     if (--network->consul->n_open == 0) {
         end_look(network->consul);
     }
 }
 
 static void
-on_leader(const MskHttpAnswer *answer, const GError *error, void *data)
+on_leader(const MskHttpAnswer *answer, G_GNUC_UNUSED const GError *error, void *data)
 {
     Network *network = data;
-    json_t *leader = take_json(network, answer, error);
+    json_t *leader = take_json(answer);
     const char *address = json_string_value(leader);
 
     network->has_leader = address != NULL && *address != '\0';
     json_decref(leader);
+    if (!network->has_leader && network->problem == NULL) {
+        note_problem(network, "knows no leader");
+    }
     if (--network->consul->n_open == 0) {
         end_look(network->consul);
     }
@@ -183,11 +255,12 @@ static void
 ask_agent(Network *network, const char *path, MskHttpDone done)
 {
     g_autofree char *url = g_strconcat(network->url, path, NULL);
+    const char *const headers[] = {network->token_header, NULL};
+    const MskHttpClientRequest request = {.method = "GET", .url = url, .headers = headers};
 
     network->consul->n_open++;
-    (void) msk_http_client_send_async(network->consul->http, /* it is cancelled with the client */
-                                      &(MskHttpClientRequest){.method = "GET", .url = url}, done,
-                                      network);
+    /* It is cancelled with the client. */
+    (void) msk_http_client_send_async(network->consul->http, &request, done, network);
 }
 
 static void
@@ -203,21 +276,78 @@ consul_look(void *driver)
 
 /* ---- beginning and end ----------------------------------------------------------------------- */
 
-/* "10.0.0.1", "10.0.0.1:8500", "::1", "[::1]:8500" or a name. */
+/* "10.0.0.1", "10.0.0.1:8500", "::1", "[::1]:8500", a name, or a URL. */
 static char *
-url_of(const char *address)
+url_of(const char *address, bool uses_tls)
 {
+    const char *scheme = uses_tls ? "https" : "http";
     const char *colon;
     bool is_bare_v6;
 
     g_assert(address != NULL); /* read_matrix() has looked */
+    if (strstr(address, "://") != NULL) {
+        return g_strconcat(address, g_str_has_suffix(address, "/") ? "v1" : "/v1", NULL);
+    }
     colon = strrchr(address, ':');
     is_bare_v6 = *address != '[' && colon != NULL && strchr(address, ':') != colon;
 
     if (!is_bare_v6 && colon != NULL && !g_str_has_suffix(address, "]")) {
-        return g_strdup_printf("http://%s/v1", address);
+        return g_strdup_printf("%s://%s/v1", scheme, address);
     }
-    return g_strdup_printf(is_bare_v6 ? "http://[%s]:%d/v1" : "http://%s:%d/v1", address, PORT);
+    return g_strdup_printf(is_bare_v6 ? "%s://[%s]:%d/v1" : "%s://%s:%d/v1", scheme, address, PORT);
+}
+
+/* Returns: (nullable) the option, or else the variable that Consul's own clients read. */
+static const char *
+setting(const MskConfig *config, const char *option, const char *variable)
+{
+    const char *value = msk_config_string(config, "consul", option);
+
+    value = value != NULL && *value != '\0' ? value : g_getenv(variable);
+    return value != NULL && *value != '\0' ? value : NULL;
+}
+
+/* @ret: (inout) stays as it is without the variable. */
+static bool
+read_flag(const char *variable, bool *ret, GError **error)
+{
+    const char *value = g_getenv(variable);
+
+    if (value != NULL && *value != '\0' && !msk_parse_bool(value, ret)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "the environment variable %s has to be true or false", variable);
+        return false;
+    }
+    return true;
+}
+
+static bool
+read_token(const MskConfig *config, Network *network, GError **error)
+{
+    g_autofree char *option = g_strconcat("token_", network->name, NULL);
+    const char *own = msk_config_string(config, "consul", option);
+    const char *path = g_getenv("CONSUL_HTTP_TOKEN_FILE");
+    g_autofree char *token =
+        g_strdup(own != NULL && *own != '\0' ? own : setting(config, "token", "CONSUL_HTTP_TOKEN"));
+
+    if (token == NULL && (path == NULL || *path == '\0')) {
+        return true;
+    }
+    if (token == NULL && (token = msk_file_read(path, MAX_TOKEN_BYTES, NULL, error)) == NULL) {
+        g_prefix_error(error, "CONSUL_HTTP_TOKEN_FILE: ");
+        return false;
+    }
+    for (const char *at = g_strstrip(token); *at != '\0'; at++) {
+        if (!g_ascii_isgraph(*at)) {
+            g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                        "the Consul token for the network '%s' has a blank or a control character "
+                        "in it; give only the token's SecretID",
+                        network->name);
+            return false;
+        }
+    }
+    network->token_header = g_strconcat("X-Consul-Token: ", token, NULL);
+    return true;
 }
 
 static const char *
@@ -289,9 +419,11 @@ consul_free(void *driver)
     msk_http_client_free(self->http);
     for (unsigned i = 0; i < MSK_MAX_NETWORKS; i++) {
         json_decref(self->networks[i].members);
+        g_clear_pointer(&self->networks[i].by_name, g_hash_table_unref);
         g_free(self->networks[i].url);
+        g_free(self->networks[i].token_header);
+        g_free(self->networks[i].problem);
     }
-    g_clear_error(&self->error);
     g_free(self);
 }
 
@@ -301,8 +433,13 @@ consul_start(const MskConfig *config, const MskHostDriverCallbacks *callbacks, v
 {
     MskHealthMatrix matrix;
     Consul *self;
+    bool uses_tls = msk_config_bool(config, "consul", "use_ssl");
+    bool verifies = true;
 
-    if (!read_matrix(config, &matrix, error)) {
+    if (!read_matrix(config, &matrix, error) ||
+        !read_flag("CONSUL_HTTP_SSL_VERIFY", &verifies, error) ||
+        (!msk_config_is_given(config, "consul", "use_ssl") &&
+         !read_flag("CONSUL_HTTP_SSL", &uses_tls, error))) {
         return NULL;
     }
     self = g_new0(Consul, 1);
@@ -315,11 +452,21 @@ consul_start(const MskConfig *config, const MskHostDriverCallbacks *callbacks, v
         .timeout_ms = TIMEOUT_MS,
         .max_answer_bytes = MAX_ANSWER_BYTES,
         .max_connections = 2 * MSK_MAX_NETWORKS,
+        .cafile = setting(config, "cafile", "CONSUL_CACERT"),
+        .certfile = setting(config, "certfile", "CONSUL_CLIENT_CERT"),
+        .keyfile = setting(config, "keyfile", "CONSUL_CLIENT_KEY"),
+        .insecure = !verifies,
     });
     for (unsigned i = 0; i < matrix.n_networks; i++) {
-        self->networks[i] = (Network){.consul = self,
-                                      .name = matrix.networks[i],
-                                      .url = url_of(agent_of(config, matrix.networks[i]))};
+        self->networks[i] =
+            (Network){.consul = self,
+                      .name = matrix.networks[i],
+                      .url = url_of(agent_of(config, matrix.networks[i]), uses_tls),
+                      .by_name = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL)};
+        if (!read_token(config, &self->networks[i], error)) {
+            consul_free(self);
+            return NULL;
+        }
     }
     return self;
 }

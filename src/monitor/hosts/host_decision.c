@@ -4,8 +4,12 @@
 #define SECOND INT64_C(1000000)
 #define MINUTE (60 * SECOND)
 
-/* How long each monitor gives those before it to report. */
-#define TURN_US (10 * SECOND)
+/* How long a monitor gives each of those before it to report. From the third on they share a turn,
+ * so that even the last one reports while the proof of a reboot still holds. */
+#define TURN_US   (10 * SECOND)
+#define MAX_TURNS 2u
+/* Monitors that do not hear each other all report. They spread their requests over this time. */
+#define SPREAD_US (5 * SECOND)
 /* Another monitor's report can be known here before the state that it is about. */
 #define SETTLE_US (10 * SECOND)
 /* A change within this time of the one before it is a flap, and costs time for each. */
@@ -13,15 +17,14 @@
 #define FLAP_COST_US (10 * SECOND)
 #define FREE_FLAPS   2u /* a host that dies and returns */
 #define MAX_FLAPS    30u
-/* A host that nobody watched is not back up so soon after it was fenced, and shut down again. The
- * clocks of a cluster agree well enough for that. */
-#define FRESH_US (15 * MINUTE)
+/* The cluster shows a host as up for a while after its death, until Corosync's token or the
+ * connection to a remote node times out. */
+#define MEMBERSHIP_LAG_US MINUTE
 
 void
 msk_host_memory_free(MskHostMemory *self)
 {
     if (self != NULL) {
-        g_free(self->old_fencing);
         g_free(self->refused_name);
         g_free(self);
     }
@@ -59,58 +62,168 @@ msk_host_note_told(GHashTable *memories, const char *host, MskHostTold told, int
     memory->told_mono_us = mono_us;
 }
 
-static bool
-was_fenced(const MskHostMemory *memory, const MskClusterHost *host, int64_t real_us)
+/* Meanwhile the host may have booted, or have left the cluster and stopped its sbd. */
+static void
+lose_track(MskHostMemory *memory)
 {
-    int64_t age_us = real_us - host->fenced_us;
+    memory->was_unwatched = true;
+    memory->is_sbd_armed = false;
+}
 
-    return host->fencing != NULL && g_strcmp0(host->fencing, memory->old_fencing) != 0 &&
-           (!memory->was_unwatched || (age_us > -MINUTE && age_us < FRESH_US));
+void
+msk_host_note_unwatched(GHashTable *memories)
+{
+    GHashTableIter iter;
+    void *memory;
+
+    g_hash_table_iter_init(&iter, memories);
+    while (g_hash_table_iter_next(&iter, NULL, &memory)) {
+        lose_track(memory);
+    }
 }
 
 static void
-remember(MskHostMemory *memory, const MskClusterHost *host, const MskHostMoment *now)
+note_signs_of_life(MskHostMemory *memory, const MskClusterHost *host, int64_t now_us)
 {
-    int64_t mono_us = now->mono_us;
-    bool is_back = host->condition == MSK_HOST_UP && memory->condition != MSK_HOST_UP;
+    bool is_up = host->condition == MSK_HOST_UP;
+
+    /* It may have booted while nobody watched, unless there was no time for that. */
+    if (memory->was_unwatched) {
+        memory->unwatched_us = now_us - MSK_PROOF_FRESH_US;
+    }
+    if (host->fencing.when_us > now_us + MSK_PROOF_CLOCK_TOLERANCE_US) {
+        /* It is not known when that was, and it must not look new once our clock gets there. */
+        memory->returned_us = MAX(memory->returned_us, host->fencing.when_us);
+    }
+    if (is_up || host->is_member) {
+        bool has_returned = memory->was_unwatched || memory->was_absent ||
+                            (is_up && memory->condition != MSK_HOST_UP);
+
+        if (has_returned) {
+            /* The known fencing is over, even if the clock that dated it is ahead of ours. */
+            memory->returned_us = MAX(memory->returned_us, MAX(now_us, host->fencing.when_us));
+        }
+        memory->alive_us = MAX(memory->alive_us, now_us - MEMBERSHIP_LAG_US);
+        memory->is_sbd_armed &= !memory->was_absent; /* until its Pacemaker has joined again */
+        memory->was_absent = false;
+    } else if (host->condition == MSK_HOST_DOWN) {
+        memory->was_absent = true;
+    }
+    memory->was_unwatched = false;
+}
+
+static int64_t
+last_seen_alive_us(const MskHostMemory *memory)
+{
+    return MAX(memory->alive_us, memory->returned_us);
+}
+
+static void
+note_fencing(MskHostMemory *memory, const MskClusterHost *host, int64_t now_us)
+{
+    if (host->condition == MSK_HOST_UP) {
+        memory->was_fenced = false;
+        memory->is_sbd_armed = true;
+    }
+    memory->was_fenced |= host->fencing.when_us > last_seen_alive_us(memory) ||
+                          host->fencing.when_us > now_us + MSK_PROOF_CLOCK_TOLERANCE_US;
+    /* A host that was fenced also looks as if it had left in good order. */
+    if (host->left_in_order && host->fencing.when_us <= last_seen_alive_us(memory)) {
+        memory->is_sbd_armed = false;
+    }
+}
+
+/* Returns: the best proof that holds now, or none. */
+static MskProof
+proof_of(const MskHostMemory *memory, const MskClusterHost *host, int64_t now_us)
+{
+    int64_t alive_us = MAX(last_seen_alive_us(memory), memory->unwatched_us);
+    /* Pacemaker only assumes that the watchdog has fired, also of a host where sbd was stopped. */
+    bool is_credible =
+        !host->relies_on_sbd || memory->is_sbd_armed || host->fencing.kind == MSK_PROOF_CONFIRMED;
+
+    if (host->condition == MSK_HOST_UP) {
+        return (MskProof){0};
+    }
+    /* A watchdog's proof comes long after the cluster has lost the host, so no lag is allowed for.
+     */
+    if (host->fencing.kind == MSK_PROOF_WATCHDOG) {
+        alive_us = MAX(alive_us, memory->alive_us + MEMBERSHIP_LAG_US);
+    }
+    if (is_credible && msk_proof_holds(&host->fencing, alive_us, now_us)) {
+        return host->fencing;
+    }
+    /* A power query is dated by our own clock, so a member's clock that is ahead cannot void it. */
+    return host->condition == MSK_HOST_DOWN &&
+                   msk_proof_holds(&host->power, MAX(memory->alive_us, memory->unwatched_us),
+                                   now_us) &&
+                   msk_proof_is_fresh(&host->power, now_us)
+               ? host->power
+               : (MskProof){0};
+}
+
+static void
+note_condition(MskHostMemory *memory, MskHostCondition condition, int64_t mono_us)
+{
+    bool is_flap = memory->condition != MSK_HOST_UNKNOWN && memory->since_mono_us != 0 &&
+                   mono_us - memory->since_mono_us < FLAP_US;
+
+    memory->n_flaps = is_flap ? MIN(memory->n_flaps + 1, MAX_FLAPS) : 0;
+    if (memory->condition == MSK_HOST_UP &&
+        (memory->told == MSK_HOST_TOLD_UP || memory->since_mono_us > memory->told_mono_us)) {
+        memory->told = MSK_HOST_TOLD_UP; /* what was told is of an earlier failure */
+        memory->told_mono_us = 0;        /* and it was seen to be up since */
+    }
+    memory->condition = condition;
+    memory->since_mono_us = mono_us;
+}
+
+/* Signs of life move with a clock that is set back, or no fencing would count until it has caught
+ * up. The stamps in Pacemaker's history stay as they are, so the known one is given up. */
+static void
+follow_clock(MskHostMemory *memory, const MskClusterHost *host, const MskHostMoment *now)
+{
+    int64_t step_us = (now->real_us - memory->seen_us) - (now->mono_us - memory->seen_mono_us);
+
+    if (memory->seen_us != 0 && step_us < -SECOND) {
+        memory->alive_us += step_us;
+        memory->unwatched_us += step_us;
+        memory->returned_us = MAX(memory->returned_us + step_us, host->fencing.when_us + SECOND);
+    }
+    memory->seen_us = now->real_us;
+}
+
+static void
+remember(MskHostMemory *memory, const MskClusterHost *host, const MskHostRules *rules,
+         const MskHostMoment *now)
+{
+    /* The monitor itself may have hung. */
+    if (now->mono_us - memory->seen_mono_us > rules->interval_us + MSK_PROOF_FRESH_US) {
+        lose_track(memory);
+    }
+    follow_clock(memory, host, now);
+    memory->seen_mono_us = now->mono_us;
+    note_signs_of_life(memory, host, now->real_us);
+    note_fencing(memory, host, now->real_us);
+
+    MskProof proof = proof_of(memory, host, now->real_us);
     /* Corosync has a host for some seconds after it was fenced. */
-    MskHostCondition condition =
-        host->condition == MSK_HOST_UNKNOWN && was_fenced(memory, host, now->real_us)
-            ? MSK_HOST_DOWN
-            : host->condition;
+    MskHostCondition condition = proof.kind != MSK_PROOF_NONE ? MSK_HOST_DOWN : host->condition;
 
-    if (mono_us - memory->seen_mono_us > FRESH_US) {
-        memory->was_unwatched = true;
+    if (condition != MSK_HOST_UNKNOWN && condition != memory->condition) {
+        note_condition(memory, condition, now->mono_us);
+    } else if (condition == MSK_HOST_UNKNOWN && host->is_member &&
+               memory->condition == MSK_HOST_DOWN && memory->told == MSK_HOST_TOLD_UP) {
+        memory->since_mono_us = now->mono_us; /* it lives: its next absence is another one */
     }
-    memory->seen_mono_us = mono_us;
-    if (condition == MSK_HOST_UNKNOWN) {
-        /* It lives: its next absence is another one. */
-        if (host->is_member && memory->condition == MSK_HOST_DOWN &&
-            memory->told == MSK_HOST_TOLD_UP) {
-            memory->since_mono_us = mono_us;
-        }
-        return;
-    }
-    if (condition != memory->condition) {
-        bool is_flap = memory->condition != MSK_HOST_UNKNOWN && memory->since_mono_us != 0 &&
-                       mono_us - memory->since_mono_us < FLAP_US;
+    /* The engine may be waiting for an operator's confirmation, whatever was reported before. */
+    if (proof.kind == MSK_PROOF_CONFIRMED && proof.when_us > memory->confirmed_us + SECOND) {
+        bool was_told_before = now->mono_us - memory->told_mono_us > now->real_us - proof.when_us;
 
-        memory->n_flaps = is_flap ? MIN(memory->n_flaps + 1, MAX_FLAPS) : 0;
-        if (memory->condition == MSK_HOST_UP &&
-            (memory->told == MSK_HOST_TOLD_UP || memory->since_mono_us > memory->told_mono_us)) {
-            memory->told = MSK_HOST_TOLD_UP; /* what was told is of an earlier failure */
-            memory->told_mono_us = 0;        /* and it was seen to be up since */
-        }
-        memory->condition = condition;
-        memory->since_mono_us = mono_us;
-    }
-    if (condition == MSK_HOST_UP) {
-        memory->was_unwatched = false;
-        /* A living host that is fenced seems to be up until Corosync misses it. */
-        if (g_strcmp0(memory->old_fencing, host->fencing) != 0 &&
-            (is_back || now->real_us - host->fenced_us > MINUTE)) {
-            g_free(memory->old_fencing);
-            memory->old_fencing = g_strdup(host->fencing);
+        memory->confirmed_us = proof.when_us;
+        if (memory->told == MSK_HOST_TOLD_DEAD && was_told_before) {
+            memory->told = MSK_HOST_TOLD_GONE;
+            memory->news = MSK_HOST_TOLD_GONE;
         }
     }
 }
@@ -121,27 +234,26 @@ judge_gone(const MskClusterState *state, const MskClusterHost *host, const MskHo
            int64_t samples_us, MskHostVerdict *verdict)
 {
     bool has_device = state->can_fence && host->has_device;
+    bool is_off = verdict->proof.kind != MSK_PROOF_NONE;
 
     verdict->has_device = has_device;
-    verdict->is_pending = has_device && !host->left_in_order && !host->is_off;
+    verdict->is_pending = has_device && !host->left_in_order && !is_off;
     verdict->told = !has_device && (rules->needs_no_proof || !rules->can_prove)
                         ? MSK_HOST_TOLD_DEAD
                         : MSK_HOST_TOLD_GONE;
     if (host->left_in_order) {
-        verdict->is_fenced = host->is_off;
-        verdict->told = host->is_off ? MSK_HOST_TOLD_DEAD : verdict->told;
-        verdict->reason = host->is_off ? "it was shut down in good order, and its fence device "
-                                         "says that it is off"
-                                       : "it was shut down in good order, and stays away";
+        verdict->told = is_off ? MSK_HOST_TOLD_DEAD : verdict->told;
+        verdict->reason = is_off ? "it was shut down in good order, and its fence device "
+                                   "says that it is off"
+                                 : "it was shut down in good order, and stays away";
         return MAX(rules->absence_us, samples_us);
     }
-    if (host->is_off) {
-        verdict->is_fenced = true;
+    if (is_off) {
         verdict->told = MSK_HOST_TOLD_DEAD;
         verdict->reason = "it is gone, and its fence device says that it is off";
         return 0;
     }
-    if (has_device && host->is_given_up) {
+    if (has_device && verdict->may_request_fencing) {
         verdict->reason = "it has died, and Pacemaker takes it for shut down and does not fence it";
         return samples_us;
     }
@@ -177,7 +289,9 @@ due_at(MskHostMemory *memory, MskHostTold news, int64_t wait_us, const MskHostMo
     if (memory->told_mono_us != 0 && !adds_proof) {
         due_us = MAX(due_us, memory->told_mono_us + SETTLE_US);
     }
-    return MAX(due_us, memory->news_mono_us) + now->place * TURN_US;
+    return MAX(due_us, memory->news_mono_us) + (now->n_unheard > 0
+                                                    ? SPREAD_US * now->place / now->n_unheard
+                                                    : MIN(now->place, MAX_TURNS) * TURN_US);
 }
 
 static MskHostVerdict
@@ -193,9 +307,11 @@ judge(MskHostMemory *memory, const MskClusterState *state, const MskClusterHost 
         verdict.reason = "the cluster has no quorum here, so nothing is known of it";
         return verdict;
     }
-    if (host->condition != MSK_HOST_UP && was_fenced(memory, host, now->real_us)) {
+    verdict.proof = proof_of(memory, host, now->real_us);
+    verdict.may_request_fencing =
+        host->is_given_up && !memory->was_fenced && !host->is_being_fenced;
+    if (verdict.proof.kind != MSK_PROOF_NONE && verdict.proof.when_us == host->fencing.when_us) {
         verdict.told = MSK_HOST_TOLD_DEAD;
-        verdict.is_fenced = true;
         verdict.reason = "it was fenced";
     } else if (host->condition == MSK_HOST_UNKNOWN) {
         verdict.reason = "it is joining or leaving the cluster, or only its Pacemaker is down";
@@ -207,6 +323,13 @@ judge(MskHostMemory *memory, const MskClusterState *state, const MskClusterHost 
     } else {
         wait_us = judge_gone(state, host, rules, samples_us, &verdict);
     }
+    if (verdict.told == MSK_HOST_TOLD_GONE && memory->told == MSK_HOST_TOLD_DEAD) {
+        verdict.reason = "its death has been reported";
+    } else if (verdict.told == MSK_HOST_TOLD_GONE && memory->was_fenced) {
+        verdict.reason = "Pacemaker's fencing of it is no proof: the host may have booted since, "
+                         "sbd may not have been running on it, or the clocks of the cluster differ";
+    }
+    verdict.is_pending &= memory->told != MSK_HOST_TOLD_DEAD;
     verdict.is_news = host->condition == MSK_HOST_UP ? memory->told != MSK_HOST_TOLD_UP
                                                      : verdict.told > memory->told;
     verdict.due_mono_us = due_at(memory, verdict.told, wait_us, now);
@@ -220,6 +343,9 @@ msk_host_decide(GHashTable *memories, const MskClusterState *state, const MskHos
     GArray *verdicts = g_array_new(FALSE, FALSE, sizeof(MskHostVerdict));
     const MskClusterHost *own = msk_cluster_state_own(state, rules->own_name);
 
+    if (state->follows_gap) {
+        msk_host_note_unwatched(memories);
+    }
     for (unsigned i = 0; i < state->hosts->len; i++) {
         const MskClusterHost *host = g_ptr_array_index(state->hosts, i);
         MskHostVerdict verdict;
@@ -230,7 +356,10 @@ msk_host_decide(GHashTable *memories, const MskClusterState *state, const MskHos
         }
         memory = memory_of(memories, host->name);
         if (state->is_quorate) {
-            remember(memory, host, now);
+            remember(memory, host, rules, now);
+        } else {
+            memory->was_unwatched = true;
+            memory->is_sbd_armed &= !host->left_in_order;
         }
         verdict = judge(memory, state, host, rules, now);
         g_array_append_val(verdicts, verdict);

@@ -18,6 +18,9 @@
  * that comes and goes waits longer each time, unless there is proof. One monitor reports; each of
  * the others waits for its turn, in case that the ones before it have failed.
  *
+ * A fencing in Pacemaker's history counts only while msk_proof_holds() says so. It is recognized by
+ * its time alone, never by its text: each member stamps the same fencing with its own clock.
+ *
  * Pure: times are arguments. Threads: any.
  */
 
@@ -39,12 +42,19 @@ typedef struct {
     MskHostCondition condition; /* when it last was up or down */
     int64_t since_mono_us;      /* that */
     int64_t seen_mono_us;       /* its last state */
+    int64_t seen_us;            /* the same moment by the wall clock */
     unsigned n_flaps;           /* changes that soon followed another */
     MskHostTold news;           /* what there was to report of it last */
     int64_t news_mono_us;       /* since when */
-    /* (nullable) Its last fencing while it was up, which proves nothing of what came later. */
-    char *old_fencing;
-    bool was_unwatched; /* it may have been up between its fencing and now */
+    /* Signs of life, by our clock; no fencing before one of these proves anything. */
+    int64_t alive_us;     /* it was a member of the cluster at least until then */
+    int64_t returned_us;  /* it was seen after an absence; this one survives a restart */
+    int64_t unwatched_us; /* it may have been alive until then without being seen */
+    int64_t confirmed_us; /* the last confirmation by an operator that was seen */
+    bool was_unwatched;   /* since its last state */
+    bool was_absent;      /* it was down, and has given no sign of life since */
+    bool was_fenced;      /* since it last was up */
+    bool is_sbd_armed;    /* it was seen up, and is known not to have left in good order since */
 } MskHostMemory;
 
 /** msk_host_memory_free: @self: (nullable) */
@@ -55,6 +65,7 @@ typedef struct {
     bool only_remotes;    /* restrict_to_remotes */
     bool can_prove;       /* the driver can prove a death */
     bool needs_no_proof;  /* disable_ipmi_check */
+    int64_t interval_us;  /* monitoring_interval */
     int64_t samples_us;   /* how long a change has to last */
     int64_t fencing_us;   /* stonith_wait */
     int64_t absence_us;   /* absence_wait */
@@ -63,16 +74,18 @@ typedef struct {
 typedef struct {
     int64_t mono_us;
     int64_t real_us;
-    unsigned place; /* how many monitors report before this one */
+    unsigned place;     /* how many monitors report before this one */
+    unsigned n_unheard; /* how many monitors there may be, if they do not hear each other; else 0 */
 } MskHostMoment;
 
 typedef struct {
-    const char *host; /* (owned by the state) */
-    bool is_news;     /* it is to be reported at due_mono_us, unless its state changes */
-    MskHostTold told; /* then: what to report */
-    bool is_fenced;   /* then: its death is proven */
-    bool is_pending;  /* it is gone, and a proof may come at any time */
-    bool has_device;  /* it has a fence device */
+    const char *host;         /* (owned by the state) */
+    bool is_news;             /* it is to be reported at due_mono_us, unless its state changes */
+    MskHostTold told;         /* then: what to report */
+    MskProof proof;           /* then: the proof of its death, or none */
+    bool may_request_fencing; /* Pacemaker has not fenced it, and will not by itself */
+    bool is_pending;          /* it is gone, and a proof may come at any time */
+    bool has_device;          /* it has a fence device */
     int64_t due_mono_us;
     const char *reason; /* (static) */
 } MskHostVerdict;
@@ -88,6 +101,10 @@ GArray *msk_host_decide(GHashTable *memories, const MskClusterState *state,
 
 /** msk_host_memories_new: Returns: (transfer full) an empty table for msk_host_decide(). */
 GHashTable *msk_host_memories_new(void);
+
+/** msk_host_note_unwatched: the state of the cluster is not known now, so any host may boot unseen.
+ */
+void msk_host_note_unwatched(GHashTable *memories);
 
 /** msk_host_note_told: the API knows @told of @host, by this monitor or another one. */
 void msk_host_note_told(GHashTable *memories, const char *host, MskHostTold told, int64_t mono_us);

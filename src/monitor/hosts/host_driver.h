@@ -19,8 +19,9 @@ typedef struct {
     void (*changed)(void *data);
     /** state: answers look(). @state: (transfer full) (nullable) NULL: @error says why. */
     void (*state)(MskClusterState *state, const GError *error, void *data);
-    /** power: answers ask_power(). @said: what hinders it from knowing, or "". */
-    void (*power)(const char *host, MskFencePower power, const char *said, void *data);
+    /** power: answers ask_power(). @proof: none unless it is off. @said: what the devices said. */
+    void (*power)(const char *host, MskFencePower power, const MskProof *proof, const char *said,
+                  void *data);
     /** joined: (nullable) another monitor has begun, and knows nothing yet. */
     void (*joined)(void *data);
     /** told: (nullable) another monitor has sent @text. NULL, for --check: this is none of them. */
@@ -41,9 +42,9 @@ typedef struct {
      *  the monitor asks again only then. */
     void (*look)(void *driver);
     /* What only the default driver has. */
-    /** ask_power: (nullable) whether a host that is gone is off, by its fence device. One that the
-     *  cluster has given up is fenced if it is not. */
-    void (*ask_power)(void *driver, const MskClusterHost *host);
+    /** ask_power: (nullable) whether a host that is gone is off, by its fence device. @may_fence:
+     * Pacemaker is asked to fence the host if it is not off. */
+    void (*ask_power)(void *driver, const MskClusterHost *host, bool may_fence);
     /** place: (nullable) how many monitors report before this one; -1: unknown. */
     int (*place)(void *driver);
     /** tell: (nullable) sends a text to the other monitors. */

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "monitor/hosts/host_memory.h"
 
+#include "base/datetime.h"
 #include "base/error.h"
+#include "cluster/crm_mon.h"
 
 #include <jansson.h>
+#include <string.h>
 
 enum { VERSION = 1 };
+#define LATEST_US INT64_C(250000000000000000) /* in a year that still has four digits */
 
 char *
 msk_host_memory_to_text(GHashTable *memories)
@@ -23,10 +27,12 @@ msk_host_memory_to_text(GHashTable *memories)
         const MskHostMemory *memory = value;
 
         MskHostTold told = memory->refused_name != NULL ? MSK_HOST_TOLD_UP : memory->told;
+        g_autofree char *returned =
+            memory->returned_us != 0 ? msk_datetime_format_rest(memory->returned_us) : NULL;
 
         (void) json_object_set_new(
             hosts, name, /* NULL for a name that is no UTF-8: left out */
-            json_pack("{s:i, s:s?}", "told", (int) told, "old_fencing", memory->old_fencing));
+            json_pack("{s:i, s:s?}", "told", (int) told, "old_fencing", returned));
     }
     text = json_dumps(root, JSON_SORT_KEYS);
     copy = g_strdup(text);
@@ -52,7 +58,15 @@ read_host(GHashTable *memories, const char *name, json_t *value)
     if (memory == NULL) {
         return false; /* names are in lower case */
     }
-    memory->old_fencing = g_strdup(json_string_value(old_fencing));
+    /* A released monitor has stored the stamp of a fencing that the host has survived. Other
+     * members have stamped that fencing a little later. */
+    if (json_is_string(old_fencing)) {
+        int64_t when_us = msk_crm_mon_time(json_string_value(old_fencing));
+        bool is_stamp = strchr(json_string_value(old_fencing), ' ') != NULL;
+
+        memory->returned_us =
+            when_us > 0 ? MIN(when_us, LATEST_US) + (is_stamp ? MSK_PROOF_FRESH_US : 0) : 0;
+    }
     return true;
 }
 

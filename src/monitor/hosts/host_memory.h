@@ -7,6 +7,8 @@
  *
  *   {"version": 1, "hosts": {"h3": {"told": 2, "old_fencing": s or null}, …}}
  *
+ *   "old_fencing" is a time: no fencing up to then proves anything.
+ *
  *   "told 2 h3": the API knows that h3 is dead; see MskHostTold.
  *
  * Pure; any thread.

@@ -20,6 +20,7 @@ typedef struct {
     bool is_asked; /* and has not answered yet */
     bool has_answered;
     MskFencePower power;
+    MskProof proof;
     int64_t mono_us; /* of its answer */
 } PowerAnswer;
 
@@ -81,12 +82,15 @@ report(HostMonitor *self, const MskHostVerdict *verdict)
         json_pack("{s:s, s:s, s:s}", "event", is_up ? "STARTED" : "STOPPED", "cluster_status",
                   is_up ? "ONLINE" : "OFFLINE", "host_status", status);
     MskReport *item;
+    g_autofree char *proof = NULL;
 
-    if (verdict->is_fenced) {
-        (void) json_object_set_new(payload, "fenced", json_true()); /* it is an object */
+    if (verdict->proof.kind != MSK_PROOF_NONE) {
+        msk_proof_to_payload(&verdict->proof, payload);
+        proof = msk_proof_describe(&verdict->proof);
     }
-    log_info("host %s is reported as %s, host_status %s: %s", verdict->host,
-             is_up ? "STARTED" : "STOPPED", status, verdict->reason);
+    log_info("host %s is reported as %s, host_status %s: %s%s%s", verdict->host,
+             is_up ? "STARTED" : "STOPPED", status, verdict->reason, proof != NULL ? ": " : "",
+             proof != NULL ? proof : "");
     item = msk_monitor_new_report(self->monitor, "COMPUTE_HOST", verdict->host, payload);
     g_free(item->hostname);
     item->hostname = g_strdup(msk_segment_names_of(self->names, verdict->host));
@@ -220,12 +224,16 @@ power_of(HostMonitor *self, const char *host)
 }
 
 static void
-on_power(const char *host, MskFencePower power, const char *said, void *data)
+on_power(const char *host, MskFencePower power, const MskProof *proof, const char *said, void *data)
 {
     HostMonitor *self = data;
-    PowerAnswer *answer = power_of(self, host);
+    PowerAnswer *answer = g_hash_table_lookup(self->powers, host);
 
+    if (answer == NULL) {
+        return; /* the host has come back meanwhile */
+    }
     answer->is_asked = false;
+    answer->proof = *proof;
     answer->has_answered = true;
     answer->mono_us = g_get_monotonic_time();
     if (power != answer->power || power == MSK_FENCE_POWER_UNKNOWN) {
@@ -256,7 +264,8 @@ has_to_ask_power(HostMonitor *self, const MskClusterState *state, const MskHostV
     answer = power_of(self, verdict->host);
     if (!answer->is_asked && !answer->has_answered) {
         answer->is_asked = true;
-        self->driver->ask_power(self->driver_data, msk_cluster_state_host(state, verdict->host));
+        self->driver->ask_power(self->driver_data, msk_cluster_state_host(state, verdict->host),
+                                verdict->may_request_fencing);
     }
     return !answer->has_answered;
 }
@@ -266,7 +275,7 @@ apply_powers(HostMonitor *self, MskClusterState *state)
 {
     for (unsigned i = 0; i < state->hosts->len; i++) {
         MskClusterHost *host = g_ptr_array_index(state->hosts, i);
-        PowerAnswer *answer = g_hash_table_lookup(self->powers, host->name);
+        const PowerAnswer *answer = g_hash_table_lookup(self->powers, host->name);
 
         if (answer == NULL) {
             continue;
@@ -275,12 +284,25 @@ apply_powers(HostMonitor *self, MskClusterState *state)
             (void) g_hash_table_remove(self->powers, host->name); /* it is there */
             continue;
         }
-        host->is_off = answer->power == MSK_FENCE_POWER_OFF;
-        if (!host->is_off && !answer->is_asked &&
-            g_get_monotonic_time() - answer->mono_us >= self->interval_us) {
-            answer->is_asked = true;
-            self->driver->ask_power(self->driver_data, host);
-        }
+        host->power = answer->proof;
+    }
+}
+
+/* Until there is proof, a device that was queried once is queried again every interval. */
+static void
+repeat_power_query(HostMonitor *self, const MskClusterState *state, const MskHostVerdict *verdict)
+{
+    PowerAnswer *answer = g_hash_table_lookup(self->powers, verdict->host);
+
+    if (answer != NULL && !answer->is_asked && verdict->told == MSK_HOST_TOLD_GONE &&
+        memory_of(self, verdict->host)->told != MSK_HOST_TOLD_DEAD &&
+        (answer->power == MSK_FENCE_POWER_OFF || /* but too long ago */
+         g_get_monotonic_time() - answer->mono_us >= self->interval_us)) {
+        answer->is_asked = true;
+        answer->power =
+            answer->power == MSK_FENCE_POWER_OFF ? MSK_FENCE_POWER_UNKNOWN : answer->power;
+        self->driver->ask_power(self->driver_data, msk_cluster_state_host(state, verdict->host),
+                                verdict->may_request_fencing);
     }
 }
 
@@ -379,6 +401,7 @@ judge(HostMonitor *self, const MskClusterState *state)
         .mono_us = g_get_monotonic_time(),
         .real_us = g_get_real_time(),
         .place = place >= 0 ? (unsigned) place : place_by_name(self, state),
+        .n_unheard = self->driver->tell == NULL ? state->hosts->len : 0,
     };
     g_autoptr(GArray) verdicts = msk_host_decide(self->memories, state, &self->rules, &now);
     int64_t next_mono_us = now.mono_us + self->interval_us;
@@ -387,6 +410,7 @@ judge(HostMonitor *self, const MskClusterState *state)
         const MskHostVerdict *verdict = &g_array_index(verdicts, MskHostVerdict, i);
 
         note_reason(self, verdict);
+        repeat_power_query(self, state, verdict);
         if (verdict->is_news && verdict->due_mono_us > now.mono_us) {
             next_mono_us = MIN(next_mono_us, verdict->due_mono_us);
         } else if (verdict->is_news && !has_to_ask_power(self, state, verdict)) {
@@ -416,6 +440,7 @@ on_state(MskClusterState *answer, const GError *error, void *data)
                         error->message);
         }
         self->is_silent = true;
+        msk_host_note_unwatched(self->memories);
     } else {
         if (self->is_silent) {
             log_info("the state of the hosts is known again");
@@ -469,6 +494,7 @@ rules_of(const MskConfig *config, const MskHostDriver *driver)
         .only_remotes = msk_config_bool(config, "host", "restrict_to_remotes"),
         .can_prove = driver->can_prove,
         .needs_no_proof = msk_config_bool(config, "host", "disable_ipmi_check"),
+        .interval_us = seconds_us(config, "monitoring_interval"),
         .samples_us = (n_samples - 1) * seconds_us(config, "monitoring_interval"),
         .fencing_us = seconds_us(config, "stonith_wait"),
         .absence_us = seconds_us(config, "absence_wait"),
@@ -492,7 +518,7 @@ load_memories(const char *path)
 
     if ((text == NULL && !g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) ||
         (text != NULL && !msk_host_memory_from_text(memories, text, length, &error))) {
-        log_warning("what the API knows of the hosts is not known, %s is not used: %s", path,
+        log_warning("cannot load the saved host state from %s; starting without it: %s", path,
                     error->message);
     }
     return memories;

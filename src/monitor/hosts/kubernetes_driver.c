@@ -10,6 +10,9 @@
  *        └────────────────────────┘
  *          after RELIST_S, and each monitoring_interval
  *
+ * A watch that keeps failing doubles that pause. If watching is forbidden, only the interval is
+ * left.
+ *
  * Source: Kubernetes API concepts, "Efficient detection of changes"; access from a pod by its
  * service account. It needs "list" and "watch" of nodes.
  */
@@ -30,6 +33,9 @@ enum {
     TIMEOUT_MS = 30000,
     WATCH_S = 240,
     RELIST_S = 2,
+    MAX_DOUBLINGS = 7,
+    FORBIDDEN = 403,
+    SHORT_WATCH_S = 10,
     MAX_ANSWER_BYTES = 256 << 20,
     MAX_LINE_BYTES = 16 << 20,
     MAX_TOKEN_BYTES = 65536,
@@ -42,12 +48,15 @@ typedef struct {
     char *account_dir;
     MskHttpClient *lists;
     MskHttpClient *watches;
-    MskHttpCall *watch; /* (nullable) */
-    unsigned relist;    /* timer, 0: none */
-    char *version;      /* (nullable) of the last change that is known */
-    GHashTable *nodes;  /* char * to MskHostCondition, those of now */
-    GString *line;      /* of the watch: not complete yet */
-    bool has_news;      /* the watch has told of a change since the last look */
+    MskHttpCall *watch;       /* (nullable) */
+    unsigned relist;          /* timer, 0: none */
+    char *version;            /* (nullable) of the last change that is known */
+    GHashTable *nodes;        /* char * to MskHostCondition, those of now */
+    GString *line;            /* of the watch: not complete yet */
+    bool has_news;            /* the watch has told of a change since the last look */
+    int64_t watch_mono_us;    /* when the watch began */
+    unsigned n_short_watches; /* in a row */
+    bool is_watch_forbidden;
 } Kubernetes;
 
 /* ---- nodes ----------------------------------------------------------------------------------- */
@@ -189,13 +198,29 @@ on_watch_ended(const MskHttpAnswer *answer, const GError *error, void *data)
     Kubernetes *self = data;
 
     self->watch = NULL;
-    if (answer != NULL && answer->status == 200 && self->version != NULL) {
+    if (answer != NULL && answer->status == FORBIDDEN) {
+        if (!self->is_watch_forbidden) {
+            log_warning(
+                "the service account may list nodes but not watch them, so a failure is noticed "
+                "only once per [host] monitoring_interval; add the verb watch to its ClusterRole");
+        }
+        self->is_watch_forbidden = true;
+        return;
+    }
+    bool was_short =
+        g_get_monotonic_time() - self->watch_mono_us < (int64_t) SHORT_WATCH_S * G_USEC_PER_SEC;
+
+    self->n_short_watches = was_short ? self->n_short_watches + 1 : 0;
+    if (answer != NULL && answer->status == 200 && self->version != NULL &&
+        self->n_short_watches <= 1) {
         begin_watch(self); /* its time was over */
         return;
     }
     log_debug("watching the nodes ended, they are listed again: %s",
               error != NULL ? error->message : "the API server no longer has the changes");
-    self->relist = g_timeout_add_seconds(RELIST_S, on_relist, self);
+    self->relist = g_timeout_add_seconds(
+        (unsigned) RELIST_S << MIN(MAX(self->n_short_watches, 1) - 1, MAX_DOUBLINGS), on_relist,
+        self);
 }
 
 static void
@@ -206,6 +231,7 @@ begin_watch(Kubernetes *self)
         (int) WATCH_S, self->version);
 
     (void) g_string_truncate(self->line, 0);
+    self->watch_mono_us = g_get_monotonic_time();
     self->watch = get(self, self->watches, url, on_part, on_watch_ended);
 }
 
@@ -261,6 +287,7 @@ kubernetes_look(void *driver)
     }
     if (self->watch != NULL) {
         msk_http_call_cancel(self->watch);
+        self->n_short_watches = 0;
         self->watch = NULL;
     }
     g_clear_handle_id(&self->relist, g_source_remove);

@@ -38,14 +38,19 @@ msk_segment_names_of(const MskSegmentNames *self, const char *host)
 static void
 log_differences(MskSegmentNames *self)
 {
+    g_autoptr(GHashTable) exact = g_hash_table_new(g_str_hash, g_str_equal);
+
+    for (unsigned i = 0; i < self->names->len; i++) {
+        (void) g_hash_table_add(exact, g_ptr_array_index(self->names, i)); /* if it is new */
+    }
     for (unsigned i = 0; i < self->hosts->len; i++) {
         const char *host = g_ptr_array_index(self->hosts, i);
-        const char *name = msk_segment_names_of(self, host);
 
-        if (g_ptr_array_find_with_equal_func(self->names, host, g_str_equal, NULL) ||
-            !g_hash_table_add(self->logged, g_strdup(host))) {
+        if (g_hash_table_contains(exact, host) || !g_hash_table_add(self->logged, g_strdup(host))) {
             continue;
         }
+        const char *name = msk_segment_names_of(self, host);
+
         if (name != host) {
             log_warning("host %s of the cluster has the name %s in its failover segment; it is "
                         "reported under that one",

@@ -13,13 +13,17 @@ enum { START_S = 100000, END_S = 1000 };
  *   off                  which says that it is off
  *   forgotten            it has died, and the cluster will not fence it
  *   left                 it was shut down in good order
- *   fenced=NAME          its last fencing, in this second; old=NAME: a day ago
+ *   fenced=N             its last fencing was in second N, and has turned it off
+ *   reboot, sbd, human   or has rebooted it, has relied on its watchdog, was an operator's word
+ *   member               Corosync has it
  *   lost                 the cluster has no quorum
  *   silent               Pacemaker does not answer
  *   place=N              so many monitors report before this one
+ *   unheard=N            there are N monitors, which do not hear each other
  *   told=N               another monitor has reported it, see MskHostTold
  *
- * Expected is "SECOND STATUS" for each report; "dead!" has proof.
+ * Expected is "SECOND STATUS" for each report; "dead!" has proof. "SECOND fence" is the
+ * first moment from which the monitor would ask Pacemaker to fence it.
  */
 static const struct {
     const char *name;
@@ -27,27 +31,56 @@ static const struct {
     const char *reports;
 } cases[] = {
     /* With a fence device. */
-    {"fencing is confirmed", "0: up, 10: down device, 15: down device fenced=a, 300: up",
+    {"fencing is confirmed", "0: up, 10: down device, 15: down device fenced=15, 300: up",
      "15 dead!, 300 up"},
-    {"fencing is slow", "0: up, 10: down device, 60: down device fenced=a", "40 gone, 60 dead!"},
+    {"fencing is slow", "0: up, 10: down device, 60: down device fenced=60", "40 gone, 60 dead!"},
     {"fencing fails", "0: up, 10: down device", "40 gone"},
-    {"an earlier fencing is no proof", "0: up fenced=a, 10: down device fenced=a", "40 gone"},
-    {"it is fenced again", "0: up fenced=a, 10: down device fenced=a, 12: down device fenced=b",
+    {"an earlier fencing is no proof", "0: up fenced=-5, 10: down device fenced=-5", "40 gone"},
+    {"it is fenced again", "0: up fenced=-5, 10: down device fenced=-5, 12: down device fenced=12",
      "12 dead!"},
-    {"it is fenced before it is seen to be down", "0: up, 10: unknown fenced=a, 50: up",
+    {"it is fenced before it is seen to be down", "0: up, 10: unknown fenced=10, 50: up",
      "10 dead!, 50 up"},
     {"it is back before fencing would have been late", "0: up, 10: down device, 20: up", ""},
     {"a living host is fenced, and seems to be up for a moment",
-     "0: up, 10: up fenced=a, 19: down device forgotten fenced=a", "19 dead!"},
+     "0: up, 10: up fenced=10, 19: down device forgotten fenced=10", "19 dead!"},
     {"a living host was fenced, and nobody saw it go",
-     "0: up, 10: up fenced=a, 100: down device fenced=a", "130 gone"},
+     "0: up, 10: up fenced=10, 100: down device fenced=10", "130 gone"},
     {"a host that is on fire is fenced while it seems to be a member", "0: up, 10: unknown, 20: up",
      ""},
     {"disable_ipmi_check does not count where there is a device", "0: up, 10: down device trust",
      "40 gone"},
     {"its device says that it is off", "0: up, 10: down device, 12: down device off", "12 dead!"},
     {"nobody will fence it", "0: up, 10: down device forgotten, 12: down device forgotten off",
-     "10 gone, 12 dead!"},
+     "10 fence, 10 gone, 12 dead!"},
+
+    /* When a fencing is no proof. */
+    {"a peer has stamped the old fencing a little later, and only Pacemaker is stopped",
+     "0: up, 10: down device fenced=10, 100: up fenced=10, 200: silent, 210: unknown member "
+     "fenced=11",
+     "10 dead!, 100 up"},
+    {"it boots, and only Corosync starts",
+     "0: up, 10: down device fenced=10 place=2, 25: unknown member fenced=10 place=2", ""},
+    {"it was rebooted twelve minutes before the monitor started",
+     "0: down device reboot fenced=-720", "30 gone"},
+    {"it was turned off twelve minutes before, and still is",
+     "0: down device fenced=-720, 31: down device fenced=-720 off", "30 gone, 31 dead!"},
+    {"the fencing is dated in the future", "0: up, 10: down device fenced=100", "40 gone"},
+    {"its watchdog has reset it", "0: up, 10: down device sbd, 20: down device sbd fenced=20",
+     "20 dead!"},
+    {"its watchdog has reset it while the cluster chose a DC",
+     "0: up, 10: down lost device sbd, 15: down device sbd, 25: down left device sbd fenced=25",
+     "25 dead!"},
+    {"its sbd was stopped with the cluster",
+     "0: up, 10: down left device sbd, 20: down left device sbd fenced=20", "310 gone"},
+    {"it has not joined since the whole cluster was restarted",
+     "0: up, 10: silent, 20: down device sbd, 30: down device sbd fenced=30", "50 gone"},
+    {"it is not fenced again after a slow reboot",
+     "0: up, 10: down device, 50: down device forgotten reboot fenced=50", "40 gone, 50 dead!"},
+    {"an operator confirms what was reported without proof",
+     "0: up, 10: down trust, 50: down trust human fenced=50", "10 dead, 50 dead!"},
+    {"an operator confirms after the proof of a reboot has expired",
+     "0: up, 10: down device reboot fenced=10, 90: down device human fenced=90",
+     "10 dead!, 90 dead!"},
 
     /* Without. */
     {"no device, proof is asked for", "0: up, 10: down", "10 gone"},
@@ -70,8 +103,8 @@ static const struct {
      "0: up, 10: down left trust, 200: unknown member, 1000: down left trust, 1200: up", ""},
 
     /* The monitor starts late. */
-    {"it was fenced before the monitor started", "0: down device fenced=a", "0 dead!"},
-    {"it was fenced yesterday", "0: down device old=a", "30 gone"},
+    {"it was fenced before the monitor started", "0: down device fenced=-10", "0 dead!"},
+    {"it was fenced yesterday", "0: down device fenced=-86400", "30 gone"},
     {"it was dead before, without a device", "0: down trust", "0 dead"},
     {"it was up before", "0: up", ""},
 
@@ -79,26 +112,29 @@ static const struct {
     {"no quorum", "0: up, 10: down lost trust, 200: up", ""},
     {"quorum comes back", "0: up, 10: down lost trust, 200: down trust", "200 dead"},
     {"Pacemaker was silent while it was fenced, returned and was shut down",
-     "0: up, 10: silent, 950: down left device old=a", ""},
+     "0: up, 10: silent, 950: down left device fenced=-86400", ""},
 
     /* Several monitors. */
     {"the second one waits for the first", "0: up, 10: down trust place=1", "20 dead"},
+    {"the twentieth does not wait for all", "0: up, 10: down trust place=19", "30 dead"},
+    {"the last of 2000 that do not hear each other",
+     "0: up, 10: down trust place=1999 unheard=2000", "15 dead"},
     {"the first one has reported", "0: up, 10: down trust place=1, 11: down trust place=1 told=2",
      ""},
     {"the first one dies", "0: up, 10: down trust place=1, 13: down trust", "13 dead"},
     {"a turn begins with the proof",
-     "0: up, 10: down device place=1, 100: down device fenced=a place=1", "50 gone, 110 dead!"},
+     "0: up, 10: down device place=1, 100: down device fenced=100 place=1", "50 gone, 110 dead!"},
     {"it is told before it is seen", "0: up, 10: up told=2, 12: down trust, 300: up", "300 up"},
     {"its return is told before it is seen",
-     "0: up, 10: down device fenced=a place=1, 11: down device fenced=a place=1 told=2, "
-     "100: down device fenced=a told=0, 104: up",
+     "0: up, 10: down device fenced=10 place=1, 11: down device fenced=10 place=1 told=2, "
+     "100: down device fenced=10 told=0, 104: up",
      ""},
     {"it dies again before its return is reported",
-     "0: up, 10: down device fenced=a, 15: up fenced=a, 18: down device fenced=a, "
-     "19: down device fenced=b",
+     "0: up, 10: down device fenced=10, 15: up fenced=10, 18: down device fenced=10, "
+     "19: down device fenced=19",
      "10 dead!, 19 dead!"},
     {"it dies right after its return was reported",
-     "0: up, 10: down device fenced=a, 100: up fenced=a, 103: down device fenced=b",
+     "0: up, 10: down device fenced=10, 100: up fenced=10, 103: down device fenced=103",
      "10 dead!, 100 up, 103 dead!"},
     {"another one tells of its return",
      "0: up, 10: down trust, 300: up place=1, 301: up place=1 told=0", "10 dead"},
@@ -139,8 +175,9 @@ value_of(const char *words, const char *name)
 }
 
 static MskClusterState *
-state_of(const Step *step)
+state_of(const Step *step, int64_t now_us)
 {
+    g_autofree char *fenced = value_of(step->words, "fenced");
     MskClusterState *state = msk_cluster_state_new();
     MskClusterHost *host;
 
@@ -153,14 +190,19 @@ state_of(const Step *step)
                                                  : MSK_HOST_UNKNOWN;
     host->is_member = has(step->words, "member");
     host->has_device = state->can_fence;
-    host->is_off = has(step->words, "off");
+    host->relies_on_sbd = has(step->words, "sbd");
+    if (has(step->words, "off")) {
+        host->power = msk_proof_make(MSK_PROOF_POWERED_OFF, "device", now_us);
+    }
     host->is_given_up = has(step->words, "forgotten");
     host->left_in_order = has(step->words, "left");
-    host->fencing = value_of(step->words, "fenced");
-    host->fenced_us = (START_S + step->begin_s) * SECOND;
-    if (host->fencing == NULL) {
-        host->fencing = value_of(step->words, "old");
-        host->fenced_us -= 86400 * SECOND;
+    if (fenced != NULL) {
+        MskProofKind kind = has(step->words, "reboot")  ? MSK_PROOF_REBOOTED
+                            : has(step->words, "human") ? MSK_PROOF_CONFIRMED
+                            : host->relies_on_sbd       ? MSK_PROOF_WATCHDOG
+                                                        : MSK_PROOF_POWERED_OFF;
+
+        host->fencing = msk_proof_make(kind, "Pacemaker", (START_S + number(fenced)) * SECOND);
     }
     return state;
 }
@@ -169,7 +211,8 @@ static void
 run_second(GHashTable *memories, const Step *step, int64_t second, GString *reports)
 {
     static const char *const names[] = {"up", "gone", "dead"};
-    g_autoptr(MskClusterState) state = state_of(step);
+    g_autoptr(MskClusterState) state = state_of(step, (START_S + second) * SECOND);
+    g_autofree char *unheard = value_of(step->words, "unheard");
     g_autofree char *place = value_of(step->words, "place");
     g_autofree char *told = value_of(step->words, "told");
     g_autoptr(GArray) verdicts = NULL;
@@ -181,12 +224,14 @@ run_second(GHashTable *memories, const Step *step, int64_t second, GString *repo
                                 .absence_us = 300 * SECOND};
     const MskHostMoment now = {.mono_us = (START_S + second) * SECOND,
                                .real_us = (START_S + second) * SECOND,
-                               .place = place != NULL ? (unsigned) number(place) : 0};
+                               .place = place != NULL ? (unsigned) number(place) : 0,
+                               .n_unheard = unheard != NULL ? (unsigned) number(unheard) : 0};
 
     if (told != NULL && second == step->begin_s) {
         msk_host_note_told(memories, "h3", (MskHostTold) number(told), now.mono_us);
     }
     if (has(step->words, "silent")) {
+        msk_host_note_unwatched(memories);
         return;
     }
     verdicts = msk_host_decide(memories, state, &rules, &now);
@@ -194,9 +239,13 @@ run_second(GHashTable *memories, const Step *step, int64_t second, GString *repo
     const MskHostVerdict *verdict = &g_array_index(verdicts, MskHostVerdict, 0);
 
     g_assert_nonnull(verdict->reason);
+    if (verdict->may_request_fencing && strstr(reports->str, "fence") == NULL) {
+        g_string_append_printf(reports, "%s%d fence", reports->len > 0 ? ", " : "", (int) second);
+    }
     if (verdict->is_news && verdict->due_mono_us <= now.mono_us) {
         g_string_append_printf(reports, "%s%d %s%s", reports->len > 0 ? ", " : "", (int) second,
-                               names[verdict->told], verdict->is_fenced ? "!" : "");
+                               names[verdict->told],
+                               verdict->proof.kind != MSK_PROOF_NONE ? "!" : "");
         msk_host_note_told(memories, verdict->host, verdict->told, now.mono_us);
     }
 }

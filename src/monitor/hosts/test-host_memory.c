@@ -21,7 +21,7 @@ test_file(void)
     memory = g_hash_table_lookup(written, "h4");
     memory->refused_name = g_strdup("h4");
     memory = g_hash_table_lookup(written, "h3");
-    memory->old_fencing = g_strdup("yesterday");
+    memory->returned_us = 1798046209148854;
     text = msk_host_memory_to_text(written);
     g_assert_true(msk_host_memory_from_text(read, text, strlen(text), &error));
     g_assert_no_error(error);
@@ -29,10 +29,23 @@ test_file(void)
     g_assert_cmpstr(again, ==, text);
     memory = g_hash_table_lookup(read, "h3");
     g_assert_cmpint(memory->told, ==, MSK_HOST_TOLD_DEAD);
-    g_assert_cmpstr(memory->old_fencing, ==, "yesterday");
+    g_assert_cmpint(memory->returned_us, ==, 1798046209148854);
     g_assert_true(memory->was_unwatched);
     memory = g_hash_table_lookup(read, "h4"); /* so that the next run reports it */
     g_assert_cmpint(memory->told, ==, MSK_HOST_TOLD_UP);
+}
+
+static void
+test_file_of_a_released_monitor(void)
+{
+    static const char text[] = "{\"version\": 1, \"hosts\": {\"h3\": {\"told\": 0, "
+                               "\"old_fencing\": \"2026-12-23 18:16:49 +01:00\"}}}";
+    g_autoptr(GHashTable) memories = msk_host_memories_new();
+
+    g_assert_true(msk_host_memory_from_text(memories, text, strlen(text), NULL));
+    const MskHostMemory *memory = g_hash_table_lookup(memories, "h3");
+
+    g_assert_cmpint(memory->returned_us, ==, 1798046209000000 + MSK_PROOF_FRESH_US);
 }
 
 static void
@@ -85,5 +98,6 @@ main(int argc, char **argv)
     g_test_add_func("/host_memory/file", test_file);
     g_test_add_func("/host_memory/other_files", test_other_files);
     g_test_add_func("/host_memory/messages", test_messages);
+    g_test_add_func("/host_memory/released", test_file_of_a_released_monitor);
     return g_test_run();
 }

@@ -1,0 +1,484 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The doctor's checks of the cluster and of fencing: quorum, Pacemaker's devices, the watchdog,
+ * and the engine's own devices. */
+
+#include "base/error.h"
+#include "base/host_name.h"
+#include "cluster/cib_devices.h"
+#include "cluster/crm_mon.h"
+#include "cluster/watchdog_setup.h"
+#include "fence/device_check.h"
+#include "fence/fence_agent.h"
+#include "fence/fence_file.h"
+#include "status/doctor.h"
+
+#define FENCE_SPARE_S 2u /* an agent is stopped so long before the check's time is over */
+#define ASK_CLUSTER   "run masakari-status doctor --only cluster as root on a member of the cluster"
+
+/* ---- the cluster ------------------------------------------------------------------------- */
+
+void
+msk_doctor_cluster(MskDoctorCheck *self)
+{
+    g_autoptr(GError) error = NULL;
+    MskClusterState *cluster = msk_crm_mon_run(false, &error);
+
+    if (cluster == NULL && self->doctor->only_cluster) {
+        msk_doctor_add(
+            self->findings, MSK_FINDING_PROBLEM, "quorum",
+            "run this as root on a member of the cluster, and see that Pacemaker runs there", "%s",
+            error->message);
+        return;
+    }
+    if (cluster == NULL && error->code == MSK_ERROR_UNAVAILABLE) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "quorum", NULL,
+                       "not looked at: no Pacemaker answers on this machine; " ASK_CLUSTER);
+        return;
+    }
+    if (cluster == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "quorum",
+                       "run this as a user that may ask Pacemaker: root, or one of group haclient",
+                       "%s", error->message);
+        return;
+    }
+    self->facts.cluster = cluster;
+    if (!cluster->is_quorate) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "quorum",
+                       "start the other hosts of the cluster, or repair their network",
+                       "this part of the cluster has none, so it fences and reports no host");
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "quorum", NULL,
+                       "this part of the cluster has it (hosts: %u)", cluster->hosts->len);
+    }
+}
+
+/* Returns: (transfer full) (nullable) NULL after a finding. */
+static MskCib *
+read_cib(MskDoctorCheck *self)
+{
+    g_autoptr(GError) error = NULL;
+    MskCib *cib = msk_cib_read(&error);
+
+    if (cib == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "see that cibadmin --query answers this user",
+                       "Pacemaker's devices are not known: %s", error->message);
+    }
+    return cib;
+}
+
+static void
+warn_of_lone_bmcs(MskDoctorCheck *self, const MskNames *hosts)
+{
+    if (hosts->n > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "add a watchdog or a switched outlet as a second fencing level",
+                       "the only fence device of %s is the host's own BMC: when the host loses its "
+                       "power, the BMC does too, and the evacuation waits for an operator",
+                       msk_names_text(hosts));
+    }
+}
+
+/* ---- the watchdog ------------------------------------------------------------------------ */
+
+static void
+check_disk_timeouts(MskDoctorCheck *self, const MskWatchdogSetup *setup)
+{
+    if (setup->msgwait_s == 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
+                       "run this as root, and check the disk with sbd -d DISK dump",
+                       "the header of SBD_DEVICE in %s cannot be read", setup->path);
+    } else if (setup->msgwait_s < 2 * setup->timeout_s) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
+                       "stop sbd on all hosts, and initialize the disk again with sbd -d DISK -1 "
+                       "WATCHDOG -4 MSGWAIT create",
+                       "msgwait of sbd's disk is %d s, less than twice its watchdog time-out of %d "
+                       "s: a host may count as fenced while it still runs",
+                       (int) setup->msgwait_s, (int) setup->timeout_s);
+    }
+}
+
+static void
+check_cluster_timeout(MskDoctorCheck *self, const MskWatchdogSetup *setup, int64_t wait_ms)
+{
+    g_autofree char *remedy =
+        g_strdup_printf("crm_attribute --name stonith-watchdog-timeout --update %d "
+                        "(fencing-watchdog-timeout from Pacemaker 3.0.2 on)",
+                        (int) (2 * setup->timeout_s));
+
+    if (wait_ms < 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "watchdog", remedy,
+                       "Pacemaker's watchdog time-out is negative, which is safe only if "
+                       "SBD_WATCHDOG_TIMEOUT is the same on all hosts");
+    } else if (wait_ms > 0 && wait_ms < 2 * setup->timeout_s * 1000) {
+        msk_doctor_add(
+            self->findings, MSK_FINDING_PROBLEM, "watchdog", remedy,
+            "Pacemaker waits %d s for a lost host to reset itself, less than twice the watchdog's "
+            "time-out of %d s: a host may count as fenced while it still runs",
+            (int) (wait_ms / 1000), (int) setup->timeout_s);
+    }
+    if (wait_ms != 0 && setup->is_two_node) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
+                       "add a third member or a quorum device, or use sbd with a disk and set "
+                       "Pacemaker's watchdog time-out to 0",
+                       "with two_node in corosync.conf a host that is cut off keeps its quorum, so "
+                       "its watchdog does not reset it");
+    }
+}
+
+/* Only this machine's can be seen. */
+static void
+check_watchdog(MskDoctorCheck *self, const MskCib *cib)
+{
+    g_auto(MskWatchdogSetup) setup = msk_watchdog_setup_read();
+    unsigned n_findings = self->findings->len;
+
+    if (setup.path == NULL || !setup.is_running) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
+                       "install and enable sbd, then restart the cluster on this host",
+                       "Pacemaker relies on sbd, which does not run here: this host would count as "
+                       "fenced while it still runs");
+    }
+    if (setup.path == NULL) {
+        return;
+    }
+    if (!setup.has_device) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
+                       "load the driver of this machine's watchdog, such as iTCO_wdt or "
+                       "ipmi_watchdog; sbd query-watchdog lists the devices",
+                       "SBD_WATCHDOG_DEV in %s is %s, which is not a watchdog device", setup.path,
+                       setup.device);
+    } else if (setup.is_software) {
+        msk_doctor_add(
+            self->findings, MSK_FINDING_WARNING, "watchdog", "use a hardware watchdog",
+            "%s is the software watchdog (softdog), which cannot reset a host whose kernel hangs",
+            setup.device);
+    }
+    if (setup.has_disk) {
+        check_disk_timeouts(self, &setup);
+    }
+    check_cluster_timeout(self, &setup, msk_cib_watchdog_timeout_ms(cib));
+    if (self->findings->len == n_findings) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "watchdog", NULL,
+                       "sbd runs on this host with %s and a time-out of %d s", setup.device,
+                       (int) setup.timeout_s);
+    }
+}
+
+static void
+check_watchdog_if_used(MskDoctorCheck *self, const MskCib *cib)
+{
+    const MskClusterState *cluster = self->doctor->facts.cluster;
+    const MskClusterHost *own = msk_cluster_state_own(cluster, g_get_host_name());
+    bool is_used = false;
+
+    /* A machine whose node has another name is checked if any node relies on sbd. */
+    for (unsigned i = 0; i < cluster->hosts->len && !is_used; i++) {
+        const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
+
+        is_used = (own == NULL || host == own) && msk_cib_fencing_of(cib, host->name).relies_on_sbd;
+    }
+    if (is_used) {
+        check_watchdog(self, cib);
+    }
+}
+
+/* ---- Pacemaker's devices ----------------------------------------------------------------- */
+
+/* A missing device is only a warning: the engine may have its own, which are not seen here. */
+void
+msk_doctor_cluster_fencing(MskDoctorCheck *self)
+{
+    const MskClusterState *cluster = self->doctor->facts.cluster;
+    g_auto(MskNames) without = {0};
+    g_auto(MskNames) lone_bmcs = {0};
+
+    if (!cluster->can_fence) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "give each host a device and set it to true, unless the engine fences them "
+                       "with [fencing] devices_file",
+                       "stonith-enabled is false, so Pacemaker turns no host off");
+        return;
+    }
+    g_autoptr(MskCib) cib = read_cib(self);
+
+    if (cib == NULL) {
+        return;
+    }
+    if (msk_cib_turns_off(cib)) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
+                       "Pacemaker powers a fenced host off");
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "crm_attribute --name stonith-action --update off (fencing-action from "
+                       "Pacemaker 3.0.2 on)",
+                       "stonith-action is reboot: a fenced host boots while its instances are "
+                       "being evacuated");
+    }
+    for (unsigned i = 0; i < cluster->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
+        MskCibFencing fencing = msk_cib_fencing_of(cib, host->name);
+
+        if (!fencing.has_device || fencing.has_only_bmc) {
+            msk_names_add(fencing.has_device ? &lone_bmcs : &without, "%s", host->name);
+        }
+    }
+    if (without.n > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "give them one, unless the engine fences them with [fencing] devices_file",
+                       "Pacemaker has no device for %u of %u hosts: %s", without.n,
+                       cluster->hosts->len, msk_names_text(&without));
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
+                       "Pacemaker has a device for each of its %u hosts", cluster->hosts->len);
+    }
+    warn_of_lone_bmcs(self, &lone_bmcs);
+    check_watchdog_if_used(self, cib);
+}
+
+/* ---- the engine's devices ---------------------------------------------------------------- */
+
+typedef struct {
+    const MskHost *host;
+    MskFencePlan *plan; /* (nullable) */
+    char *failure;      /* (nullable) */
+    const MskDoctor *doctor;
+} HostDevices;
+
+static void
+host_devices_free(void *data)
+{
+    HostDevices *self = data;
+
+    msk_fence_plan_free(self->plan);
+    g_free(self->failure);
+    g_free(self);
+}
+
+static void
+check_devices(void *data, G_GNUC_UNUSED void *unused)
+{
+    HostDevices *self = data;
+    unsigned limit_s = self->doctor->timeout_s - MIN(self->doctor->timeout_s - 1, FENCE_SPARE_S);
+
+    if (self->plan == NULL) {
+        return;
+    }
+    for (unsigned i = 0; i < self->plan->devices->len && self->failure == NULL; i++) {
+        MskFenceDevice *device = g_ptr_array_index(self->plan->devices, i);
+
+        device->timeout_s = MIN(device->timeout_s, limit_s);
+        self->failure = msk_fence_device_check(device, self->host->name,
+                                               self->doctor->engine->fence_agents_dir, -1);
+    }
+}
+
+static GPtrArray *
+list_host_names(const void *doctor, G_GNUC_UNUSED GError **error)
+{
+    return msk_host_list_names(((const MskDoctor *) doctor)->facts.hosts);
+}
+
+static GPtrArray *
+find_devices(const MskDoctor *doctor, const MskFenceFile *file)
+{
+    GPtrArray *all = g_ptr_array_new_with_free_func(host_devices_free);
+
+    for (unsigned i = 0; i < doctor->facts.hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(doctor->facts.hosts, i);
+        const MskFenceHost wanted = {host->name, host->control_attributes, list_host_names, doctor};
+        HostDevices *one = g_new0(HostDevices, 1);
+        g_autoptr(GError) error = NULL;
+
+        one->host = host;
+        one->doctor = doctor;
+        if (!msk_fence_file_find(file, &wanted, &one->plan, &error)) {
+            one->failure =
+                g_strdup_printf("host %s cannot be fenced: %s", host->name, error->message);
+        }
+        g_ptr_array_add(all, one);
+    }
+    return all;
+}
+
+/* Whether one level works without the host's power supply and without its kernel. */
+static bool
+has_independent_level(const MskFencePlan *plan)
+{
+    unsigned dependent_levels = 0;
+    unsigned levels = 0;
+
+    for (unsigned i = 0; i < plan->devices->len; i++) {
+        const MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
+
+        levels |= 1U << device->level;
+        if (msk_fence_agent_is_bmc(device->agent) ||
+            msk_fence_agent_proves(device->agent) == MSK_PROOF_CRASH_DUMP) {
+            dependent_levels |= 1U << device->level;
+        }
+    }
+    return levels != dependent_levels;
+}
+
+/* How Pacemaker fences the hosts of the segments. */
+typedef struct {
+    const MskClusterState *cluster; /* (nullable) */
+    MskCib *cib;                    /* (nullable) */
+    GPtrArray *hosts;               /* names in the segments */
+    GPtrArray *nodes;               /* names in the cluster */
+} Pacemaker;
+
+static void
+pacemaker_clear(Pacemaker *self)
+{
+    msk_cib_free(self->cib);
+    g_ptr_array_unref(self->hosts);
+    g_ptr_array_unref(self->nodes);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Pacemaker, pacemaker_clear)
+
+static Pacemaker
+read_pacemaker(MskDoctorCheck *check)
+{
+    const MskClusterState *cluster = check->doctor->facts.cluster;
+    Pacemaker self = {.cluster = cluster,
+                      .cib = cluster != NULL && cluster->can_fence ? read_cib(check) : NULL,
+                      .hosts = msk_host_list_names(check->doctor->facts.hosts),
+                      .nodes = g_ptr_array_new()};
+
+    for (unsigned i = 0; cluster != NULL && i < cluster->hosts->len; i++) {
+        g_ptr_array_add(self.nodes,
+                        ((MskClusterHost *) g_ptr_array_index(cluster->hosts, i))->name);
+    }
+    return self;
+}
+
+static MskCibFencing
+fencing_in_pacemaker(const Pacemaker *self, const char *host)
+{
+    if (self->cib == NULL) {
+        return (MskCibFencing){0};
+    }
+    const MskClusterHost *same = msk_cluster_state_host(self->cluster, host);
+    const char *node =
+        same != NULL ? same->name : msk_host_name_translate(host, self->hosts, self->nodes);
+
+    return node != NULL ? msk_cib_fencing_of(self->cib, node) : (MskCibFencing){0};
+}
+
+static void
+report_unfenced(MskDoctorCheck *self, const Pacemaker *pacemaker, const MskNames *hosts)
+{
+    if (pacemaker->cluster == NULL || (pacemaker->cib == NULL && pacemaker->cluster->can_fence)) {
+        /* In a cloud it is usual that the engine is not on a host of the cluster. */
+        msk_doctor_add(self->findings,
+                       self->doctor->is_cloud ? MSK_FINDING_OK : MSK_FINDING_WARNING, "fencing",
+                       NULL,
+                       "not looked at: whether Pacemaker fences %s, for which the engine has no "
+                       "device; " ASK_CLUSTER,
+                       msk_names_text(hosts));
+        return;
+    }
+    msk_doctor_add(
+        self->findings, self->doctor->is_cloud ? MSK_FINDING_WARNING : MSK_FINDING_PROBLEM,
+        "fencing", "give them one in [fencing] devices_file, unless Pacemaker fences them",
+        self->doctor->is_cloud
+            ? "no device for %s: a host that only lost its network runs on, and its instances run "
+              "twice"
+            : "no device for %s: nothing is moved from a host that is not known to be off",
+        msk_names_text(hosts));
+}
+
+static void
+check_coverage(MskDoctorCheck *self, const GPtrArray *all)
+{
+    g_auto(Pacemaker) pacemaker = read_pacemaker(self);
+    g_auto(MskNames) in_pacemaker = {0};
+    g_auto(MskNames) without = {0};
+    g_auto(MskNames) lone_bmcs = {0};
+
+    for (unsigned i = 0; i < all->len; i++) {
+        const HostDevices *one = g_ptr_array_index(all, i);
+
+        if (one->plan != NULL ? has_independent_level(one->plan) : one->failure != NULL) {
+            continue;
+        }
+        MskCibFencing fencing = fencing_in_pacemaker(&pacemaker, one->host->name);
+
+        if (one->plan == NULL) {
+            msk_names_add(fencing.has_device ? &in_pacemaker : &without, "%s", one->host->name);
+        }
+        if (fencing.has_device ? fencing.has_only_bmc : one->plan != NULL) {
+            msk_names_add(&lone_bmcs, "%s", one->host->name);
+        }
+    }
+    if (in_pacemaker.n > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
+                       "Pacemaker has a device for %s", msk_names_text(&in_pacemaker));
+    }
+    if (without.n > 0) {
+        report_unfenced(self, &pacemaker, &without);
+    }
+    warn_of_lone_bmcs(self, &lone_bmcs);
+    if (pacemaker.cib != NULL) {
+        check_watchdog_if_used(self, pacemaker.cib);
+    }
+}
+
+static void
+report_strays(MskDoctorCheck *self, const MskFenceFile *file)
+{
+    g_autoptr(GPtrArray) names = msk_host_list_names(self->doctor->facts.hosts);
+    g_autoptr(GPtrArray) strays = msk_fence_file_list_strays(file, names);
+
+    for (unsigned i = 0; i < strays->len; i++) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "fencing",
+                       "name the section as the host is named in its segment, or remove it", "%s",
+                       (const char *) g_ptr_array_index(strays, i));
+    }
+}
+
+void
+msk_doctor_fencing(MskDoctorCheck *self)
+{
+    const MskDoctor *doctor = self->doctor;
+    g_autoptr(MskFenceFile) file = NULL;
+    g_autoptr(GError) error = NULL;
+    unsigned n_good = 0;
+
+    if (doctor->engine == NULL || doctor->facts.hosts == NULL) {
+        return; /* which was said already */
+    }
+    if (doctor->engine->fence_file != NULL) {
+        file = msk_fence_file_read(doctor->engine->fence_file, &error);
+        if (file == NULL) {
+            msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "fencing",
+                           "correct the file: a running engine keeps its last valid version, but "
+                           "no engine starts with this one",
+                           "%s", error->message);
+            return;
+        }
+        report_strays(self, file);
+    }
+    g_autoptr(GPtrArray) all = find_devices(doctor, file);
+
+    msk_doctor_ask_each(all, check_devices, NULL);
+    for (unsigned i = 0; i < all->len; i++) {
+        const HostDevices *one = g_ptr_array_index(all, i);
+
+        if (one->failure != NULL) {
+            msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "fencing",
+                           "repair the device or correct its options: nothing is moved from a host "
+                           "that cannot be fenced",
+                           "%s", one->failure);
+        } else if (one->plan != NULL) {
+            n_good++;
+        }
+    }
+    check_coverage(self, all);
+    if (n_good > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
+                       "the fence devices of %u of %u hosts answer", n_good, all->len);
+    }
+}

@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The engine's periodic check of fence devices, and fencing with Debian's own agents."""
+from kit.host import wait_until
+from kit.services import Rest, free_port
+from test_fencing import SECRET, check_fenced, check_untouched, living_host
+
+
+def wait_metric(port, line):
+    wait_until(lambda: line in Rest(port, prefix="").call("GET", "/metrics")[2].decode(), 60,
+               line, 0.1)
+
+
+def checking_engine(site):
+    """(engine, the port of its metrics); it checks the devices every second."""
+    port = free_port()
+    site.services.options["fencing"]["check_interval"] = 1
+    site.services.options["metrics"] = {"engine_port": port}
+    site.segment_of("auto", "cmp1", "cmp2")
+    return site.engine(), port
+
+
+def test_a_wrong_password_is_found_without_switching_anything():
+    with living_host() as (site, nova):
+        (site.agents.dir / "fence_kdump").symlink_to("/usr/sbin/fence_kdump")
+        site.devices(cmp1=site.agents.device(nova.machine),
+                     cmp2={"agent": "fence_kdump", "nodename": "127.0.0.1"},
+                     cmp3=site.agents.device(nova.machine))
+        engine, port = checking_engine(site)
+        engine.wait_log("WARNING", "section [cmp3] matches no host")
+        wait_metric(port, 'masakari_fence_devices{result="ok"} 2')
+        site.agents.order("lock-out")
+        wait_metric(port, 'masakari_fence_devices{result="failed"} 1')
+        engine.wait_log("ERROR", "a fence device of host cmp1, fails: no access with ***")
+        site.agents.order("lock-out", False)
+        wait_metric(port, 'masakari_fence_devices{result="failed"} 0')
+        assert set(site.agents.verbs()) == {"status", "metadata"}
+        check_untouched(nova)
+        assert engine.stop() == 0
+        assert SECRET not in engine.log.read_text()
+
+
+def test_the_last_valid_file_stays_in_force():
+    with living_host() as (site, nova):
+        site.devices(cmp1=site.agents.device(nova.machine))
+        engine, port = checking_engine(site)
+        with open(site.services.options["fencing"]["devices_file"], "a", encoding="ascii") as file:
+            file.write("plug = 2\n")
+        engine.wait_log("ERROR", "fencing.conf:5: section [cmp1]: plug is set twice", "in force")
+        wait_metric(port, "masakari_fence_file_invalid 1")
+        assert site.end(site.report())["status"] == "finished"
+        check_fenced(nova)
