@@ -54,11 +54,11 @@ typedef struct {
  * Returns: false when too many requests are waiting; the response is then a 503. A request that has
  *   had a place before is never refused.
  */
-bool msk_http_request_take_place(const MskHttpRequest *self);
+bool msk_http_request_take_place(const MskHttpRequest *request);
 
 /** msk_http_request_leave_place: lets others work while the handler waits for a slow peer. The
  *  server calls it when the handler returns. */
-void msk_http_request_leave_place(const MskHttpRequest *self);
+void msk_http_request_leave_place(const MskHttpRequest *request);
 
 /**
  * msk_http_request_header:

@@ -413,18 +413,18 @@ is_unused(const Pool *pool, const Trial *trial, const Target *target)
     return target->taken_by != pool->n_trials && target->host != trial->host;
 }
 
-/* Returns: (nullable) of the targets that the trial has not used, the one with most memory. */
-static Target *
+/* Returns: the index of the unused ordinary target with most memory that has room, or -1. */
+static int
 find_unused(const Pool *pool, const Trial *trial, const MskAmounts *needed)
 {
     for (unsigned i = 0; fits(needed, &pool->most) && i < pool->ordinary->len; i++) {
-        Target *target = &g_array_index(pool->ordinary, Target, i);
+        const Target *target = &g_array_index(pool->ordinary, Target, i);
 
         if (is_unused(pool, trial, target) && fits(needed, &target->free)) {
-            return target;
+            return (int) i;
         }
     }
-    return NULL;
+    return -1;
 }
 
 static bool
@@ -433,27 +433,44 @@ is_better(const Target *one, const Target *other)
     return one->is_second != other->is_second ? other->is_second : compare_targets(one, other) < 0;
 }
 
-/* Returns: (nullable) (owned by @trial) the host with most memory that a server fits on, of the
- * first way if there is one. */
-static Target *
-choose_target(const Pool *pool, Trial *trial, const MskAmounts *needed)
+/* Returns: the index of the best used target that has room, or -1. */
+static int
+find_used(const Trial *trial, const MskAmounts *needed)
 {
-    Target *unused = find_unused(pool, trial, needed);
-    Target *best = unused;
+    int best = -1;
 
     for (unsigned i = 0; i < trial->used->len; i++) {
-        Target *one = &g_array_index(trial->used, Target, i);
+        const Target *one = &g_array_index(trial->used, Target, i);
 
-        if (fits(needed, &one->free) && (best == NULL || is_better(one, best))) {
-            best = one;
+        if (fits(needed, &one->free) &&
+            (best < 0 || is_better(one, &g_array_index(trial->used, Target, best)))) {
+            best = (int) i;
         }
     }
-    if (best == NULL || best != unused) {
-        return best;
+    return best;
+}
+
+/* Gives a server to the host with most memory that it fits on, of the first way if there is one.
+ * Returns: whether it fits anywhere. */
+static bool
+place(const Pool *pool, Trial *trial, const MskAmounts *needed)
+{
+    int unused = find_unused(pool, trial, needed);
+    int chosen = find_used(trial, needed);
+
+    if (unused >= 0) {
+        Target *fresh = &g_array_index(pool->ordinary, Target, unused);
+
+        if (chosen < 0 || !is_better(&g_array_index(trial->used, Target, chosen), fresh)) {
+            fresh->taken_by = pool->n_trials;
+            chosen = (int) trial->used->len;
+            g_array_append_vals(trial->used, fresh, 1);
+        }
     }
-    unused->taken_by = pool->n_trials;
-    g_array_append_vals(trial->used, unused, 1);
-    return &g_array_index(trial->used, Target, trial->used->len - 1);
+    for (unsigned i = 0; chosen >= 0 && i < MSK_N_AMOUNTS; i++) {
+        g_array_index(trial->used, Target, chosen).free.of[i] -= needed->of[i];
+    }
+    return chosen >= 0;
 }
 
 static void
@@ -487,13 +504,12 @@ run_trial(const Index *index, Pool *pool, Trial *trial)
     take_reserved(pool, trial);
     for (unsigned i = 0; i < trial->servers->len; i++) {
         const MskAmounts *needed = &g_array_index(trial->servers, MskAmounts, i);
-        Target *target = choose_target(pool, trial, needed);
 
-        for (unsigned k = 0; target != NULL && k < MSK_N_AMOUNTS; k++) {
-            target->free.of[k] -= needed->of[k];
+        if (place(pool, trial, needed)) {
+            continue;
         }
-        trial->n_left += target == NULL ? 1 : 0;
-        if (target == NULL && trial->finds_lacks) {
+        trial->n_left++;
+        if (trial->finds_lacks) {
             note_lack(pool, trial, needed);
         }
     }

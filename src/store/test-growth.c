@@ -104,7 +104,7 @@ list_the_last_day(MskStore *store, G_GNUC_UNUSED unsigned n_old)
     static const MskSort newest_first = {"generated_time", true};
     const MskPage page = {.sorts = &newest_first, .n_sorts = 1, .limit = PAGE};
     const MskNotificationFilter filter = {.generated_since_us =
-                                              g_get_real_time() - DAY_S * G_TIME_SPAN_SECOND};
+                                              g_get_real_time() - G_TIME_SPAN_DAY};
     g_autoptr(GPtrArray) found = NULL;
 
     ASSERT_DONE(msk_store_notification_list(store, &filter, &page, &found, error));
@@ -141,7 +141,7 @@ static void
 list_the_finished(MskStore *store, unsigned n_old)
 {
     g_assert_cmpuint(read_all_pages(store, MSK_STATUS_BIT(MSK_NOTIFICATION_FINISHED)), ==,
-                     n_old / 5 * 4);
+                     (uint64_t) n_old / 5 * 4);
 }
 
 static void

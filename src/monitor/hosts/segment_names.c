@@ -68,12 +68,11 @@ static void
 on_listed(GPtrArray *names, void *data)
 {
     MskSegmentNames *self = data;
-    /* Monitors that were started together must not keep asking together. */
-    double share = g_random_double_range(0.5, 1);
+    int64_t pause_us = names == NULL ? RETRY_US : REFRESH_US;
 
     g_clear_pointer(&self->listing, msk_host_listing_free);
-    self->next_mono_us =
-        g_get_monotonic_time() + (int64_t) (share * (names == NULL ? RETRY_US : REFRESH_US));
+    /* Monitors that were started together must not keep asking together. */
+    self->next_mono_us = g_get_monotonic_time() + pause_us / 100 * g_random_int_range(50, 101);
     if (names != NULL) {
         g_ptr_array_unref(self->names);
         self->names = names;
