@@ -17,8 +17,8 @@ CHECK_SETS := build demo test cloud cluster chain role packages lint docs
 .PHONY: help deps all demo quick check check-full check-unit check-contract check-functional \
         check-functional-full check-cloud check-cloud-full check-chain check-chain-full \
         check-role check-role-full check-cluster check-cluster-full check-packages \
-        check-packages-full check-fuzz check-sanitizers lint bench bench-peer docs docs-site dist \
-        install clean
+        check-packages-full check-fuzz check-sanitizers lint bench bench-peer bench-scale docs \
+        docs-site dist install clean
 
 help: ## list the targets
 	@echo 'masakari-c: make TARGET'
@@ -139,6 +139,12 @@ bench-peer: ## measure masakari-api beside the Python service, real Keystone and
 	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
 	@ninja -C $(BUILD) src/cmd/masakari-api src/cmd/masakari-manage
 	@MSK_BUILD="$(abspath $(BUILD))" $(PYTHON) bench/bench_peer.py
+
+bench-scale: ## measure what ten times the hosts and history cost, on SQLite and MariaDB (about 15 min)
+	@$(PACKAGES) build test cloud
+	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
+	@ninja -C $(BUILD) $(addprefix src/cmd/masakari-,api engine manage status)
+	@MSK_BUILD="$(abspath $(BUILD))" bench/scale
 
 docs: ## write the generated pages of docs
 	@$(MAKE) --no-print-directory all

@@ -1,0 +1,200 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A cloud of a given size for bench/scale: the real API and engine on a real database, a model of
+Nova, and a history of old notifications.
+
+The history is made of copies of what the engine under test stored for one instance recovery and
+one host recovery, in all tables, so it follows the schema of whichever build is measured.
+"""
+import collections
+import contextlib
+import dataclasses
+import pathlib
+import sqlite3
+import time
+from typing import Any, Callable, Iterator
+
+from fakes.nova import Host, ModelNova, Server
+from kit.mariadb import MariaDb
+from kit.recovery_site import Reports
+from kit.services import Services
+
+HISTORY_DAYS = 60  # `db purge` removes the older half
+HOST_FAILURE_EVERY = 50  # the other old notifications are about instances
+# The columns by which a row belongs to a notification, or to another row that does.
+LINKS = ("notification_uuid", "parent_uuid", "vmove_uuid", "uuid")
+NO_HISTORY = ("masakari_c_host_states",)
+DATETIMES = ("created_at", "updated_at", "generated_time", "start_time", "end_time")
+DAY_US = 86400 * 10**6
+
+Execute = Callable[..., Any]
+Row = dict[str, Any]
+
+
+@dataclasses.dataclass(frozen=True)
+class Size:
+    """All hosts are in one segment, which is the expensive case."""
+    hosts: int
+    instances: int
+    notifications: int
+
+
+class TimedNova(ModelNova):
+    """Notes when each request arrives, and lists a host's instances without reading them all."""
+
+    def __init__(self, size: Size) -> None:
+        super().__init__(hosts=[f"cmp{number}" for number in range(size.hosts)])
+        self.arrivals: list[tuple[float, str, str]] = []  # monotonic time, method, target
+        self._booted_on: dict[str, list[Server]] = collections.defaultdict(list)
+        for host in self.hosts.values():
+            host.memory, host.cpus = 8192, 16
+        for number in range(size.instances):
+            name = f"cmp{number % size.hosts}"
+            self._booted_on[name].append(self.servers[self.boot(name, f"vm{number}")])
+
+    def label(self, request: Any) -> str:
+        self.arrivals.append((time.monotonic(), request.method, request.target))
+        return super().label(request)
+
+    def instances_on(self, name: str) -> list[Server]:
+        """The instances that were booted on a host and are still there."""
+        return [server for server in self._booted_on[name] if server.host == name]
+
+    def _on(self, host: Host) -> list[Server]:
+        return self.instances_on(host.name)
+
+
+class LargeCloud(contextlib.ExitStack):
+    """Ready, with its API running and no engine, when the `with` block begins."""
+
+    def __init__(self, size: Size, database: str, build: pathlib.Path) -> None:
+        super().__init__()
+        self.size, self.database, self.build = size, database, build
+        self.server: MariaDb | None = None
+        self.nova = self.enter_context(TimedNova(size))
+        self.services = self.enter_context(Services())
+        self.reports = Reports(self.services.rest)
+        self.segment = ""
+        self._engines = 0
+
+    def __enter__(self) -> "LargeCloud":
+        try:
+            self._prepare()
+        except BaseException:
+            self.close()
+            raise
+        return self
+
+    def engine(self) -> Any:
+        """Starts an engine, and returns its kit Process."""
+        self._engines += 1
+        return self.services.engine(build=self.build, log_name=f"engine{self._engines}")
+
+    @contextlib.contextmanager
+    def transaction(self) -> Iterator[Execute]:
+        """execute(sql, values) beside the programs; it returns a cursor."""
+        if self.server is not None:
+            with self.server.rows("masakari") as execute:
+                yield execute
+        else:
+            with contextlib.closing(sqlite3.connect(self.services.dir / "masakari.sqlite")) as db:
+                with db:
+                    yield db.execute
+
+    def _prepare(self) -> None:
+        options = self.services.options
+        options["DEFAULT"].update(compute_driver="nova", debug="false", **self.nova.options())
+        options["instance_failure"] = {"process_all_instances": "true"}
+        if self.database == "MariaDB":
+            server = self.server = self.enter_context(MariaDb(options=[
+                "--innodb-buffer-pool-size=2G", "--innodb-log-file-size=1G"]))
+            server.create("masakari")
+            options["database"]["connection"] = server.url("masakari")
+        self.services.db_sync(build=self.build)
+        self.services.api(build=self.build)
+        self.segment = self.reports.segment_of("auto", *self.nova.hosts)
+        engine = self.engine()
+        crashed = self.nova.instances_on("cmp1")[0].uuid
+        self.nova.crash(crashed)
+        of_instance = self.reports.finish(self.reports.report("cmp1", crashed))
+        self.nova.kill_host("cmp0", ago_s=90)
+        of_host = self.reports.finish(self.reports.report("cmp0"))
+        engine.stop()
+        with self.transaction() as execute:
+            self._number_the_copies(execute)
+            for notification, is_of_host in (of_instance, 0), (of_host, 1):
+                self._copy(execute, notification["notification_uuid"], is_of_host)
+            execute("DROP TABLE copies")
+            for remainder, status in (3, "failed"), (7, "ignored"):
+                execute(f"UPDATE notifications SET status = '{status}'"
+                        f" WHERE id - {remainder} = ROUND((id - {remainder}) / 10) * 10")
+            if self.server is not None:
+                for table in self._tables(execute):
+                    execute(f"ANALYZE TABLE {table}")  # as InnoDB does while a table grows
+
+    def _number_the_copies(self, execute: Execute) -> None:
+        """One row for each old notification: the start of its UUIDs, its time and its host."""
+        execute("CREATE TABLE copies (prefix CHAR(8) PRIMARY KEY, is_of_host INTEGER,"
+                " at DATETIME, at_us BIGINT, host_uuid CHAR(36), host_name VARCHAR(255))")
+        hosts = execute("SELECT uuid, name FROM hosts").fetchall()
+        count = self.size.notifications
+        start = time.time() - 3600 - HISTORY_DAYS * 86400
+        for first in range(0, count, 1000):
+            numbers = range(first, min(first + 1000, count))
+            values: list[object] = []
+            for number in numbers:
+                at = start + HISTORY_DAYS * 86400 * number / count
+                values += [f"{number:08x}", int(number % HOST_FAILURE_EVERY == 0),
+                           time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(at)), int(at * 10**6),
+                           *hosts[(number + number // len(hosts)) % len(hosts)]]
+            execute("INSERT INTO copies VALUES " + ", ".join(["(?, ?, ?, ?, ?, ?)"] * len(numbers)),
+                    values)
+
+    def _tables(self, execute: Execute) -> list[str]:
+        """Those of the history; a table comes after those that it refers to."""
+        listed = execute("SHOW TABLES" if self.server is not None else
+                         "SELECT name FROM sqlite_master WHERE type = 'table'").fetchall()
+        return ["notifications", "logbooks", "flowdetails", "atomdetails", "vmoves",
+                *(name for name, in listed if name.startswith("masakari_c_"))]
+
+    def _copy(self, execute: Execute, notification: str, is_of_host: int) -> None:
+        owned = {notification}
+        for table in self._tables(execute):
+            columns = [each[0] for each in execute(f"SELECT * FROM {table} LIMIT 0").description]
+            links = [column for column in columns if column in LINKS]
+            if not links or table in NO_HISTORY:
+                continue
+            marks = ", ".join("?" * len(owned))
+            rows = [dict(zip(columns, row)) for row in execute(
+                f"SELECT * FROM {table} WHERE "
+                + " OR ".join(f"{link} IN ({marks})" for link in links),
+                [*owned] * len(links)).fetchall()]
+            owned |= {row["uuid"] for row in rows if "uuid" in row}
+            if rows:
+                self._insert_copies(execute, table, rows, owned, is_of_host)
+
+    def _insert_copies(self, execute: Execute, table: str, rows: list[Row], owned: set[str],
+                       is_of_host: int) -> None:
+        columns = [column for column in rows[0] if column != "id"]
+        originals = " UNION ALL ".join(
+            ["SELECT " + ", ".join(f"? AS `{column}`" for column in ["position", *columns])]
+            * len(rows))
+        execute(f"INSERT INTO {table} (`{'`, `'.join(columns)}`) SELECT "
+                + ", ".join(self._copied(column, rows, owned) for column in columns)
+                + f" FROM copies c CROSS JOIN ({originals}) o WHERE c.is_of_host = {is_of_host}"
+                " ORDER BY c.prefix, o.position",
+                [value for position, row in enumerate(rows)
+                 for value in (position, *(row[column] for column in columns))])
+
+    def _copied(self, column: str, rows: list[Row], owned: set[str]) -> str:
+        """The SQL for a column of the copy c of the original row o."""
+        value = next((row[column] for row in rows if row[column] is not None), None)
+        original = f"o.`{column}`"
+        if value in owned:
+            return (f"CONCAT(c.prefix, SUBSTR({original}, 9))" if self.server is not None
+                    else f"c.prefix || SUBSTR({original}, 9)")
+        if value is not None and column in DATETIMES:
+            return "c.at"
+        if isinstance(value, int) and abs(value - time.time() * 10**6) < DAY_US:
+            return "c.at_us"
+        return {"source_host_uuid": "c.host_uuid", "host_uuid": "c.host_uuid",
+                "source_host": "c.host_name"}.get(column, original)
