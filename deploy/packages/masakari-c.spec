@@ -53,6 +53,8 @@ for project in masakari masakarimonitors; do
     install -D -m 0644 deploy/packages/$project.logrotate %{buildroot}%{_sysconfdir}/logrotate.d/$project
     install -d %{buildroot}%{_localstatedir}/lib/$project %{buildroot}%{_localstatedir}/log/$project
 done
+install -D deploy/packages/upgrade-database %{buildroot}/usr/libexec/masakari-c/upgrade-database
+install -m 0644 deploy/packages/masakari-upgrade-database.service %{buildroot}%{_unitdir}
 
 %pre common
 getent group masakari >/dev/null || groupadd -r masakari
@@ -61,10 +63,13 @@ getent passwd masakari >/dev/null ||
 
 # An upgrade needs its tables before the packages of the services restart them.
 %post common
+systemctl --quiet enable masakari-upgrade-database.service || :
 if [ -e %{_sysconfdir}/masakari/masakari.conf ]; then
-    runuser -u masakari -- masakari-manage db sync ||
-        echo 'masakari-c-common: correct what the line above says, then run: runuser -u masakari -- masakari-manage db sync' >&2
+    /usr/libexec/masakari-c/upgrade-database begin
 fi
+
+%preun common
+%{?systemd_preun:%systemd_preun masakari-upgrade-database.service}
 
 %pre monitors-common
 for group in masakari libvirt haclient; do getent group $group >/dev/null || groupadd -r $group; done
@@ -76,6 +81,8 @@ usermod -a -G libvirt,haclient masakari
 %license LICENSE
 %{_bindir}/masakari-manage
 %{_bindir}/masakari-status
+/usr/libexec/masakari-c
+%{_unitdir}/masakari-upgrade-database.service
 %{_datadir}/bash-completion/completions/masakari-manage
 %{_datadir}/bash-completion/completions/masakari-status
 %{_mandir}/man5/masakari.conf.5*

@@ -9,9 +9,9 @@ import types
 
 import pytest
 
-from kit.booted import Site
 from kit.debian import Debian, IMAGES
-from kit.host import BUILD, KitError, ROOT, short_directory, tail, wait_until
+from kit.host import BUILD, KitError, ROOT, release_version, short_directory, tail, wait_until
+from kit.packages import SingleMachine, build, tarball
 
 # The first case waits until the image is made and the packages are built, which all others use.
 pytestmark = [pytest.mark.xdist_group("packages"), pytest.mark.timeout(2400)]
@@ -33,74 +33,24 @@ def services():
     return {program: python.replace("masakari-", "masakari-c-", 1) for program, python, *_ in rows}
 
 
-class Machine:
-    """A host of its own that starts services when they are installed, as a user's does."""
-
-    def __init__(self, image, binds=(), shares=None):
-        self.site = Site(image, ["kvm1"], binds, shares)
-
-    def __enter__(self):
-        self.site.up()
-        self.run("rm -f /usr/sbin/policy-rc.d /etc/dpkg/dpkg.cfg.d/99mmdebstrap"
-                 " /etc/systemd/system-preset/00-image.preset")
-        return self
-
-    def __exit__(self, *_):
-        self.site.close()
-
-    def try_run(self, script):
-        """Runs a shell script. Returns (status, output)."""
-        done = self.site["kvm1"].run(
-            ["env", "DEBIAN_FRONTEND=noninteractive", "eatmydata", "sh", "-ec",
-             f"exec 2>&1; {script}"],
-            check=False, timeout=1800)
-        return done.returncode, done.stdout
-
-    def run(self, script):
-        """The same for one that has to succeed. Returns the output."""
-        status, said = self.try_run(script)
-        if status != 0:
-            raise KitError(f"status {status} of:\n{script}\nwhich said:\n{said[-5000:]}")
-        return said
-
-
 @functools.cache
 def debian(release):
     """The image of all machines here."""
     return Debian(release).make()
 
 
-@pytest.fixture(name="source", scope="session")
-def release_tarball():
-    """What `make dist` writes."""
-    subprocess.run(["make", "dist", f"BUILD={BUILD}"], cwd=ROOT, check=True, capture_output=True)
-    path, = BUILD.glob("masakari-c-*.tar.xz")
-    return path
-
-
 @pytest.fixture(name="debs", scope="session", params=RELEASES)
-def built_packages(request, source):
+def built_packages(request):
     """(a release, the directory of its packages)."""
-    release = request.param
-    image = debian(release)
-    packages = BUILD / "packages" / release
-    shutil.rmtree(packages, ignore_errors=True)
-    packages.mkdir(parents=True)
-    cache = IMAGES / f"{release}-ccache"
-    cache.mkdir(exist_ok=True)
-    name = source.name.removesuffix(".tar.xz")
-    with Machine(image, [source], {"/packages": packages, "/ccache": cache}) as machine:
-        machine.run(f"""
-            mkdir /build; cd /build
-            cp {source} {name.replace("-c-", "-c_")}.orig.tar.xz
-            tar -xf {source}; cd {name}
-            deploy/packages/prepare debian
-            export PATH=/usr/lib/ccache:$PATH CCACHE_DIR=/ccache CCACHE_DEPEND=1
-            DEB_BUILD_OPTIONS='nocheck noautodbgsym' dpkg-buildpackage -us -uc
-            lintian --allow-root --fail-on error,warning --tag-display-limit 0 ../*.changes
-            cp ../*.deb /packages
-            """)
-    return release, packages
+    return request.param, build(request.param)
+
+
+def test_lintian_finds_nothing(debs):
+    release, packages = debs
+    with SingleMachine(debian(release), [packages]) as machine:
+        machine.run("lintian --allow-root --fail-on error,warning --tag-display-limit 0"
+                    f" {packages}/*.changes")
+    assert list(packages.glob(f"masakari-c-api_{release_version()}-*.deb"))
 
 
 def documented(heading):
@@ -114,7 +64,7 @@ def documented(heading):
 def test_an_instance_that_dies_is_started_again(debs):
     """The main job, with nothing but the packages and the commands of the page."""
     release, packages = debs
-    with Machine(debian(release), [packages]) as machine:
+    with SingleMachine(debian(release), [packages]) as machine:
         # There is no cgroup to give to a guest.
         machine.run("""printf '%s\\n' 'cgroup_controllers = []' 'security_driver = "none"' \
                            >>/etc/libvirt/qemu.conf
@@ -205,7 +155,7 @@ RULES = "cat /etc/logrotate.d/masakari* /etc/sudoers.d/masakari*"
 def test_it_takes_the_place_of_debians_python_packages_and_gives_it_back(debs):
     release, packages = debs
     image, python = with_python(release)
-    with Machine(image, [packages, python]) as machine:
+    with SingleMachine(image, [packages, python]) as machine:
         machine.run(PYTHON_DEPLOYMENT)
         owned = machine.run(OWNED)
         rules = machine.run(RULES)
@@ -254,7 +204,7 @@ def test_installed_upgraded_removed_and_purged(debs, old):
     for path in packages.glob("*.deb"):
         write_older(path, old, older)
     traces = "find / -xdev -iname '*masakari*' -not -path '/sys/*'"
-    with Machine(debian(release), [packages, older]) as machine:
+    with SingleMachine(debian(release), [packages, older]) as machine:
         before = machine.run(traces)
         machine.run(f"apt-get install -y {older}/*.deb")
         assert machine.try_run("systemctl is-active masakari-api")[1].strip() == "inactive"
@@ -284,8 +234,8 @@ def test_installed_upgraded_removed_and_purged(debs, old):
 
 
 def write_older(path, old, directory):
-    """The package of the previous version. That release came without packages: its programs, in the
-    build directory `old`, take the place of today's."""
+    """The package of an earlier version, without compiling it again: its programs, in the build
+    directory `old`, take the place of today's."""
     inside = directory / path.stem
     subprocess.run(["dpkg-deb", "-R", path, inside], check=True)
     for program in inside.glob("usr/bin/*"):
@@ -300,7 +250,8 @@ def write_older(path, old, directory):
 
 
 @pytest.mark.full
-def test_the_rpms_build(source):
+def test_the_rpms_build():
+    source = tarball()
     top = BUILD / "packages/rpm"
     shutil.rmtree(top, ignore_errors=True)
     (top / "SOURCES").mkdir(parents=True)
