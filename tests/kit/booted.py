@@ -171,10 +171,14 @@ class BootedHost:
                            f" {result.returncode}:\n{result.stdout}{result.stderr}")
         return result
 
+    def path(self, inside: str) -> pathlib.Path:
+        """The path outside of a file of the host."""
+        base = pathlib.Path(f"/proc/{self._init}/root") if self._init else self.dir / "upper"
+        return base / str(inside).lstrip("/")
+
     def write(self, path, text, mode=0o644):
         """Writes a file, with its directories; works before the first boot as well."""
-        base = pathlib.Path(f"/proc/{self._init}/root") if self._init else self.dir / "upper"
-        target = base / str(path).lstrip("/")
+        target = self.path(path)
         target.parent.mkdir(parents=True, exist_ok=True)
         target.write_text(text, encoding="utf-8")
         target.chmod(mode)

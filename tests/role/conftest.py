@@ -4,28 +4,35 @@ import shutil
 
 import pytest
 
+from kit import packages
 from kit.booted import Site
 from kit.debian import Debian, IMAGES
 from kit.host import short_directory
-from role.osa_cloud import Cloud, repository
+from role.osa_cloud import BUILDS, REAL, Cloud, repository
+
+# The role for the Python services runs this monitor on every compute host.
+PYTHON_MONITOR = "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
 
 
 @pytest.fixture(scope="session")
 def cloud(request):
     """One control host and three compute hosts, without Masakari at first, and hosts that are not
-    in use; two compute hosts are enough for what is quick."""
+    in use; two compute hosts are enough for what is quick. The role compiles the programs itself
+    only in a run with the slow cases."""
     full = any(case.get_closest_marker("full") for case in request.session.items)
     directory = short_directory("cloud")
     builds = IMAGES / "builds"  # the same sources are built once
     try:
-        source = repository(directory)
-        image = Debian().make()
+        debs = packages.build()
         builds.mkdir(exist_ok=True)
         names = ["infra1", "compute1", "compute2"]
         names += ["compute3", "infra2", "infra3", "spare1"] if full else []
-        with Site(image, names, dir=directory, binds=[source],
-                  shares={"/var/cache/masakari-c": builds}) as site:
-            yield Cloud(site).prepare()
+        with Site(Debian().make(), names, dir=directory, shares={BUILDS: builds},
+                  binds=[*repository(directory), debs, *REAL]) as site:
+            made = Cloud(site).prepare()
+            if not full:
+                made.repack(debs)
+            yield made
     finally:
         shutil.rmtree(directory, ignore_errors=True)
 
@@ -34,6 +41,9 @@ def cloud(request):
 def deployed(cloud):
     """The cloud with Masakari in it. With more than two compute hosts there is time to see first
     what --check says to hosts without it."""
+    unit = "masakari-introspectiveinstancemonitor.service"
+    cloud.site["compute2"].write(f"/etc/systemd/system/{unit}", PYTHON_MONITOR)
+    cloud.site["compute2"].run(["systemctl", "enable", "--now", unit])
     if len(cloud.compute) > 2:
         cloud.checked = cloud.play("--check", ok=False)
     cloud.first = cloud.play("--diff")

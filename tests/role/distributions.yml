@@ -13,7 +13,7 @@
         cacheable: true
         nodename: "{{ inventory_hostname }}"
         hostname: "{{ inventory_hostname }}"
-        architecture: x86_64
+        architecture: "{{ system[4] }}"
         python: {executable: /usr/bin/python3}
         os_family: "{{ system[0] }}"
         distribution: "{{ system[1] }}"

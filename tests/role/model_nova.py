@@ -5,7 +5,7 @@
     model_nova.py PORT HOST...
 
 It takes any token. POST /test/METHOD with a JSON list of arguments does what a test does with the
-model: boot, add_host, kill_host, start_host, evacuations.
+model: boot, add_host, kill_host, start_host, evacuations, and the methods below.
 """
 import pathlib
 import signal
@@ -37,6 +37,18 @@ class Service(ModelNova):
         """A new compute host."""
         with self.lock:
             self.hosts[name] = Host(name, str(uuid.uuid4()))
+
+    def boot_crashed(self, host):
+        """A protected instance whose QEMU has died."""
+        return self.boot(host, crashed=True, metadata={"HA_Enabled": "True"})
+
+    def requests_by_server(self):
+        """The requests that changed each instance, in their order."""
+        found = {}
+        with self.lock:
+            for request, server in self.orders:
+                found.setdefault(server, []).append(request)
+        return found
 
     def label(self, request):
         return "test" if request.target.startswith("/test/") else super().label(request)

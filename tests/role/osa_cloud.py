@@ -2,19 +2,30 @@
 """A cloud of booted hosts, to which the role os_masakari is applied from its first host, as
 OpenStack-Ansible does it. See docs/develop/TESTING.md."""
 import json
+import os
 import pathlib
 import re
 import subprocess
 
-from kit.host import KitError, ROOT
+from kit.host import KitError, ROOT, release_version
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROLES = "/etc/ansible/roles"
 VIP = "10.99.0.100"
+BUILDS = "/var/cache/masakari-c"  # on all hosts the same directory
+# A directory whose roles/ and ansible_collections/ are used in place of the stand-ins.
+REAL = [pathlib.Path(path) for path in os.environ.get("MSK_OSA", "").split()]
+# The role's build is made from the packages, so that the tree is compiled only once.
+REPACK = f"""
+    cd "$(mktemp -d)"
+    for package in "$1"/*.deb; do dpkg-deb --extract "$package" .; done
+    id=$({ROLES}/os_masakari/files/pack_sources.sh {BUILDS} {ROLES}/os_masakari/sources)
+    {ROLES}/os_masakari/files/pack_build.sh usr {BUILDS}/masakari-c-$id-debian-13-$(uname -m).tar.gz
+    """
 
 
 def repository(directory):
-    """The tree as it is now, as a git repository of one commit."""
+    """The tree as it is now, as a git repository of one commit, and beside it the exported role."""
     path = directory / "masakari-c.git"
     files = subprocess.run(["git", "-C", ROOT, "ls-files", "-coz", "--exclude-standard"],
                            check=True, capture_output=True).stdout
@@ -27,7 +38,9 @@ def repository(directory):
     git = ["git", "-C", path, "-c", "user.name=test", "-c", "user.email=test@localhost"]
     for words in (["init", "-q", "-b", "main"], ["add", "-A"], ["commit", "-q", "-m", "test"]):
         subprocess.run([*git, *words], check=True)
-    return path
+    subprocess.run([path / "tools/export-role", directory / "os_masakari.git"], check=True,
+                   stdout=subprocess.DEVNULL)
+    return [path, directory / "os_masakari.git"]
 
 
 class Play:
@@ -68,12 +81,17 @@ class Cloud:
             host.run(["update-ca-certificates"])
             host.write("/etc/apt/sources.list", "")  # they reach no mirror
             host.run(["apt-get", "update"])
-        self.control.run(["ansible-galaxy", "role", "install", "--force", "--roles-path", ROLES,
-                          f"git+file://{self.site.dir}/masakari-c.git,main,os_masakari"])
+        # What bootstrap-ansible.sh does with an entry of user-role-requirements.yml.
+        self.control.run(["git", "clone", "--quiet", "--branch", release_version(),
+                          f"file://{self.site.dir}/os_masakari.git", f"{ROLES}/os_masakari"])
         self.place(["infra1"], self.compute)
         for name in ("playbook.yml", "group_vars/all.yml"):
             self.control.write(f"/etc/site/{name}", (HERE / name).read_text(encoding="utf-8"))
         return self
+
+    def repack(self, packages):
+        """Gives the role a finished build of its sources, from a directory of their packages."""
+        self.control.run(["sh", "-ec", REPACK, "repack", packages])
 
     def place(self, control, compute, without_nova=()):
         """The inventory of the next run: the hosts that Masakari is to run on."""
@@ -127,14 +145,18 @@ class Cloud:
         answer, _, status = said.rpartition("\n")
         return int(status), answer
 
-    def play(self, *arguments, ok=True, playbook="/etc/site/playbook.yml", **variables):
+    def play(self, *arguments, ok=True, playbook="/etc/site/playbook.yml", roles=ROLES, user="root",
+             **variables):
         """Runs the playbook with extra variables; a failure fails the test unless ok is false."""
+        places = [*REAL, HERE / "standins"]
         play = Play(self.control.run(
-            ["env", "ANSIBLE_INJECT_FACT_VARS=false", "ANSIBLE_FORCE_HANDLERS=true",
+            ["runuser", "-u", user, "--",
+             "env", "ANSIBLE_INJECT_FACT_VARS=false", "ANSIBLE_FORCE_HANDLERS=true",
              "ANSIBLE_PIPELINING=true", "ANSIBLE_GATHERING=smart",
-             "ANSIBLE_CACHE_PLUGIN=jsonfile", "ANSIBLE_CACHE_PLUGIN_CONNECTION=/etc/site/facts",
-             f"ANSIBLE_ROLES_PATH={ROLES}:{HERE}/standins/roles",
-             f"ANSIBLE_COLLECTIONS_PATH={HERE}/standins:/usr/lib/python3/dist-packages",
+             "ANSIBLE_CACHE_PLUGIN=jsonfile", "ANSIBLE_CACHE_PLUGIN_CONNECTION=~/facts",
+             f"ANSIBLE_ROLES_PATH={roles}" + "".join(f":{path}/roles" for path in places),
+             "ANSIBLE_COLLECTIONS_PATH="
+             + ":".join([*map(str, places), "/usr/lib/python3/dist-packages"]),
              "ansible-playbook", "--inventory", "/etc/site/hosts.yml", playbook,
              "--extra-vars", json.dumps(variables), *arguments], check=False, timeout=1800))
         if ok and play.status != 0:

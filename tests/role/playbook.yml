@@ -49,6 +49,7 @@
       tags: always
   roles:
     - role: os_masakari
+  environment: "{{ deployment_environment_variables | default({}) }}"
   post_tasks:
     - name: Put it back
       ansible.builtin.include_role:

@@ -70,6 +70,13 @@ def test_the_services_run_where_they_belong(deployed):
         assert list(active(deployed.site[name], *CONTROL, *MONITORS)) == MONITORS
 
 
+def test_a_monitor_of_the_python_role_keeps_running_and_is_not_added_elsewhere(deployed):
+    name, host = "masakari-introspectiveinstancemonitor", deployed.site["compute2"]
+    assert host.run(["readlink", f"/proc/{active(host, name)[name]}/exe"]).stdout.startswith(
+        "/openstack/venvs/masakari-c-")
+    assert active(deployed.site["compute1"], name) == {}
+
+
 def test_the_api_answers_as_it_must(deployed):
     """Through HAProxy, which speaks TLS on both sides."""
     tokens = {"nobody": None, "forged": "gAAAAA", "admin": deployed.token(),

@@ -2,6 +2,7 @@
 """The role's variables and templates render for each distribution, with the names that things have
 there. Hosts of most of them cannot be booted here, so distributions.yml makes their facts up."""
 import json
+import re
 
 import pytest
 import yaml
@@ -13,13 +14,15 @@ pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400)]
 ROLE = ROOT / "deploy/os_masakari"
 DIRECTORY = "/srv/distributions"
 
-# Family, distribution and release as Ansible finds them, and the fence agent for that host. Each
-# host gets the packages of all these agents.
+# Family, distribution and release as Ansible finds them, the fence agent for that host, and its
+# processor type. Each host gets the packages of all these agents.
 SYSTEMS = {
-    "bookworm": ("Debian", "Debian", "12", "fence_idrac"),
-    "trixie": ("Debian", "Debian", "13", "fence_ipmilan"),
-    "noble": ("Debian", "Ubuntu", "24", "fence_ilo"),
-    "rocky": ("RedHat", "Rocky", "10", "fence_apc_snmp"),
+    "bookworm": ("Debian", "Debian", "12", "fence_idrac", "x86_64"),
+    "trixie": ("Debian", "Debian", "13", "fence_ipmilan", "x86_64"),
+    "trixie2": ("Debian", "Debian", "13", "fence_ipmilan", "x86_64"),
+    "arm": ("Debian", "Debian", "13", "fence_ipmilan", "aarch64"),
+    "noble": ("Debian", "Ubuntu", "24", "fence_ilo", "x86_64"),
+    "rocky": ("RedHat", "Rocky", "10", "fence_apc_snmp", "x86_64"),
 }
 ONE_PACKAGE = ["fence-agents"]
 PACKAGES = ["fence-agents-ipmilan", "fence-agents-ilo2", "fence-agents-apc-snmp"]
@@ -31,7 +34,7 @@ DEBIAN = {
 }
 VARIABLES = {
     "bookworm": {**DEBIAN, "_masakari_fence_packages": ONE_PACKAGE},
-    "trixie": {**DEBIAN, "_masakari_fence_packages": PACKAGES},
+    **dict.fromkeys(["trixie", "trixie2", "arm"], {**DEBIAN, "_masakari_fence_packages": PACKAGES}),
     "noble": {**DEBIAN, "_masakari_fence_packages": ONE_PACKAGE},
     "rocky": {
         "_masakari_cluster_packages": ["pacemaker-cli"],
@@ -54,20 +57,45 @@ def inventory():
         name: group for name in ("masakari_api", "masakari_engine", "masakari_monitor")}}}
 
 
-def test_the_role_renders_for_each_distribution(cloud):
-    templates = list(map(str, (ROLE / "templates").iterdir()))
-    files = [path for path in (ROLE / "vars").glob("*.yml")
-             if path.name not in ("main.yml", "source_install.yml", "distro_install.yml")]
-    names = sorted(set().union(*(yaml.safe_load(path.read_text("utf-8")) for path in files)))
+def render(cloud, names, **variables):
+    """{host: {"variables": those that are named, "templates": {file name: text}}}."""
+    templates = sorted((ROLE / "templates").iterdir())
     cloud.control.write(f"{DIRECTORY}/hosts.yml", json.dumps(inventory()))
     done = cloud.control.run(
         [f"ANSIBLE_ROLES_PATH={ROOT}/deploy", "ansible-playbook", "--inventory",
          f"{DIRECTORY}/hosts.yml", HERE / "distributions.yml", "--extra-vars",
-         json.dumps({"names": names, "templates": templates, "directory": DIRECTORY})],
+         json.dumps({"names": names, "templates": list(map(str, templates)),
+                     "directory": DIRECTORY, **variables})],
         check=False, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
     rendered = {name: json.loads(cloud.control.read(f"{DIRECTORY}/{name}.json"))
                 for name in SYSTEMS}
-    assert {name: system["variables"] for name, system in rendered.items()} == VARIABLES
     for system in rendered.values():
         assert len(system["templates"]) == len(templates) and all(system["templates"])
+        system["templates"] = dict(zip((path.name for path in templates), system["templates"]))
+    return rendered
+
+
+def test_the_role_renders_for_each_distribution(cloud):
+    files = [path for path in (ROLE / "vars").glob("*.yml")
+             if path.stem not in ("main", "source_install", "distro_install", "pacemaker_corosync")]
+    names = sorted(set().union(*(yaml.safe_load(path.read_text("utf-8")) for path in files)))
+    rendered = {name: system["variables"]
+                for name, system in render(cloud, [*names, "masakari_c_build_host"]).items()}
+    builders = {name: values.pop("masakari_c_build_host") for name, values in rendered.items()}
+    assert rendered == VARIABLES
+    assert builders == {**{name: name for name in SYSTEMS}, "trixie2": "trixie"}
+
+
+def test_it_renders_for_ipv6_and_for_an_older_release(cloud):
+    rendered = render(
+        cloud, ["masakari_service_internaluri", "_masakari_own_url", "masakari_pki_san"],
+        galera_address="fd00::1", oslomsg_rpc_servers="fd00::2, [fd00::3],broker",
+        internal_lb_vip_address="fd00::4", management_address="fd00::5",
+        openstack_service_bind_address="::", openstack_release="31.1.0")["trixie"]
+    assert rendered["variables"] == {
+        "masakari_service_internaluri": "https://[fd00::4]:15868",
+        "_masakari_own_url": "https://[fd00::5]:15868",
+        "masakari_pki_san": "DNS:trixie,IP:fd00::5"}
+    assert re.findall(r"@([^,/]+)", rendered["templates"]["masakari.conf.j2"])[:4] == [
+        "[fd00::2]:5672", "[fd00::3]:5672", "broker:5672", "[fd00::1]:3306"]

@@ -5,21 +5,12 @@ import subprocess
 
 import pytest
 
-from kit.host import ROOT
-from role.osa_cloud import HERE
+from kit.host import ROOT, release_version
+from role.osa_cloud import HERE, ROLES, repository
 
 pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400)]
-COPY = "/srv/checked/os_masakari"
 PATHS = [f"ANSIBLE_COLLECTIONS_PATH={HERE}/standins:/usr/lib/python3/dist-packages",
-         f"ANSIBLE_ROLES_PATH=/srv/checked:{HERE}/standins/roles"]
-
-
-@pytest.fixture(scope="module")
-def checked(cloud):
-    """A copy of the role that the checkers may write beside."""
-    cloud.control.run(["mkdir", "-p", "/srv/checked"])
-    cloud.control.run(["cp", "-r", ROOT / "deploy/os_masakari", "/srv/checked/"])
-    return cloud.control
+         f"ANSIBLE_ROLES_PATH={ROLES}:{HERE}/standins/roles"]
 
 
 @pytest.mark.parametrize("command", [
@@ -28,9 +19,37 @@ def checked(cloud):
     ["ansible-playbook", "--syntax-check", "examples/playbook.yml"],
     ["ansible-playbook", "--syntax-check", "examples/cluster.yml"],
 ], ids=" ".join)
-def test_a_checker_finds_nothing(checked, command):
-    done = checked.run([*PATHS, "env", f"--chdir={COPY}", *command], check=False, timeout=600)
+def test_a_checker_finds_nothing(cloud, command):
+    """In the exported role."""
+    done = cloud.control.run([*PATHS, "env", f"--chdir={ROLES}/os_masakari", *command],
+                             check=False, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.fixture(name="exported", scope="module")
+def exported_role(tmp_path_factory):
+    """The repository of the tree, and that of the role."""
+    return repository(tmp_path_factory.mktemp("export"))
+
+
+@pytest.mark.parametrize("pages, words", [("doc", "masakari_fence_device"),
+                                          ("releasenotes", "converts the database")])
+def test_sphinx_builds_the_documentation(exported, tmp_path, pages, words):
+    subprocess.run(["/usr/bin/python3", "-m", "sphinx", "-q", "-W", f"{pages}/source", tmp_path],
+                   cwd=exported[1], check=True)
+    assert words in (tmp_path / "index.html").read_text(encoding="utf-8")
+
+
+def test_an_export_adds_no_empty_commit_and_overwrites_nothing_else(exported, tmp_path):
+    tree, role = exported
+    subprocess.run([tree / "tools/export-role", role], check=True)
+    log = subprocess.run(["git", "-C", role, "log", "--format=%s"], check=True,
+                         capture_output=True, text=True).stdout
+    assert log == f"Export masakari-c {release_version()}\n"
+    (tmp_path / "mine").touch()
+    refused = subprocess.run([tree / "tools/export-role", tmp_path], check=False,
+                             capture_output=True, text=True)
+    assert refused.returncode == 1 and "name another directory" in refused.stderr
 
 
 def test_the_reference_page_is_up_to_date():
@@ -58,4 +77,5 @@ def test_each_variable_that_the_role_reads_has_a_description():
         for code in re.findall(r"(?s)\{[{%].*?[%}]\}|(?:when|that):[^\n]*", text):
             read |= set(re.findall(r"(?<![\w'./-])masakari_\w+(?!\w|\.yml)", code))
     groups = {"masakari_all", "masakari_api", "masakari_engine", "masakari_monitor"}
-    assert read - declared() - groups == set()
+    filters = {"masakari_url_host"}
+    assert read - declared() - groups - filters == set()

@@ -59,9 +59,20 @@ def test_check_mode_changes_nothing(deployed):
     ({"masakari_monitors": ["hostmonitr"]}, "masakari_monitors has hostmonitr; known are"),
     ({"masakari_monitors_process_overrides": {"a": 1}}, "use masakari_process_list_extra"),
     ({"masakari_c_artifact_url": "http://localhost/x"}, "masakari_c_artifact_checksum is not set"),
-], ids=["secret", "monitor", "processes", "artifact"])
+    ({"masakari_install_method": "pip"}, "masakari_install_method is pip: set it to source or"),
+    ({"install_method": "distro"}, "Set masakari_install_method: source, or give the host"),
+    ({"masakari_cluster_mode": "remotes"}, "masakari_cluster_mode is remotes: set it to"),
+    ({"masakari_fence_device": {"ip": "10.99.0.9"}}, "names no agent"),
+    ({"masakari_segments": [{"name": "a", "hosts": [], "recovery_method": "any"}]},
+     "its recovery_method has to be auto"),
+    ({"openstack_release": "29.2.0"}, "needs OpenStack-Ansible 2024.2"),
+    ({"openstack_release": "31.0.0", "masakari_pki_san": {"dns": ["a"]}}, "Set it to a string"),
+    ({"masakari_c_artifact_url": "http://localhost/masakari-c-0a-ubuntu-24-aarch64.tar.gz",
+      "masakari_c_artifact_checksum": "sha256:0"}, "names a build for ubuntu-24-aarch64"),
+], ids=["secret", "monitor", "processes", "artifact", "method", "repository", "mode", "device",
+        "segment", "release", "certificate", "system"])
 def test_a_wrong_variable_is_named_before_anything_changes(deployed, variables, said):
-    play = deployed.play(ok=False, **variables)
+    play = deployed.play("--limit", "infra1", ok=False, **variables)
     assert play.status != 0
     assert said in play.text
     assert play.changed["infra1"] == 0
@@ -138,6 +149,26 @@ def test_fencing_that_others_have_set_up_stays(deployed):
     compute.run(["cibadmin", "--delete", "--scope", "resources", "--xml-text", device])
     assert kept == "true"
     assert "What you have set up for fencing stays: by-hand" in play.text
+
+
+def test_pacemaker_corosync_and_the_role_agree_on_the_fence_devices(deployed):
+    """The one creates them, and the other adds their secrets. Neither undoes the other's work."""
+    for name in deployed.compute:
+        deployed.site[name].write("/usr/sbin/fence_site", FENCE_AGENT, 0o755)
+    limit = ("--limit", "masakari_monitor", "--skip-tags", "masakari-install,post-install")
+    fences = {"masakari_fence_device": {"agent": "fence_site", "password": "5ec4e7-bmc"},
+              "masakari_fence_packages": []}
+    first, second = (deployed.play(*limit, **fences) for _ in range(2))
+    assert "pacemaker_corosync : " in first.changes() and not SECRETS.findall(first.text)
+    assert set(second.changed.values()) == {0}, second.changes()
+    wait_until(lambda: devices(deployed) == ["Started"] * len(deployed.compute), 120,
+               "the devices to start", interval=1)
+    assert "5ec4e7-bmc" in deployed.site["compute1"].run(["cibadmin", "--query"]).stdout
+
+    refused = deployed.play("--limit", "infra1", ok=False, pacemaker_stonith_devices=[], **fences)
+    assert "Add the list masakari_stonith_devices" in refused.text
+    deployed.play(*limit)
+    assert devices(deployed) == []
 
 
 def test_a_cluster_that_others_keep_is_only_asked(deployed):

@@ -2,11 +2,12 @@
 """The role installs a finished build, and our packages, as well as it builds."""
 import pytest
 
+from kit import packages
 from role import more_packages
-from role.more_packages import BUILDS
+from role.osa_cloud import BUILDS
 from role.test_role import CONTROL, MONITORS, active
 
-# Each deploys twice more, and one builds the packages.
+# Most of them deploy twice more.
 pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400), pytest.mark.full]
 
 
@@ -39,6 +40,29 @@ def test_a_host_without_services_may_come_first(deployed):
     assert "no monitors here: compute1" in play.text
 
 
+def test_the_role_that_ansible_galaxy_installs_finds_its_sources(deployed):
+    """They are the same as those of the exported role, so nothing has to be built or changed."""
+    deployed.control.run(["ansible-galaxy", "role", "install", "--roles-path", "/srv/galaxy",
+                          f"git+file://{deployed.site.dir}/masakari-c.git,main,os_masakari"])
+    play = deployed.play("--limit", "compute1", "--tags", "masakari-install", roles="/srv/galaxy")
+    assert play.changed == {"compute1": 0}, play.changes()
+
+
+def test_the_deployment_user_need_not_be_root(deployed):
+    """As OpenStack-Ansible documents it: with --become, and without a right to /var/cache."""
+    deployed.control.run(["sh", "-ec", """
+        useradd --create-home deployer
+        cp -r ~/.ssh ~deployer
+        chown -R deployer ~deployer
+        echo 'deployer ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/deployer"""])
+    deployed.play("--become", "--user", "root", "--limit", "compute1", "--tags",
+                  "masakari-install", user="deployer", masakari_venv_tag="deployer")
+    deployed.site["compute1"].run(["/openstack/venvs/masakari-c-deployer/bin/masakari-hostmonitor",
+                                   "--version"])
+    owners = deployed.control.run(["sh", "-c", "stat --format=%U ~deployer/.cache/masakari-c/*"])
+    assert owners.stdout.split() == ["deployer"] * 2
+
+
 def test_it_installs_an_artifact(deployed):
     """From a web server, for a deployment host that has never built anything."""
     control = deployed.control
@@ -49,7 +73,7 @@ def test_it_installs_an_artifact(deployed):
                  "--directory", BUILDS])
     try:
         deploy_twice(
-            deployed, "compute2", masakari_venv_tag="artifact",
+            deployed, "compute2", masakari_venv_tag="artifact", deployment_environment_variables={},
             masakari_c_build_dir="/var/cache/artifacts",
             masakari_c_artifact_url=f"http://{control.address}:8000/{name}",
             masakari_c_artifact_checksum=f"sha256:{checksum}")
@@ -59,8 +83,7 @@ def test_it_installs_an_artifact(deployed):
 
 
 def test_it_installs_our_packages(deployed):
-    more_packages.build(deployed)
-    more_packages.offer(deployed, "ours")
+    more_packages.offer(deployed, packages.build())
     deploy_twice(deployed, "infra1,compute1", masakari_install_method="distro",
                  cache_timeout=0)
     assert run_from(deployed.control, CONTROL, "/usr/bin/masakari-")

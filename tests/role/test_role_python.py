@@ -79,7 +79,7 @@ corosync_multicast_ports = 5405
 [process]
 process_list_path = /etc/masakarimonitors/process_list.yaml
 """
-# The other role runs this one everywhere; ours does where it is asked to.
+# The other role runs the last one everywhere, and ours keeps it running.
 PYTHON_MONITORS = [*MONITORS, "masakari-introspectiveinstancemonitor"]
 SEGMENT = {"segment": {"name": "kept", "recovery_method": "auto", "service_type": "COMPUTE"}}
 
@@ -163,7 +163,7 @@ def test_it_takes_over_from_python_services_and_gives_back(deployed):
 
     deployed.play()  # ends with a server that the engine brings back
     assert python.runs() == []
-    for host, names in ((control, CONTROL), (python.compute[0], MONITORS)):
+    for host, names in ((control, CONTROL), (python.compute[0], PYTHON_MONITORS)):
         assert list(active(host, *names)) == names
     status, said = deployed.ask("GET", "/v1/segments", deployed.token())
     assert (status, segments(json.loads(said))) == (200, ["kept", "openstack"])

@@ -1,9 +1,8 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 #
-# Every variable that a deployer may set, with its meaning and unit. `make docs` writes the page
-# docs/reference/role-variables.md from this file, so this is the only place to describe one. One that has no default stands
-# in a comment.
+# Every variable that a deployer may set, with its meaning and unit. The role's documentation and the manual of masakari-c are
+# generated from this file, so this is the only place to describe a variable. One without a default stands in a comment.
 
 ## Secrets
 
@@ -27,10 +26,13 @@ masakari_c_git_version: main
 masakari_c_artifact_url: ""
 # The checksum of that file, as sha256:HEX. A file without one is refused.
 masakari_c_artifact_checksum: ""
-# The machine that builds: it needs the distribution and processor type of the hosts that it builds for.
-masakari_c_build_host: "{{ (groups['repo_all'] | default([]) + groups['masakari_api'] | default([]) + [inventory_hostname]) | first }}"
-# The directory of sources and finished builds, on the build host and on the deployment host.
+# The host that builds the programs for this host; both need the same distribution, release and processor type. By default it is
+# the first repository host or API host that fits, or else this host.
+masakari_c_build_host: "{{ _masakari_builders | first | default(inventory_hostname) }}"
+# The directory of sources and finished builds on the build host.
 masakari_c_build_dir: /var/cache/masakari-c
+# The directory of sources and finished builds on the deployment host. It belongs to the user who runs Ansible.
+masakari_c_cache_dir: "{{ (lookup('ansible.builtin.pipe', 'id -u') == '0') | ternary(masakari_c_build_dir, '~/.cache/masakari-c' | expanduser) }}"
 # The state of distribution packages: `present`, or `latest` to upgrade them with each run.
 masakari_package_state: "{{ package_state | default('latest') }}"
 # How old the lists of packages of apt may be before the role refreshes them, in seconds.
@@ -137,8 +139,13 @@ masakari_processmonitor_init_overrides: {}
 
 # The monitors that run on each host of the group masakari_monitor: hostmonitor, instancemonitor,
 # introspectiveinstancemonitor, processmonitor. The host monitor needs a cluster (masakari_cluster_mode),
-# the introspective one a guest agent in the servers.
-masakari_monitors: "{{ ['instancemonitor', 'processmonitor'] + (masakari_cluster_mode == 'none') | ternary([], ['hostmonitor']) }}"
+# the introspective one a guest agent in the instances. By default the introspective one runs only where it is enabled already, as
+# it is after the role for the Python services.
+masakari_monitors: >-
+  {{
+    ['instancemonitor', 'processmonitor'] + (masakari_cluster_mode == 'none') | ternary([], ['hostmonitor'])
+      + _masakari_enabled_monitors | intersect(['introspectiveinstancemonitor'])
+  }}
 # The name under which Nova knows the host. In a cluster of this role it may differ from the host's own in case and domain only.
 masakari_monitor_hostname: "{{ ansible_facts['nodename'] }}"
 # The interface over which the members of the cluster talk to one another.
@@ -211,15 +218,15 @@ masakari_service_adminuri_proto: "{{ openstack_service_adminuri_proto | default(
 # The scheme of the internal endpoint.
 masakari_service_internaluri_proto: "{{ openstack_service_internaluri_proto | default(masakari_service_proto) }}"
 # The public address of the API.
-masakari_service_publicuri: "{{ masakari_service_publicuri_proto }}://{{ external_lb_vip_address }}:{{ masakari_service_port }}"
+masakari_service_publicuri: "{{ masakari_service_publicuri_proto }}://{{ external_lb_vip_address | masakari_url_host }}:{{ masakari_service_port }}"
 # The public endpoint.
 masakari_service_publicurl: "{{ masakari_service_publicuri }}/v1/%(tenant_id)s"
 # The internal address of the API.
-masakari_service_internaluri: "{{ masakari_service_internaluri_proto }}://{{ internal_lb_vip_address }}:{{ masakari_service_port }}"
+masakari_service_internaluri: "{{ masakari_service_internaluri_proto }}://{{ internal_lb_vip_address | masakari_url_host }}:{{ masakari_service_port }}"
 # The internal endpoint, which the monitors use.
 masakari_service_internalurl: "{{ masakari_service_internaluri }}/v1/%(tenant_id)s"
 # The administrators' address of the API.
-masakari_service_adminuri: "{{ masakari_service_adminuri_proto }}://{{ internal_lb_vip_address }}:{{ masakari_service_port }}"
+masakari_service_adminuri: "{{ masakari_service_adminuri_proto }}://{{ internal_lb_vip_address | masakari_url_host }}:{{ masakari_service_port }}"
 # The administrators' endpoint.
 masakari_service_adminurl: "{{ masakari_service_adminuri }}/v1/%(tenant_id)s"
 # The service user.
@@ -330,8 +337,13 @@ masakari_pki_certs_path: "{{ masakari_pki_dir ~ '/certs/certs/' }}"
 masakari_pki_intermediate_cert_name: "{{ openstack_pki_service_intermediate_cert_name | default('ExampleCorpIntermediate') }}"
 # "true", or the name of the certificate, makes it anew.
 masakari_pki_regen_cert: ""
-# The names and addresses in the certificate: {dns: [], ip: []}.
-masakari_pki_san: "{{ openstack_pki_san | default({'dns': [ansible_facts['hostname']], 'ip': [management_address]}) }}"
+# The names and addresses in the certificate: {dns: [], ip: []}. Before OpenStack-Ansible 2025.2, role pki takes a string
+# instead: DNS:NAME,IP:ADDRESS.
+masakari_pki_san: >-
+  {{
+    openstack_pki_san | default((_masakari_osa_major | int >= 32) | ternary(
+      {'dns': [ansible_facts['hostname']], 'ip': [management_address]}, 'DNS:' ~ ansible_facts['hostname'] ~ ',IP:' ~ management_address))
+  }}
 # The certificates, as role pki takes them.
 masakari_pki_certificates:
   - name: "masakari_{{ ansible_facts['hostname'] }}"
@@ -383,6 +395,9 @@ masakari_cluster_token_ms: 3000
 # The device that turns this host off, a variable of each host in the inventory: its fence agent, and the parameters
 # of that, such as {agent: fence_ipmilan, ip: 10.0.0.1, username: admin, password: SECRET, lanplus: true}.
 masakari_fence_device: {}
+# Set by the role: the devices of masakari_fence_device, in the form that the role pacemaker_corosync takes. If you set
+# pacemaker_stonith_devices for devices of your own, add this list to it.
+# masakari_stonith_devices:
 # The packages of the fence agents.
 masakari_fence_packages: "{{ _masakari_fence_packages }}"
 # Whether a host without a fence device is evacuated, though nobody has confirmed that it is off. A host that was only

@@ -1,19 +1,50 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 #
-# A cluster of control hosts, for masakari_cluster_mode: remote.
+# The cluster for masakari_cluster_mode: remote. The control hosts are its members, and the compute hosts its remote nodes.
 
-- name: Make the cluster of control hosts
-  hosts: masakari_engine
+- name: Make the cluster of control hosts, with the compute hosts as remote nodes
+  hosts: "{{ masakari_cluster_group | default('masakari_engine') }}:masakari_monitor"
   gather_facts: true
+  any_errors_fatal: true
   user: root
+  vars:
+    masakari_cluster_mode: remote
+    pacemaker_corosync_group: "{{ masakari_cluster_group }}"
+    pacemaker_corosync_ring_interface: "{{ masakari_monitor_corosync_multicast_interface }}"
+    pacemaker_remote_group: masakari_remote_nodes
+    # That role names a remote node after the inventory. Nova and the fence devices use the host's own name, so where the two
+    # differ, or a host is unreachable, os_masakari registers the nodes.
+    pacemaker_remote_register_resource: >-
+      {{
+        _masakari_nameless | length == 0
+          and _masakari_remote_nodes | map('extract', hostvars, ['ansible_facts', 'nodename']) == _masakari_remote_nodes
+          and groups[pacemaker_remote_group] | default([]) | length == _masakari_remote_nodes | length
+      }}
   pre_tasks:
-    # OpenStack-Ansible keeps only the least of facts.
+    - name: Read the variables of os_masakari
+      ansible.builtin.import_role:
+        name: os_masakari
+        tasks_from: masakari_variables.yml
+
+    - name: Check that pacemaker_corosync can manage remote nodes
+      ansible.builtin.assert:
+        that: pacemaker_corosync_bootstrap_node is defined
+        fail_msg: >-
+          masakari_cluster_mode: remote needs release 2.0 or later of the role pacemaker_corosync. Name that version in
+          user-role-requirements.yml, and run scripts/bootstrap-ansible.sh.
+        quiet: true
+
+    # OpenStack-Ansible keeps only the minimum of facts.
     - name: Gather the addresses of the hosts
       ansible.builtin.setup:
         gather_subset: "!all,network"
+
+    - name: Put the compute hosts that are no members into a group
+      ansible.builtin.group_by:
+        key: "{{ pacemaker_remote_group }}"
+      changed_when: false
+      when: inventory_hostname in _masakari_remote_nodes
   roles:
     - role: pacemaker_corosync
-      vars:
-        pacemaker_corosync_group: masakari_engine
-        pacemaker_corosync_ring_interface: "{{ masakari_monitor_corosync_multicast_interface | default('br-mgmt') }}"
+  environment: "{{ deployment_environment_variables | default({}) }}"

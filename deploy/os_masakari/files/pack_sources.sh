@@ -20,6 +20,7 @@ trap 'rm -f "$new"' EXIT
 tar --create --directory "$sources" --exclude-vcs --exclude='./build*' --exclude=./docs \
     --exclude=./deploy/os_masakari --exclude=./tests/role --exclude='*.md' --exclude=__pycache__ \
     --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner --mode=go-w . | gzip --no-name >"$new"
+chmod 644 "$new"
 checksum=$(sha256sum "$new" | cut -c1-16)
 [ -f "$directory/sources-$checksum.tar.gz" ] || mv "$new" "$directory/sources-$checksum.tar.gz"
 echo "$checksum"

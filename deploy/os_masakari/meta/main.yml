@@ -6,7 +6,7 @@ galaxy_info:
   author: masakari-c
   description: Deploys masakari-c, instance high availability for OpenStack, with OpenStack-Ansible
   license: Apache-2.0
-  min_ansible_version: "2.14"
+  min_ansible_version: "2.15"
   platforms:
     - name: Debian
       versions:

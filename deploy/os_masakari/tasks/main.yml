@@ -13,6 +13,7 @@
 
 - name: Compare the names of the hosts with Nova's
   ansible.builtin.import_tasks: masakari_names.yml
+  environment: "{{ _masakari_without_proxy }}"
   when: _masakari_is_first_play_host
   tags:
     - masakari-config
@@ -203,6 +204,7 @@
 
 - name: Check the API
   ansible.builtin.import_tasks: masakari_verify.yml
+  environment: "{{ _masakari_without_proxy }}"
   when:
     - masakari_verify | bool
     - "'masakari-api' in _masakari_here"
@@ -232,6 +234,7 @@
   delegate_to: "{{ masakari_service_setup_host }}"
   vars:
     ansible_python_interpreter: "{{ masakari_service_setup_host_python_interpreter }}"
+  environment: "{{ _masakari_without_proxy }}"
   loop: "{{ masakari_segments }}"
   loop_control:
     label: "{{ item.name }}"
@@ -242,6 +245,7 @@
 
 # Before the other hosts get the same settings.
 - name: Check that Masakari can use what it needs
+  environment: "{{ _masakari_without_proxy }}"
   when:
     - masakari_verify | bool
     - _masakari_is_first_play_host
@@ -270,6 +274,7 @@
   ansible.builtin.include_tasks:
     file: masakari_verify_all.yml
     apply:
+      environment: "{{ _masakari_without_proxy }}"
       tags:
         - masakari-config
         - masakari-verify

@@ -14,6 +14,21 @@
     fail_msg: "masakari_c_artifact_checksum is not set: set it to sha256: and the sum of the file that masakari_c_artifact_url names"
     quiet: true
 
+- name: Check the mode of the cluster
+  ansible.builtin.assert:
+    that: masakari_cluster_mode in ['cluster', 'remote', 'external', 'none']
+    fail_msg: "masakari_cluster_mode is {{ masakari_cluster_mode }}: set it to cluster, remote, external or none"
+    quiet: true
+
+# By default masakari_monitors depends on the result.
+- name: Look for monitors that are enabled
+  ansible.builtin.find:
+    paths: /etc/systemd/system/multi-user.target.wants
+    patterns: masakari-*monitor.service
+    file_type: any
+  register: _masakari_enabled_units
+  when: "'masakari_monitor' in group_names"
+
 - name: Check the list of monitors
   ansible.builtin.assert:
     that: masakari_monitors | difference(_masakari_all_monitors) | length == 0
@@ -45,6 +60,66 @@
     - masakari_cluster_mode in ['cluster', 'remote']
     - "'masakari-hostmonitor' in _masakari_here"
 
+- name: Check the fence devices
+  ansible.builtin.assert:
+    that: _masakari_agentless | length == 0
+    fail_msg: >-
+      masakari_fence_device of {{ _masakari_agentless | join(', ') }} names no agent, so the host could not be fenced. Make it a mapping
+      with a key such as agent: fence_ipmilan.
+    quiet: true
+  vars:
+    _masakari_agentless: >-
+      {{
+        _masakari_monitor_group | zip(_masakari_monitor_group | map('extract', hostvars, 'masakari_fence_device') | map('default', {}))
+          | selectattr('1') | rejectattr('1.agent', 'defined') | map('first')
+      }}
+
+- name: Check that pacemaker_corosync keeps the fence devices
+  ansible.builtin.assert:
+    that: masakari_stonith_devices | map(attribute='name') | difference(pacemaker_stonith_devices | map(attribute='name')) | length == 0
+    fail_msg: >-
+      pacemaker_stonith_devices lacks the devices of masakari_fence_device, so the role pacemaker_corosync deletes them in every run.
+      Add the list masakari_stonith_devices to your own in that variable.
+    quiet: true
+  when: masakari_stonith_devices is defined
+
+- name: Check the segments
+  ansible.builtin.assert:
+    that: >-
+      item.name is defined and item.hosts is defined
+      and item.recovery_method | default('auto') in ['auto', 'reserved_host', 'auto_priority', 'rh_priority']
+    fail_msg: >-
+      masakari_segments has the entry {{ item }}. Each entry needs name and hosts, and its recovery_method has to be auto,
+      reserved_host, auto_priority or rh_priority.
+    quiet: true
+  loop: "{{ masakari_segments }}"
+  loop_control:
+    label: "{{ item.name | default('') }}"
+  when: _masakari_is_first_play_host
+
+- name: Check the names in the certificate
+  ansible.builtin.assert:
+    that: masakari_pki_san is string or _masakari_osa_major | int >= 32
+    fail_msg: >-
+      masakari_pki_san is a mapping, which the role pki takes since OpenStack-Ansible 2025.2. Set it to a string such as
+      DNS:NAME,IP:ADDRESS.
+    quiet: true
+  when:
+    - masakari_backend_ssl | bool
+    - "'masakari-api' in _masakari_here"
+
+- name: Check that the programs can be installed
+  ansible.builtin.import_tasks: masakari_check_platform.yml
+  when: _masakari_here | length > 0
+
+- name: Check that the host is a node of the cluster
+  ansible.builtin.import_tasks: masakari_check_cluster.yml
+  when:
+    - masakari_cluster_mode in ['cluster', 'remote']
+    - inventory_hostname in _masakari_members + _masakari_monitor_group
+    - ansible_run_tags | intersect(['all', 'masakari-config', 'masakari-cluster']) | length > 0
+    - "'masakari-cluster' not in ansible_skip_tags"
+
 - name: Check the extra processes
   ansible.builtin.assert:
     that: masakari_monitors_process_overrides is not mapping or masakari_monitors_process_overrides | length == 0
@@ -53,7 +128,7 @@
       processes, use masakari_process_list_extra.
     quiet: true
 
-- name: Say which variables have no effect, or another name
+- name: Say which variables have no effect or another name, and which monitors will be stopped
   ansible.builtin.debug:
     msg: "{{ _masakari_notices }}"
   vars:
@@ -74,5 +149,9 @@
       {%-   set _ = notices.append('no monitors here: ' ~ inventory_hostname ~ ' is in the group masakari_monitor but not in '
               ~ 'nova_compute, so it has no servers to watch') -%}
       {%- endif -%}
+      {%- for name in _masakari_enabled_monitors if 'masakari-' ~ name not in _masakari_here -%}
+      {%-   set _ = notices.append('masakari-' ~ name ~ ' is enabled on ' ~ inventory_hostname ~ ' and will be stopped: it is not in '
+              ~ 'masakari_monitors, or the host is not in nova_compute') -%}
+      {%- endfor -%}
       {{ notices }}
   when: _masakari_notices | length > 0

@@ -1,25 +1,9 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 #
-# The role pacemaker_corosync has installed Corosync and Pacemaker and handed out Corosync's key. Its corosync.conf stays as
-# it is, so that it finds nothing to change either; Corosync reads a file of ours.
-
-- name: Look for Corosync
-  ansible.builtin.stat:
-    path: /etc/corosync/authkey
-    get_checksum: false
-  register: _masakari_corosync_key
-
-- name: Check that there is a cluster
-  ansible.builtin.assert:
-    that: _masakari_corosync_key.stat.exists
-    fail_msg: >-
-      {{ inventory_hostname }} has no Corosync. Run the role pacemaker_corosync on the group {{ masakari_cluster_group }}, as the
-      playbook openstack.osa.masakari does, or set masakari_cluster_mode to external or none.
-    quiet: true
-  when:
-    - inventory_hostname in _masakari_members
-    - not ansible_check_mode
+# The role pacemaker_corosync has installed Corosync and Pacemaker, handed out their keys, and created the fence devices and remote
+# nodes. These tasks add what it cannot do, and change none of its files. It has no setting for encryption, so a member that
+# encrypts reads a second configuration file.
 
 - name: Look at the members that this run leaves out
   ansible.builtin.include_tasks:
@@ -32,30 +16,9 @@
     - inventory_hostname == (ansible_play_hosts | select('in', _masakari_members) | first | default(''))
     - _masakari_members | difference(ansible_play_hosts) | length > 0
 
-# A run with --limit knows nothing of the others, and the first control host nothing of the next. One that was fenced stays off.
-- name: Ask the others for their names and addresses
-  ansible.builtin.setup:
-    gather_subset: "!all,network"
-  ignore_unreachable: true
-  delegate_to: "{{ item }}"
-  delegate_facts: true
-  loop: "{{ _masakari_unknown }}"
-
-- name: Check the names and numbers of the members
-  ansible.builtin.fail:
-    msg: "{{ _masakari_members_problem }}"
-  when:
-    - inventory_hostname in _masakari_members
-    - _masakari_members_problem | default('', true) | length > 0
-
-# In one go: on a host without pacemaker_remote, what the host monitor calls brings a full Pacemaker along.
 - name: Install what the host monitor and the fence devices call
   ansible.builtin.package:
-    name: >-
-      {{
-        _masakari_cluster_packages + (_masakari_fence_devices | length > 0) | ternary(masakari_fence_packages, [])
-          + (inventory_hostname in _masakari_remote_nodes) | ternary(['pacemaker-remote'], [])
-      }}
+    name: "{{ _masakari_cluster_packages + (_masakari_fence_devices | length > 0) | ternary(masakari_fence_packages, []) }}"
     state: "{{ masakari_package_state }}"
 
 - name: Let the host monitor ask Corosync
@@ -84,15 +47,6 @@
     group: root
     mode: "0644"
   when: inventory_hostname in _masakari_members
-
-- name: Make the compute hosts remote nodes
-  ansible.builtin.include_tasks:
-    file: masakari_cluster_remote.yml
-    apply:
-      tags:
-        - masakari-config
-        - masakari-cluster
-  when: masakari_cluster_mode == 'remote'
 
 - name: Bring the cluster as a whole up to date
   ansible.builtin.include_tasks:

@@ -119,14 +119,9 @@
   delegate_to: "{{ item.0 }}"
   loop: "{{ _masakari_stopped_monitors }}"
 
-# A fenced host stays off: one that started again would start servers that run elsewhere by now. A device that has
-# failed is tried again when Pacemaker checks the cluster, by default every 15 minutes.
-- name: Set fence devices and remote nodes, and forget nodes that have left
+- name: Complete fence devices and remote nodes, and forget nodes that have left
   masakari_pacemaker:
-    properties:
-      stonith-enabled: "{{ _masakari_has_fence_devices }}"
-      stonith-action: "off"
-      cluster-recheck-interval: 60s
+    properties: "{{ _masakari_properties }}"
     resources: "{{ _masakari_cluster_resources }}"
     nodes: "{{ _masakari_nodes_wanted }}"
   register: _masakari_pacemaker

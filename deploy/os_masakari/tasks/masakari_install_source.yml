@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The programs are built once for each system (distribution, release, processor type), kept on the deployment host,
-# and unpacked on the others: compute hosts need no compiler.
+# and unpacked on the others: compute hosts need no compiler. Tasks on the deployment host never become root, because
+# Ansible reads and writes the files there as the user who runs it.
 
 # A host of the playbook's groups may have no service, and then does none of this.
 - name: Note that this host needs a build
@@ -13,27 +14,29 @@
   ansible.builtin.git:
     repo: "{{ masakari_c_git_repo }}"
     version: "{{ masakari_c_git_version }}"
-    dest: "{{ masakari_c_build_dir }}/checkout"
+    dest: "{{ masakari_c_cache_dir }}/checkout"
   delegate_to: localhost
+  become: false
   when:
     - inventory_hostname == _masakari_batch[0]
     - masakari_c_git_repo | length > 0
     - masakari_c_artifact_url | length == 0
 
-# ansible-galaxy puts the rest of the repository into a folder with the name of the role.
+# The exported role has the sources in sources/. ansible-galaxy puts them into a folder with the name of the role.
 - name: Pack the sources
   ansible.builtin.command:
-    argv: "{{ [role_path ~ '/files/pack_sources.sh', masakari_c_build_dir] + _masakari_sources }}"
+    argv: "{{ [role_path ~ '/files/pack_sources.sh', masakari_c_cache_dir] + _masakari_sources }}"
   vars:
     _masakari_sources: >-
       {{
         (masakari_c_git_repo | length > 0) | ternary(
-          [masakari_c_build_dir ~ '/checkout'], [role_path ~ '/../..', role_path ~ '/' ~ (role_path | basename)])
+          [masakari_c_cache_dir ~ '/checkout'], [role_path ~ '/sources', role_path ~ '/../..', role_path ~ '/' ~ (role_path | basename)])
       }}
   register: _masakari_packed
   changed_when: false
   check_mode: false
   delegate_to: localhost
+  become: false
   when:
     - inventory_hostname == _masakari_batch[0]
     - masakari_c_artifact_url | length == 0
@@ -44,13 +47,15 @@
     get_checksum: false
   register: _masakari_built
   delegate_to: localhost
+  become: false
 
 - name: Make the directory for a finished build
   ansible.builtin.file:
-    path: "{{ masakari_c_build_dir }}"
+    path: "{{ masakari_c_cache_dir }}"
     state: directory
     mode: "0755"
   delegate_to: localhost
+  become: false
   when:
     - masakari_c_artifact_url | length > 0
     - _masakari_is_first_of_system
@@ -62,6 +67,7 @@
     dest: "{{ _masakari_build }}"
     mode: "0644"
   delegate_to: localhost
+  become: false
   when:
     - masakari_c_artifact_url | length > 0
     - _masakari_is_first_of_system
@@ -73,14 +79,6 @@
     - not _masakari_built.stat.exists
   delegate_to: "{{ masakari_c_build_host }}"
   block:
-    - name: Check that the sources build there
-      ansible.builtin.assert:
-        that: ansible_facts['os_family'] == 'Debian'
-        fail_msg: >-
-          masakari-c is built on Debian and Ubuntu only. For {{ ansible_facts['distribution'] }}, make RPMs as
-          deploy/packages/README.md says, and set masakari_install_method: distro.
-        quiet: true
-
     - name: Refresh the lists of packages there
       ansible.builtin.import_tasks: masakari_package_lists.yml
 
@@ -97,26 +95,27 @@
 
     - name: Copy the sources to the build host
       ansible.builtin.copy:
-        src: "{{ masakari_c_build_dir }}/sources-{{ _masakari_source_id }}.tar.gz"
+        src: "{{ masakari_c_cache_dir }}/sources-{{ _masakari_source_id }}.tar.gz"
         dest: "{{ masakari_c_build_dir }}/"
         mode: "0644"
 
-    - name: Copy the build script to the build host
+    - name: Copy the build scripts to the build host
       ansible.builtin.copy:
-        src: build.sh
+        src: "{{ item }}"
         dest: "{{ masakari_c_build_dir }}/"
         mode: "0755"
+      loop: [build.sh, pack_build.sh]
 
     - name: Build masakari-c, which takes a minute or two
       ansible.builtin.command:
         cmd: >-
-          ./build.sh sources-{{ _masakari_source_id }}.tar.gz {{ _masakari_build }} {{ _masakari_system }}
+          ./build.sh sources-{{ _masakari_source_id }}.tar.gz {{ _masakari_build_name }} {{ _masakari_system }}
         chdir: "{{ masakari_c_build_dir }}"
-        creates: "{{ _masakari_build }}"
+        creates: "{{ masakari_c_build_dir }}/{{ _masakari_build_name }}"
 
     - name: Fetch the build
       ansible.builtin.fetch:
-        src: "{{ _masakari_build }}"
+        src: "{{ masakari_c_build_dir }}/{{ _masakari_build_name }}"
         dest: "{{ _masakari_build }}"
         flat: true
       when: not ansible_check_mode

@@ -19,6 +19,7 @@
         config_type: ini
         config_overrides: "{{ masakari_masakari_conf_overrides }}"
         validate: "{{ _masakari_check_control }}"
+      environment: "{{ _masakari_without_proxy }}"
       diff: false
       notify: masakari.conf changed
 
@@ -65,6 +66,7 @@
         config_type: ini
         config_overrides: "{{ masakari_monitors_conf_overrides }}"
         validate: "{{ _masakari_check_monitors }}"
+      environment: "{{ _masakari_without_proxy }}"
       diff: false
       notify: masakarimonitors.conf changed
 
@@ -77,33 +79,7 @@
           Correct the variable that sets it, such as masakari_monitors_conf_overrides, and run the playbook again.
 
 - name: Write the units
-  ansible.builtin.include_tasks: masakari_unit.yml
-  loop: "{{ _masakari_here }}"
-  loop_control:
-    loop_var: _masakari_unit
-
-- name: Write the units that run the commands of process_list.yaml as root
-  openstack.config_template.config_template:
-    src: "{{ _masakari_prefix }}/lib/systemd/system/{{ item.name }}"
-    remote_src: true
-    dest: "/etc/systemd/system/{{ item.name }}"
-    owner: root
-    group: root
-    mode: "0644"
-    config_type: ini
-    config_overrides: "{{ item.settings }}"
-  loop:
-    - name: masakari-processmonitor-root@.service
-      settings:
-        Service:
-          ExecStart: "{{ masakari_bin }}/masakari-processmonitor-root {{ masakari_monitor_etc_dir }}/process_list.yaml"
-    - name: masakari-processmonitor-root.socket
-      settings:
-        Socket:
-          SocketGroup: "{{ masakari_system_group_name }}"
-  loop_control:
-    label: "{{ item.name }}"
-  when:
-    - "'masakari-processmonitor' in _masakari_here"
-    - _masakari_shipped_unit.stat.exists or not ansible_check_mode
-  notify: masakari-processmonitor unit changed
+  ansible.builtin.import_tasks: masakari_units.yml
+  when: _masakari_here | length > 0
+  tags:
+    - systemd-service

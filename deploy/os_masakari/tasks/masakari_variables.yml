@@ -1,6 +1,22 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 
+- name: Check the operating system and the installation method
+  ansible.builtin.assert:
+    that: item.holds
+    fail_msg: "{{ item.problem }}"
+    quiet: true
+  loop:
+    - holds: "{{ ansible_facts['os_family'] in ['Debian', 'RedHat'] }}"
+      problem: >-
+        {{ inventory_hostname }} runs {{ ansible_facts['distribution'] }}, and the role supports Debian, Ubuntu and Enterprise Linux
+        only. Take the host out of the groups of Masakari.
+    - holds: "{{ masakari_install_method in ['source', 'distro'] }}"
+      problem: "masakari_install_method is {{ masakari_install_method }}: set it to source or distro"
+  loop_control:
+    label: ""
+  when: not item.holds
+
 - name: Gather variables for each operating system
   ansible.builtin.include_vars: "{{ lookup('first_found', params) }}"
   vars:

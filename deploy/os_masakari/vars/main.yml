@@ -7,6 +7,12 @@ _masakari_first_play_host: >-
 _masakari_is_first_play_host: "{{ inventory_hostname == _masakari_first_play_host }}"
 
 _masakari_all_monitors: [hostmonitor, instancemonitor, introspectiveinstancemonitor, processmonitor]
+# The monitors that this host starts at boot, by whatever has installed them. Debian's Python packages have more hyphens in the names.
+_masakari_enabled_monitors: >-
+  {{
+    _masakari_all_monitors | intersect(_masakari_enabled_units.files | default([]) | map(attribute='path') | map('basename')
+      | map('regex_replace', '^masakari|-|[.]service$', ''))
+  }}
 _masakari_is_compute: "{{ (groups['nova_compute'] | default([]) | length == 0) or ('nova_compute' in group_names) }}"
 _masakari_unwanted: >-
   {{
@@ -28,6 +34,49 @@ _masakari_restartable: >-
   {%- endfor -%}
   {{ names }}
 
+# The units that came with the programs of this host.
+_masakari_root_units: >-
+  {{
+    ('masakari-processmonitor' in _masakari_here) | ternary(['masakari-processmonitor-root@.service', 'masakari-processmonitor-root.socket'], [])
+  }}
+_masakari_shipped_names: "{{ _masakari_here | map('regex_replace', '$', '.service') + _masakari_root_units }}"
+# The file of each unit that the role writes, and the service that is restarted when it changes.
+_masakari_unit_owners: >-
+  {{
+    dict(_masakari_here | map('extract', masakari_services, 'service_name') | map('regex_replace', '$', '.service') | zip(_masakari_here)
+      + _masakari_root_units | product(['masakari-processmonitor']))
+  }}
+# The same units as the role systemd_service takes them. masakari_start.yml starts them, once the database is ready.
+# handlers/main.yml looks for X-Program.
+_masakari_systemd_services: >-
+  {%- set shipped = dict(_masakari_shipped_names
+        | zip(_masakari_shipped.results | map(attribute='content') | map('b64decode') | map('masakari_unit_settings'))) -%}
+  {%- set units = [] -%}
+  {%- for name in _masakari_here -%}
+  {%-   set service = masakari_services[name] -%}
+  {%-   set settings = {'ExecStart': service.execstarts, 'User': masakari_system_user_name, 'Group': masakari_system_group_name} -%}
+  {%-   set _ = settings.update({'SupplementaryGroups': masakari_monitor_libvirt_group} if name.endswith('instancemonitor') else {}) -%}
+  {%-   set _ = units.append({'service_name': service.service_name, 'execstarts': service.execstarts, 'load': false,
+          'config_overrides': shipped[name ~ '.service'] | combine({'Unit': {'X-Program': 'masakari-c'}, 'Service': settings},
+            service.config_overrides, recursive=true)}) -%}
+  {%- endfor -%}
+  {%- if _masakari_root_units -%}
+  {%-   set command = masakari_bin ~ '/masakari-processmonitor-root ' ~ masakari_monitor_etc_dir ~ '/process_list.yaml' -%}
+  {%-   set _ = units.append({'service_name': 'masakari-processmonitor-root@', 'execstarts': command, 'load': false,
+          'config_overrides': shipped[_masakari_root_units[0]]
+            | combine({'Service': {'ExecStart': command, 'User': 'root', 'Group': 'root', 'Restart': 'no'}}, recursive=true),
+          'sockets': [{'socket_name': 'masakari-processmonitor-root',
+            'options': shipped[_masakari_root_units[1]].Socket | combine({'SocketGroup': masakari_system_group_name})}]}) -%}
+  {%- endif -%}
+  {{ units }}
+
+# The environment of whatever calls the cloud's own services. OpenStack-Ansible's sample no_proxy lacks the addresses of these hosts,
+# and a proxy must not see tokens or passwords.
+_masakari_without_proxy:
+  no_proxy: "*"
+  NO_PROXY: "*"
+
+_masakari_db_sync: "{{ masakari_bin }}/masakari-manage {{ masakari_config_options }} db sync"
 _masakari_doctor: "{{ [masakari_bin ~ '/masakari-status'] + masakari_config_options | split + ['doctor'] + masakari_doctor_arguments | map('string') }}"
 _masakari_canary: "{{ hostvars[_masakari_first_play_host]['masakari_canary'] | default(masakari_canary) }}"
 
@@ -114,12 +163,29 @@ _masakari_process_list:
     restart_command: "systemctl restart {{ _masakari_ssh_unit }}"
     run_as_root: true
 
+# 30 is OpenStack-Ansible 2024.2, and each release counts one up. A checkout without a version counts as the newest.
+_masakari_osa_major: "{{ openstack_release | default('') | string | regex_findall('^([0-9]+)[.]') | first | default(999) }}"
+_masakari_oldest_buildable:
+  Debian: 12
+  Ubuntu: 24
+
 # What a build is for, in the words of /etc/os-release and uname.
 _masakari_system: >-
   {{
     [ansible_facts['distribution'] | lower | replace('redhat', 'rhel'), ansible_facts['distribution_major_version'],
      ansible_facts['architecture']] | join('-')
   }}
+_masakari_system_facts: [distribution, distribution_major_version, architecture]
+_masakari_own_system: "{{ _masakari_system_facts | map('extract', ansible_facts) }}"
+# The repository hosts and API hosts that could build for this host.
+_masakari_builders: >-
+  {%- set hosts = [] -%}
+  {%- set own = _masakari_own_system -%}
+  {%- for host in groups['repo_all'] | default([]) + groups['masakari_api'] | default([])
+        if _masakari_system_facts | map('extract', hostvars[host].ansible_facts) | map('default', '') | list == own -%}
+  {%-   set _ = hosts.append(host) -%}
+  {%- endfor -%}
+  {{ hosts }}
 # The hosts of this batch that have services; see masakari_install_source.yml.
 _masakari_batch: >-
   {%- set hosts = [] -%}
@@ -139,12 +205,15 @@ _masakari_source_id: >-
     (masakari_c_artifact_url | length > 0) | ternary(
       masakari_c_artifact_checksum | split(':') | last, hostvars[_masakari_batch[0]]['_masakari_packed']['stdout'] | default(''))
   }}
-_masakari_build: "{{ masakari_c_build_dir }}/masakari-c-{{ _masakari_source_id }}-{{ _masakari_system }}.tar.gz"
+_masakari_build_name: "masakari-c-{{ _masakari_source_id }}-{{ _masakari_system }}.tar.gz"
+# On the deployment host.
+_masakari_build: "{{ masakari_c_cache_dir }}/{{ _masakari_build_name }}"
 
 # The API of this host, without the load balancer.
 _masakari_own_url: >-
   {{ masakari_backend_ssl | bool | ternary('https', 'http') }}://{{
-    (masakari_api_bind_address == '0.0.0.0') | ternary(management_address | default('127.0.0.1'), masakari_api_bind_address)
+    (masakari_api_bind_address in ['0.0.0.0', '::']) | ternary(management_address | default('127.0.0.1'), masakari_api_bind_address)
+      | masakari_url_host
   }}:{{ masakari_api_service_port }}
 
 _masakari_monitor_group: "{{ groups['masakari_monitor'] | default([]) }}"
@@ -198,11 +267,22 @@ _masakari_misnamed: >-
   {%- endfor -%}
   {{ found }}
 _masakari_silent_members: "{{ _masakari_unknown | select('in', _masakari_members) | join(', ') }}"
+_masakari_members_without_ipv4: >-
+  {%- set hosts = [] -%}
+  {%- for host in _masakari_members
+        if hostvars[host].ansible_facts[masakari_monitor_corosync_multicast_interface | replace('-', '_')].ipv4 is not defined -%}
+  {%-   set _ = hosts.append(host) -%}
+  {%- endfor -%}
+  {{ hosts }}
 _masakari_members_problem: >-
   {{
     'Ansible does not reach ' ~ _masakari_silent_members ~ ', and the cluster needs the addresses of its members. Start them, or '
       ~ 'take them out of the inventory'
     if _masakari_silent_members | length > 0 else
+    'The interface ' ~ masakari_monitor_corosync_multicast_interface ~ ' (masakari_monitor_corosync_multicast_interface) has no IPv4 '
+      ~ 'address on ' ~ _masakari_members_without_ipv4 | join(', ') ~ ', and the role pacemaker_corosync needs one. Name another '
+      ~ 'interface, or keep the cluster yourself and set masakari_cluster_mode: external'
+    if _masakari_members_without_ipv4 | length > 0 else
     'Two members of the cluster would have the same number in Corosync, which is made from the last two bytes of their addresses. '
       ~ 'Change the address of one: ' ~ _masakari_member_ids
     if masakari_cluster_encryption | bool and _masakari_member_ids.values() | list | unique | length < _masakari_members | length else
@@ -228,12 +308,6 @@ _masakari_encryption: >-
   {{ found }}
 # For what one member does for all. The first one may be off, as a fenced host stays so.
 _masakari_live_member: "{{ (_masakari_encryption.agree + _masakari_encryption.differ) | first | default(_masakari_members[0]) }}"
-# The member that has the key of remote nodes, or makes it.
-_masakari_key_member: >-
-  {{
-    _masakari_remote_keys.results | selectattr('stat', 'defined') | selectattr('stat.exists') | map(attribute='item')
-      | first | default(_masakari_members[0])
-  }}
 # Members that this run would leave behind. One that says nothing has what those have that run, so it counts only when none
 # of them agrees yet.
 _masakari_cut_off: >-
@@ -269,6 +343,15 @@ _masakari_agent_packages: >-
       | map('regex_replace', '^fence_', 'fence-agents-') | map('replace', '_', '-')
       | map('regex_replace', '^fence-agents-(xvm|virt)$', 'fence-virt') | unique
   }}
+# A fenced host stays off: after a reboot it would start instances that run elsewhere by now. A device that has failed is tried again
+# when Pacemaker checks the cluster, by default every 15 minutes. What the operator has in pacemaker_cluster_properties is left to
+# the role pacemaker_corosync.
+_masakari_properties: >-
+  {{
+    {'stonith-enabled': _masakari_has_fence_devices, 'stonith-action': 'off', 'cluster-recheck-interval': '60s'} | dict2items
+      | rejectattr('key', 'in', pacemaker_cluster_properties | default({}) | map('regex_replace', '^fencing-', 'stonith-')) | items2dict
+  }}
+# The complete definitions of the fence devices and remote nodes, which pacemaker_corosync creates with a minimum of settings.
 # Pacemaker notices that a remote node has lost power only if it asks it from time to time (monitor).
 # A device that did not answer is watched again when it does, and stays on a host that reaches it.
 _masakari_cluster_resources: >-

@@ -28,3 +28,9 @@ masakari_container_mysql_password: 5ec4e7-da7aba5e
 masakari_oslomsg_rpc_password: 5ec4e7-b40ke4
 masakari_monitor_corosync_multicast_interface: host0
 masakari_canary: {image: cirros, flavor: m1.tiny}
+# As in the sample user_variables.yml: the load balancer is exempt, Masakari's hosts are not. Nothing listens at
+# the proxy's address, so a request through it fails.
+deployment_environment_variables:
+  http_proxy: http://127.0.0.1:3128
+  https_proxy: http://127.0.0.1:3128
+  no_proxy: "localhost,127.0.0.1,{{ internal_lb_vip_address }}"

@@ -7,7 +7,8 @@ from ansible.plugins.action import ActionBase
 
 
 def merge(text, overrides):
-    """Puts {section: {key: value}} into an ini file; a key of it replaces all lines of that key."""
+    """Puts {section: {key: value}} into an ini file; a key of it replaces all lines of that key.
+    A value that is a mapping becomes one line for each of its keys."""
     sections = {"": []}
     current = ""
     for line in text.splitlines():
@@ -24,7 +25,7 @@ def merge(text, overrides):
         lines = [pair for pair in sections.get(section, []) if pair[0] not in values]
         for key, value in values.items():
             value = ",".join(map(str, value)) if isinstance(value, list) else value
-            lines.append((key, value))
+            lines += [(key, each) for each in (value if isinstance(value, dict) else [value])]
         sections[section] = lines
     return "\n".join(f"[{name}]\n" + "".join(f"{key} = {value}\n" for key, value in lines)
                      for name, lines in sections.items() if name or lines)

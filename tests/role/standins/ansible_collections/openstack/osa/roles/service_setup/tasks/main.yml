@@ -11,6 +11,8 @@
   delegate_to: "{{ _service_setup_host }}"
   register: _made
   changed_when: _made.stdout | default('') | length > 0
+  environment:
+    no_proxy: "{{ control_address }}"  # a real Keystone is behind the load balancer, which is exempt
   no_log: true
   vars:
     _wanted:

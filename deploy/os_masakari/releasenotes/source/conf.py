@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Sphinx's settings for the release notes of the role."""
+project = "os_masakari"
+copyright = "the authors of masakari-c"
+extensions = ["openstackdocstheme", "reno.sphinxext"]
+html_theme = "openstackdocs"
+openstackdocs_auto_name = False

@@ -1,0 +1,37 @@
+---
+# SPDX-License-Identifier: Apache-2.0
+#
+# The role pacemaker_corosync has made this host a member or a remote node before os_masakari runs.
+
+- name: Look for the key of the cluster
+  ansible.builtin.stat:
+    path: "/etc/{{ (inventory_hostname in _masakari_members) | ternary('corosync', 'pacemaker') }}/authkey"
+    get_checksum: false
+  register: _masakari_corosync_key
+
+- name: Check that there is a cluster
+  ansible.builtin.assert:
+    that: _masakari_corosync_key.stat.exists
+    fail_msg: >-
+      masakari_cluster_mode is {{ masakari_cluster_mode }}, but {{ inventory_hostname }} is not in a cluster. Run
+      {{ (masakari_cluster_mode == 'remote') | ternary(role_path ~ '/examples/cluster.yml',
+        'the role pacemaker_corosync on the group ' ~ masakari_cluster_group ~ ', as the playbook openstack.osa.masakari does') }},
+      or set masakari_cluster_mode to external or none.
+    quiet: true
+  when: not ansible_check_mode
+
+# A run with --limit knows nothing of the others, and the first control host nothing of the next. One that was fenced stays off.
+- name: Ask the others for their names and addresses
+  ansible.builtin.setup:
+    gather_subset: "!all,network"
+  ignore_unreachable: true
+  delegate_to: "{{ item }}"
+  delegate_facts: true
+  loop: "{{ _masakari_unknown }}"
+
+- name: Check the names and numbers of the members
+  ansible.builtin.fail:
+    msg: "{{ _masakari_members_problem }}"
+  when:
+    - inventory_hostname in _masakari_members
+    - _masakari_members_problem | default('', true) | length > 0

@@ -1,0 +1,19 @@
+---
+# SPDX-License-Identifier: Apache-2.0
+#
+# What the role pacemaker_corosync needs to know. Since release 2.0 it creates the fence devices and remote nodes that it is told
+# of, and deletes all others. vars_plugins/masakari_cluster.py makes this file visible to it, so nothing here may depend on
+# defaults/main.yml or vars/main.yml.
+
+# That role logs the parameters of a device and never updates them, so it gets none of the operator's:
+# masakari_cluster_once.yml adds them.
+masakari_stonith_devices: >-
+  {%- set devices = [] -%}
+  {%- for host in groups['masakari_monitor'] | default([])
+        if hostvars[host].masakari_fence_device.agent is defined and masakari_cluster_mode | default('cluster') in ['cluster', 'remote'] -%}
+  {%-   set node = hostvars[host].ansible_facts.nodename | default(host) -%}
+  {%-   set _ = devices.append({'name': 'fence-' ~ node, 'agent': hostvars[host].masakari_fence_device.agent, 'avoid_node': node,
+          'params': {'pcmk_host_list': node, 'pcmk_host_check': 'static-list'}}) -%}
+  {%- endfor -%}
+  {{ devices }}
+pacemaker_stonith_devices: "{{ masakari_stonith_devices }}"
