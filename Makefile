@@ -11,14 +11,14 @@ PACKAGES   := tools/install-packages.sh
 # The stages install these programs. --check comes first, to say at once when conda is missing.
 PROGRAMS   := tools/install-programs.sh
 CHECKS     := $(PYTHON) tools/run-checks.py
-CHECK_SETS := build demo test cloud cluster chain role packages lint docs
+CHECK_SETS := build demo test cloud cluster chain role packages container lint docs
 
 .DEFAULT_GOAL := help
 .PHONY: help deps all demo quick check check-full check-unit check-contract check-functional \
         check-functional-full check-cloud check-cloud-full check-chain check-chain-full \
         check-role check-role-full check-cluster check-cluster-full check-packages \
         check-packages-full check-fuzz check-sanitizers lint bench bench-peer bench-scale docs \
-        docs-site dist install clean
+        docs-site dist image role check-image check-image-full install clean
 
 help: ## list the targets
 	@echo 'masakari-c: make TARGET'
@@ -116,6 +116,14 @@ check-packages-full: ## the same with a take-over from Python, on Debian 12 too,
 	@$(PACKAGES) build test packages
 	@$(CHECKS) packages-full
 
+check-image: ## the container images, started as Kolla-Ansible and openstack-helm do it (root)
+	@$(PACKAGES) build demo test cluster packages container
+	@$(CHECKS) image
+
+check-image-full: ## the same, and the images are built from source (root)
+	@$(PACKAGES) build demo test cluster packages container
+	@$(CHECKS) image-full
+
 check-fuzz: ## replay the fuzz corpora
 	@$(PACKAGES) build test
 	@$(CHECKS) fuzz
@@ -160,6 +168,16 @@ dist: ## the release as BUILD/masakari-c-VERSION.tar.xz: the same commit, the sa
 	@release=masakari-c-$(VERSION); \
 	git -c tar.umask=0022 archive --format=tar --prefix=$$release/ HEAD | xz -T1 -6 >$(BUILD)/$$release.tar.xz && \
 	echo "$(BUILD)/$$release.tar.xz"
+
+image: ## the container images, with buildah or podman; takes BASE, IMAGE and IMAGE_PACKAGES
+ifeq ($(IMAGE_PACKAGES),)
+	@deploy/container/build "$$($(MAKE) --silent dist)"
+else
+	@deploy/container/build "$(IMAGE_PACKAGES)"/masakari-c-*.deb
+endif
+
+role: ## the Ansible role as a git repository of its own, in BUILD/os_masakari
+	@tools/export-role "$(BUILD)/os_masakari"
 
 install: ## build for production and install under DESTDIR/PREFIX and SYSCONFDIR
 	@$(PACKAGES) build

@@ -180,7 +180,7 @@ def chain_full(stage: Stage) -> None:
     stage.pytest(build_plain(stage), ["tests/chain"], workers=0)
 
 
-# The next four build the programs on the hosts that they boot, and share them among their cases.
+# The next stages share one build of the Debian packages, which the first of them makes.
 
 def role(stage: Stage) -> None:
     """the Ansible role: its checkers, and one deployment on booted hosts"""
@@ -200,6 +200,16 @@ def packages(stage: Stage) -> None:
 def packages_full(stage: Stage) -> None:
     """the same for all releases of Debian, and RPMs"""
     stage.pytest(stage.root / "build", ["tests/packages"], workers=0)
+
+
+def image(stage: Stage) -> None:
+    """the container images, started as Kolla-Ansible and openstack-helm start theirs"""
+    stage.pytest(build_plain(stage), [*NOT_FULL, "tests/image"], workers=0)
+
+
+def image_full(stage: Stage) -> None:
+    """the same, and a build of the images from source"""
+    stage.pytest(build_plain(stage), ["tests/image"], workers=0)
 
 
 STAGES = {
@@ -228,6 +238,8 @@ STAGES = {
     "role-full": Plan(role_full, 7200),
     "packages": Plan(packages, 2400),
     "packages-full": Plan(packages_full, 5400),
+    "image": Plan(image, 2400),
+    "image-full": Plan(image_full, 5400),
 }
 
 # Stages begin in this order: the cheap ones, for an early answer, and then the longest first, so
@@ -235,9 +247,9 @@ STAGES = {
 GROUPS = {
     "quick": ["lint-changed", "unit", "contract"],
     "check": ["style", "analysis", "unit", "contract", "model", "fuzz", "asan",
-              "role", "cloud", "functional", "chain", "functional-plain", "packages", "cluster",
-              "tsan"],
+              "role", "cloud", "functional", "chain", "functional-plain", "packages", "image",
+              "cluster", "tsan"],
     "full": ["style", "analysis-full", "unit", "contract", "model", "fuzz",
              "role-full", "functional-full", "cloud-full", "chain-full", "cluster-full",
-             "asan-full", "packages-full", "tsan-full"],
+             "asan-full", "packages-full", "image-full", "tsan-full"],
 }

@@ -1,0 +1,15 @@
+---
+# SPDX-License-Identifier: Apache-2.0
+#
+# Has Kolla-Ansible run masakari-c. Copy this file to /etc/kolla/globals.d/, and see docs/install/kolla-ansible.md.
+
+# The image masakari-c-kolla of `make image`, in the registry that your hosts use.
+masakari_c_image: "{{ docker_registry }}/masakari-c-kolla:0.3.0"
+
+masakari_api_image_full: "{{ masakari_c_image }}"
+masakari_engine_image_full: "{{ masakari_c_image }}"
+masakari_monitors_image_full: "{{ masakari_c_image }}"
+
+# A monitor keeps undelivered notifications here, also when its container is replaced.
+masakari_instancemonitor_extra_volumes: "{{ masakari_extra_volumes + ['masakari_instancemonitor:/var/lib/masakarimonitors'] }}"
+masakari_hostmonitor_extra_volumes: "{{ masakari_extra_volumes + ['masakari_hostmonitor:/var/lib/masakarimonitors'] }}"

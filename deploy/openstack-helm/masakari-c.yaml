@@ -1,0 +1,36 @@
+---
+# SPDX-License-Identifier: Apache-2.0
+#
+# Values with which openstack-helm's chart masakari runs masakari-c; see docs/install/kubernetes.md.
+
+images:
+  tags:
+    # The image masakari-c of `make image`, in the registry that your nodes use.
+    db_sync: &image registry.example.org/masakari-c:0.3.0
+    masakari_api: *image
+    masakari_engine: *image
+    masakari_host_monitor: *image
+    masakari_instance_monitor: *image
+    masakari_introspective_instance_monitor: *image
+    masakari_process_monitor: *image
+
+# /tmp is an emptyDir in every pod of the chart, so what is kept there outlives a restart of the container.
+conf:
+  masakari:
+    DEFAULT:
+      state_path: /tmp/masakari
+  masakarimonitors:
+    DEFAULT:
+      state_path: /tmp/masakarimonitors
+
+pod:
+  security_context:
+    masakari:
+      container:
+        masakari_api: &confined
+          readOnlyRootFilesystem: true
+          allowPrivilegeEscalation: false
+        masakari_engine: *confined
+        masakari_host_monitor: *confined
+        masakari_instance_monitor: *confined
+        masakari_introspective_instance_monitor: *confined
