@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The three acts of the demo, and how their moments are found out.
+"""The three acts with one host. The times of their events come from these sources:
 
-  killed       taken by the demo as it sends SIGKILL
-  started      libvirt's own word, from a `virsh event` that watches along
+  killed       the demo's clock when it sends SIGKILL
+  started      libvirt's lifecycle event, from a running `virsh event`
   guest alive  the guest's serial console, with a boot id that was not there before
   the others   the programs' logs
 """
@@ -18,7 +18,7 @@ from kit.host import wait_until
 VM = "vm1"
 LIMIT_S = 120  # an act that takes longer has failed, however busy the machine
 
-# What the logs say of one failure. The first line of an act that matches is the moment.
+# The log lines of one failure. The first matching line of an act gives the time.
 SEEN = ("masakari-instancemonitor", re.compile(rf"instance \S+ \({VM}\): LIFECYCLE STOPPED_"))
 ACCEPTED = ("masakari-api", re.compile(r'"POST \S*/notifications HTTP/1.1" status: 202'))
 CLAIMED = ("masakari-engine", re.compile(r"Processing notification \S+ of type: VM"))
@@ -27,7 +27,7 @@ STARTED = ("virsh-event", re.compile(r"'lifecycle' for domain '?vm1'?: Started")
 
 @dataclasses.dataclass
 class Act:
-    """One act: what was there before, and what happened."""
+    """One act: the state before it, and its events."""
     logs: Logs
     boots: set
     notifications: set
@@ -35,17 +35,17 @@ class Act:
     events: list = dataclasses.field(default_factory=list)
 
     def add(self, name, when):
-        """One moment, of time.time()."""
+        """Adds an event at `when`, a value of time.time()."""
         self.events.append((name, max(0.0, (when - self.killed) * 1000)))
 
     def add_line(self, name, line):
-        """The moment of a line of a log, unless there is none."""
+        """Adds an event at the time of a log line, if there is one."""
         if line is not None:
             self.add(name, line.at)
 
 
 class Stage:
-    """The throw-away host with everything on it."""
+    """The temporary host with its services and its guest."""
 
     def __init__(self, screen, host, services):
         self.screen = screen
@@ -57,7 +57,7 @@ class Stage:
     def set_up(self, kernel, initramfs, accel):
         """Starts libvirtd, our services and the guest, and makes segment and host by REST."""
         screen, services = self.screen, self.services
-        with screen.step("a host of its own (namespaces), libvirtd on private directories"):
+        with screen.step("a temporary host (namespaces) with its own libvirtd"):
             self.host.libvirtd()
             self.host.spawn(["virsh", "event", "--event", "lifecycle", "--loop", "--timestamp"],
                             name="virsh-event")
@@ -71,10 +71,10 @@ class Stage:
         with screen.step(f"a guest boots ({'KVM' if accel == 'kvm' else 'emulated'})"):
             self.host.start_guest(guest.linux(VM, kernel, initramfs, self.serial, accel=accel,
                                               metadata=guest.ha_metadata(HA_Enabled="True")))
-            wait_until(self.boots, LIMIT_S, "the guest's first word on its serial console")
+            wait_until(self.boots, LIMIT_S, "the guest's first console output")
 
     def boots(self):
-        """The boot ids the guest has told so far."""
+        """The boot ids that the guest has printed so far."""
         if not self.serial.exists():
             return set()
         text = self.serial.read_text(encoding="utf-8", errors="replace")
@@ -91,9 +91,9 @@ class Stage:
         return Act(logs, boots, known, self.host.kill_guest(VM))
 
     def wait_alive(self, act):
-        """Waits until the guest has booted anew."""
+        """Waits until the guest has booted again."""
         wait_until(lambda: self.boots() - act.boots, LIMIT_S,
-                   "the guest to tell on its serial console that it runs again", 0.003)
+                   "the guest to print a new boot id on its console", 0.003)
         return time.time()
 
     def new(self, act):
@@ -102,7 +102,7 @@ class Stage:
                 if uuid not in act.notifications]
 
     def wait_finished(self, act):
-        """Waits until every notification of the act has come to its end."""
+        """Waits until every notification of the act has a final status."""
         wait_until(lambda: self.new(act) and not set(self.new(act)) & {"new", "running", "error"},
                    LIMIT_S, "the notification to be finished", 0.05)
 
@@ -114,7 +114,7 @@ def result(stage, act, name):
     alive = next(at for what, at in act.events if what == "guest alive")
     return (starts == 1 and statuses == ["finished"],
             f"{name}: the guest runs again after {alive / 1000:.1f} s; starts: {starts},"
-            f" reports: {', '.join(statuses)}")
+            f" status: {', '.join(statuses)}")
 
 
 def plain_act(stage, name):
@@ -160,11 +160,11 @@ def engine_act(stage, name):
     stage.screen.timeline(act.events)
     return [result(stage, act, name),
             (in_the_middle and len(claims) > 1,
-             f"{name}: the engine died in the middle, the next one took over: nothing lost")]
+             f"{name}: the engine was killed mid-recovery, and the next one finished it")]
 
 
 def play(stage):
-    """All acts; returns the verdict, [(whether it holds, what)]."""
+    """All acts; returns the verdict, [(passed, description)]."""
     verdict = []
     title = stage.screen.title
     title(f"Act 1: kill -9 of the guest's QEMU (process {stage.host.qemu_pid(VM)})")
@@ -183,5 +183,5 @@ def stop_services(stage):
     statuses = {process.name: process.stop() for process in reversed(living)}
     wrong = [f"{name}: status {status}" for name, status in statuses.items() if status != 0]
     return (len(living) == 3 and not wrong,
-            f"{len(living)} services, ended by SIGTERM with status 0"
+            f"{len(living)} services exited with status 0 on SIGTERM"
             + (f" (but {', '.join(wrong)})" if wrong else ""))

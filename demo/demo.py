@@ -62,13 +62,13 @@ def prepare_image(screen):
         kernel, initramfs = guest_image.prepare(CACHE, screen.note)
     accel = os.environ.get("DEMO_ACCEL")
     if accel not in ("kvm", "qemu"):
-        with screen.step("trying KVM; QEMU's own emulation does as well"):
+        with screen.step("checking for KVM (the fallback is QEMU's emulation)"):
             accel = "kvm" if guest_image.kvm_boots(kernel, initramfs, CACHE) else "qemu"
     return kernel, initramfs, accel
 
 
 class Background(threading.Thread):
-    """Runs a function while something else goes on; result() waits for its end."""
+    """Runs a function in a thread; result() waits for it."""
 
     def __init__(self, function):
         super().__init__(daemon=True)
@@ -79,13 +79,13 @@ class Background(threading.Thread):
     def run(self):
         try:
             self._function()
-        except BaseException as error:  # result() raises it where somebody hears of it
+        except BaseException as error:  # result() raises it in the calling thread
             self._error = error
 
     def result(self):
         """Raises what the function has raised."""
         while self.is_alive():
-            self.join(0.1)  # so that Ctrl-C is heard
+            self.join(0.1)  # a join without a timeout would block Ctrl-C
         if self._error is not None:
             raise self._error
 
@@ -111,13 +111,13 @@ def show_logs(screen):
 
 
 def processes(host):
-    """The processes of a host, each as its number and when it began."""
+    """The processes of a host, as (pid, start time)."""
     found = [(pid, began(pid)) for pid in host.pids()]
     return [(pid, when) for pid, when in found if when is not None]
 
 
 def play_one_host(screen, image):
-    """Acts 1 to 3; returns their verdict and the processes that there were."""
+    """Acts 1 to 3; returns their verdict and the host's processes."""
     host = Host("demo", binds=[CACHE])
     with host, Services(host.dir, host=host) as services:
         try:
@@ -133,7 +133,7 @@ def play_one_host(screen, image):
 
 
 def write_page(site, since_s):
-    """Writes what the database has of the last seconds, acts 4 and 5, as a page."""
+    """Writes the recoveries of acts 4 and 5 as an HTML report."""
     page = site.cluster.dir / PAGE.name
     site.cluster.switch.run([program("masakari-status"), "--config-file",
                              site.services.config_file(), "report", "--since",
@@ -173,7 +173,7 @@ def play(screen):
 
 
 def main():
-    """Runs the demo and tells how it went."""
+    """Runs the demo and prints the result."""
     screen = Screen()
     started = time.monotonic()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
@@ -182,7 +182,7 @@ def main():
     try:
         passed = play(screen)
     except KeyboardInterrupt:
-        screen.line("\ninterrupted; the hosts are gone, with all that ran on them")
+        screen.line("\ninterrupted; the temporary hosts and their processes were removed")
         return 130
     except (DemoError, KitError, guest_image.ImageError, OSError,
             subprocess.SubprocessError) as error:
@@ -197,7 +197,7 @@ def main():
     screen.line(f"{word} in {time.monotonic() - started:.0f} s."
                 f" Logs and configuration: {os.path.relpath(LOGS)}")
     if PAGE.exists():
-        screen.line(f"Acts 4 and 5, drawn for a browser: {os.path.relpath(PAGE)}")
+        screen.line(f"Timeline of acts 4 and 5: {os.path.relpath(PAGE)}")
     return 0 if passed else 1
 
 

@@ -6,8 +6,8 @@
     h1                  h2                  h3    Corosync, Pacemaker, libvirtd,
      └─────── the guest's disk, shared ──────┘    masakari-hostmonitor, masakari-instancemonitor
 
-Engine and monitors reach each other by the network only, which a host can lose. One guest, `web`,
-counts on its disk (guest_image.py) and says so on its console.
+The engine and the monitors communicate only over the network, which the demo can cut. One guest,
+`web`, increments a counter on its disk (guest_image.py) and prints it on its console.
 """
 import threading
 
@@ -31,7 +31,7 @@ DISK = """<disk type='file' device='disk'><driver name='qemu' type='raw'/>
 
 
 class Hosts(HostMonitoring):
-    """See above. A witness looks all the time for the guest on two hosts at once."""
+    """The cluster. A thread checks continuously that the guest never runs on two hosts."""
 
     def __init__(self, cache):
         super().__init__(NAMES, fencing=False, binds=[cache],
@@ -54,7 +54,7 @@ class Hosts(HostMonitoring):
         threading.Thread(target=self._watch, daemon=True).start()
 
     def close(self):
-        """Ends everything."""
+        """Stops everything."""
         self._over.set()
         self.cluster.close()
 
@@ -73,7 +73,7 @@ class Hosts(HostMonitoring):
         options["DEFAULT"].update(host="control", masakari_api_listen=CONTROL, debug="false")
         options["libvirt"] = {"call_timeout": 3, "host_uris": ",".join(
             f"{name}:qemu+tcp://{cluster.address(name)}/system" for name in NAMES)}
-        # Two of three hosts fail within minutes. That is held for a fault of the network otherwise.
+        # Two of three hosts fail within minutes. The storm limit would hold the second recovery.
         options["host_failure"] = {"storm_percent": 0, "storm_segment_percent": 0}
         options["fencing"] = {
             "agents_dir": cluster.dir,
@@ -96,11 +96,11 @@ class Hosts(HostMonitoring):
         host.libvirtd(tcp=True)
 
     def _disk(self, name, inside):
-        """Where a directory of a host is that outlives a power failure."""
+        """The backing directory of a host's directory that survives a power failure."""
         return self.cluster.dir / name / inside[1:]
 
     def boot(self, name):
-        """The power of a host is back."""
+        """Powers a host on again."""
         self.cluster.boot(name)
         self._start_libvirtd(name)
         self.start_monitor(name)
@@ -134,7 +134,7 @@ class Hosts(HostMonitoring):
                    f"masakari-engine to know that {VM} runs on {name}", 0.05)
 
     def words(self, name):
-        """What the guest has said on its console on a host: matches of guest_image.ALIVE."""
+        """The guest's console lines on a host, as matches of guest_image.ALIVE."""
         path = self._disk(name, CONSOLES) / f"{VM}.console"
         if not path.exists():
             return []

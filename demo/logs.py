@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the programs' logs say since an act began."""
+"""Searches the programs' logs from the start of an act."""
 import dataclasses
 import datetime
 import pathlib
@@ -10,7 +10,7 @@ STAMP = re.compile(r"(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3})(\+0000)?")
 
 @dataclasses.dataclass(frozen=True)
 class Line:
-    """A line that was looked for: its time in seconds since the epoch, and in which log it is."""
+    """A matching line: its time in seconds since the epoch, and its log file."""
     at: float
     match: re.Match
     log: pathlib.Path
@@ -24,8 +24,8 @@ def _moment(line):
 
 
 class Logs:
-    """The logs of some hosts from now on. A (program, pattern) says what is looked for; the name
-    of the program may have a *."""
+    """The logs of some hosts from now on. A search is a (program, pattern); the name of the
+    program may contain a *."""
 
     def __init__(self, *hosts):
         self._directories = [host.dir / "log" for host in hosts]

@@ -18,7 +18,7 @@ STYLES = {"bold": "1", "dim": "2", "red": "31", "green": "32", "cyan": "36"}
 
 
 def duration(ms):
-    """A duration for people: whole milliseconds, as the logs have them, or seconds."""
+    """A readable duration: whole milliseconds, as the logs have them, or seconds."""
     if ms < 9999.5:
         return f"{ms:.0f} ms"
     return f"{ms / 1000:.1f} s"
@@ -30,7 +30,7 @@ def tick(ms):
 
 
 class Screen:
-    """Writes to a stream; `moving` lines only where a terminal can rewrite them."""
+    """Writes to a stream. Progress lines are rewritten in place only on a terminal."""
 
     def __init__(self, stream=sys.stdout):
         self.stream = stream
@@ -70,7 +70,7 @@ class Screen:
 
     @contextlib.contextmanager
     def waiting(self, text, detail=lambda: ""):
-        """The same; on a terminal nothing is left of it."""
+        """Like step(), but on a terminal the line is erased afterwards."""
         done = threading.Event()
         ticker = threading.Thread(target=self._tick, args=(text, detail, done), daemon=True)
         ticker.start()
@@ -83,7 +83,7 @@ class Screen:
                 self.stream.write("\r\033[K")
 
     def _tick(self, text, detail, done):
-        """On a terminal the line counts; elsewhere a step of over 2 s says once that it runs."""
+        """Counts the seconds on a terminal; elsewhere prints one line after 2 s."""
         if not self.terminal:
             if not done.wait(2):
                 self.line(f"  {text} ...")
@@ -110,8 +110,8 @@ class Screen:
         self.line(f"  {mark} {text}")
 
     def timeline(self, events):
-        """Draws [(name, milliseconds since the first)] as bars on a logarithmic axis: what takes
-        4 ms and what takes 3 s are both to be seen."""
+        """Draws [(name, milliseconds since the first)] as bars on a logarithmic axis, so that
+        both 4 ms and 3 s are visible."""
         for text in self.draw(events):
             self.line(text)
 
