@@ -86,7 +86,7 @@ groups:
         annotations:
           summary: The monitor {{ $labels.instance }} cannot deliver its reports
           description: >-
-            {{ $value }} reports wait in its spool. Does the API answer, and is the monitor's user
+            {{ $value }} notifications are undelivered. Does the API answer, and is the monitor's user
             allowed to post?
       - alert: MasakariFenceDeviceFails
         expr: masakari_fence_devices{result="failed"} > 0

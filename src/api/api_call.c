@@ -96,7 +96,7 @@ msk_call_host_url(const MskApiCall *self)
     } else if (strcmp(scheme, "https") == 0) {
         usual_port = ":443";
     }
-    /* Neither an empty port is written nor the one that the scheme implies. */
+    /* Omit an empty port and the scheme's default port. */
     if (*usual_port != '\0' && g_str_has_suffix(shown, usual_port)) {
         size -= strlen(usual_port);
     } else if (g_str_has_suffix(shown, ":")) {

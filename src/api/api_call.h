@@ -27,9 +27,9 @@
 
 typedef struct MskApiAuth MskApiAuth;
 
-/* What /healthcheck looks at, and says. Lists end with NULL. */
+/* The settings of /healthcheck. Lists are NULL-terminated. */
 typedef struct {
-    bool by_file;                  /* while @file_path exists, the service is to be left alone */
+    bool by_file;                  /* answer 503 while @file_path exists */
     bool by_port;                  /* the same with the one of @port_paths that has our port */
     const char *file_path;         /* "": none */
     const char *const *port_paths; /* "port:path" each; checked */
@@ -41,9 +41,9 @@ typedef struct {
     MskStore *store;
     MskCompute *compute;
     MskPolicy *policy;
-    MskApiAuth *auth;         /* (nullable) who tells callers; NULL for noauth2 */
+    MskApiAuth *auth;         /* (nullable) authenticates callers; NULL for noauth2 */
     const char *wakeup_dir;   /* (nullable) of the engines of this machine */
-    MskBusSender *hints;      /* (nullable) to engines behind the message bus */
+    MskBusSender *hints;      /* (nullable) wakes engines through the message bus */
     const char *rpc_topic;    /* of hints */
     MskEventNotifier *events; /* (nullable) */
     const char *link_prefix;  /* (nullable) [DEFAULT] osapi_masakari_link_prefix */
@@ -83,8 +83,10 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskApiCall, msk_call_clear)
  */
 const MskQuery *msk_call_query(MskApiCall *self);
 
-/** msk_call_check_text: whether @value (nullable) fits where the database keeps @name; false when
- *  the call was answered. */
+/**
+ * msk_call_check_text: whether @value (nullable) fits into the column @name. If not, the call is
+ * answered with 400.
+ */
 bool msk_call_check_text(MskApiCall *self, const char *name, const char *value);
 
 /**

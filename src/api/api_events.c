@@ -36,8 +36,8 @@ emit(const MskEventSource *source, const char *action, const char *phase, json_t
                             msk_rpc_context_of_event(&source->context));
 }
 
-/* Python's names for where a write to the database failed: "segment.create" is
- * failover_segment_create. */
+/* The name of the Python function that would have failed: failover_segment_create for
+ * "segment.create". */
 static char *
 function_name(const char *action)
 {
@@ -95,7 +95,7 @@ msk_api_tell_notification(const MskApiCall *call, const MskNotification *notific
     if (!msk_event_notifier_wanted(source.notifier)) {
         return;
     }
-    shown.meta.id = 0; /* the Python service tells of it before it has been stored */
+    shown.meta.id = 0; /* Python Masakari sends the event before the row has an id */
     emit(&source, action, ".start", msk_wire_notification_payload(&shown, NULL));
     if (exception == NULL) {
         emit(&source, action, ".end", msk_wire_notification_payload(&shown, NULL));

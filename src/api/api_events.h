@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * api_events: what others learn of a request that changed something: events of the message bus, and
- * the hint to engines that there is a new notification.
+ * api_events: sends the versioned events of a change, and wakes the engines for a new
+ * notification.
  *
  * Events come in pairs: "<resource>.<action>.start", then ".end" or ".error". A request that is
  * refused before it changes anything has none, as in the Python service.
@@ -26,8 +26,8 @@ typedef struct {
 MskEventSource msk_api_event_source(const MskApiCall *call);
 
 /*
- * @action: such as "segment.create". @exception: (nullable) a class of Python's that stands for the
- * failure, with @message; NULL: it was done.
+ * @action: such as "segment.create". @exception: (nullable) the name of the Python exception
+ * class for a failure, with @message; NULL on success.
  */
 void msk_api_tell_segment(const MskEventSource *source, const char *action,
                           const MskSegment *segment, const char *exception, const char *message);
@@ -37,5 +37,5 @@ void msk_api_tell_host(const MskEventSource *source, const char *action, const M
 void msk_api_tell_notification(const MskApiCall *call, const MskNotification *notification,
                                const char *exception, const char *message);
 
-/** msk_api_tell_engines: that @notification is there. */
+/** msk_api_tell_engines: wakes the engines for a new notification. */
 void msk_api_tell_engines(const MskApiCall *call, const MskNotification *notification);

@@ -145,8 +145,7 @@ msk_api_host_show(MskApiCall *call)
     }
 }
 
-/* The schema lets null pass, the database has no place for it.
- * Returns: false when the call was answered. */
+/* The schema allows null, but the column does not. Returns: false when the call was answered. */
 static bool
 check_present(MskApiCall *call, const char *name, bool is_there, const char *value)
 {
@@ -237,8 +236,8 @@ msk_api_host_create(MskApiCall *call)
 }
 
 /*
- * The Python service looks at the host, whether its segment is in use, the new name and the new
- * values, in this order; so an update without a change is tried first for the first two.
+ * Python Masakari checks, in this order, the host, whether its segment is in use, the new name
+ * and the new values. An empty update performs the first two checks.
  */
 void
 msk_api_host_update(MskApiCall *call)

@@ -35,7 +35,7 @@ read_notifications(MskStore *store, const void *data, const MskPage *page, GPtrA
     const Filter *filter = data;
     MskPage wanted = *page;
 
-    wanted.limit = filter->nothing ? 1 : page->limit; /* one tells whether the marker is there */
+    wanted.limit = filter->nothing ? 1 : page->limit; /* one row shows whether the marker exists */
     MskStoreResult result =
         msk_store_notification_list(store, &filter->filter, &wanted, ret, error);
 
@@ -155,7 +155,7 @@ msk_api_notification_create(MskApiCall *call)
     bool dated = msk_datetime_parse(json_string_value(json_object_get(fields, "generated_time")),
                                     &notification->generated_time_us);
 
-    g_assert(dated); /* the schema has seen to it */
+    g_assert(dated); /* the schema has checked it */
     notification->type = g_strdup(json_string_value(json_object_get(fields, "type")));
     if (!check_payload(call, notification->type, json_object_get(fields, "payload"))) {
         return;

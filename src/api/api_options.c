@@ -21,8 +21,8 @@ const MskOption msk_api_options[] = {
      .name = "masakari_api_listen",
      .type = MSK_OPTION_HOST,
      .initial = "0.0.0.0",
-     .help = "The address that the API listens on. Without Keystone (auth_strategy = noauth2) "
-             "anyone who reaches it is an administrator: use 127.0.0.1 then."},
+     .help = "The address that the API listens on. With auth_strategy = noauth2, every client that "
+             "reaches it is an administrator, so use 127.0.0.1."},
     {.group = "DEFAULT",
      .name = "masakari_api_listen_port",
      NUMBER(1, 65535),
@@ -31,55 +31,54 @@ const MskOption msk_api_options[] = {
     {.group = "DEFAULT",
      .name = "masakari_api_workers",
      NUMBER(1, MAX_WORKERS),
-     .help = "How many requests are worked on at the same time, each in a thread; the Python "
-             "service starts as many processes. The default is the number of processors, and at "
-             "least 4. Requests that write have workers of their own, four times as many, as they "
-             "wait for the database together."},
+     .help =
+         "How many read requests are handled at the same time, each in a thread; in Python "
+         "Masakari this counts processes. The default is the number of processors, and at least 4. "
+         "Four times as many write requests are handled at a time, because they share commits."},
     {.group = "DEFAULT",
      .name = "auth_strategy",
      .type = MSK_OPTION_STRING,
      .initial = "keystone",
      .choices = WORDS("keystone", "noauth2"),
-     .help = "Who may use the API. keystone asks Keystone for each caller's token, see "
-             "[keystone_authtoken]; noauth2 takes every caller for an administrator."},
+     .help = "How callers are authenticated. keystone validates each token, see "
+             "[keystone_authtoken]; noauth2 treats every caller as an administrator."},
     {.group = "DEFAULT",
      .name = "use_ssl",
      .type = MSK_OPTION_BOOL,
      .initial = "False",
-     .help = "Whether the API speaks TLS, and nothing else, on its port. It needs [wsgi] "
-             "ssl_cert_file and ssl_key_file then."},
+     .help = "Whether the API serves HTTPS instead of HTTP. Needs [wsgi] ssl_cert_file and "
+             "ssl_key_file."},
     {.group = "DEFAULT",
      .name = "osapi_max_limit",
      NUMBER(0, G_MAXINT32),
      .initial = "1000",
-     .help = "How many rows one answer has at most."},
+     .help = "The maximum number of items in one response."},
     {.group = "DEFAULT",
      .name = "osapi_masakari_link_prefix",
      .type = MSK_OPTION_STRING,
-     .help = "What the links in answers begin with, such as https://ha.example.org; by default the "
-             "Host that the client asked."},
+     .help = "The base URL of links in responses, such as https://ha.example.org. By default it is "
+             "taken from the request's Host header."},
     {.group = "DEFAULT",
      .name = "duplicate_notification_detection_interval",
      NUMBER(0, G_MAXINT32),
      .initial = "180",
      .unit = "seconds",
-     .help = "A notification is refused as a duplicate when an equal one was generated within this "
-             "time before it. A VM that fails again after its recovery has ended is no duplicate."},
+     .help = "A notification is rejected as a duplicate if an equal one was generated within this "
+             "time before it. A new failure after the end of a recovery is not a duplicate."},
     {.group = "DEFAULT",
      .name = "notification_delay_max",
      NUMBER(0, G_MAXINT32),
      .initial = "5",
      .unit = "seconds",
      .accepted_only = true,
-     .help = "The Python service waits up to this long before it stores a notification, to make "
-             "duplicates that arrive together less likely. Here the check and the insert are one "
-             "transaction, so nothing waits."},
+     .help =
+         "The duplicate check and the insert are one transaction, so no random delay is needed."},
     {.group = "wsgi",
      .name = "client_socket_timeout",
      NUMBER(0, 86400),
      .initial = "900",
      .unit = "seconds",
-     .help = "A connection without a request is closed after this time; 0 keeps it for ever."},
+     .help = "An idle connection is closed after this time; 0 sets no limit."},
     {.group = "wsgi",
      .name = "default_pool_size",
      NUMBER(1, 100000),
@@ -93,7 +92,7 @@ const MskOption msk_api_options[] = {
      NUMBER(4096, 1048576),
      .initial = "16384",
      .unit = "bytes",
-     .help = "How large the head of a request may be, with all of its fields."},
+     .help = "The maximum size of a request's line and headers together."},
     {.group = "wsgi",
      .name = "keep_alive",
      .type = MSK_OPTION_BOOL,
@@ -104,13 +103,12 @@ const MskOption msk_api_options[] = {
      NUMBER(0, 86400),
      .initial = "600",
      .unit = "seconds",
-     .help = "After this time without traffic TCP looks whether the client is still there; 0 never "
-             "does."},
+     .help = "The idle time before TCP keepalive probes are sent; 0 turns them off."},
     {.group = "wsgi",
      .name = "ssl_cert_file",
      .type = MSK_OPTION_STRING,
-     .help = "With use_ssl: the certificate of the API in PEM, followed by those between it and "
-             "its root. The file is read again when it changes and on SIGHUP."},
+     .help = "The API's certificate in PEM format, followed by its intermediate certificates. "
+             "Needs use_ssl. The file is reloaded when it changes and on SIGHUP."},
     {.group = "wsgi",
      .name = "ssl_key_file",
      .type = MSK_OPTION_STRING,
@@ -118,8 +116,8 @@ const MskOption msk_api_options[] = {
     {.group = "wsgi",
      .name = "ssl_ca_file",
      .type = MSK_OPTION_STRING,
-     .help = "When it is set, a client has to show a certificate that one of the authorities in "
-             "this PEM file has issued."},
+     .help =
+         "If set, a client must present a certificate that is signed by a CA in this PEM file."},
     {.group = "wsgi",
      .name = "ssl_priority",
      .type = MSK_OPTION_STRING,
@@ -130,8 +128,8 @@ const MskOption msk_api_options[] = {
      .name = "cert_file",
      .type = MSK_OPTION_STRING,
      .deprecated = WORDS("DEFAULT.ssl_cert_file"),
-     .help = "As [wsgi] ssl_cert_file. The options of this group count when [wsgi] names neither "
-             "a certificate nor a key."},
+     .help = "Like [wsgi] ssl_cert_file. The options in [ssl] apply only if [wsgi] sets neither a "
+             "certificate nor a key."},
     {.group = "ssl",
      .name = "key_file",
      .type = MSK_OPTION_STRING,
@@ -153,8 +151,8 @@ const MskOption msk_api_options[] = {
      .initial = "30",
      .unit = "seconds",
      .own = true,
-     .help = "All of a request has to arrive within this time, and all of its answer has to be "
-             "taken, or the connection is closed, however steadily bytes trickle."},
+     .help = "The connection is closed if receiving a whole request, or sending a whole response, "
+             "takes longer than this."},
     {.group = "wsgi",
      .name = "max_queued_requests",
      NUMBER(1, 100000),
@@ -194,8 +192,7 @@ read_version(const MskConfig *config, const char **priority, GError **error)
         return true;
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                "[ssl] version = %s is not offered: allowed are sslv23 (TLS 1.2 and 1.3) and "
-                "tlsv1_2",
+                "[ssl] version = %s is not supported: use sslv23 (TLS 1.2 and 1.3) or tlsv1_2",
                 version);
     return false;
 }

@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * api_options: the options of the API and what they come to.
+ * api_options: the options of the API and the settings derived from them.
  * Source: upstream masakari/conf/api.py, masakari/conf/service.py, masakari/conf/wsgi.py;
  * oslo.service sslutils.py.
  */
@@ -16,7 +16,7 @@ extern const size_t msk_n_api_options;
 /**
  * msk_api_read_options:
  * @config: outlives @ret_server and @ret_settings, which borrow from it.
- * @ret_settings: (out) the store, the cloud, who tells callers, the wake-up directory and the port
+ * @ret_settings: (out) the store, the cloud, the authenticator, the wake-up directory and the port
  *   are left unset.
  * @error: %MSK_ERROR_INVALID as of msk_middleware_read_options().
  */

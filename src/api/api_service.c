@@ -249,7 +249,7 @@ check_size(MskApiCall *call)
     return false;
 }
 
-/* A form of several parts whose parts cannot be told apart breaks the Python service's router. */
+/* A multipart form without a boundary makes Python Masakari's router fail. */
 static bool
 is_broken_form(const MskHttpRequest *request)
 {
@@ -302,7 +302,7 @@ serve_root(MskApiCall *call)
     }
 }
 
-/* Whether @id is one of ours from another service, and may stand in a log. */
+/* Whether @id is a well-formed OpenStack request ID, and so is safe to log. */
 static bool
 is_request_id(const char *id)
 {

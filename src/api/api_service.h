@@ -21,6 +21,6 @@
 /** msk_api_handle: for msk_http_server_new(); @data: a const MskApiSettings. */
 void msk_api_handle(const MskHttpRequest *request, MskHttpResponse *response, void *data);
 
-/* What it feeds. */
+/* The metrics of the API. */
 extern const MskMetricFamily msk_api_metrics[];
 extern const size_t msk_n_api_metrics;

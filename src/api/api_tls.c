@@ -15,7 +15,7 @@
 struct MskApiTls {
     MskTlsFiles files;
     MskTlsCredentials *credentials;
-    GString *seen; /* how the files were when they were last read */
+    GString *seen; /* a fingerprint of the files when they were last read */
     MskHttpServer *server;
     guint timer;
     int64_t warned_mono_us; /* 0: never */
@@ -53,7 +53,7 @@ log_certificate(const MskApiTls *self)
     g_autofree char *end =
         msk_datetime_format_sql(msk_tls_credentials_expiry_us(self->credentials));
 
-    log_info("the TLS certificate from %s is for %s and ends at %s UTC", self->files.cert_file,
+    log_info("the TLS certificate from %s is for %s and expires at %s UTC", self->files.cert_file,
              msk_tls_credentials_subject(self->credentials), end);
 }
 
@@ -70,13 +70,13 @@ warn_of_end(MskApiTls *self)
     }
     self->warned_mono_us = now_mono_us;
     if (left_us <= 0) {
-        log_error("the TLS certificate in %s has ended, clients refuse it: replace the file, no "
-                  "restart is needed",
+        log_error("the TLS certificate in %s has expired, so clients reject it; replace the file, "
+                  "no restart is needed",
                   self->files.cert_file);
     } else {
-        log_warning("the TLS certificate in %s ends in %d days: replace the file, no restart is "
-                    "needed",
-                    self->files.cert_file, (int) (left_us / DAY_US));
+        log_warning(
+            "the TLS certificate in %s expires in %d days; replace the file, no restart is needed",
+            self->files.cert_file, (int) (left_us / DAY_US));
     }
 }
 
@@ -85,13 +85,13 @@ msk_api_tls_reload(MskApiTls *self)
 {
     g_autoptr(GError) error = NULL;
 
-    /* Looked at before they are read: a change in between is seen the next time. */
+    /* Take the fingerprint first, so that a change during the read is seen next time. */
     (void) g_string_free(self->seen, TRUE);
     self->seen = look(self);
     MskTlsCredentials *fresh = msk_tls_credentials_new(&self->files, &error);
 
     if (fresh == NULL) {
-        log_warning("the changed TLS files are not used, the API goes on with the old ones: %s",
+        log_warning("cannot load the changed TLS files; keeping the old certificate: %s",
                     error->message);
         return;
     }

@@ -2,11 +2,11 @@
 #pragma once
 
 /*
- * api_tls: keeps the TLS credentials of a running server those that are in the files.
+ * api_tls: reloads the TLS credentials of a running server when their files change.
  *
- * Looks at the files every two seconds (which also sees a link that leads elsewhere, and network
- * file systems) and when it is told to. What cannot be used is logged, and the server goes on with
- * what it has. Warns when a certificate is about to end.
+ * Polls the files every two seconds, which also works for symbolic links and network file
+ * systems. Invalid files are logged, and the server keeps its old credentials. Warns before a
+ * certificate expires.
  *
  * Threads: the main one.
  */
@@ -27,7 +27,7 @@ MskApiTls *msk_api_tls_new(const MskTlsFiles *files, GError **error);
 /** msk_api_tls_credentials: Returns: (owned by @self) the present ones, to start a server with. */
 MskTlsCredentials *msk_api_tls_credentials(const MskApiTls *self);
 
-/** msk_api_tls_follow: from now on gives @server what changes; @self is freed before it. */
+/** msk_api_tls_follow: passes new credentials to @server from now on. Free @self first. */
 void msk_api_tls_follow(MskApiTls *self, MskHttpServer *server);
 
 /** msk_api_tls_reload: reads the files now. After msk_api_tls_follow(). */

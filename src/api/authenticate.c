@@ -57,13 +57,14 @@ check_section(const MskConfig *config, GError **error)
         return true;
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                "[" MSK_AUTHTOKEN "] auth_section = %s: other sections are not read for this; "
-                "write auth_url, username and the rest into [" MSK_AUTHTOKEN "]",
+                "[" MSK_AUTHTOKEN
+                "] auth_section = %s: other sections are not supported; put auth_url, username and "
+                "the other credentials into [" MSK_AUTHTOKEN "]",
                 section);
     return false;
 }
 
-/* Modes that want a token to be bound to something would refuse them all. */
+/* A mode that requires token binding would reject every token. */
 static bool
 check_bind(const MskConfig *config, GError **error)
 {
@@ -74,13 +75,13 @@ check_bind(const MskConfig *config, GError **error)
         return true;
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                "[" MSK_AUTHTOKEN "] enforce_token_bind = %s: Keystone binds no tokens any more, "
-                "so this would refuse each of them; write permissive",
+                "[" MSK_AUTHTOKEN "] enforce_token_bind = %s: Keystone no longer binds tokens, so "
+                                  "every token would be rejected; set it to permissive",
                 mode);
     return false;
 }
 
-/* Returns: (nullable) NULL for no text, too. */
+/* Returns: (nullable) NULL if the option is unset or empty. */
 static const char *
 text_of(const MskConfig *config, const char *name)
 {
@@ -195,8 +196,8 @@ msk_api_auth_new(const MskConfig *config, MskApiAuth **ret, GError **error)
     self->delays_decision = msk_config_bool(config, MSK_AUTHTOKEN, "delay_auth_decision");
     self->service_type = g_strdup(text_of(config, "service_type"));
     if (!self->needs_service_role) {
-        log_warning("[" MSK_AUTHTOKEN "] service_token_roles_required = False takes the token of "
-                    "any user for that of a service; True is safer");
+        log_warning("[" MSK_AUTHTOKEN "] service_token_roles_required = False accepts any user's "
+                                      "token as a service token; set it to True");
     }
     *ret = self;
     return true;
@@ -240,7 +241,7 @@ refuse(MskApiCall *call)
     msk_http_response_add_header(response, "WWW-Authenticate", auth->challenge);
 }
 
-/* Keystone has not said; with delay_auth_decision the token counts as bad then. */
+/* Keystone is unavailable. With delay_auth_decision the token then counts as invalid. */
 static void
 answer_unavailable(MskApiCall *call, const GError *error)
 {
@@ -267,8 +268,8 @@ has_one_of(char **roles, char **wanted)
     return false;
 }
 
-/* What is routed, however the client wrote it: a header, such as one of proxies, adds nothing.
- * Returns: (transfer full) the path as access rules have it. */
+/* The path as it is routed, without a proxy's prefix, which a client could forge. Returns:
+ * (transfer full) the path to match against access rules. */
 static char *
 ruled_path(const MskApiCall *call)
 {
@@ -277,9 +278,8 @@ ruled_path(const MskApiCall *call)
     return g_strconcat(MSK_API_V1, path, NULL);
 }
 
-/* What an application credential was made for.
- * @for_service: a service that is bound by no rules asks for its user.
- * Returns: whether the request is within that. */
+/* Returns: whether the access rules of an application credential allow the request.
+ * @for_service: an unrestricted service calls on the user's behalf, so the rules do not apply. */
 static bool
 is_within_rules(const MskApiCall *call, const MskKeystoneToken *token, bool for_service)
 {
@@ -295,7 +295,7 @@ is_within_rules(const MskApiCall *call, const MskKeystoneToken *token, bool for_
         return false;
     }
     if (!msk_keystone_token_has_service(token, service_type)) {
-        log_warning("an application credential with access rules is refused: its catalogue has no "
+        log_warning("an application credential with access rules is refused: its catalog has no "
                     "service of [" MSK_AUTHTOKEN "] service_type = %s",
                     service_type);
         return false;
@@ -318,8 +318,8 @@ tokens_clear(Tokens *self)
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Tokens, tokens_clear)
 
-/* Returns: what is known of the service's token; good as well when there is none.
- * @ret_has_role: whether it has one of the roles that services have. */
+/* Validates the service token; a request without one is valid too. @ret_has_role: whether the
+ * token has one of service_token_roles. */
 static MskTokenVerdict
 check_service(const MskApiCall *call, Tokens *tokens, bool *ret_has_role, GError **error)
 {
@@ -343,7 +343,7 @@ check_service(const MskApiCall *call, Tokens *tokens, bool *ret_has_role, GError
     return MSK_TOKEN_GOOD;
 }
 
-/* @for_service: a token of @tokens says that a service asks; the user's may be over then. */
+/* @for_service: the request has a service token, so the user's token may have expired. */
 static MskTokenVerdict
 check_user(const MskApiCall *call, Tokens *tokens, bool for_service, GError **error)
 {
@@ -358,7 +358,7 @@ check_user(const MskApiCall *call, Tokens *tokens, bool for_service, GError **er
     }
     verdict = msk_token_validator_check(call->settings->auth->validator, token, for_service,
                                         &tokens->user, error);
-    /* A token with rules must not free itself by being sent as a service's as well. */
+    /* A restricted token must not escape its rules by being sent as the service token too. */
     if (verdict == MSK_TOKEN_GOOD &&
         !is_within_rules(call, tokens->user,
                          for_service && tokens->service->access_rules == NULL)) {
@@ -376,9 +376,9 @@ check_tokens(const MskApiCall *call, Tokens *tokens, GError **error)
 
     if (verdict != MSK_TOKEN_GOOD && call->settings->auth->delays_decision) {
         if (verdict == MSK_TOKEN_UNAVAILABLE) {
-            log_warning("the token in X-Service-Token is passed over: %s", failure->message);
+            log_warning("ignoring the token in X-Service-Token: %s", failure->message);
         } else {
-            log_info("the token in X-Service-Token is passed over: it is no good");
+            log_info("ignoring the token in X-Service-Token: it is invalid");
         }
         g_clear_error(&failure);
         g_clear_pointer(&tokens->service, msk_keystone_token_unref);

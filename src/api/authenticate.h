@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * authenticate: who sends a request. With auth_strategy = keystone that is the token's owner, as
- * Keystone says, and what the client claims in X-Roles and the like counts for nothing.
+ * authenticate: identifies the caller. With auth_strategy = keystone that is the token's owner,
+ * and headers such as X-Roles are ignored.
  *
  * Threads: shared by all workers.
  * Source: keystonemiddleware auth_token (AuthProtocol), upstream masakari/api/auth.py.
@@ -31,6 +31,6 @@ MskKeystoneSession *msk_api_auth_session(const MskConfig *config, GError **error
 /**
  * msk_call_authenticate: sets the caller. Blocks when Keystone has to be asked.
  *
- * Returns: false when the call was answered: 401, or 503 when Keystone does not say.
+ * Returns: false when the call was answered: 401, or 503 if Keystone is unavailable.
  */
 bool msk_call_authenticate(MskApiCall *call);

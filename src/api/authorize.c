@@ -19,10 +19,10 @@ static void
 log_reload(MskPolicy *policy, const GError *error)
 {
     if (error != NULL) {
-        log_error("the policy rules stay as they were: %s", error->message);
+        log_error("cannot reload the policy files; keeping the current rules: %s", error->message);
         return;
     }
-    log_info("the policy rules were read again");
+    log_info("the policy rules were reloaded");
     msk_api_log_policy(policy);
 }
 

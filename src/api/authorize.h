@@ -32,5 +32,5 @@ bool msk_call_authorize(MskApiCall *call, const char *rule);
  */
 void msk_api_reload_policy(MskPolicy *policy);
 
-/** msk_api_log_policy: logs what looks wrong in the rules in force. */
+/** msk_api_log_policy: logs warnings about the current rules. */
 void msk_api_log_policy(MskPolicy *policy);

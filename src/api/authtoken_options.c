@@ -10,61 +10,58 @@
         ROW(n, t), .initial = (default), .help = (why), .accepted_only = true                      \
     }
 
-#define MEMCACHED "Validated tokens are remembered in the process alone."
-#define CATALOG   "Nothing here uses the catalogue of a caller's token."
+#define MEMCACHED "Each API process has its own token cache."
+#define CATALOG   "masakari-c does not use the catalog of a caller's token."
 #define VERSION   "Version 3 of Keystone's API is used."
-#define SWIFT     "Only of use in the pipeline of Python's Swift."
+#define SWIFT     "Applies only to Swift's pipeline."
 
 const MskOption msk_authtoken_options[] = {
     {ROW("auth_type", STRING), .deprecated = WORDS("keystone_authtoken.auth_plugin"),
      .help = "How the service authenticates to Keystone: password, v3password, "
              "v3applicationcredential, token or v3token."},
     {ROW("auth_section", STRING),
-     .help = "The section with the options of auth_type. Only this one can be named here."},
+     .help = "The section with the credentials. Only keystone_authtoken is supported."},
     MSK_KEYSTONE_AUTH_OPTIONS(MSK_AUTHTOKEN),
     MSK_KEYSTONE_CREDENTIAL_OPTIONS(MSK_AUTHTOKEN),
     {ROW("www_authenticate_uri", STRING), .deprecated = WORDS("keystone_authtoken.auth_uri"),
-     .help = "The public URL of Keystone, which the answer 401 tells clients in WWW-Authenticate; "
-             "auth_url by default."},
-    {ROW("auth_uri", STRING),
-     .help = "The old name of www_authenticate_uri, which goes before it."},
+     .help = "The public URL of Keystone, which a 401 response gives in WWW-Authenticate. The "
+             "default is auth_url."},
+    {ROW("auth_uri", STRING), .help = "The deprecated name of www_authenticate_uri."},
     {ROW("delay_auth_decision", BOOL), .initial = "false",
-     .help = "Take a request whose token is no good further along, as the middleware would. Here "
-             "that is 401 all the same, with another body; but a token in X-Service-Token that is "
-             "no good does not count, and the user's does."},
+     .help = "Whether an invalid X-Service-Token is ignored instead of rejected. An invalid user "
+             "token still gets a 401, with a different body."},
     {ROW("http_connect_timeout", INT), .unit = "seconds", .has_bounds = true, .min = 1, .max = 3600,
-     .help = "How long Keystone may take to say whether a token is good, with all tries; then the "
-             "client is answered 503. 10 when unset."},
+     .help = "How long a token validation may take, including retries, before the client gets a "
+             "503. If it is not set, 10 seconds."},
     {ROW("http_request_max_retries", INT), .initial = "3", .has_bounds = true, .min = 0, .max = 100,
      .help = "How often Keystone is tried again within that time when it cannot be reached."},
     {ROW("cafile", STRING),
-     .help =
-         "PEM file of certificate authorities to trust in place of the system's, or a directory "
-         "of such files that 'openssl rehash' has gone over."},
+     .help = "PEM file of certificate authorities to trust in place of the system's, or a "
+             "directory of such files prepared with 'openssl rehash'."},
     {ROW("certfile", STRING), .help = "PEM file of the client certificate for Keystone."},
     {ROW("keyfile", STRING),
      .help = "PEM file of the client certificate's key; without it, certfile holds both."},
     {ROW("insecure", BOOL), .initial = "false", .help = "Do not check Keystone's certificate."},
     {ROW("interface", STRING), .initial = "internal",
-     .help = "Which of Keystone's endpoints in the catalogue tokens are validated at: internal, "
-             "public or admin. Where the catalogue has none, auth_url is used."},
+     .help = "The interface of the Keystone endpoint that validates tokens: internal, public or "
+             "admin. If the catalog has no such endpoint, auth_url is used."},
     {ROW("region_name", STRING), .help = "The region of that endpoint; any by default."},
     {ROW("service_token_roles", LIST), .initial = "service",
-     .help =
-         "A token in X-Service-Token is that of a service when its user has one of these roles."},
+     .help = "The roles that make a token in X-Service-Token a service token."},
     {ROW("service_token_roles_required", BOOL), .initial = "true",
-     .help = "Whether a service token without one of these roles is refused. It never lets an "
-             "expired token of a user pass."},
+     .help = "Whether a service token without one of service_token_roles is rejected. Such a token "
+             "never makes an expired user token valid."},
     {ROW("service_type", STRING),
-     .help = "The service type of this API, instance-ha, to check the access rules of application "
-             "credentials by. Without it, credentials that have such rules are refused."},
+     .help =
+         "The service type of this API, instance-ha, for checking the access rules of application "
+         "credentials. If it is not set, credentials with access rules are rejected."},
     {ROW("enforce_token_bind", STRING), .initial = "permissive",
-     .help = "disabled, permissive or strict, which make no difference: Keystone binds no tokens "
-             "any more. Anything else would refuse every token, and is refused at start."},
+     .help = "disabled, permissive and strict are equivalent, because Keystone no longer binds "
+             "tokens. Any other value is rejected at startup."},
     {ROW("token_cache_time", INT), .initial = "300", .unit = "seconds", .has_bounds = true,
      .min = -1, .max = 86400,
-     .help = "How long a validated token is taken without asking Keystone again, and so how long a "
-             "revoked one still works; 0 or less asks every time."},
+     .help = "How long a validated token is cached, and so how long a revoked token can still "
+             "work. 0 or less turns the cache off."},
     UNUSED("auth_version", STRING, NULL, VERSION),
     UNUSED("cache", STRING, NULL, SWIFT),
     UNUSED("include_service_catalog", BOOL, "true", CATALOG),

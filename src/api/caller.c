@@ -59,7 +59,7 @@ msk_caller_read(const MskHttpRequest *request, MskPolicyAdmin is_admin, MskCalle
         .service_project_domain_id =
             msk_http_request_header(request, "X-Service-Project-Domain-Id"),
         .service_roles = (const char *const *) ret->service_roles,
-        /* Keystone says so only of other projects. */
+        /* A missing header means true. */
         .is_admin_project = admin_project == NULL || g_ascii_strcasecmp(admin_project, "true") == 0,
         .is_admin = is_admin,
     };

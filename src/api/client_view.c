@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* Takes @text when there is something in it. */
+/* Stores @text unless it is empty. Takes ownership. */
 static void
 put(char **place, char *text)
 {
@@ -16,7 +16,7 @@ put(char **place, char *text)
     *place = text;
 }
 
-/* A scheme goes into links; what cannot be one is not believed. */
+/* The scheme goes into links, so ignore an invalid one. */
 static void
 put_scheme(char **place, char *text)
 {

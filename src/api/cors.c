@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* What a page may send without asking, by the Python service's list. */
+/* The headers that are always allowed, as in oslo.middleware. */
 static const char *const simple_headers[] = {"Accept",        "Accept-Language",  "Content-Type",
                                              "Cache-Control", "Content-Language", "Expires",
                                              "Last-Modified", "Pragma",           NULL};

@@ -26,7 +26,7 @@ static const struct {
     {503, "serviceUnavailable", "Service Unavailable"},
 };
 
-/* What a caller may do about it, as HTTP says it. */
+/* Maps our error codes to HTTP statuses. */
 static const struct {
     MskErrorCode code;
     unsigned status;
@@ -37,7 +37,7 @@ static const struct {
     {MSK_ERROR_NOT_FOUND, 404, "The resource could not be found."},
     {MSK_ERROR_CONFLICT, 409, "The present state does not allow this."},
     {MSK_ERROR_UNAVAILABLE, 503,
-     "The database or the cloud does not answer now and nothing was changed; try again."},
+     "The database or Nova is unavailable and nothing was changed; try again."},
     {MSK_ERROR_INTERNAL, 500,
      "The server has either erred or is incapable of performing the requested operation."},
 };
@@ -103,8 +103,8 @@ msk_fault_error(MskApiCall *call, const GError *error)
             if (code == MSK_ERROR_INTERNAL) {
                 log_error("%s %s: %s", call->http->method, call->http->target, error->message);
             } else {
-                log_warning("%s %s is answered %u: %s", call->http->method, call->http->target,
-                            errors[i].status, error->message);
+                log_warning("%s %s failed with status %u: %s", call->http->method,
+                            call->http->target, errors[i].status, error->message);
             }
             msk_fault(call, errors[i].status, "%s", errors[i].message);
             return;

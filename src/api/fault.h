@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * fault: every answer that refuses something, in the forms that clients of the Python service know.
+ * fault: error responses, in the forms that clients of the Python service know.
  *
  *   of a resource:  {"badRequest": {"code": 400, "message": "…"}}
  *   of a stage before (no route, too large):  {"message": "…", "code": "404 Not Found",
@@ -20,7 +20,7 @@ void msk_fault(MskApiCall *call, unsigned status, const char *format, ...) G_GNU
 /**
  * msk_fault_error:
  * @error: of the store or the cloud; logged here. UNAVAILABLE is answered 503 with Retry-After;
- *   the client is told what is away, not the details.
+ *   the client gets no details.
  */
 void msk_fault_error(MskApiCall *call, const GError *error);
 

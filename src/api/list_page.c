@@ -124,8 +124,8 @@ unknown_sort_key(const MskListKind *kind, const MskPage *page)
 
 #define BODY_BYTES ((gsize) 4096) /* to begin with */
 
-/* Each row becomes text by itself: a long list as values of jansson would take several times its
- * memory. */
+/* Serializes each row separately, because a long list of jansson values would need several times
+ * the memory. */
 static void
 reply_rows(MskApiCall *call, const MskListKind *kind, const GPtrArray *rows)
 {
@@ -161,7 +161,7 @@ msk_list_answer(MskApiCall *call, const MskListKind *kind, const MskListPage *pa
     const char *unknown = unknown_sort_key(kind, &rows_page);
 
     if (unknown != NULL) {
-        rows_page.n_sorts = 0; /* only to see whether the marker is there, which comes first */
+        rows_page.n_sorts = 0; /* only to check the marker, whose error takes precedence */
         rows_page.limit = 1;
     }
     bool is_marker = page->marker == NULL || read_marker(page->marker, &rows_page);

@@ -6,7 +6,7 @@
 
 #define SERVICE "instance-ha"
 
-/* The blanks that str.split() and strip() of Python know in a header, which Latin-1 is. */
+/* The whitespace that Python's str.split() and strip() find in a Latin-1 header. */
 static size_t
 blank_size(const char *at)
 {

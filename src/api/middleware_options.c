@@ -24,10 +24,9 @@ const MskOption msk_middleware_options[] = {
      .name = "enable_proxy_headers_parsing",
      .type = MSK_OPTION_BOOL,
      .initial = "False",
-     .help = "Whether the headers Forwarded, or X-Forwarded-Proto, -Host and -For, and "
-             "X-Forwarded-Prefix say how the client sees this server: links in answers and the "
-             "log follow them. Only for an API that every client reaches through a proxy which "
-             "sets these headers."},
+     .help = "Whether to take the client's address and the API's public URL from the Forwarded and "
+             "X-Forwarded-* headers. Enable this only if every client reaches the API through a "
+             "proxy that overwrites these headers."},
     {.group = "oslo_middleware",
      .name = "max_request_body_size",
      NUMBER(1, G_MAXINT32),
@@ -43,39 +42,39 @@ const MskOption msk_middleware_options[] = {
     {.group = "cors",
      .name = "allowed_origin",
      .type = MSK_OPTION_LIST,
-     .help = "The origins, such as https://horizon.example.com, whose pages may use the API from "
-             "a browser; * are all. Without it nothing is said to browsers."},
+     .help = "The origins, such as https://horizon.example.com, that may use the API from a "
+             "browser; * allows all. If it is not set, no CORS headers are sent."},
     {.group = "cors",
      .name = "allow_credentials",
      .type = MSK_OPTION_BOOL,
      .initial = "True",
-     .help = "Whether such a page may send credentials along."},
+     .help = "Whether cross-origin requests may include credentials."},
     {.group = "cors",
      .name = "expose_headers",
      .type = MSK_OPTION_LIST,
      .initial = "X-Auth-Token,X-Openstack-Request-Id,X-Subject-Token,X-Service-Token",
-     .help = "The headers of an answer that such a page may read."},
+     .help = "The response headers that a cross-origin page may read."},
     {.group = "cors",
      .name = "max_age",
      NUMBER(0, G_MAXINT32),
      .initial = "3600",
      .unit = "seconds",
-     .help = "How long a browser may remember what it was told; 0 says nothing."},
+     .help = "How long a browser may cache a preflight response; 0 omits the header."},
     {.group = "cors",
      .name = "allow_methods",
      .type = MSK_OPTION_LIST,
      .initial = "GET,PUT,POST,DELETE,PATCH",
-     .help = "The methods that such a page may use."},
+     .help = "The methods that cross-origin requests may use."},
     {.group = "cors",
      .name = "allow_headers",
      .type = MSK_OPTION_LIST,
      .initial = "X-Auth-Token,X-Openstack-Request-Id,X-Identity-Status,X-Roles,X-Service-Catalog,"
                 "X-User-Id,X-Tenant-Id",
-     .help = "The headers that such a page may send, besides the simple ones."},
+     .help = "The headers that cross-origin requests may send, besides the simple ones."},
     {.group = "healthcheck",
      .name = "backends",
      .type = MSK_OPTION_LIST,
-     .help = "What /healthcheck looks at: " BY_FILE " and " BY_PORT ". By default " BY_FILE "."},
+     .help = "The checks of /healthcheck: " BY_FILE " and " BY_PORT ". By default " BY_FILE "."},
     {.group = "healthcheck",
      .name = "detailed",
      .type = MSK_OPTION_BOOL,
@@ -90,8 +89,8 @@ const MskOption msk_middleware_options[] = {
     {.group = "healthcheck",
      .name = "disable_by_file_paths",
      .type = MSK_OPTION_LIST,
-     .help = "Files as of disable_by_file_path, each behind the port it is for and a colon: "
-             "15868:/etc/masakari/off. For the back end " BY_PORT "."},
+     .help = "Like disable_by_file_path, as a list of port:path, such as 15868:/etc/masakari/off. "
+             "For the backend " BY_PORT "."},
 };
 const size_t msk_n_middleware_options = G_N_ELEMENTS(msk_middleware_options);
 
@@ -107,7 +106,8 @@ read_backends(const MskConfig *config, MskHealthSettings *health, GError **error
             health->by_port = true;
         } else {
             g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                        "[healthcheck] backends names '%s'; there are " BY_FILE " and " BY_PORT,
+                        "[healthcheck] backends has the unsupported name '%s'; use one of " BY_FILE
+                        " and " BY_PORT,
                         backends[i]);
             return false;
         }

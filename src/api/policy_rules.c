@@ -23,14 +23,14 @@
 const MskPolicyDefault msk_policy_rules[] = {
     {.name = "context_is_admin",
      .check = "role:admin",
-     .description = "Who is an administrator, so that is_admin:True holds. With auth_strategy = "
-                    "noauth2 everybody is, and this rule is not asked."},
+     .description = "Defines who is an administrator (is_admin:True). With auth_strategy = noauth2 "
+                    "everybody is, and this rule is not checked."},
     {.name = "admin_or_owner",
      .check = "is_admin:True or project_id:%(project_id)s",
-     .description = "For rules of your own: administrators and the project that asks."},
+     .description = "For your own rules: administrators and the caller's project."},
     {.name = "admin_api",
      .check = "is_admin:True",
-     .description = "What the defaults of nearly all other rules refer to: administrators."},
+     .description = "The default of nearly all other rules: administrators."},
 
     RULE("extensions:index", ADMIN, "List the extensions of the API.", "GET", EXTENSIONS),
     RULE("extensions:detail", ADMIN, "Show one extension.", "GET", EXTENSIONS "/{extensions_id}"),
@@ -41,31 +41,31 @@ const MskPolicyDefault msk_policy_rules[] = {
     RULE("os-hosts:create", ADMIN, "Add a host to a segment.", "POST", HOSTS),
     RULE("os-hosts:update", ADMIN, "Change a host, such as its maintenance mode.", "PUT",
          HOSTS "/{host_id}"),
-    RULE("os-hosts:delete", ADMIN, "Take a host out of its segment.", "DELETE", HOSTS "/{host_id}"),
+    RULE("os-hosts:delete", ADMIN, "Remove a host from its segment.", "DELETE", HOSTS "/{host_id}"),
     DISCOVERABLE("os-hosts", ADMIN),
 
     RULE("notifications:index", ADMIN, "List the notifications of failures.", "GET", NOTIFICATIONS),
     RULE("notifications:detail", ADMIN, "Show a notification and what its recovery did.", "GET",
          NOTIFICATIONS "/{notification_id}"),
     RULE("notifications:create", ADMIN,
-         "Report a failure, which starts its recovery; what the monitors do.", "POST",
+         "Post a notification, which starts a recovery. The monitors need this.", "POST",
          NOTIFICATIONS),
     DISCOVERABLE("notifications", ADMIN),
 
     RULE("segments:index", ADMIN, "List the failover segments.", "GET", SEGMENTS),
     RULE("segments:detail", ADMIN, "Show a segment.", "GET", SEGMENTS "/{segment_id}"),
-    RULE("segments:create", ADMIN, "Make a segment.", "POST", SEGMENTS),
+    RULE("segments:create", ADMIN, "Create a segment.", "POST", SEGMENTS),
     RULE("segments:update", ADMIN, "Change a segment, such as its recovery method.", "PUT",
          SEGMENTS "/{segment_id}"),
     RULE("segments:delete", ADMIN, "Delete a segment.", "DELETE", SEGMENTS "/{segment_id}"),
     DISCOVERABLE("segments", ADMIN),
 
-    RULE("versions:index", "@", "List the versions of the API. It is open to all and not asked.",
-         "GET", "/"),
+    RULE("versions:index", "@", "List the versions of the API. This rule is not checked.", "GET",
+         "/"),
     DISCOVERABLE("versions", "@"),
 
-    RULE("vmoves:index", ADMIN, "List the VMs that the recovery of a host moves.", "GET", VMOVES),
-    RULE("vmoves:detail", ADMIN, "Show the move of one VM.", "GET", VMOVES "/{vmove_id}"),
+    RULE("vmoves:index", ADMIN, "List the instance moves of a host recovery.", "GET", VMOVES),
+    RULE("vmoves:detail", ADMIN, "Show the move of one instance.", "GET", VMOVES "/{vmove_id}"),
     DISCOVERABLE("vmoves", ADMIN),
 };
 const size_t msk_n_policy_rules = G_N_ELEMENTS(msk_policy_rules);

@@ -133,7 +133,7 @@ project_size(const char *path)
     return path[size] == '/' && path[size + 1] != '\0' ? size : 0;
 }
 
-/* Takes off the form asked for, unless it is the whole of the last part. */
+/* Removes a format suffix such as ".json", unless it is the whole last path segment. */
 static bool
 cut_suffix(char *path, const char *suffix)
 {

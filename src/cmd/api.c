@@ -73,7 +73,7 @@ make_policy(const MskProgram *program, MskConfig *config, GError **error)
     return policy;
 }
 
-/* A socket of the service manager goes before the address in the configuration. */
+/* A socket that systemd passes takes precedence over the configured address. */
 static bool
 find_inherited(MskHttpServerOptions *options, GError **error)
 {
@@ -110,7 +110,7 @@ open_tls(Api *self, MskHttpServerOptions *options, GError **error)
     return true;
 }
 
-/* Listens; everything that a request needs is there. */
+/* Starts to listen. Everything that a request needs must exist by now. */
 static bool
 serve(Api *self, MskHttpServerOptions *options, GError **error)
 {
@@ -134,7 +134,7 @@ serve(Api *self, MskHttpServerOptions *options, GError **error)
     return true;
 }
 
-/* Hints to engines behind the message bus, and events. */
+/* Sets up the wake-up messages to the engines, and the versioned events. */
 static bool
 start_bus(Api *self, GError **error)
 {
@@ -168,7 +168,7 @@ show_metrics(Api *self, GError **error)
                                      &self->metrics, error);
 }
 
-/* The cloud, who callers are, and what they may do. */
+/* Sets up the compute driver, authentication and the policy. */
 static bool
 open_peers(Api *self, const MskProgram *program, GError **error)
 {
@@ -221,7 +221,7 @@ start(MskProgram *program, GError **error)
     return true;
 }
 
-/* Whatever start() would refuse, without a port or file of the API that runs. */
+/* Makes the checks of start(), without using a port or file of a running API. */
 static bool
 check(MskProgram *program, GError **error)
 {
@@ -244,7 +244,7 @@ reload(MskProgram *program, const MskConfig *old)
 {
     Api *self = msk_program_data(program);
 
-    (void) old; /* no option that may change at run time is the API's own */
+    (void) old; /* the API has no reloadable options of its own */
     msk_api_reload_policy(self->policy);
     if (self->tls != NULL) {
         msk_api_tls_reload(self->tls);

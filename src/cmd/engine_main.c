@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /*
- * masakari-engine: recovers what notifications report.
+ * masakari-engine: runs the recoveries that notifications ask for.
  *
  *   config ─▶ store, cloud ─▶ engine ─▶ main loop ─▶ drain
  */
@@ -20,7 +20,7 @@
 
 typedef struct {
     MskEventNotifier *events;
-    MskEngine *engine; /* of the service */
+    MskEngine *engine; /* owned by @service */
     MskEngineService *service;
     MskFenceChecker *fence_checker; /* uses the store of the engine */
     MskHttpServer *metrics;         /* (nullable) */
@@ -52,7 +52,7 @@ show_metrics(Engine *self, const MskConfig *config, GError **error)
                                      &self->metrics, error);
 }
 
-/* A mistake in it is better seen now than when a host has failed. */
+/* An error in the file should stop the start, not the recovery of a failed host. */
 static bool
 check_fencing(const MskConfig *config, GError **error)
 {
@@ -99,7 +99,7 @@ start(MskProgram *program, GError **error)
     return true;
 }
 
-/* Whatever start() would refuse, without a port or file of the engine that runs. */
+/* Makes the checks of start(), without using a port or file of a running engine. */
 static bool
 check(MskProgram *program, GError **error)
 {
@@ -152,7 +152,7 @@ stop(MskProgram *program)
 static const MskProgramSpec spec = {
     .name = "masakari-engine",
     .project = "masakari",
-    .summary = "Recovers the virtual machines whose failures were reported",
+    .summary = "Recovers the instances of failed hosts, and failed instances",
     .add_options = msk_options_masakari,
     .start = start,
     .reload = reload,

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/*
- * masakari-instancemonitor: watches the QEMUs of one host and reports the failed ones.
- */
+/* masakari-instancemonitor: watches the instances of one host and reports those that fail. */
 
 #include "program/monitor_program.h"
 #include "monitor/instance/instance_monitor.h"

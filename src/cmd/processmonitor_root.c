@@ -36,7 +36,7 @@ main(int argc, char **argv)
         return puts("masakari-processmonitor-root " MSK_VERSION) != EOF ? EX_OK : EX_IOERR;
     }
     if (argc > 2 || *argument == '-' || isatty(STDIN_FILENO) != 0) {
-        (void) fputs(help, stderr); /* nothing is left to do when it is gone as well */
+        (void) fputs(help, stderr); /* a failure to write to stderr cannot be reported */
         return EX_USAGE;
     }
     msk_listed_command_serve(argument, STDIN_FILENO);

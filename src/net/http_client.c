@@ -30,16 +30,16 @@ struct MskHttpClient {
 
     GMutex mutex;           /* guards idle and tls_places */
     GPtrArray *idle;        /* of CURL, owned, with their connections */
-    GHashTable *tls_places; /* "http://host:port" to "https://host:port", where redirects led */
+    GHashTable *tls_places; /* "http://host:port" to "https://host:port", from redirects */
 
-    /* Of the main loop. */
+    /* Used on the main loop only. */
     CURLM *multi; /* (nullable) until the first asynchronous request */
     unsigned timer;
     GHashTable *sockets; /* descriptor to source id */
     GHashTable *calls;   /* set of MskHttpCall, owned: the asynchronous ones */
 };
 
-/* One request on its way. */
+/* One request in progress. */
 struct MskHttpCall {
     MskHttpClient *client;
     CURL *easy;
@@ -50,7 +50,7 @@ struct MskHttpCall {
     GString *body;
     bool too_long;
     char message[CURL_ERROR_SIZE];
-    MskHttpDone done; /* NULL in a blocking call, as what follows */
+    MskHttpDone done; /* NULL in a blocking call, like the fields below */
     MskHttpPart part;
     void *data;
 };
@@ -193,7 +193,7 @@ set_call_error(const MskHttpCall *call, CURLcode code, GError **error)
 
 /* ---- one call ------------------------------------------------------------------------------- */
 
-/* The handle that was used last has the youngest connection. */
+/* The most recently used handle has the newest connection. */
 static CURL *
 take_handle(MskHttpClient *self)
 {
@@ -321,7 +321,7 @@ call_free(void *data)
 }
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskHttpCall, call_free)
 
-/* Hands over what a call that has ended with @code has got. */
+/* Moves the response of a call that finished with @code into @ret. */
 static bool
 take_answer(MskHttpCall *self, CURLcode code, MskHttpAnswer *ret, GError **error)
 {
@@ -349,8 +349,8 @@ take_answer(MskHttpCall *self, CURLcode code, MskHttpAnswer *ret, GError **error
 
 /* ---- from http to https --------------------------------------------------------------------- */
 
-/* Returns: (transfer full) (nullable) where the answer sends the request, if that is https of the
- * same host, and the request went by http. */
+/* Returns: (transfer full) (nullable) the target of a redirect from http to https on the same
+ * host. */
 static char *
 tls_place_of(const MskHttpCall *call)
 {
@@ -368,7 +368,7 @@ tls_place_of(const MskHttpCall *call)
                : NULL;
 }
 
-/* Tokens and passwords need not go over the wire in clear a second time. */
+/* Remember the redirect, so that tokens and passwords are not sent in clear text again. */
 static void
 remember_tls_place(MskHttpClient *self, const char *url, const char *place)
 {
@@ -383,7 +383,7 @@ remember_tls_place(MskHttpClient *self, const char *url, const char *place)
     }
 }
 
-/* Returns: (transfer full) @url, or the same behind TLS when that is known. */
+/* Returns: (transfer full) @url, or its https equivalent if a redirect has shown one. */
 static char *
 present_url(MskHttpClient *self, const char *url)
 {
@@ -401,7 +401,7 @@ present_url(MskHttpClient *self, const char *url)
 
 /* ---- requests that block -------------------------------------------------------------------- */
 
-/* Returns: how long the request may take, or 0 when its deadline is over. */
+/* Returns: how long the request may take, or 0 if its deadline has passed. */
 static long
 time_left_ms(const MskHttpClient *self, const MskHttpClientRequest *request)
 {
@@ -437,8 +437,9 @@ send_once(MskHttpClient *self, const MskHttpClientRequest *request, const char *
     if (timeout_ms == 0) {
         g_autofree char *shown = shown_url(url);
 
-        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "%s %s: no time was left to ask it",
-                    request->method, shown);
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                    "%s %s: the deadline passed before the request was sent", request->method,
+                    shown);
         return false;
     }
     call = call_new(self, request, url, timeout_ms);
@@ -456,7 +457,7 @@ msk_http_client_send(MskHttpClient *self, const MskHttpClientRequest *request, M
 {
     g_autofree char *url = present_url(self, request->url);
     g_autofree char *tls_place = NULL;
-    g_autofree char *next = NULL; /* of the second answer, which is taken as it is */
+    g_autofree char *next = NULL; /* a second redirect is not followed */
 
     if (!send_once(self, request, url, ret, &tls_place, error)) {
         return false;
@@ -474,7 +475,7 @@ msk_http_client_send(MskHttpClient *self, const MskHttpClientRequest *request, M
 static void
 start_call(MskHttpCall *call)
 {
-    /* The first step is made by curl's own timer, on the main loop. */
+    /* curl's own timer makes the first step, on the main loop. */
     g_assert(curl_multi_add_handle(call->client->multi, call->easy) == CURLM_OK);
 }
 
@@ -536,7 +537,7 @@ on_socket(int fd, GIOCondition condition, void *data)
     if ((condition & (G_IO_ERR | G_IO_HUP)) != 0) {
         events |= CURL_CSELECT_ERR | CURL_CSELECT_IN;
     }
-    /* Failures of single transfers come as messages; there is no other answer to take. */
+    /* Failures of single transfers arrive as messages, so the result is not needed. */
     (void) curl_multi_socket_action(self->multi, fd, events, &running);
     collect_finished(self);
     return G_SOURCE_CONTINUE;

@@ -2,19 +2,19 @@
 #pragma once
 
 /*
- * http_client: HTTP requests with libcurl. A thread that may wait calls msk_http_client_send(); a
- * monitor, whose one main loop must not, calls msk_http_client_send_async().
+ * http_client: HTTP requests with libcurl. A thread that may block calls msk_http_client_send();
+ * a monitor, whose one main loop must not, calls msk_http_client_send_async().
  *
- * An answer of any status is no error. Redirects are handed to the caller, but for one from http to
- * https of the same host, as a proxy in front of TLS sends it: there the request is sent again,
- * with method, headers and body.
+ * An answer of any status is no error. Redirects are returned to the caller, except one from
+ * http to https on the same host, as TLS proxies send it: that request is repeated with its
+ * method, headers and body.
  *
- * Threads: msk_http_client_send() may be called by any number at once; the other functions belong
- * to the thread that iterates the default GMainContext.
- * Errors, of every request: %MSK_ERROR_UNAVAILABLE when the peer cannot be reached, does not answer
- * in time, breaks off or answers too much; %MSK_ERROR_DENIED when its certificate is not trusted;
- * %MSK_ERROR_INVALID for a bad URL or unusable TLS files; %MSK_ERROR_INTERNAL else. Their messages
- * show no password of a URL.
+ * Threads: msk_http_client_send() may be called by any number at once; the other functions
+ * belong to the thread that iterates the default GMainContext. Errors, of every request:
+ * %MSK_ERROR_UNAVAILABLE when the peer cannot be reached, does not answer in time, breaks off or
+ * answers too much; %MSK_ERROR_DENIED when its certificate is not trusted; %MSK_ERROR_INVALID
+ * for a bad URL or unusable TLS files; %MSK_ERROR_INTERNAL else. Their messages show no password
+ * of a URL.
  * Source: libcurl 7.88, easy and multi interface; keystoneauth session options.
  */
 
@@ -32,13 +32,13 @@ typedef struct {
     unsigned connect_timeout_ms; /* from 1 */
     unsigned timeout_ms;         /* of a whole request, connecting included; from 1 */
     size_t max_answer_bytes;     /* a longer body is an error */
-    /* Kept open between requests. An asynchronous request waits for one of them, a blocking one
-     * opens another. */
+    /* The number of connections kept open. When all are busy, an asynchronous request waits and
+     * a blocking one opens another. */
     unsigned max_connections;
     unsigned max_kept; /* fewer than that stay open after asynchronous requests; 0: all do */
 } MskHttpClientOptions;
 
-/** MskHttpPart: some bytes of an answer that goes on. Returns: false to break it off. */
+/** MskHttpPart: receives a part of a streamed response. Returns: false to abort it. */
 typedef bool (*MskHttpPart)(const char *bytes, size_t length, void *data);
 
 /* One request; borrowed for the call. */
@@ -47,20 +47,20 @@ typedef struct {
     const char *url;            /* http: or https: only; other schemes are refused */
     const char *const *headers; /* (nullable) NULL-terminated "Name: value" */
     const char *body;           /* (nullable) text */
-    bool follow_redirects;      /* the headers go to the new place, too: not with a token in them */
+    bool follow_redirects;      /* the headers are sent on too: never use with a token */
 
-    /* Of msk_http_client_send() only. */
+    /* For msk_http_client_send() only. */
     int64_t deadline_mono_us; /* of g_get_monotonic_time(); 0: only the client's timeout counts */
-    /* What must not reach the peer twice: libcurl sends a request again by itself when a kept
-     * connection ends before the first byte of an answer, on a new one it does not. */
+    /* Set for a request that must not arrive twice. libcurl repeats a request by itself if a
+     * reused connection closes before the first byte of the response, but not on a new one. */
     bool fresh_connection;
     bool *ret_sent; /* (out) (nullable) whether the peer may have read the request */
 
-    /* Of msk_http_client_send_async() only. */
+    /* For msk_http_client_send_async() only. */
     MskHttpPart part; /* (nullable) takes the body, of any length, with the data of @done */
 } MskHttpClientRequest;
 
-/* An answer; to be cleared by whoever gets it without const. */
+/* A response. Whoever receives it as non-const clears it. */
 typedef struct {
     unsigned status;
     char *body; /* NUL-terminated after @body_length bytes */
@@ -70,7 +70,7 @@ typedef struct {
     int64_t date_us;        /* of a Date header, since the epoch; 0 without */
 } MskHttpAnswer;
 
-/** msk_http_answer_clear: back to nothing. */
+/** msk_http_answer_clear: frees the fields. */
 void msk_http_answer_clear(MskHttpAnswer *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHttpAnswer, msk_http_answer_clear)
 

@@ -30,7 +30,7 @@ is_field_value(const char *text)
     return strchr(text, 0x7f) == NULL;
 }
 
-/* No sign, no blank, no base, and small enough for anyone's integer. */
+/* Digits only, and few enough for a 64-bit integer. */
 static bool
 is_length(const char *text)
 {

@@ -2,9 +2,8 @@
 #pragma once
 
 /*
- * http_head: whether the head of a request can be read in one way only. libmicrohttpd takes heads
- * that another server of the path could cut elsewhere (request smuggling); this refuses them.
- * Pure; any thread.
+ * http_head: rejects ambiguous request headers. libmicrohttpd accepts requests whose end a proxy
+ * could place differently, which allows request smuggling. Pure; any thread.
  * Source: RFC 9112 sections 3.2, 5.1, 6.1 and 6.3; RFC 9110 section 5.5.
  */
 

@@ -86,7 +86,7 @@ msk_http_adopt_listener(int fd, GError **error)
     if (socket_number(fd, SO_ACCEPTCONN) != 1 || socket_number(fd, SO_TYPE) != SOCK_STREAM ||
         (domain != AF_INET && domain != AF_INET6)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "the socket that the service manager passed is no listening TCP socket; its "
+                    "the socket that the service manager passed is not a listening TCP socket; its "
                     "unit needs ListenStream= with a port, and Accept=no");
         return -1;
     }

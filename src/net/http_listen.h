@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * http_listen: the listening socket of an HTTP server: opened here, or handed over by whoever
- * started the program. Any thread.
+ * http_listen: the listening socket of an HTTP server: opened here, or inherited from systemd.
+ * Any thread.
  * Source: getaddrinfo(3); sd_listen_fds(3).
  */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a handler reads of a request, and fills in of a response. */
+/* The accessors of requests and responses that handlers use. */
 #include "net/http_server.h"
 
 #include <microhttpd.h>

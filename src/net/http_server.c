@@ -20,13 +20,14 @@
 #define MAX_HEADERS 100
 #define READ_STEP   4096
 #define SPARE_FDS   128
-/* A body this much too large is still read, so that the client reads the answer and not a reset. */
+/* This much of an oversized body is read and discarded, so that the client gets the response and
+ * not a connection reset. */
 #define DISCARD_BYTES ((size_t) 1024 * 1024)
 /* A new connection counts as idle only after this time: its first request is on its way. */
 #define FIRST_REQUEST_US (2 * G_TIME_SPAN_SECOND)
 #define REFUSALS_LOG_US  (10 * G_TIME_SPAN_SECOND)
 
-/* Requests of a kind that may be worked on at the same time. */
+/* Limits how many requests of one kind are handled at a time. */
 typedef struct {
     unsigned limit;
     unsigned busy;
@@ -60,7 +61,7 @@ struct MskHttpServer {
 typedef struct {
     int fd;
     int64_t deadline_mono_us; /* guarded by the server's lock; 0: none */
-    MskTlsCredentials *tls;   /* (nullable) what it began with */
+    MskTlsCredentials *tls;   /* (nullable) the credentials at connection time */
     char client[NI_MAXHOST];
     /* Guarded by the server's lock. */
     GList link;               /* in the server's connections */
@@ -104,7 +105,7 @@ cut_overdue(MskHttpServer *self, int64_t now_us)
     }
 }
 
-/* libmicrohttpd's own time-out starts anew with each byte, so a client that sends one at a time
+/* libmicrohttpd's own time-out restarts with each byte, so a client that sends one at a time
  * could hold a connection for ever. */
 static gboolean
 on_second(void *data)
@@ -225,7 +226,7 @@ make_response(Request *self)
         (void) MHD_add_response_header(response, answer->headers[i].name, answer->headers[i].value);
     }
     if (answer->status == MHD_HTTP_NO_CONTENT) {
-        /* Needless, but the Python services send it, and clients of theirs may look for it. */
+        /* Not required, but the Python services send it, and their clients may expect it. */
         (void) MHD_set_response_options(response, MHD_RF_INSANITY_HEADER_CONTENT_LENGTH,
                                         MHD_RO_END);
         (void) MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_LENGTH, "0");
@@ -281,7 +282,7 @@ collect_header(void *data, enum MHD_ValueKind kind, const char *name, const char
     return MHD_YES;
 }
 
-/* Returns: whether the head is good; else the answer is there. */
+/* Returns: whether the head is valid. If not, the response has been prepared. */
 static bool
 check_head(Request *self)
 {
@@ -362,7 +363,7 @@ msk_http_request_leave_place(const MskHttpRequest *request)
     self->place = NULL;
 }
 
-/* All of the request is there, or as much of it as is read. */
+/* Called when the request has been read, or its body is too large to read. */
 static enum MHD_Result
 handle_request(Request *self)
 {
@@ -406,8 +407,8 @@ take_head(Request *self, const char *method, const char *version)
         return send_answer(self);
     }
     for (size_t i = 0; i < request->n_headers; i++) {
-        /* libmicrohttpd 0.9.75 leaves the blanks behind a value. They are taken off after the
-         * check, which has to see what libmicrohttpd goes by. */
+        /* libmicrohttpd 0.9.75 keeps trailing blanks in values. They are removed only after the
+         * check, which must see the same text as libmicrohttpd. */
         self->headers[i].value =
             g_strchomp(g_string_chunk_insert(self->values, self->headers[i].value));
     }
@@ -515,7 +516,7 @@ on_completed(void *data, struct MHD_Connection *connection, void **request,
         return;
     }
     *request = NULL;
-    /* The next request's line has no event before it is complete; this bounds it. */
+    /* libmicrohttpd has no callback before the next request line is complete, so limit it here. */
     set_deadline(server, self->peer, idle_s == 0 ? 0 : idle_s + server->options.request_timeout_s);
     g_mutex_lock(&server->lock);
     mark_idle(server, self->peer, 0);
@@ -541,11 +542,11 @@ name_client(struct MHD_Connection *connection, Connection *peer)
     socklen_t size =
         address->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
 
-    /* Without an answer the name stays empty, which only a log line shows. */
+    /* On failure the name stays empty, which affects only the log. */
     (void) getnameinfo(address, size, peer->client, sizeof peer->client, NULL, 0, NI_NUMERICHOST);
 }
 
-/* A dead peer is noticed sooner. */
+/* TCP keep-alive detects a dead peer sooner. */
 static void
 probe_peer(int fd, unsigned idle_s)
 {
@@ -558,7 +559,7 @@ probe_peer(int fd, unsigned idle_s)
     }
 }
 
-/* Which credentials a connection gets is decided here, when it begins. */
+/* A connection keeps the credentials that are current when it starts. */
 static void
 begin_tls(MskHttpServer *self, struct MHD_Connection *connection, Connection *peer)
 {
@@ -578,7 +579,7 @@ begin_tls(MskHttpServer *self, struct MHD_Connection *connection, Connection *pe
     }
 }
 
-/* libmicrohttpd wants one of its own; begin_tls() replaces it. */
+/* libmicrohttpd requires a certificate callback; begin_tls() overrides it. */
 static int
 offer_no_certificate(gnutls_session_t session, const gnutls_datum_t *authorities, int n_authorities,
                      const gnutls_pk_algorithm_t *algorithms, int n_algorithms,
@@ -606,7 +607,7 @@ on_connection(void *data, struct MHD_Connection *connection, void **context,
     if (code == MHD_CONNECTION_NOTIFY_STARTED) {
         peer = g_new0(Connection, 1);
         *context = peer;
-        /* Read at once: libmicrohttpd 1.0 answers the next question in the same place. */
+        /* Copy it at once: libmicrohttpd 1.0 reuses the buffer for the next call. */
         peer->fd =
             MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
         name_client(connection, peer);

@@ -136,8 +136,8 @@ MskHttpServer *msk_http_server_new(const MskHttpServerOptions *options, MskHttpH
                                    void *data, GError **error);
 
 /**
- * msk_http_server_set_tls: gives connections from now on other credentials; those that are there
- * keep theirs. Only for a server that began with some. Any thread.
+ * msk_http_server_set_tls: sets the credentials for new connections; open ones keep theirs. Only
+ * for a server that was created with TLS. Any thread.
  */
 void msk_http_server_set_tls(MskHttpServer *self, MskTlsCredentials *tls);
 

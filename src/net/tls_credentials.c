@@ -21,7 +21,7 @@ struct MskTlsCredentials {
     int64_t expiry_us;
 };
 
-/* Wipes what it frees: it may be a key. */
+/* Overwrites the text before freeing it, because it may be a key. */
 static void
 free_secret(char *text)
 {
@@ -53,7 +53,7 @@ datum(char *text)
     return (gnutls_datum_t){.data = (unsigned char *) text, .size = (unsigned) strlen(text)};
 }
 
-/* Reads who the first certificate is for and when it ends. */
+/* Reads the subject and the expiry time of the first certificate. */
 static bool
 read_certificate(MskTlsCredentials *self, const char *path, char *pem, GError **error)
 {
@@ -97,8 +97,8 @@ load_pair(MskTlsCredentials *self, const MskTlsFiles *files, GError **error)
     }
     if (strstr(key, ENCRYPTED_PKCS8) != NULL || strstr(key, ENCRYPTED_OLD) != NULL) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "the key in %s is encrypted; the service can ask nobody for its passphrase, "
-                    "give it one without (openssl pkey -in … -out …)",
+                    "the key in %s is encrypted, and the service cannot ask for a passphrase; "
+                    "decrypt it with: openssl pkey -in FILE -out FILE",
                     files->key_file);
         return false;
     }
@@ -109,7 +109,7 @@ load_pair(MskTlsCredentials *self, const MskTlsFiles *files, GError **error)
 
     if (status == GNUTLS_E_CERTIFICATE_KEY_MISMATCH) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "the key in %s is not that of the certificate in %s", files->key_file,
+                    "the key in %s does not match the certificate in %s", files->key_file,
                     files->cert_file);
         return false;
     }
@@ -124,7 +124,7 @@ load_pair(MskTlsCredentials *self, const MskTlsFiles *files, GError **error)
 static bool
 load_authorities(MskTlsCredentials *self, const char *path, GError **error)
 {
-    g_autofree char *pem = read_pem("the authorities of clients", path, error);
+    g_autofree char *pem = read_pem("the certificate authorities for clients", path, error);
 
     if (pem == NULL) {
         return false;
@@ -149,10 +149,10 @@ load_priority(MskTlsCredentials *self, const char *text, GError **error)
 
     if (gnutls_priority_init(&self->priority, text, &where) != GNUTLS_E_SUCCESS) {
         self->priority = NULL;
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "'%s' is no priority string of GnuTLS (see gnutls-cli --list): it is not "
-                    "understood from '%s' on",
-                    text, where == NULL ? text : where);
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_INVALID,
+            "'%s' is not a valid GnuTLS priority string (see gnutls-cli --list): error at '%s'",
+            text, where == NULL ? text : where);
         return false;
     }
     return true;

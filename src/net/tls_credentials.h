@@ -2,14 +2,15 @@
 #pragma once
 
 /*
- * tls_credentials: what a TLS server shows of itself and asks of its clients: a certificate with
- * its key, the authorities that client certificates have to come from, the allowed protocols.
+ * tls_credentials: the certificate and key of a TLS server, the authorities for client
+ * certificates, and the allowed protocols.
  *
- * Never changes once made; counted, so that a connection keeps what it began with while new ones
- * get newer credentials.
+ * Immutable and reference-counted, so that open connections keep their credentials after a
+ * reload.
  *
  * Threads: any; the count is atomic.
- * Source: upstream masakari/api/wsgi.py (Server.start); oslo.service sslutils.py; GnuTLS' manual.
+ * Source: upstream masakari/api/wsgi.py (Server.start); oslo.service sslutils.py; GnuTLS'
+ * manual.
  */
 
 #include <glib.h>
@@ -18,11 +19,11 @@
 
 typedef struct MskTlsCredentials MskTlsCredentials;
 
-/* Where they are. All files are PEM. */
+/* All files are in PEM format. */
 typedef struct {
-    const char *cert_file; /* the certificate, then the ones between it and the root */
+    const char *cert_file; /* the certificate, followed by intermediate certificates */
     const char *key_file;  /* its private key, not encrypted; may be the same file */
-    const char *ca_file;   /* (nullable) given: a client has to show a certificate of these */
+    const char *ca_file;   /* (nullable) if set, clients need a certificate from these CAs */
     const char *priority;  /* a priority string of GnuTLS: protocols, ciphers, curves */
 } MskTlsFiles;
 
@@ -42,16 +43,16 @@ MskTlsCredentials *msk_tls_credentials_ref(MskTlsCredentials *self);
 void msk_tls_credentials_unref(MskTlsCredentials *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskTlsCredentials, msk_tls_credentials_unref)
 
-/** msk_tls_credentials_subject: Returns: (owned by @self) who the certificate is for, "CN=…". */
+/** msk_tls_credentials_subject: Returns: (owned by @self) the subject, "CN=…". */
 const char *msk_tls_credentials_subject(const MskTlsCredentials *self);
 
-/** msk_tls_credentials_expiry_us: Returns: when the certificate ends. */
+/** msk_tls_credentials_expiry_us: Returns: when the certificate expires. */
 int64_t msk_tls_credentials_expiry_us(const MskTlsCredentials *self);
 
 /**
  * msk_tls_credentials_apply:
  * @session: a gnutls_session_t of a server, before its handshake; @self outlives it.
  *
- * Returns: whether @session will use them; if not, it must not go on.
+ * Returns: whether @session will use them; if not, the connection must be closed.
  */
 bool msk_tls_credentials_apply(const MskTlsCredentials *self, void *session);

@@ -9,21 +9,21 @@ enum {
     MAX_TOKEN_BYTES = 8192,
     RETRY_FIRST_MS = 100, /* doubled with each try */
     RETRY_LAST_MS = 2000,
-    NAMES_OF_ONE = 16, /* roles and access rules that a common token has at most */
+    NAMES_OF_ONE = 16, /* the most roles and access rules of an ordinary token */
 };
 
-/* What is known of one token. */
+/* One token in the cache, or in validation. */
 typedef struct {
     char *key;
-    bool is_known;    /* else somebody asks */
-    unsigned n_users; /* threads that wait for it or ask */
+    bool is_known;    /* false while a thread validates it */
+    unsigned n_users; /* threads that validate it or wait for the result */
     bool is_in_table;
     MskTokenVerdict verdict; /* once known */
     MskKeystoneToken *token; /* (nullable) */
     GError *error;           /* (nullable) */
-    int64_t until_mono_us;   /* how long a good one is remembered */
-    unsigned weight;         /* of a good one that is remembered */
-    GList link;              /* in the order of age, while it is remembered */
+    int64_t until_mono_us;   /* when a valid token leaves the cache */
+    unsigned weight;         /* see weight_of() */
+    GList link;              /* in @ages, while it is cached */
 } Entry;
 
 struct MskTokenValidator {
@@ -36,8 +36,8 @@ struct MskTokenValidator {
     unsigned weight;     /* of all of them */
     unsigned n_queries;  /* under way */
     unsigned n_waiting;  /* callers that query Keystone or wait for its answer */
-    bool has_failed;     /* Keystone did not answer the last time it was asked */
-    bool is_trying;      /* after that, somebody asks it again */
+    bool has_failed;     /* the last validation got no answer from Keystone */
+    bool is_trying;      /* a thread is checking whether Keystone is back */
 };
 
 MskTokenValidator *
@@ -66,7 +66,7 @@ entry_free(Entry *self)
     g_free(self);
 }
 
-/* Whoever uses it last frees it. The mutex is held. */
+/* Removes @entry from the cache; its last user frees it. The mutex is held. */
 static void
 forget(MskTokenValidator *self, Entry *entry)
 {
@@ -105,7 +105,7 @@ msk_token_validator_free(MskTokenValidator *self)
 
 /* ---- asking Keystone ------------------------------------------------------------------------ */
 
-/* By the catalogue, as the middleware does; by auth_url where it says nothing.
+/* Uses the catalog, as keystonemiddleware does, and falls back to auth_url.
  * Returns: (transfer full) the URL of the v3 API. */
 static char *
 find_identity(MskTokenValidator *self, int64_t deadline_mono_us, GError **error)
@@ -178,7 +178,7 @@ ask(MskTokenValidator *self, const char *token, bool allow_expired, int64_t dead
     }
 }
 
-/* A catalogue is larger than all the rest, and thousands of tokens are remembered. */
+/* Drops the catalog, which is most of a token's size, because thousands of tokens are cached. */
 static MskTokenVerdict
 read_token(const MskTokenValidator *self, const MskHttpAnswer *answer, MskKeystoneToken **ret,
            GError **error)
@@ -210,12 +210,12 @@ read_answer(const MskTokenValidator *self, const MskHttpAnswer *answer, MskKeyst
         return MSK_TOKEN_UNAVAILABLE;
     default:
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "Keystone answers with %u to the question for a token", answer->status);
+                    "Keystone answered a token validation with %u", answer->status);
         return MSK_TOKEN_UNAVAILABLE;
     }
 }
 
-/* ---- remembering ---------------------------------------------------------------------------- */
+/* ---- the cache ------------------------------------------------------------------------------ */
 
 static bool
 is_over(const MskKeystoneToken *token)
@@ -232,8 +232,7 @@ key_of(const char *token, bool allow_expired)
     return g_strconcat(sum, allow_expired ? "+" : "", NULL);
 }
 
-/* How many common tokens it takes the place of: users can give a credential as many rules as they
- * like. */
+/* The size of @token in ordinary tokens. Users can give a credential any number of rules. */
 static unsigned
 weight_of(const MskKeystoneToken *token)
 {
@@ -271,7 +270,7 @@ wait_for_turn(MskTokenValidator *self, int64_t deadline_mono_us, GError **error)
     return true;
 }
 
-/* Asks Keystone for @entry. The mutex is held, and is not while it is asked. */
+/* Validates @entry with Keystone. The mutex is held, but released during the request. */
 static void
 find_out(MskTokenValidator *self, Entry *entry, const char *token, bool allow_expired)
 {
@@ -304,7 +303,7 @@ find_out(MskTokenValidator *self, Entry *entry, const char *token, bool allow_ex
     g_cond_broadcast(&self->changed);
 }
 
-/* The mutex is held. Returns: (nullable) what is known, or being asked, of the token. */
+/* The mutex is held. Returns: (nullable) the token's entry, cached or in validation. */
 static Entry *
 find(MskTokenValidator *self, const char *key)
 {
@@ -325,7 +324,7 @@ add(MskTokenValidator *self, char *key)
 
     entry->key = key;
     entry->is_in_table = true;
-    (void) g_hash_table_insert(self->entries, entry->key, entry); /* it was looked for */
+    (void) g_hash_table_insert(self->entries, entry->key, entry); /* find() has returned NULL */
     return entry;
 }
 
@@ -344,7 +343,7 @@ tell(const Entry *entry, bool allow_expired, MskKeystoneToken **ret, GError **er
     return MSK_TOKEN_GOOD;
 }
 
-/* No token has other characters, and they could not be sent on. */
+/* Tokens are printable ASCII, and other characters could not be sent in a header. */
 static bool
 may_be_token(const char *text)
 {
@@ -368,7 +367,7 @@ may_go_on(const MskTokenValidator *self, const Entry *entry, GError **error)
     }
     if (entry == NULL && self->has_failed && self->is_trying) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "Keystone did not answer the last time, and is being asked again");
+                    "Keystone did not answer the last request, and another one is in progress");
         return false;
     }
     if (self->options.max_waiting > 0 && self->n_waiting >= self->options.max_waiting) {

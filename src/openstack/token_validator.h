@@ -27,15 +27,15 @@
 #include "openstack/keystone_session.h"
 
 typedef struct {
-    unsigned cache_time_s; /* 0: nothing is remembered */
-    unsigned max_tokens;   /* remembered, fewer large ones; the oldest are forgotten first */
+    unsigned cache_time_s; /* 0: no cache */
+    unsigned max_tokens;   /* size of the cache; large tokens count several times */
     unsigned max_queries;  /* to Keystone at a time; 0: any number */
     unsigned max_waiting;  /* callers that wait for Keystone; more are refused; 0: any number */
     unsigned timeout_ms;   /* for one answer, with all tries */
     unsigned max_retries;  /* when Keystone cannot be reached */
     const char *interface; /* "internal", of the identity endpoint of the catalogue */
     const char *region;    /* (nullable) of the same */
-    /* (nullable) our type in the catalogue, of which tokens with access rules keep just that */
+    /* (nullable) Masakari's service type; tokens with access rules keep its catalog entry */
     const char *service_type;
 } MskTokenValidatorOptions;
 
@@ -43,7 +43,7 @@ typedef struct MskTokenValidator MskTokenValidator;
 
 /**
  * msk_token_validator_new:
- * @session: (transfer full) of the user who asks.
+ * @session: (transfer full) of the service user.
  * @options: copied.
  */
 MskTokenValidator *msk_token_validator_new(MskKeystoneSession *session,
@@ -54,17 +54,17 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskTokenValidator, msk_token_validator_free)
 
 typedef enum {
     MSK_TOKEN_GOOD,
-    MSK_TOKEN_BAD,         /* forged, revoked, or over */
-    MSK_TOKEN_UNAVAILABLE, /* Keystone has not said; see the error */
+    MSK_TOKEN_BAD,         /* forged, revoked or expired */
+    MSK_TOKEN_UNAVAILABLE, /* Keystone gave no verdict; see the error */
 } MskTokenVerdict;
 
 /**
  * msk_token_validator_check:
  * @token: as it was sent.
- * @allow_expired: whether its life may be over (as a service may ask).
+ * @allow_expired: accept an expired token, as a service may request.
  * @ret: (out) (transfer full) for %MSK_TOKEN_GOOD; its id is "".
- * @error: why Keystone has not said, for %MSK_TOKEN_UNAVAILABLE: %MSK_ERROR_UNAVAILABLE, or
- *   %MSK_ERROR_DENIED and others when our own user is refused. Nothing else sets it.
+ * @error: why there is no verdict, for %MSK_TOKEN_UNAVAILABLE: %MSK_ERROR_UNAVAILABLE, or
+ *   %MSK_ERROR_DENIED and others when the service user is refused. Nothing else sets it.
  *
  * Blocks, no longer than the options' timeout.
  */

@@ -19,11 +19,11 @@ MskCompute *msk_compute_new(MskConfig *config, GError **error);
 /**
  * msk_compute_new_hosts_only:
  *
- * For programs that only ask for hosts: find_host works as with msk_compute_new() and needs no
+ * For programs that only look up hosts: find_host works as with msk_compute_new() and needs no
  * connection with the libvirt driver; no other function may be called. It does not pull libvirt
  * into the program.
- * @ret_lacks: (out) (transfer full) (nullable) why no host can be found: options are missing that
- *   nothing else needs. find_host then answers INTERNAL with it.
+ * @ret_lacks: (out) (transfer full) (nullable) set if options for Nova are missing. find_host
+ * then answers INTERNAL with it.
  * @error: as of msk_compute_new().
  */
 MskCompute *msk_compute_new_hosts_only(MskConfig *config, char **ret_lacks, GError **error);

@@ -8,7 +8,7 @@
 #include "openstack/nova_compute.h"
 #include "openstack/nova_link.h"
 
-/* Knows no host, for want of options: OpenStack-Ansible sets them for its engines alone. */
+/* A driver for missing Nova options: OpenStack-Ansible sets them for the engines only. */
 typedef struct {
     MskCompute head;
     char *lacks;
@@ -17,8 +17,8 @@ typedef struct {
 static bool
 no_host(MskCompute *compute, MskComputeCall *call, const char *host, GError **error)
 {
-    (void) call; /* asks nobody */
-    g_set_error(error, MSK_ERROR, MSK_ERROR_INTERNAL, "cannot look for host '%s': %s", host,
+    (void) call; /* makes no call */
+    g_set_error(error, MSK_ERROR, MSK_ERROR_INTERNAL, "cannot look up host '%s': %s", host,
                 ((NoHosts *) compute)->lacks);
     return false;
 }

@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * exit: the status a program ends with. One table, beside api/fault.c for HTTP.
+ * exit: maps errors to exit statuses, as api/fault.c maps them to HTTP statuses.
  * Source: sysexits(3).
  */
 

@@ -21,16 +21,16 @@ static const MskMetricFamily process_metrics[] = {
                .labels = {"version"}},
     [CPU] = {.name = "process_cpu_seconds_total",
              .type = MSK_METRIC_COUNTER,
-             .help = "CPU time of the process, its own and the kernel's, in seconds"},
+             .help = "User and system CPU time of the process, in seconds"},
     [RESIDENT] = {.name = "process_resident_memory_bytes",
                   .type = MSK_METRIC_GAUGE,
-                  .help = "Memory of the process that is not swapped out"},
+                  .help = "Resident memory of the process"},
     [OPEN_FDS] = {.name = "process_open_fds",
                   .type = MSK_METRIC_GAUGE,
-                  .help = "File descriptors that are open"},
+                  .help = "Open file descriptors"},
     [STARTED] = {.name = "process_start_time_seconds",
                  .type = MSK_METRIC_GAUGE,
-                 .help = "When the process began to show metrics, in seconds since the epoch"},
+                 .help = "Start time of the process, in seconds since the epoch"},
 };
 
 static double
@@ -45,7 +45,7 @@ set(unsigned which, double value)
     msk_metric_set(&process_metrics[which], value, NULL, NULL);
 }
 
-/* Without /proc the figures stay 0. */
+/* Without /proc these metrics stay 0. */
 static void
 look_at_process(void)
 {

@@ -20,12 +20,12 @@ typedef struct {
 /**
  * msk_metrics_endpoint_open:
  * @port_option: below [metrics].
- * @tables: what the program feeds, beside the figures of its process.
- * @ret: (out) (transfer full) (nullable) the endpoint, listening; NULL when the port is 0. What it
- *   was started with stays until the end of the program.
- * @error: as of msk_http_server_new(), with the option to look at.
+ * @tables: the program's metrics; those of the process are added.
+ * @ret: (out) (transfer full) (nullable) the endpoint, listening; NULL when the port is 0. The
+ * metrics stay registered until the program exits.
+ * @error: as of msk_http_server_new(), prefixed with the options.
  *
- * To be called before other threads feed metrics. Blocks while the address resolves.
+ * To be called before other threads update metrics. Blocks while the address resolves.
  */
 bool msk_metrics_endpoint_open(const MskConfig *config, const char *port_option,
                                const MskMetricTable *tables, size_t n_tables, MskHttpServer **ret,

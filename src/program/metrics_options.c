@@ -7,8 +7,8 @@ static const MskOption options[] = {
      .type = MSK_OPTION_HOST,
      .initial = "127.0.0.1",
      .own = true,
-     .help = "The address at which metrics are shown. They hold no secrets, but anybody who "
-             "reaches this address can read them."},
+     .help = "The address at which metrics are served. They contain no secrets, but every client "
+             "that reaches this address can read them."},
 };
 
 void

@@ -66,7 +66,7 @@ msk_monitor_main(const MskMonitorKind *a_kind, int argc, char **argv)
 {
     g_autofree char *name = g_strconcat("masakari-", a_kind->name, NULL);
     const MskProgramSpec spec = {
-        .name = g_intern_string(name), /* threads left behind may log it */
+        .name = g_intern_string(name), /* threads that outlive main() may log it */
         .project = "masakarimonitors",
         .summary = a_kind->summary,
         .add_options = msk_options_masakarimonitors,

@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * options: what the two configuration files may hold. All programs of a project know all options of
- * its file, so that one file serves them all and each of them finds its mistakes.
+ * options: the schemas of the two configuration files. Every program knows all options of its
+ * file, so that the programs can share the file and each of them detects errors in it.
  *
  * Threads: main.
  */

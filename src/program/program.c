@@ -43,8 +43,8 @@ static const MskOption program_options[] = {
      .max = G_MAXINT32,
      .has_bounds = true,
      .is_mutable = true,
-     .help = "After SIGTERM the program takes no new work and finishes what runs, for no longer "
-             "than this. 0 waits without limit."},
+     .help = "After SIGTERM the program accepts no new work, and waits at most this long for "
+             "running work to finish. 0 waits without limit."},
 };
 
 static GArray *
@@ -230,7 +230,7 @@ on_hangup(gpointer data)
     g_autoptr(MskConfig) fresh = NULL;
 
     if (self->draining) {
-        return G_SOURCE_CONTINUE; /* nothing new begins any more */
+        return G_SOURCE_CONTINUE; /* the program is stopping */
     }
     msk_service_reloading();
     if (!msk_log_output_reopen(self->log, &log_error_)) {
@@ -289,7 +289,7 @@ on_watchdog(gpointer data)
     return G_SOURCE_CONTINUE;
 }
 
-/* Signals are caught from here on and answered once the loop runs. */
+/* Signals are caught from here on, and handled once the main loop runs. */
 static void
 watch_signals(MskProgram *self)
 {
@@ -332,17 +332,17 @@ presentable(const char *message)
     return msk_escape_controls(masked);
 }
 
-/* For what goes wrong while there is no log, or where a person reads it. */
+/* Prints an error to stderr, for tools and for errors before the log is open. */
 static void
 complain(const MskProgramSpec *spec, const GError *error)
 {
     g_autofree char *message = presentable(error->message);
 
-    /* Nothing is left to do when stderr is gone as well. */
+    /* A failure to write to stderr cannot be reported. */
     (void) fprintf(stderr, "%s: %s\n", spec->name, message);
 }
 
-/* The log has it, and so do the service manager and whoever started the daemon by hand. */
+/* Reports a fatal error to the log, to systemd and to stderr. */
 static void
 report_failure(const MskProgram *self, const GError *error)
 {
@@ -355,7 +355,7 @@ report_failure(const MskProgram *self, const GError *error)
     }
 }
 
-/* Of what arguments led to. */
+/* The exit status for an error in the arguments, or of a tool. */
 static int
 usage_status(const MskProgramSpec *spec, const GError *error)
 {
@@ -427,7 +427,7 @@ prepare(MskProgram *self, GError **error)
     return true;
 }
 
-/* Answers the arguments that only print something. Returns whether there was one. */
+/* Handles the arguments that only print something. Returns whether there was one. */
 static bool
 print_information(const MskProgram *self, int *ret_status)
 {
@@ -451,7 +451,7 @@ print_information(const MskProgram *self, int *ret_status)
     if (text == NULL) {
         return false;
     }
-    /* Not g_print, which would put it into the character set of the locale. */
+    /* Not g_print(), which would convert the text to the locale's character set. */
     *ret_status = fputs(text, stdout) != EOF && fflush(stdout) == 0 ? EX_OK : EX_IOERR;
     return true;
 }
@@ -520,14 +520,14 @@ msk_program_main(const MskProgramSpec *spec, int argc, char **argv)
     g_autoptr(GError) error = NULL;
     int status = EX_OK;
 
-    /* Before any thread: one heap for each of them keeps what was freed in it, and none of our
-     * threads allocates so much that two would not do. */
+    /* Before any thread starts: each malloc arena keeps its freed memory, and two arenas are
+     * enough for what the threads allocate. */
     (void) mallopt(M_ARENA_MAX, 2);
-    /* Said once, it stays: else each large block that is freed raises it. */
+    /* Setting the threshold stops glibc from raising it whenever a large block is freed. */
     (void) mallopt(M_TRIM_THRESHOLD, 1024 * 1024);
     open_standard_streams();
     g_set_prgname(spec->name);
-    /* A peer that closes its end is an error of the write, not the end of the program. */
+    /* A closed connection should fail the write, not kill the program. */
     (void) sigaction(SIGPIPE, &ignore, NULL);
     end_at_signals_as_init();
     if (!msk_program_args_parse(argc, argv, spec->run != NULL, &self.args, &error) ||

@@ -33,7 +33,7 @@ typedef struct {
     void (*add_options)(MskConfigSchema *schema);
 
     /**
-     * start: (nullable) brings a daemon up without waiting for peers that may be away. On success
+     * start: (nullable) starts a daemon without waiting for unreachable services. On success
      * the program is ready; on failure the error is logged and decides the exit status.
      */
     bool (*start)(MskProgram *program, GError **error);
@@ -43,15 +43,15 @@ typedef struct {
      */
     void (*reload)(MskProgram *program, const MskConfig *old);
     /**
-     * drain: (nullable) takes no new work and finishes what runs; calls msk_program_quit() once
-     * done, at the latest [DEFAULT] graceful_shutdown_timeout seconds after the signal the loop
-     * ends anyway. NULL quits at once.
+     * drain: (nullable) stops accepting work, and calls msk_program_quit() when the running work
+     * has finished. The loop ends anyway after [DEFAULT] graceful_shutdown_timeout. If NULL, the
+     * program quits at once.
      */
     void (*drain)(MskProgram *program);
     /**
-     * check: (nullable) --check of a daemon, in place of start: fails with what keeps it from
-     * working with this configuration, may print what it sees now, and changes nothing. Messages
-     * go to stderr, whatever the configuration says.
+     * check: (nullable) runs instead of start for --check. It fails if the daemon could not work
+     * with this configuration, may print what it sees, and changes nothing. Messages go to
+     * stderr regardless of the configuration.
      */
     bool (*check)(MskProgram *program, GError **error);
     /** stop: (nullable) after the loop has ended, or after start failed: free what start made. */
@@ -65,8 +65,8 @@ typedef struct {
      */
     bool (*run)(MskProgram *program, const char *const *arguments, GError **error);
     /**
-     * status: (nullable) for tools that end as their Python twins do: the exit status for a
-     * failure, %MSK_ERROR_INVALID being arguments that cannot be used. NULL: EX_USAGE and
+     * status: (nullable) for tools that keep the exit statuses of Python Masakari: the exit
+     * status for a failure, %MSK_ERROR_INVALID means invalid arguments. NULL: EX_USAGE and
      * msk_exit_code().
      */
     int (*status)(const GError *error);
@@ -107,6 +107,6 @@ void *msk_program_data(const MskProgram *program);
  * @error: (nullable) (transfer full) why, when it is a failure: logged, and the exit status.
  */
 void msk_program_quit(MskProgram *program, GError *error);
-/** msk_program_drained: msk_program_quit() for whoever calls back when nothing is left to do.
+/** msk_program_drained: msk_program_quit() as a callback for drain functions.
  *  @program: an MskProgram. */
 void msk_program_drained(void *program);

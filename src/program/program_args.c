@@ -19,26 +19,26 @@ static const struct {
     const char *option;
     const char *flag;  /* (nullable) what it sets the option to; NULL: to the value given */
     const char *shown; /* (nullable) the placeholder of the value */
-    const char *help;  /* (nullable) NULL: not shown, as it is another name of the one before or
-                        * its opposite */
+    const char *help;  /* (nullable) NULL hides an alias or a negation from --help */
 } log_arguments[] = {
     {"debug", "debug", "true", NULL, "Log at level DEBUG"},
-    {"nodebug", "debug", "false", NULL, "The opposite, whatever the configuration says"},
+    {"nodebug", "debug", "false", NULL, "Do not log at level DEBUG, even if configured"},
     {"log-file", "log_file", NULL, "PATH", "Log to this file"},
     {"logfile", "log_file", NULL, "PATH", NULL},
     {"log-dir", "log_dir", NULL, "DIR", "The directory of the log file"},
     {"logdir", "log_dir", NULL, "DIR", NULL},
-    {"log-date-format", "log_date_format", NULL, "FORMAT", "The form of times, as of strftime"},
+    {"log-date-format", "log_date_format", NULL, "FORMAT",
+     "The format of timestamps, as for strftime"},
     {"use-syslog", "use_syslog", "true", NULL, "Log to syslog"},
-    {"nouse-syslog", "use_syslog", "false", NULL, "The opposite"},
-    {"syslog-log-facility", "syslog_log_facility", NULL, "FACILITY", "As which facility"},
+    {"nouse-syslog", "use_syslog", "false", NULL, "Disable the previous option"},
+    {"syslog-log-facility", "syslog_log_facility", NULL, "FACILITY", "The syslog facility"},
     {"use-journal", "use_journal", "true", NULL, "Log to the journal"},
-    {"nouse-journal", "use_journal", "false", NULL, "The opposite"},
-    {"use-json", "use_json", "true", NULL, "No effect, like the option"},
+    {"nouse-journal", "use_journal", "false", NULL, "Disable the previous option"},
+    {"use-json", "use_json", "true", NULL, "Accepted, but has no effect"},
     {"nouse-json", "use_json", "false", NULL, NULL},
-    {"watch-log-file", "watch_log_file", "true", NULL, "No effect, like the option"},
+    {"watch-log-file", "watch_log_file", "true", NULL, "Accepted, but has no effect"},
     {"nowatch-log-file", "watch_log_file", "false", NULL, NULL},
-    {"log-config-append", "log_config_append", NULL, "PATH", "No effect, like the option"},
+    {"log-config-append", "log_config_append", NULL, "PATH", "Accepted, but has no effect"},
     {"log-config", "log_config_append", NULL, "PATH", NULL},
     {"log_config", "log_config_append", NULL, "PATH", NULL},
 };
@@ -46,7 +46,7 @@ static const struct {
 static void
 add_override(GPtrArray *overrides, const char *name, const char *value)
 {
-    /* The value of an argument is meant as it is: a dollar sign in a path is no reference. */
+    /* Arguments are literal: a dollar sign in a path does not refer to another option. */
     g_auto(GStrv) parts = g_strsplit(value, "$", -1);
     g_autofree char *escaped = g_strjoinv("$$", parts);
 
@@ -104,7 +104,7 @@ on_config_argument(const char *name, const char *value, void *data, G_GNUC_UNUSE
 static void
 add_log_arguments(GOptionGroup *group)
 {
-    /* GLib takes functions as pointers to data, which C has no conversion for. */
+    /* GLib takes functions as data pointers, and ISO C has no cast between the two. */
     const union {
         GOptionArgFunc function;
         void *pointer;
@@ -134,17 +134,18 @@ new_context(Parsed *parsed, bool can_check)
     } callback = {on_config_argument}; /* as in add_log_arguments */
     const GOptionEntry files[] = {
         {"config-file", 0, G_OPTION_FLAG_FILENAME, G_OPTION_ARG_CALLBACK, callback.pointer,
-         "Read this configuration file; may be repeated, what comes later wins", "PATH"},
+         "Read this configuration file; may be repeated, later files take precedence", "PATH"},
         {"config-dir", 0, G_OPTION_FLAG_FILENAME, G_OPTION_ARG_CALLBACK, callback.pointer,
-         "Read the *.conf files of this directory; may be repeated, what comes later wins", "DIR"},
+         "Read the *.conf files of this directory; may be repeated, later files take precedence",
+         "DIR"},
         G_OPTION_ENTRY_NULL,
     };
     const GOptionEntry information[] = {
         {"sample-config", 0, 0, G_OPTION_ARG_NONE, &parsed->sample_config,
          "Print a configuration file with every option and its default", NULL},
         {"check", 0, can_check ? 0 : G_OPTION_FLAG_HIDDEN, G_OPTION_ARG_NONE, &parsed->check,
-         "Say what is wrong with the configuration; a monitor also prints what it sees now, what "
-         "it would report and why; and end",
+         "Check the configuration and exit; a monitor also prints what it sees now, and what it "
+         "would report and why",
          NULL},
         {"version", 'V', 0, G_OPTION_ARG_NONE, &parsed->version, "Print the version", NULL},
         {"help", 'h', 0, G_OPTION_ARG_NONE, &parsed->help, "Print this help", NULL},

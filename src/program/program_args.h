@@ -51,9 +51,9 @@ char *msk_program_args_help(const char *name, const char *summary, const char *u
                             bool can_check);
 
 /**
- * msk_program_places: where the program's configuration is, what wins last. The files that are
- * found come first, unless --config-file names some; then the directories that are found, unless
- * --config-dir names some; then what @args name, in the order of the arguments.
+ * msk_program_places: the configuration files and directories, in increasing precedence: the
+ * default files (unless --config-file is given), the default directories (unless --config-dir is
+ * given), then those in @args, in their order.
  *
  * Returns: (transfer full) of MskConfigPlace.
  */

@@ -16,8 +16,8 @@ static const MskOption state_options[] = {
      .name = "state_path",
      .type = MSK_OPTION_STRING,
      .initial = "/var/lib/masakari",
-     .help = "The directory in which the services keep what must outlive them. Those of one "
-             "machine share it. The engine also works when it is not writable, and warns once."},
+     .help = "The directory for the persistent state of the services. The services of one host "
+             "share it. The engine also works when it is not writable, and warns once."},
 };
 
 void

@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * service_options: what several programs read from the same files: where the state is kept, and how
- * the services wake one another.
+ * service_options: the options that the API and the engine share: the state directory and the
+ * message bus.
  */
 
 #include "config/config.h"
@@ -16,8 +16,10 @@ void msk_service_add_state_options(MskConfigSchema *schema);
  *  "$state_path/bus", for msk_wakeup_listen() and msk_wakeup_send(). */
 char *msk_service_wakeup_dir(const MskConfig *config);
 
-/** msk_service_make_state_dir: makes [DEFAULT] state_path if it is not there. Whoever needs it
- * tells when that was not possible. */
+/**
+ * msk_service_make_state_dir: creates [DEFAULT] state_path if it is missing. A failure is
+ * reported by the module that needs the directory.
+ */
 void msk_service_make_state_dir(const MskConfig *config);
 
 /** msk_service_locks_dir: Returns: (transfer full) the directory of the engines' lock files. */

@@ -153,7 +153,7 @@ def test_a_changed_certificate_is_taken_and_connections_go_on(tls):
     assert ask(before)[0] == 200
     cert, key = tls.authority.issue("api-two")
     shutil.copy(cert, tls.cert)  # for a moment the key is not this certificate's
-    process.wait_log("is not that of the certificate")
+    process.wait_log("does not match the certificate")
     assert shown_name(tls) == "api-one"
     shutil.copy(key, tls.key)
     wait_until(lambda: shown_name(tls) == "api-two", PATIENCE)
@@ -183,7 +183,7 @@ def encrypt(key):
     (lambda t: t.key.write_text("no key"), "holds no private key in PEM"),
     (lambda t: t.cert.write_text("no certificate"), "holds no certificate in PEM"),
     (lambda t: shutil.copy(t.authority.issue("other")[1], t.key),
-     "is not that of the certificate in"),
+     "does not match the certificate in"),
     (lambda t: encrypt(t.key), "is encrypted"),
     (lambda t: t.options["wsgi"].update(ssl_ca_file=t.key), "holds no certificates in PEM"),
     (lambda t: t.options["wsgi"].update(ssl_priority="NORMAL:+NONSENSE"), "'+NONSENSE'"),
@@ -202,7 +202,7 @@ def test_an_ended_certificate_is_said(tls):
     shutil.copy(cert, tls.cert)
     shutil.copy(key, tls.key)
     process = tls.api()
-    process.wait_log("has ended, clients refuse it")
+    process.wait_log("has expired, so clients reject it")
 
 
 def activate(services, sockets):
@@ -245,7 +245,7 @@ def test_a_passed_socket_that_is_none_is_refused():
         services.db_sync()
         popen, log = activate(services, [first])
         assert popen.wait(PATIENCE) == EX_CONFIG
-        assert "no listening TCP socket" in tail(log)
+        assert "not a listening TCP socket" in tail(log)
         popen, log = activate(services, [first, second])
         assert popen.wait(PATIENCE) == EX_CONFIG
         assert "passed 2 sockets" in tail(log)

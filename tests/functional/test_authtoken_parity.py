@@ -461,7 +461,7 @@ def test_a_service_token_that_nobody_can_judge(keystone, services):
                     {"X-Auth-Token": "s", "X-Service-Token": "t"}):
         theirs = answer_of(middleware, "/v1/nothing", headers)
         assert same(answer_of_ours(services, "/v1/nothing", headers), theirs), headers
-    told, = api.wait_log("X-Service-Token is passed over")
+    told, = api.wait_log("ignoring the token in X-Service-Token")
     assert " WARNING " in told
 
 
@@ -472,7 +472,7 @@ def test_a_service_token_that_is_no_good_is_no_warning(keystone, services):
     keystone.knows("t")
     headers = {"X-Auth-Token": "t", "X-Service-Token": "forged"}
     assert answer_of_ours(services, "/v1/nothing", headers)[0] == 404
-    told, = api.wait_log("X-Service-Token is passed over")
+    told, = api.wait_log("ignoring the token in X-Service-Token")
     assert " INFO " in told
 
 

@@ -218,7 +218,7 @@ def test_a_short_name_in_the_segment_that_fits_two_hosts_is_used_for_neither(it,
     monitor = start(it)
     monitor.wait_log("host h2 of the cluster is in no failover segment")
     see(agents["storage"], "h3.b", FAILED)
-    monitor.wait_log("of h3.b on host h3.b is given up")
+    monitor.wait_log("for h3.b on host h3.b is dropped")
     assert it.services.rest.notifications() == []
 
 

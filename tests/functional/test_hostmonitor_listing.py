@@ -41,7 +41,7 @@ def test_all_pages_are_read_and_one_connection_is_kept():
             monitor.wait_log(".example.org in its failover segment", count=len(dead))
             for name in dead:
                 see(consul, name, FAILED)
-            monitor.wait_log("is accepted: notification", count=len(dead))
+            monitor.wait_log("is accepted with the id", count=len(dead))
             wait_until(lambda: connections_to(services.port) == 1, 60, "one connection to stay")
         finally:
             consul.close()

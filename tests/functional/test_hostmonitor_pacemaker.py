@@ -123,7 +123,7 @@ def test_only_a_third_400_is_final(it):
     it.wait_log("are watched")
     it.mode("400 400 400 202")
     it.pacemaker.has(down=["h3"], fenced=["h3"], fences=True)
-    it.wait_log("is given up, the API refuses it (400)")
+    it.wait_log("is dropped, because the API rejected it (400)")
     plain = {"event": "STOPPED", "cluster_status": "OFFLINE", "host_status": "NORMAL"}
     full, *reduced = [post["body"]["notification"]["payload"] for post in it.posts()]
     assert full.pop("fenced_at") < it.posts()[0]["body"]["notification"]["generated_time"]

@@ -217,7 +217,7 @@ def test_a_report_that_the_disk_refuses_is_not_forgotten(it, host):
     memory = (it.state / "running.json").read_bytes()
     spool.rename(aside)  # a directory that is gone refuses root as well
     host.kill_guest("vm")
-    it.wait_log("is kept in memory and tried again")
+    it.wait_log("is kept in memory and the write is retried")
     wait_until(lambda: is_down(host), 60, "libvirt to notice")
     settle()
     assert (it.state / "running.json").read_bytes() == memory
@@ -473,7 +473,7 @@ def test_a_late_report_of_a_guest_that_runs_again_is_not_posted(it, host):
     host.virsh("start", "vm")
     it.wait_log("watching QEMU", count=2)
     it.start_api()
-    it.wait_log("has run since: not posted", timeout=60)
+    it.wait_log("is out of date and is not sent", timeout=60)
     settle()
     assert it.events() == []
 

@@ -31,7 +31,7 @@ def test_a_report_becomes_a_notification(it):
     assert notification["generated_time"] == "2026-11-23T07:08:01.000000"
     assert notification["payload"] == {"event": "LIFECYCLE", "instance_uuid": DOWN,
                                        "vir_domain_event": "STOPPED_FAILED"}
-    it.wait_log(f"is accepted: notification {notification['notification_uuid']}")
+    it.wait_log(f"is accepted with the id {notification['notification_uuid']}")
 
 
 def test_a_host_of_no_segment(it):
@@ -39,7 +39,7 @@ def test_a_host_of_no_segment(it):
     it.start_monitor()
     wait_done(it)
     assert it.services.rest.notifications() == []
-    it.wait_log("on host h1 is given up, the API refuses it (400): ")
+    it.wait_log("on host h1 is dropped, because the API rejected it (400): ")
 
 
 def test_what_the_api_has_already_is_posted_anew_while_it_is_down(it):
@@ -51,6 +51,6 @@ def test_what_the_api_has_already_is_posted_anew_while_it_is_down(it):
     it.monitor.kill()
     put_report(it, 1)
     it.start_monitor()
-    it.wait_log("was refused (409), and is posted anew while it is down")
+    it.wait_log("was refused (409), and is sent again while the failure lasts")
     assert len(it.services.rest.notifications()) == 1
     assert len(it.spooled()) == 1

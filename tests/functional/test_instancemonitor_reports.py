@@ -58,7 +58,7 @@ def test_tried_again_until_accepted(it, mode):
     it.start_monitor()
     wait_done(it)
     assert [post["status"] for post in it.posts()] == [mode, "202"]
-    it.wait_log("answers again")
+    it.wait_log("is reachable again")
     assert it.log().count("tried again until it succeeds") == 1
     first, second = (post["body"]["notification"] for post in it.posts())
     assert first == second
@@ -84,7 +84,7 @@ def test_400_is_given_up(it):
     it.start_monitor()
     wait_done(it)
     assert len(it.posts()) == 2
-    it.wait_log("is given up, the API refuses it (400): as told")
+    it.wait_log("is dropped, because the API rejected it (400): as told")
 
 
 def test_409_of_what_is_no_death_is_given_up(it):
@@ -110,7 +110,7 @@ def test_what_runs_again_is_not_posted(it):
     it.start_monitor()
     wait_done(it)
     assert it.posts() == []
-    it.wait_log("has run since: not posted")
+    it.wait_log("is out of date and is not sent")
 
 
 def test_reports_of_one_instance_keep_their_order(it):
@@ -163,7 +163,7 @@ def test_an_api_that_is_not_there(it):
     it.start_api()
     wait_done(it)
     assert len(it.posts()) == 20
-    it.wait_log("answers again")
+    it.wait_log("is reachable again")
     assert it.log().count("tried again until it succeeds") == 1
 
 
@@ -300,9 +300,9 @@ def test_a_full_disk(it):
         it.start_monitor()
         wait_done(it)
         assert [post["status"] for post in it.posts()] == ["409", "202"]
-        it.wait_log("is kept in memory and tried again")
+        it.wait_log("is kept in memory and the write is retried")
         (small / "filler").unlink()
-        it.wait_log("the disk takes files again")
+        it.wait_log("writing to disk works again")
 
 
 def test_a_read_only_disk(it):

@@ -96,7 +96,7 @@ def test_reports_that_wait_for_the_api_when_the_monitor_is_restarted(it, site, m
                                 for post in it.posts() if post["status"] == "202"],
                        60, "a report that the API takes")
     assert taken == [one.uuid]
-    it.wait_log(f"of {two.uuid} is out of date, it has run since: not posted")
+    it.wait_log(f"for {two.uuid} is out of date and is not sent")
 
 
 def test_a_guest_that_hangs_since_the_monitor_was_away(it, site):

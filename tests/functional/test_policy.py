@@ -239,10 +239,10 @@ def test_hangup_reads_them_at_once(services):
     write_policy(services, {"os_masakari_api:" + rule: "!"})
     process.signal(signal.SIGHUP)
     wait_for_status(services, rule, 403)
-    process.wait_log(" INFO masakari.", "policy rules were read again")
+    process.wait_log(" INFO masakari.", "policy rules were reloaded")
     write_policy(services, "nonsense")
     process.signal(signal.SIGHUP)
-    process.wait_log(" ERROR masakari.", "rules stay as they were")
+    process.wait_log(" ERROR masakari.", "keeping the current rules")
     assert call(services, rule)[0] == 403
     process.must_live()
 

@@ -10,10 +10,10 @@
 
 #include <string.h>
 
-/* keystoneauth's "none" plugin sends this; the API's noauth2 wants a token of any kind. */
+/* keystoneauth's "none" plugin sends this token; noauth2 only requires that there is one. */
 #define TOKEN_OF_NO_AUTH "notused"
 
-enum { RENEWAL_LOOK_S = 10 }; /* shorter than what a token still has when it is to be renewed */
+enum { RENEWAL_LOOK_S = 10 }; /* shorter than a token's remaining lifetime at renewal */
 
 struct MskApiAccess {
     char *endpoint; /* (nullable) */
@@ -25,12 +25,12 @@ struct MskApiAccess {
     MskApiAccessChanged changed;
     void *data;
     MskWorker *worker;
-    bool is_asking; /* the job has @session, and frees it if it is not told of its end */
+    bool is_asking; /* a job uses @session, and frees it if this is freed */
     bool was_refused;
     unsigned timer;
 };
 
-/* One look for a token. */
+/* One attempt to get a token. */
 typedef struct {
     MskApiAccess *access;
     MskKeystoneSession *session;
@@ -64,7 +64,7 @@ msk_api_access_endpoint_of(const char *url, const char *version)
     return g_strconcat(base, last, NULL);
 }
 
-/* ---- asking --------------------------------------------------------------------------------- */
+/* ---- getting a token ------------------------------------------------------------------------ */
 
 /* Returns: (transfer full) (nullable) */
 static char *
@@ -84,7 +84,7 @@ find_endpoint(const MskApiAccess *self, const MskKeystoneToken *token, GError **
     }
     url = msk_keystone_token_endpoint(token, &filter, error);
     if (url == NULL) {
-        g_prefix_error(error, "No place of the API is known: ");
+        g_prefix_error(error, "cannot find the endpoint of the API: ");
         return NULL;
     }
     return msk_api_access_endpoint_of(url, self->version);
@@ -107,7 +107,7 @@ run_job(void *data)
         job->session, g_get_monotonic_time() + job->timeout_us, &job->error));
 }
 
-/* On the worker, when the access is gone. */
+/* Runs on the worker if the MskApiAccess was freed meanwhile. */
 static void
 discard_job(void *data)
 {
@@ -136,11 +136,12 @@ on_job_done(void *data)
         g_clear_error(&error);
         endpoint = find_endpoint(self, token, &error);
         if (endpoint == NULL) {
-            msk_keystone_session_reject(self->session, token); /* with its catalogue */
+            msk_keystone_session_reject(self->session, token); /* to get a new catalog */
         }
     }
     if (token == NULL && error == NULL) {
-        g_set_error(&error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "Keystone's token has ended already");
+        g_set_error(&error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                    "the token from Keystone has already expired; check the clocks of both hosts");
     }
     self->changed(error, self->data);
 }
@@ -218,7 +219,7 @@ msk_api_access_free(MskApiAccess *self)
     }
     is_handed_over = self->is_asking;
     if (self->timer != 0) {
-        (void) g_source_remove(self->timer); /* it never ends by itself */
+        (void) g_source_remove(self->timer); /* the timer never removes itself */
     }
     msk_worker_free(self->worker);
     if (!is_handed_over) {
@@ -244,7 +245,7 @@ msk_api_access_get(MskApiAccess *self, MskApiWay *ret)
     }
     token = msk_keystone_session_peek(self->session, &is_due);
     if (token != NULL) {
-        endpoint = find_endpoint(self, token, NULL); /* on_job_done() tells why there is none */
+        endpoint = find_endpoint(self, token, NULL); /* on_job_done() reports a failure */
     }
     if (endpoint == NULL || is_due) {
         ask(self);
@@ -267,9 +268,9 @@ msk_api_access_reject(MskApiAccess *self, const char *token)
     }
     used = msk_keystone_session_peek(self->session, NULL);
     if (used == NULL || strcmp(used->id, token) != 0) {
-        return true; /* an answer from before */
+        return true; /* the token was already replaced */
     }
-    log_info("the API refuses the token (401); another one is got");
+    log_info("the API rejected the token (401); requesting a new one");
     self->was_refused = true;
     msk_keystone_session_reject(self->session, used);
     return again;

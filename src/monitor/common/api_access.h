@@ -2,15 +2,16 @@
 #pragma once
 
 /*
- * api_access: where a monitor's reports go and with which token, as [api] says: without Keystone
- * (auth_type = none), or with a token from Keystone, whose catalogue knows the API's place.
+ * api_access: the endpoint and the token with which a monitor reaches the API, according to
+ * [api]: either without Keystone (auth_type = none), or with a token from Keystone and the
+ * endpoint from its catalog.
  *
- * The token is got at once and renewed before its end, on a thread of its own: a report does not
- * wait for Keystone unless Keystone was away.
+ * The token is requested at the start and renewed before it expires, on a separate thread, so a
+ * notification waits for Keystone only after Keystone was unreachable.
  *
  * Threads: belongs to the thread that iterates the default GMainContext; nothing blocks.
  * Source: upstream masakarimonitors/conf/api.py and ha/masakari.py, keystoneauth1 loading,
- * os-service-types ("instance-ha", once "ha").
+ * os-service-types ("instance-ha", formerly "ha").
  */
 
 #include "openstack/keystone_session.h"
@@ -19,11 +20,11 @@
 typedef struct {
     MskHttpClientOptions http;  /* for the API */
     MskHttpClientOptions cloud; /* for Keystone */
-    const char *endpoint;       /* (nullable) of the API, in place of the catalogue's */
-    bool has_keystone;          /* else @endpoint is set and what follows is not */
+    const char *endpoint;       /* (nullable) overrides the API's endpoint in the catalog */
+    bool has_keystone;          /* if false, @endpoint is set and the fields below are not */
     const char *interface;
     const char *region;  /* (nullable) any */
-    const char *version; /* "v1": put behind an endpoint that has none */
+    const char *version; /* "v1": appended to an endpoint without a version */
     MskKeystoneAuth auth;
 } MskApiAccessOptions;
 
@@ -34,18 +35,18 @@ void msk_api_access_add_options(MskConfigSchema *schema);
  * msk_api_access_read_options:
  * @config: outlives @ret, whose strings are borrowed from it.
  * @user_agent: (static)
- * @error: %MSK_ERROR_INVALID when [api] says no way to reach the API, or names a file that cannot
- *   be read.
+ * @error: %MSK_ERROR_INVALID when [api] does not say how to reach the API, or names a file that
+ * cannot be read.
  *
- * Blocks (looks at files).
+ * Blocks (checks files).
  */
 bool msk_api_access_read_options(const MskConfig *config, const char *user_agent,
                                  MskApiAccessOptions *ret,
                                  GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /**
- * msk_api_access_endpoint_of: Returns: (transfer full) @url without slashes at its end; where no
- *   part of its path is @version, with "/" and @version behind it.
+ * msk_api_access_endpoint_of: Returns: (transfer full) @url without trailing slashes, and with
+ * "/" and @version appended unless its path already contains @version.
  */
 char *msk_api_access_endpoint_of(const char *url, const char *version);
 
@@ -54,13 +55,13 @@ typedef struct {
     char *token;    /* a secret */
 } MskApiWay;
 
-/** msk_api_way_clear: back to nothing. */
+/** msk_api_way_clear: frees the fields. */
 void msk_api_way_clear(MskApiWay *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskApiWay, msk_api_way_clear)
 
 /**
- * MskApiAccessChanged: there is a way now that was not there before, or none could be found.
- * @error: (nullable) %NULL: msk_api_access_get() succeeds.
+ * MskApiAccessChanged: an attempt to get a token and an endpoint has finished.
+ * @error: (nullable) %NULL if msk_api_access_get() will now succeed.
  */
 typedef void (*MskApiAccessChanged)(const GError *error, void *data);
 
@@ -84,17 +85,18 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskApiAccess, msk_api_access_free)
  * msk_api_access_get:
  * @ret: (out) (to be cleared)
  *
- * Returns: whether there is a way now; else it is looked for, and @changed called.
+ * Returns: whether an endpoint and a token are available. If not, they are requested, and
+ * @changed is called later.
  */
 bool msk_api_access_get(MskApiAccess *self, MskApiWay *ret) G_GNUC_WARN_UNUSED_RESULT;
 
 /**
- * msk_api_access_reject: the API refused @token (401): another one is used from now on.
+ * msk_api_access_reject: the API rejected @token (401), so a new one is requested.
  *
- * Returns: whether to try again at once; false where there is no other token, and where the API
- *   has accepted nothing since the last one was refused.
+ * Returns: whether to retry at once. False without Keystone, or if the API has accepted no
+ * request since it rejected the previous token.
  */
 bool msk_api_access_reject(MskApiAccess *self, const char *token);
 
-/** msk_api_access_accepted: the API took the token. */
+/** msk_api_access_accepted: the API accepted the token. */
 void msk_api_access_accepted(MskApiAccess *self);

@@ -22,29 +22,29 @@ enum {
 
 static const MskOption options[] = {
     {ROW("auth_type", STRING), .initial = "password", .deprecated = WORDS(GROUP ".auth_plugin"),
-     .help = "How to authenticate to the API: password, v3password, v3applicationcredential, token "
-             "or v3token, with Keystone; or none, for an API with auth_strategy = noauth2, with "
+     .help = "How to authenticate to the API. password, v3password, v3applicationcredential, token "
+             "and v3token use Keystone. none is for an API with auth_strategy = noauth2, and needs "
              "endpoint."},
     {ROW("auth_section", STRING),
-     .help = "The section with the options of auth_type. Only this one can be named here."},
+     .help = "The section that holds the options of auth_type. Only api is supported."},
     MSK_KEYSTONE_AUTH_OPTIONS(GROUP),
     MSK_KEYSTONE_CREDENTIAL_OPTIONS(GROUP),
     {ROW("endpoint", URI), .deprecated = WORDS(GROUP ".endpoint_override"),
-     .help = "The URL of the API, such as http://127.0.0.1:15868/v1, in place of the one in "
-             "Keystone's catalogue; auth_type = none needs it."},
+     .help = "The URL of the API, such as http://127.0.0.1:15868/v1. It overrides the endpoint in "
+             "Keystone's catalog, and is required with auth_type = none."},
     {ROW("region", STRING), .initial = "RegionOne",
-     .help = "The region of the API's endpoint in the catalogue; any when empty."},
+     .help = "The region of the API's endpoint in the catalog. Empty matches any region."},
     {ROW("api_interface", STRING), .initial = "public",
      .choices = WORDS("public", "internal", "admin"),
-     .help = "Which of the API's endpoints in the catalogue is used."},
+     .help = "The interface of the API's endpoint in the catalog."},
     {ROW("api_version", STRING), .initial = "v1",
-     .help = "The version of the API, put behind an endpoint that has none."},
+     .help = "The version of the API. It is appended to an endpoint that has none."},
     {ROW("cafile", STRING),
-     .help = "PEM file of certificate authorities to trust in place of the system's, for Keystone "
-             "and the API, or a directory of such files that 'openssl rehash' has gone over."},
+     .help = "A PEM file of the certificate authorities to trust for Keystone and the API, instead "
+             "of the system's. A directory prepared with 'openssl rehash' also works."},
     {ROW("certfile", STRING), .help = "PEM file of the client certificate."},
     {ROW("keyfile", STRING),
-     .help = "PEM file of the client certificate's key; without it, certfile holds both."},
+     .help = "PEM file of the client certificate's key. If unset, certfile contains the key too."},
     {ROW("insecure", BOOL), .initial = "false",
      .help = "Do not check the certificates of Keystone and the API."},
     {ROW("timeout", INT), .unit = "seconds",
@@ -82,7 +82,7 @@ check_endpoint(const char *endpoint, bool has_keystone, GError **error)
         host = strstr(endpoint, "://") + 3;
     }
     if (host == NULL || host[0] == '\0' || host[0] == '/' || strpbrk(endpoint, " ?#") != NULL) {
-        /* Not shown: it could hold a password. */
+        /* The value is not shown, because it could contain a password. */
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
                     "[api] endpoint is not a usable URL: it has to be http:// or https://, a host, "
                     "and a path such as /v1, without a query");
@@ -91,7 +91,7 @@ check_endpoint(const char *endpoint, bool has_keystone, GError **error)
     return true;
 }
 
-/* A file that is missing now would fail each report later. */
+/* A missing file should stop the start, not a later notification. */
 static bool
 check_file(const MskConfig *config, const char *name, GError **error)
 {

@@ -17,7 +17,7 @@ msk_check_say(const char *format, ...)
     line = g_strdup_vprintf(format, arguments);
     va_end(arguments);
     shown = msk_escape_controls(line);
-    /* At once: the next question may take its time. What nobody reads any more is no failure. */
+    /* Flush, because the next check may be slow. A closed stdout is not a failure. */
     (void) fprintf(stdout, "%s\n", shown);
     (void) fflush(stdout);
 }
@@ -77,7 +77,7 @@ check_api(const MskConfig *config, GError **error)
     g_autofree char *url = g_strconcat(way.endpoint, "/segments?limit=1", NULL);
     const char *const headers[] = {token, "Accept: application/json", NULL};
 
-    msk_check_say("Asking the API at %s ...", way.endpoint);
+    msk_check_say("Contacting the API at %s ...", way.endpoint);
     if (!msk_http_client_send(
             session, &(MskHttpClientRequest){.method = "GET", .url = url, .headers = headers},
             &answer, error)) {
@@ -94,7 +94,7 @@ check_api(const MskConfig *config, GError **error)
     return true;
 }
 
-/* ---- what waits ----------------------------------------------------------------------------- */
+/* ---- undelivered notifications -------------------------------------------------------------- */
 
 static void
 check_spool(const MskMonitorKind *kind, const MskConfig *config)
@@ -108,7 +108,7 @@ check_spool(const MskMonitorKind *kind, const MskConfig *config)
 
     if (dir == NULL) {
         if (!g_error_matches(error, G_FILE_ERROR, G_FILE_ERROR_NOENT)) {
-            msk_check_say("Reports that wait for the API cannot be counted: %s", error->message);
+            msk_check_say("Cannot count the undelivered notifications: %s", error->message);
         }
         return;
     }
@@ -116,7 +116,7 @@ check_spool(const MskMonitorKind *kind, const MskConfig *config)
         n_reports += g_str_has_suffix(name, ".json");
     }
     if (n_reports > 0) {
-        msk_check_say("%u reports wait for the API, in %s.", n_reports, path);
+        msk_check_say("%u undelivered notifications are in %s.", n_reports, path);
     }
 }
 
@@ -128,7 +128,7 @@ msk_monitor_check(const MskMonitorKind *kind, MskConfig *config, GError **error)
 
     msk_check_say("This host reports as %s.", msk_config_string(config, "DEFAULT", "hostname"));
     if (!check_api(config, &api_error)) {
-        msk_check_say("No report can be delivered now: %s", api_error->message);
+        msk_check_say("Notifications cannot be delivered now: %s", api_error->message);
     }
     check_spool(kind, config);
     sees = kind->check(config, error);

@@ -15,8 +15,8 @@ struct MskDisk {
     MskWorker *worker;
     GHashTable *latest;  /* path to the number of its newest job */
     GHashTable *failed;  /* path to text */
-    GHashTable *in_turn; /* a set of paths: those in failed that go last */
-    GHashTable *refused; /* the worker's: a set of paths that are put and not on the disk */
+    GHashTable *in_turn; /* set of the paths in @failed that are retried last */
+    GHashTable *refused; /* used by the worker: set of paths whose write failed */
     unsigned last_number;
     unsigned retry_ms;
     unsigned retry_source;
@@ -45,7 +45,7 @@ job_free(void *data)
     g_free(job);
 }
 
-/* Whether a file that was put before @job is still not there. */
+/* Whether the write of an earlier file is still outstanding. */
 static bool
 must_wait(const Job *job)
 {
@@ -71,7 +71,7 @@ work(void *data)
     }
     if (must_wait(job)) {
         g_set_error(&job->error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "%s waits for files that have to be there before", job->path);
+                    "%s is not written until earlier files are", job->path);
     } else {
         (void) g_file_set_contents_full(
             job->path, job->text, -1, G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE,
@@ -136,8 +136,8 @@ note_failure(MskDisk *self, Job *job)
 {
     if (!self->failing) {
         self->failing = true;
-        log_error("%s; what could not be written is kept in memory and tried again every %u s: "
-                  "a restart before that loses it. Make room on the disk or make it writable.",
+        log_error("%s; the data is kept in memory and the write is retried every %u s. A restart "
+                  "before then loses it. Free some disk space, or make the directory writable.",
                   job->error->message, MAX(self->retry_ms / 1000, 1));
     }
     if (job->text != NULL) {
@@ -167,7 +167,7 @@ done(void *data)
     } else if (job->error == NULL && self->failing && job->text != NULL &&
                g_hash_table_size(self->failed) == 0) {
         self->failing = false;
-        log_info("the disk takes files again: %s", job->path);
+        log_info("writing to disk works again: %s", job->path);
     }
     job_free(job);
 }
@@ -259,7 +259,7 @@ code_of(int number)
 bool
 msk_disk_make_dir(const char *path, GError **error)
 {
-    /* Asked of the kernel with the effective ids, which also tells a read-only file system. */
+    /* This uses the effective ids, and also detects a read-only file system. */
     if (g_mkdir_with_parents(path, 0700) < 0 ||
         faccessat(AT_FDCWD, path, W_OK | X_OK, AT_EACCESS) < 0) {
         int number = errno;

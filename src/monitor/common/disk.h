@@ -2,10 +2,11 @@
 #pragma once
 
 /*
- * disk: small files written by a worker thread, so that a slow disk delays nothing, and in the
- * order asked for. A file is whole or absent: written aside, synced, renamed. What a full or broken
- * disk refuses stays in memory and is tried again; the log says so once an outage. A file that is
- * written later may be there earlier then, unless it was put in turn.
+ * disk: writes small files on a worker thread, in the order of the calls, so that a slow disk
+ * delays nothing. Writes are atomic: to a temporary file, which is synced and renamed. If the
+ * disk is full or broken, the data stays in memory and the write is retried, with one log
+ * message for each outage. A later file can then reach the disk before an earlier one, unless it
+ * was written with msk_disk_put_in_turn().
  *
  * Threads: the functions belong to the thread that iterates the default GMainContext.
  */
@@ -15,7 +16,7 @@
 
 typedef struct MskDisk MskDisk;
 
-/** msk_disk_new: @retry_ms: the pause before what failed is tried again. */
+/** msk_disk_new: @retry_ms: the delay before a failed write is retried. */
 MskDisk *msk_disk_new(unsigned retry_ms);
 /** msk_disk_free: what is queued is still written; see msk_disk_flush. @self: (nullable) */
 void msk_disk_free(MskDisk *self);
@@ -29,12 +30,12 @@ void msk_disk_expect_failures(MskDisk *self);
 void msk_disk_put(MskDisk *self, const char *path, char *text);
 
 /**
- * msk_disk_put_in_turn: as msk_disk_put, but only when all that was put before is on the disk, or
- * was deleted since. Until then the file stays as it is.
+ * msk_disk_put_in_turn: like msk_disk_put(), but the file is written only after all earlier
+ * files have been written or deleted.
  */
 void msk_disk_put_in_turn(MskDisk *self, const char *path, char *text);
 
-/** msk_disk_delete: a file that is not there is no failure. */
+/** msk_disk_delete: deletes @path if it exists. */
 void msk_disk_delete(MskDisk *self, const char *path);
 
 /** msk_disk_n_failed: how many files could not be written so far and are kept in memory. */

@@ -25,7 +25,7 @@ struct MskMonitor {
     char *hostname;
     char *state_dir;
     bool has_state_dir; /* it was writable at the start */
-    int lock_fd;        /* -1: a full or read-only disk gave none */
+    int lock_fd;        /* -1 if the disk is full or read-only */
     MskDisk *disk;
     MskSpool *spool;
     MskNotifier *notifier;
@@ -62,8 +62,9 @@ static const MskOption options[] = {
      .min = 1,
      .max = 1000000,
      .own = true,
-     .help = "How many reports a monitor keeps while the API does not answer. When there are more, "
-             "those on which nobody recovers are given up first, and the log says so."},
+     .help =
+         "How many undelivered notifications a monitor keeps while the API is unreachable. Beyond "
+         "that, it first drops those that start no recovery, and logs an error for each."},
     {.group = "callback",
      .name = "spool_max_bytes",
      .type = MSK_OPTION_INT,
@@ -73,7 +74,7 @@ static const MskOption options[] = {
      .min = 4096,
      .max = 1073741824,
      .own = true,
-     .help = "How large the kept reports may be together."},
+     .help = "The maximum total size of the undelivered notifications."},
 };
 
 void
@@ -83,7 +84,7 @@ msk_monitor_add_options(MskConfigSchema *schema)
     msk_api_access_add_options(schema);
 }
 
-/* ---- beginning ------------------------------------------------------------------------------ */
+/* ---- start ---------------------------------------------------------------------------------- */
 
 static bool
 take_lock(MskMonitor *self, GError **error)
@@ -92,8 +93,9 @@ take_lock(MskMonitor *self, GError **error)
 
     self->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (self->lock_fd < 0) {
-        log_warning("%s cannot be created (%s): a second monitor would not be noticed", path,
-                    g_strerror(errno));
+        log_warning("cannot create the lock file %s: %s; a second monitor with the same state_path "
+                    "would not be detected",
+                    path, g_strerror(errno));
         return true;
     }
     if (flock(self->lock_fd, LOCK_EX | LOCK_NB) < 0) {
@@ -291,11 +293,11 @@ on_drain_look(void *data)
 
     if (g_get_monotonic_time() < self->drain_until_mono_us &&
         !(finished && self->drain_last_look)) {
-        self->drain_last_look = finished; /* libvirt frees what it held in between */
+        self->drain_last_look = finished; /* one more round, for libvirt to free its objects */
         return G_SOURCE_CONTINUE;
     }
     if (n_waiting > 0) {
-        log_warning("%u reports are not acknowledged yet; they are posted after the next start",
+        log_warning("%u notifications are still undelivered; they are sent after the next start",
                     n_waiting);
     }
     self->drain_source = 0;
@@ -339,7 +341,7 @@ msk_monitor_free(MskMonitor *self)
     }
     msk_notifier_free(self->notifier);
     if (self->disk != NULL && !msk_disk_flush(self->disk, DISK_FLUSH_MS) && self->has_state_dir) {
-        log_warning("the disk did not take all that should be kept over a restart");
+        log_warning("some state could not be written to disk and is lost");
     }
     msk_spool_free(self->spool);
     msk_disk_free(self->disk);

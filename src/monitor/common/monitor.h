@@ -2,15 +2,15 @@
 #pragma once
 
 /*
- * monitor: what every monitor has, whatever it watches: a directory that no other one uses, the
- * reports that the API does not have yet, and the way there.
+ * monitor: the parts that all monitors share: an exclusive state directory, the spool of
+ * undelivered notifications, and the connection to the API.
  *
- *   <state_path>/<name>/lock     held while it runs
- *   <state_path>/<name>/spool/   reports not yet acknowledged
+ * <state_path>/<name>/lock     held while the monitor runs
+ * <state_path>/<name>/spool/   undelivered notifications
  *
- * A new monitor is an MskMonitorKind, and a main() that hands it to msk_monitor_main()
- * (program/monitor_program.h), which adds the log, signals, systemd, metrics and --check. Its
- * options are a row more in program/options_masakarimonitors.c.
+ * To add a monitor, define an MskMonitorKind and a main() that passes it to msk_monitor_main()
+ * (program/monitor_program.h), which adds logging, signals, systemd, metrics and --check.
+ * Register its options in program/options_masakarimonitors.c.
  *
  * Threads: belongs to the thread that iterates the default GMainContext.
  */
@@ -31,17 +31,17 @@ typedef struct {
     const char *title;   /* "process monitor": in messages */
     const char *summary; /* one line of --help */
 
-    /* Its options for failed tries to report: how many until the log has an error, and the longest
-     * pause between them, in seconds. */
+    /* The names of its retry options: the number of failed deliveries before an error is logged,
+     * and the longest delay between attempts, in seconds. */
     const char *retry_group;
     const char *retry_max;
     const char *retry_interval;
 
-    const MskMetricFamily *metrics; /* (nullable) its own */
+    const MskMetricFamily *metrics; /* (nullable) metrics of this monitor only */
     size_t n_metrics;
 
     /**
-     * start: begins to watch; what may be away (libvirt, a cluster) need not be there.
+     * start: starts monitoring. It must succeed while libvirt or the cluster is unreachable.
      * @monitor: (borrowed) outlives what is returned.
      * @config: valid for the call only, unless it takes a reference.
      *
@@ -50,34 +50,35 @@ typedef struct {
      */
     void *(*start)(MskMonitor *monitor, MskConfig *config, GError **error);
 
-    /* It calls msk_monitor_release() in any case. Else that is done after five seconds. */
+    /* The monitor calls msk_monitor_release() itself. Otherwise that happens after five seconds. */
     bool releases;
 
     /**
-     * still_down: (nullable) whether the subject of a report that says_down has not come back: one
-     * that waited and is no longer true is not posted. NULL: all that says_down is still true.
+     * still_down: (nullable) whether the subject of a report with says_down is still down. A
+     * delayed report is dropped if it is not. NULL means always true.
      */
     bool (*still_down)(const MskReport *report, void *watch);
 
     /**
-     * settled: (nullable) the API has the report, or knows of what it says (409). With it, a report
-     * is posted until then and no more: whoever answers 409 is believed.
+     * settled: (nullable) the API accepted the report, or answered 409. If this is set, a report
+     * that gets 409 is not sent again.
      */
     void (*settled)(const MskReport *report, void *watch);
 
-    /** refused: (nullable) the API does not take the report, and it is given up. */
+    /** refused: (nullable) the API rejected the report, which is dropped. */
     void (*refused)(const MskReport *report, void *watch);
 
-    /** close: (nullable) SIGTERM has come: nothing new is reported from here on. */
+    /** close: (nullable) called on SIGTERM; the monitor must report nothing new. */
     void (*close)(void *watch);
-    /** is_closed: (nullable) whether that is done; it is waited for, two seconds at most. */
+    /** is_closed: (nullable) whether close has finished. Polled for at most two seconds. */
     bool (*is_closed)(void *watch);
     void (*free)(void *watch);
 
     /**
-     * check: prints what the monitor sees now, what it would report, and why, with msk_check_say().
-     * Another monitor may run beside it: it reports, keeps and changes nothing. It may block.
-     * @error: what hinders the monitor from seeing.
+     * check: prints with msk_check_say() what the monitor sees now, what it would report, and
+     * why. It must send and change nothing, because another monitor may be running. It may
+     * block.
+     * @error: why the monitor cannot work.
      */
     bool (*check)(MskConfig *config, GError **error);
 } MskMonitorKind;
@@ -95,7 +96,7 @@ void msk_monitor_add_options(MskConfigSchema *schema);
 MskMonitor *msk_monitor_new(const MskMonitorKind *kind, MskConfig *config, GError **error);
 
 /**
- * msk_monitor_drain: waits at most two seconds for reports that are on their way.
+ * msk_monitor_drain: waits at most two seconds for undelivered reports.
  * @done: called once, from the main loop.
  */
 void msk_monitor_drain(MskMonitor *self, void (*done)(void *data), void *data);
@@ -105,8 +106,8 @@ void msk_monitor_free(MskMonitor *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskMonitor, msk_monitor_free)
 
 /**
- * msk_monitor_new_report: a report of this host and this moment, whose other fields the caller
- * may set.
+ * msk_monitor_new_report: a report with this host's name and the current time. The caller may
+ * set the other fields.
  * @type: "VM", "PROCESS" or "COMPUTE_HOST".
  * @subject: what it is about; reports of one subject are posted in their order.
  * @payload: (transfer full) an object.
@@ -123,34 +124,35 @@ MskReport *msk_monitor_new_report(const MskMonitor *self, const char *type, cons
 bool msk_monitor_report(MskMonitor *self, MskReport *report);
 
 /**
- * msk_monitor_get: asks the API for @path, such as "/segments".
- * @done: as in http_client.h; not called once the kind's free has been.
+ * msk_monitor_get: sends the API a GET for @path, such as "/segments".
+ * @done: as in http_client.h; not called after the kind's free.
  *
- * Returns: false when there is no way to the API yet.
+ * Returns: false if no endpoint or token is available yet.
  */
 bool msk_monitor_get(MskMonitor *self, const char *path, MskHttpDone done, void *data);
 
 /**
- * msk_monitor_release: still_down can tell by now: reports of an earlier run may be posted.
+ * msk_monitor_release: allows the reports of an earlier run to be sent. Call it once still_down
+ * can give a reliable answer.
  */
 void msk_monitor_release(MskMonitor *self);
 
 /** msk_monitor_hostname: Returns: (owned by @self) this host's name for the API. */
 const char *msk_monitor_hostname(const MskMonitor *self);
 
-/** msk_monitor_state_dir: Returns: (owned by @self) for files of the monitor's own. */
+/** msk_monitor_state_dir: Returns: (owned by @self) for the monitor's own files. */
 const char *msk_monitor_state_dir(const MskMonitor *self);
 
-/** msk_monitor_disk: Returns: (owned by @self) what writes them. */
+/** msk_monitor_disk: Returns: (owned by @self) the writer for those files. */
 MskDisk *msk_monitor_disk(const MskMonitor *self);
 
 /**
  * msk_monitor_check: --check: the host's name, whether the API can be reached, the reports that
  * wait for it, then the kind's own check.
  *
- * Blocks. @error: the first thing that hinders the monitor.
+ * Blocks. @error: the first problem found.
  */
 bool msk_monitor_check(const MskMonitorKind *kind, MskConfig *config, GError **error);
 
-/** msk_check_say: one line of --check. Control characters of what others wrote are escaped. */
+/** msk_check_say: one line of --check. Control characters are escaped. */
 void msk_check_say(const char *format, ...) G_GNUC_PRINTF(1, 2);

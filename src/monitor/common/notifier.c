@@ -19,7 +19,7 @@ typedef struct {
     MskNotifier *notifier;
     MskSpoolEntry *entry;
     MskHttpCall *call;
-    char *token; /* with which it was sent */
+    char *token; /* the token that was sent */
 } Post;
 
 struct MskNotifier {
@@ -34,7 +34,7 @@ struct MskNotifier {
     GPtrArray *posts; /* of Post, owned: in flight */
     MskHttpCall *greeting;
     bool is_greeted;
-    unsigned n_failures; /* in a row; 0: the API answers */
+    unsigned n_failures; /* consecutive; 0 while the API is reachable */
     int64_t outage_mono_us;
     int64_t pause_until_mono_us;
     unsigned timer;
@@ -45,21 +45,21 @@ enum { REPORTS, DELIVERY_SECONDS, WAITING, FAILURES };
 const MskMetricFamily msk_notifier_metrics[] = {
     [REPORTS] = {.name = "masakari_monitor_reports_total",
                  .type = MSK_METRIC_COUNTER,
-                 .help =
-                     "Reports by type and outcome: made, accepted, refused (the API never takes "
-                     "it), known (to the API), out of date",
+                 .help = "Notifications by type and outcome: made, accepted, refused (rejected by "
+                         "the API), known (a duplicate), out of date (dropped)",
                  .labels = {"type", "outcome"}},
-    [DELIVERY_SECONDS] = {.name = "masakari_monitor_delivery_seconds",
-                          .type = MSK_METRIC_HISTOGRAM,
-                          .help = "From a failure that was seen to the API's acknowledgement",
-                          .labels = {"type"},
-                          MSK_METRIC_BOUNDS(msk_metric_recovery_bounds)},
+    [DELIVERY_SECONDS] =
+        {.name = "masakari_monitor_delivery_seconds",
+         .type = MSK_METRIC_HISTOGRAM,
+         .help = "Time from the detection of a failure until the API accepted the notification",
+         .labels = {"type"},
+         MSK_METRIC_BOUNDS(msk_metric_recovery_bounds)},
     [WAITING] = {.name = "masakari_monitor_reports_waiting",
                  .type = MSK_METRIC_GAUGE,
-                 .help = "Reports that the API has not acknowledged"},
+                 .help = "Undelivered notifications"},
     [FAILURES] = {.name = "masakari_monitor_post_failures_total",
                   .type = MSK_METRIC_COUNTER,
-                  .help = "Tries to reach the API that failed"},
+                  .help = "Failed attempts to reach the API"},
 };
 const size_t msk_n_notifier_metrics = G_N_ELEMENTS(msk_notifier_metrics);
 
@@ -102,7 +102,7 @@ wake_at(MskNotifier *self, int64_t mono_us)
     self->timer = g_timeout_add((unsigned) (MAX(wait_us, 0) / 1000 + 1), on_timer, self);
 }
 
-/* The API's own words from {"...": {"message": s}}, or what came instead. */
+/* The message of an error body {"...": {"message": s}}, or else the start of the body. */
 static char *
 message_of(const MskHttpAnswer *answer)
 {
@@ -126,9 +126,9 @@ message_of(const MskHttpAnswer *answer)
     return message;
 }
 
-/* ---- what an answer means ------------------------------------------------------------------ */
+/* ---- handling responses --------------------------------------------------------------------- */
 
-/* What waits for a way to the API gets old meanwhile: still_down is asked before it is posted. */
+/* Reports that had to wait may be out of date, so still_down is checked before they are sent. */
 static void
 note_wait(MskNotifier *self)
 {
@@ -143,8 +143,8 @@ static void
 note_answer(MskNotifier *self)
 {
     if (self->n_failures > 0) {
-        log_info("the API at %s answers again, after %.1f s; %u reports wait", self->endpoint,
-                 (double) (g_get_monotonic_time() - self->outage_mono_us) / 1e6,
+        log_info("the API at %s is reachable again after %.1f s; %u notifications are undelivered",
+                 self->endpoint, (double) (g_get_monotonic_time() - self->outage_mono_us) / 1e6,
                  msk_notifier_n_waiting(self));
         note_wait(self);
     }
@@ -166,8 +166,9 @@ note_failure(MskNotifier *self, const char *reason, unsigned retry_after_s)
         log_warning("reporting to the API failed, and is tried again until it succeeds: %s",
                     reason);
     } else if (self->n_failures == self->retry_max) {
-        log_error("reporting to the API at %s still fails after %u tries, %u reports wait: %s",
-                  self->endpoint != NULL ? self->endpoint : "a place that Keystone has to tell",
+        log_error("reporting to the API at %s still fails after %u tries, %u notifications are "
+                  "undelivered: %s",
+                  self->endpoint != NULL ? self->endpoint : "an endpoint that is not known yet",
                   self->n_failures, msk_notifier_n_waiting(self), reason);
     } else {
         log_debug("reporting to the API failed again: %s", reason);
@@ -202,13 +203,14 @@ take_conflict(MskNotifier *self, MskSpoolEntry *entry, const char *message)
 
     if (self->callbacks->settled != NULL || !entry->report->says_down ||
         !self->callbacks->still_down(entry->report, self->data)) {
-        log_info("report %s of %s: the API knows of it (409): %s", entry->report->payload,
-                 entry->report->subject, message);
+        log_info("notification %s for %s is not needed, the API answered 409: %s",
+                 entry->report->payload, entry->report->subject, message);
         done(self, entry, "known");
         return;
     }
     if (entry->n_conflicts == 0) {
-        log_info("report %s of %s was refused (409), and is posted anew while it is down: %s",
+        log_info("notification %s for %s was refused (409), and is sent again while the failure "
+                 "lasts: %s",
                  entry->report->payload, entry->report->subject, message);
     }
     entry->n_conflicts++;
@@ -219,14 +221,14 @@ static void
 take_refusal(MskNotifier *self, MskSpoolEntry *entry, const char *message)
 {
     if (msk_report_make_plain(entry->report)) {
-        log_debug("the API refuses %s of %s as it is (400); it is posted without what the Python "
-                  "API does not know",
+        log_debug("the API rejected notification %s for %s (400); sending it again without the "
+                  "fields that Python Masakari does not know",
                   entry->report->payload, entry->report->subject);
         msk_spool_update(self->spool, entry);
         return;
     }
-    log_error("report %s of %s on host %s is given up, the API refuses it (400): %s. The host has "
-              "to be in a failover segment under just this name",
+    log_error("notification %s for %s on host %s is dropped, because the API rejected it (400): "
+              "%s. Check that a failover segment has a host with exactly this name",
               entry->report->payload, entry->report->subject, entry->report->hostname, message);
     done(self, entry, "refused");
 }
@@ -238,8 +240,8 @@ take_accepted(MskNotifier *self, MskSpoolEntry *entry, const MskHttpAnswer *answ
     const char *uuid = json_string_value(
         json_object_get(json_object_get(body, "notification"), "notification_uuid"));
 
-    log_info("report %s of %s is accepted: notification %s", entry->report->payload,
-             entry->report->subject, uuid != NULL ? uuid : "without an id");
+    log_info("notification %s for %s is accepted with the id %s", entry->report->payload,
+             entry->report->subject, uuid != NULL ? uuid : "unknown");
     json_decref(body);
     msk_metric_observe(&msk_notifier_metrics[DELIVERY_SECONDS],
                        (double) (g_get_real_time() - entry->report->generated_us) / G_USEC_PER_SEC,
@@ -275,7 +277,7 @@ take_answer(MskNotifier *self, MskSpoolEntry *entry, const MskHttpAnswer *answer
         reason = g_strdup_printf("POST %s/notifications was answered with %u: %s", self->endpoint,
                                  answer->status, message);
         note_failure(self, reason, answer->retry_after_s);
-        /* Perhaps it is this report that the API stumbles over: the others go first. */
+        /* The API may fail on this report only, so let the others go first. */
         entry->next_mono_us = self->pause_until_mono_us + 1000;
     }
 }
@@ -300,7 +302,7 @@ on_posted(const MskHttpAnswer *answer, const GError *error, void *data)
 
 /* ---- sending --------------------------------------------------------------------------------- */
 
-/* As the API wants to be asked. Returns: (transfer full) NULL-terminated */
+/* Returns: (transfer full) the request headers, NULL-terminated. */
 static char **
 headers_of(const MskApiWay *way)
 {
@@ -312,7 +314,7 @@ headers_of(const MskApiWay *way)
     return headers;
 }
 
-/* Returns: whether there is a way to the API now; else on_access() is called. */
+/* Returns: whether an endpoint and a token are available. If not, on_access() is called later. */
 static bool
 find_way(MskNotifier *self, MskApiWay *ret)
 {
@@ -335,7 +337,7 @@ send_entry(MskNotifier *self, MskSpoolEntry *entry, MskApiWay *way)
     g_auto(GStrv) headers = headers_of(way);
 
     if (entry->n_conflicts > 0) {
-        /* With its old time it would be the same duplicate for ever. */
+        /* With its old time, the API would always treat it as a duplicate. */
         entry->report->generated_us = g_get_real_time();
         msk_spool_update(self->spool, entry);
     }
@@ -353,15 +355,15 @@ send_entry(MskNotifier *self, MskSpoolEntry *entry, MskApiWay *way)
         on_posted, post);
 }
 
-/* Of a host that is known to be dead nobody reports later that it may be. */
+/* A host that is known to be down is never reported as UNKNOWN, so UNKNOWN implies a return. */
 static bool
 tells_of_return(const MskReport *later)
 {
     return !later->says_down || strstr(later->payload, "\"UNKNOWN\"") != NULL;
 }
 
-/* A host or process that is down by now may have been up since: what was proven then says nothing
- * of now. Other news of a VM can be of the same failure. */
+/* A host or process that is down now may have been up in between, which invalidates an earlier
+ * proof. For an instance, a later report can belong to the same failure. */
 static bool
 has_returned_since(const MskNotifier *self, const MskSpoolEntry *entry)
 {
@@ -388,7 +390,8 @@ is_out_of_date(const MskNotifier *self, const MskSpoolEntry *entry)
            !self->callbacks->still_down(entry->report, self->data);
 }
 
-/* The first report of each subject that is due; sets the time of the next one that is not. */
+/* Returns the oldest report of any subject that is due. Lowers @ret_next_mono_us to the time at
+ * which the next one becomes due. */
 static MskSpoolEntry *
 next_due(MskNotifier *self, int64_t now, int64_t *ret_next_mono_us)
 {
@@ -430,8 +433,9 @@ pump(MskNotifier *self)
             break;
         }
         if (is_out_of_date(self, entry)) {
-            log_info("report %s of %s is out of date, it has run since: not posted",
-                     entry->report->payload, entry->report->subject);
+            log_info(
+                "notification %s for %s is out of date and is not sent: it has been running since",
+                entry->report->payload, entry->report->subject);
             done(self, entry, "out of date");
             continue;
         }
@@ -596,7 +600,7 @@ msk_notifier_release(MskNotifier *self)
         }
     }
     if (n_held > 0) {
-        log_info("%u reports of an earlier run are posted now", n_held);
+        log_info("sending %u undelivered notifications of an earlier run", n_held);
         pump(self);
     }
 }

@@ -30,22 +30,22 @@
 #include "monitor/common/spool.h"
 
 typedef struct {
-    unsigned retry_max; /* failed tries in a row after which it is logged as an error */
+    unsigned retry_max; /* consecutive failures before an error is logged */
     unsigned retry_interval_s;
 } MskNotifierOptions;
 
 typedef struct {
-    /** still_down: whether the subject of a report has not come back. */
+    /** still_down: whether the subject of a report is still down. */
     bool (*still_down)(const MskReport *report, void *data);
-    /** settled: (nullable) the API has it, or knows of it: with this, a 409 is the end of it. */
+    /** settled: (nullable) the API accepted it or answered 409; with this set, 409 is final. */
     void (*settled)(const MskReport *report, void *data);
-    /** refused: the API does not take it (400), and it is given up. */
+    /** refused: the API rejected it (400), and it is dropped. */
     void (*refused)(const MskReport *report, void *data);
 } MskNotifierCallbacks;
 
 typedef struct MskNotifier MskNotifier;
 
-/* What it feeds. */
+/* The metrics of this module. */
 extern const MskMetricFamily msk_notifier_metrics[];
 extern const size_t msk_n_notifier_metrics;
 
@@ -56,13 +56,13 @@ extern const size_t msk_n_notifier_metrics;
  * @callbacks: (static)
  * @error: see msk_api_access_new().
  *
- * Asks the API for its version at once, so that the connection is there when it is needed.
+ * Requests the API's version document at once, to have a connection ready.
  * Returns: (transfer full) (nullable)
  */
 MskNotifier *msk_notifier_new(const MskNotifierOptions *options, const MskApiAccessOptions *access,
                               MskSpool *spool, const MskNotifierCallbacks *callbacks, void *data,
                               GError **error);
-/** msk_notifier_free: what is not acknowledged stays in the spool. @self: (nullable) */
+/** msk_notifier_free: undelivered reports stay in the spool. @self: (nullable) */
 void msk_notifier_free(MskNotifier *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskNotifier, msk_notifier_free)
 
@@ -75,15 +75,15 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskNotifier, msk_notifier_free)
 bool msk_notifier_submit(MskNotifier *self, MskReport *report);
 
 /**
- * msk_notifier_get: asks the API for @path, such as "/segments".
+ * msk_notifier_get: sends the API a GET for @path, such as "/segments".
  * @done: as in http_client.h; not called after msk_notifier_free().
  *
- * Returns: false when there is no way to the API yet.
+ * Returns: false if no endpoint or token is available yet.
  */
 bool msk_notifier_get(MskNotifier *self, const char *path, MskHttpDone done, void *data);
 
-/** msk_notifier_release: reports of an earlier run may be posted: still_down can tell by now. */
+/** msk_notifier_release: allows the reports of an earlier run to be sent. */
 void msk_notifier_release(MskNotifier *self);
 
-/** msk_notifier_n_waiting: how many reports are not acknowledged. */
+/** msk_notifier_n_waiting: the number of undelivered reports. */
 unsigned msk_notifier_n_waiting(const MskNotifier *self);

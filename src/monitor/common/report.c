@@ -127,7 +127,7 @@ report_of(json_t *object, GError **error)
         !(json_is_null(incident) || json_is_string(incident)) ||
         !msk_datetime_parse(time, &generated_us)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "its version, incident, payload or generated_time is not usable");
+                    "its version, incident, payload or generated_time is invalid");
         return NULL;
     }
     text = json_dumps(payload, 0);

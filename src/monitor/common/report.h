@@ -2,8 +2,7 @@
 #pragma once
 
 /*
- * report: one failure as a monitor reports it to the API, and as it is kept on disk until it is
- * acknowledged.
+ * report: one notification with its delivery details, as kept on disk until the API accepts it.
  *
  *   {"version": 1, "subject": s, "incident": s or null, "vital": b, "says_down": b,
  *    "notification": {"type": s, "hostname": s, "generated_time": s, "payload": {…}}}
@@ -20,8 +19,8 @@
 
 typedef struct {
     char *subject;  /* what fails, such as an instance's uuid; reports of one stay in order */
-    char *incident; /* (nullable) the same text means the same incident: reported once */
-    bool vital;     /* somebody recovers on it: given up last */
+    char *incident; /* (nullable) reports with the same text are duplicates */
+    bool vital;     /* starts a recovery, so a full spool drops it last */
     bool says_down; /* no longer true once the subject runs again */
     char *type;     /* "VM", "PROCESS", "COMPUTE_HOST" */
     char *hostname;
@@ -39,10 +38,10 @@ MskReport *msk_report_copy(const MskReport *self);
 char *msk_report_body(const MskReport *self);
 
 /**
- * msk_report_make_plain: takes out of the payload what an older API refuses with 400: at the first
- * call the details of a proof, at the second "fenced" (fence/proof.h).
+ * msk_report_make_plain: removes the payload fields that an older API refuses with 400: at the
+ * first call the details of a proof, at the second "fenced" (fence/proof.h).
  *
- * Returns: whether there was anything.
+ * Returns: whether a field was removed.
  */
 bool msk_report_make_plain(MskReport *self);
 

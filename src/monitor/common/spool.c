@@ -9,7 +9,7 @@
 #include <errno.h>
 #include <glib/gstdio.h>
 
-/* Files of ours are far smaller; a larger one is not ours. */
+/* Spool files are far smaller than this. */
 #define MAX_FILE_BYTES ((size_t) 64 * 1024)
 
 struct MskSpool {
@@ -46,14 +46,15 @@ quarantine(const MskSpool *self, const char *name, const char *reason)
     g_autofree char *to = g_build_filename(dir, name, NULL);
 
     if (g_mkdir_with_parents(dir, 0700) < 0 || g_rename(from, to) < 0) {
-        log_warning("%s is no report (%s) and cannot be moved to %s: %s; it is ignored", from,
-                    reason, to, g_strerror(errno));
+        log_warning(
+            "%s is not a valid spool file (%s) and cannot be moved to %s: %s; it is ignored", from,
+            reason, to, g_strerror(errno));
         return;
     }
-    log_warning("%s is no report (%s): moved to %s", from, reason, to);
+    log_warning("%s is not a valid spool file (%s); moved to %s", from, reason, to);
 }
 
-/* "<20 digits>.json"; what an interrupted write leaves behind has more after it. */
+/* "<20 digits>.json". The temporary file of an interrupted write has a further suffix. */
 static bool
 parse_name(const char *name, uint64_t *ret_number)
 {
@@ -95,17 +96,17 @@ load_file(MskSpool *self, const char *name)
 
     if (!parse_name(name, &number)) {
         if (strstr(name, ".json.") != NULL) {
-            (void) g_unlink(path); /* a write that was cut off: never counted as kept */
+            (void) g_unlink(path); /* left by an interrupted write */
         }
         return;
     }
     if (g_stat(path, &status) < 0 || !S_ISREG(status.st_mode) ||
         (size_t) status.st_size > MAX_FILE_BYTES) {
-        quarantine(self, name, "no plain file of a usable size");
+        quarantine(self, name, "not a regular file, or too large");
         return;
     }
     if (!g_file_get_contents(path, &text, &length, &error)) {
-        log_warning("report %s cannot be read: %s", path, error->message);
+        log_warning("cannot read the spool file %s: %s", path, error->message);
         return;
     }
     report = msk_report_from_text(text, length, &error);
@@ -185,12 +186,13 @@ make_room(MskSpool *self, const MskReport *report, size_t size_bytes)
             victim = find_to_give_up(self, true);
         }
         if (victim == NULL) {
-            log_error("the spool is full (%u reports): report %s of %s is LOST",
+            log_error("the spool is full (%u notifications): notification %s for %s is LOST",
                       self->entries.length, report->payload, report->subject);
             return false;
         }
-        log_error("the spool is full (%u reports): report %s of %s is LOST to make room",
-                  self->entries.length, victim->report->payload, victim->report->subject);
+        log_error(
+            "the spool is full (%u notifications): notification %s for %s is LOST to make room",
+            self->entries.length, victim->report->payload, victim->report->subject);
         msk_spool_remove(self, victim);
     }
     return true;
@@ -212,13 +214,13 @@ is_known(const MskSpool *self, const MskReport *report)
             continue;
         }
         if (entry->report->says_down != report->says_down) {
-            return false; /* it came back, or failed, in between: what waits is not the last word */
+            return false; /* the state has changed in between */
         }
         if (!entry->in_flight && g_str_equal(entry->report->payload, report->payload)) {
             return true;
         }
         if (!g_str_equal(report->type, "VM")) {
-            return false; /* of a host and a process only the last word counts */
+            return false; /* for a host or process, compare only the latest */
         }
     }
     return false;

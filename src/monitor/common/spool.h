@@ -2,11 +2,11 @@
 #pragma once
 
 /*
- * spool: the reports that the API has not acknowledged, in memory and on disk, oldest first. One
- * file a report, <dir>/<number>.json. It is bounded: when full, the oldest report that nobody
- * recovers on goes first, then the oldest of all, and the log says so each time.
+ * spool: the undelivered reports, in memory and on disk, oldest first. Each is one file,
+ * <dir>/<number>.json. When the spool is full, it drops the oldest report that starts no
+ * recovery, or else the oldest of all, and logs an error.
  *
- * A file that cannot be read as a report is moved to <dir>/quarantine.
+ * A file that is not a valid report is moved to <dir>/quarantine.
  *
  * Threads: the functions belong to the thread that iterates the default GMainContext.
  */
@@ -19,10 +19,10 @@ typedef struct {
     MskReport *report;
     size_t size_bytes;
 
-    /* The notifier's. */
-    bool in_flight;  /* never given up while set */
-    bool held;       /* from an earlier run, and not looked at yet */
-    bool may_be_old; /* it waited: still_down is asked before it is posted */
+    /* Used by the notifier. */
+    bool in_flight;  /* never dropped while set */
+    bool held;       /* from an earlier run, and not released yet */
+    bool may_be_old; /* delayed: check still_down before sending it */
     unsigned n_conflicts;
     int64_t next_mono_us;
 } MskSpoolEntry;
@@ -36,7 +36,7 @@ typedef struct MskSpool MskSpool;
 
 /**
  * msk_spool_open:
- * @dir: exists, or the disk refused it (full, read-only): then the spool starts empty.
+ * @dir: if it could not be created, the spool starts empty.
  * @disk: (borrowed) outlives the spool.
  *
  * Blocks (reads files). Entries found are held.
@@ -50,15 +50,15 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskSpool, msk_spool_free)
  * msk_spool_add:
  * @report: (transfer full)
  *
- * Returns: (owned by @self, valid until removed) NULL when nothing was added: its incident is
- *   there, or it has none and the same news of its subject waits unsent with nothing to the
- *   contrary behind it, or the spool is full of what must not go.
+ * Returns: (owned by @self, valid until removed) NULL if the report was not added, because the
+ * spool has its incident, or has an equal unsent report that no later one contradicts, or is
+ * full of reports that must not be dropped.
  */
 MskSpoolEntry *msk_spool_add(MskSpool *self, MskReport *report);
 
 void msk_spool_remove(MskSpool *self, MskSpoolEntry *entry);
 
-/** msk_spool_update: @entry's report has changed; its file follows. */
+/** msk_spool_update: rewrites the file of @entry after its report has changed. */
 void msk_spool_update(MskSpool *self, const MskSpoolEntry *entry);
 
 /** msk_spool_entries: Returns: (owned by @self) (element-type MskSpoolEntry) oldest first. */

@@ -209,12 +209,12 @@ test_full(Fixture *fixture, const void *unused)
     g_assert_cmpstr(fixture->log->str, ==, "");
     g_assert_nonnull(add(fixture, "n3", NULL, false));
     assert_subjects(fixture, "v1 n2 n3");
-    g_assert_nonnull(strstr(fixture->log->str, "of n1 is LOST"));
+    g_assert_nonnull(strstr(fixture->log->str, "for n1 is LOST"));
     g_assert_nonnull(add(fixture, "v2", NULL, true));
     g_assert_nonnull(add(fixture, "v3", NULL, true));
     assert_subjects(fixture, "v1 v2 v3");
     g_assert_null(add(fixture, "n4", NULL, false));
-    g_assert_nonnull(strstr(fixture->log->str, "of n4 is LOST"));
+    g_assert_nonnull(strstr(fixture->log->str, "for n4 is LOST"));
     first = msk_spool_entries(fixture->spool)->head->data;
     first->in_flight = true;
     g_assert_nonnull(add(fixture, "v4", NULL, true));
@@ -299,7 +299,7 @@ test_a_disk_that_refuses(Fixture *fixture, const void *unused)
     g_assert_null(strstr(strstr(fixture->log->str, "ERROR") + 1, "ERROR")); /* once */
 
     g_assert_cmpint(g_rename(aside, fixture->dir), ==, 0);
-    while (strstr(fixture->log->str, "takes files again") == NULL) {
+    while (strstr(fixture->log->str, "writing to disk works again") == NULL) {
         (void) g_main_context_iteration(NULL, TRUE);
     }
     close_spool(fixture);
