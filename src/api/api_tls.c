@@ -7,7 +7,7 @@
 
 #include <sys/stat.h>
 
-#define LOOK_S       2
+#define POLL_S       2
 #define SECOND_US    ((int64_t) G_USEC_PER_SEC)
 #define DAY_US       (SECOND_US * 3600 * 24)
 #define ENDS_SOON_US (DAY_US * 14)
@@ -37,7 +37,7 @@ append_state(GString *out, const char *path)
 }
 
 static GString *
-look(const MskApiTls *self)
+stat_files(const MskApiTls *self)
 {
     GString *state = g_string_new(NULL);
 
@@ -59,7 +59,7 @@ log_certificate(const MskApiTls *self)
 
 /* Once a day is enough to be noticed. */
 static void
-warn_of_end(MskApiTls *self)
+warn_of_expiry(MskApiTls *self)
 {
     int64_t left_us = msk_tls_credentials_expiry_us(self->credentials) - g_get_real_time();
     int64_t now_mono_us = g_get_monotonic_time();
@@ -87,7 +87,7 @@ msk_api_tls_reload(MskApiTls *self)
 
     /* Take the fingerprint first, so that a change during the read is seen next time. */
     (void) g_string_free(self->seen, TRUE);
-    self->seen = look(self);
+    self->seen = stat_files(self);
     MskTlsCredentials *fresh = msk_tls_credentials_new(&self->files, &error);
 
     if (fresh == NULL) {
@@ -100,19 +100,19 @@ msk_api_tls_reload(MskApiTls *self)
     self->warned_mono_us = 0;
     msk_http_server_set_tls(self->server, fresh);
     log_certificate(self);
-    warn_of_end(self);
+    warn_of_expiry(self);
 }
 
 static gboolean
-on_look(gpointer data)
+on_poll(gpointer data)
 {
     MskApiTls *self = data;
-    g_autoptr(GString) state = look(self);
+    g_autoptr(GString) state = stat_files(self);
 
     if (!g_string_equal(state, self->seen)) {
         msk_api_tls_reload(self);
     }
-    warn_of_end(self);
+    warn_of_expiry(self);
     return G_SOURCE_CONTINUE;
 }
 
@@ -122,13 +122,13 @@ msk_api_tls_new(const MskTlsFiles *files, GError **error)
     g_autoptr(MskApiTls) self = g_new0(MskApiTls, 1);
 
     self->files = *files;
-    self->seen = look(self);
+    self->seen = stat_files(self);
     self->credentials = msk_tls_credentials_new(files, error);
     if (self->credentials == NULL) {
         return NULL;
     }
     log_certificate(self);
-    warn_of_end(self);
+    warn_of_expiry(self);
     return g_steal_pointer(&self);
 }
 
@@ -142,7 +142,7 @@ void
 msk_api_tls_follow(MskApiTls *self, MskHttpServer *server)
 {
     self->server = server;
-    self->timer = g_timeout_add_seconds(LOOK_S, on_look, self);
+    self->timer = g_timeout_add_seconds(POLL_S, on_poll, self);
 }
 
 void

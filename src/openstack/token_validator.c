@@ -218,7 +218,7 @@ read_answer(const MskTokenValidator *self, const MskHttpAnswer *answer, MskKeyst
 /* ---- the cache ------------------------------------------------------------------------------ */
 
 static bool
-is_over(const MskKeystoneToken *token)
+has_expired(const MskKeystoneToken *token)
 {
     return token->expires_us <= g_get_real_time();
 }
@@ -272,7 +272,7 @@ wait_for_turn(MskTokenValidator *self, int64_t deadline_mono_us, GError **error)
 
 /* Validates @entry with Keystone. The mutex is held, but released during the request. */
 static void
-find_out(MskTokenValidator *self, Entry *entry, const char *token, bool allow_expired)
+validate(MskTokenValidator *self, Entry *entry, const char *token, bool allow_expired)
 {
     g_auto(MskHttpAnswer) answer = {0};
     MskTokenVerdict verdict = MSK_TOKEN_UNAVAILABLE;
@@ -330,13 +330,13 @@ add(MskTokenValidator *self, char *key)
 
 /* The mutex is held; @entry is used by this thread. */
 static MskTokenVerdict
-tell(const Entry *entry, bool allow_expired, MskKeystoneToken **ret, GError **error)
+verdict_of(const Entry *entry, bool allow_expired, MskKeystoneToken **ret, GError **error)
 {
     if (entry->verdict == MSK_TOKEN_UNAVAILABLE) {
         g_propagate_error(error, g_error_copy(entry->error));
         return MSK_TOKEN_UNAVAILABLE;
     }
-    if (entry->verdict == MSK_TOKEN_BAD || (!allow_expired && is_over(entry->token))) {
+    if (entry->verdict == MSK_TOKEN_BAD || (!allow_expired && has_expired(entry->token))) {
         return MSK_TOKEN_BAD;
     }
     *ret = msk_keystone_token_ref(entry->token);
@@ -405,10 +405,10 @@ msk_token_validator_check(MskTokenValidator *self, const char *token, bool allow
     } else {
         entry = add(self, g_steal_pointer(&key));
         entry->n_users++;
-        find_out(self, entry, text, allow_expired);
+        validate(self, entry, text, allow_expired);
     }
     self->n_waiting--;
-    verdict = tell(entry, allow_expired, ret, error);
+    verdict = verdict_of(entry, allow_expired, ret, error);
     if (--entry->n_users == 0 && !entry->is_in_table) {
         entry_free(entry);
     }

@@ -47,7 +47,7 @@ set(unsigned which, double value)
 
 /* Without /proc these metrics stay 0. */
 static void
-look_at_process(void)
+update_process_metrics(void)
 {
     struct rusage usage;
     g_autofree char *statm = NULL;
@@ -94,7 +94,7 @@ handle(const MskHttpRequest *request, MskHttpResponse *response, void *data)
         msk_http_response_add_header(response, "Allow", "GET, HEAD");
         refuse(response, 405, "Metrics can only be read.\n");
     } else {
-        look_at_process();
+        update_process_metrics();
         response->body = msk_metrics_text();
     }
 }

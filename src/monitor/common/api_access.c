@@ -13,7 +13,7 @@
 /* keystoneauth's "none" plugin sends this token; noauth2 only requires that there is one. */
 #define TOKEN_OF_NO_AUTH "notused"
 
-enum { RENEWAL_LOOK_S = 10 }; /* shorter than a token's remaining lifetime at renewal */
+enum { RENEWAL_POLL_S = 10 }; /* shorter than a token's remaining lifetime at renewal */
 
 struct MskApiAccess {
     char *endpoint; /* (nullable) */
@@ -25,7 +25,7 @@ struct MskApiAccess {
     MskApiAccessChanged changed;
     void *data;
     MskWorker *worker;
-    bool is_asking; /* a job uses @session, and frees it if this is freed */
+    bool is_requesting; /* a job uses @session, and frees it if this is freed */
     bool was_refused;
     unsigned timer;
 };
@@ -39,7 +39,7 @@ typedef struct {
 } Job;
 
 void
-msk_api_way_clear(MskApiWay *self)
+msk_api_target_clear(MskApiTarget *self)
 {
     g_clear_pointer(&self->endpoint, g_free);
     g_clear_pointer(&self->token, g_free);
@@ -125,7 +125,7 @@ on_job_done(void *data)
     g_autoptr(MskKeystoneToken) token = msk_keystone_session_peek(self->session, NULL);
     g_autoptr(GError) error = g_steal_pointer(&job->error);
 
-    self->is_asking = false;
+    self->is_requesting = false;
     job_free(job);
     if (token != NULL) {
         g_autofree char *endpoint = NULL;
@@ -151,19 +151,19 @@ ask(MskApiAccess *self)
 {
     Job *job;
 
-    if (self->is_asking) {
+    if (self->is_requesting) {
         return;
     }
     job = g_new0(Job, 1);
     job->access = self;
     job->session = self->session;
     job->timeout_us = self->timeout_us;
-    self->is_asking = true;
+    self->is_requesting = true;
     msk_worker_push(self->worker, run_job, on_job_done, discard_job, job);
 }
 
 static gboolean
-on_renewal_look(void *data)
+on_renewal_poll(void *data)
 {
     MskApiAccess *self = data;
     bool is_due = false;
@@ -203,7 +203,7 @@ msk_api_access_new(const MskApiAccessOptions *options, MskApiAccessChanged chang
     }
     if (session != NULL) {
         self->worker = msk_worker_new("msk-access");
-        self->timer = g_timeout_add_seconds(RENEWAL_LOOK_S, on_renewal_look, self);
+        self->timer = g_timeout_add_seconds(RENEWAL_POLL_S, on_renewal_poll, self);
         ask(self);
     }
     return self;
@@ -217,7 +217,7 @@ msk_api_access_free(MskApiAccess *self)
     if (self == NULL) {
         return;
     }
-    is_handed_over = self->is_asking;
+    is_handed_over = self->is_requesting;
     if (self->timer != 0) {
         (void) g_source_remove(self->timer); /* the timer never removes itself */
     }
@@ -233,14 +233,14 @@ msk_api_access_free(MskApiAccess *self)
 }
 
 bool
-msk_api_access_get(MskApiAccess *self, MskApiWay *ret)
+msk_api_access_get(MskApiAccess *self, MskApiTarget *ret)
 {
     g_autoptr(MskKeystoneToken) token = NULL;
     g_autofree char *endpoint = NULL;
     bool is_due = false;
 
     if (self->session == NULL) {
-        *ret = (MskApiWay){g_strdup(self->endpoint), g_strdup(TOKEN_OF_NO_AUTH)};
+        *ret = (MskApiTarget){g_strdup(self->endpoint), g_strdup(TOKEN_OF_NO_AUTH)};
         return true;
     }
     token = msk_keystone_session_peek(self->session, &is_due);
@@ -253,7 +253,7 @@ msk_api_access_get(MskApiAccess *self, MskApiWay *ret)
     if (endpoint == NULL) {
         return false;
     }
-    *ret = (MskApiWay){g_steal_pointer(&endpoint), g_strdup(token->id)};
+    *ret = (MskApiTarget){g_steal_pointer(&endpoint), g_strdup(token->id)};
     return true;
 }
 

@@ -53,11 +53,11 @@ char *msk_api_access_endpoint_of(const char *url, const char *version);
 typedef struct {
     char *endpoint; /* such as "http://127.0.0.1:15868/v1" */
     char *token;    /* a secret */
-} MskApiWay;
+} MskApiTarget;
 
-/** msk_api_way_clear: frees the fields. */
-void msk_api_way_clear(MskApiWay *self);
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskApiWay, msk_api_way_clear)
+/** msk_api_target_clear: frees the fields. */
+void msk_api_target_clear(MskApiTarget *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskApiTarget, msk_api_target_clear)
 
 /**
  * MskApiAccessChanged: an attempt to get a token and an endpoint has finished.
@@ -88,7 +88,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskApiAccess, msk_api_access_free)
  * Returns: whether an endpoint and a token are available. If not, they are requested, and
  * @changed is called later.
  */
-bool msk_api_access_get(MskApiAccess *self, MskApiWay *ret) G_GNUC_WARN_UNUSED_RESULT;
+bool msk_api_access_get(MskApiAccess *self, MskApiTarget *ret) G_GNUC_WARN_UNUSED_RESULT;
 
 /**
  * msk_api_access_reject: the API rejected @token (401), so a new one is requested.

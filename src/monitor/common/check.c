@@ -41,7 +41,7 @@ on_access(const GError *error, void *data)
 }
 
 static bool
-find_way(const MskApiAccessOptions *options, MskApiWay *ret, GError **error)
+find_target(const MskApiAccessOptions *options, MskApiTarget *ret, GError **error)
 {
     Access state = {0};
     g_autoptr(MskApiAccess) access = msk_api_access_new(options, on_access, &state, error);
@@ -64,20 +64,20 @@ static bool
 check_api(const MskConfig *config, GError **error)
 {
     MskApiAccessOptions options;
-    g_auto(MskApiWay) way = {0};
+    g_auto(MskApiTarget) target = {0};
     g_auto(MskHttpAnswer) answer = {0};
 
     if (!msk_api_access_read_options(config, "masakari-monitor-check masakari-c/" MSK_VERSION,
                                      &options, error) ||
-        !find_way(&options, &way, error)) {
+        !find_target(&options, &target, error)) {
         return false;
     }
     g_autoptr(MskHttpClient) session = msk_http_client_new(&options.cloud);
-    g_autofree char *token = g_strconcat("X-Auth-Token: ", way.token, NULL);
-    g_autofree char *url = g_strconcat(way.endpoint, "/segments?limit=1", NULL);
+    g_autofree char *token = g_strconcat("X-Auth-Token: ", target.token, NULL);
+    g_autofree char *url = g_strconcat(target.endpoint, "/segments?limit=1", NULL);
     const char *const headers[] = {token, "Accept: application/json", NULL};
 
-    msk_check_say("Contacting the API at %s ...", way.endpoint);
+    msk_check_say("Contacting the API at %s ...", target.endpoint);
     if (!msk_http_client_send(
             session, &(MskHttpClientRequest){.method = "GET", .url = url, .headers = headers},
             &answer, error)) {

@@ -16,7 +16,7 @@ enum {
     DISK_FLUSH_MS = 2000,
     RELEASE_MS = 5000,
     DRAIN_MS = 2000,
-    DRAIN_LOOK_MS = 20,
+    DRAIN_POLL_MS = 20,
 };
 
 struct MskMonitor {
@@ -32,7 +32,7 @@ struct MskMonitor {
     unsigned release_source;
 
     unsigned drain_source;
-    bool drain_last_look;
+    bool drain_last_poll;
     int64_t drain_until_mono_us;
     void (*drained)(void *data);
     void *drained_data;
@@ -284,7 +284,7 @@ msk_monitor_disk(const MskMonitor *self)
 /* ---- end ------------------------------------------------------------------------------------ */
 
 static gboolean
-on_drain_look(void *data)
+on_drain_poll(void *data)
 {
     MskMonitor *self = data;
     unsigned n_waiting = msk_notifier_n_waiting(self->notifier);
@@ -292,8 +292,8 @@ on_drain_look(void *data)
     bool finished = n_waiting == 0 && is_closed;
 
     if (g_get_monotonic_time() < self->drain_until_mono_us &&
-        !(finished && self->drain_last_look)) {
-        self->drain_last_look = finished; /* one more round, for libvirt to free its objects */
+        !(finished && self->drain_last_poll)) {
+        self->drain_last_poll = finished; /* one more round, for libvirt to free its objects */
         return G_SOURCE_CONTINUE;
     }
     if (n_waiting > 0) {
@@ -315,7 +315,7 @@ msk_monitor_drain(MskMonitor *self, void (*done)(void *data), void *data)
         self->kind->close(self->watch);
     }
     if (self->drain_source == 0) {
-        self->drain_source = g_timeout_add(DRAIN_LOOK_MS, on_drain_look, self);
+        self->drain_source = g_timeout_add(DRAIN_POLL_MS, on_drain_poll, self);
     }
 }
 

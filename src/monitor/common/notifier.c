@@ -304,19 +304,19 @@ on_posted(const MskHttpAnswer *answer, const GError *error, void *data)
 
 /* Returns: (transfer full) the request headers, NULL-terminated. */
 static char **
-headers_of(const MskApiWay *way)
+headers_of(const MskApiTarget *target)
 {
     char **headers = g_new0(char *, 4);
 
     headers[0] = g_strdup("Content-Type: application/json");
     headers[1] = g_strdup("Accept: application/json");
-    headers[2] = g_strconcat("X-Auth-Token: ", way->token, NULL);
+    headers[2] = g_strconcat("X-Auth-Token: ", target->token, NULL);
     return headers;
 }
 
 /* Returns: whether an endpoint and a token are available. If not, on_access() is called later. */
 static bool
-find_way(MskNotifier *self, MskApiWay *ret)
+find_target(MskNotifier *self, MskApiTarget *ret)
 {
     if (!msk_api_access_get(self->access, ret)) {
         return false;
@@ -329,12 +329,12 @@ find_way(MskNotifier *self, MskApiWay *ret)
 }
 
 static void
-send_entry(MskNotifier *self, MskSpoolEntry *entry, MskApiWay *way)
+send_entry(MskNotifier *self, MskSpoolEntry *entry, MskApiTarget *target)
 {
     Post *post = g_new0(Post, 1);
     g_autofree char *body = NULL;
-    g_autofree char *url = g_strconcat(way->endpoint, "/notifications", NULL);
-    g_auto(GStrv) headers = headers_of(way);
+    g_autofree char *url = g_strconcat(target->endpoint, "/notifications", NULL);
+    g_auto(GStrv) headers = headers_of(target);
 
     if (entry->n_conflicts > 0) {
         /* With its old time, the API would always treat it as a duplicate. */
@@ -346,7 +346,7 @@ send_entry(MskNotifier *self, MskSpoolEntry *entry, MskApiWay *way)
     entry->may_be_old = true;
     post->notifier = self;
     post->entry = entry;
-    post->token = g_steal_pointer(&way->token);
+    post->token = g_steal_pointer(&target->token);
     g_ptr_array_add(self->posts, post);
     post->call = msk_http_client_send_async(
         self->http,
@@ -357,7 +357,7 @@ send_entry(MskNotifier *self, MskSpoolEntry *entry, MskApiWay *way)
 
 /* A host that is known to be down is never reported as UNKNOWN, so UNKNOWN implies a return. */
 static bool
-tells_of_return(const MskReport *later)
+implies_return(const MskReport *later)
 {
     return !later->says_down || strstr(later->payload, "\"UNKNOWN\"") != NULL;
 }
@@ -372,8 +372,8 @@ has_returned_since(const MskNotifier *self, const MskSpoolEntry *entry)
     for (const GList *at = msk_spool_entries(self->spool)->tail; at->data != entry; at = at->prev) {
         const MskReport *later = ((const MskSpoolEntry *) at->data)->report;
 
-        found = found ||
-                (g_str_equal(later->subject, entry->report->subject) && tells_of_return(later));
+        found =
+            found || (g_str_equal(later->subject, entry->report->subject) && implies_return(later));
     }
     return found && !g_str_equal(entry->report->type, "VM");
 }
@@ -427,7 +427,7 @@ pump(MskNotifier *self)
     }
     while (self->posts->len < limit) {
         MskSpoolEntry *entry = next_due(self, now, &next_mono_us);
-        g_auto(MskApiWay) way = {0};
+        g_auto(MskApiTarget) target = {0};
 
         if (entry == NULL) {
             break;
@@ -439,11 +439,11 @@ pump(MskNotifier *self)
             done(self, entry, "out of date");
             continue;
         }
-        if (!find_way(self, &way)) {
+        if (!find_target(self, &target)) {
             note_wait(self);
             return;
         }
-        send_entry(self, entry, &way);
+        send_entry(self, entry, &target);
     }
     if (next_mono_us != G_MAXINT64) {
         wake_at(self, next_mono_us);
@@ -472,18 +472,18 @@ on_greeted(const MskHttpAnswer *answer, const GError *error, void *data)
 static void
 greet(MskNotifier *self)
 {
-    g_auto(MskApiWay) way = {0};
+    g_auto(MskApiTarget) target = {0};
 
-    if (self->greeting != NULL || !find_way(self, &way)) {
+    if (self->greeting != NULL || !find_target(self, &target)) {
         return;
     }
-    g_auto(GStrv) headers = headers_of(&way);
+    g_auto(GStrv) headers = headers_of(&target);
 
     self->is_greeted = true;
     self->greeting = msk_http_client_send_async(
         self->http,
         &(MskHttpClientRequest){
-            .method = "GET", .url = way.endpoint, .headers = (const char *const *) headers},
+            .method = "GET", .url = target.endpoint, .headers = (const char *const *) headers},
         on_greeted, self);
 }
 
@@ -553,15 +553,15 @@ msk_notifier_free(MskNotifier *self)
 bool
 msk_notifier_get(MskNotifier *self, const char *path, MskHttpDone on_answer, void *data)
 {
-    g_auto(MskApiWay) way = {0};
+    g_auto(MskApiTarget) target = {0};
     g_autofree char *url = NULL;
     g_auto(GStrv) headers = NULL;
 
-    if (!find_way(self, &way)) {
+    if (!find_target(self, &target)) {
         return false;
     }
-    url = g_strconcat(way.endpoint, path, NULL);
-    headers = headers_of(&way);
+    url = g_strconcat(target.endpoint, path, NULL);
+    headers = headers_of(&target);
     (void) msk_http_client_send_async(/* it is cancelled with the client */
                                       self->http,
                                       &(MskHttpClientRequest){.method = "GET",

@@ -112,11 +112,11 @@ wait_change(Fixture *self, unsigned n_changes)
 static void
 assert_way(Fixture *self, const char *endpoint, const char *token)
 {
-    g_auto(MskApiWay) way = {0};
+    g_auto(MskApiTarget) target = {0};
 
-    g_assert_true(msk_api_access_get(self->access, &way));
-    g_assert_cmpstr(way.endpoint, ==, endpoint);
-    g_assert_cmpstr(way.token, ==, token);
+    g_assert_true(msk_api_access_get(self->access, &target));
+    g_assert_cmpstr(target.endpoint, ==, endpoint);
+    g_assert_cmpstr(target.token, ==, token);
 }
 
 static void
@@ -162,19 +162,19 @@ static void
 test_a_refused_token_is_exchanged(Fixture *self, const void *unused)
 {
     const MskApiAccessOptions options = options_of(self);
-    g_auto(MskApiWay) way = {0};
+    g_auto(MskApiTarget) target = {0};
 
     (void) unused;
     start(self, &options);
     wait_change(self, 1);
     g_assert_true(msk_api_access_reject(self->access, "token-1"));
     g_assert_true(msk_api_access_reject(self->access, "token-1")); /* of a call side by side */
-    g_assert_false(msk_api_access_get(self->access, &way));
+    g_assert_false(msk_api_access_get(self->access, &target));
     wait_change(self, 2);
     assert_way(self, "http://api:15868/v1", "token-2");
     /* The next one is refused as well: not at once again, but with another token later. */
     g_assert_false(msk_api_access_reject(self->access, "token-2"));
-    g_assert_false(msk_api_access_get(self->access, &way));
+    g_assert_false(msk_api_access_get(self->access, &target));
     wait_change(self, 3);
     assert_way(self, "http://api:15868/v1", "token-3");
     msk_api_access_accepted(self->access);
@@ -185,7 +185,7 @@ static void
 test_what_is_missing_is_told_until_it_is_there(Fixture *self, const void *unused)
 {
     const MskApiAccessOptions options = options_of(self);
-    g_auto(MskApiWay) way = {0};
+    g_auto(MskApiTarget) target = {0};
 
     (void) unused;
     self->status = 401;
@@ -197,14 +197,14 @@ test_what_is_missing_is_told_until_it_is_there(Fixture *self, const void *unused
     self->status = 0;
     self->region = "elsewhere";
     g_mutex_unlock(&self->mutex);
-    g_assert_false(msk_api_access_get(self->access, &way));
+    g_assert_false(msk_api_access_get(self->access, &target));
     wait_change(self, 2);
     g_assert_error(self->error, MSK_ERROR, MSK_ERROR_UNAVAILABLE);
     g_assert_nonnull(strstr(self->error->message, "in region elsewhere"));
     g_mutex_lock(&self->mutex);
     self->region = "R";
     g_mutex_unlock(&self->mutex);
-    g_assert_false(msk_api_access_get(self->access, &way));
+    g_assert_false(msk_api_access_get(self->access, &target));
     wait_change(self, 3);
     assert_way(self, "http://api:15868/v1", "token-2");
 }
