@@ -76,7 +76,7 @@ check_bind(const MskConfig *config, GError **error)
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
                 "[" MSK_AUTHTOKEN "] enforce_token_bind = %s: Keystone no longer binds tokens, so "
-                                  "every token would be rejected; set it to permissive",
+                "every token would be rejected; set it to permissive",
                 mode);
     return false;
 }
@@ -197,7 +197,7 @@ msk_api_auth_new(const MskConfig *config, MskApiAuth **ret, GError **error)
     self->service_type = g_strdup(text_of(config, "service_type"));
     if (!self->needs_service_role) {
         log_warning("[" MSK_AUTHTOKEN "] service_token_roles_required = False accepts any user's "
-                                      "token as a service token; set it to True");
+                    "token as a service token; set it to True");
     }
     *ret = self;
     return true;

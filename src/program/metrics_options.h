@@ -17,5 +17,5 @@ void msk_metrics_add_options(MskConfigSchema *schema);
         .group = "metrics", .name = (option), .type = MSK_OPTION_PORT, .initial = "0",             \
         .own = true,                                                                               \
         .help = "Where " program " serves its metrics, at /metrics in Prometheus' text format. 0 " \
-                                 "disables them. Each program on a host needs its own port."       \
+                "disables them. Each program on a host needs its own port."                        \
     }
