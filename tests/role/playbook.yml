@@ -27,6 +27,9 @@
     - name: Make the cluster
       ansible.builtin.include_role:
         name: pacemaker_corosync
+        apply:
+          tags: pacemaker-corosync
+      tags: pacemaker-corosync
       when: pacemaker_corosync_install
 
 - name: Install masakari

@@ -155,7 +155,7 @@ def test_pacemaker_corosync_and_the_role_agree_on_the_fence_devices(deployed):
     """The one creates them, and the other adds their secrets. Neither undoes the other's work."""
     for name in deployed.compute:
         deployed.site[name].write("/usr/sbin/fence_site", FENCE_AGENT, 0o755)
-    limit = ("--limit", "masakari_monitor", "--skip-tags", "masakari-install,post-install")
+    limit = ("--limit", "masakari_monitor", "--tags", "pacemaker-corosync,masakari-cluster")
     fences = {"masakari_fence_device": {"agent": "fence_site", "password": "5ec4e7-bmc"},
               "masakari_fence_packages": []}
     first, second = (deployed.play(*limit, **fences) for _ in range(2))
@@ -168,7 +168,8 @@ def test_pacemaker_corosync_and_the_role_agree_on_the_fence_devices(deployed):
     refused = deployed.play("--limit", "infra1", ok=False, pacemaker_stonith_devices=[], **fences)
     assert "Add the list masakari_stonith_devices" in refused.text
     deployed.play(*limit)
-    assert devices(deployed) == []
+    assert "fence-" not in deployed.site["compute1"].run(
+        ["cibadmin", "--query", "--scope=configuration"]).stdout
 
 
 def test_a_cluster_that_others_keep_is_only_asked(deployed):

@@ -103,10 +103,11 @@ def primitive(resource):
 
 
 def location(resource):
-    """The XML of the rule that keeps a resource off a node."""
+    """The XML of the rule that keeps a resource off a node. It has a pattern in place of the name:
+    the role pacemaker_corosync fails when it deletes a device that a rule refers to."""
     return ElementTree.Element("rsc_location", {
-        "id": f"{resource['id']}-never-there", "rsc": resource["id"], "node": resource["never_on"],
-        "score": "-INFINITY"})
+        "id": f"{resource['id']}-never-there", "node": resource["never_on"], "score": "-INFINITY",
+        "rsc-pattern": f"^{resource['id'].replace('.', '[.]')}$"})
 
 
 def same(one, other):
@@ -159,8 +160,8 @@ class Cluster:
 
     def drop(self, resource):
         """Removes a resource, and the rules for it."""
-        for element in self.cib.findall("configuration/constraints/*[@rsc]"):
-            if element.get("rsc") == resource:
+        for element in self.cib.findall("configuration/constraints/*"):
+            if element.get("rsc") == resource or element.get("id") == f"{resource}-never-there":
                 self.cibadmin("--delete", "--force", "--scope", "constraints",
                               xml=f'<{element.tag} id="{element.get("id")}"/>')
         if self.cib.find(f"configuration/resources/primitive[@id='{resource}']") is not None:
@@ -171,8 +172,10 @@ class Cluster:
         """Removes fence devices of this module: of hosts that are no nodes any more and have left,
         also while the cluster has no quorum, and what is not wanted."""
         for element in self.cib.findall("configuration/constraints/rsc_location"):
-            resource, node = element.get("rsc", ""), element.get("node")
+            resource, node = element.get("id").removesuffix("-never-there"), element.get("node")
             stays = (not wanted or resource in wanted) if node in nodes else not self.has_left(node)
+            if self.cib.find(f"configuration/resources/primitive[@id='{resource}']") is None:
+                stays = resource in wanted  # the role pacemaker_corosync has left only the rule
             if element.get("id") != f"{resource}-never-there" or not nodes or stays:
                 continue
             self.done.append(f"{resource} removed")

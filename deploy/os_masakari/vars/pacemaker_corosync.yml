@@ -5,14 +5,14 @@
 # of, and deletes all others. vars_plugins/masakari_cluster.py makes this file visible to it, so nothing here may depend on
 # defaults/main.yml or vars/main.yml.
 
-# That role logs the parameters of a device and never updates them, so it gets none of the operator's:
-# masakari_cluster_once.yml adds them.
+# That role logs the parameters of a device and never updates them, so it gets none of the operator's. Nor does it get
+# avoid_node, because it cannot delete a device that has such a constraint. masakari_cluster_once.yml adds both.
 masakari_stonith_devices: >-
   {%- set devices = [] -%}
   {%- for host in groups['masakari_monitor'] | default([])
         if hostvars[host].masakari_fence_device.agent is defined and masakari_cluster_mode | default('cluster') in ['cluster', 'remote'] -%}
   {%-   set node = hostvars[host].ansible_facts.nodename | default(host) -%}
-  {%-   set _ = devices.append({'name': 'fence-' ~ node, 'agent': hostvars[host].masakari_fence_device.agent, 'avoid_node': node,
+  {%-   set _ = devices.append({'name': 'fence-' ~ node, 'agent': hostvars[host].masakari_fence_device.agent,
           'params': {'pcmk_host_list': node, 'pcmk_host_check': 'static-list'}}) -%}
   {%- endfor -%}
   {{ devices }}

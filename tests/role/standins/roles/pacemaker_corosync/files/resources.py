@@ -48,11 +48,6 @@ def main():
     for name in missing(cib, "@class='stonith'", devices):
         create_resource(name, f'class="stonith" type="{devices[name]["agent"]}"',
                         devices[name].get("params", {}))
-    for name, device in devices.items():
-        node = device.get("avoid_node")
-        if node and cib.find(f"constraints/*[@rsc='{name}'][@node='{node}']") is None:
-            create("constraints", f'<rsc_location id="location-{name}" rsc="{name}" node="{node}"'
-                                  ' score="-INFINITY"/>')
     if wanted["remotes"] is not None:
         for name in missing(cib, "@type='remote'", wanted["remotes"]):
             create_resource(name, 'class="ocf" provider="pacemaker" type="remote"',
