@@ -254,3 +254,23 @@ msk_datetime_format_sql(int64_t time_us)
 {
     return format(time_us, ' ');
 }
+
+bool
+msk_duration_parse(const char *text, int64_t *ret_us)
+{
+    enum { MAX_S = 50 * 365 * DAY_S };
+    static const struct {
+        const char *unit;
+        int seconds;
+    } units[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", DAY_S}, {"w", 7 * DAY_S}};
+    char *end = NULL;
+    uint64_t count = g_ascii_isdigit(*text) ? g_ascii_strtoull(text, &end, 10) : 0;
+
+    for (size_t i = 0; end != NULL && i < G_N_ELEMENTS(units); i++) {
+        if (g_ascii_strcasecmp(end, units[i].unit) == 0 && count <= (uint64_t) (MAX_S / units[i].seconds)) {
+            *ret_us = (int64_t) count * units[i].seconds * G_USEC_PER_SEC;
+            return true;
+        }
+    }
+    return false;
+}

@@ -50,3 +50,7 @@ int64_t msk_datetime_of_parts(const MskDatetimeParts *parts);
 void msk_datetime_write(const MskDatetimeParts *parts, char separator, char *text);
 /** msk_datetime_write_rest: like msk_datetime_format_rest(), into a buffer. */
 void msk_datetime_write_rest(int64_t time_us, char *text);
+
+/** msk_duration_parse: a number and a unit, such as "90s", "30m", "2h", "7d" or "1w"; at most 50
+ *  years. @ret_us: untouched unless it is one. */
+bool msk_duration_parse(const char *text, int64_t *ret_us);

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/number.h"
 #include "config/log_mask.h"
+#include "store/event_rows.h"
 #include "store/store_options.h"
 
 #include <stdarg.h>
@@ -152,6 +153,24 @@ msk_manage_say(GError **error, const char *format, ...)
     if (puts(line) == EOF || fflush(stdout) != 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write to standard output: %s",
                     line);
+        return false;
+    }
+    return true;
+}
+
+bool
+msk_manage_record(MskManageCall *self, GError **error, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    g_autofree char *command = g_strdup_vprintf(format, arguments);
+
+    va_end(arguments);
+    g_autoptr(MskEvent) event = msk_event_new(MSK_EVENT_COMMAND, MSK_DETAILS("user", msk_manage_user(), "command", command));
+
+    if (msk_store_event_add(self->store, event, error) != MSK_STORE_DONE) {
+        g_prefix_error(error, "the command was carried out, but could not be recorded: ");
         return false;
     }
     return true;

@@ -22,6 +22,13 @@ bool msk_manage_host_add(MskManageCall *call, GError **error);
 bool msk_manage_host_remove(MskManageCall *call, GError **error);
 bool msk_manage_host_maintenance(MskManageCall *call, GError **error);
 
+/* manage_host.c */
+bool msk_manage_host_confirm_off(MskManageCall *call, GError **error);
+bool msk_manage_host_return(MskManageCall *call, GError **error);
+bool msk_manage_recovery_pause(MskManageCall *call, GError **error);
+bool msk_manage_recovery_resume(MskManageCall *call, GError **error);
+bool msk_manage_recovery_release(MskManageCall *call, GError **error);
+
 /* manage_recovery.c */
 bool msk_manage_recovery_retry(MskManageCall *call, GError **error);
 bool msk_manage_recovery_cancel(MskManageCall *call, GError **error);

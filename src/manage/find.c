@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/host_name.h"
+#include "store/host_states.h"
 
 #define MAX_LISTED 10 /* segment names in a message */
 
@@ -110,4 +111,16 @@ msk_manage_find_segment(MskManageCall *call, const char *name, GError **error)
     }
     refuse_segment(segments, name, error);
     return NULL;
+}
+
+MskHostStatus *
+msk_manage_host_status(MskManageCall *call, const MskHost *host, GError **error)
+{
+    MskHostStatus *status = NULL;
+
+    if (msk_store_host_status(call->store, host->uuid, &status, error) == MSK_STORE_NOT_FOUND) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "host %s has just been removed by another operator; nothing was changed", host->name);
+    }
+    return status;
 }

@@ -7,6 +7,8 @@
 
 #include "manage/manage.h"
 
+#include <sysexits.h>
+
 #include "base/error.h"
 #include "manage/command_line.h"
 #include "manage/commands.h"
@@ -62,7 +64,24 @@ static const MskManageCommand commands[] = {
      .arguments = {"HOST", "on|off"},
      .help = "Put a host on maintenance, during which its failures are not recovered, or end it.",
      .run = msk_manage_host_maintenance},
+    {.group = "host", .name = "confirm-off", .arguments = {"HOST"}, .options = {"--yes"},
+     .help = "Confirm that a failed host is powered off, so that it is evacuated without fencing. "
+             "Asks first, and refuses a host that shows signs of life.",
+     .run = msk_manage_host_confirm_off},
+    {.group = "host", .name = "return", .arguments = {"HOST"},
+     .help = "Take a repaired host back into service, in Nova too.",
+     .run = msk_manage_host_return},
 
+    {.group = "recovery", .name = "pause", .options = {"--segment SEGMENT", "--for DURATION"},
+     .help = "Fence and evacuate no host, during planned work on network or power. DURATION is a "
+             "number and a unit, such as 30m or 2h; without it the pause lasts until it is resumed.",
+     .run = msk_manage_recovery_pause},
+    {.group = "recovery", .name = "resume", .options = {"--segment SEGMENT"},
+     .help = "End the pause of a segment, or all pauses.",
+     .run = msk_manage_recovery_resume},
+    {.group = "recovery", .name = "release", .arguments = {"HOST..."},
+     .help = "Let failed hosts pass the storm and rate gates.",
+     .run = msk_manage_recovery_release},
     {.group = "recovery",
      .name = "retry",
      .arguments = {"NOTIFICATION"},
@@ -106,6 +125,9 @@ run(MskProgram *program, const char *const *words, GError **error)
 static int
 status(const GError *error)
 {
+    if (error->domain == MSK_STORE_OLD_ENGINE) {
+        return EX_TEMPFAIL; /* packages and the role stop the engines, and try again */
+    }
     return g_error_matches(error, MSK_ERROR, MSK_ERROR_INVALID) ||
                    g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)
                ? 2

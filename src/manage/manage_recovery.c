@@ -41,7 +41,8 @@ change_notification(MskManageCall *call, ChangeNotification change, GError **err
 bool
 msk_manage_recovery_retry(MskManageCall *call, GError **error)
 {
-    return change_notification(call, msk_store_retry_now, error);
+    return change_notification(call, msk_store_retry_now, error) &&
+ msk_manage_record(call, error, "recovery retry %s", call->arguments[0]);
 }
 
 static MskStoreResult
@@ -53,5 +54,6 @@ cancel(MskStore *store, const char *uuid, GError **error)
 bool
 msk_manage_recovery_cancel(MskManageCall *call, GError **error)
 {
-    return change_notification(call, cancel, error);
+    return change_notification(call, cancel, error) &&
+ msk_manage_record(call, error, "recovery cancel %s", call->arguments[0]);
 }

@@ -221,6 +221,7 @@ msk_nova_parse_services(const char *body, size_t length, GError **error)
         self->id = g_strdup(text_of(object, "id"));
         self->host = g_strdup(text_of(object, "host"));
         self->binary = g_strdup(text_of(object, "binary"));
+        self->zone = g_strdup(text_of(object, "zone"));
         self->up = g_strcmp0(text_of(object, "state"), "up") == 0;
         self->enabled = g_strcmp0(text_of(object, "status"), "enabled") == 0;
         self->forced_down = json_is_true(json_object_get(object, "forced_down"));

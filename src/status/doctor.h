@@ -102,6 +102,9 @@ void msk_doctor_cluster_fencing(MskDoctorCheck *self);
 void msk_doctor_fencing(MskDoctorCheck *self);
 void msk_doctor_libvirt(MskDoctorCheck *self);
 
+/** msk_doctor_recoveries: those that are held or paused. Part of msk_doctor_database(). */
+void msk_doctor_recoveries(MskStore *store, GPtrArray *findings);
+
 /** msk_hypervisor_new: Returns: (transfer full) one without any room. */
 MskHypervisor *msk_hypervisor_new(const char *name);
 /** msk_hypervisor_free: for a GPtrArray. */

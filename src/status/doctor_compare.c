@@ -151,9 +151,9 @@ msk_doctor_is_wanted(const MskDoctor *self, const MskServer *server)
 {
     const MskEngineSettings *engine = self->engine;
 
-    return engine == NULL || engine->evacuate_all_instances ||
-           (engine->host_ha_key != NULL &&
-            msk_is_true(g_hash_table_lookup(server->metadata, engine->host_ha_key)));
+    return engine == NULL || engine->host.evacuate_all_instances ||
+           (engine->host.ha_key != NULL &&
+            msk_is_true(g_hash_table_lookup(server->metadata, engine->host.ha_key)));
 }
 
 static void
@@ -195,7 +195,7 @@ look_for_unprotected(const MskDoctor *self, GPtrArray *findings)
     }
     if (unwanted.n > 0) {
         g_autofree char *key = shell_word(
-            self->engine->host_ha_key != NULL ? self->engine->host_ha_key : "HA_Enabled");
+            self->engine->host.ha_key != NULL ? self->engine->host.ha_key : "HA_Enabled");
         g_autofree char *remedy =
             g_strdup_printf("openstack server set --property %s=True SERVER, or set [host_failure] "
                             "evacuate_all_instances = true",

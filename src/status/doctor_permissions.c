@@ -361,7 +361,7 @@ is_needed(const Context *context, const Probe *probe)
     if (probe->need == NEEDS_OLD_NOVA) {
         return context->minor < MSK_NOVA_DOWN_CELLS;
     }
-    return probe->need != NEEDS_AGGREGATES || (engine != NULL && engine->join_aggregates);
+    return probe->need != NEEDS_AGGREGATES || (engine != NULL && engine->host.join_aggregates);
 }
 
 /* ---- the instance on which calls are tried -------------------------------------------------- */

@@ -4,7 +4,7 @@
  * counts it when Nova evacuates them: memory, CPUs and local disk, with the allocation ratios. */
 
 #include "status/doctor.h"
-#include "engine/host/host_recovery.h"
+#include "engine/host/recovery_method.h"
 #include "openstack/nova_link.h"
 
 #include <jansson.h>
@@ -319,15 +319,15 @@ make_pool(const Index *index, const GPtrArray *hosts)
         const MskHost *host = g_ptr_array_index(hosts, i);
         const MskComputeService *service = g_hash_table_lookup(index->services, host->name);
         const MskHypervisor *hypervisor = g_hash_table_lookup(index->hypervisors, host->name);
-        MskRecoveryMethod method = msk_recovery_method(host);
+        const MskRecoveryMethod *method = msk_recovery_method(host);
         const Target target = {
             .host = host,
             .free = hypervisor != NULL ? hypervisor->free : (MskAmounts){{0}},
             .is_up = service != NULL && service->up && hypervisor != NULL,
-            .is_second = host->reserved != msk_method_takes_reserved(method, false),
+            .is_second = host->reserved != (method->first == MSK_WAY_RESERVED),
         };
 
-        if (service == NULL || (target.is_second && !msk_method_has_second_way(method))) {
+        if (service == NULL || (target.is_second && method->second == MSK_WAY_NONE)) {
             continue;
         }
         if (host->reserved) {
@@ -520,7 +520,8 @@ tell(const MskSegment *segment, const Trial *trial, GPtrArray *findings)
 {
     g_auto(MskNames) lacks = {0};
     double memory_gib = (double) trial->memory_mib / MIB_PER_GIB;
-    bool only_reserved = msk_recovery_method(trial->host) == MSK_METHOD_RESERVED;
+    const MskRecoveryMethod *method = msk_recovery_method(trial->host);
+    bool only_reserved = method->first == MSK_WAY_RESERVED && method->second == MSK_WAY_NONE;
     const char *reserve = "the newest reserved host alone takes them: add one that runs and has "
                           "room for all, or choose the method rh_priority";
 

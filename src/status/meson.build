@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-status = static_library('status', 'doctor_compare.c', 'doctor_fencing.c',
-  'doctor_peers.c', 'doctor_permissions.c',
-  'doctor_room.c', 'report_page.c', 'status.c', 'status_doctor.c', 'status_report.c', 'status_upgrade.c',
-  'status_watch.c', 'story.c',
+status = static_library('status', 'doctor_compare.c', 'doctor_fencing.c', 'doctor_hosts.c',
+  'doctor_peers.c', 'doctor_permissions.c', 'doctor_room.c', 'host_advice.c', 'report_page.c',
+  'status.c', 'status_doctor.c', 'status_hosts.c', 'status_report.c', 'status_upgrade.c',
+  'status_watch.c', 'timeline.c',
   include_directories: inc, dependencies: program_dep)
 status_dep = declare_dependency(link_with: status, dependencies: program_dep)

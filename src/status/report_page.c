@@ -20,7 +20,7 @@ struct MskReportPage {
     int64_t since_us;
     int64_t until_us;
     int64_t now_us;
-    GString *stories;
+    GString *timelines;
     GString *to_do;
     GString *marks;        /* in the overview of the period */
     GString *failed_marks; /* above the others */
@@ -58,12 +58,12 @@ static const Status statuses[MSK_N_NOTIFICATION_STATUSES] = {
 static const Status left_alone = {"left alone", "held"};
 
 static const Status *
-status_of(const MskStory *story)
+status_of(const MskTimeline *timeline)
 {
-    MskNotificationStatus status = story->notification->status;
-    bool has_reason = story->message != NULL && *story->message != '\0';
+    MskNotificationStatus status = timeline->notification->status;
+    bool has_reason = timeline->message != NULL && *timeline->message != '\0';
 
-    return story->is_left_alone || (status == MSK_NOTIFICATION_IGNORED && has_reason)
+    return timeline->is_left_alone || (status == MSK_NOTIFICATION_IGNORED && has_reason)
                ? &left_alone
                : &statuses[status];
 }
@@ -379,17 +379,17 @@ add_messages(GString *html, const MskTry *try)
 }
 
 static void
-add_try(const MskReportPage *self, const MskStory *story, unsigned number)
+add_try(const MskReportPage *self, const MskTimeline *timeline, unsigned number)
 {
-    GString *html = self->stories;
-    const MskTry *try = g_ptr_array_index(story->tries, number);
-    int64_t start_us = try->start_us != 0 ? try->start_us : story->reported_us;
+    GString *html = self->timelines;
+    const MskTry *try = g_ptr_array_index(timeline->tries, number);
+    int64_t start_us = try->start_us != 0 ? try->start_us : timeline->reported_us;
     int64_t end_us = try->end_us != 0 ? try->end_us : self->now_us;
 
     if (number == 0) {
-        start_us = MIN(start_us, story->reported_us);
+        start_us = MIN(start_us, timeline->reported_us);
     }
-    if (story->tries->len > 1) {
+    if (timeline->tries->len > 1) {
         add(html, "<h3>Try %u ", number + 1);
         g_string_append(html, "<small>");
         add_moment(html, start_us, DAY_AND_TIME);
@@ -408,7 +408,7 @@ add_try(const MskReportPage *self, const MskStory *story, unsigned number)
             "<p class=\"soft\">Of these %u servers, those that failed and the slowest are shown, "
             "up "
             "to %d. All are at GET /v1/notifications/%s/vmoves.</p>",
-            try->servers->len, MAX_SERVERS, story->notification->uuid);
+            try->servers->len, MAX_SERVERS, timeline->notification->uuid);
     }
     add_messages(html, try);
 }
@@ -416,109 +416,109 @@ add_try(const MskReportPage *self, const MskStory *story, unsigned number)
 /* ---- a notification ---------------------------------------------------------------------- */
 
 static void
-add_result(GString *html, const MskStory *story)
+add_result(GString *html, const MskTimeline *timeline)
 {
     int64_t last_us = 0;
 
-    for (unsigned i = 0; i < story->back_after_us->len; i++) {
-        last_us = MAX(last_us, g_array_index(story->back_after_us, int64_t, i));
+    for (unsigned i = 0; i < timeline->back_after_us->len; i++) {
+        last_us = MAX(last_us, g_array_index(timeline->back_after_us, int64_t, i));
     }
-    if (story->n_servers > 0) {
+    if (timeline->n_servers > 0) {
         g_autofree char *after = msk_duration_text(last_us);
 
-        add(html, "<p>%u of %u server%s back", story->n_back, story->n_servers,
-            story->n_servers == 1 ? "" : "s");
-        if (story->n_back > 0) {
-            add(html, ", %s %s after the report", story->n_back == 1 ? "" : "the last", after);
+        add(html, "<p>%u of %u server%s back", timeline->n_back, timeline->n_servers,
+            timeline->n_servers == 1 ? "" : "s");
+        if (timeline->n_back > 0) {
+            add(html, ", %s %s after the report", timeline->n_back == 1 ? "" : "the last", after);
         }
         g_string_append(html, ".</p>");
     }
-    if (story->message != NULL && *story->message != '\0') {
+    if (timeline->message != NULL && *timeline->message != '\0') {
         g_string_append(html, "<p class=\"tone failed\">");
-        add_text(html, story->message);
+        add_text(html, timeline->message);
         g_string_append(html, "</p>");
     }
 }
 
 static void
-add_remedy(GString *html, const MskStory *story)
+add_remedy(GString *html, const MskTimeline *timeline)
 {
-    add(html, "<p><strong>Remedy:</strong> %s", story->remedy);
-    if (story->can_be_retried) {
-        add(html, " <code>masakari-manage recovery retry %s</code>", story->notification->uuid);
+    add(html, "<p><strong>Remedy:</strong> %s", timeline->remedy);
+    if (timeline->can_be_retried) {
+        add(html, " Then run: <code>masakari-manage recovery retry %s</code>", timeline->notification->uuid);
     }
     g_string_append(html, "</p>");
 }
 
 static void
-add_story(MskReportPage *self, const MskStory *story)
+add_timeline(MskReportPage *self, const MskTimeline *timeline)
 {
-    GString *html = self->stories;
-    const MskNotification *notification = story->notification;
+    GString *html = self->timelines;
+    const MskNotification *notification = timeline->notification;
 
     add(html, "<section class=\"card\" id=\"n-%s\"><div class=\"head\"><h2><bdi>%s</bdi></h2>",
-        notification->uuid, story->title);
+        notification->uuid, timeline->title);
     add(html, "<span class=\"pill %s\">%s</span></div><p class=\"soft\">Reported ",
-        status_of(story)->class, status_of(story)->word);
-    add_moment(html, story->reported_us, DAY_AND_TIME " %Z");
-    add(html, ": <bdi>%s</bdi>.", story->reported);
-    if (story->segment != NULL) {
-        add(html, " Segment <bdi>%s</bdi>.", story->segment);
+        status_of(timeline)->class, status_of(timeline)->word);
+    add_moment(html, timeline->reported_us, DAY_AND_TIME " %Z");
+    add(html, ": <bdi>%s</bdi>.", timeline->reported);
+    if (timeline->segment != NULL) {
+        add(html, " Segment <bdi>%s</bdi>.", timeline->segment);
     }
     add(html, " <small><code>%s</code></small></p>", notification->uuid);
-    add_result(html, story);
-    if (story->remedy != NULL && self->since_us == 0) { /* else it is at the top */
-        add_remedy(html, story);
+    add_result(html, timeline);
+    if (timeline->remedy != NULL && self->since_us == 0) { /* else it is at the top */
+        add_remedy(html, timeline);
     }
-    for (unsigned i = 0; i < story->tries->len; i++) {
-        add_try(self, story, i);
+    for (unsigned i = 0; i < timeline->tries->len; i++) {
+        add_try(self, timeline, i);
     }
     g_string_append(html, "</section>\n");
 }
 
 static void
-add_to_do(MskReportPage *self, const MskStory *story)
+add_to_do(MskReportPage *self, const MskTimeline *timeline)
 {
     if (self->n_to_do++ >= MAX_TO_DO) {
         return;
     }
     add(self->to_do, "<li><a href=\"#n-%s\"><strong><bdi>%s</bdi></strong></a>",
-        story->notification->uuid, story->title);
-    add_remedy(self->to_do, story);
+        timeline->notification->uuid, timeline->title);
+    add_remedy(self->to_do, timeline);
     g_string_append(self->to_do, "</li>");
 }
 
 static void
-add_mark(MskReportPage *self, const MskStory *story)
+add_mark(MskReportPage *self, const MskTimeline *timeline)
 {
     Axis axis = {self->since_us, MAX(self->until_us - self->since_us, 1), 0};
-    g_autofree char *time = msk_moment_text(story->reported_us, DAY_AND_TIME);
+    g_autofree char *time = msk_moment_text(timeline->reported_us, DAY_AND_TIME);
 
-    add(story->remedy != NULL ? self->failed_marks : self->marks,
+    add(timeline->remedy != NULL ? self->failed_marks : self->marks,
         "<a href=\"#n-%s\"><circle class=\"%s\" cx=\"%.2f%%\" cy=\"50%%\" r=\"8\"><title>%s, %s: "
         "%s</title></circle></a>",
-        story->notification->uuid, status_of(story)->class, percent(&axis, story->reported_us),
-        time, story->title, status_of(story)->word);
+        timeline->notification->uuid, status_of(timeline)->class, percent(&axis, timeline->reported_us),
+        time, timeline->title, status_of(timeline)->word);
 }
 
 void
-msk_report_page_add(MskReportPage *self, const MskStory *story)
+msk_report_page_add(MskReportPage *self, const MskTimeline *timeline)
 {
-    const char *type = story->notification->type;
+    const char *type = timeline->notification->type;
 
     self->n++;
     self->n_hosts += g_strcmp0(type, "COMPUTE_HOST") == 0 ? 1 : 0;
     self->n_processes += g_strcmp0(type, "PROCESS") == 0 ? 1 : 0;
     self->n_vms += g_strcmp0(type, "VM") == 0 ? 1 : 0;
-    self->n_servers += story->n_servers;
-    self->n_running += msk_story_is_over(story) ? 0 : 1;
-    g_array_append_vals(self->back_after_us, story->back_after_us->data, story->back_after_us->len);
-    if (story->remedy != NULL) {
-        add_to_do(self, story);
+    self->n_servers += timeline->n_servers;
+    self->n_running += msk_timeline_is_over(timeline) ? 0 : 1;
+    g_array_append_vals(self->back_after_us, timeline->back_after_us->data, timeline->back_after_us->len);
+    if (timeline->remedy != NULL) {
+        add_to_do(self, timeline);
     }
-    if (self->n <= MAX_DRAWN || (story->remedy != NULL && self->n_to_do <= MAX_TO_DO)) {
-        add_mark(self, story);
-        add_story(self, story);
+    if (self->n <= MAX_DRAWN || (timeline->remedy != NULL && self->n_to_do <= MAX_TO_DO)) {
+        add_mark(self, timeline);
+        add_timeline(self, timeline);
     }
 }
 
@@ -532,7 +532,7 @@ msk_report_page_new(int64_t since_us, int64_t until_us)
     self->since_us = since_us;
     self->until_us = until_us;
     self->now_us = g_get_real_time();
-    self->stories = g_string_new(NULL);
+    self->timelines = g_string_new(NULL);
     self->to_do = g_string_new(NULL);
     self->marks = g_string_new(NULL);
     self->failed_marks = g_string_new(NULL);
@@ -639,7 +639,7 @@ msk_report_page_end(MskReportPage *self)
     if (self->n > 1 && self->since_us != 0) {
         add_overview(self, html);
     }
-    g_string_append(html, self->stories->str);
+    g_string_append(html, self->timelines->str);
     if (self->n > MAX_DRAWN) {
         add(html,
             "<p class=\"soft\">The newest %d of %u reports are drawn, and older ones that need "
@@ -650,7 +650,7 @@ msk_report_page_end(MskReportPage *self)
             MAX_DRAWN, self->n);
     }
     g_string_append(html, "</body></html>\n");
-    g_string_free(self->stories, TRUE);
+    g_string_free(self->timelines, TRUE);
     g_string_free(self->to_do, TRUE);
     g_string_free(self->marks, TRUE);
     g_string_free(self->failed_marks, TRUE);

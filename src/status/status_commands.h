@@ -17,6 +17,7 @@ typedef struct {
 } MskStatusCommand;
 
 extern const MskStatusCommand msk_status_doctor;
+extern const MskStatusCommand msk_status_hosts;
 extern const MskStatusCommand msk_status_report;
 extern const MskStatusCommand msk_status_upgrade;
 extern const MskStatusCommand msk_status_watch;

@@ -321,7 +321,7 @@ load_settings(MskDoctor *doctor, MskEngineSettings *settings, GPtrArray *finding
             findings, MSK_FINDING_WARNING, "configuration", "remove that option when you are done",
             "recovery of hosts is turned off by [host_failure] %s", settings->host.disarmed);
     }
-    if (settings->dry_run) {
+    if (settings->host.dry_run) {
         msk_doctor_add(findings, MSK_FINDING_WARNING, "configuration", "set it to false",
                        "[host_failure] dry_run is set, so no host is recovered");
     }

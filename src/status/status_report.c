@@ -38,21 +38,13 @@ static const GOptionEntry options[] = {
 static bool
 parse_age(const char *text, int64_t now_us, int64_t *ret_us)
 {
-    static const struct {
-        const char *unit;
-        int64_t seconds;
-    } units[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", DAY_S}, {"w", 7 * DAY_S}};
-    char *end = NULL;
-    uint64_t count = g_ascii_isdigit(*text) ? g_ascii_strtoull(text, &end, 10) : 0;
+    int64_t age_us = 0;
 
-    for (size_t i = 0; end != NULL && i < G_N_ELEMENTS(units); i++) {
-        if (g_str_equal(end, units[i].unit) &&
-            count <= (uint64_t) (now_us / G_USEC_PER_SEC / units[i].seconds)) {
-            *ret_us = now_us - (int64_t) count * units[i].seconds * G_USEC_PER_SEC;
-            return true;
-        }
+    if (!msk_duration_parse(text, &age_us)) {
+        return false;
     }
-    return false;
+    *ret_us = now_us - age_us;
+    return true;
 }
 
 /* A date without a zone is one of this machine's. */
@@ -119,12 +111,12 @@ read_period(int64_t *ret_since_us, int64_t *ret_until_us, GError **error)
 static bool
 add_notification(MskReportPage *page, MskStore *store, MskNotification *one, GError **error)
 {
-    g_autoptr(MskStory) story = msk_story_read(store, one, error);
+    g_autoptr(MskTimeline) timeline = msk_timeline_read(store, one, error);
 
-    if (story != NULL) {
-        msk_report_page_add(page, story);
+    if (timeline != NULL) {
+        msk_report_page_add(page, timeline);
     }
-    return story != NULL;
+    return timeline != NULL;
 }
 
 static bool

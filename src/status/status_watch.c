@@ -10,7 +10,8 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "status/status_commands.h"
-#include "status/story.h"
+#include "status/timeline.h"
+#include "store/event_rows.h"
 #include "store/notification_rows.h"
 #include "store/page.h"
 
@@ -42,11 +43,12 @@ static const GOptionEntry options[] = {
 
 typedef struct {
     MskStore *store;
-    GHashTable *stories; /* uuid to MskStory, of the last look */
+    GHashTable *timelines; /* uuid to MskTimeline, of the last look */
     GPtrArray *order;    /* uuids, those that are not over first, then the newest */
     GHashTable *told;    /* uuids of all that were seen in any look */
     char *failure;       /* (nullable) why the last look failed */
     int64_t newest_id;   /* of the notifications of the last look */
+    int64_t event_id; /* of the last event that was read */
     bool has_looked;
     bool on_terminal;
     bool has_colours;
@@ -55,20 +57,20 @@ typedef struct {
 /* ---- looking ----------------------------------------------------------------------------- */
 
 static void
-free_story(void *data)
+free_timeline(void *data)
 {
-    msk_story_free(data);
+    msk_timeline_free(data);
 }
 
 /* What is over and has not changed since is not read again. */
 static bool
 is_known(const Watch *self, const MskNotification *notification)
 {
-    const MskStory *story = g_hash_table_lookup(self->stories, notification->uuid);
+    const MskTimeline *timeline = g_hash_table_lookup(self->timelines, notification->uuid);
 
-    return story != NULL && msk_story_is_over(story) &&
-           story->notification->status == notification->status &&
-           story->notification->meta.updated_at_us == notification->meta.updated_at_us;
+    return timeline != NULL && msk_timeline_is_over(timeline) &&
+           timeline->notification->status == notification->status &&
+           timeline->notification->meta.updated_at_us == notification->meta.updated_at_us;
 }
 
 static bool
@@ -76,7 +78,7 @@ look_at(Watch *self, const GPtrArray *found, GHashTable *now, GPtrArray *order, 
 {
     for (unsigned i = 0; i < found->len; i++) {
         const MskNotification *one = g_ptr_array_index(found, i);
-        MskStory *story = NULL;
+        MskTimeline *timeline = NULL;
 
         if (g_hash_table_contains(now, one->uuid)) {
             continue;
@@ -84,15 +86,15 @@ look_at(Watch *self, const GPtrArray *found, GHashTable *now, GPtrArray *order, 
         if (is_known(self, one)) {
             g_autofree char *key = NULL;
 
-            (void) g_hash_table_steal_extended(self->stories, one->uuid, (void **) &key,
-                                               (void **) &story); /* it is there */
+            (void) g_hash_table_steal_extended(self->timelines, one->uuid, (void **) &key,
+                                               (void **) &timeline); /* it is there */
         } else {
-            story = msk_story_read(self->store, msk_notification_copy(one), error);
+            timeline = msk_timeline_read(self->store, msk_notification_copy(one), error);
         }
-        if (story == NULL) {
+        if (timeline == NULL) {
             return false;
         }
-        (void) g_hash_table_insert(now, g_strdup(one->uuid), story); /* a new one, see above */
+        (void) g_hash_table_insert(now, g_strdup(one->uuid), timeline); /* a new one, see above */
         g_ptr_array_add(order, g_strdup(one->uuid));
     }
     return true;
@@ -104,10 +106,10 @@ add_ended(const Watch *self, GPtrArray *found, GError **error)
 {
     for (unsigned i = 0; i < self->order->len; i++) {
         const char *uuid = g_ptr_array_index(self->order, i);
-        const MskStory *story = g_hash_table_lookup(self->stories, uuid);
+        const MskTimeline *timeline = g_hash_table_lookup(self->timelines, uuid);
         MskNotification *one = NULL;
 
-        if (story == NULL || msk_story_is_over(story)) {
+        if (timeline == NULL || msk_timeline_is_over(timeline)) {
             continue;
         }
         if (msk_store_notification_get(self->store, uuid, &one, error) == MSK_STORE_FAILED) {
@@ -150,7 +152,7 @@ add_newest(const Watch *self, GPtrArray *found, GError **error)
     return true;
 }
 
-/* Returns: (transfer full) (nullable) the stories of now, by uuid. */
+/* Returns: (transfer full) (nullable) the timelines of now, by uuid. */
 static GHashTable *
 look(Watch *self, GPtrArray *order, GError **error)
 {
@@ -159,7 +161,7 @@ look(Watch *self, GPtrArray *order, GError **error)
                                                       MSK_STATUS_BIT(MSK_NOTIFICATION_ERROR)};
     const MskPage first = {
         .sorts = newest_first, .n_sorts = 1, .limit = self->on_terminal ? MAX_ACTIVE : -1};
-    g_autoptr(GHashTable) now = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_story);
+    g_autoptr(GHashTable) now = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_timeline);
     g_autoptr(GPtrArray) running = NULL;
     g_autoptr(GPtrArray) newest = g_ptr_array_new_with_free_func(free_notification);
     g_autoptr(GPtrArray) ended = g_ptr_array_new_with_free_func(free_notification);
@@ -179,37 +181,41 @@ look(Watch *self, GPtrArray *order, GError **error)
 
 /* ---- changes, line by line --------------------------------------------------------------- */
 
-/* @time_us: when it happened. */
-static void G_GNUC_PRINTF(3, 4) say(const MskStory *story, int64_t time_us, const char *format, ...)
+/* @uuid: (nullable) of a notification. @time_us: when it happened. */
+static void
+say_for(const char *uuid, int64_t time_us, const char *text)
 {
     g_autofree char *time = msk_moment_text(time_us, "%Y-%m-%dT%H:%M:%S%:z");
+    bool is_long = g_utf8_strlen(text, -1) > MAX_LINE;
+    g_autofree char *cut = is_long ? g_utf8_substring(text, 0, MAX_LINE - 3) : NULL;
+
+    (void) printf("%s %s %s%s\n", time, uuid != NULL ? uuid : "-", is_long ? cut : text, is_long ? "..." : "");
+}
+
+static void G_GNUC_PRINTF(3, 4) say(const MskTimeline *timeline, int64_t time_us, const char *format, ...)
+{
     va_list args;
 
     va_start(args, format);
     g_autofree char *text = g_strdup_vprintf(format, args);
 
     va_end(args);
-    if (g_utf8_strlen(text, -1) > MAX_LINE) {
-        char *end = g_utf8_offset_to_pointer(text, MAX_LINE - 3);
-
-        memcpy(end, "...", sizeof "...");
-    }
-    (void) printf("%s %s %s\n", time, story != NULL ? story->notification->uuid : "-", text);
+    say_for(timeline != NULL ? timeline->notification->uuid : NULL, time_us, text);
 }
 
 static unsigned
-count_messages(const MskStory *story)
+count_messages(const MskTimeline *timeline)
 {
     unsigned n = 0;
 
-    for (unsigned i = 0; story != NULL && i < story->tries->len; i++) {
-        n += ((const MskTry *) g_ptr_array_index(story->tries, i))->messages->len;
+    for (unsigned i = 0; timeline != NULL && i < timeline->tries->len; i++) {
+        n += ((const MskTry *) g_ptr_array_index(timeline->tries, i))->messages->len;
     }
     return n;
 }
 
 static void
-say_new_messages(const MskStory *before, const MskStory *now)
+say_new_messages(const MskTimeline *before, const MskTimeline *now)
 {
     unsigned n_known = count_messages(before);
 
@@ -228,12 +234,12 @@ say_new_messages(const MskStory *before, const MskStory *now)
 
 /* Each server and try that has ended, "0 uuid". */
 static GHashTable *
-list_ended_servers(const MskStory *story)
+list_ended_servers(const MskTimeline *timeline)
 {
     GHashTable *ended = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
 
-    for (unsigned i = 0; story != NULL && i < story->tries->len; i++) {
-        const GPtrArray *servers = ((const MskTry *) g_ptr_array_index(story->tries, i))->servers;
+    for (unsigned i = 0; timeline != NULL && i < timeline->tries->len; i++) {
+        const GPtrArray *servers = ((const MskTry *) g_ptr_array_index(timeline->tries, i))->servers;
 
         for (unsigned j = 0; j < servers->len; j++) {
             MskSpan *server = g_ptr_array_index(servers, j);
@@ -248,7 +254,7 @@ list_ended_servers(const MskStory *story)
 }
 
 static void
-say_ended_servers(const MskStory *before, const MskStory *now)
+say_ended_servers(const MskTimeline *before, const MskTimeline *now)
 {
     g_autoptr(GHashTable) known = list_ended_servers(before);
     g_autoptr(GHashTable) ended = list_ended_servers(now);
@@ -278,7 +284,7 @@ say_ended_servers(const MskStory *before, const MskStory *now)
 
 /* @before: (nullable) */
 static void
-say_changes(const MskStory *before, const MskStory *now)
+say_changes(const MskTimeline *before, const MskTimeline *now)
 {
     const char *status = msk_notification_status_name(now->notification->status);
 
@@ -299,12 +305,33 @@ print_changes(Watch *self, GHashTable *now, const GPtrArray *order)
 {
     for (unsigned i = order->len; i > 0; i--) {
         const char *uuid = g_ptr_array_index(order, i - 1);
-        const MskStory *story = g_hash_table_lookup(now, uuid);
-        const MskStory *before = g_hash_table_lookup(self->stories, uuid);
+        const MskTimeline *timeline = g_hash_table_lookup(now, uuid);
+        const MskTimeline *before = g_hash_table_lookup(self->timelines, uuid);
         bool is_new = g_hash_table_add(self->told, g_strdup(uuid));
 
-        if (before != NULL || (is_new && (self->has_looked || !msk_story_is_over(story)))) {
-            say_changes(before, story);
+        if (before != NULL || (is_new && (self->has_looked || !msk_timeline_is_over(timeline)))) {
+            say_changes(before, timeline);
+        }
+    }
+}
+
+/* The states of hosts and the commands of operators; the other events are in the timelines. */
+static void
+print_events(Watch *self)
+{
+    g_autoptr(GPtrArray) events = NULL;
+
+    if (msk_store_events_after(self->store, &self->event_id, &events, NULL) != MSK_STORE_DONE) {
+        return; /* the next look tries again */
+    }
+    for (unsigned i = 0; i < events->len; i++) {
+        const MskEvent *event = g_ptr_array_index(events, i);
+
+        if (event->kind <= MSK_EVENT_COMMAND) {
+            g_autofree char *text = msk_event_text(event);
+            g_autofree char *line = msk_printable(text);
+
+            say_for(event->notification_uuid, event->at_us, line);
         }
     }
 }
@@ -343,27 +370,27 @@ static void G_GNUC_PRINTF(3, 4) draw(Screen *self, int colour, const char *forma
 }
 
 static void
-draw_progress(Screen *self, const MskStory *story)
+draw_progress(Screen *self, const MskTimeline *timeline)
 {
-    const MskTry *last = g_ptr_array_index(story->tries, story->tries->len - 1);
+    const MskTry *last = g_ptr_array_index(timeline->tries, timeline->tries->len - 1);
     bool has_servers = last->servers->len > 0;
     double done = has_servers
-                      ? (double) (story->n_back + story->n_failed) / MAX(story->n_servers, 1)
+                      ? (double) (timeline->n_back + timeline->n_failed) / MAX(timeline->n_servers, 1)
                       : last->progress;
     int filled = (int) (CLAMP(done, 0.0, 1.0) * BAR_WIDTH);
     g_autofree char *full = g_strnfill((gsize) filled, '#');
     g_autofree char *empty = g_strnfill((gsize) (BAR_WIDTH - filled), '.');
 
     if (has_servers) {
-        draw(self, PLAIN, "  [%s%s] %u of %u servers back%s", full, empty, story->n_back,
-             story->n_servers, story->n_failed > 0 ? ", some failed" : "");
+        draw(self, PLAIN, "  [%s%s] %u of %u servers back%s", full, empty, timeline->n_back,
+             timeline->n_servers, timeline->n_failed > 0 ? ", some failed" : "");
     } else {
         draw(self, PLAIN, "  [%s%s]", full, empty);
     }
     if (last->messages->len > 0) {
         const MskSpan *message = g_ptr_array_index(last->messages, last->messages->len - 1);
 
-        draw(self, strstr(message->name, " is held: ") != NULL ? YELLOW : PLAIN, "  %s",
+        draw(self, message->state == MSK_SPAN_WAITING ? YELLOW : PLAIN, "  %s",
              message->name);
     }
     for (unsigned i = 0; i < last->servers->len; i++) {
@@ -380,23 +407,23 @@ draw_progress(Screen *self, const MskStory *story)
 }
 
 static void
-draw_story(Screen *self, const MskStory *story)
+draw_timeline(Screen *self, const MskTimeline *timeline)
 {
     static const int colours[MSK_N_NOTIFICATION_STATUSES] = {
         [MSK_NOTIFICATION_NEW] = YELLOW,    [MSK_NOTIFICATION_RUNNING] = BLUE,
         [MSK_NOTIFICATION_ERROR] = RED,     [MSK_NOTIFICATION_FAILED] = RED,
         [MSK_NOTIFICATION_IGNORED] = PLAIN, [MSK_NOTIFICATION_FINISHED] = GREEN,
     };
-    MskNotificationStatus status = story->notification->status;
-    g_autofree char *time = msk_moment_text(story->reported_us, "%H:%M:%S");
+    MskNotificationStatus status = timeline->notification->status;
+    g_autofree char *time = msk_moment_text(timeline->reported_us, "%H:%M:%S");
     g_autofree char *took = msk_duration_text(
-        (msk_story_is_over(story) ? story->end_us : g_get_real_time()) - story->reported_us);
+        (msk_timeline_is_over(timeline) ? timeline->end_us : g_get_real_time()) - timeline->reported_us);
 
-    draw(self, story->is_left_alone ? PLAIN : colours[status], "%s  %-8s %8s  %s%s%s", time,
-         msk_notification_status_name(status), took, story->title,
-         story->message != NULL ? ": " : "", story->message != NULL ? story->message : "");
-    if (!msk_story_is_over(story) && story->tries->len > 0) {
-        draw_progress(self, story);
+    draw(self, timeline->is_left_alone ? PLAIN : colours[status], "%s  %-8s %8s  %s%s%s", time,
+         msk_notification_status_name(status), took, timeline->title,
+         timeline->message != NULL ? ": " : "", timeline->message != NULL ? timeline->message : "");
+    if (!msk_timeline_is_over(timeline) && timeline->tries->len > 0) {
+        draw_progress(self, timeline);
     }
 }
 
@@ -417,11 +444,11 @@ draw_all(const Watch *self)
         draw(&screen, PLAIN, "No failure was reported yet.");
     }
     for (unsigned i = 0; i < self->order->len; i++) {
-        const MskStory *story =
-            g_hash_table_lookup(self->stories, g_ptr_array_index(self->order, i));
+        const MskTimeline *timeline =
+            g_hash_table_lookup(self->timelines, g_ptr_array_index(self->order, i));
 
-        if (story != NULL) { /* else the last look failed in between */
-            draw_story(&screen, story);
+        if (timeline != NULL) { /* else the last look failed in between */
+            draw_timeline(&screen, timeline);
         }
     }
     (void) fputs("\033[J", stdout);
@@ -445,11 +472,12 @@ look_and_tell(Watch *self)
     } else {
         if (!self->on_terminal) {
             print_changes(self, now, order);
+            print_events(self);
         }
         g_clear_pointer(&self->failure, g_free);
-        g_hash_table_unref(self->stories);
+        g_hash_table_unref(self->timelines);
         g_ptr_array_unref(self->order);
-        self->stories = now;
+        self->timelines = now;
         self->order = g_steal_pointer(&order);
         self->has_looked = true;
     }
@@ -510,16 +538,17 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUS
     if (store != NULL) {
         Watch self = {
             .store = store,
-            .stories = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_story),
+            .timelines = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_timeline),
             .order = g_ptr_array_new_with_free_func(g_free),
             .told = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL),
+            .event_id = -1,
             .on_terminal = isatty(STDOUT_FILENO) == 1,
             .has_colours = g_getenv("NO_COLOR") == NULL,
         };
 
         msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
         ok = watch(&self, signals, error);
-        g_hash_table_unref(self.stories);
+        g_hash_table_unref(self.timelines);
         g_ptr_array_unref(self.order);
         g_hash_table_unref(self.told);
         g_free(self.failure);

@@ -7,9 +7,31 @@
 
 /* What an engine writes while it recovers a notification, and the end of that. */
 
+static const char *const phase_names[] = {
+    [MSK_PHASE_STOP] = "stop", [MSK_PHASE_START] = "start", [MSK_PHASE_CONFIRM] = "confirm"};
+
+static const char *const own_stop_names[] = {[MSK_OWN_STOP_NONE] = "none",
+    [MSK_OWN_STOP_REQUESTED] = "requested", [MSK_OWN_STOP_UNANSWERED] = "unanswered"};
+
+static MskStoreResult
+check_lease(MskDb *db, const char *engine_uuid, GError **error)
+{
+    int64_t one = 0;
+    int found = msk_db_number(db, "SELECT 1 FROM masakari_c_engines WHERE uuid = ?",
+                              MSK_DB_ARGS(MSK_DB_T(engine_uuid)), &one, error);
+
+    return found == 0 ? MSK_STORE_LOST : msk_store_result_of(found);
+}
+
 MskStoreResult
 msk_store_check_claim(MskDb *db, const MskClaimRef *ref, GError **error)
 {
+    if (ref == NULL) {
+        return MSK_STORE_DONE;
+    }
+    if (ref->notification_uuid == NULL) {
+        return check_lease(db, ref->engine_uuid, error);
+    }
     g_autofree char *sql = g_strconcat("SELECT 1 FROM masakari_c_claims WHERE notification_uuid = "
                                        "? AND engine_uuid = ? AND epoch = ? AND state = 'active'",
                                        db->driver->for_update, NULL);
@@ -56,44 +78,88 @@ write_work(MskDb *db, void *data, GError **error)
 }
 
 static MskStoreResult
-hold_work(MskDb *db, void *data, GError **error)
+check_free(MskDb *db, void *data, GError **error)
 {
     const Write *write = data;
     int64_t one = 0;
-    MskStoreResult result = msk_store_check_claim(db, write->ref, error);
-
-    if (result != MSK_STORE_DONE) {
-        return result;
-    }
     int held = msk_db_number(
         db,
         "SELECT 1 FROM masakari_c_claims WHERE subject = ? AND state <> 'ended' AND "
         "notification_uuid <> ? LIMIT 1",
         MSK_DB_ARGS(MSK_DB_T(write->value), MSK_DB_T(write->ref->notification_uuid)), &one, error);
 
-    if (held != 0) {
-        return held > 0 ? MSK_STORE_BUSY : MSK_STORE_FAILED;
+    return held > 0 ? MSK_STORE_BUSY : held == 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+hold_work(MskDb *db, void *data, GError **error)
+{
+    const Write *write = data;
+    MskStoreResult result = msk_store_check_claim(db, write->ref, error);
+
+    if (result == MSK_STORE_DONE) {
+        result = check_free(db, data, error);
     }
-    return msk_claim_set(db, write->ref->notification_uuid, write->column, write->value, error)
-               ? MSK_STORE_DONE
+    return result != MSK_STORE_DONE ||
+                   msk_claim_set(db, write->ref->notification_uuid, "subject", write->value, error)
+               ? result
                : MSK_STORE_FAILED;
 }
 
 MskStoreResult
 msk_store_claim_hold(MskStore *self, const MskClaimRef *ref, const char *subject, GError **error)
 {
-    Write write = {.ref = ref, .column = "subject", .value = subject};
-
-    return msk_store_write(self, hold_work, &write, error);
+    return msk_store_write(self, hold_work, &(Write){.ref = ref, .value = subject}, error);
 }
 
 MskStoreResult
-msk_store_claim_save_state(MskStore *self, const MskClaimRef *ref, const char *state,
-                           GError **error)
+msk_store_claim_is_held(MskStore *self, const MskClaimRef *ref, const char *subject, GError **error)
 {
-    Write write = {.ref = ref, .column = "saved_state", .value = state};
+    return msk_store_look(self, check_free, &(Write){.ref = ref, .value = subject}, error);
+}
 
-    return msk_store_write(self, write_work, &write, error);
+MskInstanceState
+msk_claim_read_instance(MskDbStatement *row, int first)
+{
+    return (MskInstanceState){
+        (MskInstancePhase) MSK_ROWS_INDEX(phase_names, msk_db_text(row, first)),
+        (MskOwnStop) MSK_ROWS_INDEX(own_stop_names, msk_db_text(row, first + 1))};
+}
+
+bool
+msk_claim_save_instance(MskDb *db, const char *notification_uuid, MskInstanceState state,
+                        GError **error)
+{
+    g_assert(state.phase < G_N_ELEMENTS(phase_names));
+    return msk_db_run(
+        db, "UPDATE masakari_c_claims SET phase = ?, own_stop = ? WHERE notification_uuid = ?",
+        MSK_DB_ARGS(MSK_DB_T(phase_names[state.phase]), MSK_DB_T(own_stop_names[state.own_stop]),
+                    MSK_DB_T(notification_uuid)),
+        NULL, error);
+}
+
+typedef struct {
+    const MskClaimRef *ref;
+    MskInstanceState state;
+} Save;
+
+static MskStoreResult
+save_work(MskDb *db, void *data, GError **error)
+{
+    const Save *save = data;
+    MskStoreResult result = msk_store_check_claim(db, save->ref, error);
+
+    return result != MSK_STORE_DONE ||
+                   msk_claim_save_instance(db, save->ref->notification_uuid, save->state, error)
+               ? result
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_claim_save_instance(MskStore *self, const MskClaimRef *ref, MskInstanceState state,
+                              GError **error)
+{
+    return msk_store_write(self, save_work, &(Save){ref, state}, error);
 }
 
 /* ---- handed back ------------------------------------------------------------------------- */
@@ -176,39 +242,32 @@ msk_claim_end(MskDb *db, const char *notification_uuid, const char *from, const 
     return true;
 }
 
-/* Returns: whether it could be read. @ret: (out) (transfer full) (nullable) what the engine of the
- * last attempt has saved: it may have stopped an instance. */
-static bool
-read_saved_state(MskDb *db, const char *notification_uuid, char **ret, GError **error)
-{
-    g_autoptr(MskDbStatement) row =
-        msk_db_query(db, "SELECT saved_state FROM masakari_c_claims WHERE notification_uuid = ?",
-                     MSK_DB_ARGS(MSK_DB_T(notification_uuid)), error);
-    int found = row != NULL ? msk_db_step(row, error) : -1;
-    g_autofree char *text = found == 1 ? msk_db_dup(row, 0) : NULL;
-    const char *state = text;
-
-    if (text != NULL && g_str_has_prefix(text, MSK_CLAIM_RETRY " ")) { /* it has waited already */
-        state = text + MIN(strlen(text), MSK_CLAIM_RETRY_LENGTH);
-    }
-    *ret = g_strcmp0(state, MSK_CLAIM_RETURNED) != 0 ? g_strdup(state) : NULL;
-    return found >= 0;
-}
-
 bool
 msk_claim_retry_at(MskDb *db, const char *notification_uuid, int64_t at_us, GError **error)
 {
-    g_autofree char *saved = NULL;
+    return msk_db_run(db, "UPDATE masakari_c_claims SET retry_at = ? WHERE notification_uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_I(at_us), MSK_DB_T(notification_uuid)), NULL, error);
+}
 
-    if (!read_saved_state(db, notification_uuid, &saved, error)) {
-        return false;
-    }
-    /* Of a fixed length, so that the texts compare as the times do. */
-    g_autofree char *state = g_strdup_printf(MSK_CLAIM_RETRY " %017" G_GINT64_FORMAT " %s", at_us,
-                                             saved != NULL ? saved : "");
+bool
+msk_claim_retry_now(MskDb *db, const char *notification_uuid, GError **error)
+{
+    return msk_db_run(db,
+                      "UPDATE notifications SET status = 'failed' WHERE notification_uuid = ? AND "
+                      "deleted = 0",
+                      MSK_DB_ARGS(MSK_DB_T(notification_uuid)), NULL, error) &&
+           msk_claim_retry_at(db, notification_uuid, 1, error);
+}
 
-    return msk_claim_set(db, notification_uuid, "subject", MSK_CLAIM_RETRY, error) &&
-           msk_claim_set(db, notification_uuid, "saved_state", state, error);
+bool
+msk_claim_cancel_retry(MskDb *db, const char *notification_uuid, GError **error)
+{
+    return msk_db_run(db,
+                      "UPDATE notifications SET status = 'failed' WHERE notification_uuid = ? AND "
+                      "status = 'error'",
+                      MSK_DB_ARGS(MSK_DB_T(notification_uuid)), NULL, error) &&
+           msk_db_run(db, "UPDATE masakari_c_claims SET retry_at = NULL WHERE notification_uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_T(notification_uuid)), NULL, error);
 }
 
 typedef struct {

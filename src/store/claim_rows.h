@@ -4,31 +4,18 @@
 /*
  * claim_rows: the table masakari_c_claims: a row for each notification that an engine of ours took.
  *
- *   state     engine_uuid        subject                     saved_state
- *   active    recovers it now    what it works on, such as   what an engine that takes over has to
- *   released  has handed it        "instance <uuid>": no       know, and one that tries once more
- *               back               other claim may hold it
- *   ended     had it last        NULL                        as above
- *   ended     had it last        "retry"                     "retry <microseconds> <as above>":
- *                                                              when it is due
- *   ended     takes the failed   "returning"                 as above
- *               host back
- *   ended     took it back       NULL                        "returned"
- *
- * Engines of earlier releases read and write the same words.
+ *   state      active: engine_uuid recovers it now; released: it has handed it back; ended
+ *   subject    what it works on, such as "instance <uuid>"; no other claim may hold that
+ *   retry_at   when a notification that has failed is claimed again
+ *   phase, own_stop   see MskInstanceState
  *
  *   claim_take.c        an engine gets notifications
  *   claim_rows.c        what it writes while it works on them, and their end
- *   notification_end.c  notifications that people end or try again, and those that are too old
- *   failed_hosts.c      hosts that are taken back
+ *   notification_end.c  notifications that operators cancel or retry, and those that expire
  */
 
+#include "store/claims.h"
 #include "store/db.h"
-
-#define MSK_CLAIM_RETRY        "retry"
-#define MSK_CLAIM_RETRY_LENGTH 24 /* "retry <microseconds> " */
-#define MSK_CLAIM_RETURNING    "returning"
-#define MSK_CLAIM_RETURNED     "returned"
 
 /* All of them are part of a transaction. */
 
@@ -37,6 +24,14 @@ bool msk_claim_set(MskDb *db, const char *notification_uuid, const char *column,
                    GError **error);
 /** msk_claim_retry_at: the notification, which has failed, is claimed again at @at_us. */
 bool msk_claim_retry_at(MskDb *db, const char *notification_uuid, int64_t at_us, GError **error);
+/** msk_claim_retry_now: the same at once, for a notification that has ended in any way. */
+bool msk_claim_retry_now(MskDb *db, const char *notification_uuid, GError **error);
+/** msk_claim_cancel_retry: a notification that waits for another attempt gets none. */
+bool msk_claim_cancel_retry(MskDb *db, const char *notification_uuid, GError **error);
+bool msk_claim_save_instance(MskDb *db, const char *notification_uuid, MskInstanceState state,
+                             GError **error);
+/** msk_claim_read_instance: of the columns phase and own_stop, from column @first on. */
+MskInstanceState msk_claim_read_instance(MskDbStatement *row, int first);
 /** msk_claim_end: ends the claim, and the notification if its status is one of @from, such as
  *  "'new', 'running'". @message: (nullable) NULL leaves the row's. @ret: whether it was. */
 bool msk_claim_end(MskDb *db, const char *notification_uuid, const char *from, const char *status,

@@ -29,7 +29,6 @@ msk_claim_free(MskClaim *self)
 {
     if (self != NULL) {
         msk_notification_free(self->notification);
-        g_free(self->state);
         g_free(self);
     }
 }
@@ -68,18 +67,16 @@ find_errors(MskDb *db, const Request *request, GError **error)
 
 /* Written so that only the index on the subject applies: the ended claims and the failed
  * notifications are the whole history. */
+#define HAS_FAILED MSK_DB_UNINDEXED("c.state") " = 'ended' AND " MSK_DB_UNINDEXED("n.status") " = 'failed'"
+
 static GPtrArray *
 find_due(MskDb *db, const Request *request, GError **error)
 {
     return msk_rows_read_texts(
         db,
-        "SELECT n.notification_uuid FROM masakari_c_claims c JOIN notifications n ON "
-        "n.notification_uuid = c.notification_uuid WHERE c.subject = '" MSK_CLAIM_RETRY
-        "' AND " MSK_DB_UNINDEXED("c.state") " = 'ended' AND " MSK_DB_UNINDEXED(
-            "n.status") " = 'failed' "
-                        "AND n.deleted = 0 AND "
-                        "CAST(SUBSTR(c.saved_state, 7, 17) AS DECIMAL(20)) <= ? ORDER BY n.id + 0 "
-                        "LIMIT ?",
+        "SELECT n.notification_uuid FROM masakari_c_claims c CROSS JOIN notifications n ON "
+        "n.notification_uuid = c.notification_uuid WHERE c.retry_at <= ? AND " HAS_FAILED
+        " AND n.deleted = 0 ORDER BY c.retry_at LIMIT ?",
         MSK_DB_ARGS(MSK_DB_I(request->now_us), MSK_DB_I(request->max)), error);
 }
 
@@ -157,11 +154,8 @@ begin(MskDb *db, const Request *request, const char *uuid, bool *ret, GError **e
     if (!msk_db_run(db,
                     "UPDATE masakari_c_claims SET engine_uuid = ?, epoch = epoch + 1, "
                     "state = 'active', claimed_at = ?, attempt = attempt + 1, ended_at = NULL, "
-                    "saved_state = CASE WHEN subject = '" MSK_CLAIM_RETRY "' THEN "
-                    "NULLIF(SUBSTR(saved_state, ?), '') ELSE saved_state END, subject = NULL "
-                    "WHERE notification_uuid = ?",
-                    MSK_DB_ARGS(engine, MSK_DB_I(request->now_us),
-                                MSK_DB_I(MSK_CLAIM_RETRY_LENGTH + 1), MSK_DB_T(uuid)),
+                    "retry_at = NULL, subject = NULL WHERE notification_uuid = ?",
+                    MSK_DB_ARGS(engine, MSK_DB_I(request->now_us), MSK_DB_T(uuid)),
                     &changed, error)) {
         return false;
     }
@@ -196,7 +190,7 @@ add_claim(MskDb *db, Request *request, const char *uuid, GError **error)
 {
     g_autoptr(MskClaim) claim = g_new0(MskClaim, 1);
     g_autoptr(MskDbStatement) row = msk_db_query(
-        db, "SELECT epoch, attempt, saved_state FROM masakari_c_claims WHERE notification_uuid = ?",
+        db, "SELECT epoch, attempt, phase, own_stop FROM masakari_c_claims WHERE notification_uuid = ?",
         MSK_DB_ARGS(MSK_DB_T(uuid)), error);
 
     if (row == NULL || msk_db_step(row, error) < 0) {
@@ -204,7 +198,7 @@ add_claim(MskDb *db, Request *request, const char *uuid, GError **error)
     }
     claim->epoch = msk_db_int(row, 0);
     claim->attempt = msk_db_int(row, 1);
-    claim->state = msk_db_dup(row, 2);
+    claim->instance = msk_claim_read_instance(row, 2);
     claim->taken_over = request->status == NULL;
 
     MskStoreResult result = msk_store_read_notification(db, uuid, &claim->notification, error);

@@ -27,13 +27,34 @@ typedef struct {
     int64_t stamp;         /* another one after each renewal; 0: not registered */
 } MskEngineRecord;
 
+typedef enum {
+    MSK_PHASE_STOP,
+    MSK_PHASE_START,
+    MSK_PHASE_CONFIRM,
+    MSK_PHASE_ENDED, /* never stored */
+} MskInstancePhase;
+
+/* Neither Nova nor libvirt can tell the engine's stop from an operator's. */
+typedef enum {
+    MSK_OWN_STOP_NONE,
+    MSK_OWN_STOP_REQUESTED,
+    MSK_OWN_STOP_UNANSWERED, /* it may take effect late, even after the next start */
+} MskOwnStop;
+
+/* What the recovery of an instance stores before each request, for a later attempt and for an
+ * engine that takes over. */
+typedef struct {
+    MskInstancePhase phase;
+    MskOwnStop own_stop;
+} MskInstanceState;
+
 typedef struct {
     MskNotification *notification; /* as it is now: running */
     int64_t epoch;                 /* from 1; one more at each change of the owner */
     int64_t attempt;               /* from 1; one more when an error row was claimed again */
     bool taken_over;               /* another engine may have begun the recovery */
     int64_t waited_us;             /* since it was reported, by the database's clock */
-    char *state;                   /* (nullable) what msk_store_claim_save_state saved last */
+    MskInstanceState instance; /* what msk_store_claim_save_instance() saved last */
 } MskClaim;
 
 /** msk_claim_free: @self: (nullable) */
@@ -42,7 +63,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskClaim, msk_claim_free)
 
 /* A claim as its owner names it. */
 typedef struct {
-    const char *notification_uuid;
+    const char *notification_uuid; /* (nullable) NULL: only the engine's lease is checked */
     const char *engine_uuid;
     int64_t epoch;
 } MskClaimRef;
@@ -121,13 +142,11 @@ MskStoreResult msk_store_claim_take_over(MskStore *self, const char *engine_uuid
  */
 MskStoreResult msk_store_claim_hold(MskStore *self, const MskClaimRef *ref, const char *subject,
                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;
-/**
- * msk_store_claim_save_state:
- * @state: ASCII, up to 255 characters: what a successor must know before it goes on. When DONE it
- *   outlives a power cut.
- * Returns: DONE, LOST.
- */
-MskStoreResult msk_store_claim_save_state(MskStore *self, const MskClaimRef *ref, const char *state,
+/** msk_store_claim_is_held: for waiting without a write. Returns: DONE if @subject is free, BUSY. */
+MskStoreResult msk_store_claim_is_held(MskStore *self, const MskClaimRef *ref, const char *subject,
+                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_claim_save_instance: Returns: DONE, LOST. When DONE it outlives a power cut. */
+MskStoreResult msk_store_claim_save_instance(MskStore *self, const MskClaimRef *ref, MskInstanceState state,
                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /**
  * msk_store_claim_release_strays: hands back what @engine_uuid has claimed without knowing: claims

@@ -53,7 +53,7 @@ register_work(MskDb *db, void *data, GError **error)
     return db->driver->now_us(db, &now_us, error) &&
                    msk_db_run(db,
                               "INSERT INTO masakari_c_engines (uuid, host, started_at, "
-                              "lease_until) VALUES (?, ?, ?, ?)",
+                              "lease_until, engine_format) VALUES (?, ?, ?, ?, 3)",
                               MSK_DB_ARGS(MSK_DB_T(engine->uuid), MSK_DB_T(engine->host),
                                           MSK_DB_I(now_us),
                                           MSK_DB_I(lease_until(now_us, engine->lease_ms))),

@@ -39,6 +39,8 @@ free_host(void *data)
 /* ---- guests ------------------------------------------------------------------------------ */
 
 typedef struct {
+    const MskClaimRef *ref;
+    MskStoreWork write;
     const char *host;
     const GPtrArray *guests;
     const MskStoredGuest *guest;
@@ -47,6 +49,15 @@ typedef struct {
     bool off;
     GPtrArray *found;
 } Work;
+
+static MskStoreResult
+write_if_claimed(MskDb *db, void *data, GError **error)
+{
+    const Work *work = data;
+    MskStoreResult result = msk_store_check_claim(db, work->ref, error);
+
+    return result == MSK_STORE_DONE ? work->write(db, data, error) : result;
+}
 
 static MskStoreResult
 list_guests(MskDb *db, void *data, GError **error)
@@ -149,7 +160,7 @@ save_guests(MskDb *db, void *data, GError **error)
     int off = is_off(db, work->host, error);
 
     if (off != 0) {
-        return off > 0 ? MSK_STORE_LOST : MSK_STORE_FAILED;
+        return off > 0 ? MSK_STORE_IN_USE : MSK_STORE_FAILED;
     }
     if (list_guests(db, data, error) != MSK_STORE_DONE) {
         return MSK_STORE_FAILED;
@@ -175,9 +186,9 @@ save_guests(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_guests_save(MskStore *self, const char *host, const GPtrArray *guests, GError **error)
+msk_store_guests_save(MskStore *self, const MskClaimRef *ref, const char *host, const GPtrArray *guests, GError **error)
 {
-    Work work = {.host = host, .guests = guests};
+    Work work = {.ref = ref, .write = save_guests, .host = host, .guests = guests};
     MskStoreResult result = msk_store_read(self, list_guests, &work, error);
     bool same = result == MSK_STORE_DONE && work.found->len == guests->len;
 
@@ -187,7 +198,7 @@ msk_store_guests_save(MskStore *self, const char *host, const GPtrArray *guests,
         same = is_same(find_guest(work.found, guest->uuid), guest);
     }
     if (result == MSK_STORE_DONE && !same) {
-        result = msk_store_write(self, save_guests, &work, error);
+        result = msk_store_write(self, write_if_claimed, &work, error);
     }
     g_clear_pointer(&work.found, g_ptr_array_unref);
     return result;
@@ -221,12 +232,12 @@ move_guest(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_guest_moved(MskStore *self, const char *host, const MskStoredGuest *guest, const char *to,
+msk_store_guest_moved(MskStore *self, const MskClaimRef *ref, const char *host, const MskStoredGuest *guest, const char *to,
                       bool runs_again, GError **error)
 {
-    Work work = {.host = host, .guest = guest, .to = to, .runs_again = runs_again};
+    Work work = {.ref = ref, .write = move_guest, .host = host, .guest = guest, .to = to, .runs_again = runs_again};
 
-    return msk_store_write(self, move_guest, &work, error);
+    return msk_store_write(self, write_if_claimed, &work, error);
 }
 
 /* ---- hosts ------------------------------------------------------------------------------- */
@@ -255,11 +266,11 @@ set_off(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_host_set_off(MskStore *self, const char *host, bool off, GError **error)
+msk_store_host_set_off(MskStore *self, const MskClaimRef *ref, const char *host, bool off, GError **error)
 {
-    Work work = {.host = host, .off = off};
+    Work work = {.ref = ref, .write = set_off, .host = host, .off = off};
 
-    return msk_store_write(self, set_off, &work, error);
+    return msk_store_write(self, write_if_claimed, &work, error);
 }
 
 static MskStoreResult
@@ -282,19 +293,23 @@ msk_store_host_is_off(MskStore *self, const char *host, bool *ret, GError **erro
     return result;
 }
 
+#define IS_PROTECTED                                                                               \
+    "s.enabled = 1 AND h.on_maintenance = 0 AND EXISTS (SELECT 1 FROM hosts o WHERE "              \
+    "o.failover_segment_id = h.failover_segment_id AND o.deleted = 0 AND o.id <> h.id)"
+#define HAS_FAILED "h.on_maintenance = 1 AND r.state NOT IN ('in_service', 'maintenance')"
+#define IS_RECOVERING                                                                              \
+    "r.state IN ('suspect', 'fencing') OR EXISTS (SELECT 1 FROM notifications n WHERE "            \
+    "n.source_host_uuid = h.uuid AND n.type = 'COMPUTE_HOST' AND n.deleted = 0 AND n.status IN "   \
+    "('new', 'running'))"
+#define IS_OFF  "EXISTS (SELECT 1 FROM masakari_c_hosts_off f WHERE f.host = h.name)"
+#define FLAG(condition) ", CASE WHEN " condition " THEN 1 ELSE 0 END"
+#define FLAGS FLAG(IS_PROTECTED) FLAG(HAS_FAILED) FLAG(IS_RECOVERING) FLAG(IS_OFF)
 #define HOSTS                                                                                      \
-    "SELECT h.name, h.failover_segment_id, CASE WHEN s.enabled = 1 AND h.on_maintenance = 0 AND "  \
-    "EXISTS (SELECT 1 FROM hosts o WHERE o.failover_segment_id = h.failover_segment_id AND "       \
-    "o.deleted = 0 AND o.id <> h.id) THEN 1 ELSE 0 END, CASE WHEN h.on_maintenance = 1 AND "       \
-    "EXISTS (SELECT 1 FROM masakari_c_reserved_hosts r WHERE r.notification_uuid = h.uuid) THEN "  \
-    "1 "                                                                                           \
-    "ELSE 0 END, CASE WHEN EXISTS (SELECT 1 FROM notifications n WHERE n.source_host_uuid = "      \
-    "h.uuid AND n.type = 'COMPUTE_HOST' AND n.deleted = 0 AND n.status IN ('new', 'running', "     \
-    "'error')) THEN 1 ELSE 0 END, CASE WHEN EXISTS (SELECT 1 FROM masakari_c_hosts_off f WHERE "   \
-    "f.host = h.name) THEN 1 ELSE 0 END FROM hosts h JOIN failover_segments s ON s.uuid = "        \
-    "h.failover_segment_id WHERE h.deleted = 0 AND s.deleted = 0 UNION SELECT DISTINCT g.host, "   \
-    "NULL, 0, 0, 0, 0 FROM masakari_c_guests g WHERE NOT EXISTS (SELECT 1 FROM hosts h WHERE "     \
-    "h.name = g.host AND h.deleted = 0)"
+    "SELECT h.name, h.failover_segment_id" FLAGS " FROM hosts h JOIN failover_segments s ON "      \
+    "s.uuid = h.failover_segment_id LEFT JOIN masakari_c_host_states r ON r.host_uuid = h.uuid "   \
+    "WHERE h.deleted = 0 AND s.deleted = 0 UNION SELECT DISTINCT g.host, NULL, 0, 0, 0, 0 FROM "   \
+    "masakari_c_guests g WHERE NOT EXISTS (SELECT 1 FROM hosts h WHERE h.name = g.host AND "       \
+    "h.deleted = 0)"
 
 static MskStoreResult
 list_hosts(MskDb *db, void *data, GError **error)

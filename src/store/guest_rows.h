@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* guest_rows: the instances of plain KVM hosts. */
+/* guest_rows: the instances of plain KVM hosts. Every write is LOST unless @ref is valid. */
 
-#include "store/store.h"
+#include "store/claims.h"
 
 /* A virtual machine as it was defined on a host when that was read last. */
 typedef struct {
@@ -21,9 +21,9 @@ void msk_stored_guest_free(MskStoredGuest *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskStoredGuest, msk_stored_guest_free)
 
 /** msk_store_guests_save: @guests: (element-type MskStoredGuest) replace what was known of @host;
- *  one that had autostart keeps it. Writes only what differs. Returns: DONE; LOST when the host is
- *  off. */
-MskStoreResult msk_store_guests_save(MskStore *self, const char *host, const GPtrArray *guests,
+ *  one that had autostart keeps it. Writes only what differs. Returns: DONE; IN_USE when the host
+ *  is off. */
+MskStoreResult msk_store_guests_save(MskStore *self, const MskClaimRef *ref, const char *host, const GPtrArray *guests,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_guests_list: @ret: (element-type MskStoredGuest) those of @host, in the order in which
  *  they are started. Returns: DONE. */
@@ -32,12 +32,12 @@ MskStoreResult msk_store_guests_list(MskStore *self, const char *host, GPtrArray
 /** msk_store_guest_moved: from now on @guest of @host belongs to the host @to, and is there as it
  * was to be. @runs_again: whether @to has answered since it was off. Returns: DONE; IN_USE when @to
  * is off otherwise: the guest still has to be moved. */
-MskStoreResult msk_store_guest_moved(MskStore *self, const char *host, const MskStoredGuest *guest,
+MskStoreResult msk_store_guest_moved(MskStore *self, const MskClaimRef *ref, const char *host, const MskStoredGuest *guest,
                                      const char *to, bool runs_again,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_host_set_off: @off: it was turned off, and its guests are started elsewhere; false: it
  *  runs again, and has none of those that were moved. Returns: DONE. */
-MskStoreResult msk_store_host_set_off(MskStore *self, const char *host, bool off,
+MskStoreResult msk_store_host_set_off(MskStore *self, const MskClaimRef *ref, const char *host, bool off,
                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_host_is_off: @ret: (out) see msk_store_host_set_off(). Returns: DONE. */
@@ -49,7 +49,7 @@ typedef struct {
     char *segment_uuid; /* (nullable) NULL: it is no host any more, and guests of it are known */
     bool protected;     /* it is in service, and in its segment are others */
     bool failed;        /* it is on maintenance because it failed */
-    bool recovering;    /* a report of its failure has not come to its end */
+    bool recovering;    /* it was reported as failed, and that is not decided yet */
     bool off;           /* see msk_store_host_set_off() */
 } MskGuestHost;
 

@@ -4,7 +4,7 @@
 #include "store/store_private.h"
 
 /* host_rows: the table hosts, as people and programs change it through the API. What a recovery
- * does with a host that failed is in failed_hosts.c. */
+ * does with a host that failed is in host_states.c. */
 
 static const MskColumn columns[] = {
     {"uuid", MSK_COLUMN_TEXT},
@@ -16,8 +16,8 @@ static const MskColumn columns[] = {
     {"on_maintenance", MSK_COLUMN_INT},
 };
 
-static void *
-read_host(MskDbStatement *row)
+void *
+msk_rows_read_host(MskDbStatement *row)
 {
     MskHost *self = g_new0(MskHost, 1);
 
@@ -52,17 +52,13 @@ filter_hosts(MskListQuery *query, MskDb *db, const void *data)
 
 const MskTable msk_hosts_table = {
     .name = "hosts",
-    .select = "SELECT " MSK_SELECT_META
-              "t.uuid, t.name, t.type, t.control_attributes, t.failover_segment_id, t.reserved, "
-              "t.on_maintenance, "
-              "s.id, s.created_at, s.updated_at, s.deleted_at, s.deleted, s.uuid, s.name, "
-              "s.service_type, s.description, s.recovery_method, s.enabled "
-              "FROM hosts t LEFT JOIN failover_segments s ON s.uuid = t.failover_segment_id",
+    .select = "SELECT " MSK_SELECT_HOST
+ " FROM hosts t LEFT JOIN failover_segments s ON s.uuid = t.failover_segment_id",
     .columns = columns,
     .n_columns = G_N_ELEMENTS(columns),
     .uuid_column = "uuid",
     .parent_column = "failover_segment_id",
-    .read = read_host,
+    .read = msk_rows_read_host,
     .free_row = free_host,
     .filter = filter_hosts,
 };
@@ -212,7 +208,7 @@ update_work(MskDb *db, void *data, GError **error)
     g_autofree char *now = msk_store_now_text(db, error);
 
     if (now == NULL || ((change->fields & MSK_HOST_ON_MAINTENANCE) != 0 &&
-                        !msk_store_forget_maintenance(db, row->uuid, error))) {
+                        !msk_store_follow_maintenance(db, row->uuid, change->wanted->on_maintenance, error))) {
         return MSK_STORE_FAILED;
     }
     if (merge(row, change->wanted, change->fields)) {

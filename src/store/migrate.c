@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/migrations.h"
 #include "store/store_private.h"
+#include "store/upgrade.h"
 
 #include "base/error.h"
 
@@ -233,7 +234,8 @@ apply(MskDb *db, void *data, GError **error)
     if (applied != 0) {
         return applied > 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
     }
-    return db->driver->script(db, sync->step->sql, error) &&
+    return msk_upgrade_prepare_step(db, sync->step, error) &&
+ db->driver->script(db, sync->step->sql, error) &&
                    (sync->step->adds != NULL || record(db, sync->step->name, error))
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;

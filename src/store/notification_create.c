@@ -173,16 +173,15 @@ since_us(const Create *create)
 }
 
 /*
- * Whether no reports of host h are taken: while an operator has it on maintenance, and while an
- * engine has, unless that was for a recovery that failed, or for a service of the host that has
- * died: then what the host, or its instances, suffer next is to be recovered. See failed_hosts.c
- * for what notes the engine's: there, notification_uuid has the host, and host_uuid the
- * notification. Its value: the type of the new notification.
+ * Whether notifications of host h are refused. That is so while it is on maintenance, unless the
+ * engine has set that and the host can still lose instances: its recovery has failed, it has been
+ * reported again, or only its nova-compute has died. Its value: the type of the new notification.
  */
 #define CLOSED                                                                                     \
-    "CASE WHEN h.on_maintenance = 1 AND NOT EXISTS (SELECT 1 FROM masakari_c_reserved_hosts r "    \
-    "JOIN notifications f ON f.notification_uuid = r.host_uuid WHERE r.notification_uuid = "       \
-    "h.uuid AND (f.status = 'failed' OR (f.type = 'PROCESS' AND f.type <> ?))) THEN 1 ELSE 0 END"
+    "CASE WHEN h.on_maintenance = 1 AND NOT EXISTS (SELECT 1 FROM masakari_c_host_states r "       \
+    "LEFT JOIN notifications f ON f.notification_uuid = r.notification_uuid WHERE r.host_uuid = "       \
+    "h.uuid AND r.state NOT IN ('in_service', 'maintenance') AND (f.status = 'failed' OR "         \
+    "r.state IN ('suspect', 'fencing') OR (r.state = 'degraded' AND ? <> 'PROCESS'))) THEN 1 ELSE 0 END"
 
 /* The host, the clock and the candidates in one question: each has its way to a server. */
 static MskStoreResult

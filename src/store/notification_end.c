@@ -59,11 +59,7 @@ retry_work(MskDb *db, void *data, GError **error)
                                 "epoch, attempt, state, claimed_at) VALUES (?, '', 1, 1, 'ended', "
                                 "0)",
                                 MSK_DB_ARGS(uuid), NULL, error)) &&
-                   msk_db_run(db,
-                              "UPDATE notifications SET status = 'failed' WHERE "
-                              "notification_uuid = ? AND deleted = 0",
-                              MSK_DB_ARGS(uuid), NULL, error) &&
-                   msk_claim_retry_at(db, order->uuid, 1, error)
+msk_claim_retry_now(db, order->uuid, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
@@ -98,11 +94,7 @@ cancel_work(MskDb *db, void *data, GError **error)
                               "'running', 'error', 'failed') AND deleted = 0",
                               MSK_DB_ARGS(MSK_DB_T(order->message), MSK_DB_T(now), uuid), NULL,
                               error) &&
-                   /* It is not to be tried again. */
-                   msk_db_run(db,
-                              "UPDATE masakari_c_claims SET subject = NULL WHERE "
-                              "notification_uuid = ? AND state = 'ended'",
-                              MSK_DB_ARGS(uuid), NULL, error)
+msk_claim_cancel_retry(db, order->uuid, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }

@@ -61,6 +61,7 @@ msk_flow_progress_new(const char *name)
     self->name = g_strdup(name);
     self->state = MSK_PROGRESS_RUNNING;
     self->tasks = g_ptr_array_new_with_free_func(task_free);
+    self->new_events = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free);
     return self;
 }
 
@@ -137,6 +138,9 @@ msk_flow_progress_copy(const MskFlowProgress *self)
         task_copy->state = task->state;
         task_copy->progress = task->progress;
     }
+    for (unsigned i = 0; i < self->new_events->len; i++) {
+        g_ptr_array_add(copy->new_events, msk_event_copy(g_ptr_array_index(self->new_events, i)));
+    }
     return copy;
 }
 
@@ -149,5 +153,6 @@ msk_flow_progress_free(MskFlowProgress *self)
     g_free(self->uuid);
     g_free(self->name);
     g_ptr_array_unref(self->tasks);
+    g_ptr_array_unref(self->new_events);
     g_free(self);
 }

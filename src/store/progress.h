@@ -17,6 +17,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "store/event.h"
+
 typedef enum {
     MSK_PROGRESS_PENDING,
     MSK_PROGRESS_RUNNING,
@@ -57,6 +59,7 @@ typedef struct {
     char *name; /* such as "instance_recovery_engine" */
     MskProgressState state;
     GPtrArray *tasks; /* (element-type MskTaskProgress) in the order of execution */
+    GPtrArray *new_events; /* (element-type MskEvent) that the next save stores with it */
 } MskFlowProgress;
 
 /** msk_flow_progress_new: a flow that runs, without tasks, with a new uuid. */

@@ -181,6 +181,11 @@ msk_store_write_flow(MskDb *db, const char *notification_uuid, const char *book,
             return false;
         }
     }
+    for (unsigned i = 0; i < flow->new_events->len; i++) {
+        if (!msk_store_write_event(db, g_ptr_array_index(flow->new_events, i), error)) {
+            return false;
+        }
+    }
     return true;
 }
 

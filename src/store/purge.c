@@ -10,7 +10,7 @@
 /* One transaction removes at most so many rows, so that other writers wait shortly. */
 #define BATCH 500
 
-#define MAX_DEPENDENTS 3
+#define MAX_DEPENDENTS 4
 
 /* Rows of another table that are removed with a row. @column: has that row's key, and an index. */
 typedef struct {
@@ -31,13 +31,13 @@ static const struct {
      "uuid",
      "deleted_at < ?",
      "deleted_at, id",
-     {{"masakari_c_reserved_hosts", "notification_uuid"}}},
+     {{"masakari_c_host_states", "host_uuid"}}},
     {"vmoves",
      "uuid",
      "deleted_at < ? OR NOT EXISTS (SELECT 1 FROM notifications n WHERE n.notification_uuid = "
      "vmoves.notification_uuid)",
      "deleted_at, id",
-     {{"masakari_c_moves", "vmove_uuid"}}},
+     {{"masakari_c_move_states", "vmove_uuid"}}},
     {"notifications",
      "notification_uuid",
      "updated_at < ? AND status IN ('finished', 'failed', 'ignored') AND NOT EXISTS (SELECT 1 FROM "
@@ -46,13 +46,14 @@ static const struct {
      "status, id",
      {{"masakari_c_claims", "notification_uuid"},
       {"masakari_c_reserved_hosts", "notification_uuid"},
+      {"masakari_c_events", "notification_uuid"},
       {"logbooks", "uuid"}}},
     {"failover_segments",
      "uuid",
      "deleted_at < ? AND NOT EXISTS (SELECT 1 FROM hosts h WHERE h.failover_segment_id = "
      "failover_segments.uuid)",
      "deleted_at, id",
-     {{NULL, NULL}}},
+     {{"masakari_c_pauses", "segment_uuid"}}},
 };
 
 G_STATIC_ASSERT(G_N_ELEMENTS(kinds) == MSK_PURGED_TABLES);
@@ -180,6 +181,14 @@ now_work(MskDb *db, void *data, GError **error)
     return db->driver->now_us(db, data, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
+/* Those of operators' commands, which belong to no notification. They are few. */
+static MskStoreResult
+remove_loose_events(MskDb *db, void *data, GError **error)
+{
+    return msk_db_run(db, "DELETE FROM masakari_c_events WHERE notification_uuid = '' AND happened_at < ?",
+                      MSK_DB_ARGS(MSK_DB_I(*(const int64_t *) data)), NULL, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
 const char *
 msk_store_purged_table(size_t index)
 {
@@ -196,7 +205,8 @@ msk_store_purge(MskStore *self, int64_t age_s, int64_t max_rows, int64_t ret[MSK
     if (msk_store_read(self, now_work, &now_us, error) != MSK_STORE_DONE) {
         return false;
     }
-    g_autofree char *before = msk_db_format_moment(now_us - age_s * G_USEC_PER_SEC);
+    int64_t before_us = now_us - age_s * G_USEC_PER_SEC;
+    g_autofree char *before = msk_db_format_moment(before_us);
 
     memset(ret, 0, sizeof(int64_t) * MSK_PURGED_TABLES);
     for (size_t i = 0; left > 0 && i < G_N_ELEMENTS(turns); i++) {
@@ -216,5 +226,5 @@ msk_store_purge(MskStore *self, int64_t age_s, int64_t max_rows, int64_t ret[MSK
             left -= purge.removed;
         }
     }
-    return true;
+    return msk_store_write(self, remove_loose_events, &before_us, error) == MSK_STORE_DONE;
 }

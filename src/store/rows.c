@@ -233,3 +233,22 @@ msk_rows_replace_flag(bool *flag, bool wanted, bool *changed)
     *changed = *changed || *flag != wanted;
     *flag = wanted;
 }
+
+char *
+msk_rows_dup_key(MskDbStatement *row, int column)
+{
+    const char *key = msk_db_text(row, column);
+
+    return key != NULL && *key != '\0' ? g_strdup(key) : NULL;
+}
+
+unsigned
+msk_rows_index(const char *const *names, size_t n_names, const char *name)
+{
+    for (unsigned i = 0; i < n_names; i++) {
+        if (g_strcmp0(names[i], name) == 0) {
+            return i;
+        }
+    }
+    return 0;
+}

@@ -26,6 +26,29 @@ GPtrArray *msk_rows_read_texts(MskDb *db, const char *sql, const MskDbValue *val
 void msk_rows_read_meta(MskDbStatement *row, int first, MskRowMeta *ret);
 /** msk_rows_read_segment: of all its columns, from @first on. Returns: (transfer full) */
 MskSegment *msk_rows_read_segment(MskDbStatement *row, int first);
+/* The columns of a host t and its segment s. */
+#define MSK_SELECT_HOST                                                                            \
+    MSK_SELECT_META                                                                                \
+    "t.uuid, t.name, t.type, t.control_attributes, t.failover_segment_id, t.reserved, "            \
+    "t.on_maintenance, s.id, s.created_at, s.updated_at, s.deleted_at, s.deleted, s.uuid, "        \
+    "s.name, s.service_type, s.description, s.recovery_method, s.enabled"
+#define MSK_N_HOST_COLUMNS 23
+/** msk_rows_read_host: of those columns. Returns: (transfer full) an MskHost. */
+void *msk_rows_read_host(MskDbStatement *row);
+
+/* Keys in our own tables are never NULL, so that `db sync` can align their collations. */
+static inline MskDbValue
+msk_rows_key(const char *key)
+{
+    return MSK_DB_T(key != NULL ? key : "");
+}
+/** msk_rows_dup_key: Returns: (transfer full) (nullable) NULL for an empty one. */
+char *msk_rows_dup_key(MskDbStatement *row, int column);
+
+/** msk_rows_index: Returns: the place of @name among @names; 0 if it is none of them. */
+unsigned msk_rows_index(const char *const *names, size_t n_names, const char *name);
+#define MSK_ROWS_INDEX(names, name) msk_rows_index(names, G_N_ELEMENTS(names), name)
+
 /** msk_rows_read_status: @name: (nullable) of a notification's column. */
 MskNotificationStatus msk_rows_read_status(const char *name);
 

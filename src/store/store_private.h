@@ -8,6 +8,8 @@
 
 #include "store/claims.h"
 #include "store/db.h"
+#include "store/host_status.h"
+#include "store/moves.h"
 
 /* One transaction's work. Whatever it returns but %MSK_STORE_DONE undoes what it wrote. It may be
  * run again from its start, so it changes nothing but @db and what @data keeps for its result. */
@@ -40,9 +42,19 @@ bool msk_store_check_schema(MskDb *db, GError **error);
 /** msk_store_segment_in_use: 1 when a host of the segment has a notification that is new, running
  *  or error; 0 when none has; -1 with @error. */
 int msk_store_segment_in_use(MskDb *db, const char *segment_uuid, GError **error);
-/** msk_store_forget_maintenance: from now on it is an operator who has the host on maintenance. */
-bool msk_store_forget_maintenance(MskDb *db, const char *host_uuid, GError **error);
-/** msk_store_check_claim: DONE while @ref is still its owner's, else LOST. */
+/** msk_store_follow_maintenance: changes the host's state, before the API sets on_maintenance. */
+bool msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance,
+                                  GError **error);
+/** msk_store_read_host_status: as msk_store_host_status; frees what *@ret held before. */
+MskStoreResult msk_store_read_host_status(MskDb *db, const char *host_uuid, MskHostStatus **ret,
+                                          GError **error);
+bool msk_store_write_host_status(MskDb *db, const MskHostStatus *status, GError **error);
+bool msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wanted, bool locked,
+                                GError **error);
+bool msk_store_write_event(MskDb *db, const MskEvent *event, GError **error);
+/** msk_store_read_pauses: Returns: (nullable) (element-type MskPause) those that are in force. */
+GPtrArray *msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error);
+/** msk_store_check_claim: @ref: (nullable) DONE while it is still its owner's, else LOST. */
 MskStoreResult msk_store_check_claim(MskDb *db, const MskClaimRef *ref, GError **error);
 /** msk_store_write_flow: msk_store_progress_save within a transaction, the claim checked. */
 bool msk_store_write_flow(MskDb *db, const char *notification_uuid, const char *book,

@@ -2,14 +2,12 @@
 #include "engine/core/engine.h"
 
 #include "base/error.h"
+#include "engine/core/backends.h"
+#include "engine/core/dispatch.h"
 #include "engine/core/engine_lock.h"
 #include "engine/core/engine_metrics.h"
-#include "engine/core/recovery.h"
+#include "engine/host/host_backend.h"
 #include "engine/host/host_return.h"
-#include "engine/libvirt/libvirt_hosts.h"
-#include "store/claims.h"
-#include "store/failed_hosts.h"
-#include "store/guest_rows.h"
 #include "store/lease_watch.h"
 #include "store/notification_rows.h"
 
@@ -19,30 +17,16 @@
 #define POLL_US    (INT64_C(2) * G_USEC_PER_SEC)
 #define LEASE_MS   12000
 #define RENEW_US   INT64_C(3500000)
-#define RETURNS_US (INT64_C(5) * G_USEC_PER_SEC)
-/* Services remember for five minutes that a token is good. */
-#define ASK_NOVA_US       (INT64_C(240) * G_USEC_PER_SEC)
-#define ASK_NOVA_AGAIN_US (INT64_C(30) * G_USEC_PER_SEC)
+#define COUNT_US (INT64_C(10) * G_USEC_PER_SEC)
+#define JOBS_POLL_US INT64_C(20000)
 #define MAX_RECOVERIES    1000u
 #define DRAIN_US          (INT64_C(1) * G_USEC_PER_SEC)
 #define LEAVE_US          (INT64_C(15) * G_USEC_PER_SEC) /* for requests that are under way */
 
-typedef enum {
-    WORK_RECOVERY,   /* of a notification */
-    WORK_RETURN,     /* takes a host back into service */
-    WORK_GUEST_HOST, /* looks after a host without a cloud */
-    WORK_ASK_NOVA,   /* whether it answers */
-} WorkKind;
-
-/* A thread, and what it works on. */
+/* A recovery, and its thread. */
 typedef struct {
     MskEngine *engine;
-    WorkKind kind;
-    char *key;                      /* the uuid of the notification, or a name; see is_at_work() */
-    MskRecovery *recovery;          /* of WORK_RECOVERY */
-    MskHostReturn *host;            /* of WORK_RETURN */
-    const MskGuestHost *guest_host; /* of WORK_GUEST_HOST, as is guest_hosts, which owns it */
-    GPtrArray *guest_hosts;
+    MskRecovery *recovery;
     MskTask *task;
     bool over; /* the lock of the engine protects it */
 } Work;
@@ -59,14 +43,13 @@ struct MskEngine {
     bool registered;
     int64_t renewed_us;
     int64_t polled_us;      /* when all kinds of work were looked for */
-    int64_t returned_us;    /* when returning hosts were */
+    int64_t counted_us; /* when hosts were counted for the metrics */
     int64_t expired_us;     /* when old notifications were */
     bool may_have_strays;   /* a claim failed: it may have worked without an answer */
     MskLeaseWatch *leases;  /* of the other engines */
     GPtrArray *dead_leases; /* (nullable) (element-type MskLease) */
+    MskJobs *jobs;
 
-    char *nova_failure; /* (nullable) the last one; only the thread that asks Nova uses it */
-    _Atomic int64_t ask_nova_us;
     _Atomic int64_t lease_until_us;
     GMutex lock; /* of what follows */
     GCond changed;
@@ -83,32 +66,14 @@ free_work(void *data)
 {
     Work *work = data;
 
-    g_clear_pointer(&work->recovery, msk_recovery_free);
-    g_clear_pointer(&work->host, msk_host_return_free);
-    g_clear_pointer(&work->guest_hosts, g_ptr_array_unref);
-    g_free(work->key);
+    msk_recovery_free(work->recovery);
     g_free(work);
 }
 
-/* Whoever has to see to Nova or the engine's account there learns of it before a host fails. And
- * when one does, the engine has a token that Nova knows. */
-static void
-ask_nova(MskEngine *self)
+static const char *
+uuid_of(const Work *work)
 {
-    MskComputeCall call = {0};
-    g_autoptr(GError) error = NULL;
-    bool answers =
-        msk_heartbeats_read(self->context.heartbeats, self->context.compute, &call, &error);
-
-    if (answers && self->nova_failure != NULL) {
-        log_info("Nova answers again");
-    } else if (!answers && g_strcmp0(self->nova_failure, error->message) != 0) {
-        log_warning("Without Nova no host and no instance can be recovered, trying again: %s",
-                    error->message);
-    }
-    g_free(self->nova_failure);
-    self->nova_failure = answers ? NULL : g_strdup(error->message);
-    self->ask_nova_us = msk_now_us() + (answers ? ASK_NOVA_US : ASK_NOVA_AGAIN_US);
+    return work->recovery->claim->notification->uuid;
 }
 
 static void
@@ -117,52 +82,12 @@ run_work(void *data)
     Work *work = data;
     MskEngine *engine = work->engine;
 
-    switch (work->kind) {
-    case WORK_RECOVERY:
-        msk_recovery_run(work->recovery);
-        break;
-    case WORK_RETURN:
-        msk_return_host(work->host);
-        break;
-    case WORK_GUEST_HOST:
-        msk_look_after_libvirt_host(&engine->context, work->guest_hosts, work->guest_host);
-        break;
-    case WORK_ASK_NOVA:
-        ask_nova(engine);
-        break;
-    }
+    msk_dispatch(work->recovery);
     g_mutex_lock(&engine->lock);
     work->over = true;
-    engine->woken = engine->woken || work->kind == WORK_RECOVERY || work->kind == WORK_RETURN ||
-                    engine->stopping;
+    engine->woken = true;
     g_mutex_unlock(&engine->lock);
     msk_task_wake(&engine->changed);
-}
-
-static Work *
-new_work(MskEngine *engine, WorkKind kind, const char *key)
-{
-    Work *self = g_new0(Work, 1);
-
-    self->engine = engine;
-    self->kind = kind;
-    self->key = g_strdup(key);
-    return self;
-}
-
-/* @work: (transfer full) */
-static void
-start(MskEngine *self, Work *work)
-{
-    static const char *const names[] = {[WORK_RECOVERY] = "recovery",
-                                        [WORK_RETURN] = "return",
-                                        [WORK_GUEST_HOST] = "guest host",
-                                        [WORK_ASK_NOVA] = "ask Nova"};
-
-    g_mutex_lock(&self->lock);
-    g_ptr_array_add(self->works, work);
-    g_mutex_unlock(&self->lock);
-    work->task = msk_task_start(names[work->kind], run_work, work);
 }
 
 static void
@@ -170,25 +95,7 @@ stop_recoveries(MskEngine *self, MskStop why)
 {
     g_mutex_lock(&self->lock);
     for (unsigned i = 0; i < self->works->len; i++) {
-        const Work *work = g_ptr_array_index(self->works, i);
-
-        if (work->kind == WORK_RECOVERY) {
-            msk_recovery_stop(work->recovery, why);
-        }
-    }
-    g_mutex_unlock(&self->lock);
-}
-
-static void
-stop_returns(MskEngine *self)
-{
-    g_mutex_lock(&self->lock);
-    for (unsigned i = 0; i < self->works->len; i++) {
-        const Work *work = g_ptr_array_index(self->works, i);
-
-        if (work->kind == WORK_RETURN) {
-            msk_host_return_stop(work->host);
-        }
+        msk_recovery_stop(((const Work *) g_ptr_array_index(self->works, i))->recovery, why);
     }
     g_mutex_unlock(&self->lock);
 }
@@ -204,7 +111,7 @@ reap(MskEngine *self)
     for (unsigned i = self->works->len; i > 0; i--) {
         const Work *work = g_ptr_array_index(self->works, i - 1);
 
-        n += work->kind == WORK_RECOVERY && !work->over ? 1 : 0;
+        n += work->over ? 0 : 1;
         if (work->over) {
             g_ptr_array_add(over, g_ptr_array_steal_index_fast(self->works, i - 1));
         }
@@ -216,13 +123,13 @@ reap(MskEngine *self)
         msk_task_join(work->task);
         /* Its claim may still be ours. */
         self->may_have_strays =
-            self->may_have_strays || (work->kind == WORK_RECOVERY && !work->recovery->ended);
+            self->may_have_strays || !work->recovery->ended;
     }
     msk_engine_count_running(n);
     return n;
 }
 
-/* Returns: (transfer full) the keys of what is being worked on. */
+/* Returns: (transfer full) the uuids of the notifications that are being worked on. */
 static GStrv
 list_works(MskEngine *self)
 {
@@ -230,7 +137,7 @@ list_works(MskEngine *self)
 
     g_mutex_lock(&self->lock);
     for (unsigned i = 0; i < self->works->len; i++) {
-        g_strv_builder_add(keys, ((const Work *) g_ptr_array_index(self->works, i))->key);
+        g_strv_builder_add(keys, uuid_of(g_ptr_array_index(self->works, i)));
     }
     g_mutex_unlock(&self->lock);
     return g_strv_builder_end(keys);
@@ -251,6 +158,7 @@ static bool
 take_identity(MskEngine *self, GError **error)
 {
     self->uuid = g_uuid_string_random();
+    msk_jobs_set_engine(self->jobs, self->uuid);
     if (self->locks_dir != NULL) {
         self->lock_file = msk_engine_lock_take(self->locks_dir, self->uuid, error);
     }
@@ -266,7 +174,6 @@ on_lease_lost(MskEngine *self)
     msk_engine_count_lease_lost();
     self->lease_until_us = 0;
     stop_recoveries(self, MSK_CLAIM_LOST);
-    stop_returns(self);
     drop_identity(self);
 }
 
@@ -314,11 +221,14 @@ static void
 start_recoveries(MskEngine *self, GPtrArray *claims)
 {
     while (claims != NULL && claims->len > 0) {
-        MskClaim *claim = g_ptr_array_steal_index(claims, 0);
-        Work *work = new_work(self, WORK_RECOVERY, claim->notification->uuid);
+        Work *work = g_new0(Work, 1);
 
-        work->recovery = msk_recovery_new(&self->context, self->uuid, claim);
-        start(self, work);
+        work->engine = self;
+        work->recovery = msk_recovery_new(&self->context, self->uuid, g_ptr_array_steal_index(claims, 0));
+        g_mutex_lock(&self->lock);
+        g_ptr_array_add(self->works, work);
+        g_mutex_unlock(&self->lock);
+        work->task = msk_task_start("recovery", run_work, work);
     }
     g_clear_pointer(&claims, g_ptr_array_unref);
 }
@@ -361,6 +271,13 @@ release_strays(MskEngine *self)
 }
 
 static bool
+start_backend_jobs(MskEngine *self)
+{
+    self->context.host_backend->start_jobs(&self->context, self->jobs);
+    return true;
+}
+
+static bool
 claim_new(MskEngine *self)
 {
     GPtrArray *claims = NULL;
@@ -371,11 +288,10 @@ claim_new(MskEngine *self)
     if (!check(self, result, error)) {
         return false;
     }
-    if (claims->len > 0 && self->context.compute->driver->list_guests != NULL) {
-        self->polled_us = 0; /* what a host runs is another thing by now: it is looked at at once */
-    }
+    bool is_any = claims->len > 0;
+
     start_recoveries(self, claims);
-    return true;
+    return !is_any || start_backend_jobs(self); /* a notification may mean that a host has changed */
 }
 
 static bool
@@ -472,8 +388,7 @@ stop_cancelled(MskEngine *self)
     for (unsigned i = 0; i < self->works->len; i++) {
         const Work *work = g_ptr_array_index(self->works, i);
 
-        if (work->kind == WORK_RECOVERY &&
-            g_ptr_array_find_with_equal_func(uuids, work->key, g_str_equal, NULL)) {
+        if (g_ptr_array_find_with_equal_func(uuids, uuid_of(work), g_str_equal, NULL)) {
             msk_recovery_stop(work->recovery, MSK_CANCELLED);
         }
     }
@@ -493,100 +408,23 @@ count_queue(MskEngine *self)
     return true;
 }
 
-/* ---- hosts that return ------------------------------------------------------------------- */
-
-/* One thread is enough for each. */
-static bool
-is_at_work(MskEngine *self, const char *key)
-{
-    g_auto(GStrv) keys = list_works(self);
-
-    return g_strv_contains((const char *const *) keys, key);
-}
+/* ---- hosts ------------------------------------------------------------------------------- */
 
 static bool
-return_hosts(MskEngine *self)
+watch_hosts(MskEngine *self)
 {
-    MskHostSettings settings = msk_engine_settings_host(&self->settings, NULL, g_get_real_time());
-    const MskComputeDriver *driver = self->context.compute->driver;
-    g_autoptr(GPtrArray) hosts = NULL;
-    g_autoptr(GError) error = NULL;
+    g_auto(MskHostOverview) overview = {0};
+    int64_t counts[MSK_N_HOST_STATES];
 
-    if ((!driver->is_cloud && driver->list_guests == NULL) ||
-        msk_now_us() - self->returned_us < RETURNS_US) {
-        return true;
+    if (msk_store_host_overview(self->context.store, &overview, NULL) != MSK_STORE_DONE) {
+        return true; /* the other steps log that */
     }
-    self->returned_us = msk_now_us();
-    MskStoreResult result =
-        msk_store_returns_list(self->context.store, self->uuid,
-                               g_get_real_time() - settings.return_window_us, &hosts, &error);
-
-    msk_outage_log_add(self->context.outages, result, error);
-    for (unsigned i = 0; result == MSK_STORE_DONE && i < hosts->len; i++) {
-        const MskHostBack *back = g_ptr_array_index(hosts, i);
-        bool wanted = back->of_process ? driver->is_cloud && (!back->changed || back->taken)
-                                       : settings.auto_return;
-
-        if (wanted && !is_at_work(self, back->notification_uuid)) {
-            Work *work = new_work(self, WORK_RETURN, back->notification_uuid);
-
-            work->host = msk_host_return_new(&self->context, self->uuid, back);
-            start(self, work);
-        }
-    }
-    return true;
-}
-
-/* ---- Nova -------------------------------------------------------------------------------- */
-
-static bool
-watch_nova(MskEngine *self)
-{
-    if (self->context.compute->driver->is_cloud && msk_now_us() >= self->ask_nova_us) {
-        self->ask_nova_us = INT64_MAX; /* until it has answered */
-        start(self, new_work(self, WORK_ASK_NOVA, "Nova"));
-    }
-    return true;
-}
-
-/* Whether the only thread that is left waits for Nova's answer. */
-static bool
-only_asks_nova(MskEngine *self)
-{
-    g_mutex_lock(&self->lock);
-    const Work *work = self->works->len == 1 ? g_ptr_array_index(self->works, 0) : NULL;
-    bool only = work != NULL && work->kind == WORK_ASK_NOVA;
-    g_mutex_unlock(&self->lock);
-    return only;
-}
-
-/* ---- hosts without a cloud --------------------------------------------------------------- */
-
-static bool
-look_after_hosts(MskEngine *self)
-{
-    g_autoptr(GPtrArray) hosts = NULL;
-    g_autoptr(GError) error = NULL;
-
-    if (self->context.compute->driver->list_guests == NULL) {
-        return true;
-    }
-    MskStoreResult result = msk_store_guest_hosts_list(self->context.store, &hosts, &error);
-
-    if (!check(self, result, error)) {
-        return false;
-    }
-    for (unsigned i = 0; i < hosts->len; i++) {
-        const MskGuestHost *host = g_ptr_array_index(hosts, i);
-        g_autofree char *name = g_strconcat("guests of ", host->name, NULL);
-
-        if (!is_at_work(self, name)) {
-            Work *work = new_work(self, WORK_GUEST_HOST, name);
-
-            work->guest_host = host;
-            work->guest_hosts = g_ptr_array_ref(hosts);
-            start(self, work);
-        }
+    msk_watch_hosts(&self->context, self->jobs, &overview);
+    /* This reads every host, so it is done less often while none is troubled. */
+    if (msk_metrics_are_on() && (overview.troubled->len > 0 || self->counted_us == 0 || msk_now_us() - self->counted_us >= COUNT_US) &&
+        msk_store_host_counts(self->context.store, counts, NULL) == MSK_STORE_DONE) {
+        msk_engine_count_hosts(counts, &overview);
+        self->counted_us = msk_now_us();
     }
     return true;
 }
@@ -621,9 +459,9 @@ expire(MskEngine *self)
 static void
 find_work(MskEngine *self)
 {
-    bool (*const steps[])(MskEngine *) = {watch_nova,  expire,       watch_engines,
+    bool (*const steps[])(MskEngine *) = {start_backend_jobs, expire,       watch_engines,
                                           take_over,   claim_again,  stop_cancelled,
-                                          count_queue, return_hosts, look_after_hosts};
+                                          count_queue, watch_hosts};
 
     if (!release_strays(self) || !claim_new(self) || msk_now_us() - self->polled_us < POLL_US) {
         return;
@@ -647,38 +485,34 @@ wait_until(MskEngine *self, int64_t until_us)
     return go_on;
 }
 
-/* Waits for recoveries to end. Returns: whether all did. */
+/* Returns: whether all have ended within @duration_us. */
 static bool
-wait_for_works(MskEngine *self, int64_t duration_us)
+wait_for_threads(MskEngine *self, bool with_jobs, int64_t duration_us)
 {
     int64_t until_us = msk_now_us() + duration_us;
 
-    for (;;) {
-        unsigned n_recoveries = reap(self);
-
+    while (reap(self) > 0 || (with_jobs && msk_jobs_reap(self->jobs) > 0)) {
+        if (msk_now_us() >= until_us) {
+            return false;
+        }
         g_mutex_lock(&self->lock);
-        bool done = n_recoveries == 0 && self->works->len == 0;
-        while (!done && !self->woken && msk_now_us() < until_us) {
-            (void) msk_task_wait(&self->changed, &self->lock, until_us);
-        }
-        self->woken = false;
+        (void) msk_task_wait(&self->changed, &self->lock, msk_now_us() + JOBS_POLL_US);
         g_mutex_unlock(&self->lock);
-        if (done || msk_now_us() >= until_us) {
-            return done;
-        }
     }
+    return true;
 }
 
+/* A job that waits for an unreachable host or for Nova is left behind. */
 static void
 leave(MskEngine *self)
 {
     g_autoptr(GError) error = NULL;
 
-    stop_returns(self);
-    if (!wait_for_works(self, DRAIN_US)) {
+    if (!wait_for_threads(self, true, DRAIN_US)) {
         stop_recoveries(self, MSK_HAND_BACK);
-        self->left_threads = !wait_for_works(self, only_asks_nova(self) ? 0 : LEAVE_US);
+        self->left_threads = !wait_for_threads(self, false, LEAVE_US) || msk_jobs_reap(self->jobs) > 0;
     }
+    self->lease_until_us = 0;
     if (self->registered &&
         msk_store_engine_unregister(self->context.store, self->uuid, &error) == MSK_STORE_FAILED) {
         log_debug("%s", error->message); /* others find the lock free, or the lease over */
@@ -720,7 +554,7 @@ msk_engine_reload(MskEngine *self, const MskConfig *config)
     g_autoptr(GError) error = NULL;
 
     if (!msk_engine_settings_load_gates(&self->settings, config, &error)) {
-        log_error("%s; the safety gates stay as they are", error->message);
+        log_error("%s; the options of [host_failure] stay as they are", error->message);
     }
 }
 
@@ -747,11 +581,12 @@ msk_engine_new(const char *host, const char *locks_dir, const MskConfig *config,
         .compute = compute,
         .settings = &self->settings,
         .events = events,
-        .heartbeats = msk_heartbeats_new(),
-        .poller = msk_server_poller_new(compute),
+        .hosts = msk_host_table_new(store),
         .outages = msk_outage_log_new(),
         .lease_until_us = &self->lease_until_us,
     };
+    msk_backends_open(&self->context);
+    self->jobs = msk_jobs_new(&self->context);
     if (!msk_engine_settings_load(config, &self->settings, error) || !take_identity(self, error)) {
         return NULL;
     }
@@ -768,15 +603,15 @@ msk_engine_free(MskEngine *self)
     msk_lease_watch_free(self->leases);
     g_clear_pointer(&self->dead_leases, g_ptr_array_unref);
     g_ptr_array_unref(self->works);
-    msk_heartbeats_free(self->context.heartbeats);
-    msk_server_poller_free(self->context.poller);
+    msk_jobs_free(self->jobs);
+    msk_backends_close(&self->context);
+    msk_host_table_free(self->context.hosts);
     msk_outage_log_free(self->context.outages);
     msk_compute_free(self->context.compute);
     msk_store_free(self->context.store);
     msk_engine_settings_clear(&self->settings);
     g_mutex_clear(&self->lock);
     g_cond_clear(&self->changed);
-    g_free(self->nova_failure);
     g_free(self->host);
     g_free(self->locks_dir);
     g_free(self);

@@ -3,6 +3,7 @@
 
 #include "store/claims.h"
 #include "store/notification_rows.h"
+#include "store/pauses.h"
 
 enum {
     NOTIFICATIONS,
@@ -14,6 +15,8 @@ enum {
     EVACUATE,
     HELD,
     RETURNED,
+    HOSTS,
+    PAUSED,
     RUNNING,
     DEPTH,
     AGE,
@@ -61,6 +64,10 @@ const MskMetricFamily msk_engine_metrics[] = {
     [RETURNED] = {.name = "masakari_hosts_returned_total",
                   .type = MSK_METRIC_COUNTER,
                   .help = "Hosts that were taken back after their failure"},
+    [HOSTS] = {.name = "masakari_hosts", .type = MSK_METRIC_GAUGE,
+               .help = "Hosts of all failover segments, by state", .labels = {"state"}},
+    [PAUSED] = {.name = "masakari_recovery_paused_seconds", .type = MSK_METRIC_GAUGE,
+                .help = "For how long the oldest pause of host recoveries has lasted; 0 when there is none"},
     [RUNNING] = {.name = "masakari_recoveries_running",
                  .type = MSK_METRIC_GAUGE,
                  .help = "Notifications that this engine has in hand"},
@@ -119,12 +126,30 @@ msk_engine_count_end(const char *type, MskNotificationStatus status, int64_t cla
                        seconds(g_get_monotonic_time() - claimed_mono_us), type, name);
 }
 
-void
-msk_engine_count_move(const char *status, int64_t took_us)
+static void
+count_move(const char *status, const char *took_us)
 {
     msk_metric_add(&msk_engine_metrics[MOVES], 1, status, NULL);
-    if (took_us > 0) {
-        msk_metric_observe(&msk_engine_metrics[EVACUATE], seconds(took_us), status, NULL);
+    if (took_us != NULL) {
+        msk_metric_observe(&msk_engine_metrics[EVACUATE], seconds(g_ascii_strtoll(took_us, NULL, 10)), status, NULL);
+    }
+}
+
+void
+msk_engine_count_event(const MskEvent *event)
+{
+    const char *from = msk_event_get(event, "from");
+
+    if (event->kind == MSK_EVENT_MOVE_SUCCEEDED) {
+        count_move("succeeded", msk_event_get(event, "took_us"));
+    } else if (event->kind == MSK_EVENT_MOVE_IGNORED) {
+        count_move("ignored", msk_event_get(event, "took_us"));
+    } else if (event->kind == MSK_EVENT_MOVE_FAILED) {
+        count_move("failed", msk_event_get(event, "took_us"));
+    } else if (event->kind == MSK_EVENT_HOST_IN_SERVICE &&
+               (g_strcmp0(from, msk_host_state_name(MSK_HOST_RETURNING)) == 0 ||
+                g_strcmp0(from, msk_host_state_name(MSK_HOST_DEGRADED)) == 0)) {
+        msk_metric_add(&msk_engine_metrics[RETURNED], 1, NULL, NULL);
     }
 }
 
@@ -143,9 +168,14 @@ msk_engine_count_gate(const char *was, const char *is)
 }
 
 void
-msk_engine_count_return(void)
+msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES], const MskHostOverview *overview)
 {
-    msk_metric_add(&msk_engine_metrics[RETURNED], 1, NULL, NULL);
+    const MskPause *oldest = overview->pauses->len > 0 ? g_ptr_array_index(overview->pauses, 0) : NULL;
+
+    for (unsigned i = 0; i < MSK_N_HOST_STATES; i++) {
+        msk_metric_set(&msk_engine_metrics[HOSTS], (double) counts[i], msk_host_state_name((MskHostState) i), NULL);
+    }
+    msk_metric_set(&msk_engine_metrics[PAUSED], oldest != NULL ? seconds(overview->now_us - oldest->since_us) : 0, NULL, NULL);
 }
 
 void

@@ -3,11 +3,12 @@
 
 /*
  * engine_metrics: what an engine counts. Each function is one comparison while metrics are off.
- * Threads: the main thread.
+ * Threads: any.
  */
 
 #include "base/metrics.h"
 #include "store/claims.h"
+#include "store/host_states.h"
 #include "store/notification.h"
 #include "store/notification_rows.h"
 #include "store/notification_status.h"
@@ -26,15 +27,14 @@ void msk_engine_count_order(const char *type, int64_t claimed_mono_us);
 /** msk_engine_count_end: a notification came to its end, and it is stored. */
 void msk_engine_count_end(const char *type, MskNotificationStatus status, int64_t claimed_mono_us);
 
-/** msk_engine_count_move: the move of a VM is over. @status: of its row. @took_us: since its first
- *  order; 0 when there was none. */
-void msk_engine_count_move(const char *status, int64_t took_us);
+/** msk_engine_count_event: ends of moves, and returns of hosts. */
+void msk_engine_count_event(const MskEvent *event);
 
 /** msk_engine_count_gate: a recovery is held by another gate now. @was, @is: (nullable) */
 void msk_engine_count_gate(const char *was, const char *is);
 
-/** msk_engine_count_return: a host that had failed was taken back. */
-void msk_engine_count_return(void);
+/** msk_engine_count_hosts: their states, and the pauses. */
+void msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES], const MskHostOverview *overview);
 
 /** msk_engine_count_running: how many notifications this engine has in hand. */
 void msk_engine_count_running(unsigned n);

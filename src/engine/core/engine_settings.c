@@ -79,28 +79,33 @@ static const MskOption options[] = {
 static const MskOption host_options[] = {
     {.group = "host_failure",
      .name = "evacuate_all_instances",
+     .is_mutable = true,
      .type = MSK_OPTION_BOOL,
      .initial = "true",
      .help = "Whether all instances of a failed host are evacuated, or only those whose metadata "
              "say so. Those whose metadata say so come first."},
     {.group = "host_failure",
      .name = "ha_enabled_instance_metadata_key",
+     .is_mutable = true,
      .type = MSK_OPTION_STRING,
      .initial = "HA_Enabled",
      .help = "The metadata key whose value, when true, makes an instance of a failed host one that "
              "is evacuated first. True are 1, t, true, on, y and yes, in any case."},
     {.group = "host_failure",
      .name = "ignore_instances_in_error_state",
+     .is_mutable = true,
      .type = MSK_OPTION_BOOL,
      .initial = "false",
      .help = "Whether instances in state error stay on a failed host."},
     {.group = "host_failure",
      .name = "add_reserved_host_to_aggregate",
+     .is_mutable = true,
      .type = MSK_OPTION_BOOL,
      .initial = "false",
      .help = "Whether a reserved host that is used joins the aggregates of the failed host."},
     {.group = "host_failure",
      .name = "service_disable_reason",
+     .is_mutable = true,
      .type = MSK_OPTION_STRING,
      .initial = "Masakari detected host failed.",
      .help = "The reason that the compute service of a failed host is disabled with."},
@@ -116,11 +121,21 @@ static const MskOption host_options[] = {
         "storm_window", "300",
         "How long a failure counts for storm_segment_percent, storm_percent and rate_limit."),
     PERCENT("storm_segment_percent", "50",
-            "While more hosts of a failover segment have failed than this share, none of it is "
-            "recovered: more likely the network or the monitors failed. One host may always fail. "
-            "0 turns it off."),
+            "While more than this share of a failover segment's hosts have failed within "
+            "storm_window, none of them is fenced or evacuated, as that suggests a network fault. "
+            "When the window has passed, hosts that are still silent are recovered; see "
+            "storm_needs_release. One host may always fail. 0 turns it off."),
     PERCENT("storm_percent", "50",
             "As storm_segment_percent, for the hosts of all failover segments together."),
+    {.group = "host_failure",
+     .name = "storm_needs_release",
+     .type = MSK_OPTION_BOOL,
+     .initial = "false",
+     .own = true,
+     .is_mutable = true,
+     .help = "Whether a host that the storm gate has held stays held until an operator runs "
+             "'masakari-manage recovery release', or it gives a sign of life. Otherwise the gate "
+             "opens by itself after storm_window."},
     {.group = "host_failure",
      .name = "rate_limit",
      .type = MSK_OPTION_INT,
@@ -185,9 +200,11 @@ static const MskOption host_options[] = {
      .max = 1000,
      .own = true,
      .is_mutable = true,
-     .help = "A host that failed more often within auto_return_window is left to people."},
+     .help = "A host that failed more often within auto_return_window is not taken back "
+"automatically."},
     {.group = "host_failure",
      .name = "dry_run",
+     .is_mutable = true,
      .type = MSK_OPTION_BOOL,
      .initial = "false",
      .own = true,
@@ -244,21 +261,10 @@ seconds(const MskConfig *config, const char *name)
 static void
 load_host_settings(MskEngineSettings *self, const MskConfig *config)
 {
-    static const char group[] = "host_failure";
-
     self->wait_period_after_evacuation_us = seconds(config, "wait_period_after_evacuation");
     self->wait_period_after_service_update_us = seconds(config, "wait_period_after_service_update");
     self->host_threads =
         (unsigned) msk_config_int(config, "DEFAULT", "host_failure_recovery_threads");
-    self->evacuate_all_instances = msk_config_bool(config, group, "evacuate_all_instances");
-    self->ignore_error_instances =
-        msk_config_bool(config, group, "ignore_instances_in_error_state");
-    self->join_aggregates = msk_config_bool(config, group, "add_reserved_host_to_aggregate");
-    self->dry_run = msk_config_bool(config, group, "dry_run");
-    self->host_ha_key =
-        g_strdup(msk_config_string(config, group, "ha_enabled_instance_metadata_key"));
-    self->host_disable_reason =
-        g_strdup(msk_config_string(config, group, "service_disable_reason"));
     self->process_disable_reason =
         g_strdup(msk_config_string(config, "process_failure", "service_disable_reason"));
 }
@@ -337,6 +343,14 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
         .storm_window_us = msk_config_int(config, group, "storm_window") * G_USEC_PER_SEC,
         .storm_segment_percent = (unsigned) msk_config_int(config, group, "storm_segment_percent"),
         .storm_percent = (unsigned) msk_config_int(config, group, "storm_percent"),
+        .storm_needs_release = msk_config_bool(config, group, "storm_needs_release"),
+        .evacuate_all_instances = msk_config_bool(config, group, "evacuate_all_instances"),
+        .ignore_error_instances = msk_config_bool(config, group, "ignore_instances_in_error_state"),
+        .join_aggregates = msk_config_bool(config, group, "add_reserved_host_to_aggregate"),
+        .dry_run = msk_config_bool(config, group, "dry_run"),
+        /* Interned, as recoveries keep copies of this struct. */
+        .ha_key = g_intern_string(msk_config_string(config, group, "ha_enabled_instance_metadata_key")),
+        .disable_reason = g_intern_string(msk_config_string(config, group, "service_disable_reason")),
         .rate_limit = (unsigned) msk_config_int(config, group, "rate_limit"),
         .auto_return = msk_config_bool(config, group, "auto_return"),
         .return_after_us = msk_config_int(config, group, "auto_return_after") * G_USEC_PER_SEC,
@@ -348,7 +362,7 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
 }
 
 bool
-msk_engine_settings_load(const MskConfig *config, MskEngineSettings *ret, GError **error)
+msk_engine_settings_load_options(const MskConfig *config, MskEngineSettings *ret, GError **error)
 {
     *ret = (MskEngineSettings){
         .verify_interval_us = seconds(config, "verify_interval"),
@@ -370,7 +384,13 @@ msk_engine_settings_load(const MskConfig *config, MskEngineSettings *ret, GError
     ret->fence_file = g_strdup(msk_config_string(config, "fencing", "devices_file"));
     ret->fence_agents_dir = g_strdup(msk_config_string(config, "fencing", "agents_dir"));
     ret->fence_fallback = msk_config_bool(config, "fencing", "fallback_to_heartbeat");
-    if (!msk_engine_settings_load_gates(ret, config, error)) {
+    return msk_engine_settings_load_gates(ret, config, error);
+}
+
+bool
+msk_engine_settings_load(const MskConfig *config, MskEngineSettings *ret, GError **error)
+{
+    if (!msk_engine_settings_load_options(config, ret, error)) {
         return false;
     }
     ret->flows = msk_engine_flows_new(config, error);
@@ -382,8 +402,6 @@ msk_engine_settings_clear(MskEngineSettings *self)
 {
     g_mutex_clear(&self->lock);
     g_clear_pointer(&self->ha_enabled_key, g_free);
-    g_clear_pointer(&self->host_ha_key, g_free);
-    g_clear_pointer(&self->host_disable_reason, g_free);
     g_clear_pointer(&self->flows, msk_engine_flows_free);
     g_clear_pointer(&self->process_disable_reason, g_free);
     g_clear_pointer(&self->fence_file, g_free);

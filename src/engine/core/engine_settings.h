@@ -10,14 +10,21 @@
 #include "engine/core/engine_flows.h"
 #include "config/config.h"
 
-/* The options of [host_failure] that can change while the engine runs. */
+/* The options of [host_failure]. All of them can change while the engine runs. */
 typedef struct {
     int64_t heartbeat_age_us;
     int64_t hold_timeout_us;
     int64_t storm_window_us;
     unsigned storm_segment_percent;
     unsigned storm_percent;
+    bool storm_needs_release;
     unsigned rate_limit;
+    bool evacuate_all_instances;
+    bool ignore_error_instances;
+    bool join_aggregates; /* add_reserved_host_to_aggregate */
+    bool dry_run;
+    const char *ha_key; /* (static) (nullable) ha_enabled_instance_metadata_key */
+    const char *disable_reason; /* (static) (nullable) service_disable_reason */
     bool auto_return;
     int64_t return_after_us;
     int64_t return_window_us;
@@ -39,13 +46,7 @@ typedef struct {
     int64_t wait_period_after_evacuation_us;
     int64_t wait_period_after_service_update_us;
     unsigned host_threads; /* host_failure_recovery_threads */
-    bool evacuate_all_instances;
-    bool ignore_error_instances;
-    bool join_aggregates; /* add_reserved_host_to_aggregate */
-    bool dry_run;
-    char *host_ha_key;            /* [host_failure] ha_enabled_instance_metadata_key */
     char *process_disable_reason; /* [process_failure] service_disable_reason */
-    char *host_disable_reason;    /* [host_failure] service_disable_reason */
     GMutex lock;                  /* of these, which SIGHUP changes: */
     MskHostSettings host;
     bool armed;
@@ -69,8 +70,11 @@ void msk_engine_add_options(MskConfigSchema *schema);
 bool msk_engine_settings_load(const MskConfig *config, MskEngineSettings *ret,
                               GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_engine_settings_load_gates: what can change while the engine runs: the mutable options,
- *  those of the safety gates and of auto_return. After a failure none of them has changed.
+/** msk_engine_settings_load_options: the same without the flows, whose programs only an engine needs. */
+bool msk_engine_settings_load_options(const MskConfig *config, MskEngineSettings *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_engine_settings_load_gates: what can change while the engine runs: the options of
+ *  [host_failure]. After a failure none of them has changed.
  *  @error: %MSK_ERROR_INVALID names the option, and what it may be. */
 bool msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -34,7 +34,7 @@ tell_line(Run *self)
     g_string_truncate(self->line, 0);
     if ((*text != '\0' || line.progress >= 0.0) && self->n_lines++ < MAX_LINES) {
         self->progress = line.progress >= 0.0 ? line.progress : self->progress;
-        msk_recovery_log_row(self->recovery, self->name, MSK_PROGRESS_RUNNING, self->progress,
+        msk_recovery_hook_event(self->recovery, self->name, MSK_PROGRESS_RUNNING, self->progress,
                              text);
     }
 }
@@ -122,7 +122,7 @@ run_program(MskRecovery *recovery, const char *name, const MskExecProgram *progr
             g_autofree char *text =
                 g_strdup_printf("%u more lines were left out", run.n_lines - MAX_LINES);
 
-            msk_recovery_log_row(recovery, name, MSK_PROGRESS_RUNNING, run.progress, text);
+            msk_recovery_hook_event(recovery, name, MSK_PROGRESS_RUNNING, run.progress, text);
         }
         if (!msk_recovery_is_stopped(recovery)) {
             failure = failure_of(program, &run, end, status);
@@ -213,7 +213,7 @@ run_unless_done(MskRecovery *recovery, const MskExecTask *hook, const MskExecPro
     switch (msk_exec_decide(history, program->repeatable)) {
     case MSK_EXEC_SKIP:
         if (history == MSK_EXEC_SUCCEEDED_ONCE) {
-            msk_recovery_log_row(recovery, hook->name, MSK_PROGRESS_SUCCESS, 1.0,
+            msk_recovery_hook_event(recovery, hook->name, MSK_PROGRESS_SUCCESS, 1.0,
                                  "Not run again: it succeeded before");
         }
         return NULL;
@@ -225,7 +225,7 @@ run_unless_done(MskRecovery *recovery, const MskExecTask *hook, const MskExecPro
     case MSK_EXEC_RUN:
         break;
     }
-    msk_recovery_log_row(recovery, hook->name, MSK_PROGRESS_RUNNING, 0.0,
+    msk_recovery_hook_event(recovery, hook->name, MSK_PROGRESS_RUNNING, 0.0,
                          repeated ? "Running once more, as the task is repeatable" : "Running");
     if (!msk_recovery_save_progress(recovery)) {
         return NULL;
@@ -234,7 +234,7 @@ run_unless_done(MskRecovery *recovery, const MskExecTask *hook, const MskExecPro
     char *failure = run_program(recovery, hook->name, program, input);
 
     if (failure == NULL && !msk_recovery_is_stopped(recovery)) {
-        msk_recovery_log_row(recovery, hook->name, MSK_PROGRESS_SUCCESS, 1.0, "Succeeded");
+        msk_recovery_hook_event(recovery, hook->name, MSK_PROGRESS_SUCCESS, 1.0, "Succeeded");
     }
     return failure;
 }
@@ -261,7 +261,7 @@ run_hook(MskRecovery *recovery, const MskExecTask *hook, json_t *subject)
         "Failed: %s%s", failure,
         program->optional ? "; the recovery goes on, because the task is optional" : "");
 
-    msk_recovery_log_row(recovery, hook->name, MSK_PROGRESS_FAILURE, 1.0, text);
+    msk_recovery_hook_event(recovery, hook->name, MSK_PROGRESS_FAILURE, 1.0, text);
     return program->optional ? NULL : g_strdup_printf("Task '%s' failed: %s", hook->name, failure);
 }
 
@@ -285,25 +285,4 @@ msk_run_hooks(MskRecovery *recovery, unsigned before, json_t *subject, const cha
         recovery->next_hook++;
     }
     return !msk_recovery_is_stopped(recovery);
-}
-
-GHashTable *
-msk_hooks_earlier(const GPtrArray *flows)
-{
-    GHashTable *earlier = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
-
-    for (unsigned i = 0; i < flows->len; i++) {
-        const MskFlowProgress *flow = g_ptr_array_index(flows, i);
-
-        for (unsigned j = 0; j < flow->tasks->len; j++) {
-            const MskTaskProgress *task = g_ptr_array_index(flow->tasks, j);
-
-            if (g_str_has_prefix(task->name, MSK_EXEC_PREFIX) &&
-                task->state != MSK_PROGRESS_PENDING) {
-                (void) g_hash_table_replace(earlier, g_strdup(task->name),
-                                            GINT_TO_POINTER((int) task->state + 1));
-            }
-        }
-    }
-    return earlier;
 }

@@ -23,7 +23,3 @@ bool msk_run_hooks(MskRecovery *recovery, unsigned before, json_t *subject, cons
 
 /** msk_hooks_due: whether msk_run_hooks() would run any. */
 bool msk_hooks_due(const MskRecovery *recovery, unsigned before);
-
-/** msk_hooks_earlier: @flows: (element-type MskFlowProgress) the progress of a notification, oldest
- *  first. Returns: (transfer full) name of a hook to MskProgressState + 1. */
-GHashTable *msk_hooks_earlier(const GPtrArray *flows);

@@ -2,10 +2,8 @@
 #pragma once
 
 /*
- * recovery: the recovery of one notification, and what those of instances, hosts and processes have
- * in common.
- *
- *   claim ─▶ triage ─▶ msk_recover_instance(), _host() or _process() ─▶ end of the notification
+ * recovery: what the recoveries of instances, hosts and processes have in common. dispatch.h calls
+ * them.
  *
  * A recovery is one function that blocks, on a thread of its own. It reads the state in the cloud
  * before each request that changes something. So an engine that takes over from a crashed one calls
@@ -19,31 +17,10 @@
 
 #include <jansson.h>
 
-#include "base/task.h"
-#include "bus/event_notifier.h"
-#include "compute/compute.h"
-#include "engine/core/engine_settings.h"
-#include "engine/core/outage_log.h"
+#include "engine/core/context.h"
 #include "engine/core/triage.h"
-#include "engine/nova/heartbeats.h"
-#include "engine/nova/server_poller.h"
 #include "store/claims.h"
 #include "store/host.h"
-#include "store/store.h"
-
-/* What all recoveries of an engine use. */
-typedef struct {
-    MskStore *store;
-    MskCompute *compute;
-    MskEngineSettings *settings;
-    MskEventNotifier *events; /* (nullable) */
-    MskHeartbeats *heartbeats;
-    MskServerPoller *poller;
-    MskOutageLog *outages;
-    /* When the engine's lease ends, on msk_now_us(). Requests that change something are sent
-     * before: later, another engine may have taken over. */
-    const _Atomic int64_t *lease_until_us;
-} MskRecoveryContext;
 
 typedef enum {
     MSK_GO_ON,
@@ -70,7 +47,7 @@ typedef struct MskRecovery {
     MskTriage triage;
     const MskRecoveryNames *names;
     const MskRecoveryFlow *tasks; /* built-in tasks and hooks, as configured */
-    GHashTable *earlier_hooks;    /* (nullable) see hooks.h */
+    GHashTable *earlier_hooks;    /* (nullable) name to MskProgressState + 1, in earlier attempts */
     unsigned next_hook;
 
     int stop_fd; /* readable once the recovery is stopped: ends programs that it runs */
@@ -78,6 +55,7 @@ typedef struct MskRecovery {
     GCond changed;
     MskStop stop;
     MskFlowProgress *progress; /* (nullable) */
+    int64_t last_event_us;
     bool progress_changed;
     bool saving;
     bool requested; /* something, once */
@@ -88,7 +66,7 @@ typedef struct MskRecovery {
     bool reverted;      /* the work was given up, or there was none */
     const char *reason; /* (static) for the log */
     char *message;      /* (nullable) for users */
-    bool try_again;     /* servers wait for a host that is dead */
+    bool try_again;     /* after the second attempt too, until the notification expires */
 } MskRecovery;
 
 /** msk_recovery_new: @claim: (transfer full), of the engine @engine_uuid. */
@@ -96,12 +74,10 @@ MskRecovery *msk_recovery_new(const MskRecoveryContext *context, const char *eng
                               MskClaim *claim);
 void msk_recovery_free(MskRecovery *self);
 
-/** msk_recovery_run: Blocks until the notification has ended, or the recovery was stopped. */
-void msk_recovery_run(MskRecovery *self);
-
-/** msk_recovery_stop: msk_recovery_run() returns soon. The first reason counts. Any thread. */
+/** msk_recovery_stop: msk_dispatch() returns soon. The first reason counts. Any thread. */
 void msk_recovery_stop(MskRecovery *self, MskStop why);
 bool msk_recovery_is_stopped(MskRecovery *self);
+MskStop msk_recovery_why_stopped(MskRecovery *self);
 
 /** msk_recovery_end: Returns: false. @reason: (static). @message: (transfer full) (nullable) */
 bool msk_recovery_end(MskRecovery *self, MskNotificationStatus status, bool reverted,
@@ -110,49 +86,53 @@ bool msk_recovery_end(MskRecovery *self, MskNotificationStatus status, bool reve
 /** msk_recovery_pause: waits, and saves the progress. Returns: false when it is stopped. */
 bool msk_recovery_pause(MskRecovery *self, int64_t duration_us);
 
-/** msk_recovery_each: calls @one(@data, i) for each i below @n, @at_once on threads of their own,
- * and
- *  @watch(@data) each second meanwhile, on this one. Those that have not begun are left out when
- * the recovery is stopped. @watch: (nullable) */
+/** msk_recovery_each: calls @one(@data, i) for each i below @n, @at_once on threads of their own.
+ *  Meanwhile it calls @watch(@data) each second on this thread. Those that have not begun are left
+ *  out when the recovery is stopped. @watch: (nullable) */
 void msk_recovery_each(MskRecovery *self, unsigned n, unsigned at_once,
                        void (*one)(void *data, unsigned i), void (*watch)(void *data), void *data);
 
 /* ---- progress, for users --------------------------------------------------------------------- */
 
-/** msk_recovery_host_is_back: whether a person has taken the host back into service since an
- * earlier attempt put it on maintenance. */
-bool msk_recovery_host_is_back(const MskRecovery *self);
-
 /** msk_recovery_begin: loads the progress of an engine that had begun, or makes a new one.
  *  @names: (static) */
 bool msk_recovery_begin(MskRecovery *self, const MskRecoveryNames *names, MskFlowKind kind);
 
-/** msk_recovery_log: a line of progress. @task: a built-in one of the names. */
-void msk_recovery_log(MskRecovery *self, unsigned task, double progress, const char *format, ...)
-    G_GNUC_PRINTF(4, 5);
+/**
+ * msk_recovery_event: one step of the recovery. It is logged and counted at once, and stored with
+ * the progress at the next pause.
+ * @details: (nullable) see MSK_DETAILS(). The host, and the instance of its recovery, are added.
+ */
+void msk_recovery_event(MskRecovery *self, MskEventKind kind, const char *const *details);
 
-/** msk_recovery_log_row: the same for a task of any name, such as a hook. */
-void msk_recovery_log_row(MskRecovery *self, const char *task, MskProgressState state,
-                          double progress, const char *text);
+/** msk_recovery_hook_event: the same for a line about one of the operator's programs. */
+void msk_recovery_hook_event(MskRecovery *self, const char *hook, MskProgressState state,
+                             double progress, const char *line);
 
 /** msk_recovery_save_progress: now, because what comes next must not be done twice. */
 bool msk_recovery_save_progress(MskRecovery *self);
 
 /* ---- the database ---------------------------------------------------------------------------- */
 
-/**
- * msk_recovery_store_again: for each call to the store:
- *
- *     do {
- *         result = msk_store_…(…, &error);
- *     } while (msk_recovery_store_again(recovery, result, &error));
- *
- * Returns: whether the database was away, after a pause. A lost claim stops the recovery.
- */
+/** msk_recovery_store_again: Returns: whether the database was unavailable, after a pause. A lost
+ *  claim stops the recovery. */
 bool msk_recovery_store_again(MskRecovery *self, MskStoreResult result, GError **error);
 
-/** msk_recovery_save_state: @state: see msk_store_claim_save_state(). */
-bool msk_recovery_save_state(MskRecovery *self, const char *state);
+/* Calls @function(..., &error) until the database answers, and yields its MskStoreResult. That is
+ * FAILED or LOST only when the recovery was stopped. */
+#define MSK_RECOVERY_RETRY(recovery, function, ...)                                                \
+    G_GNUC_EXTENSION({                                                                             \
+        GError *retry_error = NULL;                                                                \
+        MskStoreResult retry_result;                                                               \
+        do {                                                                                       \
+            retry_result = function(__VA_ARGS__, &retry_error);                                    \
+        } while (msk_recovery_store_again(recovery, retry_result, &retry_error));                  \
+        retry_result;                                                                              \
+    })
+
+/* The same for a function whose first argument is the store. */
+#define MSK_RECOVERY_STORE(recovery, function, ...)                                                \
+    MSK_RECOVERY_RETRY(recovery, function, (recovery)->context->store, __VA_ARGS__)
 
 /* ---- the cloud ------------------------------------------------------------------------------- */
 

@@ -27,8 +27,8 @@ static const struct {
     "art: the segment HA is disabled."
 
 #define NOT_CONFIRMED                                                                              \
-    "Nothing has confirmed that the host is off, so its servers stay there. Make sure that it is " \
-    "off, then say so on a host of its cluster: stonith_admin --confirm HOST"
+    "Nothing has confirmed that the host is off, so its instances stay there. Make sure that it "  \
+    "is powered off, then run: masakari-manage host confirm-off HOST"
 
 static MskTriage
 end(MskNotificationStatus status, const char *message, const char *reason)
@@ -90,30 +90,31 @@ triage_started_or_stopped(const char *event)
     return end(MSK_NOTIFICATION_IGNORED, NULL, "its event is neither STARTED nor STOPPED");
 }
 
-/* The host is known to be off: whoever reported it has seen its fencing confirmed. */
-static bool
-is_fenced(const json_t *payload)
-{
-    return json_is_true(json_object_get(payload, "fenced"));
-}
-
 static MskTriage
-triage_host(const json_t *payload)
+triage_host(const MskNotification *notification, const json_t *payload)
 {
     const char *host_status = text_of(payload, "host_status");
+    const char *event = text_of(payload, "event");
+    bool is_stopped = is_any_case(event, "STOPPED");
+    MskTriage triage;
 
     if (host_status == NULL) {
         return end(MSK_NOTIFICATION_IGNORED, NULL, "host_status is not provided");
     }
     if (!is_any_case(host_status, "NORMAL")) {
-        return end(MSK_NOTIFICATION_IGNORED,
-                   is_any_case(text_of(payload, "event"), "STOPPED") ? NOT_CONFIRMED : NULL,
-                   "host_status is not NORMAL");
+        triage = end(MSK_NOTIFICATION_IGNORED, is_stopped ? NOT_CONFIRMED : NULL,
+                     "host_status is not NORMAL");
+        triage.host_report = is_stopped ? MSK_REPORT_UNCONFIRMED : MSK_REPORT_NONE;
+    } else if (is_stopped) {
+        triage = (MskTriage){.kind = MSK_TRIAGE_RECOVER_HOST,
+                             .host_report = MSK_REPORT_FAILED,
+                             .proof = msk_proof_from_payload(payload, notification->generated_time_us,
+                                                             notification->meta.created_at_us)};
+    } else {
+        triage = triage_started_or_stopped(event);
+        triage.host_report = is_any_case(event, "STARTED") ? MSK_REPORT_BACK : MSK_REPORT_NONE;
     }
-    if (is_any_case(text_of(payload, "event"), "STOPPED")) {
-        return (MskTriage){.kind = MSK_TRIAGE_RECOVER_HOST, .fenced = is_fenced(payload)};
-    }
-    return triage_started_or_stopped(text_of(payload, "event"));
+    return triage;
 }
 
 /* Monitors name a process by its name, by its path or by its unit. */
@@ -127,9 +128,9 @@ is_nova_compute(const char *name)
 }
 
 static MskTriage
-triage_process(const json_t *payload, bool is_cloud)
+triage_process(const json_t *payload, bool has_services)
 {
-    if (!is_cloud || !is_any_case(text_of(payload, "event"), "STOPPED")) {
+    if (!has_services || !is_any_case(text_of(payload, "event"), "STOPPED")) {
         return triage_started_or_stopped(text_of(payload, "event"));
     }
     if (!is_nova_compute(text_of(payload, "process_name"))) {
@@ -140,7 +141,7 @@ triage_process(const json_t *payload, bool is_cloud)
 }
 
 MskTriage
-msk_notification_triage(const MskNotification *notification, bool segment_enabled, bool is_cloud)
+msk_notification_triage(const MskNotification *notification, bool segment_enabled, bool has_services)
 {
     MskTriage triage;
 
@@ -154,9 +155,9 @@ msk_notification_triage(const MskNotification *notification, bool segment_enable
     } else if (is(notification->type, "VM")) {
         triage = triage_instance(payload);
     } else if (is(notification->type, "COMPUTE_HOST")) {
-        triage = triage_host(payload);
+        triage = triage_host(notification, payload);
     } else if (is(notification->type, "PROCESS")) {
-        triage = triage_process(payload, is_cloud);
+        triage = triage_process(payload, has_services);
     } else {
         triage = end(MSK_NOTIFICATION_IGNORED, NULL, "its type is not known");
     }
@@ -174,6 +175,12 @@ MskNotificationStatus
 msk_notification_end_status(MskNotificationStatus outcome, int64_t attempt)
 {
     return outcome == MSK_NOTIFICATION_ERROR && attempt > 1 ? MSK_NOTIFICATION_FAILED : outcome;
+}
+
+int64_t
+msk_notification_time(const MskNotification *self)
+{
+    return MIN(self->generated_time_us, self->meta.created_at_us);
 }
 
 bool

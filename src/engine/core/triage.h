@@ -7,6 +7,7 @@
  * events, LIFECYCLE STOPPED_CRASHED and CRASHED_PANICKED are recovered, too.
  */
 
+#include "fence/proof.h"
 #include "store/notification.h"
 #include "store/progress.h"
 
@@ -18,16 +19,25 @@ typedef enum {
 
 typedef enum {
     MSK_TRIAGE_RECOVER_INSTANCE, /* with instance_uuid and incident */
-    MSK_TRIAGE_RECOVER_HOST,     /* with fenced */
+    MSK_TRIAGE_RECOVER_HOST,     /* with proof */
     MSK_TRIAGE_RECOVER_PROCESS,  /* of nova-compute */
     MSK_TRIAGE_END,              /* nothing to recover: with status, reason and perhaps message */
 } MskTriageKind;
 
+/* What a notification says about its host. */
+typedef enum {
+    MSK_REPORT_NONE,
+    MSK_REPORT_FAILED,
+    MSK_REPORT_UNCONFIRMED, /* its cluster has lost it, and could not fence it */
+    MSK_REPORT_BACK,
+} MskHostReport;
+
 typedef struct {
     MskTriageKind kind;
+    MskHostReport host_report;
     char *instance_uuid;          /* of MSK_TRIAGE_RECOVER_INSTANCE */
     MskIncident incident;         /* of MSK_TRIAGE_RECOVER_INSTANCE */
-    bool fenced;                  /* of MSK_TRIAGE_RECOVER_HOST: the monitor saw that it is off */
+    MskProof proof; /* of MSK_TRIAGE_RECOVER_HOST; may be none */
     MskNotificationStatus status; /* of MSK_TRIAGE_END */
     const char *message;          /* (static) (nullable) for the row, where users read it */
     const char *reason;           /* (static) of MSK_TRIAGE_END: for the operator's log */
@@ -37,12 +47,12 @@ typedef struct {
  * msk_notification_triage:
  * @notification: its type and payload are looked at; the payload may be any text.
  * @segment_enabled: whether recovery is wanted in the host's failover segment.
- * @is_cloud: whether processes can be recovered, see MskComputeDriver.
+ * @has_services: whether processes can be recovered, see MskHostBackend.
  *
  * Returns: what to do; clear it with msk_triage_clear().
  */
 MskTriage msk_notification_triage(const MskNotification *notification, bool segment_enabled,
-                                  bool is_cloud);
+                                  bool has_services);
 
 void msk_triage_clear(MskTriage *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskTriage, msk_triage_clear)
@@ -55,6 +65,10 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskTriage, msk_triage_clear)
  * Returns: the status in which a notification ends whose recovery had @outcome.
  */
 MskNotificationStatus msk_notification_end_status(MskNotificationStatus outcome, int64_t attempt);
+
+/** msk_notification_time: Returns: when what it tells of has happened. A monitor whose clock is
+ *  ahead cannot make that later than its arrival. */
+int64_t msk_notification_time(const MskNotification *self);
 
 /** msk_notification_is_of_instance: whether @self is a report on the instance. */
 bool msk_notification_is_of_instance(const MskNotification *self, const char *instance_uuid);

@@ -1,38 +1,321 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/host_recovery.h"
 
-#include "engine/core/engine_events.h"
 #include "engine/core/hooks.h"
-#include "engine/nova/evacuation.h"
-#include "store/failed_hosts.h"
-#include "store/host_rows.h"
+#include "engine/core/time_limits.h"
+#include "engine/host/gatekeeper.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/host_update.h"
+#include "engine/host/move_round.h"
+#include "engine/host/recovery_method.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
 
-bool
-msk_host_recovery_put_on_maintenance(MskRecovery *recovery)
-{
-    g_autoptr(GError) error = NULL;
-    MskStoreResult result = MSK_STORE_DONE;
+/* ---- the notification -------------------------------------------------------------------- */
 
-    do {
-        result = msk_store_host_failed(recovery->context->store, &recovery->ref,
-                                       recovery->host->uuid, &error);
-    } while (msk_recovery_store_again(recovery, result, &error));
-    if (result != MSK_STORE_DONE) {
-        return false;
+static void
+apply_failure(MskHostChange *change, const MskRecovery *recovery, MskHostInput input,
+              const char *cause)
+{
+    MskHostStatus *status = change->status;
+    int64_t time_us = msk_notification_time(recovery->claim->notification);
+    bool is_new = !msk_host_state_is_failed(status->state) || status->state == MSK_HOST_DOWN;
+
+    (void) msk_host_apply(change, input, cause); /* the state may say so already */
+    status->reported_us = is_new ? time_us : MAX(status->reported_us, time_us);
+    /* The proof in an old notification is older than what has become of the host since. */
+    if (recovery->claim->attempt == 1) {
+        msk_host_add_proof(status, &recovery->triage.proof);
     }
-    recovery->host->on_maintenance = true;
-    recovery->host->reserved = false;
-    if (!recovery->claim->taken_over) {
-        msk_engine_notify_host(recovery->context->events, recovery->host);
+}
+
+static bool
+store_report(MskHostChange *change, void *data)
+{
+    const MskRecovery *recovery = data;
+    MskHostStatus *status = change->status;
+
+    if (recovery->triage.host_report == MSK_REPORT_BACK) {
+        status->alive_us =
+            MAX(status->alive_us, msk_notification_time(recovery->claim->notification));
+    } else if (recovery->triage.host_report == MSK_REPORT_UNCONFIRMED) {
+        /* A recovery that is running has its own ways to get proof. */
+        if (status->recovery_status == MSK_NOTIFICATION_RUNNING ||
+            status->state == MSK_HOST_DOWN) {
+            return false;
+        }
+        apply_failure(change, recovery, MSK_INPUT_NEEDS_PROOF, "its cluster has lost it");
+        if (status->state == MSK_HOST_FENCING) {
+            msk_host_status_wait(status, "fencing",
+                                 "the cluster has not confirmed that the host is off", 0);
+        }
+    } else if (status->state != MSK_HOST_DOWN) {
+        apply_failure(change, recovery,
+                      status->state == MSK_HOST_FENCING ? MSK_INPUT_NEEDS_PROOF : MSK_INPUT_REPORTED,
+                      "a monitor reported it as failed");
     }
     return true;
 }
 
 bool
-msk_host_recovery_begin(MskRecovery *recovery)
+msk_host_note_report(MskRecovery *recovery)
+{
+    return recovery->triage.host_report == MSK_REPORT_NONE ||
+           msk_host_update(recovery, store_report, recovery, NULL);
+}
+
+typedef enum {
+    START_AT_GATES,
+    START_OFF,        /* an engine that has died a moment ago had passed the gates */
+    START_EVACUATED,  /* there is nothing left to do */
+    START_SUPERSEDED, /* the host was reported again, and that notification is responsible */
+} Start;
+
+typedef struct {
+    const MskRecovery *recovery;
+    Start start;
+    int64_t off_age_us;
+} Beginning;
+
+static Start
+choose_start(const MskHostChange *change, const MskClaim *claim)
+{
+    const MskHostStatus *status = change->status;
+    const MskNotification *notification = claim->notification;
+    bool is_ours = g_strcmp0(status->notification_uuid, notification->uuid) == 0;
+
+    if (status->state == MSK_HOST_DOWN &&
+        (is_ours ? claim->taken_over : notification->meta.created_at_us <= status->since_us)) {
+        return START_EVACUATED;
+    }
+    if (!is_ours && claim->attempt > 1 &&
+        status->reported_us > msk_notification_time(notification) &&
+        status->notification_uuid != NULL) {
+        return START_SUPERSEDED;
+    }
+    return is_ours && claim->taken_over && status->state == MSK_HOST_EVACUATING &&
+                   change->now_us - status->off_us < MSK_TAKE_OVER_US
+               ? START_OFF
+               : START_AT_GATES;
+}
+
+static bool
+store_beginning(MskHostChange *change, void *data)
+{
+    Beginning *self = data;
+
+    self->start = choose_start(change, self->recovery->claim);
+    self->off_age_us = MAX(change->now_us - change->status->off_us, 0);
+    if (self->start != START_AT_GATES) {
+        return false;
+    }
+    apply_failure(change, self->recovery, MSK_INPUT_REPORTED, "a monitor reported it as failed");
+    msk_host_adopt(change->status, self->recovery);
+    return true;
+}
+
+/* ---- the steps --------------------------------------------------------------------------- */
+
+static bool
+has_task(const MskEvacuation *self, unsigned task)
+{
+    return msk_recovery_flow_has(self->recovery->tasks, task);
+}
+
+static json_t *
+describe_for_hooks(const MskEvacuation *self)
+{
+    const MskHost *host = self->recovery->host;
+    json_t *instances = json_array();
+
+    for (unsigned i = 0; i < self->rows->len; i++) {
+        const MskMoveRow *row = g_ptr_array_index(self->rows, i);
+        json_t *one = json_pack("{s:s, s:s?, s:s, s:s?}", "uuid", row->instance_uuid, "name",
+                                row->instance_name, "status", msk_move_status_name(row->status),
+                                "dest_host", row->dest_host);
+
+        (void) json_array_append_new(instances, one); /* needs only memory */
+    }
+    return json_pack("{s:{s:s}, s:{s:s, s:s?}, s:o}", "host", "name", host->name, "segment", "uuid",
+                     host->failover_segment_id, "recovery_method",
+                     host->segment != NULL ? host->segment->recovery_method : NULL, "instances",
+                     instances);
+}
+
+static MskOutcome
+run_hooks(MskEvacuation *self, unsigned before)
+{
+    g_autofree char *what = g_strdup_printf("Recovery of host '%s' failed", self->host);
+
+    return !msk_hooks_due(self->recovery, before) ||
+                   msk_run_hooks(self->recovery, before, describe_for_hooks(self), what)
+               ? MSK_DONE
+               : MSK_STOPPED;
+}
+
+static MskOutcome
+isolate(MskEvacuation *self)
+{
+    g_autoptr(GError) error = NULL;
+    MskOutcome outcome = run_hooks(self, MSK_HOST_TASK_DISABLE);
+
+    if (outcome == MSK_DONE) {
+        outcome = self->recovery->context->host_backend->isolate(self, &error);
+    }
+    return outcome == MSK_RETRY_LATER
+               ? msk_evacuation_fail(self, outcome, MSK_EVENT_NOT_RECOVERED, error->message, NULL)
+               : outcome;
+}
+
+static MskOutcome
+plan(MskEvacuation *self)
+{
+    unsigned n_earlier = self->rows->len;
+    MskOutcome outcome = run_hooks(self, MSK_HOST_TASK_PREPARE);
+
+    if (outcome != MSK_DONE || !has_task(self, MSK_HOST_TASK_PREPARE)) {
+        return outcome;
+    }
+    outcome = msk_round_plan(self);
+    if (!has_task(self, MSK_HOST_TASK_EVACUATE)) {
+        g_array_set_size(self->moves, 0);
+        g_ptr_array_set_size(self->rows, (int) n_earlier);
+    }
+    return outcome == MSK_DONE ? msk_round_store(self) : outcome;
+}
+
+static MskOutcome
+move(MskEvacuation *self)
+{
+    MskOutcome outcome = run_hooks(self, MSK_HOST_TASK_EVACUATE);
+
+    if (outcome != MSK_DONE || self->moves->len == 0) {
+        return outcome;
+    }
+    outcome = msk_move_by_method(self);
+    if (outcome == MSK_DONE) {
+        msk_recovery_event(self->recovery, MSK_EVENT_EVACUATED, NULL);
+    }
+    return outcome;
+}
+
+static MskOutcome
+run_last_hooks(MskEvacuation *self)
+{
+    return run_hooks(self, MSK_FLOW_MAX_TASKS);
+}
+
+static bool
+is_any_ongoing(const MskEvacuation *self)
+{
+    for (unsigned i = 0; i < self->rows->len; i++) {
+        if (((const MskMoveRow *) g_ptr_array_index(self->rows, i))->status == MSK_MOVE_ONGOING) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* @gates: DONE or HOST_ALIVE. Moves that an earlier engine has begun are followed to their end even
+ * if the host lives again; no new one begins then. */
+static MskOutcome
+evacuate(MskEvacuation *self, MskOutcome gates)
+{
+    static MskOutcome (*const steps[])(MskEvacuation *) = {plan, move, run_last_hooks};
+    MskOutcome outcome = gates == MSK_DONE ? isolate(self) : gates;
+
+    if (outcome == MSK_HOST_ALIVE && is_any_ongoing(self)) {
+        self->is_alive = true;
+        outcome = MSK_DONE;
+    }
+    for (size_t i = 0; i < G_N_ELEMENTS(steps) && outcome == MSK_DONE; i++) {
+        outcome = steps[i](self);
+    }
+    return outcome;
+}
+
+/* Gives back the locks that Nova refused to give back before, and those of an earlier engine.
+ * Returns: false when another engine has to do it. */
+static bool
+unlock_rest(const MskEvacuation *self)
+{
+    MskRecovery *recovery = self->recovery;
+    int64_t deadline_us = msk_now_us() + MSK_UNLOCK_US;
+    bool is_stopped = false;
+
+    for (unsigned i = 0; i < self->rows->len; i++) {
+        MskMoveRow *row = g_ptr_array_index(self->rows, i);
+
+        while (row->locked && !recovery->context->host_backend->unlock(recovery, row)) {
+            is_stopped = msk_recovery_is_stopped(recovery);
+            if (is_stopped || msk_now_us() > deadline_us) {
+                log_warning("Notification %s: instance %s is left locked; unlock it with: "
+                            "openstack server unlock %s",
+                            recovery->ref.notification_uuid, row->instance_uuid,
+                            row->instance_uuid);
+                break;
+            }
+        }
+    }
+    return !is_stopped;
+}
+
+/* ---- the ways to end --------------------------------------------------------------------- */
+
+static void
+finish(MskRecovery *recovery, bool reverted, const char *reason)
+{
+    (void) msk_recovery_end(recovery, MSK_NOTIFICATION_FINISHED, reverted, reason, NULL);
+}
+
+static void
+end_evacuated(MskEvacuation *self)
+{
+    bool has_moves = self->rows->len > 0;
+    bool evacuates = has_task(self, MSK_HOST_TASK_PREPARE) && has_task(self, MSK_HOST_TASK_EVACUATE);
+    const char *reason = !evacuates  ? "the flow evacuates nothing"
+                         : has_moves ? "every instance was evacuated"
+                                     : "no instance had to be evacuated";
+
+    if (msk_host_input(self->recovery, MSK_INPUT_EVACUATED, reason)) {
+        finish(self->recovery, evacuates && !has_moves && self->recovery->next_hook == 0, reason);
+    }
+}
+
+static void
+end_dry_run(MskEvacuation *self)
+{
+    if ((!has_task(self, MSK_HOST_TASK_PREPARE) || msk_round_plan(self) == MSK_DONE) &&
+        msk_host_input(self->recovery, MSK_INPUT_DRY_RUN, "[host_failure] dry_run is set")) {
+        msk_recovery_event(self->recovery, MSK_EVENT_DRY_RUN, NULL);
+        finish(self->recovery, true, "a dry run: nothing was evacuated");
+    }
+}
+
+/* The API accepts the next notification of a host whose recovery has failed, so this one needs no
+ * further attempt. */
+static void
+end_alive(MskEvacuation *self)
+{
+    bool had_begun = self->off_since_us != 0 || self->rows->len > 0;
+
+    if (!msk_host_input(self->recovery, MSK_INPUT_ALIVE, "it gives signs of life")) {
+        return;
+    }
+    (void) msk_evacuation_fail(
+        self, MSK_NEVER, MSK_EVENT_NOT_RECOVERED,
+        had_begun ? "it was started while it was recovered. The instances that are left there were "
+                    "not evacuated, as they may be running."
+                  : "it is alive, so nothing was fenced or evacuated.",
+        "The host is running. Check its instances, and start those that are off.");
+    self->recovery->status = MSK_NOTIFICATION_FAILED;
+}
+
+/* ---- the recovery ------------------------------------------------------------------------ */
+
+static bool
+begin_progress(MskEvacuation *self)
 {
     static const MskRecoveryNames names = {
         .book = "instance:evacuate",
@@ -40,146 +323,68 @@ msk_host_recovery_begin(MskRecovery *recovery)
         .tasks = {[MSK_HOST_TASK_DISABLE] = "DisableComputeServiceTask",
                   [MSK_HOST_TASK_PREPARE] = "PrepareHAEnabledInstancesTask",
                   [MSK_HOST_TASK_EVACUATE] = "EvacuateInstancesTask"}};
-    bool reserved = msk_method_takes_reserved(msk_recovery_method(recovery->host), false);
+    MskRecovery *recovery = self->recovery;
 
-    return msk_recovery_begin(recovery, &names, reserved ? MSK_FLOW_HOST_RH : MSK_FLOW_HOST_AUTO);
+    return msk_recovery_begin(recovery, &names,
+                              msk_recovery_method(recovery->host)->first == MSK_WAY_RESERVED ? MSK_FLOW_HOST_RH
+                                                                         : MSK_FLOW_HOST_AUTO) &&
+           MSK_RECOVERY_STORE(recovery, msk_store_moves_list, recovery->ref.notification_uuid,
+                              &self->rows) == MSK_STORE_DONE;
 }
 
-static json_t *
-describe(const MskHost *host, const GPtrArray *evacuations)
+static MskOutcome
+pass_gates(MskEvacuation *self, const Beginning *beginning)
 {
-    json_t *servers = json_array();
+    const MskRecoveryContext *context = self->recovery->context;
 
-    for (unsigned i = 0; i < evacuations->len; i++) {
-        const MskEvacuation *one = g_ptr_array_index(evacuations, i);
-
-        (void) json_array_append_new(/* fails for lack of memory only */
-                                     servers, json_pack("{s:s, s:s?, s:s, s:s?}", "uuid", one->uuid,
-                                                        "name", one->name, "status",
-                                                        msk_evacuation_status_name(one->status),
-                                                        "dest_host", one->dest_host));
+    if (beginning->start == START_AT_GATES || self->settings.dry_run) {
+        return msk_wait_at_gates(self);
     }
-    return json_pack("{s:{s:s}, s:{s:s, s:s?}, s:o}", "host", "name", host->name, "segment", "uuid",
-                     host->failover_segment_id, "recovery_method",
-                     host->segment != NULL ? host->segment->recovery_method : NULL, "instances",
-                     servers);
-}
-
-bool
-msk_host_recovery_run_hooks(MskRecovery *recovery, unsigned before, const GPtrArray *evacuations)
-{
-    g_autofree char *what = g_strdup_printf("Recovery of host '%s' failed", recovery->host->name);
-
-    return recovery->context->settings->dry_run ||
-           msk_run_hooks(recovery, before, describe(recovery->host, evacuations), what);
-}
-
-bool
-msk_host_recovery_fail(MskRecovery *recovery, unsigned task, const char *reason, char *message)
-{
-    msk_recovery_log(recovery, task, 1.0, "%s", message);
-    recovery->try_again = true;
-    return msk_recovery_end(recovery, MSK_NOTIFICATION_ERROR, true, reason, message);
-}
-
-bool
-msk_host_recovery_end_back(MskRecovery *recovery)
-{
-    return msk_recovery_end(
-        recovery, MSK_NOTIFICATION_ERROR, true, "the host is in service again",
-        g_strdup_printf("Host '%s' is in service, so the instances that are left there were not "
-                        "evacuated. If it is dead, set its on_maintenance, and have this tried "
-                        "again.",
-                        recovery->host->name));
-}
-
-/* ---- where the servers go ---------------------------------------------------------------- */
-
-MskRecoveryMethod
-msk_recovery_method(const MskHost *host)
-{
-    static const char *const names[] = {"auto", "reserved_host", "auto_priority", "rh_priority"};
-    const char *name = host->segment != NULL ? host->segment->recovery_method : NULL;
-
-    for (unsigned i = 0; i < G_N_ELEMENTS(names); i++) {
-        if (g_strcmp0(name, names[i]) == 0) {
-            return (MskRecoveryMethod) i;
-        }
-    }
-    log_warning("Host %s: recovery method '%s' is not known, the compute service chooses the hosts",
-                host->name, name != NULL ? name : "");
-    return MSK_METHOD_AUTO;
-}
-
-bool
-msk_method_has_second_way(MskRecoveryMethod method)
-{
-    return method == MSK_METHOD_AUTO_PRIORITY || method == MSK_METHOD_RH_PRIORITY;
-}
-
-bool
-msk_method_takes_reserved(MskRecoveryMethod method, bool second)
-{
-    switch (method) {
-    case MSK_METHOD_AUTO:
-        return false;
-    case MSK_METHOD_RESERVED:
-        return true;
-    case MSK_METHOD_AUTO_PRIORITY:
-        return second;
-    case MSK_METHOD_RH_PRIORITY:
-        return !second;
-    }
-    g_assert_not_reached();
+    msk_evacuation_set_off(self, msk_now_us() - beginning->off_age_us);
+    (void) context->host_backend->liveness(context, self->host, 0); /* to compare later ones with */
+    return MSK_DONE;
 }
 
 static void
-notify_reserved_host(const MskRecovery *recovery, const char *uuid)
+recover(MskEvacuation *self, const Beginning *beginning)
 {
-    g_autoptr(MskHost) host = NULL;
+    MskOutcome outcome = pass_gates(self, beginning);
 
-    if (uuid != NULL && msk_event_notifier_wanted(recovery->context->events) &&
-        msk_store_host_get(recovery->context->store, NULL, uuid, &host, NULL) == MSK_STORE_DONE) {
-        msk_engine_notify_host(recovery->context->events, host);
+    if (outcome == MSK_DONE && self->settings.dry_run) {
+        end_dry_run(self);
+        return;
+    }
+    if (outcome == MSK_DONE || outcome == MSK_HOST_ALIVE) {
+        outcome = evacuate(self, outcome);
+    }
+    if (!unlock_rest(self)) {
+        self->recovery->ended = false;
+    } else if (outcome == MSK_DONE) {
+        end_evacuated(self);
+    } else if (outcome == MSK_HOST_ALIVE) {
+        end_alive(self);
     }
 }
 
-bool
-msk_host_recovery_take_reserved(MskRecovery *recovery, const char *refused, char **ret)
+void
+msk_recover_host(MskRecovery *recovery)
 {
-    g_autofree char *taken = NULL;
-    g_autoptr(GError) error = NULL;
-    MskStoreResult result = MSK_STORE_DONE;
+    g_auto(MskEvacuation) self;
+    g_autoptr(MskHostStatus) status = NULL;
+    Beginning beginning = {.recovery = recovery};
 
-    do {
-        result = msk_store_reserved_take(recovery->context->store, &recovery->ref,
-                                         recovery->host->failover_segment_id, refused, ret, &taken,
-                                         &error);
-    } while (msk_recovery_store_again(recovery, result, &error));
-    if (result != MSK_STORE_DONE) {
-        return false;
+    msk_evacuation_init(&self, recovery);
+    if (!msk_host_update(recovery, store_beginning, &beginning, &status) ||
+        !begin_progress(&self)) {
+        return;
     }
-    notify_reserved_host(recovery, taken);
-    msk_recovery_log(recovery, MSK_HOST_TASK_EVACUATE, 0.1, "Enabling reserved host: '%s'", *ret);
-    return true;
-}
-
-bool
-msk_host_recovery_return_reserved(MskRecovery *recovery, const char *name, const char *why)
-{
-    g_autofree char *returned = NULL;
-    g_autoptr(GError) error = NULL;
-    MskStoreResult result = MSK_STORE_DONE;
-
-    do {
-        result =
-            msk_store_reserved_return(recovery->context->store, &recovery->ref, &returned, &error);
-    } while (msk_recovery_store_again(recovery, result, &error));
-    if (result != MSK_STORE_DONE) {
-        return false;
+    if (beginning.start == START_EVACUATED) {
+        finish(recovery, self.rows->len == 0, "the host has been evacuated already");
+    } else if (beginning.start == START_SUPERSEDED) {
+        (void) msk_recovery_end(recovery, MSK_NOTIFICATION_FAILED, true, "it is superseded",
+                                g_strdup_printf("Host '%s' was reported again: see notification %s.",
+                                                self.host, status->notification_uuid));
+    } else {
+        recover(&self, &beginning);
     }
-    notify_reserved_host(recovery, returned);
-    msk_recovery_log(recovery, MSK_HOST_TASK_EVACUATE, 0.1,
-                     "Reserved host '%s' cannot be enabled and stays reserved: %s", name, why);
-    return true;
 }

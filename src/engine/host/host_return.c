@@ -1,428 +1,216 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/host_return.h"
 
-#include "base/error.h"
-#include "engine/core/engine_events.h"
-#include "engine/core/engine_metrics.h"
-#include "store/failed_hosts.h"
-#include "store/guest_rows.h"
-#include "store/host_rows.h"
+#include "engine/core/time_limits.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/transitions.h"
+#include "store/event_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
 
-#define MAX_DOUBLING    10u
-#define MIN_POLL_US     INT64_C(500000)
-#define MAX_POLL_US     INT64_C(5000000)
-#define SOON_US         INT64_C(200000) /* after something was changed */
-#define LOOKS           20              /* while a host has to live */
-#define LEASE_MARGIN_US INT64_C(2000000)
+#define MAX_DOUBLINGS 10
+#define MAX_STEPS     4 /* of a backend, in one job */
 
-struct MskHostReturn {
-    const MskRecoveryContext *context;
-    char *engine_uuid;
-    char *notification_uuid;
-    char *host;
-    char *said;             /* (nullable) the last reason that was logged */
-    int64_t lives_since_us; /* without a cloud, on msk_now_us(); 0: it does not answer */
-    int64_t watched_us;     /* when its heartbeats were first read for this, the same; or 0 */
-    GMutex lock;            /* of stopped */
-    GCond changed;
-    bool stopped;
-};
+typedef struct {
+    MskHostStatus *status;
+    int64_t clock_us; /* by how much the database's clock is ahead of msk_now_us() */
+    int64_t interval_us;
+    MskHostSettings settings;
+} Watch;
 
-/* ---- what to do with a host now ---------------------------------------------------------- */
-
-static int64_t
-seconds(int64_t us)
+static void
+free_watch(void *data)
 {
-    return us / G_USEC_PER_SEC;
-}
+    Watch *self = data;
 
-/* Doubled for each failure but the first. */
-static int64_t
-life_needed(const MskHostSettings *settings, const MskHostBack *back)
-{
-    unsigned n = back->n_failures > 0 ? back->n_failures - 1 : 0;
-
-    return back->of_process ? 0 : settings->return_after_us << MIN(n, MAX_DOUBLING);
-}
-
-/* Returns: (transfer full) (nullable) why a person has to see to the host. */
-static char *
-why_not(const MskHostSettings *settings, const MskReturnState *state)
-{
-    const MskHostBack *back = state->back;
-    const MskComputeService *service = state->service;
-
-    if (back->of_process && back->changed && !back->taken) {
-        return g_strdup_printf("Host '%s' is left to people: somebody has changed it since its "
-                               "nova-compute failed",
-                               back->host);
-    }
-    if (!service->enabled && !state->disabled_by_us && !back->of_process) {
-        return g_strdup_printf("Host '%s' is left to people: its compute service was disabled for "
-                               "another reason than its failure",
-                               back->host);
-    }
-    if (!back->taken && !back->of_process && service->enabled && !service->forced_down) {
-        return g_strdup_printf("Host '%s' is left to people: its compute service is in use, but it "
-                               "is on maintenance; failures of it do not count until "
-                               "on_maintenance is cleared",
-                               back->host);
-    }
-    if (!back->taken && !back->of_process && back->n_failures > settings->return_max_failures) {
-        return g_strdup_printf("Host '%s' is left to people: it failed %u times within "
-                               "%" G_GINT64_FORMAT
-                               " s, more than [host_failure] auto_return_max_failures",
-                               back->host, back->n_failures, seconds(settings->return_window_us));
-    }
-    return NULL;
-}
-
-MskReturnStep
-msk_return_next(const MskHostSettings *settings, const MskReturnState *state, char **ret_reason)
-{
-    const MskHostBack *back = state->back;
-    int64_t needed_us = life_needed(settings, back);
-
-    *ret_reason = why_not(settings, state);
-    if (*ret_reason != NULL) {
-        return MSK_RETURN_LEAVE;
-    }
-    if (state->life_us < needed_us) {
-        if (state->life_us >= 0) {
-            *ret_reason = g_strdup_printf(
-                "Host '%s' is heard of again: it is taken back once it has been for "
-                "%" G_GINT64_FORMAT " s without a break (it failed %u times within "
-                "%" G_GINT64_FORMAT " s)",
-                back->host, seconds(needed_us), back->n_failures,
-                seconds(settings->return_window_us));
-        }
-        return MSK_RETURN_WAIT;
-    }
-    if (!back->taken) {
-        *ret_reason = g_strdup_printf("Host '%s' lives again: taking it back", back->host);
-        return MSK_RETURN_BEGIN;
-    }
-    if (state->service->forced_down) {
-        return MSK_RETURN_LIFT;
-    }
-    if (!state->service->up) {
-        return MSK_RETURN_WAIT;
-    }
-    if (back->on_maintenance) {
-        return MSK_RETURN_CLEAR;
-    }
-    /* What somebody else has disabled stays so. */
-    return state->service->enabled || !state->disabled_by_us ? MSK_RETURN_END : MSK_RETURN_ENABLE;
-}
-
-/* ---- the thread -------------------------------------------------------------------------- */
-
-MskHostReturn *
-msk_host_return_new(const MskRecoveryContext *context, const char *engine_uuid,
-                    const MskHostBack *back)
-{
-    MskHostReturn *self = g_new0(MskHostReturn, 1);
-
-    self->context = context;
-    self->engine_uuid = g_strdup(engine_uuid);
-    self->notification_uuid = g_strdup(back->notification_uuid);
-    self->host = g_strdup(back->host);
-    g_mutex_init(&self->lock);
-    g_cond_init(&self->changed);
-    return self;
-}
-
-void
-msk_host_return_free(MskHostReturn *self)
-{
-    g_free(self->engine_uuid);
-    g_free(self->notification_uuid);
-    g_free(self->host);
-    g_free(self->said);
-    g_mutex_clear(&self->lock);
-    g_cond_clear(&self->changed);
+    msk_host_status_free(self->status);
     g_free(self);
 }
 
-void
-msk_host_return_stop(MskHostReturn *self)
+/* ---- storing ----------------------------------------------------------------------------- */
+
+typedef struct {
+    const MskHostStatus *seen;
+    MskHostInput input; /* MSK_N_HOST_INPUTS: only the wait changes */
+    const char *text;   /* the cause, or the reason of the wait */
+    int64_t time_us;    /* of the sign of life, or the end of the wait */
+} Update;
+
+static bool
+is_recovering(const MskHostStatus *status)
 {
-    g_mutex_lock(&self->lock);
-    self->stopped = true;
-    g_mutex_unlock(&self->lock);
-    msk_task_wake(&self->changed);
+    return status->recovery_status == MSK_NOTIFICATION_NEW ||
+           status->recovery_status == MSK_NOTIFICATION_RUNNING;
 }
 
 static bool
-pause_for(MskHostReturn *self, int64_t duration_us)
+apply_update(MskHostChange *change, void *data)
 {
-    int64_t until_us = msk_now_us() + duration_us;
+    const Update *update = data;
+    MskHostStatus *status = change->status;
 
-    g_mutex_lock(&self->lock);
-    while (!self->stopped && msk_now_us() < until_us) {
-        (void) msk_task_wait(&self->changed, &self->lock, until_us);
+    if (status->state != update->seen->state || status->since_us != update->seen->since_us ||
+        status->proof_us != update->seen->proof_us || is_recovering(status)) {
+        return false;
     }
-    bool go_on = !self->stopped;
-    g_mutex_unlock(&self->lock);
-    return go_on;
+    if (update->input == MSK_N_HOST_INPUTS) {
+        msk_host_status_wait(status, MSK_WAITS_FOR_RETURN, update->text, update->time_us);
+        return true;
+    }
+    status->alive_us = MAX(status->alive_us, update->time_us);
+    return msk_host_apply(change, update->input, update->text);
 }
 
-/* Says it, unless it was said last. @reason: (transfer full) (nullable) */
-static void
-say(MskHostReturn *self, bool warning, char *reason)
+/* What fails is tried again by the next job. */
+static bool
+store(const MskJob *job, MskHostInput input, const char *text, int64_t time_us)
 {
-    if (reason == NULL || g_strcmp0(self->said, reason) == 0) {
-        g_free(reason);
+    const Watch *self = job->data;
+    g_auto(MskHostChanged) changed = {0};
+    bool done = msk_store_host_change(job->context->store, &job->lease, self->status->host->uuid,
+                                      apply_update, &(Update){self->status, input, text, time_us},
+                                      &changed, NULL) == MSK_STORE_DONE;
+
+    if (done) {
+        msk_host_announce(job->context, &changed);
+    }
+    return done;
+}
+
+/* @reason: (transfer full) */
+static void
+note_wait(const MskJob *job, MskLogLevel level, char *reason, int64_t until_us)
+{
+    const MskHostStatus *status = ((const Watch *) job->data)->status;
+
+    if (g_strcmp0(status->wait_reason, reason) != 0 &&
+        store(job, MSK_N_HOST_INPUTS, reason, until_us)) {
+        MSK_LOG_AT(level, "Host %s is not back in service yet: %s", status->host->name, reason);
+    }
+    g_free(reason);
+}
+
+/* ---- taking a host back ------------------------------------------------------------------ */
+
+static void
+restore(const MskJob *job)
+{
+    const MskHostStatus *status = ((const Watch *) job->data)->status;
+    const MskRestoreRequest request = {.status = status, .job = job};
+    MskRestore result = MSK_RESTORE_STEP;
+
+    for (unsigned i = 0; i < MAX_STEPS && result == MSK_RESTORE_STEP; i++) {
+        g_autofree char *text = NULL;
+
+        result = job->context->host_backend->restore(&request, &text);
+        if (result == MSK_RESTORE_STEP) {
+            log_info("Host %s: %s", status->host->name, text);
+        } else if (result != MSK_RESTORE_DONE) {
+            note_wait(job, result == MSK_RESTORE_REFUSED ? MSK_LOG_WARNING : MSK_LOG_INFO,
+                      g_steal_pointer(&text), 0);
+        }
+    }
+    if (result == MSK_RESTORE_DONE) {
+        (void) store(job, MSK_INPUT_RESTORED,
+                     status->state == MSK_HOST_DEGRADED
+                         ? "its nova-compute reports again"
+                         : "it was taken back by [host_failure] auto_return",
+                     0);
+    }
+}
+
+/* The more often a host has failed, the longer it has to live first. */
+static void
+return_automatically(const MskJob *job, int64_t now_us)
+{
+    const Watch *self = job->data;
+    const MskHostSettings *settings = &self->settings;
+    int64_t n_failures = 0;
+
+    if (msk_store_events_count(job->context->store, self->status->host->uuid,
+                               MSK_EVENT_HOST_EVACUATING, now_us - settings->return_window_us,
+                               &n_failures, NULL) != MSK_STORE_DONE) {
         return;
     }
-    g_free(self->said);
-    self->said = reason;
-    MSK_LOG_AT(warning ? MSK_LOG_WARNING : MSK_LOG_INFO, "%s", reason);
+    int64_t needed_us = settings->return_after_us << CLAMP(n_failures - 1, 0, MAX_DOUBLINGS);
+
+    if (n_failures > settings->return_max_failures) {
+        note_wait(job, MSK_LOG_WARNING,
+                  g_strdup_printf("it failed %d times within auto_return_window, more than "
+                                  "[host_failure] auto_return_max_failures, so an operator has to "
+                                  "take it back",
+                                  (int) n_failures),
+                  0);
+    } else if (now_us < self->status->since_us + needed_us) {
+        note_wait(job, MSK_LOG_INFO,
+                  g_strdup_printf("auto_return takes it back once it has lived for %" G_GINT64_FORMAT
+                                  " s without a break",
+                                  needed_us / G_USEC_PER_SEC),
+                  self->status->since_us + needed_us);
+    } else {
+        restore(job);
+    }
 }
+
+/* ---- one check --------------------------------------------------------------------------- */
 
 static void
-say_failure(MskHostReturn *self, const GError *error)
+check_host(const MskJob *job)
 {
-    say(self, false,
-        g_strdup_printf("Host '%s' is not taken back yet: %s", self->host, error->message));
-}
+    const Watch *self = job->data;
+    const MskHostStatus *status = self->status;
+    MskLife life =
+        job->context->host_backend->liveness(job->context, status->host->name, self->interval_us / 2);
+    int64_t now_us = msk_now_us() + self->clock_us;
+    int64_t alive_us = life.alive_after_us + self->clock_us;
+    bool lives = life.signs == MSK_SIGNS_STEADY;
+    /* A host that has just been reported may still be shutting down. */
+    int64_t failed_us = status->state == MSK_HOST_SUSPECT || status->state == MSK_HOST_FENCING
+                            ? status->reported_us + MSK_PROOF_FRESH_US
+                            : status->since_us;
+    bool is_back = lives && alive_us > MAX(failed_us, MAX(status->off_us, status->proof_us));
+    bool may_return = status->recovery_status != MSK_NOTIFICATION_ERROR &&
+                      (status->host->segment == NULL || status->host->segment->enabled);
 
-/* Returns: (transfer full) (nullable) the host as it is in the database; NULL when it failed again,
- * or another engine takes it back. */
-static GPtrArray *
-read_host(MskHostReturn *self, const MskHostSettings *settings, const MskHostBack **ret)
-{
-    g_autoptr(GPtrArray) all = NULL;
-    g_autoptr(GError) error = NULL;
-    MskStoreResult result =
-        msk_store_returns_list(self->context->store, self->engine_uuid,
-                               g_get_real_time() - settings->return_window_us, &all, &error);
-
-    *ret = NULL;
-    for (unsigned i = 0; result == MSK_STORE_DONE && i < all->len; i++) {
-        const MskHostBack *back = g_ptr_array_index(all, i);
-
-        if (g_strcmp0(back->notification_uuid, self->notification_uuid) == 0) {
-            *ret = back;
-            return g_steal_pointer(&all);
-        }
-    }
-    if (result == MSK_STORE_FAILED) {
-        say_failure(self, error);
-        return g_ptr_array_new();
-    }
-    return NULL;
-}
-
-static bool
-read_heartbeats(MskHostReturn *self, MskComputeCall *call, GError **error)
-{
-    MskHeartbeats *heartbeats = self->context->heartbeats;
-    bool was_just_read = msk_now_us() - msk_heartbeats_read_us(heartbeats) < MIN_POLL_US;
-
-    return (was_just_read && self->watched_us != 0) ||
-           msk_heartbeats_read(heartbeats, self->context->compute, call, error);
-}
-
-/* Nova would let forced-down be lifted while evacuations are under way. */
-static bool
-is_evacuated(const MskHostReturn *self, MskComputeCall *call, GError **error)
-{
-    g_autoptr(GPtrArray) migrations =
-        msk_compute_list_migrations(self->context->compute, call, self->host, error);
-
-    for (unsigned i = 0; migrations != NULL && i < migrations->len; i++) {
-        const MskMigration *migration = g_ptr_array_index(migrations, i);
-
-        if (migration->state == MSK_MIGRATION_UNDER_WAY) {
-            g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                        "instance %s is being evacuated from it", migration->instance_uuid);
-            return false;
-        }
-    }
-    return migrations != NULL;
-}
-
-static bool
-change_service(MskHostReturn *self, const MskComputeService *service, MskReturnStep step,
-               MskComputeCall *call, GError **error)
-{
-    MskServiceChange lift = {.forced_down = MSK_CHANGE_TO_FALSE};
-    MskServiceChange enable = {.enabled = MSK_CHANGE_TO_TRUE};
-
-    if (step == MSK_RETURN_LIFT && !is_evacuated(self, call, error)) {
-        return false;
-    }
-    msk_heartbeats_expect(self->context->heartbeats, self->host);
-    call->until_us = *self->context->lease_until_us - LEASE_MARGIN_US;
-    return msk_compute_set_service(self->context->compute, call, service,
-                                   step == MSK_RETURN_LIFT ? &lift : &enable, error);
-}
-
-static void
-notify_host(const MskHostReturn *self)
-{
-    g_autoptr(MskHost) host = NULL;
-
-    if (msk_event_notifier_wanted(self->context->events) &&
-        msk_store_host_get_by_name(self->context->store, self->host, &host, NULL) ==
-            MSK_STORE_DONE) {
-        msk_engine_notify_host(self->context->events, host);
+    if (msk_host_state_is_failed(status->state) && is_back) {
+        (void) store(job, MSK_INPUT_ALIVE, "it gives signs of life", alive_us);
+    } else if (status->state == MSK_HOST_DEGRADED && is_back && may_return) {
+        restore(job);
+    } else if (status->state == MSK_HOST_RETURNING && life.signs == MSK_SIGNS_STOPPED) {
+        (void) store(job, MSK_INPUT_SILENT, "its signs of life have stopped again", 0);
+    } else if (status->state == MSK_HOST_RETURNING && lives && may_return &&
+               self->settings.auto_return) {
+        return_automatically(job, now_us);
     }
 }
 
-/* Returns: whether the thread goes on. */
-static bool
-mark(MskHostReturn *self, MskReturnMark what)
+/* A host can be down for months, and each check lists all of Nova's compute services. */
+static int64_t
+interval_of(const MskHostStatus *status, const MskHostSettings *settings)
 {
-    g_autoptr(GError) error = NULL;
-    MskStoreResult result = msk_store_return_mark(self->context->store, self->engine_uuid,
-                                                  self->notification_uuid, what, &error);
-
-    if (result == MSK_STORE_FAILED) {
-        say_failure(self, error);
-        return true;
+    if (status->state == MSK_HOST_DEGRADED) {
+        return MSK_RETURN_POLL_US / 2;
     }
-    if (result != MSK_STORE_DONE) {
-        log_info("Host '%s' is not taken back any more: it failed again, or another engine has "
-                 "begun it",
-                 self->host);
-        return false;
-    }
-    if (what == MSK_RETURN_MARK_IN_SERVICE) {
-        notify_host(self);
-    } else if (what == MSK_RETURN_MARK_ENDED) {
-        log_info("Host '%s' is taken back", self->host);
-        msk_engine_count_return();
-    }
-    return what != MSK_RETURN_MARK_ENDED;
-}
-
-/* Returns: whether the thread goes on. */
-static bool
-do_step(MskHostReturn *self, MskReturnStep step, const MskComputeService *service,
-        MskComputeCall *call)
-{
-    g_autoptr(GError) error = NULL;
-
-    switch (step) {
-    case MSK_RETURN_WAIT:
-    case MSK_RETURN_LEAVE:
-        return true;
-    case MSK_RETURN_BEGIN:
-        return mark(self, MSK_RETURN_MARK_BEGUN);
-    case MSK_RETURN_CLEAR:
-        return mark(self, MSK_RETURN_MARK_IN_SERVICE);
-    case MSK_RETURN_END:
-        return mark(self, MSK_RETURN_MARK_ENDED);
-    case MSK_RETURN_LIFT:
-    case MSK_RETURN_ENABLE:
-        if (!change_service(self, service, step, call, &error)) {
-            say_failure(self, error);
-        }
-        return true;
-    }
-    g_assert_not_reached();
-}
-
-/* Its compute service, and for how long that has reported. */
-static MskComputeService *
-read_service(MskHostReturn *self, MskComputeCall *call, int64_t *ret_life_us, GError **error)
-{
-    MskCompute *compute = self->context->compute;
-    MskHeartbeats *heartbeats = self->context->heartbeats;
-
-    if (!read_heartbeats(self, call, error)) {
-        return NULL;
-    }
-    /* Those from before the failure count for nothing, however short a time ago that was. */
-    if (self->watched_us == 0) {
-        self->watched_us = msk_now_us();
-    }
-    *ret_life_us = msk_heartbeats_count(heartbeats, self->host, self->watched_us) > 0
-                       ? msk_heartbeats_life(heartbeats, self->host, msk_now_us())
-                       : -1;
-    return msk_compute_get_service(compute, call, self->host, MSK_NOVA_COMPUTE, error);
-}
-
-/* Without a cloud the host itself is asked, and its row says what a compute service would. One that
- * still has servers which were moved does not count as back, see libvirt_hosts.h. */
-static MskComputeService *
-read_node(MskHostReturn *self, const MskHostBack *back, MskComputeCall *call, int64_t *ret_life_us,
-          GError **error)
-{
-    MskComputeService *service = g_new0(MskComputeService, 1);
-    MskNode node;
-    bool off = true;
-
-    service->enabled = !back->on_maintenance;
-    service->up =
-        msk_compute_get_node(self->context->compute, call, self->host, &node, error) &&
-        msk_store_host_is_off(self->context->store, self->host, &off, error) == MSK_STORE_DONE &&
-        !off;
-    self->lives_since_us = !service->up               ? 0
-                           : self->lives_since_us > 0 ? self->lives_since_us
-                                                      : msk_now_us();
-    *ret_life_us = service->up ? msk_now_us() - self->lives_since_us : -1;
-    g_clear_error(error);
-    return service;
-}
-
-/* Looks at the host once, and does what that calls for. Returns: whether the thread goes on;
- * @ret_pause_us: until it looks again */
-static bool
-look(MskHostReturn *self, int64_t *ret_pause_us)
-{
-    MskHostSettings settings =
-        msk_engine_settings_host(self->context->settings, NULL, g_get_real_time());
-    const MskHostBack *back = NULL;
-    g_autofree char *request_id = g_strconcat("req-", self->notification_uuid, NULL);
-    MskComputeCall call = {.request_id = request_id};
-    g_autoptr(GPtrArray) owner = read_host(self, &settings, &back);
-    g_autoptr(GError) error = NULL;
-    char *reason = NULL;
-
-    *ret_pause_us = CLAMP(settings.return_after_us / LOOKS, MIN_POLL_US, MAX_POLL_US);
-    if (owner == NULL || (back != NULL && !back->of_process && !settings.auto_return)) {
-        return false;
-    }
-    if (back == NULL) {
-        return true;
-    }
-    bool is_cloud = self->context->compute->driver->is_cloud;
-    int64_t life_us = -1;
-    g_autoptr(MskComputeService) service = is_cloud
-                                               ? read_service(self, &call, &life_us, &error)
-                                               : read_node(self, back, &call, &life_us, &error);
-
-    if (service == NULL) {
-        say_failure(self, error);
-        return true;
-    }
-    const char *ours = back->of_process ? self->context->settings->process_disable_reason
-                                        : self->context->settings->host_disable_reason;
-    MskReturnState state = {
-        .back = back,
-        .service = service,
-        .disabled_by_us =
-            is_cloud ? g_strcmp0(service->disabled_reason, ours) == 0 : back->on_maintenance,
-        .life_us = life_us,
-    };
-    MskReturnStep step = msk_return_next(&settings, &state, &reason);
-
-    say(self, step == MSK_RETURN_LEAVE, reason);
-    *ret_pause_us = step > MSK_RETURN_LEAVE ? SOON_US : *ret_pause_us;
-    return do_step(self, step, service, &call);
+    return settings->auto_return ? MIN(settings->return_after_us / 10, MSK_RETURN_POLL_US)
+                                 : MSK_RETURN_POLL_US;
 }
 
 void
-msk_return_host(MskHostReturn *self)
+msk_watch_hosts(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOverview *overview)
 {
-    int64_t pause_us = 0;
+    MskHostSettings settings = msk_engine_settings_host(context->settings, NULL, g_get_real_time());
 
-    while (look(self, &pause_us) && pause_for(self, pause_us)) {
+    for (unsigned i = 0; i < overview->troubled->len; i++) {
+        const MskHostStatus *status = g_ptr_array_index(overview->troubled, i);
+        g_autofree char *key = g_strconcat("return of ", status->host->uuid, NULL);
+        int64_t interval_us = interval_of(status, &settings);
+
+        if (!is_recovering(status) && msk_jobs_is_due(jobs, key, interval_us)) {
+            Watch watch = {msk_host_status_copy(status), overview->now_us - msk_now_us(),
+                           MAX(interval_us, MSK_GATE_POLL_US), settings};
+
+            msk_jobs_start(jobs, key, check_host, g_memdup2(&watch, sizeof watch), free_watch);
+        }
     }
 }

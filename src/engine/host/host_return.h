@@ -2,52 +2,25 @@
 #pragma once
 
 /*
- * host_return: takes a host back into service that failed, was recovered, and lives again.
+ * host_return: watches the hosts that are out of service while no recovery works on them, and takes
+ * them back.
  *
- *   nova-compute reports ─▶ lift forced-down ─▶ clear on_maintenance ─▶ enable nova-compute
+ *   suspect, fencing    a sign of life shows a false alarm
+ *   evacuating, down    a sign of life makes it returning
+ *   returning           back in service with [host_failure] auto_return, once it has lived for
+ *                       auto_return_after; down again if it falls silent
+ *   degraded            back in service as soon as its nova-compute reports
  *
- * A host that had died has to report without a break for auto_return_after first, and for longer
- * the more often it failed; [host_failure] auto_return turns that on. Without a cloud it is the
- * host's libvirt daemon that has to answer. A host of which only the nova-compute had died is
- * always taken back, as soon as that reports again, unless somebody has changed the host since.
+ * Every engine does this. Each step can be taken twice, and a change is stored only if the host is
+ * still in the state that was read.
  */
 
-#include "engine/core/recovery.h"
-#include "store/failed_hosts.h"
+#include "engine/core/jobs.h"
+#include "store/host_states.h"
 
-typedef struct MskHostReturn MskHostReturn;
+/* MskHostStatus.waits_for of a host that is being taken back. */
+#define MSK_WAITS_FOR_RETURN "return"
 
-/** msk_host_return_new: @back: copied, of msk_store_returns_list(). */
-MskHostReturn *msk_host_return_new(const MskRecoveryContext *context, const char *engine_uuid,
-                                   const MskHostBack *back);
-void msk_host_return_free(MskHostReturn *self);
-
-/** msk_return_host: Blocks until the host is back in service, failed again, or is left to people.
- */
-void msk_return_host(MskHostReturn *self);
-
-/** msk_host_return_stop: makes msk_return_host() return soon. Any thread. */
-void msk_host_return_stop(MskHostReturn *self);
-
-/* ---- what to do with a host now; pure -------------------------------------------------------- */
-
-typedef struct {
-    const MskHostBack *back;
-    const MskComputeService *service;
-    bool disabled_by_us; /* with our reason */
-    int64_t life_us;     /* see msk_heartbeats_life() */
-} MskReturnState;
-
-typedef enum {
-    MSK_RETURN_WAIT,
-    MSK_RETURN_LEAVE, /* to people, with the reason */
-    MSK_RETURN_BEGIN, /* write down that this engine does it */
-    MSK_RETURN_LIFT,  /* forced-down */
-    MSK_RETURN_CLEAR, /* on_maintenance */
-    MSK_RETURN_ENABLE,
-    MSK_RETURN_END,
-} MskReturnStep;
-
-/** msk_return_next: @ret_reason: (out) (transfer full) (nullable) for the log. */
-MskReturnStep msk_return_next(const MskHostSettings *settings, const MskReturnState *state,
-                              char **ret_reason);
+/** msk_watch_hosts: starts a job for each host that is due for a check. */
+void msk_watch_hosts(const MskRecoveryContext *context, MskJobs *jobs,
+                     const MskHostOverview *overview);

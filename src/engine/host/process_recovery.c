@@ -2,9 +2,8 @@
 #include "engine/host/process_recovery.h"
 
 #include "base/error.h"
-#include "engine/core/engine_events.h"
 #include "engine/core/hooks.h"
-#include "store/failed_hosts.h"
+#include "engine/host/host_update.h"
 
 #define MIN_POLL_US INT64_C(100000)
 
@@ -20,7 +19,7 @@ typedef struct {
 static bool
 fail(Process *self, unsigned task, const char *why, const char *reason)
 {
-    msk_recovery_log(self->recovery, task, 1.0, "Failed to disable service " MSK_NOVA_COMPUTE);
+    msk_recovery_event(self->recovery, task == TASK_DISABLE ? MSK_EVENT_DISABLE_FAILED : MSK_EVENT_DISABLED_UNCONFIRMED, NULL);
     return msk_recovery_end(self->recovery, MSK_NOTIFICATION_ERROR, true, reason,
                             g_strdup_printf("Failed to disable service " MSK_NOVA_COMPUTE
                                             " on host '%s': %s",
@@ -48,25 +47,21 @@ back_off(Process *self, unsigned task, const MskComputeCall *call, const GError 
     return msk_recovery_back_off(self->recovery, &self->n_failures, call, error);
 }
 
-/* Failures on the host are not to be reported while nobody can act upon them. */
+/* The host may be out of service for another reason already. */
 static bool
-put_on_maintenance(MskRecovery *recovery)
+store_failure(MskHostChange *change, void *data)
 {
-    g_autoptr(GError) error = NULL;
-    MskStoreResult result = MSK_STORE_DONE;
-
-    do {
-        result = msk_store_host_impaired(recovery->context->store, &recovery->ref,
-                                         recovery->host->uuid, &error);
-    } while (msk_recovery_store_again(recovery, result, &error));
-    if (result != MSK_STORE_DONE) {
-        return false;
-    }
-    recovery->host->on_maintenance = true;
-    if (!recovery->claim->taken_over) {
-        msk_engine_notify_host(recovery->context->events, recovery->host);
+    if (msk_host_apply(change, MSK_INPUT_SERVICE_DIED, "its nova-compute has stopped")) {
+        msk_host_adopt(change->status, data);
     }
     return true;
+}
+
+/* Whether an operator has cleared on_maintenance since an earlier attempt has set it. */
+static bool
+is_back_in_service(const MskRecovery *recovery)
+{
+    return recovery->claim->attempt > 1 && !recovery->claim->taken_over && !recovery->host->on_maintenance;
 }
 
 static bool
@@ -80,8 +75,7 @@ disable(Process *self)
     bool requested = recovery->claim->taken_over;
 
     if (!requested) {
-        msk_recovery_log(recovery, TASK_DISABLE, 0.0, "Disabling compute service on host: '%s'",
-                         self->host);
+        msk_recovery_event(recovery, MSK_EVENT_DISABLING, NULL);
     }
     for (;;) {
         MskComputeCall call = {0};
@@ -94,16 +88,13 @@ disable(Process *self)
             msk_compute_get_service(compute, &call, self->host, MSK_NOVA_COMPUTE, &error);
 
         if (service != NULL && !service->enabled && !requested) {
-            msk_recovery_log(recovery, TASK_DISABLE, 1.0,
-                             "Skipping recovery for process " MSK_NOVA_COMPUTE
-                             " as it is already disabled");
+            msk_recovery_event(recovery, MSK_EVENT_WAS_DISABLED, NULL);
             return true;
         }
         if (service != NULL &&
             (!service->enabled ||
              msk_compute_set_service(compute, &call, service, &change, &error))) {
-            msk_recovery_log(recovery, TASK_DISABLE, 1.0, "Disabled compute service on host: '%s'",
-                             self->host);
+            msk_recovery_event(recovery, MSK_EVENT_DISABLED, NULL);
             return true;
         }
         requested = requested || service != NULL;
@@ -121,8 +112,7 @@ confirm(Process *self)
 
     self->deadline_us =
         msk_now_us() + recovery->context->settings->wait_period_after_service_update_us;
-    msk_recovery_log(recovery, TASK_CONFIRM, 0.0,
-                     "Confirming compute service is disabled on host: '%s'", self->host);
+    msk_recovery_event(recovery, MSK_EVENT_CONFIRMING_DISABLED, NULL);
     for (;;) {
         MskComputeCall call = msk_recovery_read(recovery);
         g_autoptr(GError) error = NULL;
@@ -130,8 +120,7 @@ confirm(Process *self)
             recovery->context->compute, &call, self->host, MSK_NOVA_COMPUTE, &error);
 
         if (service != NULL && !service->enabled) {
-            msk_recovery_log(recovery, TASK_CONFIRM, 1.0,
-                             "Confirmed compute service is disabled on host: '%s'", self->host);
+            msk_recovery_event(recovery, MSK_EVENT_CONFIRMED_DISABLED, NULL);
             return true;
         }
         if (service != NULL && msk_now_us() >= self->deadline_us) {
@@ -160,12 +149,12 @@ msk_recover_process(MskRecovery *recovery)
                         msk_now_us() +
                         recovery->context->settings->wait_period_after_service_update_us};
 
-    if (msk_recovery_host_is_back(recovery)) {
+    if (is_back_in_service(recovery)) {
         (void) msk_recovery_end(recovery, MSK_NOTIFICATION_FINISHED, true,
                                 "skipped: the host was taken back into service since", NULL);
         return;
     }
-    if (put_on_maintenance(recovery) && msk_recovery_begin(recovery, &names, MSK_FLOW_PROCESS) &&
+    if (msk_host_update(recovery, store_failure, recovery, NULL) && msk_recovery_begin(recovery, &names, MSK_FLOW_PROCESS) &&
         run_hooks(&self, TASK_DISABLE) &&
         (!msk_recovery_flow_has(recovery->tasks, TASK_DISABLE) || disable(&self)) &&
         run_hooks(&self, TASK_CONFIRM) &&

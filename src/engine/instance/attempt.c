@@ -96,8 +96,7 @@ msk_attempt_finish(MskAttempt *self, const char *reason)
 static void
 skip(MskAttempt *self, const char *why)
 {
-    msk_recovery_log(self->recovery, MSK_TASK_STOP, 1.0, "Skipping recovery for instance: %s as %s",
-                     self->uuid, why);
+    msk_recovery_event(self->recovery, MSK_EVENT_SKIPPED, MSK_DETAILS("reason", why));
     (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_FINISHED, true,
                             "skipped: the instance is not to be restarted", NULL);
 }
@@ -105,9 +104,7 @@ skip(MskAttempt *self, const char *why)
 static void
 ignore(MskAttempt *self)
 {
-    msk_recovery_log(self->recovery, MSK_TASK_STOP, 1.0,
-                     "Recovery of instance '%s' is ignored as it is in '%s' state.", self->uuid,
-                     msk_vm_state_name(self->server->vm_state));
+    msk_recovery_event(self->recovery, MSK_EVENT_IGNORED, MSK_DETAILS("state", msk_vm_state_name(self->server->vm_state)));
     (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_IGNORED, true,
                             "ignored: the instance is paused or rescued", NULL);
 }
@@ -126,12 +123,10 @@ void
 msk_attempt_fail_phase(MskAttempt *self, MskRetry retry)
 {
     if (self->state.phase == MSK_PHASE_STOP) {
-        msk_recovery_log(self->recovery, MSK_TASK_STOP, 1.0, "Failed to stop instance %s",
-                         self->uuid);
+        msk_recovery_event(self->recovery, MSK_EVENT_STOP_FAILED, NULL);
         fail(self, retry, "the instance did not stop in time");
     } else {
-        msk_recovery_log(self->recovery, MSK_TASK_START, 1.0, "Failed to start instance %s",
-                         self->uuid);
+        msk_recovery_event(self->recovery, MSK_EVENT_START_FAILED, NULL);
         fail(self, retry, "the instance did not become active in time");
     }
 }
@@ -315,10 +310,7 @@ msk_attempt_decide(MskAttempt *self)
             return self->verdict;
         }
         if (observed == MSK_OBSERVED_UNVERIFIED && previous != observed) {
-            msk_recovery_log(self->recovery, MSK_TASK_STOP, 0.0,
-                             "Waiting until Nova's record shows instance '%s' off, as its "
-                             "hypervisor cannot be queried",
-                             self->uuid);
+            msk_recovery_event(self->recovery, MSK_EVENT_UNVERIFIED, NULL);
         }
         if (!wait_for_change(self, observed)) {
             return MSK_VERDICT_ENDED;

@@ -10,7 +10,6 @@
 
 #include "engine/core/recovery.h"
 #include "engine/instance/restart_decision.h"
-#include "engine/instance/saved_state.h"
 
 /* The built-in tasks of the flow, in the order of the phases. */
 enum { MSK_TASK_STOP, MSK_TASK_START, MSK_TASK_CONFIRM };

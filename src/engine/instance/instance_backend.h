@@ -54,7 +54,7 @@ typedef struct {
 
 struct MskRecovery;
 
-typedef struct {
+typedef struct MskInstanceBackend {
     /** observe: Blocks. @details: (inout) its error is NULL. */
     MskObserved (*observe)(struct MskRecovery *recovery, const MskInstanceQuery *query,
                            MskObservation *details);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/instance/instance_history.h"
 
-#include "engine/instance/time_limits.h"
+#include "engine/core/time_limits.h"
 #include "store/host_rows.h"
 #include "store/notification_rows.h"
 #include "store/page.h"
@@ -19,13 +19,9 @@ list_others(MskRecovery *recovery, const char *host_uuid, int64_t since_us)
         .source_host_uuid = host_uuid, .type = "VM", .generated_since_us = since_us};
     MskPage page = {.limit = MAX_NOTIFICATIONS};
     GPtrArray *all = NULL;
-    g_autoptr(GError) error = NULL;
-    MskStoreResult result = MSK_STORE_DONE;
 
-    do {
-        result =
-            msk_store_notification_list(recovery->context->store, &filter, &page, &all, &error);
-    } while (msk_recovery_store_again(recovery, result, &error));
+    MskStoreResult result = MSK_RECOVERY_STORE(recovery, msk_store_notification_list, &filter, &page, &all);
+
     if (result != MSK_STORE_DONE) {
         return NULL;
     }
@@ -54,12 +50,9 @@ static bool
 read_restart(MskRecovery *recovery, const MskNotification *other, int64_t since_us, bool *ret)
 {
     g_autoptr(GPtrArray) flows = NULL;
-    g_autoptr(GError) error = NULL;
-    MskStoreResult result = MSK_STORE_DONE;
 
-    do {
-        result = msk_store_progress_list(recovery->context->store, other->uuid, &flows, &error);
-    } while (msk_recovery_store_again(recovery, result, &error));
+    MskStoreResult result = MSK_RECOVERY_STORE(recovery, msk_store_progress_list, other->uuid, &flows);
+
     for (unsigned i = 0; result == MSK_STORE_DONE && i < flows->len; i++) {
         *ret = *ret || msk_flow_started_instance_since(g_ptr_array_index(flows, i), since_us);
     }
@@ -125,13 +118,10 @@ bool
 msk_instance_was_shut_down(MskRecovery *recovery, const char *host, int64_t since_us, bool *ret)
 {
     g_autoptr(MskHost) row = NULL;
-    g_autoptr(GError) error = NULL;
-    MskStoreResult result = MSK_STORE_DONE;
 
     *ret = false;
-    do {
-        result = msk_store_host_get_by_name(recovery->context->store, host, &row, &error);
-    } while (msk_recovery_store_again(recovery, result, &error));
+    MskStoreResult result = MSK_RECOVERY_STORE(recovery, msk_store_host_get_by_name, host, &row);
+
     if (result != MSK_STORE_DONE) {
         return result == MSK_STORE_NOT_FOUND; /* a host outside the segments sends nothing */
     }

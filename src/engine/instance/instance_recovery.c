@@ -49,9 +49,7 @@ is_off(const MskServer *server)
 static bool
 save_state(MskAttempt *self)
 {
-    g_autofree char *text = msk_instance_state_format(self->state);
-
-    return msk_recovery_save_state(self->recovery, text);
+    return MSK_RECOVERY_STORE(self->recovery, msk_store_claim_save_instance, &self->recovery->ref, self->state) == MSK_STORE_DONE;
 }
 
 /* A request uses the decision up, and is not sent once that has expired. */
@@ -97,16 +95,9 @@ static bool
 reset_state_if_needed(MskAttempt *self, MskComputeCall *call, GError **error)
 {
     if (self->server->task_state != NULL) {
-        msk_recovery_log(self->recovery, MSK_TASK_STOP, 0.0,
-                         "The task '%s' of instance '%s' cannot end, as its QEMU process has died. "
-                         "The state of the instance is reset, which abandons that operation",
-                         self->server->task_state, self->uuid);
+        msk_recovery_event(self->recovery, MSK_EVENT_TASK_ABANDONED, MSK_DETAILS("task", self->server->task_state));
     } else if (self->server->vm_state == MSK_VM_RESIZED) {
-        msk_recovery_log(self->recovery, MSK_TASK_STOP, 0.0,
-                         "Instance '%s' waits for its resize to be confirmed. Its state is reset, "
-                         "as it could not be restarted otherwise: the resize can neither be "
-                         "confirmed nor reverted any more",
-                         self->uuid);
+        msk_recovery_event(self->recovery, MSK_EVENT_RESIZE_ABANDONED, NULL);
     } else {
         return true;
     }
@@ -131,8 +122,7 @@ request_stop(MskAttempt *self)
         return take_answer(self, &call, NULL);
     }
     if (error->code == MSK_ERROR_CONFLICT) {
-        msk_recovery_log(self->recovery, MSK_TASK_STOP, 0.0, "Conflict when stopping instance: %s",
-                         self->uuid);
+        msk_recovery_event(self->recovery, MSK_EVENT_STOP_CONFLICT, NULL);
     }
     self->state.own_stop = call.effect_unknown ? MSK_OWN_STOP_UNANSWERED : before;
     if (!save_state(self) || (call.effect_unknown && !msk_attempt_pause(self, MSK_SETTLE_US))) {
@@ -163,7 +153,7 @@ request_start(MskAttempt *self)
 static MskInstancePhase
 end_start_task(MskAttempt *self)
 {
-    msk_recovery_log(self->recovery, MSK_TASK_START, 1.0, "Instance started: '%s'", self->uuid);
+    msk_recovery_event(self->recovery, MSK_EVENT_STARTED, NULL);
     if (self->state.own_stop != MSK_OWN_STOP_REQUESTED) {
         return MSK_PHASE_CONFIRM;
     }
@@ -195,7 +185,7 @@ static Request
 continue_stop(MskAttempt *self, Request last)
 {
     if (last == REQUEST_NONE) {
-        msk_recovery_log(self->recovery, MSK_TASK_STOP, 0.0, "Stopping instance: %s", self->uuid);
+        msk_recovery_event(self->recovery, MSK_EVENT_STOPPING, NULL);
         msk_attempt_start_clock(self, settings_of(self)->wait_period_after_power_off_us);
     } else if (msk_attempt_is_late(self)) {
         msk_attempt_fail_phase(self, MSK_RETRY_UNTIL_EXPIRED);
@@ -226,8 +216,7 @@ stop_instance(MskAttempt *self)
             return msk_attempt_run_hooks(self, MSK_TASK_STOP) ? MSK_PHASE_STOP : MSK_PHASE_ENDED;
         }
         if (is_off(self->server)) {
-            msk_recovery_log(self->recovery, MSK_TASK_STOP, 1.0, "Stopped instance: '%s'",
-                             self->uuid);
+            msk_recovery_event(self->recovery, MSK_EVENT_STOPPED, NULL);
             return MSK_PHASE_START;
         }
         last = has_task(self, MSK_TASK_STOP) ? continue_stop(self, last) : wait_until_stopped(self);
@@ -275,6 +264,7 @@ start_instance(MskAttempt *self)
         return MSK_PHASE_ENDED;
     }
     if (!has_task(self, MSK_TASK_START)) {
+        msk_recovery_event(self->recovery, MSK_EVENT_LEFT_OFF, MSK_DETAILS("reason", "it is off, and the flow has no task that starts it"));
         msk_attempt_finish(self, "the instance is off, and the flow does not start it");
         return MSK_PHASE_ENDED;
     }
@@ -286,7 +276,7 @@ start_instance(MskAttempt *self)
     if (!pause_in_crash_loop(self) || !save_state(self)) {
         return MSK_PHASE_ENDED;
     }
-    msk_recovery_log(self->recovery, MSK_TASK_START, 0.0, "Starting instance: '%s'", self->uuid);
+    msk_recovery_event(self->recovery, MSK_EVENT_STARTING, NULL);
     msk_attempt_start_clock(self, settings_of(self)->wait_period_after_power_on_us);
     for (Request last = REQUEST_NONE; last != REQUEST_FINAL; last = continue_start(self, last)) {
         MskVerdict verdict = msk_attempt_decide(self);
@@ -296,9 +286,7 @@ start_instance(MskAttempt *self)
         }
         if (!is_off(self->server) ||
             (last == REQUEST_ACCEPTED && !self->observation.request_failed)) {
-            msk_recovery_log(self->recovery, MSK_TASK_START, 0.0,
-                             "Instance '%s' stopped before it was confirmed, starting it again",
-                             self->uuid);
+            msk_recovery_event(self->recovery, MSK_EVENT_DIED_AGAIN, NULL);
             return MSK_PHASE_STOP;
         }
     }
@@ -318,9 +306,7 @@ clear_error_state(MskAttempt *self)
     if (!prepare_call(self, &call)) {
         return REQUEST_FINAL;
     }
-    msk_recovery_log(self->recovery, MSK_TASK_CONFIRM, 0.0,
-                     "Instance '%s' is running, but Nova shows it in error. Its state is reset",
-                     self->uuid);
+    msk_recovery_event(self->recovery, MSK_EVENT_ERROR_CLEARED, NULL);
     (void) msk_compute_reset_state(self->recovery->context->compute, &call, self->uuid,
                                    MSK_VM_ACTIVE, &error); /* it runs in either case */
     return take_answer(self, &call, error);
@@ -336,15 +322,13 @@ confirm_instance(MskAttempt *self)
     if (!msk_attempt_run_hooks(self, MSK_TASK_CONFIRM)) {
         return MSK_PHASE_ENDED;
     }
-    msk_recovery_log(self->recovery, MSK_TASK_CONFIRM, 0.0,
-                     "Confirming instance '%s' vm_state is ACTIVE", self->uuid);
+    msk_recovery_event(self->recovery, MSK_EVENT_CONFIRMING, NULL);
     msk_attempt_start_clock(self, settings_of(self)->wait_period_after_power_on_us);
     self->valid_until_us = 0; /* a second query catches a QEMU process that exits at once */
     MskVerdict verdict = msk_attempt_decide(self);
 
     if (verdict == MSK_VERDICT_RUNNING && clear_error_state(self) != REQUEST_FINAL) {
-        msk_recovery_log(self->recovery, MSK_TASK_CONFIRM, 1.0,
-                         "Confirmed instance '%s' vm_state is ACTIVE", self->uuid);
+        msk_recovery_event(self->recovery, MSK_EVENT_CONFIRMED, NULL);
         msk_attempt_finish(self, "the instance is active again");
     }
     return verdict == MSK_VERDICT_RESTART ? MSK_PHASE_STOP : MSK_PHASE_ENDED;
@@ -363,7 +347,7 @@ begin(MskAttempt *self)
                   [MSK_TASK_CONFIRM] = "ConfirmInstanceActiveTask"},
     };
     const MskClaim *claim = self->recovery->claim;
-    MskInstanceState saved = msk_instance_state_parse(claim->state);
+    MskInstanceState saved = claim->instance;
     MskInstanceHistory history = {0};
 
     if (!msk_recovery_begin(self->recovery, &names, MSK_FLOW_INSTANCE)) {

@@ -2,7 +2,7 @@
 #include "engine/libvirt/libvirt_instance.h"
 
 #include "engine/core/recovery.h"
-#include "engine/instance/time_limits.h"
+#include "engine/core/time_limits.h"
 #include "store/guest_rows.h"
 
 static MskObserved
@@ -24,7 +24,7 @@ observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObserva
     if (reason == MSK_STOP_ORDERED && !query->stopped_by_recovery) {
         return MSK_OBSERVED_STOPPED_BY_OWNER;
     }
-    /* A host that was fenced still has the domains that now run elsewhere; see libvirt_hosts.h. */
+    /* A host that was fenced still has the domains that now run elsewhere; see inventory.h. */
     if (msk_store_host_is_off(recovery->context->store, recovery->host->name, &was_fenced,
                               &details->error) != MSK_STORE_DONE) {
         return MSK_OBSERVED_UNKNOWN;

@@ -3,7 +3,9 @@
 
 #include "base/task.h"
 
-#define MAX_BEATS 32 /* remembered for msk_heartbeats_count() */
+#define LOG_NAME "masakari.engine.manager"
+#include "base/log.h"
+
 /* A silence of three of the usual intervals is a break, as is a time without looking. But it is not
  * shorter than this, and as long as Nova's service_down_time while the interval is not known. */
 #define MIN_BREAK_US (INT64_C(30) * G_USEC_PER_SEC)
@@ -21,17 +23,20 @@ typedef struct {
     bool forced_down;
     bool expected; /* the next change is our own */
     bool dead;     /* it was known to be dead, and has not reported since */
-    int64_t beats_us[MAX_BEATS];
-    unsigned n_beats;
+    int64_t beat_us; /* when its last report was seen; 0: never */
     int64_t interval_us; /* the shortest between two reports; 0: not known */
-    int64_t life_us;     /* the first report since the last break, */
-    unsigned n_life;     /* and how many there were */
+    bool is_steady; /* its last two reports came without a break */
 } Service;
 
 struct MskHeartbeats {
     GMutex lock;
     GHashTable *services; /* host to Service */
     int64_t read_us;
+
+    MskLimit one_asks; /* protects what follows */
+    int64_t answered_us; /* or failed */
+    int64_t next_us; /* not before, as Nova wishes */
+    char *failure; /* (nullable) of the last request */
 };
 
 MskHeartbeats *
@@ -40,6 +45,7 @@ msk_heartbeats_new(void)
     MskHeartbeats *self = g_new0(MskHeartbeats, 1);
 
     g_mutex_init(&self->lock);
+    self->one_asks = (MskLimit) MSK_LIMIT(1);
     self->services = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     return self;
 }
@@ -49,6 +55,7 @@ msk_heartbeats_free(MskHeartbeats *self)
 {
     g_hash_table_unref(self->services);
     g_mutex_clear(&self->lock);
+    g_free(self->failure);
     g_free(self);
 }
 
@@ -66,17 +73,14 @@ on_report(Service *self, int64_t asked_us)
         self->expected = false;
         return;
     }
-    int64_t last_us = self->n_beats > 0 ? self->beats_us[(self->n_beats - 1) % MAX_BEATS] : 0;
+    int64_t gap_us = asked_us - self->beat_us;
 
-    if (last_us == 0 || asked_us - last_us > break_of(self)) {
-        self->life_us = asked_us;
-        self->n_life = 0;
-    } else if (self->interval_us == 0 || asked_us - last_us < self->interval_us) {
-        self->interval_us = asked_us - last_us;
+    self->is_steady = self->beat_us != 0 && gap_us <= break_of(self);
+    if (self->is_steady && (self->interval_us == 0 || gap_us < self->interval_us)) {
+        self->interval_us = gap_us;
     }
-    self->n_life++;
     self->reported_after_us = self->seen_us;
-    self->beats_us[self->n_beats++ % MAX_BEATS] = asked_us;
+    self->beat_us = asked_us;
 }
 
 static void
@@ -113,17 +117,43 @@ msk_heartbeats_add(MskHeartbeats *self, const GPtrArray *services, int64_t asked
     g_mutex_unlock(&self->lock);
 }
 
-bool
-msk_heartbeats_read(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call, GError **error)
+static void
+ask_nova(MskHeartbeats *self, MskCompute *compute)
 {
+    MskComputeCall call = {0};
+    g_autoptr(GError) error = NULL;
     int64_t asked_us = msk_now_us();
     g_autoptr(GPtrArray) services =
-        msk_compute_list_services(compute, call, MSK_NOVA_COMPUTE, error);
+        msk_compute_list_services(compute, &call, MSK_NOVA_COMPUTE, &error);
 
     if (services != NULL) {
         msk_heartbeats_add(self, services, asked_us);
     }
-    return services != NULL;
+    if (services != NULL && self->failure != NULL) {
+        log_info("Nova answers again");
+    } else if (services == NULL && g_strcmp0(self->failure, error->message) != 0) {
+        log_warning("Without Nova no host and no instance can be recovered, trying again: %s",
+                    error->message);
+    }
+    g_free(self->failure);
+    self->failure = services != NULL ? NULL : g_strdup(error->message);
+    self->answered_us = msk_now_us();
+    self->next_us = self->answered_us + (int64_t) call.retry_after_s * G_USEC_PER_SEC;
+}
+
+bool
+msk_heartbeats_refresh(MskHeartbeats *self, MskCompute *compute, int64_t max_age_us)
+{
+    int64_t oldest_us = msk_now_us() - max_age_us;
+
+    msk_limit_enter(&self->one_asks);
+    if (self->answered_us == 0 || (self->answered_us <= oldest_us && msk_now_us() >= self->next_us)) {
+        ask_nova(self, compute);
+    }
+    bool has_answered = self->failure == NULL;
+
+    msk_limit_leave(&self->one_asks);
+    return has_answered;
 }
 
 void
@@ -175,18 +205,18 @@ others_report(const MskHeartbeats *self, const Service *but, int64_t silence_us,
     return false;
 }
 
-static MskHostLife
+static MskLiveness
 judge(const MskHeartbeats *self, const Service *service, int64_t silence_us, int64_t now_us,
       const char **ret_reason)
 {
     if (service == NULL || service->seen_us < self->read_us) {
         *ret_reason =
-            "Nova tells of no nova-compute on it: there is none, or its cell does not answer";
-        return MSK_LIFE_UNKNOWN;
+            "Nova lists no nova-compute of that name: there is none, or its cell does not answer";
+        return MSK_LIFE_NO_SERVICE;
     }
     if (service->up) {
         *ret_reason = "its compute service is up";
-        return MSK_LIFE_ALIVE;
+        return MSK_LIFE_UP;
     }
     if (service->forced_down && !service->dead && now_us - service->since_us < silence_us) {
         *ret_reason = "its compute service was forced down, and may have reported a moment ago";
@@ -203,61 +233,31 @@ judge(const MskHeartbeats *self, const Service *service, int64_t silence_us, int
     return MSK_LIFE_DEAD;
 }
 
-MskHostLife
-msk_heartbeats_judge(MskHeartbeats *self, const char *host, int64_t silence_us, int64_t now_us,
-                     char **ret_reason)
+static MskSigns
+signs_of(const Service *self)
 {
-    const char *reason = NULL;
+    if (self->seen_us - self->since_us > break_of(self)) {
+        return MSK_SIGNS_STOPPED;
+    }
+    return self->is_steady ? MSK_SIGNS_STEADY : MSK_SIGNS_UNKNOWN;
+}
+
+MskLife
+msk_heartbeats_judge(MskHeartbeats *self, const char *host, int64_t silence_us, int64_t now_us)
+{
+    MskLife life = {0};
 
     g_mutex_lock(&self->lock);
     Service *service = g_hash_table_lookup(self->services, host);
-    MskHostLife life = judge(self, service, silence_us, now_us, &reason);
 
-    if (life == MSK_LIFE_DEAD) {
-        service->dead = true;
+    life.verdict = judge(self, service, silence_us, now_us, &life.reason);
+    if (life.verdict != MSK_LIFE_NO_SERVICE) {
+        service->dead = service->dead || life.verdict == MSK_LIFE_DEAD;
+        life.signs = signs_of(service);
+        life.alive_after_us = service->reported_after_us;
+        life.silent_since_us = service->since_us;
+        life.checked_us = service->seen_us;
     }
     g_mutex_unlock(&self->lock);
-    *ret_reason = g_strdup(reason);
     return life;
-}
-
-unsigned
-msk_heartbeats_count(MskHeartbeats *self, const char *host, int64_t since_us)
-{
-    unsigned n = 0;
-
-    g_mutex_lock(&self->lock);
-    const Service *service = g_hash_table_lookup(self->services, host);
-
-    for (unsigned i = 0; service != NULL && i < MIN(service->n_beats, MAX_BEATS); i++) {
-        n += service->beats_us[i] >= since_us ? 1 : 0;
-    }
-    g_mutex_unlock(&self->lock);
-    return n;
-}
-
-int64_t
-msk_heartbeats_read_us(MskHeartbeats *self)
-{
-    g_mutex_lock(&self->lock);
-    int64_t read_us = self->read_us;
-    g_mutex_unlock(&self->lock);
-    return read_us;
-}
-
-int64_t
-msk_heartbeats_life(MskHeartbeats *self, const char *host, int64_t now_us)
-{
-    int64_t life_us = -1;
-
-    g_mutex_lock(&self->lock);
-    const Service *service = g_hash_table_lookup(self->services, host);
-
-    if (service != NULL && service->n_life >= 2) {
-        int64_t last_us = service->beats_us[(service->n_beats - 1) % MAX_BEATS];
-
-        life_us = now_us - last_us <= break_of(service) ? last_us - service->life_us : -1;
-    }
-    g_mutex_unlock(&self->lock);
-    return life_us;
 }

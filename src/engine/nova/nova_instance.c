@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "base/host_name.h"
 #include "engine/core/recovery.h"
-#include "engine/instance/time_limits.h"
+#include "engine/core/time_limits.h"
 #include "engine/nova/instance_actions.h"
 
 #define GATEWAY_TIMEOUT  504

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* context: what all recoveries and jobs of an engine share. Any thread. */
+
+#include "base/task.h"
+#include "bus/event_notifier.h"
+#include "compute/compute.h"
+#include "engine/core/engine_settings.h"
+#include "engine/core/outage_log.h"
+#include "store/store.h"
+
+typedef struct {
+    MskStore *store;
+    MskCompute *compute;
+    MskEngineSettings *settings;
+    MskEventNotifier *events; /* (nullable) */
+    MskOutageLog *outages;
+    struct MskHostTable *hosts;
+    /* Set by backends.h. The flows never ask which one they have. */
+    const struct MskInstanceBackend *instance_backend;
+    const struct MskHostBackend *host_backend;
+    void *backend_data;
+    /* When the engine's lease ends, on msk_now_us(). Requests that change something are sent
+     * before: later, another engine may have taken over. */
+    const _Atomic int64_t *lease_until_us;
+} MskRecoveryContext;

@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/core/dispatch.h"
+
+#include "base/datetime.h"
+#include "engine/core/engine_metrics.h"
+#include "engine/core/versioned_events.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/host_recovery.h"
+#include "engine/host/process_recovery.h"
+#include "engine/instance/instance_recovery.h"
+#include "store/host_rows.h"
+
+#define LOG_NAME "masakari.engine.manager"
+#include "base/log.h"
+
+/* While another recovery has the same instance or host: */
+#define FIRST_BUSY_US INT64_C(50000)
+#define MAX_BUSY_US   INT64_C(1600000)
+/* Between the attempts after the second: */
+#define FIRST_AGAIN_US (INT64_C(120) * G_USEC_PER_SEC)
+#define MAX_AGAIN_US   (INT64_C(3600) * G_USEC_PER_SEC)
+
+static const char *
+uuid_of(const MskRecovery *self)
+{
+    return self->claim->notification->uuid;
+}
+
+/* ---- what the notification calls for ----------------------------------------------------- */
+
+static bool
+find_host(MskRecovery *self)
+{
+    const MskNotification *notification = self->claim->notification;
+    MskStoreResult result = MSK_RECOVERY_STORE(self, msk_store_host_get, NULL, notification->source_host_uuid, &self->host);
+
+    if (result == MSK_STORE_NOT_FOUND) {
+        return msk_recovery_end(self, MSK_NOTIFICATION_ERROR, false, "its host does not exist",
+                                g_strdup("The host of this notification does not exist."));
+    }
+    return result == MSK_STORE_DONE;
+}
+
+/* A notification may have waited for an engine for days. By then it tells nothing. */
+static bool
+is_expired(const MskRecovery *self)
+{
+    return self->claim->attempt == 1 && !self->claim->taken_over &&
+           g_get_real_time() - self->claim->notification->generated_time_us >
+               self->context->settings->expiry_age_us;
+}
+
+static void
+notify_start(MskRecovery *self)
+{
+    if (msk_engine_notifies(&self->triage)) {
+        msk_engine_notify_begin(self->context->events, self->claim);
+    }
+}
+
+static bool
+triage(MskRecovery *self)
+{
+    const MskSegment *segment = self->host->segment;
+
+    self->triage = msk_notification_triage(
+        self->claim->notification, segment == NULL || segment->enabled, self->context->host_backend->has_services);
+    if (is_expired(self)) {
+        log_error("Notification %s is expired: it was too old when this engine took it",
+                  uuid_of(self));
+        return msk_recovery_end(
+            self, MSK_NOTIFICATION_FAILED, false, "it is expired: nothing is done for it any more",
+            g_strdup("The notification is expired: it was too old when an engine took it."));
+    }
+    notify_start(self);
+    return self->triage.kind != MSK_TRIAGE_END ||
+           (msk_host_note_report(self) && msk_recovery_end(self, self->triage.status, false, self->triage.reason,
+                            g_strdup(self->triage.message)));
+}
+
+/* One recovery of an instance or a host at a time, whichever engine has it. */
+static bool
+hold(MskRecovery *self)
+{
+    bool of_instance = self->triage.kind == MSK_TRIAGE_RECOVER_INSTANCE;
+    const char *kind = of_instance ? "instance" : "host";
+    const char *uuid = of_instance ? self->triage.instance_uuid : self->host->uuid;
+    g_autofree char *subject = g_strconcat(kind, " ", uuid, NULL);
+    MskStoreResult result = MSK_RECOVERY_STORE(self, msk_store_claim_hold, &self->ref, subject);
+
+    if (result != MSK_STORE_BUSY) {
+        return result == MSK_STORE_DONE;
+    }
+    log_info("Notification %s waits: %s %s is being recovered already", uuid_of(self), kind,
+             of_instance ? uuid : self->host->name);
+    if (!msk_host_note_report(self)) { /* it may bring the proof that the other one waits for */
+        return false;
+    }
+    for (int64_t pause_us = FIRST_BUSY_US; result == MSK_STORE_BUSY && msk_recovery_pause(self, pause_us);
+         pause_us = MIN(2 * pause_us, MAX_BUSY_US)) {
+        result = MSK_RECOVERY_STORE(self, msk_store_claim_is_held, &self->ref, subject);
+        if (result == MSK_STORE_DONE) {
+            result = MSK_RECOVERY_STORE(self, msk_store_claim_hold, &self->ref, subject);
+        }
+    }
+    return result == MSK_STORE_DONE;
+}
+
+static void
+recover(MskRecovery *self)
+{
+    if (!find_host(self) || !triage(self) || !hold(self)) {
+        return;
+    }
+    switch (self->triage.kind) {
+    case MSK_TRIAGE_RECOVER_INSTANCE:
+        msk_recover_instance(self, self->context->instance_backend);
+        return;
+    case MSK_TRIAGE_RECOVER_HOST:
+        msk_recover_host(self);
+        return;
+    case MSK_TRIAGE_RECOVER_PROCESS:
+        msk_recover_process(self);
+        return;
+    case MSK_TRIAGE_END:
+        return;
+    }
+    g_assert_not_reached();
+}
+
+/* ---- the end ----------------------------------------------------------------------------- */
+
+/* Returns: when it is to be tried again, since the epoch; 0: never. */
+static int64_t
+next_try(const MskRecovery *self)
+{
+    int64_t attempt = self->claim->attempt;
+    int64_t now_us = g_get_real_time();
+    int64_t pause_us = FIRST_AGAIN_US << MIN(MAX(attempt, 2) - 2, 8);
+    int64_t last_us =
+        self->claim->notification->generated_time_us + self->context->settings->expiry_age_us;
+    int64_t next_us = now_us + MIN(pause_us, MAX_AGAIN_US);
+
+    return self->try_again && self->status == MSK_NOTIFICATION_FAILED && next_us < last_us ? next_us
+                                                                                           : 0;
+}
+
+static void
+log_end(const MskRecovery *self)
+{
+    bool bad = self->status == MSK_NOTIFICATION_ERROR || self->status == MSK_NOTIFICATION_FAILED;
+    double seconds =
+        (double) (g_get_monotonic_time() - self->claimed_mono_us) / (double) G_USEC_PER_SEC;
+
+    MSK_LOG_AT(bad ? MSK_LOG_ERROR : MSK_LOG_INFO,
+               "Notification %s exits with status: %s, %.3f s after it was claimed: %s%s%s",
+               uuid_of(self), msk_notification_status_name(self->status), seconds, self->reason,
+               self->message != NULL ? "; " : "", self->message != NULL ? self->message : "");
+}
+
+static void
+announce_end(const MskRecovery *self)
+{
+    const char *why = self->message != NULL ? self->message : self->reason;
+
+    log_end(self);
+    msk_engine_count_end(self->claim->notification->type, self->status, self->claimed_mono_us);
+    if (msk_engine_notifies(&self->triage)) {
+        msk_engine_notify_end(self->context->events, self->claim->notification,
+                              self->triage.kind != MSK_TRIAGE_END, self->status, why);
+    }
+}
+
+static void
+store_end(MskRecovery *self)
+{
+    self->status = msk_notification_end_status(self->status, self->claim->attempt);
+    int64_t next_us = next_try(self);
+
+    if (next_us > 0) {
+        g_autofree char *next = msk_datetime_format_sql(next_us);
+        g_autofree char *message = self->message;
+
+        self->message = g_strdup_printf("%s%s Next try: %.19s UTC.", message,
+                                        g_str_has_suffix(message, ".") ? "" : ".", next);
+    }
+    if (self->progress != NULL) {
+        msk_flow_progress_end(self->progress, self->reverted);
+    }
+    if (MSK_RECOVERY_STORE(self, msk_store_claim_finish, &self->ref, self->status, self->message, next_us,
+            self->names != NULL ? self->names->book : NULL, self->progress) == MSK_STORE_DONE) {
+        announce_end(self);
+    } else {
+        self->ended = false;
+    }
+}
+
+/* Another engine goes on with it. */
+static void
+hand_back(MskRecovery *self)
+{
+    g_autoptr(GError) error = NULL;
+
+    (void) msk_recovery_pause(self, 0); /* saves the progress */
+    if (msk_store_claim_release(self->context->store, &self->ref, &error) == MSK_STORE_DONE) {
+        log_info("Notification %s is handed back for another engine to go on with", uuid_of(self));
+    } else {
+        log_warning("Notification %s could not be handed back; an engine takes it over once this "
+                    "one is gone",
+                    uuid_of(self));
+    }
+}
+
+/* The notification was ended by others; the instance or host is free for other recoveries. */
+static void
+let_go(MskRecovery *self)
+{
+    g_autoptr(GError) error = NULL;
+    MskStoreResult result = msk_store_claim_finish(
+        self->context->store, &self->ref, MSK_NOTIFICATION_FAILED, NULL, 0, NULL, NULL, &error);
+
+    msk_outage_log_add(self->context->outages, result, error);
+    log_warning("Notification %s was ended by others: its recovery is cancelled", uuid_of(self));
+}
+
+void
+msk_dispatch(MskRecovery *self)
+{
+    const MskNotification *notification = self->claim->notification;
+
+    log_info("Processing notification %s of type: %s%s%s, generated %.3f s ago", notification->uuid,
+             notification->type, self->claim->taken_over ? ", taken over from another engine" : "",
+             self->claim->attempt > 1 ? ", once more after an error" : "",
+             (double) (g_get_real_time() - notification->generated_time_us) / G_USEC_PER_SEC);
+    msk_engine_count_claim(self->claim);
+    recover(self);
+    if (self->ended) {
+        store_end(self);
+    }
+    if (self->ended) {
+        return;
+    }
+    if (msk_recovery_why_stopped(self) == MSK_HAND_BACK) {
+        hand_back(self);
+    } else if (msk_recovery_why_stopped(self) == MSK_CANCELLED) {
+        let_go(self);
+    } else {
+        log_warning("Notification %s is not ours any more, leaving it alone: another engine took "
+                    "it over, or it was ended by others",
+                    notification->uuid);
+    }
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * jobs: short periodic work of an engine that belongs to no notification, such as one check of a
+ * host that may be returning. Each job has a thread, so that a host that hangs delays no other.
+ *
+ * Threads: that of msk_engine_run().
+ */
+
+#include "engine/core/context.h"
+#include "store/claims.h"
+
+typedef struct MskJobs MskJobs;
+
+typedef struct {
+    const MskRecoveryContext *context;
+    MskClaimRef lease; /* for the job's writes */
+    void *data;
+} MskJob;
+
+MskJobs *msk_jobs_new(const MskRecoveryContext *context);
+/** msk_jobs_free: no job may be running. */
+void msk_jobs_free(MskJobs *self);
+
+/** msk_jobs_set_engine: @engine_uuid: whose lease the following jobs use. */
+void msk_jobs_set_engine(MskJobs *self, const char *engine_uuid);
+
+/** msk_jobs_is_due: whether the job named @key is not running, and began @interval_us ago or more.
+ */
+bool msk_jobs_is_due(MskJobs *self, const char *key, int64_t interval_us);
+
+/** msk_jobs_start: one that is due. @free_data: (nullable) called when it has ended. */
+void msk_jobs_start(MskJobs *self, const char *key, void (*run)(const MskJob *job), void *data,
+                    GDestroyNotify free_data);
+
+/** msk_jobs_reap: Returns: how many are still running. */
+unsigned msk_jobs_reap(MskJobs *self);
+
+/** msk_job_call: Returns: what goes with a request that changes something. The request is not sent
+ *  unless the lease lasts, nor later than the job's last reading can be trusted. */
+MskComputeCall msk_job_call(const MskJob *self);

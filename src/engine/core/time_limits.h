@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* time_limits: those of the recoveries that are not options, each with its reason. */
+
+#include <glib.h>
+#include <stdint.h>
+
+#define MSK_SECONDS(n) ((int64_t) (n) *G_USEC_PER_SEC)
+
+/* Of the engine's lease, this much is left for the request itself. */
+#define MSK_LEASE_MARGIN_US MSK_SECONDS(2)
+
+/* The clocks of a cloud differ by less than this, */
+#define MSK_CLOCK_SKEW_US MSK_SECONDS(60)
+/* and by less than this where those of monitor, database and engine are seen to agree. */
+#define MSK_SYNCED_SKEW_US MSK_SECONDS(5)
+
+/* ---- an instance ----------------------------------------------------------------------------- */
+
+/* A monitor sees a QEMU process end before libvirt does, and a request that got no answer can
+ * still be on its way. Both have taken effect after this time. */
+#define MSK_SETTLE_US MSK_SECONDS(3)
+
+/* An owner can act at any moment, so a request is sent only this long after the state was read, */
+#define MSK_DECISION_LIFETIME_US MSK_SECONDS(5)
+/* or this long after the last answer; otherwise a slow Nova would never get a request. */
+#define MSK_SLOW_DECISION_LIFETIME_US MSK_SECONDS(2)
+
+/* A task whose QEMU process died is stuck when Nova's record has not changed for this long. Even
+ * with the largest clock skew that is more than a minute. */
+#define MSK_STUCK_TASK_US MSK_SECONDS(150)
+
+/* A stop or a start often takes a fraction of a second. */
+#define MSK_SHORTEST_POLL_US INT64_C(20000)
+/* After a failure the pause doubles between these two: Nova records each failure as a fault. */
+#define MSK_FIRST_BACK_OFF_US   INT64_C(250000)
+#define MSK_LONGEST_BACK_OFF_US MSK_SECONDS(5)
+
+/* An instance that crashes sooner than this after each restart is in a crash loop. */
+#define MSK_CRASH_LOOP_US MSK_SECONDS(60)
+/* From the third restart on, the pause before a start doubles between these two. */
+#define MSK_FIRST_RESTART_PAUSE_US   MSK_SECONDS(1)
+#define MSK_LONGEST_RESTART_PAUSE_US MSK_SECONDS(300)
+
+/* ---- a host ---------------------------------------------------------------------------------- */
+
+/* An operator's command takes effect within the sum of these two. */
+#define MSK_GATE_POLL_US      MSK_SECONDS(1)
+#define MSK_HOST_TABLE_AGE_US INT64_C(500000)
+/* The stored reason of a hold is renewed at most this often. */
+#define MSK_HOLD_NOTE_US MSK_SECONDS(5)
+
+/* A BMC that has refused a login gets this rest. */
+#define MSK_FENCE_AGAIN_US MSK_SECONDS(5)
+/* A held recovery notices a fence device that was added after this time. */
+#define MSK_DEVICES_AGE_US MSK_SECONDS(60)
+
+/* Twice Nova's default report_interval. */
+#define MSK_NOVA_HEARTBEAT_US MSK_SECONDS(20)
+/* A host of which Nova lists no service is given up sooner than hold_timeout: its name may be
+ * wrong. */
+#define MSK_NO_SERVICE_US MSK_SECONDS(30)
+/* Nova needs a minute to show a host down, so a few seconds more do not matter. */
+#define MSK_FALSE_ALARM_POLL_US MSK_SECONDS(2)
+/* The inventory queries each plain KVM host every two seconds; this allows for one missed turn. */
+#define MSK_PROBE_AGE_US MSK_SECONDS(5)
+
+/* No host boots and starts instances faster, so a host is checked this often while it is evacuated.
+ */
+#define MSK_STILL_OFF_US MSK_SECONDS(20)
+/* That interval, and the time in which an engine notices that another has died. Whoever takes an
+ * evacuation over later than this after its last check passes the gates again. */
+#define MSK_TAKE_OVER_US MSK_SECONDS(45)
+
+/* Between two looks at something that Nova or libvirt is doing. */
+#define MSK_MOVE_POLL_US INT64_C(500000)
+/* A server is read this often even if Nova's list of migrations shows no change. */
+#define MSK_EVACUATION_POLL_US MSK_SECONDS(10)
+/* An evacuation that got no answer shows in Nova's migrations within this time, if it was accepted.
+ * A longer wait would delay each host whose engine was killed. */
+#define MSK_EVACUATION_SETTLE_US MSK_SECONDS(10)
+/* An owner cannot use a locked instance, so its unlock is tried for long. */
+#define MSK_UNLOCK_US MSK_SECONDS(900)
+
+/* Signs of life of a host that is out of service are read once in each report_interval of Nova. */
+#define MSK_RETURN_POLL_US MSK_SECONDS(10)
+/* `masakari-manage host return` waits this long for a step, such as Nova's clean-up of the host. */
+#define MSK_RESTORE_US MSK_SECONDS(30)
+/* Nova caches a token for five minutes. */
+#define MSK_CHECK_NOVA_US       MSK_SECONDS(240)
+#define MSK_CHECK_NOVA_AGAIN_US MSK_SECONDS(30)

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/evacuation.h"
+
+#include "engine/core/engine_metrics.h"
+#include "engine/core/time_limits.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/host_update.h"
+
+static void
+load_settings(MskEvacuation *self)
+{
+    self->settings =
+        msk_engine_settings_host(self->recovery->context->settings,
+                                 self->recovery->host->failover_segment_id, g_get_real_time());
+}
+
+void
+msk_evacuation_init(MskEvacuation *self, MskRecovery *recovery)
+{
+    *self = (MskEvacuation){.recovery = recovery,
+                            .host = recovery->host->name,
+                            .moves = g_array_new(FALSE, FALSE, sizeof(MskMove)),
+                            .joined = g_ptr_array_new_with_free_func(g_free),
+.one_checks = MSK_LIMIT(1)};
+    load_settings(self);
+}
+
+void
+msk_evacuation_clear(MskEvacuation *self)
+{
+    msk_engine_count_gate(self->is_paused ? "paused" : NULL, NULL);
+    g_clear_pointer(&self->rows, g_ptr_array_unref);
+    g_clear_pointer(&self->instances, g_ptr_array_unref);
+    g_clear_pointer(&self->moves, g_array_unref);
+    g_clear_pointer(&self->joined, g_ptr_array_unref);
+    g_clear_pointer(&self->targets, g_ptr_array_unref);
+}
+
+static bool
+read_view(MskEvacuation *self, MskHostView *view)
+{
+    MskRecovery *recovery = self->recovery;
+
+    return MSK_RECOVERY_RETRY(recovery, msk_host_table_view, recovery->context->hosts,
+                              recovery->host, &self->settings, view) == MSK_STORE_DONE;
+}
+
+bool
+msk_evacuation_read_view(MskEvacuation *self, MskHostView *view)
+{
+    load_settings(self);
+    return read_view(self, view);
+}
+
+/* ---- whether the host is still off ------------------------------------------------------- */
+
+void
+msk_evacuation_set_off(MskEvacuation *self, int64_t time_us)
+{
+    self->off_since_us = time_us;
+    self->off_us = time_us;
+}
+
+/* An engine that has just taken over has not watched the host since its last check. */
+static bool
+has_stayed_off(const MskEvacuation *self, const MskLife *life)
+{
+    int64_t heartbeat_us = self->recovery->context->host_backend->heartbeat_us;
+
+    if (life->verdict == MSK_LIFE_UNREACHABLE || life->verdict == MSK_LIFE_NO_SERVICE) {
+        return false;
+    }
+    return life->silent_since_us <= self->off_us || life->verdict == MSK_LIFE_DEAD ||
+           (life->verdict == MSK_LIFE_SILENT &&
+            life->checked_us - life->silent_since_us >= heartbeat_us);
+}
+
+static bool
+store_off(MskHostChange *change, G_GNUC_UNUSED void *data)
+{
+    change->status->off_us = change->now_us;
+    return true;
+}
+
+static MskOutcome
+check_off(MskEvacuation *self)
+{
+    const MskRecoveryContext *context = self->recovery->context;
+    bool is_turned_off =
+        context->host_backend->heartbeat_us > 0 && self->settings.heartbeat_age_us == 0;
+
+    if (self->is_alive) {
+        return MSK_HOST_ALIVE;
+    }
+    if (msk_now_us() - self->off_us < MSK_STILL_OFF_US || is_turned_off) {
+        return MSK_DONE;
+    }
+    MskLife life = context->host_backend->liveness(context, self->host, MSK_GATE_POLL_US);
+
+    if (life.alive_after_us >= self->off_since_us) {
+        self->is_alive = true;
+        return MSK_HOST_ALIVE;
+    }
+    if (!has_stayed_off(self, &life)) {
+        return MSK_RETRY_LATER;
+    }
+    self->off_us = life.checked_us;
+    return msk_host_update(self->recovery, store_off, NULL, NULL) ? MSK_DONE : MSK_STOPPED;
+}
+
+static MskOutcome
+check_pause(MskEvacuation *self)
+{
+    g_auto(MskHostView) view = {0};
+
+    if (!read_view(self, &view)) {
+        return MSK_STOPPED;
+    }
+    const char *gate = view.pause != NULL ? "paused" : NULL;
+
+    if (self->is_paused != (gate != NULL)) {
+        msk_engine_count_gate(self->is_paused ? "paused" : NULL, gate);
+        self->is_paused = gate != NULL;
+        msk_recovery_event(self->recovery, gate != NULL ? MSK_EVENT_GATE_HELD : MSK_EVENT_GATE_OPEN,
+                           MSK_DETAILS("gate", "paused", "reason",
+                                       gate != NULL ? view.pause : "the pause has ended"));
+        if (!msk_host_hold(self->recovery, gate, view.pause, view.paused_until_us)) {
+            return MSK_STOPPED;
+        }
+    }
+    return self->is_paused ? MSK_RETRY_LATER : MSK_DONE;
+}
+
+MskOutcome
+msk_evacuation_check(MskEvacuation *self)
+{
+    msk_limit_enter(&self->one_checks);
+    MskOutcome outcome = check_pause(self);
+
+    if (outcome != MSK_STOPPED) {
+        MskOutcome off = check_off(self);
+
+        outcome = off != MSK_DONE ? off : outcome;
+    }
+    msk_limit_leave(&self->one_checks);
+    return msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : outcome;
+}
+
+MskOutcome
+msk_evacuation_wait_until_safe(MskEvacuation *self, int64_t *deadline_us)
+{
+    int64_t began_us = msk_now_us();
+    MskOutcome outcome = msk_evacuation_check(self);
+
+    while (outcome == MSK_RETRY_LATER) {
+        outcome = msk_recovery_pause(self->recovery, MSK_GATE_POLL_US) ? msk_evacuation_check(self)
+                                                                       : MSK_STOPPED;
+    }
+    if (deadline_us != NULL) {
+        *deadline_us += msk_now_us() - began_us;
+    }
+    return outcome;
+}
+
+/* ---- results ----------------------------------------------------------------------------- */
+
+bool
+msk_evacuation_save(MskEvacuation *self, MskMoveRow *row)
+{
+    return MSK_RECOVERY_STORE(self->recovery, msk_store_moves_save, &self->recovery->ref,
+                              self->host, &row, 1) == MSK_STORE_DONE;
+}
+
+MskOutcome
+msk_move_end(MskMoveRow *row, MskMoveStatus status, const char *message)
+{
+    g_autofree char *before = row->message;
+
+    row->status = status;
+    row->message = g_strdup(message);
+    row->end_us = g_get_real_time();
+    return status == MSK_MOVE_FAILED ? MSK_RETRY_LATER : MSK_DONE;
+}
+
+MskOutcome
+msk_evacuation_fail(MskEvacuation *self, MskOutcome outcome, MskEventKind kind, const char *reason,
+                    const char *remedy)
+{
+    MskRecovery *recovery = self->recovery;
+    g_autoptr(MskEvent) event =
+        msk_event_new(kind, MSK_DETAILS("host", self->host, "reason", reason));
+
+    msk_recovery_event(recovery, kind, MSK_DETAILS("reason", reason));
+    if (remedy != NULL) {
+        msk_recovery_event(recovery, MSK_EVENT_REMEDY, MSK_DETAILS("remedy", remedy));
+    }
+    recovery->try_again = outcome == MSK_RETRY_LATER;
+    (void) msk_recovery_end(recovery, MSK_NOTIFICATION_ERROR, true,
+                            "instances are left on the host", msk_event_text(event));
+    return outcome;
+}

@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/gates.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+#include "base/datetime.h"
+#include "engine/core/time_limits.h"
+
+static const MskGateAnswer quietly_open = {.position = MSK_GATE_OPEN};
+
+void
+msk_gate_answer_clear(MskGateAnswer *self)
+{
+    g_clear_pointer(&self->reason, g_free);
+}
+
+static MskGateAnswer G_GNUC_PRINTF(3, 4)
+    answer(MskGatePosition position, int64_t until_us, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    char *reason = g_strdup_vprintf(format, arguments);
+
+    va_end(arguments);
+    return (MskGateAnswer){position, reason, until_us};
+}
+
+static const char *
+host_of(const MskGateFacts *facts)
+{
+    return facts->view->status->host->name;
+}
+
+/* ---- what operators want ----------------------------------------------------------------- */
+
+static MskGateAnswer
+check_paused(const MskGateFacts *facts)
+{
+    const MskHostView *view = facts->view;
+
+    return view->pause != NULL ? answer(MSK_GATE_CLOSED, view->paused_until_us, "%s", view->pause)
+                               : quietly_open;
+}
+
+static MskGateAnswer
+check_armed(const MskGateFacts *facts)
+{
+    const char *option = facts->settings->disarmed;
+
+    return option != NULL
+               ? answer(MSK_GATE_CLOSED, 0,
+                        "the recovery of hosts is turned off by [host_failure] %s", option)
+               : quietly_open;
+}
+
+/* ---- too many failures ------------------------------------------------------------------- */
+
+/* Once a host is being fenced, holding it would only keep its instances down. */
+static bool
+is_past_limits(const MskHostStatus *status)
+{
+    return status->state != MSK_HOST_SUSPECT || status->release == MSK_RELEASE_GRANTED;
+}
+
+static MskGateAnswer
+check_storm(const MskGateFacts *facts)
+{
+    const MskHostView *view = facts->view;
+    bool in_segment = view->segment.storm_until_us >= view->all.storm_until_us;
+    const MskFailureCount *count = in_segment ? &view->segment : &view->all;
+    bool needs_release = facts->settings->storm_needs_release;
+
+    if (is_past_limits(view->status) || facts->proof.kind == MSK_PROOF_CONFIRMED) {
+        return quietly_open;
+    }
+    if (count->storm_until_us == 0) {
+        return needs_release && view->status->release == MSK_RELEASE_REQUIRED
+                   ? answer(MSK_GATE_CLOSED, 0,
+                            "the host failed together with many others, and [host_failure] "
+                            "storm_needs_release holds it until an operator releases it")
+                   : quietly_open;
+    }
+    g_autofree char *until = msk_datetime_format_sql(count->storm_until_us);
+    g_autofree char *end =
+        needs_release ? g_strdup("The gate stays closed until an operator releases the host")
+                      : g_strdup_printf("The gate opens by itself at %.19s UTC; hosts that are "
+                                        "still silent are then fenced and evacuated",
+                                        until);
+
+    return answer(MSK_GATE_CLOSED, needs_release ? 0 : count->storm_until_us,
+                  "%u of %u hosts of %s failed within [host_failure] storm_window, more than %u "
+                  "%%, which suggests a network fault. %s",
+                  count->n_failed, count->n_hosts,
+                  in_segment ? "the failover segment" : "all segments",
+                  in_segment ? facts->settings->storm_segment_percent
+                             : facts->settings->storm_percent,
+                  end);
+}
+
+static MskGateAnswer
+check_rate(const MskGateFacts *facts)
+{
+    const MskHostView *view = facts->view;
+    unsigned limit = facts->settings->rate_limit;
+
+    if (is_past_limits(view->status) || limit == 0 || view->n_ahead < limit) {
+        return quietly_open;
+    }
+    return answer(MSK_GATE_CLOSED, view->n_ahead == limit ? view->rate_free_us : 0,
+                  "%u other hosts were evacuated within [host_failure] storm_window or come first, "
+                  "and rate_limit is %u",
+                  view->n_ahead, limit);
+}
+
+/* ---- whether the host is off ------------------------------------------------------------- */
+
+static bool
+has_fresh_proof(const MskGateFacts *facts)
+{
+    return facts->proof.kind != MSK_PROOF_NONE &&
+           msk_proof_is_fresh(&facts->proof, facts->view->now_us);
+}
+
+static bool
+has_answer(const MskLife *life)
+{
+    return life->verdict != MSK_LIFE_UNREACHABLE && life->verdict != MSK_LIFE_NO_SERVICE;
+}
+
+static bool
+has_stayed_silent(const MskGateFacts *facts)
+{
+    const MskLife *life = &facts->life;
+
+    return life->verdict == MSK_LIFE_DEAD ||
+           (has_answer(life) && life->checked_us - life->silent_since_us >= facts->heartbeat_us);
+}
+
+static MskGateAnswer
+open_by_proof(const MskGateFacts *facts)
+{
+    g_autofree char *proof = msk_proof_describe(&facts->proof);
+
+    return answer(MSK_GATE_OPEN, 0, "host '%s' is off: %s", host_of(facts), proof);
+}
+
+static MskGateAnswer
+watch_longer(const MskGateFacts *facts)
+{
+    return answer(MSK_GATE_CLOSED, 0,
+                  "host '%s' may have been started again since it failed, so it is watched for "
+                  "signs of life first",
+                  host_of(facts));
+}
+
+/* With heartbeats, the next gate decides. */
+static MskGateAnswer
+check_without_devices(const MskGateFacts *facts)
+{
+    if (facts->heartbeat_us > 0) {
+        return quietly_open;
+    }
+    if (facts->proof.kind != MSK_PROOF_NONE) {
+        return has_stayed_silent(facts) ? open_by_proof(facts) : watch_longer(facts);
+    }
+    return answer(MSK_GATE_CLOSED, 0,
+                  "nothing proves that host '%s' is off, and it has no fence device in [fencing] "
+                  "devices_file",
+                  host_of(facts));
+}
+
+/* A proof that is not fresh is renewed by fencing again, unless it is an operator's. */
+static MskGateAnswer
+check_fencing(const MskGateFacts *facts)
+{
+    bool has_heartbeats = facts->heartbeat_us > 0;
+
+    if (has_fresh_proof(facts)) {
+        return open_by_proof(facts);
+    }
+    if (facts->devices == MSK_DEVICES_UNREAD) {
+        return (MskGateAnswer){.position = MSK_GATE_NEEDS_DEVICES};
+    }
+    if (facts->devices == MSK_DEVICES_NONE || facts->proof.kind == MSK_PROOF_CONFIRMED) {
+        return check_without_devices(facts);
+    }
+    if (facts->fencing_failure != NULL && facts->falls_back && has_heartbeats) {
+        return answer(MSK_GATE_OPEN, 0,
+                      "fencing failed, so Nova's heartbeat decides instead ([fencing] "
+                      "fallback_to_heartbeat = true): %s",
+                      facts->fencing_failure);
+    }
+    if (facts->fencing_failure != NULL && !facts->is_fencing_due) {
+        return answer(MSK_GATE_CLOSED, 0, "%s", facts->fencing_failure);
+    }
+    if (has_heartbeats && !has_answer(&facts->life)) {
+        return answer(MSK_GATE_CLOSED, 0,
+                      "host '%s' is not fenced while it could not be evacuated: %s", host_of(facts),
+                      facts->life.reason);
+    }
+    if (facts->settings->dry_run) {
+        return answer(MSK_GATE_OPEN, 0, "Dry run: host '%s' would be fenced now", host_of(facts));
+    }
+    return facts->is_report_fresh || has_stayed_silent(facts)
+               ? (MskGateAnswer){.position = MSK_GATE_NEEDS_FENCING}
+               : watch_longer(facts);
+}
+
+static MskGateAnswer
+check_heartbeat(const MskGateFacts *facts)
+{
+    const MskLife *life = &facts->life;
+
+    if (facts->heartbeat_us == 0 || has_fresh_proof(facts) ||
+        (facts->settings->dry_run && facts->devices == MSK_DEVICES_SOME)) {
+        return quietly_open;
+    }
+    if (facts->settings->heartbeat_age_us == 0 && life->verdict != MSK_LIFE_UNREACHABLE) {
+        return answer(MSK_GATE_OPEN, 0, "[host_failure] heartbeat_age = 0 turns it off");
+    }
+    if (life->verdict == MSK_LIFE_DEAD) {
+        return answer(MSK_GATE_OPEN, 0, "host '%s' is dead: %s", host_of(facts), life->reason);
+    }
+    return answer(MSK_GATE_CLOSED, 0,
+                  "host '%s' is not known to be dead, so its instances may still run: %s",
+                  host_of(facts), life->reason);
+}
+
+/* ---- the table --------------------------------------------------------------------------- */
+
+const MskGate msk_gates[] = {
+    {.name = "paused",
+     .check = check_paused,
+     .life_poll_us = MSK_SECONDS(5),
+     .advice = "When the planned work is done, run",
+     .command = "masakari-manage recovery resume"},
+    {.name = "armed",
+     .check = check_armed,
+     .life_poll_us = MSK_SECONDS(5),
+     .advice = "Turn the recovery of hosts on again in [host_failure], and reload masakari-engine"},
+    {.name = "storm",
+     .check = check_storm,
+     .life_poll_us = MSK_SECONDS(5),
+     .keeps_place = true,
+     .advice = "If the network is at fault, run 'masakari-manage recovery pause' before the gate "
+               "opens. If the host has really failed, run",
+     .command = "masakari-manage recovery release HOST"},
+    {.name = "rate",
+     .check = check_rate,
+     .life_poll_us = MSK_SECONDS(5),
+     .keeps_place = true,
+     .advice = "Wait for the host's turn, or run",
+     .command = "masakari-manage recovery release HOST"},
+    {.name = "fencing",
+     .check = check_fencing,
+     .life_poll_us = MSK_SECONDS(1),
+     .gives_up = true,
+     .advice = "Repair the host's fence device, or make sure that the host is powered off and run",
+     .command = "masakari-manage host confirm-off HOST"},
+    {.name = "heartbeat",
+     .check = check_heartbeat,
+     .life_poll_us = MSK_SECONDS(1),
+     .gives_up = true,
+     .keeps_place = true,
+     .advice = "Wait until Nova shows the host down, or make sure that it is powered off and run",
+     .command = "masakari-manage host confirm-off HOST"},
+};
+const size_t msk_n_gates = G_N_ELEMENTS(msk_gates);
+
+const MskGate *
+msk_gate_find(const char *name)
+{
+    for (size_t i = 0; i < msk_n_gates; i++) {
+        if (g_strcmp0(msk_gates[i].name, name) == 0) {
+            return &msk_gates[i];
+        }
+    }
+    return NULL;
+}
+
+char *
+msk_command_for_host(const char *command, const char *host)
+{
+    GString *text = g_string_new(command);
+    bool is_plain = host[strspn(host, G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "._-")] == '\0';
+    g_autofree char *word = is_plain ? g_strdup(host) : g_shell_quote(host);
+
+    (void) g_string_replace(text, "HOST", word, 1); /* not every command names one */
+    return g_string_free(text, FALSE);
+}
+
+char *
+msk_gate_command(const MskGate *self, const char *host)
+{
+    return self->command != NULL ? msk_command_for_host(self->command, host) : NULL;
+}
+
+char *
+msk_gate_remedy(const MskGate *self, const char *host)
+{
+    g_autofree char *command = msk_gate_command(self, host);
+
+    return command != NULL ? g_strdup_printf("%s: %s", self->advice, command)
+                           : g_strconcat(self->advice, ".", NULL);
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * gates: the conditions under which a host may be evacuated. An instance that still runs there
+ * would run twice, and corrupt its disks.
+ *
+ * A gate is one row of the table at the end of gates.c, and one function. The functions are pure;
+ * gatekeeper.c gathers their facts and does what they ask for.
+ */
+
+#include "engine/host/host_table.h"
+#include "engine/host/life.h"
+#include "fence/proof.h"
+
+typedef enum {
+    MSK_DEVICES_UNREAD, /* reading them is slow in a large cloud, so a gate has to ask for it */
+    MSK_DEVICES_NONE,
+    MSK_DEVICES_SOME,
+} MskDevices;
+
+typedef struct {
+    const MskHostSettings *settings;
+    const MskHostView *view; /* has a status */
+    MskProof proof;          /* one that holds, or none */
+    int64_t heartbeat_us;    /* see MskHostBackend */
+    MskLife life;
+    bool is_report_fresh; /* the host cannot have been started again since */
+    MskDevices devices;
+    const char *fencing_failure; /* (nullable) of the last try */
+    bool is_fencing_due;         /* the pause after that has passed */
+    bool falls_back;             /* [fencing] fallback_to_heartbeat */
+} MskGateFacts;
+
+typedef enum {
+    MSK_GATE_OPEN,
+    MSK_GATE_CLOSED,
+    MSK_GATE_NEEDS_DEVICES,
+    MSK_GATE_NEEDS_FENCING,
+} MskGatePosition;
+
+typedef struct {
+    MskGatePosition position;
+    char *reason;     /* (owned) for people; NULL for an open gate with nothing to tell */
+    int64_t until_us; /* when it opens by itself, by the database's clock; 0: not known */
+} MskGateAnswer;
+
+void msk_gate_answer_clear(MskGateAnswer *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskGateAnswer, msk_gate_answer_clear)
+
+typedef struct {
+    const char *name; /* stored, and a label of metrics */
+    MskGateAnswer (*check)(const MskGateFacts *facts);
+    int64_t life_poll_us; /* how often signs of life are read while it is closed */
+    bool gives_up;        /* after [host_failure] hold_timeout */
+    bool keeps_place;     /* a host that it holds keeps its place in line at the rate gate */
+    const char *advice;   /* for the operator */
+    const char *command;  /* (nullable) that follows the advice; HOST stands for the host */
+} MskGate;
+
+/* In the order in which they are asked. */
+extern const MskGate msk_gates[];
+extern const size_t msk_n_gates;
+
+/** msk_gate_find: @name: (nullable) Returns: (nullable) */
+const MskGate *msk_gate_find(const char *name);
+
+/** msk_gate_command: Returns: (transfer full) (nullable) ready for a shell. */
+char *msk_gate_command(const MskGate *self, const char *host);
+/** msk_gate_remedy: Returns: (transfer full) its advice and command. */
+char *msk_gate_remedy(const MskGate *self, const char *host);
+
+/** msk_command_for_host: Returns: (transfer full) @command with HOST replaced, quoted if needed. */
+char *msk_command_for_host(const char *command, const char *host);

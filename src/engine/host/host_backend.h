@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * host_backend: what the recovery of a host asks of Nova or of plain libvirt hosts, in its own
+ * terms. The backends are nova/nova_host.c and libvirt/libvirt_host.c.
+ *
+ * Threads: any. The functions block.
+ */
+
+#include "engine/core/jobs.h"
+#include "engine/host/evacuation.h"
+#include "engine/host/life.h"
+
+typedef enum {
+    MSK_RESTORE_DONE,
+    MSK_RESTORE_STEP,    /* one step was taken; call again */
+    MSK_RESTORE_WAITING, /* for something that ends by itself */
+    MSK_RESTORE_REFUSED, /* an operator has to decide */
+} MskRestore;
+
+typedef struct {
+    const MskHostStatus *status;
+    const MskJob *job;
+    bool by_operator; /* undo whatever keeps the host out of use, not only the engine's changes */
+} MskRestoreRequest;
+
+typedef struct MskHostBackend {
+    /* A living host gives a sign of life at least this often, and a longer silence can prove that
+     * it is dead. 0: a host answers when it is asked, and its silence proves nothing. */
+    int64_t heartbeat_us;
+    bool has_services;          /* hosts have a nova-compute that can fail by itself */
+    bool chooses_targets;       /* otherwise the planner does */
+    unsigned threads_per_place; /* moves that are prepared for each one that is under way */
+
+    void *(*open)(MskCompute *compute); /* Returns: the context's backend_data */
+    void (*close)(void *data);
+    /** start_jobs: called every two seconds. */
+    void (*start_jobs)(const MskRecoveryContext *context, MskJobs *jobs);
+
+    /** liveness: @max_age_us: an earlier answer will do, also one that another thread got. */
+    MskLife (*liveness)(const MskRecoveryContext *context, const char *host, int64_t max_age_us);
+    /** instances: Returns: (transfer full) (nullable) (element-type MskInstance) those on @host. */
+    GPtrArray *(*instances)(const MskRecoveryContext *context, MskComputeCall *call,
+                            const char *host, GError **error);
+    /** describe_targets: fills in what it can find out. @targets: (element-type MskTarget) */
+    void (*describe_targets)(MskRecovery *recovery, GPtrArray *targets);
+
+    /** isolate: from now on nothing is placed or started on the failed host.
+     *  @error: with RETRY_LATER. */
+    MskOutcome (*isolate)(MskEvacuation *evacuation, GError **error);
+    /** set_reserved_in_use: (nullable) lets a reserved host take instances, or undoes that.
+     *  @error: with RETRY_LATER. */
+    MskOutcome (*set_reserved_in_use)(MskEvacuation *evacuation, const char *host, bool in_use,
+                                      GError **error);
+    /** move: ends @move with msk_move_end(), unless it returns HOST_ALIVE or STOPPED. */
+    MskOutcome (*move)(MskEvacuation *evacuation, MskMove *move);
+    /** unlock: (nullable) one try to give the engine's lock back. Returns: whether it has none. */
+    bool (*unlock)(MskRecovery *recovery, MskMoveRow *row);
+
+    /** restore: takes the next step that lets a living host take instances again.
+     *  @ret_text: (out) (transfer full) (nullable) what was done, or what is missing. */
+    MskRestore (*restore)(const MskRestoreRequest *request, char **ret_text);
+} MskHostBackend;

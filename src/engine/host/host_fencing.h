@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* host_fencing: runs the fence agents of a recovery's host. Blocks. */
+
+#include "engine/host/evacuation.h"
+#include "fence/fence_plan.h"
+#include "fence/proof.h"
+
+/** msk_host_fence_plan: Returns: (transfer full) (nullable) NULL without @error if the host has no
+ *  fence device. */
+MskFencePlan *msk_host_fence_plan(MskRecovery *recovery, GError **error);
+
+/**
+ * msk_host_fence: The agents are killed when an operator pauses the recovery, when proof comes from
+ * elsewhere, and when the recovery is stopped.
+ * @known_proof_us: the time of the proof that is stored already, or 0.
+ * @ret_failure: (out) (transfer full) set if the agents have ended without proof.
+ */
+MskProof msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, int64_t known_proof_us, char **ret_failure);

@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/host_table.h"
+
+#include <string.h>
+
+#include "base/task.h"
+#include "engine/core/time_limits.h"
+#include "engine/core/triage.h"
+#include "engine/host/gates.h"
+#include "store/pauses.h"
+
+/* A host that is taken for dead. The strings belong to the overview. */
+typedef struct {
+    const char *host_uuid;
+    const char *segment_uuid;
+    int64_t reported_us;
+    bool is_in_line; /* for an evacuation, and only the gates for all hosts keep it waiting */
+} Failure;
+
+struct MskHostTable {
+    MskStore *store;
+    _Atomic bool is_expired;
+    MskLimit one_reads; /* protects what follows */
+    MskHostOverview overview;
+    GArray *failures; /* Failure, the latest first */
+    int64_t read_us;  /* on msk_now_us() */
+};
+
+void
+msk_host_view_clear(MskHostView *self)
+{
+    msk_host_status_free(self->status);
+    g_free(self->pause);
+    *self = (MskHostView){0};
+}
+
+MskHostTable *
+msk_host_table_new(MskStore *store)
+{
+    MskHostTable *self = g_new0(MskHostTable, 1);
+
+    self->store = store;
+    self->is_expired = true;
+    self->one_reads = (MskLimit) MSK_LIMIT(1);
+    self->failures = g_array_new(FALSE, FALSE, sizeof(Failure));
+    return self;
+}
+
+void
+msk_host_table_free(MskHostTable *self)
+{
+    msk_host_overview_clear(&self->overview);
+    g_array_unref(self->failures);
+    g_free(self);
+}
+
+void
+msk_host_table_expire(MskHostTable *self)
+{
+    self->is_expired = true;
+}
+
+/* ---- reading ----------------------------------------------------------------------------- */
+
+static int
+compare_failures(const void *a, const void *b)
+{
+    const Failure *left = a;
+    const Failure *right = b;
+
+    if (left->reported_us != right->reported_us) {
+        return left->reported_us > right->reported_us ? -1 : 1;
+    }
+    return strcmp(left->host_uuid, right->host_uuid);
+}
+
+/* Notifications that no engine has looked at yet count too. Otherwise the first hosts of a storm
+ * would pass the gate. */
+static void
+list_failures(MskHostTable *self)
+{
+    g_autoptr(GHashTable) listed = g_hash_table_new(g_str_hash, g_str_equal);
+
+    g_array_set_size(self->failures, 0);
+    for (unsigned i = 0; i < self->overview.troubled->len; i++) {
+        const MskHostStatus *status = g_ptr_array_index(self->overview.troubled, i);
+        const MskGate *gate = msk_gate_find(status->waits_for);
+        Failure failure = {status->host->uuid, status->host->failover_segment_id,
+                           status->reported_us,
+                           status->recovery_status == MSK_NOTIFICATION_RUNNING &&
+                               status->state < MSK_HOST_EVACUATING &&
+                               (gate == NULL || gate->keeps_place)};
+
+        if (msk_host_state_is_failed(status->state)) {
+            g_array_append_val(self->failures, failure);
+            (void) g_hash_table_add(listed, status->host->uuid);
+        }
+    }
+    for (unsigned i = 0; i < self->overview.waiting->len; i++) {
+        const MskNotification *one = g_ptr_array_index(self->overview.waiting, i);
+        g_auto(MskTriage) triage = msk_notification_triage(one, true, false);
+        Failure failure = {one->source_host_uuid, one->failover_segment_uuid,
+                           msk_notification_time(one), true};
+
+        if (triage.kind == MSK_TRIAGE_RECOVER_HOST &&
+            g_hash_table_add(listed, one->source_host_uuid)) {
+            g_array_append_val(self->failures, failure);
+        }
+    }
+    g_array_sort(self->failures, compare_failures);
+}
+
+static MskStoreResult
+refresh(MskHostTable *self, GError **error)
+{
+    MskHostOverview overview = {0};
+
+    if (!self->is_expired && msk_now_us() - self->read_us < MSK_HOST_TABLE_AGE_US) {
+        return MSK_STORE_DONE;
+    }
+    self->is_expired = false;
+    if (msk_store_host_overview(self->store, &overview, error) != MSK_STORE_DONE) {
+        self->is_expired = true;
+        return MSK_STORE_FAILED;
+    }
+    msk_host_overview_clear(&self->overview);
+    self->overview = overview;
+    self->read_us = msk_now_us();
+    list_failures(self);
+    return MSK_STORE_DONE;
+}
+
+/* ---- one host ---------------------------------------------------------------------------- */
+
+/* @segment_uuid: (nullable) NULL for all hosts. One host may always fail. */
+static MskFailureCount
+count_failures(const MskHostTable *self, const char *segment_uuid, unsigned percent,
+               int64_t window_us, int64_t now_us)
+{
+    MskFailureCount count = {
+        .n_hosts =
+            segment_uuid != NULL
+                ? GPOINTER_TO_UINT(g_hash_table_lookup(self->overview.segment_sizes, segment_uuid))
+                : self->overview.n_hosts};
+    uint64_t n_allowed = percent > 0 ? MAX((uint64_t) count.n_hosts * percent / 100, 1) : UINT_MAX;
+
+    for (unsigned i = 0; i < self->failures->len; i++) {
+        const Failure *failure = &g_array_index(self->failures, Failure, i);
+
+        if (failure->reported_us + window_us <= now_us ||
+            (segment_uuid != NULL && g_strcmp0(failure->segment_uuid, segment_uuid) != 0)) {
+            continue;
+        }
+        if (count.n_failed++ == n_allowed) {
+            count.storm_until_us = failure->reported_us + window_us;
+        }
+    }
+    return count;
+}
+
+/* Hosts that fail together reach the gates together, so those that were reported earlier count as
+ * if their evacuation had begun. */
+static void
+count_ahead(const MskHostTable *self, const char *host_uuid, int64_t window_us, MskHostView *view)
+{
+    bool is_earlier = false;
+
+    for (unsigned i = 0; i < self->failures->len; i++) {
+        const Failure *failure = &g_array_index(self->failures, Failure, i);
+
+        view->n_ahead += is_earlier && failure->is_in_line ? 1 : 0;
+        is_earlier = is_earlier || g_str_equal(failure->host_uuid, host_uuid);
+    }
+    for (unsigned i = 0; i < self->overview.troubled->len; i++) {
+        const MskHostStatus *other = g_ptr_array_index(self->overview.troubled, i);
+        int64_t free_us = other->evacuating_us + window_us;
+
+        if (free_us > view->now_us && !g_str_equal(other->host->uuid, host_uuid)) {
+            view->n_ahead++;
+            view->rate_free_us =
+                view->rate_free_us != 0 ? MIN(view->rate_free_us, free_us) : free_us;
+        }
+    }
+}
+
+static MskHostView
+make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *settings)
+{
+    const char *segment = host->failover_segment_id;
+    const MskPause *pause = msk_pause_find(self->overview.pauses, segment);
+    int64_t seen_us = msk_now_us();
+ MskHostView view = {.now_us = self->overview.now_us + seen_us - self->read_us, .seen_us = seen_us};
+
+    for (unsigned i = 0; i < self->overview.troubled->len && view.status == NULL; i++) {
+        const MskHostStatus *status = g_ptr_array_index(self->overview.troubled, i);
+
+        if (g_str_equal(status->host->uuid, host->uuid)) {
+            view.status = msk_host_status_copy(status);
+        }
+    }
+    if (pause != NULL) {
+        g_autofree char *scope = msk_pause_scope(pause);
+        g_autofree char *end = msk_pause_end(pause);
+
+        view.pause = g_strdup_printf("%s paused the recovery of %s %s", pause->user, scope, end);
+        view.paused_until_us = pause->until_us;
+    }
+    view.segment = count_failures(self, segment, settings->storm_segment_percent,
+                                  settings->storm_window_us, view.now_us);
+    view.all =
+        count_failures(self, NULL, settings->storm_percent, settings->storm_window_us, view.now_us);
+    count_ahead(self, host->uuid, settings->storm_window_us, &view);
+    return view;
+}
+
+MskStoreResult
+msk_host_table_view(MskHostTable *self, const MskHost *host, const MskHostSettings *settings,
+                    MskHostView *ret, GError **error)
+{
+    msk_limit_enter(&self->one_reads);
+    MskStoreResult result = refresh(self, error);
+
+    if (result == MSK_STORE_DONE) {
+        msk_host_view_clear(ret);
+        *ret = make_view(self, host, settings);
+    }
+    msk_limit_leave(&self->one_reads);
+    return result;
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * host_table: the engine's copy of the states of the failed hosts, and of the pauses. All its
+ * recoveries share one poll of the database, so a hundred that are held cost no more than one.
+ *
+ * Times are by the database's clock, the only one that all engines and operators have in common.
+ * Threads: any.
+ */
+
+#include "engine/core/engine_settings.h"
+#include "store/host_states.h"
+
+typedef struct MskHostTable MskHostTable;
+
+/* The failures within [host_failure] storm_window, of one segment or of all. */
+typedef struct {
+    unsigned n_failed;
+    unsigned n_hosts;
+    int64_t storm_until_us; /* when no more than the allowed share is left; 0: that is so now */
+} MskFailureCount;
+
+/* What the table says about one host, at one moment. */
+typedef struct {
+    int64_t now_us;
+    int64_t seen_us; /* the same moment on msk_now_us() */
+    MskHostStatus *status; /* (nullable) NULL while it is in service or on maintenance */
+    char *pause;           /* (nullable) who has paused its recovery, for people */
+    int64_t paused_until_us;
+    MskFailureCount segment;
+    MskFailureCount all;
+    unsigned n_ahead;     /* hosts whose evacuation began within the window, or comes first */
+    int64_t rate_free_us; /* when the oldest of these evacuations leaves the window; or 0 */
+} MskHostView;
+
+void msk_host_view_clear(MskHostView *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHostView, msk_host_view_clear)
+
+MskHostTable *msk_host_table_new(MskStore *store);
+void msk_host_table_free(MskHostTable *self);
+
+/** msk_host_table_expire: this engine has made a change, which the next view has to show. */
+void msk_host_table_expire(MskHostTable *self);
+
+/** msk_host_table_view: @ret: (inout) zeroed at first; replaced. Returns: DONE, FAILED. */
+MskStoreResult msk_host_table_view(MskHostTable *self, const MskHost *host,
+                                   const MskHostSettings *settings, MskHostView *ret,
+                                   GError **error);

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* life: what a backend has seen of a host. Times are on msk_now_us(). */
+
+#include <stdint.h>
+
+typedef enum {
+    MSK_LIFE_UNREACHABLE, /* Nova does not answer, or the host was not asked yet */
+    MSK_LIFE_NO_SERVICE,  /* Nova lists no nova-compute for it */
+    MSK_LIFE_UP,          /* Nova says so for a minute after the host's death, too */
+    MSK_LIFE_SILENT,      /* it may be dead, or only cut off */
+    MSK_LIFE_DEAD,        /* it is silent while other hosts are heard */
+} MskLiveness;
+
+typedef enum {
+    MSK_SIGNS_UNKNOWN,
+    MSK_SIGNS_STEADY,  /* they come as usual */
+    MSK_SIGNS_STOPPED, /* none has come for much longer than usual */
+} MskSigns;
+
+/* A heartbeat is only seen at the next poll, so its time lies between two bounds. */
+typedef struct {
+    MskLiveness verdict;
+    const char *reason; /* (static) for people */
+    MskSigns signs;
+    int64_t alive_after_us;  /* it has certainly lived after this; 0: never seen */
+    int64_t silent_since_us; /* it has certainly given no sign of life from this moment */
+    int64_t checked_us;      /* until this one */
+} MskLife;

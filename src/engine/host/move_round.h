@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * move_round: one try to move all instances that are on the failed host.
+ *
+ *   plan ─▶ store ─▶ run
+ *
+ * An attempt has a round for each way of its segment's recovery method, and for each reserved host
+ * that it tries. A round goes on with the moves that earlier ones left unfinished.
+ */
+
+#include "engine/host/evacuation.h"
+
+/** msk_round_plan: lists the instances, and makes the moves of @self. Returns: DONE, STOPPED. */
+MskOutcome msk_round_plan(MskEvacuation *self);
+
+
+/** msk_round_store: Returns: DONE, STOPPED. */
+MskOutcome msk_round_store(MskEvacuation *self);
+
+/** msk_round_read_targets: the other hosts of the segment. Returns: DONE, STOPPED. */
+MskOutcome msk_round_read_targets(MskEvacuation *self);
+
+/** msk_round_run: Returns: DONE when no instance is left; NEVER when none that is left can be moved
+ *  at all; RETRY_LATER, HOST_ALIVE, STOPPED. */
+MskOutcome msk_round_run(MskEvacuation *self);
+
+/** msk_round_list: Returns: (transfer full) the uuids of the instances whose moves have a status
+ * from @first to @last, with commas between them. */
+char *msk_round_list(const MskEvacuation *self, MskMoveStatus first, MskMoveStatus last);

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * operator_commands: what operators can do about a failed host. masakari-manage calls these
+ * functions; the engines find the result in the database. Each checks the host's state in the
+ * transaction that changes it, so two operators cannot both succeed.
+ *
+ * @context: needs no lease, host table or outage log.
+ * @error: %MSK_ERROR_CONFLICT if the command does not apply; it says what can be done instead.
+ * The functions block.
+ */
+
+#include "engine/core/context.h"
+#include "store/host_status.h"
+
+typedef struct {
+    const MskRecoveryContext *context;
+    const char *user;
+    /** say: (nullable) tells what is being done, or waited for. */
+    void (*say)(const char *line);
+} MskOperator;
+
+/** msk_check_confirm_off: whether the command applies, and the host shows no sign of life. With
+ *  Nova that can take 20 s. */
+bool msk_check_confirm_off(const MskOperator *self, const MskHostStatus *status, GError **error);
+/** msk_confirm_off: stores the proof, and starts the host's recovery unless one is running. */
+bool msk_confirm_off(const MskOperator *self, const MskHost *host, GError **error);
+
+bool msk_check_release(const MskHostStatus *status, GError **error);
+bool msk_release(const MskOperator *self, const MskHost *host, GError **error);
+
+/** msk_return_host: takes all steps that bring a living host back into service. */
+bool msk_return_host(const MskOperator *self, const MskHostStatus *status, GError **error);

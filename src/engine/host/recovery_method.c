@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/recovery_method.h"
+
+#include "engine/core/versioned_events.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/move_round.h"
+#include "store/host_rows.h"
+#include "store/reserved_hosts.h"
+
+static const MskRecoveryMethod methods[] = {
+    {"auto", MSK_WAY_ANY_HOST, MSK_WAY_NONE}, /* also for an unknown name */
+    {"reserved_host", MSK_WAY_RESERVED, MSK_WAY_NONE},
+    {"auto_priority", MSK_WAY_ANY_HOST, MSK_WAY_RESERVED},
+    {"rh_priority", MSK_WAY_RESERVED, MSK_WAY_ANY_HOST},
+};
+
+typedef struct {
+    MskEvacuation *evacuation;
+    MskRecovery *recovery;
+    unsigned n_rounds;
+    MskOutcome outcome; /* of the last one; RETRY_LATER before the first */
+} Moving;
+
+const MskRecoveryMethod *
+msk_recovery_method(const MskHost *host)
+{
+    for (size_t i = 0; host->segment != NULL && i < G_N_ELEMENTS(methods); i++) {
+        if (g_strcmp0(host->segment->recovery_method, methods[i].name) == 0) {
+            return &methods[i];
+        }
+    }
+    return &methods[0];
+}
+
+static bool
+has_failed(const Moving *self)
+{
+    return self->outcome == MSK_RETRY_LATER || self->outcome == MSK_NEVER;
+}
+
+/* @reserved: (nullable) */
+static void
+run_round(Moving *self, const char *reserved)
+{
+    MskEvacuation *evacuation = self->evacuation;
+
+    if (self->n_rounds++ > 0 &&
+        (msk_round_plan(evacuation) != MSK_DONE || msk_round_store(evacuation) != MSK_DONE)) {
+        self->outcome = MSK_STOPPED;
+        return;
+    }
+    evacuation->reserved = reserved;
+    self->outcome = msk_round_run(evacuation);
+    evacuation->reserved = NULL;
+}
+
+/* ---- reserved hosts ---------------------------------------------------------------------- */
+
+static void
+notify_change(const Moving *self, const MskTarget *host)
+{
+    const MskRecoveryContext *context = self->recovery->context;
+    g_autoptr(MskHost) row = NULL;
+
+    if (msk_event_notifier_wanted(context->events) &&
+        msk_store_host_get(context->store, NULL, host->uuid, &row, NULL) == MSK_STORE_DONE) {
+        msk_engine_notify_host(context->events, row);
+    }
+}
+
+static MskOutcome
+set_in_use(const Moving *self, const MskTarget *host, bool in_use, GError **error)
+{
+    const MskHostBackend *backend = self->recovery->context->host_backend;
+
+    return backend->set_reserved_in_use != NULL
+               ? backend->set_reserved_in_use(self->evacuation, host->name, in_use, error)
+               : MSK_DONE;
+}
+
+static void
+give_back(Moving *self, const MskTarget *host, const char *reason)
+{
+    MskRecovery *recovery = self->recovery;
+
+    if (MSK_RECOVERY_STORE(recovery, msk_store_reserved_return, &recovery->ref, host->uuid) !=
+        MSK_STORE_DONE) {
+        self->outcome = MSK_STOPPED;
+        return;
+    }
+    notify_change(self, host);
+    msk_recovery_event(recovery, MSK_EVENT_RESERVED_RETURNED,
+                       MSK_DETAILS("reserved", host->name, "reason", reason));
+}
+
+static bool
+has_received_any(const MskEvacuation *evacuation, const MskTarget *host)
+{
+    for (unsigned i = 0; i < evacuation->rows->len; i++) {
+        const MskMoveRow *row = g_ptr_array_index(evacuation->rows, i);
+
+        if (g_strcmp0(row->dest_host, host->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns: whether the host stays in use. One that has received nothing is given back. */
+static bool
+try_reserved_host(Moving *self, const MskTarget *host)
+{
+    MskRecovery *recovery = self->recovery;
+    g_autoptr(GError) error = NULL;
+
+    if (MSK_RECOVERY_STORE(recovery, msk_store_reserved_take, &recovery->ref, host->uuid) !=
+        MSK_STORE_DONE) {
+        return false; /* another recovery was quicker, or this one was stopped */
+    }
+    if (host->is_reserved) {
+        notify_change(self, host);
+    }
+    msk_recovery_event(recovery, MSK_EVENT_RESERVED_TAKEN, MSK_DETAILS("reserved", host->name));
+    MskOutcome enabled = set_in_use(self, host, true, &error);
+
+    if (enabled == MSK_DONE) {
+        run_round(self, host->name);
+    }
+    if (msk_recovery_is_stopped(recovery) || has_received_any(self->evacuation, host)) {
+        return true;
+    }
+    g_autofree char *reason = enabled == MSK_DONE
+                                  ? g_strdup("has received no instance")
+                                  : g_strdup_printf("cannot be enabled: %s", error->message);
+
+    if (enabled == MSK_DONE && set_in_use(self, host, false, &error) == MSK_RETRY_LATER) {
+        msk_recovery_failed(recovery, error);
+    }
+    give_back(self, host, reason);
+    return false;
+}
+
+/* First the one that this notification has taken before, then those in the failed host's zone.
+ * Within each rank the newest comes first, as upstream. Returns: -1 for no candidate. */
+static int
+rank_of(const MskTarget *host, const char *taken_uuid)
+{
+    if (!host->is_in_service) {
+        return -1;
+    }
+    if (g_strcmp0(host->uuid, taken_uuid) == 0) {
+        return 0;
+    }
+    if (!host->is_reserved || !host->is_reachable) {
+        return -1;
+    }
+    return host->in_same_zone ? 1 : 2;
+}
+
+static void
+use_reserved_hosts(Moving *self)
+{
+    MskRecovery *recovery = self->recovery;
+    g_autofree char *taken = NULL;
+    unsigned n_rounds = self->n_rounds;
+
+    if (MSK_RECOVERY_STORE(recovery, msk_store_reserved_find, recovery->ref.notification_uuid,
+                           &taken) == MSK_STORE_FAILED ||
+        msk_round_read_targets(self->evacuation) != MSK_DONE) {
+        return;
+    }
+    g_autoptr(GPtrArray) hosts = g_ptr_array_ref(self->evacuation->targets);
+
+    for (int rank = 0; rank <= 2; rank++) {
+        for (unsigned i = 0; i < hosts->len; i++) {
+            const MskTarget *host = g_ptr_array_index(hosts, i);
+
+            if (rank_of(host, taken) == rank &&
+                (try_reserved_host(self, host) || self->outcome != MSK_RETRY_LATER ||
+                 msk_recovery_is_stopped(recovery))) {
+                return;
+            }
+        }
+    }
+    if (self->n_rounds == n_rounds) {
+        msk_recovery_event(recovery, MSK_EVENT_NO_RESERVED, NULL);
+    }
+}
+
+/* ---- the method -------------------------------------------------------------------------- */
+
+static void
+go(Moving *self, MskWay way)
+{
+    if (way == MSK_WAY_RESERVED) {
+        use_reserved_hosts(self);
+    } else {
+        run_round(self, NULL);
+    }
+    self->outcome = msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : self->outcome;
+}
+
+static MskOutcome
+fail(const Moving *self)
+{
+    MskEvacuation *evacuation = self->evacuation;
+    const char *why = NULL;
+
+    if (self->n_rounds == 0) {
+        return msk_evacuation_fail(evacuation, MSK_RETRY_LATER, MSK_EVENT_EVACUATION_FAILED,
+                                   "No reserved_hosts available for evacuation.",
+                                   "Add a reserved host to the segment.");
+    }
+    for (unsigned i = 0; i < evacuation->moves->len && why == NULL; i++) {
+        const MskMoveRow *row = g_array_index(evacuation->moves, MskMove, i).row;
+
+        why = row->status == MSK_MOVE_FAILED ? row->message : NULL;
+    }
+    g_autofree char *uuids = msk_round_list(evacuation, MSK_MOVE_FAILED, MSK_MOVE_FAILED);
+    g_autofree char *reason =
+        g_strdup_printf("Failed to evacuate instances '%s' from host '%s': %s", uuids,
+                        evacuation->host, why != NULL ? why : "no reason was given");
+
+    return msk_evacuation_fail(evacuation, self->outcome, MSK_EVENT_EVACUATION_FAILED, reason,
+                               self->outcome == MSK_NEVER
+                                   ? "These instances cannot be evacuated. Repair the host and "
+                                     "start it again."
+                                   : NULL);
+}
+
+MskOutcome
+msk_move_by_method(MskEvacuation *evacuation)
+{
+    const MskRecoveryMethod *method = msk_recovery_method(evacuation->recovery->host);
+    Moving self = {evacuation, evacuation->recovery, 0, MSK_RETRY_LATER};
+    g_autofree char *uuids = msk_round_list(evacuation, MSK_MOVE_PENDING, MSK_MOVE_ONGOING);
+
+    msk_recovery_event(self.recovery, MSK_EVENT_EVACUATING, MSK_DETAILS("instances", uuids));
+    go(&self, method->first);
+    if (has_failed(&self) && method->second != MSK_WAY_NONE) {
+        g_autofree char *left = msk_round_list(evacuation, MSK_MOVE_FAILED, MSK_MOVE_FAILED);
+
+        if (self.n_rounds > 0) {
+            msk_recovery_event(self.recovery, MSK_EVENT_MOVES_FAILED,
+                               MSK_DETAILS("instances", left));
+        }
+        msk_recovery_event(self.recovery, MSK_EVENT_SECOND_WAY,
+                           MSK_DETAILS("way", method->second == MSK_WAY_RESERVED
+                                                  ? "with a reserved host"
+                                                  : "on any host that has room"));
+        go(&self, method->second);
+    }
+    return has_failed(&self) ? fail(&self) : self.outcome;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * libvirt_move: defines one instance of a dead host on another host, and starts it if it ran.
+ *
+ * Before each try, all other hosts of the segment are asked for the instance. So it is never
+ * started twice, whatever an earlier engine or its owner has done.
+ */
+
+#include "engine/host/evacuation.h"
+#include "store/guest_rows.h"
+
+/** msk_guest_is_wanted: whether it is to run. With autostart its own host would start it, too. */
+bool msk_guest_is_wanted(const MskStoredGuest *guest);
+
+/** msk_libvirt_move: see MskHostBackend. MskInstance.record is an MskStoredGuest. */
+MskOutcome msk_libvirt_move(MskEvacuation *evacuation, MskMove *move);

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/libvirt/probes.h"
+
+#include "engine/core/time_limits.h"
+
+typedef struct {
+    MskLife life;
+    unsigned n_under_way;
+} Probe;
+
+struct MskProbes {
+    MskCompute *compute;
+    GMutex lock;
+    GHashTable *hosts; /* name to Probe */
+};
+
+MskProbes *
+msk_probes_new(MskCompute *compute)
+{
+    MskProbes *self = g_new0(MskProbes, 1);
+
+    self->compute = compute;
+    g_mutex_init(&self->lock);
+    self->hosts = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    return self;
+}
+
+void
+msk_probes_free(MskProbes *self)
+{
+    g_hash_table_unref(self->hosts);
+    g_mutex_clear(&self->lock);
+    g_free(self);
+}
+
+/* The lock is held. */
+static Probe *
+probe_of(MskProbes *self, const char *host)
+{
+    Probe *probe = g_hash_table_lookup(self->hosts, host);
+
+    if (probe == NULL) {
+        probe = g_new0(Probe, 1);
+        probe->life.reason = "its libvirt daemon is being asked";
+        (void) g_hash_table_insert(self->hosts, g_strdup(host), probe);
+    }
+    return probe;
+}
+
+int64_t
+msk_probes_begin(MskProbes *self, const char *host)
+{
+    g_mutex_lock(&self->lock);
+    probe_of(self, host)->n_under_way++;
+    g_mutex_unlock(&self->lock);
+    return msk_now_us();
+}
+
+void
+msk_probes_end(MskProbes *self, const char *host, int64_t began_us, bool has_answered)
+{
+    g_mutex_lock(&self->lock);
+    Probe *probe = probe_of(self, host);
+    MskLife *life = &probe->life;
+
+    probe->n_under_way--;
+    life->checked_us = msk_now_us();
+    if (has_answered) {
+        life->verdict = MSK_LIFE_UP;
+        life->reason = "its libvirt daemon answers";
+        life->signs = MSK_SIGNS_STEADY;
+        life->alive_after_us = MAX(life->alive_after_us, began_us);
+        life->silent_since_us = life->checked_us + 1; /* not yet */
+    } else if (life->verdict != MSK_LIFE_SILENT) {
+        life->verdict = MSK_LIFE_SILENT;
+        life->reason = "its libvirt daemon does not answer";
+        life->signs = MSK_SIGNS_STOPPED;
+        life->silent_since_us = began_us;
+    }
+    g_mutex_unlock(&self->lock);
+}
+
+void
+msk_probes_run(MskProbes *self, const char *host)
+{
+    int64_t began_us = msk_probes_begin(self, host);
+    MskNode unused;
+
+    msk_probes_end(self, host, began_us,
+                   msk_compute_get_node(self->compute, NULL, host, &unused, NULL));
+}
+
+static Probe
+read_probe(MskProbes *self, const char *host)
+{
+    g_mutex_lock(&self->lock);
+    Probe probe = *probe_of(self, host);
+    g_mutex_unlock(&self->lock);
+    return probe;
+}
+
+MskLife
+msk_probes_life(MskProbes *self, const char *host, int64_t max_age_us)
+{
+    Probe last = read_probe(self, host);
+    bool is_old = last.life.checked_us == 0 ||
+                  msk_now_us() - last.life.checked_us > MAX(max_age_us, MSK_PROBE_AGE_US);
+
+    if (last.n_under_way > 0 || !is_old) {
+        return last.life;
+    }
+    msk_probes_run(self, host);
+    return read_probe(self, host).life;
+}

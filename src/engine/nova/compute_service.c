@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/compute_service.h"
+
+#include "base/error.h"
+#include "engine/core/time_limits.h"
+#include "engine/nova/nova_state.h"
+
+#define JOIN_TRIES 3u
+
+/* A change of a service looks like its heartbeat, so it is read back.
+ * @ret_is_down: (out) (nullable) whether Nova shows it down afterwards. */
+static bool
+set_service(const MskRecoveryContext *context, MskComputeCall *call,
+            const MskComputeService *service, const MskServiceChange *change, bool *ret_is_down,
+            GError **error)
+{
+    MskHeartbeats *heartbeats = msk_nova_state(context)->heartbeats;
+    MskComputeCall reading = {.request_id = call->request_id};
+
+    msk_heartbeats_expect(heartbeats, service->host);
+    if (!msk_compute_set_service(context->compute, call, service, change, error)) {
+        return false;
+    }
+    int64_t asked_us = msk_now_us();
+    g_autoptr(MskComputeService) changed =
+        msk_compute_get_service(context->compute, &reading, service->host, MSK_NOVA_COMPUTE, NULL);
+
+    if (changed != NULL) {
+        msk_heartbeats_changed(heartbeats, changed, asked_us);
+    }
+    if (ret_is_down != NULL) {
+        *ret_is_down = changed != NULL && !changed->up;
+    }
+    return true;
+}
+
+static int64_t
+deadline_of(const MskRecovery *recovery)
+{
+    return msk_now_us() + recovery->context->settings->wait_period_after_service_update_us;
+}
+
+/* Repeats the change until Nova has taken it. @ret_is_down: (out) (nullable) */
+static MskOutcome
+change_service(MskEvacuation *evacuation, const char *host, const MskServiceChange *change,
+               bool *ret_is_down, GError **error)
+{
+    MskRecovery *recovery = evacuation->recovery;
+    int64_t deadline_us = deadline_of(recovery);
+    unsigned n_tries = 0;
+
+    for (;;) {
+        MskComputeCall call = msk_recovery_read(recovery);
+        g_autoptr(GError) refusal = NULL;
+        g_autoptr(MskComputeService) service = msk_compute_get_service(
+            recovery->context->compute, &call, host, MSK_NOVA_COMPUTE, &refusal);
+
+        if (service != NULL && change->forced_down == MSK_CHANGE_TO_TRUE) {
+            if (service->forced_down && !service->enabled) {
+                *ret_is_down = true; /* by an earlier attempt, or with an operator's reason */
+                return MSK_DONE;
+            }
+            /* The host may have booted while Nova was unreachable, or while hooks ran. */
+            MskOutcome safe = msk_evacuation_wait_until_safe(evacuation, &deadline_us);
+
+            if (safe != MSK_DONE) {
+                return safe;
+            }
+        }
+        if (service != NULL && !msk_recovery_may_change(recovery, &call)) {
+            return MSK_STOPPED;
+        }
+        if (service != NULL &&
+            set_service(recovery->context, &call, service, change, ret_is_down, &refusal)) {
+            return MSK_DONE;
+        }
+        if (msk_now_us() > deadline_us) {
+            g_propagate_error(error, g_steal_pointer(&refusal));
+            return MSK_RETRY_LATER;
+        }
+        if (!msk_recovery_back_off(recovery, &n_tries, &call, refusal)) {
+            return MSK_STOPPED;
+        }
+    }
+}
+
+/* ---- the failed host --------------------------------------------------------------------- */
+
+/* Nova evacuates nothing from a host that it takes for up. */
+static MskOutcome
+wait_until_down(MskEvacuation *evacuation, const char *why_up, GError **error)
+{
+    MskRecovery *recovery = evacuation->recovery;
+    int64_t deadline_us = deadline_of(recovery);
+    unsigned n_tries = 0;
+
+    for (;;) {
+        MskComputeCall call = msk_recovery_read(recovery);
+        g_autoptr(GError) failure = NULL;
+        g_autoptr(MskComputeService) service = msk_compute_get_service(
+            recovery->context->compute, &call, evacuation->host, MSK_NOVA_COMPUTE, &failure);
+
+        if (service != NULL && !service->up) {
+            return MSK_DONE;
+        }
+        if (msk_now_us() > deadline_us) {
+            g_set_error_literal(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                                service != NULL ? why_up : failure->message);
+            return MSK_RETRY_LATER;
+        }
+        if (service != NULL ? !msk_recovery_pause(recovery, MSK_MOVE_POLL_US)
+                            : !msk_recovery_back_off(recovery, &n_tries, &call, failure)) {
+            return MSK_STOPPED;
+        }
+    }
+}
+
+MskOutcome
+msk_nova_isolate(MskEvacuation *evacuation, GError **error)
+{
+    MskRecovery *recovery = evacuation->recovery;
+    const MskServiceChange change = {.enabled = MSK_CHANGE_TO_FALSE,
+                                     .disabled_reason = evacuation->settings.disable_reason,
+                                     .forced_down = MSK_CHANGE_TO_TRUE};
+    bool is_down = false;
+
+    if (!msk_recovery_flow_has(recovery->tasks, MSK_HOST_TASK_DISABLE)) {
+        return wait_until_down(
+            evacuation, "its compute service is still up, and the flow does not disable it", error);
+    }
+    msk_recovery_event(recovery, MSK_EVENT_DISABLING, NULL);
+    MskOutcome outcome = change_service(evacuation, evacuation->host, &change, &is_down, error);
+
+    if (outcome == MSK_DONE && !is_down) {
+        outcome = wait_until_down(evacuation, "its compute service is still up", error);
+    }
+    if (outcome == MSK_DONE) {
+        msk_recovery_event(recovery, MSK_EVENT_DISABLED, NULL);
+    }
+    return outcome;
+}
+
+/* ---- a reserved host --------------------------------------------------------------------- */
+
+/* One try for each aggregate of the failed host. @error: one that can pass comes before others. */
+static void
+set_aggregates(MskEvacuation *evacuation, MskComputeCall *call, const char *host, bool member,
+               GError **error)
+{
+    MskCompute *compute = evacuation->recovery->context->compute;
+    g_autoptr(GPtrArray) aggregates = msk_compute_list_aggregates(compute, call, error);
+
+    for (unsigned i = 0; aggregates != NULL && i < aggregates->len; i++) {
+        const MskAggregate *one = g_ptr_array_index(aggregates, i);
+        g_autoptr(GError) refusal = NULL;
+        bool is_due = member ? msk_aggregate_has_host(one, evacuation->host) &&
+                                   !msk_aggregate_has_host(one, host)
+                             : g_ptr_array_find_with_equal_func(evacuation->joined, one->name,
+                                                                g_str_equal, NULL);
+
+        if (!is_due) {
+            continue;
+        }
+        if (!msk_compute_set_aggregate_host(compute, call, one->id, host, member, &refusal)) {
+            if (*error == NULL || refusal->code == MSK_ERROR_UNAVAILABLE) {
+                g_clear_error(error);
+                *error = g_steal_pointer(&refusal);
+            }
+        } else if (member) {
+            g_ptr_array_add(evacuation->joined, g_strdup(one->name));
+            msk_recovery_event(evacuation->recovery, MSK_EVENT_AGGREGATE_JOINED,
+                               MSK_DETAILS("reserved", host, "aggregate", one->name));
+        }
+    }
+}
+
+static void
+join_aggregates(MskEvacuation *evacuation, const char *host)
+{
+    MskRecovery *recovery = evacuation->recovery;
+    MskComputeCall call = {0};
+    unsigned n_tries = 0;
+
+    while (msk_recovery_may_change(recovery, &call)) {
+        g_autoptr(GError) error = NULL;
+
+        set_aggregates(evacuation, &call, host, true, &error);
+        if (error == NULL) {
+            return;
+        }
+        if (error->code != MSK_ERROR_UNAVAILABLE || n_tries + 1 == JOIN_TRIES) {
+            msk_recovery_event(recovery, MSK_EVENT_AGGREGATE_REFUSED,
+                               MSK_DETAILS("reserved", host, "reason", error->message));
+            return;
+        }
+        (void) msk_recovery_back_off(recovery, &n_tries, &call, error); /* the loop asks */
+    }
+}
+
+static void
+leave_aggregates(MskEvacuation *evacuation, const char *host)
+{
+    MskComputeCall call = {0};
+    g_autoptr(GError) error = NULL;
+
+    if (evacuation->joined->len > 0 && msk_recovery_may_change(evacuation->recovery, &call)) {
+        set_aggregates(evacuation, &call, host, false, &error);
+    }
+    if (error != NULL) {
+        msk_recovery_failed(evacuation->recovery, error);
+    }
+    g_ptr_array_set_size(evacuation->joined, 0);
+}
+
+MskOutcome
+msk_nova_set_reserved_in_use(MskEvacuation *evacuation, const char *host, bool in_use,
+                             GError **error)
+{
+    const MskServiceChange enable = {.enabled = MSK_CHANGE_TO_TRUE};
+    const MskServiceChange disable = {.enabled = MSK_CHANGE_TO_FALSE,
+                                      .disabled_reason = "Reserved host of Masakari."};
+
+    if (in_use && evacuation->settings.join_aggregates) {
+        join_aggregates(evacuation, host);
+    }
+    MskOutcome outcome = change_service(evacuation, host, in_use ? &enable : &disable, NULL, error);
+
+    if (!in_use || outcome != MSK_DONE) {
+        leave_aggregates(evacuation, host);
+    }
+    return outcome;
+}
+
+/* ---- a host that returns ----------------------------------------------------------------- */
+
+/* Nova would let forced-down be lifted while evacuations are under way. */
+static bool
+check_evacuated(const MskRecoveryContext *context, const char *host, GError **error)
+{
+    g_autoptr(GPtrArray) migrations =
+        msk_compute_list_migrations(context->compute, NULL, host, error);
+
+    for (unsigned i = 0; migrations != NULL && i < migrations->len; i++) {
+        const MskMigration *migration = g_ptr_array_index(migrations, i);
+
+        if (migration->state == MSK_MIGRATION_UNDER_WAY) {
+            g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                        "instance %s is still being evacuated from it", migration->instance_uuid);
+            return false;
+        }
+    }
+    return migrations != NULL;
+}
+
+static bool
+was_disabled_by_engine(const MskRecoveryContext *context, const MskComputeService *service)
+{
+    return g_strcmp0(service->disabled_reason,
+                     msk_engine_settings_host(context->settings, NULL, 0).disable_reason) == 0 ||
+           g_strcmp0(service->disabled_reason, context->settings->process_disable_reason) == 0;
+}
+
+static MskRestore
+waiting(char **ret_text, const char *text)
+{
+    *ret_text = g_strdup(text);
+    return MSK_RESTORE_WAITING;
+}
+
+MskRestore
+msk_nova_restore(const MskRestoreRequest *request, char **ret_text)
+{
+    const MskRecoveryContext *context = request->job->context;
+    const char *host = request->status->host->name;
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskComputeService) service =
+        msk_compute_get_service(context->compute, NULL, host, MSK_NOVA_COMPUTE, &error);
+
+    if (service == NULL) {
+        return waiting(ret_text, error->message);
+    }
+    bool is_foreign =
+        !service->enabled && !request->by_operator && !was_disabled_by_engine(context, service);
+    bool is_lift = service->forced_down;
+
+    /* A degraded host has kept its instances, so their failures have to count again in any case. */
+    if (is_foreign && request->status->state != MSK_HOST_DEGRADED) {
+        *ret_text = g_strdup("its compute service was disabled for another reason than its "
+                             "failure, so an operator has to take it back");
+        return MSK_RESTORE_REFUSED;
+    }
+    if (!is_lift && !service->up) {
+        return waiting(ret_text, "Nova shows its compute service down; start nova-compute there");
+    }
+    if (!is_lift && (service->enabled || is_foreign)) {
+        return MSK_RESTORE_DONE;
+    }
+    const MskServiceChange change = {.forced_down = is_lift ? MSK_CHANGE_TO_FALSE : MSK_CHANGE_NONE,
+                                     .enabled = is_lift ? MSK_CHANGE_NONE : MSK_CHANGE_TO_TRUE};
+
+    if (is_lift && !check_evacuated(context, host, &error)) {
+        return waiting(ret_text, error->message);
+    }
+    MskComputeCall call = msk_job_call(request->job);
+
+    if (!set_service(context, &call, service, &change, NULL, &error)) {
+        return waiting(ret_text, error->message);
+    }
+    *ret_text = g_strdup(is_lift ? "its compute service is no longer forced down"
+                                 : "its compute service is enabled");
+    return MSK_RESTORE_STEP;
+}

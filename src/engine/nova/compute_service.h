@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* compute_service: changes the nova-compute service of a failed, reserved or returning host. See
+ * MskHostBackend for the functions. */
+
+#include "engine/host/host_backend.h"
+
+MskOutcome msk_nova_isolate(MskEvacuation *evacuation, GError **error);
+MskOutcome msk_nova_set_reserved_in_use(MskEvacuation *evacuation, const char *host, bool in_use,
+                                        GError **error);
+MskRestore msk_nova_restore(const MskRestoreRequest *request, char **ret_text);

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/evacuation_step.h"
+
+#include <string.h>
+
+static bool
+has_task(const MskServer *server, const char *task)
+{
+    return g_strcmp0(server->task_state, task) == 0;
+}
+
+bool
+msk_server_is_being_stopped(const MskServer *server)
+{
+    return has_task(server, "powering-off");
+}
+
+bool
+msk_server_is_off(const MskServer *server)
+{
+    return msk_server_is_being_stopped(server) ||
+           (server->vm_state == MSK_VM_STOPPED && !has_task(server, "powering-on"));
+}
+
+bool
+msk_server_is_being_rebuilt(const MskServer *server)
+{
+    return server->task_state != NULL && g_str_has_prefix(server->task_state, "rebuild");
+}
+
+/* Nova leaves only a stopped server without a task off. It starts all others. */
+MskWanted
+msk_server_wanted(const MskServer *server, MskWanted before)
+{
+    if (msk_server_is_off(server)) {
+        return server->task_state != NULL ? MSK_WANTED_STOPPED : MSK_WANTED_LEFT_OFF;
+    }
+    /* A reset or a failed evacuation has put it in error, and hides how it was. */
+    if (server->vm_state == MSK_VM_ERROR && before != MSK_WANTED_UNKNOWN) {
+        return before == MSK_WANTED_LEFT_OFF ? MSK_WANTED_STOPPED : before;
+    }
+    if (has_task(server, "powering-on") || server->vm_state == MSK_VM_ACTIVE ||
+        (server->vm_state == MSK_VM_RESIZED && server->power_state != MSK_POWER_OFF)) {
+        return MSK_WANTED_RUNNING;
+    }
+    return server->vm_state == MSK_VM_ERROR ? MSK_WANTED_ERROR : MSK_WANTED_STOPPED;
+}
+
+bool
+msk_server_needs_reset(const MskServer *server, MskWanted wanted)
+{
+    if (server->task_state != NULL) {
+        return true;
+    }
+    if (server->vm_state == MSK_VM_STOPPED) {
+        return wanted == MSK_WANTED_RUNNING;
+    }
+    return server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_ERROR;
+}
+
+/* Returns: (transfer full) "@text: @detail", or "@text." without one. */
+static char *
+explain(const char *text, const char *detail)
+{
+    return detail != NULL ? g_strconcat(text, ": ", detail, NULL) : g_strconcat(text, ".", NULL);
+}
+
+static MskEvacuationStep
+decide_elsewhere(const MskEvacuationFacts *facts, char **ret_reason)
+{
+    const MskServer *server = facts->server;
+    bool was_in_error = facts->wanted == MSK_WANTED_ERROR;
+    bool has_to_stop =
+        (facts->wanted == MSK_WANTED_STOPPED || was_in_error) && server->vm_state == MSK_VM_ACTIVE;
+
+    if (facts->wanted == MSK_WANTED_UNKNOWN) {
+        *ret_reason = explain("The instance is on another host already", server->host);
+        return MSK_STEP_IGNORE;
+    }
+    if (facts->is_late && (server->task_state != NULL || (has_to_stop && facts->is_stopping))) {
+        *ret_reason = g_strdup("The instance was evacuated, but did not stop in time.");
+        return MSK_STEP_FAIL;
+    }
+    if (server->task_state != NULL) {
+        return MSK_STEP_WAIT;
+    }
+    if (has_to_stop) {
+        return MSK_STEP_STOP;
+    }
+    if (was_in_error && server->vm_state != MSK_VM_ERROR) {
+        return MSK_STEP_MARK;
+    }
+    if (!was_in_error && server->vm_state == MSK_VM_ERROR) {
+        *ret_reason = explain("The instance is in error on its new host", server->fault);
+        return MSK_STEP_FAIL;
+    }
+    return MSK_STEP_SUCCEED;
+}
+
+/* Nova may have lost the evacuation, and may have started the instance on the target before. */
+static MskEvacuationStep
+wait_for_evacuation(const MskEvacuationFacts *facts, char **ret_reason)
+{
+    if (!facts->is_late) {
+        return MSK_STEP_WAIT;
+    }
+    *ret_reason = g_strdup_printf(
+        "Failed reason: timeout. Nova accepted the evacuation and has not finished it. A second "
+        "one beside it would break the instance. If the instance runs on no host and none works on "
+        "it any more, request it again: openstack server set --state error %s; openstack server "
+        "evacuate %s",
+        facts->server->uuid, facts->server->uuid);
+    return MSK_STEP_FAIL;
+}
+
+/* An evacuation was accepted, and the server is still on its old host. */
+static MskEvacuationStep
+decide_accepted(const MskEvacuationFacts *facts, char **ret_reason)
+{
+    const MskServer *server = facts->server;
+
+    if (server->task_state == NULL && server->vm_state == MSK_VM_ERROR) {
+        *ret_reason = explain("Failed to evacuate the instance",
+                              server->fault != NULL ? server->fault : "Nova put it in error");
+        return MSK_STEP_FAIL;
+    }
+    if (server->task_state == NULL && !facts->migrations_known) {
+        return MSK_STEP_READ_MIGRATIONS; /* it may just be about to appear elsewhere */
+    }
+    if (server->task_state == NULL && !facts->is_evacuating) {
+        *ret_reason =
+            g_strdup("The evacuation has ended, and the instance is still on its old host.");
+        return MSK_STEP_FAIL;
+    }
+    return wait_for_evacuation(facts, ret_reason);
+}
+
+static MskEvacuationStep
+decide_not_accepted(const MskEvacuationFacts *facts, char **ret_reason)
+{
+    const MskServer *server = facts->server;
+
+    if (!facts->migrations_known) {
+        return MSK_STEP_READ_MIGRATIONS;
+    }
+    if (facts->is_evacuating) { /* by another engine, an earlier attempt, or an operator */
+        return wait_for_evacuation(facts, ret_reason);
+    }
+    if (has_task(server, "migrating")) {
+        return facts->is_late ? MSK_STEP_FAIL_MIGRATING : MSK_STEP_WAIT;
+    }
+    if (facts->is_late) {
+        *ret_reason = explain("Nova did not take the evacuation in time", facts->refusal);
+        return MSK_STEP_FAIL;
+    }
+    if (msk_server_is_being_rebuilt(server) && !facts->has_settled) {
+        return MSK_STEP_SETTLE;
+    }
+    if (!server->locked && !facts->cannot_lock) {
+        return MSK_STEP_LOCK;
+    }
+    return msk_server_needs_reset(server, facts->wanted) ? MSK_STEP_RESET : MSK_STEP_EVACUATE;
+}
+
+MskEvacuationStep
+msk_evacuation_next(const MskEvacuationFacts *facts, char **ret_reason)
+{
+    const MskServer *server = facts->server;
+
+    *ret_reason = NULL;
+    if (server->vm_state == MSK_VM_DELETED) {
+        *ret_reason = g_strdup("The instance was deleted.");
+        return MSK_STEP_IGNORE;
+    }
+    if (has_task(server, "deleting") || has_task(server, "soft-deleting")) {
+        *ret_reason = g_strdup("The instance is being deleted by its owner.");
+        return MSK_STEP_IGNORE;
+    }
+    if (server->host == NULL) {
+        *ret_reason = g_strdup("The instance is on no host any more.");
+        return MSK_STEP_IGNORE;
+    }
+    if (strcmp(server->host, facts->source_host) != 0) {
+        return decide_elsewhere(facts, ret_reason);
+    }
+    return facts->phase == MSK_EVACUATION_ACCEPTED ? decide_accepted(facts, ret_reason)
+                                                   : decide_not_accepted(facts, ret_reason);
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * evacuation_step: what to do next with one server of a dead host. Pure.
+ *
+ *   lock ─▶ (reset its state) ─▶ evacuate ─▶ wait until it is elsewhere ─▶ (stop it)
+ *
+ * Nova evacuates no server that is paused, for example. Such a server is reset to error first, and
+ * stopped afterwards, because Nova starts it.
+ *
+ * Nova accepts a second evacuation of a server that is being evacuated, which breaks the server.
+ * So Nova's list of migrations is read before each evacuation, and then the server.
+ *
+ * Source: upstream masakari/engine/drivers/taskflow/host_failure.py (EvacuateInstancesTask).
+ */
+
+#include "compute/server.h"
+#include "store/moves.h"
+
+typedef enum {
+    MSK_EVACUATION_NOT_REQUESTED,
+    MSK_EVACUATION_UNANSWERED, /* it may have been requested, perhaps by an earlier engine */
+    MSK_EVACUATION_ACCEPTED,
+} MskEvacuationPhase;
+
+typedef struct {
+    const char *source_host;
+    const MskServer *server; /* read after the migrations */
+    MskWanted wanted;
+    MskEvacuationPhase phase;
+    const char *refusal;   /* (nullable) Nova's answer to the last request, if that has failed */
+    bool migrations_known; /* they were read before the server, and it was not changed since */
+    bool is_evacuating;    /* one of its migrations has not ended */
+    bool is_late;          /* its time is over */
+    bool has_settled;      /* whatever rebuilds it was given the time to end, or to begin */
+    bool cannot_lock;      /* Nova refuses that: it is evacuated without a lock */
+    bool is_stopping;      /* on its new host: a stop was requested */
+} MskEvacuationFacts;
+
+typedef enum {
+    MSK_STEP_WAIT,
+    MSK_STEP_READ_MIGRATIONS,
+    MSK_STEP_SETTLE, /* something rebuilds it, and is no migration: it may end, or begin, now */
+    MSK_STEP_LOCK,
+    MSK_STEP_RESET,
+    MSK_STEP_EVACUATE,
+    MSK_STEP_STOP,
+    MSK_STEP_MARK, /* set its state to error, as it was */
+    MSK_STEP_SUCCEED,
+    MSK_STEP_IGNORE,         /* with the reason */
+    MSK_STEP_FAIL,           /* the same */
+    MSK_STEP_FAIL_MIGRATING, /* its host died during its live migration: it may run on the target */
+} MskEvacuationStep;
+
+/** msk_evacuation_next: @ret_reason: (out) (transfer full) */
+MskEvacuationStep msk_evacuation_next(const MskEvacuationFacts *facts, char **ret_reason);
+
+/** msk_server_is_off: whether it is stopped, or being stopped. */
+bool msk_server_is_off(const MskServer *server);
+bool msk_server_is_being_stopped(const MskServer *server);
+/** msk_server_is_being_rebuilt: an evacuation looks like this, and so does its owner's rebuild. */
+bool msk_server_is_being_rebuilt(const MskServer *server);
+
+/** msk_server_wanted: how a server is to be on its new host, by its record alone.
+ *  @before: what was found earlier. */
+MskWanted msk_server_wanted(const MskServer *server, MskWanted before);
+
+/** msk_server_needs_reset: whether Nova would refuse to evacuate it, or leave it off. */
+bool msk_server_needs_reset(const MskServer *server, MskWanted wanted);

@@ -1,0 +1,595 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/nova_move.h"
+
+#include "base/error.h"
+#include "engine/core/time_limits.h"
+#include "engine/nova/evacuation_step.h"
+#include "engine/nova/instance_actions.h"
+#include "engine/nova/nova_state.h"
+
+#define UNLOCK_TRIES 3u
+
+/* Whether the migrations that were read last still apply. */
+typedef enum {
+    MIGRATIONS_OF_PLAN, /* as long as the server is as it was, and nothing was requested */
+    MIGRATIONS_JUST_READ,
+    MIGRATIONS_OUTDATED,
+} Migrations;
+
+/* The steps return MSK_DONE to go on, whether or not the move has ended. */
+typedef struct {
+    MskEvacuation *evacuation;
+    MskRecovery *recovery;
+    MskMoveRow *row;
+    MskEvacuationFacts facts;
+    MskOutcome outcome; /* once the move has ended */
+    bool has_place;     /* it counts against host_failure_recovery_threads */
+    bool has_ended;     /* Nova has told that the evacuation has, since the last wait */
+
+    /* Times are on msk_now_us(). */
+    MskNovaRecord record;
+    Migrations migrations;
+    int64_t fresh_us;      /* requests may rest on the record until then */
+    int64_t changed_us;    /* a record that was read before this is out of date */
+    int64_t remembered_us; /* the read_us of the record from which row->wanted is */
+    int64_t deadline_us;
+} Move;
+
+/* ---- what Nova says ---------------------------------------------------------------------- */
+
+static void
+take_migrations(MskNovaRecord *self, const char *uuid, const GPtrArray *migrations)
+{
+    self->is_evacuating = false;
+    for (unsigned i = 0; i < migrations->len; i++) {
+        const MskMigration *migration = g_ptr_array_index(migrations, i);
+
+        if (g_strcmp0(migration->instance_uuid, uuid) != 0) {
+            continue;
+        }
+        if (migration->state == MSK_MIGRATION_UNDER_WAY) {
+            self->is_evacuating = true;
+        } else {
+            self->last_ended_id = MAX(self->last_ended_id, migration->id);
+        }
+    }
+}
+
+MskNovaRecord *
+msk_nova_record_new(const MskServer *server, const GPtrArray *migrations, int64_t read_us)
+{
+    MskNovaRecord *self = g_new0(MskNovaRecord, 1);
+
+    self->server = msk_server_copy(server);
+    self->read_us = read_us;
+    take_migrations(self, server->uuid, migrations);
+    return self;
+}
+
+void
+msk_nova_record_free(MskNovaRecord *self)
+{
+    msk_server_free(self->server);
+    g_free(self);
+}
+
+static MskOutcome
+pause_for(const Move *self, int64_t duration_us)
+{
+    return msk_recovery_pause(self->recovery, duration_us) ? MSK_DONE : MSK_STOPPED;
+}
+
+static int64_t
+pause_after_failure(const MskComputeCall *call)
+{
+    return MAX(MSK_SECONDS(call->retry_after_s), MSK_MOVE_POLL_US);
+}
+
+/* Whether the next step may rest on the record. */
+static bool
+is_fresh(const Move *self)
+{
+    return self->record.server != NULL && self->record.read_us >= self->changed_us &&
+           msk_now_us() < self->fresh_us - MSK_SLOW_DECISION_LIFETIME_US / 2;
+}
+
+/* Nova shows a server at rest on its old host for a moment after it was evacuated. */
+static bool
+differs(const MskServer *one, const MskServer *other)
+{
+    return one->vm_state != other->vm_state || g_strcmp0(one->host, other->host) != 0 ||
+           g_strcmp0(one->task_state, other->task_state) != 0 ||
+           g_strcmp0(one->launched_at, other->launched_at) != 0;
+}
+
+/* @server: (transfer full) */
+static void
+take_server(Move *self, MskServer *server, int64_t asked_us)
+{
+    const MskServer *last = self->record.server;
+    /* That may be an evacuation which began after the migrations were read. */
+    bool begins_rebuild =
+        msk_server_is_being_rebuilt(server) && (last == NULL || !msk_server_is_being_rebuilt(last));
+
+    if (begins_rebuild ||
+        (self->migrations == MIGRATIONS_OF_PLAN && (last == NULL || differs(last, server)))) {
+        self->migrations = MIGRATIONS_OUTDATED;
+    }
+    msk_server_free(self->record.server);
+    self->record.server = server;
+    self->record.read_us = asked_us;
+    self->fresh_us =
+        MAX(asked_us + MSK_DECISION_LIFETIME_US, msk_now_us() + MSK_SLOW_DECISION_LIFETIME_US);
+}
+
+/* Also waits while Nova is unreachable. */
+static MskOutcome
+read_server(Move *self)
+{
+    MskServerRef ref = {.uuid = self->row->instance_uuid};
+    unsigned n_tries = 0;
+
+    while (!msk_recovery_is_stopped(self->recovery)) {
+        MskComputeCall call = msk_recovery_read(self->recovery);
+        g_autoptr(GError) error = NULL;
+        int64_t asked_us = msk_now_us();
+        MskServer *server =
+            msk_compute_get_server(self->recovery->context->compute, &call, &ref, &error);
+
+        if (server == NULL && g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
+            server = msk_server_new(ref.uuid);
+            server->vm_state = MSK_VM_DELETED;
+        }
+        if (server != NULL) {
+            take_server(self, server, asked_us);
+            return MSK_DONE;
+        }
+        (void) msk_recovery_back_off(self->recovery, &n_tries, &call, error); /* the loop asks */
+    }
+    return MSK_STOPPED;
+}
+
+/* Afterwards the server is read again: if its evacuation ended meanwhile, it is on its new host. */
+static MskOutcome
+read_migrations(Move *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) migrations = msk_compute_list_migrations(
+        self->recovery->context->compute, &call, self->evacuation->host, &error);
+
+    self->changed_us = self->record.read_us + 1;
+    if (migrations == NULL) {
+        msk_recovery_failed(self->recovery, error);
+        return pause_for(self, pause_after_failure(&call));
+    }
+    self->migrations = MIGRATIONS_JUST_READ;
+    take_migrations(&self->record, self->row->instance_uuid, migrations);
+    return MSK_DONE;
+}
+
+/* ---- how the server is to be ------------------------------------------------------------- */
+
+/* Whether a server that is off, or being stopped, is to run all the same: the recovery of an
+ * instance is stopping it to start it again, or its host has come back for a while without it. */
+static bool
+is_wanted_on(Move *self)
+{
+    MskRecovery *recovery = self->recovery;
+    g_autoptr(GPtrArray) actions = NULL;
+    unsigned n_tries = 0;
+    bool again = true;
+
+    while (again) {
+        MskComputeCall call = msk_recovery_read(recovery);
+        g_autoptr(GError) error = NULL;
+        int64_t asked_us = msk_now_us();
+
+        actions = msk_compute_list_actions(recovery->context->compute, &call,
+                                           self->row->instance_uuid, &error);
+        if (actions != NULL) { /* else a slow Nova is never asked to evacuate it */
+            self->fresh_us += msk_now_us() - asked_us;
+        } else if (error->code == MSK_ERROR_UNAVAILABLE) {
+            self->fresh_us = MIN(self->fresh_us, msk_now_us()); /* no request rests on a guess */
+        } else {
+            msk_recovery_failed(recovery, error); /* it stays off, as its owner may want that */
+        }
+        again = actions == NULL && error->code == MSK_ERROR_UNAVAILABLE &&
+                msk_now_us() < self->deadline_us &&
+                msk_recovery_back_off(recovery, &n_tries, &call, error);
+    }
+    if (actions == NULL) {
+        return false;
+    }
+    return msk_server_is_being_stopped(self->record.server)
+               ? msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
+                     MSK_WISH_STOPPED
+               : msk_was_found_dead_since(
+                     actions, recovery->claim->notification->generated_time_us - MSK_CLOCK_SKEW_US);
+}
+
+/* Saved before a request on the old host, so that an engine that takes over knows what may have
+ * been done. The owner can change how the server is to be until it is locked. */
+static MskOutcome
+begin(Move *self)
+{
+    MskMoveRow *row = self->row;
+    const MskMoveRow before = *row;
+    const MskServer *server = self->record.server;
+
+    if (self->remembered_us != self->record.read_us) {
+        self->remembered_us = self->record.read_us;
+        row->wanted = msk_server_is_off(server) && is_wanted_on(self)
+                          ? MSK_WANTED_RUNNING
+                          : msk_server_wanted(server, row->wanted);
+    }
+    row->status = MSK_MOVE_ONGOING;
+    row->locked = row->locked || !server->locked;
+    row->start_us = row->start_us > 0 ? row->start_us : g_get_real_time();
+    bool is_saved =
+        before.status == row->status && before.wanted == row->wanted && before.locked == row->locked;
+
+    return is_saved || msk_evacuation_save(self->evacuation, row)
+               ? msk_evacuation_wait_until_safe(self->evacuation, &self->deadline_us)
+               : MSK_STOPPED;
+}
+
+/* ---- requests ---------------------------------------------------------------------------- */
+
+static MskOutcome
+end(Move *self, MskMoveStatus status, const char *message)
+{
+    self->outcome = msk_move_end(self->row, status, message);
+    return MSK_DONE;
+}
+
+static void
+leave_place(Move *self)
+{
+    if (self->has_place) {
+        msk_limit_leave(&self->evacuation->places);
+        self->has_place = false;
+    }
+}
+
+static bool
+send(const Move *self, MskEvacuationStep step, MskComputeCall *call, GError **error)
+{
+    MskCompute *compute = self->recovery->context->compute;
+    const char *uuid = self->row->instance_uuid;
+
+    if (step == MSK_STEP_LOCK) {
+        return msk_compute_set_locked(compute, call, uuid, true, error);
+    }
+    if (step == MSK_STEP_EVACUATE) {
+        return msk_compute_evacuate(compute, call, uuid, self->evacuation->reserved, error);
+    }
+    if (step == MSK_STEP_STOP) {
+        return msk_compute_stop_server(compute, call, &(MskServerRef){.uuid = uuid}, error);
+    }
+    return msk_compute_reset_state(compute, call, uuid, MSK_VM_ERROR, error);
+}
+
+/* What the request has changed is read again, but for a lock. */
+static void
+on_sent(Move *self, MskEvacuationStep step)
+{
+    g_clear_pointer(&self->row->message, g_free);
+    if (step == MSK_STEP_LOCK) {
+        self->record.server->locked = true;
+        return;
+    }
+    self->changed_us = msk_now_us();
+    self->migrations = MIGRATIONS_OUTDATED; /* a reset hides an evacuation that has just begun */
+    if (step == MSK_STEP_EVACUATE) {
+        self->facts.phase = MSK_EVACUATION_ACCEPTED;
+        self->has_ended = false; /* that was an earlier one */
+        self->deadline_us =
+            msk_now_us() + self->recovery->context->settings->wait_period_after_evacuation_us;
+    }
+}
+
+/* A request without an answer may still take effect: what comes next must not run into it. */
+static MskOutcome
+on_refused(Move *self, MskEvacuationStep step, const MskComputeCall *call, const GError *error)
+{
+    int64_t pause_us = pause_after_failure(call);
+
+    if (step == MSK_STEP_EVACUATE && error->code == MSK_ERROR_INVALID) { /* such as for a vTPM */
+        (void) msk_move_end(self->row, MSK_MOVE_FAILED, error->message);
+        self->outcome = MSK_NEVER;
+        return MSK_DONE;
+    }
+    msk_recovery_failed(self->recovery, error);
+    g_free(self->row->message);
+    self->row->message = g_strdup(error->message);
+    if (step == MSK_STEP_LOCK && error->code != MSK_ERROR_UNAVAILABLE) {
+        self->facts.cannot_lock = true;
+    }
+    if (step == MSK_STEP_EVACUATE && call->effect_unknown) {
+        self->facts.phase = MSK_EVACUATION_UNANSWERED;
+    } else if (step == MSK_STEP_EVACUATE) {
+        leave_place(self); /* others go first */
+    }
+    pause_us = call->effect_unknown ? MAX(pause_us, MSK_EVACUATION_SETTLE_US) : pause_us;
+    self->changed_us = msk_now_us() + pause_us;
+    return pause_for(self, pause_us);
+}
+
+static MskOutcome
+request(Move *self, MskEvacuationStep step)
+{
+    bool is_for_old_host =
+        step == MSK_STEP_LOCK || step == MSK_STEP_RESET || step == MSK_STEP_EVACUATE;
+    MskOutcome outcome = is_for_old_host ? begin(self) : MSK_DONE;
+    MskComputeCall call;
+    g_autoptr(GError) error = NULL;
+
+    if (outcome != MSK_DONE || !msk_recovery_may_change(self->recovery, &call)) {
+        return outcome != MSK_DONE ? outcome : MSK_STOPPED;
+    }
+    if (step == MSK_STEP_EVACUATE &&
+        msk_server_needs_reset(self->record.server, self->row->wanted)) {
+        step = MSK_STEP_RESET; /* it has just turned out that it is to run */
+    }
+    if (step == MSK_STEP_STOP && !self->facts.is_stopping) { /* later ones get no more time */
+        self->facts.is_stopping = true;
+        self->deadline_us =
+            msk_now_us() + self->recovery->context->settings->wait_period_after_power_off_us;
+    }
+    if (msk_now_us() >= self->fresh_us) {
+        return MSK_DONE; /* it has waited, and reads the server again */
+    }
+    call.until_us = MIN(call.until_us, self->fresh_us);
+    if (!send(self, step, &call, &error)) {
+        return on_refused(self, step, &call, error);
+    }
+    on_sent(self, step);
+    return MSK_DONE;
+}
+
+/* ---- the steps --------------------------------------------------------------------------- */
+
+/* Waits until Nova may have done what the record shows it to do. The place is free once the
+ * evacuation has ended, whatever came of it. */
+static MskOutcome
+wait_for_nova(Move *self)
+{
+    int64_t now_us = msk_now_us();
+    bool is_under_way =
+        (self->facts.phase == MSK_EVACUATION_ACCEPTED || self->record.is_evacuating) &&
+        !self->has_ended && g_strcmp0(self->record.server->host, self->evacuation->host) == 0;
+    const MskEvacuationWait wait = {.uuid = self->row->instance_uuid,
+                                    .source_host = self->evacuation->host,
+                                    .last_ended_id = self->record.last_ended_id,
+                                    .seen_us = self->record.read_us,
+                                    .until_us = CLAMP(self->deadline_us, now_us + MSK_MOVE_POLL_US,
+                                                      now_us + MSK_EVACUATION_POLL_US)};
+
+    self->changed_us = MAX(self->changed_us, self->record.read_us + 1);
+    self->has_ended = false;
+    if (!is_under_way) {
+        leave_place(self);
+        return pause_for(self, MSK_MOVE_POLL_US);
+    }
+    /* One that an earlier engine has requested may have none. */
+    self->has_place = self->has_place || msk_limit_try(&self->evacuation->places);
+    self->has_ended = msk_server_poller_wait(msk_nova_state(self->recovery->context)->poller,
+                                             self->recovery, &wait);
+    if (self->has_ended) {
+        self->migrations = MIGRATIONS_OUTDATED;
+        self->facts.has_settled = false;
+        leave_place(self);
+    }
+    return pause_for(self, 0);
+}
+
+static MskOutcome
+settle(Move *self)
+{
+    leave_place(self);
+    self->facts.has_settled = true;
+    self->migrations = MIGRATIONS_OUTDATED;
+    self->changed_us = msk_now_us() + MSK_EVACUATION_SETTLE_US;
+    return pause_for(self, MSK_EVACUATION_SETTLE_US);
+}
+
+/* Afterwards the record may be too old. */
+static MskOutcome
+enter_place(Move *self)
+{
+    int64_t began_us = msk_now_us();
+
+    msk_limit_enter(&self->evacuation->places);
+    self->has_place = true;
+    self->deadline_us += msk_now_us() - began_us;
+    self->row->start_us = self->row->start_us > 0 ? g_get_real_time() : 0;
+    return msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : MSK_DONE;
+}
+
+static MskOutcome
+succeed(Move *self)
+{
+    self->row->dest_host = g_strdup(self->record.server->host);
+    return end(self, MSK_MOVE_SUCCEEDED, NULL);
+}
+
+/* The one other place where it can run is where it was being migrated to. An evacuation to that
+ * host would remove the disk of the server that runs there. */
+static MskOutcome
+fail_migrating(Move *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    const char *uuid = self->row->instance_uuid;
+    g_autofree char *target = NULL;
+
+    (void) msk_compute_find_live_migration(self->recovery->context->compute, &call, uuid, &target,
+                                           NULL); /* then the host is not named */
+    g_autofree char *place = target != NULL ? g_strdup_printf("host '%s'", target)
+                                            : g_strdup("the migration's target");
+    g_autofree char *why = g_strdup_printf(
+        "The host died while the instance was being migrated, and it may run on %s. Look there "
+        "(virsh list). If it does not run, evacuate it: openstack server set --state error %s; "
+        "openstack server evacuate %s",
+        place, uuid, uuid);
+
+    return end(self, MSK_MOVE_FAILED, why);
+}
+
+/* An evacuation that ended after its time was over, or whose engine has died, may be noticed hours
+ * later: then the server may be in use. */
+static MskOutcome
+stop_unless_started(Move *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) actions = msk_compute_list_actions(
+        self->recovery->context->compute, &call, self->row->instance_uuid, &error);
+
+    if (actions == NULL && self->facts.is_late) {
+        g_autofree char *why = g_strdup_printf(
+            "The instance was evacuated. It was off before, and runs now: it was not stopped, as "
+            "Nova does not say whether its owner has started it: %s",
+            error->message);
+
+        return end(self, MSK_MOVE_FAILED, why);
+    }
+    if (actions == NULL) {
+        msk_recovery_failed(self->recovery, error);
+        return pause_for(self, pause_after_failure(&call));
+    }
+    /* Otherwise a slow Nova is never asked to stop it. */
+    self->fresh_us = MAX(self->fresh_us, msk_now_us() + MSK_SLOW_DECISION_LIFETIME_US);
+    return msk_was_started_since(actions, self->row->start_us - MSK_CLOCK_SKEW_US)
+               ? succeed(self)
+               : request(self, MSK_STEP_STOP);
+}
+
+static MskOutcome
+do_step(Move *self)
+{
+    g_autofree char *reason = NULL;
+    MskEvacuationStep step = msk_evacuation_next(&self->facts, &reason);
+    bool is_accepted = self->facts.phase == MSK_EVACUATION_ACCEPTED;
+    MskOutcome outcome = MSK_DONE;
+
+    if ((step == MSK_STEP_RESET || step == MSK_STEP_EVACUATE) && !self->has_place) {
+        return enter_place(self);
+    }
+    switch (step) {
+    case MSK_STEP_WAIT:
+        return wait_for_nova(self);
+    case MSK_STEP_READ_MIGRATIONS:
+        return read_migrations(self);
+    case MSK_STEP_SETTLE:
+        return settle(self);
+    case MSK_STEP_SUCCEED:
+        return succeed(self);
+    case MSK_STEP_IGNORE:
+        self->row->locked = self->row->locked && self->record.server->vm_state != MSK_VM_DELETED;
+        return end(self, MSK_MOVE_IGNORED, reason);
+    case MSK_STEP_FAIL:
+        return end(self, MSK_MOVE_FAILED, reason);
+    case MSK_STEP_FAIL_MIGRATING:
+        return fail_migrating(self);
+    case MSK_STEP_EVACUATE:
+        outcome = request(self, step);
+        return self->facts.phase == MSK_EVACUATION_ACCEPTED ? wait_for_nova(self) : outcome;
+    case MSK_STEP_STOP:
+        return is_accepted ? request(self, step) : stop_unless_started(self);
+    case MSK_STEP_LOCK:
+    case MSK_STEP_RESET:
+    case MSK_STEP_MARK:
+        return request(self, step);
+    }
+    g_assert_not_reached();
+}
+
+/* Takes as many steps as can rest on one record. */
+static MskOutcome
+act_on_record(Move *self)
+{
+    MskEvacuationFacts *facts = &self->facts;
+    MskOutcome outcome = MSK_DONE;
+
+    facts->server = self->record.server;
+    facts->is_evacuating = self->record.is_evacuating;
+    facts->migrations_known =
+        self->migrations == MIGRATIONS_JUST_READ ||
+        (self->migrations == MIGRATIONS_OF_PLAN && !self->record.is_evacuating &&
+         facts->phase == MSK_EVACUATION_NOT_REQUESTED);
+    if (self->migrations == MIGRATIONS_JUST_READ) {
+        self->migrations = MIGRATIONS_OUTDATED; /* for the next record */
+    }
+    do {
+        facts->wanted = self->row->wanted;
+        facts->refusal = self->row->message;
+        facts->is_late = msk_now_us() > self->deadline_us;
+        outcome = do_step(self);
+    } while (outcome == MSK_DONE && !msk_move_has_ended(self->row) && is_fresh(self));
+    return outcome;
+}
+
+static MskOutcome
+evacuate(Move *self, bool goes_first)
+{
+    MskOutcome outcome = MSK_DONE;
+
+    if (self->row->status == MSK_MOVE_ONGOING) { /* the last request may still take effect */
+        self->facts.phase = MSK_EVACUATION_UNANSWERED;
+        self->changed_us = msk_now_us() + MSK_EVACUATION_SETTLE_US;
+        outcome = pause_for(self, MSK_EVACUATION_SETTLE_US);
+    }
+    self->has_place = goes_first && msk_limit_try(&self->evacuation->places);
+    self->deadline_us =
+        msk_now_us() + self->recovery->context->settings->wait_period_after_evacuation_us;
+    while (outcome == MSK_DONE && !msk_move_has_ended(self->row)) {
+        outcome = is_fresh(self) ? MSK_DONE : read_server(self);
+        outcome = outcome == MSK_DONE ? act_on_record(self) : outcome;
+    }
+    leave_place(self);
+    return msk_move_has_ended(self->row) ? self->outcome : outcome;
+}
+
+bool
+msk_nova_unlock(MskRecovery *recovery, MskMoveRow *row)
+{
+    MskComputeCall call;
+    g_autoptr(GError) error = NULL;
+
+    if (!row->locked || !msk_recovery_may_undo(recovery, &call)) {
+        return !row->locked;
+    }
+    if (!msk_compute_set_locked(recovery->context->compute, &call, row->instance_uuid, false,
+                                &error) &&
+        error->code != MSK_ERROR_NOT_FOUND) {
+        msk_recovery_failed(recovery, error);
+        (void) msk_recovery_pause(recovery, pause_after_failure(&call)); /* the caller asks */
+        return false;
+    }
+    row->locked = false;
+    return true;
+}
+
+MskOutcome
+msk_nova_move(MskEvacuation *evacuation, MskMove *move)
+{
+    Move self = {.evacuation = evacuation,
+                 .recovery = evacuation->recovery,
+                 .row = move->row,
+                 .facts = {.source_host = evacuation->host}};
+
+    if (move->instance != NULL) {
+        self.record = *(const MskNovaRecord *) move->instance->record;
+        self.record.server = msk_server_copy(self.record.server);
+        self.fresh_us = self.record.read_us + MSK_DECISION_LIFETIME_US;
+        self.migrations = msk_server_is_being_rebuilt(self.record.server) ? MIGRATIONS_OUTDATED
+                                                                          : MIGRATIONS_OF_PLAN;
+    }
+    MskOutcome outcome = evacuate(&self, move->goes_first);
+
+    msk_server_free(self.record.server);
+    for (unsigned i = 0; i < UNLOCK_TRIES && !msk_nova_unlock(self.recovery, self.row); i++) {
+    }
+    return outcome;
+}

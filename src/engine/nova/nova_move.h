@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * nova_move: evacuates one server, by doing what evacuation_step.h decides. The server is locked
+ * meanwhile, so that its owner cannot change it.
+ */
+
+#include "engine/host/evacuation.h"
+
+/* What Nova has last said about a server. It is MskInstance.record. */
+typedef struct {
+    MskServer *server;     /* (nullable) */
+    int64_t read_us;       /* when Nova was asked for it, on msk_now_us() */
+    bool is_evacuating;    /* one of its migrations had not ended when they were read last, */
+    int64_t last_ended_id; /* and this one was the newest that had; 0: none */
+} MskNovaRecord;
+
+/** msk_nova_record_new: @migrations: (element-type MskMigration) of its host, read before it. */
+MskNovaRecord *msk_nova_record_new(const MskServer *server, const GPtrArray *migrations,
+                                   int64_t read_us);
+void msk_nova_record_free(MskNovaRecord *self);
+
+/* See MskHostBackend. */
+MskOutcome msk_nova_move(MskEvacuation *evacuation, MskMove *move);
+bool msk_nova_unlock(MskRecovery *recovery, MskMoveRow *row);

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* nova_state: what the files of the Nova backend share. It is the context's backend_data. */
+
+#include "engine/core/context.h"
+#include "engine/nova/heartbeats.h"
+#include "engine/nova/server_poller.h"
+
+typedef struct {
+    MskHeartbeats *heartbeats;
+    MskServerPoller *poller;
+    _Atomic bool is_failing; /* the last periodic check of Nova has failed */
+} MskNovaState;
+
+static inline MskNovaState *
+msk_nova_state(const MskRecoveryContext *context)
+{
+    return context->backend_data;
+}

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* masakari-manage's commands for failed hosts. engine/host/operator_commands.c does the work. */
+
+#include "manage/commands.h"
+
+#include "base/datetime.h"
+#include "base/error.h"
+#include "base/log.h"
+#include "engine/host/operator_commands.h"
+#include "manage/find.h"
+#include "program/operator_context.h"
+#include "store/host_states.h"
+#include "store/pauses.h"
+
+static void
+say_progress(const char *line)
+{
+    (void) msk_manage_say(NULL, "%s", line); /* the last line of the command is checked */
+}
+
+/* Returns: (nullable) (transfer full) */
+static MskHostStatus *
+find_status(MskManageCall *call, const char *name, GError **error)
+{
+    g_autoptr(MskHost) host = msk_manage_find_host(call, name, error);
+
+    return host != NULL ? msk_manage_host_status(call, host, error) : NULL;
+}
+
+/* @ret: (out) valid as long as the result. Returns: (nullable) (transfer full) */
+static MskOperatorContext *
+open_operator(MskManageCall *call, MskOperator *ret, GError **error)
+{
+    const MskInventory *inventory = msk_manage_inventory(call, error);
+
+    if (inventory == NULL) {
+        return NULL;
+    }
+    MskOperatorContext *opened =
+        msk_operator_context_new(call->config, inventory->store, inventory->events.notifier, error);
+
+    if (opened == NULL) {
+        (void) msk_manage_failed(error);
+        return NULL;
+    }
+    msk_log_set_level(MSK_LOG_WARNING); /* the command says itself what it does */
+    *ret = (MskOperator){&opened->context, msk_manage_user(), say_progress};
+    return opened;
+}
+
+/* A command that only engines carry out says when something keeps them from it. */
+static bool
+say_obstacle(MskManageCall *call, const MskHost *host, GError **error)
+{
+    g_auto(MskHostOverview) overview = {0};
+    g_autoptr(GPtrArray) engines = NULL;
+    bool is_running = false;
+
+    if (msk_store_host_overview(call->store, &overview, error) != MSK_STORE_DONE ||
+        msk_store_engine_list(call->store, &engines, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; i < engines->len; i++) {
+        is_running = is_running || ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0;
+    }
+    if (msk_pause_find(overview.pauses, host->failover_segment_id) != NULL) {
+        return msk_manage_say(error, "The recovery is paused; it goes on after 'masakari-manage "
+                                     "recovery resume'.");
+    }
+    return msk_manage_say(error, "%s",
+                          is_running ? "Follow the recovery with 'masakari-status watch'."
+                                     : "No masakari-engine is running; the recovery goes on when "
+                                       "one is started.");
+}
+
+bool
+msk_manage_host_confirm_off(MskManageCall *call, GError **error)
+{
+    MskOperator who;
+    g_autoptr(MskHostStatus) status = find_status(call, call->arguments[0], error);
+    g_autoptr(MskOperatorContext) opened = status != NULL ? open_operator(call, &who, error) : NULL;
+
+    if (opened == NULL || !msk_check_confirm_off(&who, status, error)) {
+        return false;
+    }
+    const char *name = status->host->name;
+
+    /* The host may have been started while the question waited for its answer. */
+    return msk_manage_confirm(call, error,
+                              "Confirm only a host that you know is powered off. If %s is "
+                              "running, its instances will run twice and corrupt their disks.",
+                              name) &&
+           (msk_manage_flag(call, "--yes") || msk_check_confirm_off(&who, status, error)) &&
+           msk_confirm_off(&who, status->host, error) &&
+           msk_manage_say(error, "Host %s is confirmed off, so its instances can be evacuated.",
+                          name) &&
+           say_obstacle(call, status->host, error);
+}
+
+bool
+msk_manage_host_return(MskManageCall *call, GError **error)
+{
+    MskOperator who;
+    g_autoptr(MskHostStatus) status = find_status(call, call->arguments[0], error);
+    g_autoptr(MskOperatorContext) opened = status != NULL ? open_operator(call, &who, error) : NULL;
+
+    return opened != NULL && msk_return_host(&who, status, error) &&
+           msk_manage_say(error, "Host %s is back in service.", status->host->name);
+}
+
+static gboolean
+is_same_host(const void *a, const void *b)
+{
+    return g_str_equal(((const MskHostStatus *) a)->host->uuid,
+                       ((const MskHostStatus *) b)->host->uuid);
+}
+
+/* All hosts are checked before the first is released. */
+bool
+msk_manage_recovery_release(MskManageCall *call, GError **error)
+{
+    g_autoptr(GPtrArray) hosts =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_host_status_free);
+
+    for (char **name = call->arguments; *name != NULL; name++) {
+        g_autoptr(MskHostStatus) status = find_status(call, *name, error);
+
+        if (status == NULL || !msk_check_release(status, error)) {
+            return false;
+        }
+        if (!g_ptr_array_find_with_equal_func(hosts, status, is_same_host, NULL)) {
+            g_ptr_array_add(hosts, g_steal_pointer(&status));
+        }
+    }
+    const MskRecoveryContext context = {.store = call->store};
+    const MskOperator who = {.context = &context, .user = msk_manage_user()};
+
+    msk_log_set_level(MSK_LOG_WARNING);
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = ((const MskHostStatus *) hosts->pdata[i])->host;
+
+        if (!msk_release(&who, host, error) ||
+            !msk_manage_say(error, "Host %s may pass the storm and rate gates.", host->name) ||
+            (i + 1 == hosts->len && !say_obstacle(call, host, error))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- pauses ------------------------------------------------------------------------------ */
+
+/* @ret: (out) (transfer full) NULL without --segment. */
+static bool
+read_segment(MskManageCall *call, MskSegment **ret, GError **error)
+{
+    const char *name = msk_manage_option(call, "--segment", NULL);
+
+    return msk_manage_store(call, error) != NULL &&
+           (name == NULL || (*ret = msk_manage_find_segment(call, name, error)) != NULL);
+}
+
+bool
+msk_manage_recovery_pause(MskManageCall *call, GError **error)
+{
+    const char *duration = msk_manage_option(call, "--for", NULL);
+    g_autoptr(MskSegment) segment = NULL;
+    int64_t duration_us = 0;
+    MskPause *pause = NULL;
+
+    if (duration != NULL && (!msk_duration_parse(duration, &duration_us) || duration_us == 0)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "--for '%s' is not a duration; write a number above 0 and a unit, such as 90s, "
+                    "30m, 2h or 1d",
+                    duration);
+        return false;
+    }
+    if (!read_segment(call, &segment, error)) {
+        return false;
+    }
+    MskStoreResult result =
+        msk_store_pause(call->store, segment, duration_us, msk_manage_user(), &pause, error);
+
+    if (result == MSK_STORE_FAILED) {
+        return false;
+    }
+    g_autofree char *scope = msk_pause_scope(pause);
+    g_autofree char *end = msk_pause_end(pause);
+
+    if (result == MSK_STORE_IN_USE) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "%s has already paused the recovery of %s %s; nothing was changed. To replace "
+                    "that pause, run 'masakari-manage recovery resume' first",
+                    pause->user, scope, end);
+    }
+    msk_pause_free(pause);
+    return result == MSK_STORE_DONE &&
+           msk_manage_say(error,
+                          "The recovery of %s is paused %s: none is fenced or evacuated. Crashed "
+                          "instances are still restarted.",
+                          scope, end);
+}
+
+static bool
+say_pauses(const GPtrArray *pauses, const char *state, GError **error)
+{
+    for (unsigned i = 0; i < pauses->len; i++) {
+        const MskPause *pause = g_ptr_array_index(pauses, i);
+        g_autofree char *scope = msk_pause_scope(pause);
+
+        if (!msk_manage_say(error, "The recovery of %s, paused by %s, is %s.", scope, pause->user,
+                            state)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool
+msk_manage_recovery_resume(MskManageCall *call, GError **error)
+{
+    g_autoptr(MskSegment) segment = NULL;
+    g_autoptr(GPtrArray) ended = NULL;
+    g_auto(MskHostOverview) left = {0};
+
+    if (!read_segment(call, &segment, error) ||
+        msk_store_resume(call->store, segment, msk_manage_user(), &ended, error) !=
+            MSK_STORE_DONE ||
+        msk_store_host_overview(call->store, &left, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    if (ended->len == 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "%s; nothing was changed%s",
+                    segment != NULL ? "this segment has no pause of its own"
+                                    : "no recovery is paused",
+                    left.pauses->len > 0 ? ". Without --segment, every pause ends" : "");
+        return false;
+    }
+    return say_pauses(ended, "resumed", error) && say_pauses(left.pauses, "still paused", error);
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* operator_context: the engine's backend for a command that asks Nova or libvirt about hosts. */
+
+#include "engine/core/context.h"
+
+typedef struct {
+    MskRecoveryContext context;
+    MskEngineSettings settings;
+    _Atomic int64_t lease_until_us;
+} MskOperatorContext;
+
+/** msk_operator_context_new: Does not connect. @store, @events: (nullable) outlive it.
+ *  @error: %MSK_ERROR_INVALID names an option. */
+MskOperatorContext *msk_operator_context_new(MskConfig *config, MskStore *store,
+                                             MskEventNotifier *events, GError **error);
+void msk_operator_context_free(MskOperatorContext *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskOperatorContext, msk_operator_context_free)

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The findings of doctor about recoveries that are held or paused. */
+
+#include "status/doctor.h"
+
+#include "status/host_advice.h"
+#include "store/host_states.h"
+#include "store/pauses.h"
+
+#define MAX_HELD 10 /* hosts that get a finding of their own */
+
+void
+msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
+{
+    g_auto(MskHostOverview) overview = {0};
+    g_auto(MskNames) others = {0};
+    unsigned n_held = 0;
+
+    if (msk_store_host_overview(store, &overview, NULL) != MSK_STORE_DONE) {
+        return; /* the check of the database tells of that */
+    }
+    for (unsigned i = 0; i < overview.pauses->len; i++) {
+        const MskPause *pause = g_ptr_array_index(overview.pauses, i);
+        g_autofree char *scope = msk_pause_scope(pause);
+        g_autofree char *end = msk_pause_end(pause);
+
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "recoveries",
+                       "when the planned work is done, run: masakari-manage recovery resume",
+                       "%s has paused the recovery of %s %s", pause->user, scope, end);
+    }
+    for (unsigned i = 0; i < overview.troubled->len; i++) {
+        const MskHostStatus *status = g_ptr_array_index(overview.troubled, i);
+        g_auto(MskHostAdvice) advice = msk_host_advise(status);
+        g_autofree char *remedy = msk_host_advice_remedy(&advice);
+
+        if (advice.instances_wait && n_held++ < MAX_HELD) {
+            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "recoveries", remedy,
+                           "the recovery of host %s is held: %s", status->host->name,
+                           advice.waits_for);
+        } else if (advice.instances_wait) {
+            msk_names_add(&others, "%s", status->host->name);
+        }
+    }
+    if (others.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "recoveries", "run: masakari-status hosts",
+                       "the recoveries of further hosts are held: %s", msk_names_text(&others));
+    }
+}

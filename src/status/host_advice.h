@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* host_advice: what a host that is out of service waits for, and what would help. Pure. */
+
+#include "store/host_status.h"
+
+typedef struct {
+    char *waits_for;     /* (nullable) for people */
+    const char *advice;  /* (static) (nullable) NULL: the engine needs no help */
+    char *command;       /* (nullable) that follows the advice, ready for a shell */
+    bool instances_wait; /* instances are down meanwhile */
+} MskHostAdvice;
+
+MskHostAdvice msk_host_advise(const MskHostStatus *status);
+void msk_host_advice_clear(MskHostAdvice *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHostAdvice, msk_host_advice_clear)
+
+/** msk_host_advice_remedy: Returns: (transfer full) (nullable) advice and command in one line. */
+char *msk_host_advice_remedy(const MskHostAdvice *self);

@@ -1,0 +1,365 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* masakari-status hosts: each host with its state, what it waits for, and what would help. */
+
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/datetime.h"
+#include "base/error.h"
+#include "base/log.h"
+#include "base/wrap.h"
+#include "engine/host/host_backend.h"
+#include "program/operator_context.h"
+#include "status/host_advice.h"
+#include "status/status_commands.h"
+#include "status/timeline.h"
+#include "store/host_states.h"
+#include "store/pauses.h"
+
+#define MAX_LISTED  20  /* healthy hosts; more of them are summed up */
+#define MAX_QUERIED 100 /* hosts whose instances are listed: each takes two requests to Nova */
+#define WIDTH       100
+
+static gboolean as_json;
+static gboolean show_all;
+
+static const GOptionEntry options[] = {
+    {"all", 0, 0, G_OPTION_ARG_NONE, &show_all, "list healthy hosts in a large cloud too", NULL},
+    {"json", 0, 0, G_OPTION_ARG_NONE, &as_json, "print all hosts as JSON, for scripts", NULL},
+    G_OPTION_ENTRY_NULL,
+};
+
+typedef struct {
+    MskHostOverview overview;
+    GPtrArray *hosts;     /* MskHostStatus, the troubled ones first */
+    GPtrArray *instances; /* for the first of them: the uuids of its instances, or NULL */
+    unsigned counts[MSK_N_HOST_STATES];
+    unsigned n_shown;
+    unsigned n_engines;
+    char *failure; /* (nullable) why instances are not known */
+} Picture;
+
+static void
+clear_picture(Picture *self)
+{
+    msk_host_overview_clear(&self->overview);
+    g_clear_pointer(&self->hosts, g_ptr_array_unref);
+    g_clear_pointer(&self->instances, g_ptr_array_unref);
+    g_free(self->failure);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Picture, clear_picture)
+
+/* ---- reading ----------------------------------------------------------------------------- */
+
+static int
+compare_hosts(const void *a, const void *b)
+{
+    static const int urgency[MSK_N_HOST_STATES] = {
+        [MSK_HOST_FENCING] = 7,  [MSK_HOST_SUSPECT] = 6,   [MSK_HOST_EVACUATING] = 5,
+        [MSK_HOST_DEGRADED] = 4, [MSK_HOST_RETURNING] = 3, [MSK_HOST_DOWN] = 2,
+        [MSK_HOST_MAINTENANCE] = 1};
+    const MskHostStatus *left = *(MskHostStatus *const *) a;
+    const MskHostStatus *right = *(MskHostStatus *const *) b;
+
+    return left->state != right->state ? urgency[right->state] - urgency[left->state]
+                                       : strverscmp(left->host->name, right->host->name);
+}
+
+static void
+free_uuids(void *uuids)
+{
+    if (uuids != NULL) {
+        g_ptr_array_unref(uuids);
+    }
+}
+
+/* The first failure ends it: this screen is needed most when Nova is slow. */
+static void
+read_instances(Picture *self, MskConfig *config, MskStore *store)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskOperatorContext) opened = msk_operator_context_new(config, store, NULL, &error);
+
+    for (unsigned i = 0; error == NULL && i < MIN(self->n_shown, MAX_QUERIED); i++) {
+        const MskHostStatus *status = g_ptr_array_index(self->hosts, i);
+        MskComputeCall call = {0};
+        g_autoptr(GPtrArray) found = opened->context.host_backend->instances(
+            &opened->context, &call, status->host->name, &error);
+        GPtrArray *uuids = found != NULL ? g_ptr_array_new_with_free_func(g_free) : NULL;
+
+        for (unsigned j = 0; found != NULL && j < found->len; j++) {
+            const MskInstance *instance = g_ptr_array_index(found, j);
+
+            g_ptr_array_add(uuids, g_strdup(instance->uuid));
+        }
+        g_ptr_array_add(self->instances, uuids);
+    }
+    self->failure = error != NULL ? g_strdup(error->message) : NULL;
+}
+
+static bool
+read_picture(Picture *self, MskConfig *config, MskStore *store, GError **error)
+{
+    g_autoptr(GPtrArray) engines = NULL;
+
+    self->instances = g_ptr_array_new_with_free_func(free_uuids);
+    if (msk_store_host_overview(store, &self->overview, error) != MSK_STORE_DONE ||
+        msk_store_host_statuses(store, NULL, &self->hosts, error) != MSK_STORE_DONE ||
+        msk_store_engine_list(store, &engines, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    g_ptr_array_sort(self->hosts, compare_hosts);
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        self->counts[((const MskHostStatus *) self->hosts->pdata[i])->state]++;
+    }
+    for (unsigned i = 0; i < engines->len; i++) {
+        self->n_engines += ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0 ? 1 : 0;
+    }
+    unsigned n_healthy = self->counts[MSK_HOST_IN_SERVICE];
+
+    self->n_shown = self->hosts->len - (n_healthy > MAX_LISTED && !show_all ? n_healthy : 0);
+    read_instances(self, config, store);
+    return true;
+}
+
+static const GPtrArray *
+instances_of(const Picture *self, unsigned i)
+{
+    return i < self->instances->len ? g_ptr_array_index(self->instances, i) : NULL;
+}
+
+static const char *
+segment_of(const MskHostStatus *status)
+{
+    return status->host->segment != NULL ? status->host->segment->name : "";
+}
+
+/* ---- for scripts ------------------------------------------------------------------------- */
+
+static json_t *
+describe_time(int64_t time_us)
+{
+    g_autofree char *text = time_us != 0 ? msk_datetime_format_rest(time_us) : NULL;
+
+    return text != NULL ? json_string(text) : json_null();
+}
+
+/* @text: (nullable) any bytes */
+static json_t *
+describe_text(const char *text)
+{
+    g_autofree char *valid = text != NULL ? g_utf8_make_valid(text, -1) : NULL;
+
+    return valid != NULL ? json_string(valid) : json_null();
+}
+
+static json_t *
+describe_host(const MskHostStatus *status, const GPtrArray *instances)
+{
+    g_auto(MskHostAdvice) advice = msk_host_advise(status);
+    json_t *uuids = instances != NULL ? json_array() : json_null();
+
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        (void) json_array_append_new(uuids, describe_text(instances->pdata[i])); /* needs memory */
+    }
+    return json_pack(
+        "{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:s?, s:o, s:s?, s:o, s:o, s:s?, s:o}", "name",
+        describe_text(status->host->name), "uuid", status->host->uuid, "segment",
+        describe_text(segment_of(status)), "reserved", status->host->reserved, "state",
+        msk_host_state_name(status->state), "since", describe_time(status->since_us), "cause",
+        describe_text(status->cause), "notification", status->notification_uuid, "instances", uuids,
+        "waits_for", status->waits_for, "reason", describe_text(advice.waits_for), "until",
+        describe_time(status->wait_until_us != 0 ? status->wait_until_us : status->retry_us),
+        "advice", advice.advice, "command", describe_text(advice.command));
+}
+
+static char *
+format_json(const Picture *self)
+{
+    json_t *hosts = json_array();
+    json_t *pauses = json_array();
+
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        (void) json_array_append_new(hosts,
+                                     describe_host(self->hosts->pdata[i], instances_of(self, i)));
+    }
+    for (unsigned i = 0; i < self->overview.pauses->len; i++) {
+        const MskPause *pause = g_ptr_array_index(self->overview.pauses, i);
+
+        (void) json_array_append_new(
+            pauses, json_pack("{s:o, s:o, s:o, s:o}", "segment", describe_text(pause->segment),
+                              "user", describe_text(pause->user), "since",
+                              describe_time(pause->since_us), "until",
+                              describe_time(pause->until_us)));
+    }
+    json_auto_t *all =
+        json_pack("{s:i, s:o, s:o}", "engines", self->n_engines, "pauses", pauses, "hosts", hosts);
+    g_autofree char *text = json_dumps(all, JSON_INDENT(2));
+
+    return g_strconcat(text, "\n", NULL);
+}
+
+/* ---- for people -------------------------------------------------------------------------- */
+
+/* @text: (nullable) */
+static void
+add_detail(GString *out, const char *label, const char *text)
+{
+    if (text != NULL) {
+        g_autofree char *line = msk_printable(text);
+        size_t start = out->len;
+
+        msk_append_wrapped(out, "             ", WIDTH, line);
+        (void) g_string_overwrite(out, start + 2, label);
+    }
+}
+
+static void
+add_cell(GString *out, const char *text, long width)
+{
+    g_autofree char *cell = msk_printable(text);
+
+    g_string_append_printf(out, "%s%*s", cell, (int) (width - g_utf8_strlen(cell, -1) + 2), "");
+}
+
+/* In a storm many hosts wait for the same thing, which is said once. */
+static void
+add_details(GString *out, const MskHostStatus *status, char **last_wait)
+{
+    g_auto(MskHostAdvice) advice = msk_host_advise(status);
+    bool is_repeated = advice.waits_for != NULL && g_strcmp0(advice.waits_for, *last_wait) == 0;
+
+    if (is_repeated) {
+        add_detail(out, "waits for", "the same as above");
+    } else {
+        g_autofree char *text = g_strconcat(advice.advice, advice.command != NULL ? ":" : ".", NULL);
+
+        add_detail(out, "why", status->state != MSK_HOST_IN_SERVICE ? status->cause : NULL);
+        add_detail(out, "waits for", advice.waits_for);
+        add_detail(out, "to do", advice.advice != NULL ? text : NULL);
+        if (advice.command != NULL) {
+            g_autofree char *command = msk_printable(advice.command);
+
+            g_string_append_printf(out, "               %s\n", command); /* never wrapped */
+        }
+    }
+    g_free(*last_wait);
+    *last_wait = g_steal_pointer(&advice.waits_for);
+}
+
+static void
+add_hosts(GString *out, const Picture *self)
+{
+    long name_width = strlen("HOST");
+    long segment_width = strlen("SEGMENT");
+    g_autofree char *last_wait = NULL;
+
+    for (unsigned i = 0; i < self->n_shown; i++) {
+        const MskHostStatus *status = g_ptr_array_index(self->hosts, i);
+
+        name_width = MAX(name_width, g_utf8_strlen(status->host->name, -1));
+        segment_width = MAX(segment_width, g_utf8_strlen(segment_of(status), -1));
+    }
+    g_string_append_c(out, '\n');
+    add_cell(out, "HOST", name_width);
+    add_cell(out, "SEGMENT", segment_width);
+    g_string_append_printf(out, "%-11s  %-15s  INSTANCES\n", "STATE", "SINCE");
+    for (unsigned i = 0; i < self->n_shown; i++) {
+        const MskHostStatus *status = g_ptr_array_index(self->hosts, i);
+        const GPtrArray *instances = instances_of(self, i);
+        g_autofree char *since = msk_moment_text(status->since_us, "%b %e %H:%M:%S");
+        g_autofree char *count =
+            instances != NULL ? g_strdup_printf("%u", instances->len) : g_strdup("?");
+
+        add_cell(out, status->host->name, name_width);
+        add_cell(out, segment_of(status), segment_width);
+        g_string_append_printf(out, "%-11s  %-15s  %s%s\n", msk_host_state_name(status->state),
+                               since, count, status->host->reserved ? "  (reserved)" : "");
+        add_details(out, status, &last_wait);
+    }
+}
+
+static void
+add_summary(GString *out, const Picture *self)
+{
+    const char *separator = ": ";
+
+    g_string_append_printf(out, "%u host%s", self->hosts->len, self->hosts->len == 1 ? "" : "s");
+    for (unsigned i = 0; i < MSK_N_HOST_STATES; i++) {
+        if (self->counts[i] > 0) {
+            g_string_append_printf(out, "%s%u %s", separator, self->counts[i],
+                                   msk_host_state_name((MskHostState) i));
+            separator = ", ";
+        }
+    }
+    g_string_append(out, self->hosts->len > 0 ? ".\n"
+                                              : ". Add one with 'masakari-manage host add'.\n");
+    if (self->n_engines == 0) {
+        g_string_append(out, "No masakari-engine is running: nothing is recovered, and these "
+                             "states may be out of date.\n");
+    }
+    for (unsigned i = 0; i < self->overview.pauses->len; i++) {
+        const MskPause *pause = g_ptr_array_index(self->overview.pauses, i);
+        g_autofree char *scope = msk_pause_scope(pause);
+        g_autofree char *end = msk_pause_end(pause);
+        g_autofree char *ago = msk_duration_text(self->overview.now_us - pause->since_us);
+        g_autofree char *text = g_strdup_printf("PAUSED: %s paused the recovery of %s %s ago, %s.",
+                                                pause->user, scope, ago, end);
+        g_autofree char *line = msk_printable(text);
+
+        g_string_append_printf(out, "%s\n", line);
+    }
+}
+
+static char *
+format_screen(const Picture *self)
+{
+    GString *out = g_string_new(NULL);
+
+    add_summary(out, self);
+    if (self->n_shown > 0) {
+        add_hosts(out, self);
+    }
+    if (self->n_shown < self->hosts->len) {
+        g_string_append_printf(out, "\n%u hosts in service are not listed; --all lists them.\n",
+                               self->hosts->len - self->n_shown);
+    }
+    if (self->failure != NULL) {
+        g_autofree char *line = msk_printable(self->failure);
+
+        g_string_append_printf(out, "\nInstances could not be counted: %s\n", line);
+    }
+    return g_string_free(out, FALSE);
+}
+
+static bool
+run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUSED int *ret_status,
+    GError **error)
+{
+    g_autoptr(MskConfig) config = msk_program_config(program);
+    g_autoptr(MskStore) store = msk_status_open_store(program, error);
+    g_auto(Picture) picture = {0};
+
+    msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
+    if (store == NULL || !read_picture(&picture, config, store, error)) {
+        return false;
+    }
+    g_autofree char *text = as_json ? format_json(&picture) : format_screen(&picture);
+
+    if (fputs(text, stdout) == EOF || fflush(stdout) != 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write to standard output");
+        return false;
+    }
+    return true;
+}
+
+const MskStatusCommand msk_status_hosts = {
+    .name = "hosts",
+    .usage = "hosts [OPTION...]",
+    .help = "show each host with its state, what its recovery waits for, and the command that "
+            "would help",
+    .options = options,
+    .run = run,
+};

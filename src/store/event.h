@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * event: one step of a recovery, one change of a host's state, or one command of an operator.
+ *
+ * An event is a kind and its details. Log lines, progress texts and the output of masakari-status
+ * are made from these with the table in event.c. No code reads a text back, so every text can be
+ * reworded, apart from those that upstream Masakari has too.
+ *
+ * Plain data; any thread.
+ */
+
+#include <glib.h>
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+typedef enum {
+    /* A host has entered a state. In the order of MskHostState. */
+    MSK_EVENT_HOST_IN_SERVICE,
+    MSK_EVENT_HOST_SUSPECT,
+    MSK_EVENT_HOST_FENCING,
+    MSK_EVENT_HOST_EVACUATING,
+    MSK_EVENT_HOST_DOWN,
+    MSK_EVENT_HOST_RETURNING,
+    MSK_EVENT_HOST_DEGRADED,
+    MSK_EVENT_HOST_MAINTENANCE,
+
+    /* Commands of operators. */
+    MSK_EVENT_CONFIRMED_OFF,
+    MSK_EVENT_RELEASED,
+    MSK_EVENT_PAUSED,
+    MSK_EVENT_RESUMED,
+    MSK_EVENT_COMMAND,
+
+    /* The recovery of an instance. */
+    MSK_EVENT_STOPPING,
+    MSK_EVENT_STOP_CONFLICT,
+    MSK_EVENT_TASK_ABANDONED,
+    MSK_EVENT_RESIZE_ABANDONED,
+    MSK_EVENT_UNVERIFIED,
+    MSK_EVENT_STOPPED,
+    MSK_EVENT_STOP_FAILED,
+    MSK_EVENT_SKIPPED,
+    MSK_EVENT_IGNORED,
+    MSK_EVENT_LEFT_OFF,
+    MSK_EVENT_STARTING,
+    MSK_EVENT_DIED_AGAIN,
+    MSK_EVENT_STARTED,
+    MSK_EVENT_START_FAILED,
+    MSK_EVENT_CONFIRMING,
+    MSK_EVENT_ERROR_CLEARED,
+    MSK_EVENT_CONFIRMED,
+
+    /* The compute service of a host. */
+    MSK_EVENT_DISABLING,
+    MSK_EVENT_DISABLED,
+    MSK_EVENT_WAS_DISABLED,
+    MSK_EVENT_DISABLE_FAILED,
+    MSK_EVENT_CONFIRMING_DISABLED,
+    MSK_EVENT_CONFIRMED_DISABLED,
+    MSK_EVENT_DISABLED_UNCONFIRMED,
+
+    /* The recovery of a host. */
+    MSK_EVENT_GATE_HELD,
+    MSK_EVENT_GATE_OPEN,
+    MSK_EVENT_FENCING,
+    MSK_EVENT_NOT_RECOVERED,
+    MSK_EVENT_PLANNING,
+    MSK_EVENT_INSTANCES_FOUND,
+    MSK_EVENT_ERROR_IGNORED,
+    MSK_EVENT_MARKED_COUNTED,
+    MSK_EVENT_UNMARKED_COUNTED,
+    MSK_EVENT_ALL_COUNTED,
+    MSK_EVENT_NOTHING_PLANNED,
+    MSK_EVENT_PLANNED,
+    MSK_EVENT_DRY_RUN,
+    MSK_EVENT_EVACUATING,
+    MSK_EVENT_RESERVED_TAKEN,
+    MSK_EVENT_RESERVED_RETURNED,
+    MSK_EVENT_NO_RESERVED,
+    MSK_EVENT_AGGREGATE_JOINED,
+    MSK_EVENT_AGGREGATE_REFUSED,
+    MSK_EVENT_MOVE_STARTED,
+    MSK_EVENT_MOVE_SUCCEEDED,
+    MSK_EVENT_MOVE_IGNORED,
+    MSK_EVENT_MOVE_FAILED,
+    MSK_EVENT_MOVES_SUCCEEDED,
+    MSK_EVENT_MOVES_FAILED,
+    MSK_EVENT_SECOND_WAY,
+    MSK_EVENT_EVACUATED,
+    MSK_EVENT_EVACUATION_FAILED,
+
+    /* Any recovery. */
+    MSK_EVENT_HOOK,
+    MSK_EVENT_REMEDY,
+    MSK_N_EVENT_KINDS, /* keep last */
+} MskEventKind;
+
+#define MSK_EVENT_NO_TASK (-1)
+
+typedef struct {
+    const char *name; /* stored, so it never changes */
+    const char *text; /* "{key}" stands for that detail */
+    int task;         /* the built-in task in whose progress it appears, or MSK_EVENT_NO_TASK */
+    double progress;  /* of that task */
+} MskEventType;
+
+typedef struct {
+    int64_t id; /* set when it is read; later events have greater ones */
+    int64_t at_us;
+    MskEventKind kind;
+    char *notification_uuid; /* (nullable) */
+    char *host_uuid;         /* (nullable) */
+    json_t *details;         /* an object of strings; "instance" is also stored in a column */
+} MskEvent;
+
+/* Keys and their values, for msk_event_new(). A value of NULL is left out. */
+#define MSK_DETAILS(...)                                                                           \
+    (const char *const[])                                                                          \
+    {                                                                                              \
+        __VA_ARGS__, NULL                                                                          \
+    }
+
+const MskEventType *msk_event_type(MskEventKind kind);
+/** msk_event_kind_from_name: Returns: false for a kind of a later release. */
+bool msk_event_kind_from_name(const char *name, MskEventKind *ret);
+
+/** msk_event_new: @details: (nullable) see MSK_DETAILS(). */
+MskEvent *msk_event_new(MskEventKind kind, const char *const *details);
+MskEvent *msk_event_copy(const MskEvent *self);
+void msk_event_free(MskEvent *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskEvent, msk_event_free)
+
+/** msk_event_set: @value: (nullable) any bytes. */
+void msk_event_set(MskEvent *self, const char *key, const char *value);
+/** msk_event_get: Returns: (nullable) (owned by @self) */
+const char *msk_event_get(const MskEvent *self, const char *key);
+
+/** msk_event_text: Returns: (transfer full) the sentence for people. */
+char *msk_event_text(const MskEvent *self);

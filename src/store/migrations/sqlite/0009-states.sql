@@ -1,0 +1,48 @@
+-- SPDX-License-Identifier: Apache-2.0
+-- Not recorded, adds masakari_c_move_states
+-- An engine of an earlier release does not set this column, so it cannot register any more.
+ALTER TABLE masakari_c_engines ADD COLUMN engine_format INTEGER NOT NULL DEFAULT 2
+    CONSTRAINT upgrade_masakari_engine CHECK (engine_format >= 3);
+ALTER TABLE masakari_c_claims ADD COLUMN retry_at BIGINT;
+ALTER TABLE masakari_c_claims ADD COLUMN phase VARCHAR(16);
+ALTER TABLE masakari_c_claims ADD COLUMN own_stop VARCHAR(16);
+CREATE INDEX masakari_c_claims_retry_idx ON masakari_c_claims (retry_at);
+-- Times are microseconds, UTC, by the database's clock; 0 is never.
+CREATE TABLE masakari_c_host_states (
+    host_uuid VARCHAR(36) NOT NULL,
+    state VARCHAR(16) NOT NULL,
+    since BIGINT NOT NULL,
+    cause TEXT,
+    state_if_alive VARCHAR(16) NOT NULL,
+    notification_uuid VARCHAR(36) NOT NULL,
+    reported_at BIGINT NOT NULL,
+    evacuating_at BIGINT NOT NULL,
+    alive_at BIGINT NOT NULL,
+    off_at BIGINT NOT NULL,
+    proof_kind VARCHAR(16),
+    proof_source TEXT,
+    proof_at BIGINT NOT NULL,
+    release_state VARCHAR(16) NOT NULL,
+    waits_for VARCHAR(16),
+    wait_reason TEXT,
+    wait_until BIGINT NOT NULL,
+    PRIMARY KEY (host_uuid)
+);
+CREATE INDEX masakari_c_host_states_state_idx ON masakari_c_host_states (state);
+CREATE TABLE masakari_c_events (
+    id INTEGER PRIMARY KEY AUTOINCREMENT,
+    happened_at BIGINT NOT NULL,
+    kind VARCHAR(32) NOT NULL,
+    notification_uuid VARCHAR(36) NOT NULL,
+    host_uuid VARCHAR(36) NOT NULL,
+    instance_uuid VARCHAR(36) NOT NULL,
+    details TEXT NOT NULL
+);
+CREATE INDEX masakari_c_events_notification_idx ON masakari_c_events (notification_uuid);
+CREATE INDEX masakari_c_events_host_idx ON masakari_c_events (host_uuid, kind, happened_at);
+CREATE TABLE masakari_c_move_states (
+    vmove_uuid VARCHAR(36) NOT NULL,
+    wanted VARCHAR(16) NOT NULL,
+    locked INTEGER NOT NULL,
+    PRIMARY KEY (vmove_uuid)
+);
