@@ -15,15 +15,15 @@
 #include "fence/proof.h"
 
 typedef enum {
-    MSK_HOST_UNKNOWN, /* it may live: it is joining, about to be fenced, or without Pacemaker */
-    MSK_HOST_UP,
-    MSK_HOST_DOWN,
-} MskHostCondition;
+    MSK_NODE_UNKNOWN, /* it may live: it is joining, about to be fenced, or without Pacemaker */
+    MSK_NODE_UP,
+    MSK_NODE_DOWN,
+} MskNodeCondition;
 
 typedef struct {
     char *name;
     char *id; /* (nullable) Pacemaker's */
-    MskHostCondition condition;
+    MskNodeCondition condition;
     bool is_remote;     /* a node of pacemaker_remote */
     bool is_member;     /* while unknown: Corosync has it, so it may be alive */
     bool is_disabled;   /* a remote node that the cluster is told not to connect to */

@@ -355,7 +355,7 @@ add_host(const MskCorosync *self, cmap_handle_t map, const char *key, MskCluster
     }
     if (name != NULL && cmap_get_uint32(map, key, &number) == CS_OK) {
         msk_cluster_state_add(state, name)->condition =
-            msk_corosync_has_member(self, number) ? MSK_HOST_UP : MSK_HOST_DOWN;
+            msk_corosync_has_member(self, number) ? MSK_NODE_UP : MSK_NODE_DOWN;
     }
 }
 

@@ -69,11 +69,11 @@ read_node(xmlTextReader *reader, MskClusterState *state)
     host->id = msk_xml_attribute(reader, "id");
     host->is_remote = is_remote;
     if (!is_true(reader, "online")) {
-        host->condition = MSK_HOST_DOWN;
+        host->condition = MSK_NODE_DOWN;
         /* A remote node is never said to be expected. */
         host->left_in_order = !is_true(reader, "unclean") && !is_true(reader, "expected_up");
     } else if (!is_true(reader, "unclean") && !is_true(reader, "pending")) {
-        host->condition = MSK_HOST_UP;
+        host->condition = MSK_NODE_UP;
     }
 }
 
@@ -236,13 +236,13 @@ read_node_state(xmlTextReader *reader, MskClusterState *state)
         return;
     }
     if (!host->is_remote) {
-        host->is_member = host->condition == MSK_HOST_DOWN && is_connected;
-        host->condition = host->is_member ? MSK_HOST_UNKNOWN : host->condition;
+        host->is_member = host->condition == MSK_NODE_DOWN && is_connected;
+        host->condition = host->is_member ? MSK_NODE_UNKNOWN : host->condition;
         return;
     }
-    if ((host->condition == MSK_HOST_UP && !is_connected) ||
-        (host->condition == MSK_HOST_DOWN && host->left_in_order && is_connected)) {
-        host->condition = MSK_HOST_UNKNOWN;
+    if ((host->condition == MSK_NODE_UP && !is_connected) ||
+        (host->condition == MSK_NODE_DOWN && host->left_in_order && is_connected)) {
+        host->condition = MSK_NODE_UNKNOWN;
         host->left_in_order = false;
     }
 }
@@ -260,8 +260,8 @@ read_operation(xmlTextReader *reader, MskClusterState *state)
     }
     key[strlen(key) - strlen(START)] = '\0';
     host = msk_cluster_state_host(state, key);
-    if (host != NULL && host->is_remote && host->condition == MSK_HOST_UP) {
-        host->condition = MSK_HOST_UNKNOWN;
+    if (host != NULL && host->is_remote && host->condition == MSK_NODE_UP) {
+        host->condition = MSK_NODE_UNKNOWN;
     }
 }
 

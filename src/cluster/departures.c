@@ -113,11 +113,11 @@ msk_departures_correct(MskDepartures *self, const MskClusterState *state)
         MskClusterHost *host = g_ptr_array_index(state->hosts, i);
         Life life = life_of(self, host->id);
 
-        if (host->condition == MSK_HOST_UP) {
+        if (host->condition == MSK_NODE_UP) {
             set_life(self, host->id, life == LEAVING ? LEAVING : UP);
-        } else if (host->condition == MSK_HOST_DOWN && !host->left_in_order) {
+        } else if (host->condition == MSK_NODE_DOWN && !host->left_in_order) {
             set_life(self, host->id, DEAD); /* the next DC may not know it */
-        } else if (host->condition == MSK_HOST_DOWN) {
+        } else if (host->condition == MSK_NODE_DOWN) {
             if (life == LEAVING || host->is_disabled) {
                 set_life(self, host->id, LEFT);
             } else if (life == UP) {

@@ -44,18 +44,18 @@ test_hosts(void)
 {
     static const struct {
         const char *name;
-        MskHostCondition condition;
+        MskNodeCondition condition;
         bool is_remote;
         bool left_in_order;
         MskProofKind fencing;
         int64_t fenced_us;
     } rows[] = {
-        {"up", MSK_HOST_UP, false, false, MSK_PROOF_NONE, 0},
-        {"joins", MSK_HOST_UNKNOWN, false, false, MSK_PROOF_NONE, 0},
-        {"to-be-fenced", MSK_HOST_UNKNOWN, false, false, MSK_PROOF_NONE, 0},
-        {"dead", MSK_HOST_DOWN, false, false, MSK_PROOF_REBOOTED, 1797708670500000},
-        {"stopped", MSK_HOST_DOWN, false, true, MSK_PROOF_NONE, 0},
-        {"far", MSK_HOST_UP, true, false, MSK_PROOF_NONE, 0},
+        {"up", MSK_NODE_UP, false, false, MSK_PROOF_NONE, 0},
+        {"joins", MSK_NODE_UNKNOWN, false, false, MSK_PROOF_NONE, 0},
+        {"to-be-fenced", MSK_NODE_UNKNOWN, false, false, MSK_PROOF_NONE, 0},
+        {"dead", MSK_NODE_DOWN, false, false, MSK_PROOF_REBOOTED, 1797708670500000},
+        {"stopped", MSK_NODE_DOWN, false, true, MSK_PROOF_NONE, 0},
+        {"far", MSK_NODE_UP, true, false, MSK_PROOF_NONE, 0},
     };
     g_autoptr(GError) error = NULL;
     g_autoptr(MskClusterState) state = msk_crm_mon_parse(answer, strlen(answer), &error);
@@ -112,9 +112,9 @@ test_pacemaker_3(void)
     g_assert_nonnull(state);
     g_assert_true(state->is_quorate && state->can_fence);
     g_assert_cmpuint(state->hosts->len, ==, 2);
-    g_assert_cmpint(msk_cluster_state_host(state, "h1")->condition, ==, MSK_HOST_UP);
+    g_assert_cmpint(msk_cluster_state_host(state, "h1")->condition, ==, MSK_NODE_UP);
     host = msk_cluster_state_host(state, "h2");
-    g_assert_cmpint(host->condition, ==, MSK_HOST_DOWN);
+    g_assert_cmpint(host->condition, ==, MSK_NODE_DOWN);
     g_assert_cmpstr(host->id, ==, "2");
     g_assert_cmpint(host->fencing.kind, ==, MSK_PROOF_POWERED_OFF);
     g_assert_cmpint(host->fencing.when_us, ==, 1798046209148854);
@@ -130,20 +130,20 @@ test_remotes(void)
         const char *unclean;
         const char *in_ccm;
         const char *op_status; /* of the last start of its connection */
-        MskHostCondition condition;
+        MskNodeCondition condition;
         bool left_in_order;
     } rows[] = {
-        {"connected", "true", "false", "true", "0", MSK_HOST_UP, false},
-        {"connected, 3.0", "true", "false", "0", "0", MSK_HOST_UP, false},
-        {"connected, a time", "true", "false", "1766508600", "0", MSK_HOST_UP, false},
-        {"fenced, and connecting is tried again", "true", "false", "false", "-1", MSK_HOST_UNKNOWN,
+        {"connected", "true", "false", "true", "0", MSK_NODE_UP, false},
+        {"connected, 3.0", "true", "false", "0", "0", MSK_NODE_UP, false},
+        {"connected, a time", "true", "false", "1766508600", "0", MSK_NODE_UP, false},
+        {"fenced, and connecting is tried again", "true", "false", "false", "-1", MSK_NODE_UNKNOWN,
          false},
-        {"the same, 3.0", "true", "false", "0", "-1", MSK_HOST_UNKNOWN, false},
-        {"another host takes the connection over", "false", "false", "true", "-1", MSK_HOST_UNKNOWN,
+        {"the same, 3.0", "true", "false", "0", "-1", MSK_NODE_UNKNOWN, false},
+        {"another host takes the connection over", "false", "false", "true", "-1", MSK_NODE_UNKNOWN,
          false},
-        {"about to be fenced", "false", "true", "true", "0", MSK_HOST_DOWN, false},
-        {"gone", "false", "false", "false", "0", MSK_HOST_DOWN, true},
-        {"gone, 3.0", "false", "false", "0", "0", MSK_HOST_DOWN, true},
+        {"about to be fenced", "false", "true", "true", "0", MSK_NODE_DOWN, false},
+        {"gone", "false", "false", "false", "0", MSK_NODE_DOWN, true},
+        {"gone, 3.0", "false", "false", "0", "0", MSK_NODE_DOWN, true},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
@@ -182,7 +182,7 @@ test_members(void)
     static const char nodes[] = "<xpath-query><node_state uname=\"h1\" in_ccm=\"true\"/>"
                                 "<node_state uname=\"h2\" in_ccm=\"false\"/>"
                                 "<node_state uname=\"h3\" in_ccm=\"true\"/></xpath-query>";
-    static const MskHostCondition expected[] = {MSK_HOST_UNKNOWN, MSK_HOST_DOWN, MSK_HOST_UP};
+    static const MskNodeCondition expected[] = {MSK_NODE_UNKNOWN, MSK_NODE_DOWN, MSK_NODE_UP};
     g_autoptr(MskClusterState) state = msk_crm_mon_parse(text, strlen(text), NULL);
 
     g_assert_true(msk_crm_mon_settle_remotes(state, nodes, strlen(nodes), NULL));

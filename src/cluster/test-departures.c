@@ -54,9 +54,9 @@ test_remote_nodes(void)
 
     host->id = g_strdup("r1");
     host->is_remote = true;
-    host->condition = MSK_HOST_UP;
+    host->condition = MSK_NODE_UP;
     g_assert_true(msk_departures_correct(departures, state));
-    host->condition = MSK_HOST_DOWN;
+    host->condition = MSK_NODE_DOWN;
     host->left_in_order = true;
     host->is_disabled = true;
     g_assert_true(msk_departures_correct(departures, state));
@@ -70,7 +70,7 @@ correct(MskDepartures *departures, const char *event)
     MskClusterHost *host = msk_cluster_state_add(state, "h3");
 
     host->id = g_strdup("3");
-    host->condition = g_str_equal(event, "up") ? MSK_HOST_UP : MSK_HOST_DOWN;
+    host->condition = g_str_equal(event, "up") ? MSK_NODE_UP : MSK_NODE_DOWN;
     host->left_in_order = g_str_equal(event, "off");
     if (!msk_departures_correct(departures, state)) {
         return "ask again";

@@ -15,11 +15,11 @@ settle_a_remote_node(const char *text, size_t size)
     MskClusterHost *host = msk_cluster_state_add(state, "r1");
 
     host->is_remote = true;
-    host->condition = MSK_HOST_UP;
+    host->condition = MSK_NODE_UP;
     if (!msk_crm_mon_settle_remotes(state, text, size, &error)) {
         g_assert_true(g_error_matches(error, MSK_ERROR, MSK_ERROR_INVALID));
     }
-    g_assert_cmpint(host->condition, !=, MSK_HOST_DOWN);
+    g_assert_cmpint(host->condition, !=, MSK_NODE_DOWN);
 }
 
 int
@@ -40,7 +40,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         const MskClusterHost *host = g_ptr_array_index(state->hosts, i);
 
         g_assert_true(g_utf8_validate(host->name, -1, NULL));
-        g_assert_true(!host->left_in_order || host->condition == MSK_HOST_DOWN);
+        g_assert_true(!host->left_in_order || host->condition == MSK_NODE_DOWN);
         g_assert_true(host->fencing.kind != MSK_PROOF_NONE || host->fencing.when_us == 0);
     }
     return 0;

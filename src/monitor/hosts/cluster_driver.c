@@ -81,7 +81,7 @@ find_devices(const MskClusterState *state)
         /* Where the CIB cannot be read, the host may have any device. */
         MskCibFencing fencing = {.has_device = true, .relies_on_sbd = true};
 
-        if (host->condition == MSK_HOST_UP) {
+        if (host->condition == MSK_NODE_UP) {
             continue;
         }
         if (!has_read) {
@@ -276,10 +276,10 @@ keep_members(const Cluster *self, const MskClusterState *state)
     for (unsigned i = 0; self->corosync != NULL && i < state->hosts->len; i++) {
         MskClusterHost *host = g_ptr_array_index(state->hosts, i);
 
-        if (host->condition != MSK_HOST_UP && !host->is_remote && host->id != NULL &&
+        if (host->condition != MSK_NODE_UP && !host->is_remote && host->id != NULL &&
             msk_corosync_has_member(self->corosync,
                                     (uint32_t) g_ascii_strtoull(host->id, NULL, 10))) {
-            host->condition = MSK_HOST_UNKNOWN;
+            host->condition = MSK_NODE_UNKNOWN;
             host->is_member = true;
         }
     }

@@ -97,11 +97,11 @@ add_host(const Consul *self, const char *name, MskClusterState *state)
         }
     }
     if (down != 0 && always_says(&self->matrix, down, unknown, true)) {
-        host->condition = MSK_HOST_DOWN;
+        host->condition = MSK_NODE_DOWN;
         host->left_in_order = left;
     } else if (down == 0 && unknown != (1U << self->matrix.n_networks) - 1 &&
                (unknown == 0 || always_says(&self->matrix, 0, unknown, false))) {
-        host->condition = MSK_HOST_UP;
+        host->condition = MSK_NODE_UP;
     }
 }
 

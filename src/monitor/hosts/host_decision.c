@@ -85,7 +85,7 @@ msk_host_note_unwatched(GHashTable *memories)
 static void
 note_signs_of_life(MskHostMemory *memory, const MskClusterHost *host, int64_t now_us)
 {
-    bool is_up = host->condition == MSK_HOST_UP;
+    bool is_up = host->condition == MSK_NODE_UP;
 
     /* It may have booted while nobody watched, unless there was no time for that. */
     if (memory->was_unwatched) {
@@ -97,7 +97,7 @@ note_signs_of_life(MskHostMemory *memory, const MskClusterHost *host, int64_t no
     }
     if (is_up || host->is_member) {
         bool has_returned = memory->was_unwatched || memory->was_absent ||
-                            (is_up && memory->condition != MSK_HOST_UP);
+                            (is_up && memory->condition != MSK_NODE_UP);
 
         if (has_returned) {
             /* The known fencing is over, even if the clock that dated it is ahead of ours. */
@@ -106,7 +106,7 @@ note_signs_of_life(MskHostMemory *memory, const MskClusterHost *host, int64_t no
         memory->alive_us = MAX(memory->alive_us, now_us - MEMBERSHIP_LAG_US);
         memory->is_sbd_armed &= !memory->was_absent; /* until its Pacemaker has joined again */
         memory->was_absent = false;
-    } else if (host->condition == MSK_HOST_DOWN) {
+    } else if (host->condition == MSK_NODE_DOWN) {
         memory->was_absent = true;
     }
     memory->was_unwatched = false;
@@ -121,7 +121,7 @@ last_seen_alive_us(const MskHostMemory *memory)
 static void
 note_fencing(MskHostMemory *memory, const MskClusterHost *host, int64_t now_us)
 {
-    if (host->condition == MSK_HOST_UP) {
+    if (host->condition == MSK_NODE_UP) {
         memory->was_fenced = false;
         memory->is_sbd_armed = true;
     }
@@ -142,7 +142,7 @@ proof_of(const MskHostMemory *memory, const MskClusterHost *host, int64_t now_us
     bool is_credible =
         !host->relies_on_sbd || memory->is_sbd_armed || host->fencing.kind == MSK_PROOF_CONFIRMED;
 
-    if (host->condition == MSK_HOST_UP) {
+    if (host->condition == MSK_NODE_UP) {
         return (MskProof){0};
     }
     /* A watchdog's proof comes long after the cluster has lost the host, so no lag is allowed for.
@@ -154,7 +154,7 @@ proof_of(const MskHostMemory *memory, const MskClusterHost *host, int64_t now_us
         return host->fencing;
     }
     /* A power query is dated by our own clock, so a member's clock that is ahead cannot void it. */
-    return host->condition == MSK_HOST_DOWN &&
+    return host->condition == MSK_NODE_DOWN &&
                    msk_proof_holds(&host->power, MAX(memory->alive_us, memory->unwatched_us),
                                    now_us) &&
                    msk_proof_is_fresh(&host->power, now_us)
@@ -163,13 +163,13 @@ proof_of(const MskHostMemory *memory, const MskClusterHost *host, int64_t now_us
 }
 
 static void
-note_condition(MskHostMemory *memory, MskHostCondition condition, int64_t mono_us)
+note_condition(MskHostMemory *memory, MskNodeCondition condition, int64_t mono_us)
 {
-    bool is_flap = memory->condition != MSK_HOST_UNKNOWN && memory->since_mono_us != 0 &&
+    bool is_flap = memory->condition != MSK_NODE_UNKNOWN && memory->since_mono_us != 0 &&
                    mono_us - memory->since_mono_us < FLAP_US;
 
     memory->n_flaps = is_flap ? MIN(memory->n_flaps + 1, MAX_FLAPS) : 0;
-    if (memory->condition == MSK_HOST_UP &&
+    if (memory->condition == MSK_NODE_UP &&
         (memory->told == MSK_HOST_TOLD_UP || memory->since_mono_us > memory->told_mono_us)) {
         memory->told = MSK_HOST_TOLD_UP; /* what was told is of an earlier failure */
         memory->told_mono_us = 0;        /* and it was seen to be up since */
@@ -208,12 +208,12 @@ remember(MskHostMemory *memory, const MskClusterHost *host, const MskHostRules *
 
     MskProof proof = proof_of(memory, host, now->real_us);
     /* Corosync has a host for some seconds after it was fenced. */
-    MskHostCondition condition = proof.kind != MSK_PROOF_NONE ? MSK_HOST_DOWN : host->condition;
+    MskNodeCondition condition = proof.kind != MSK_PROOF_NONE ? MSK_NODE_DOWN : host->condition;
 
-    if (condition != MSK_HOST_UNKNOWN && condition != memory->condition) {
+    if (condition != MSK_NODE_UNKNOWN && condition != memory->condition) {
         note_condition(memory, condition, now->mono_us);
-    } else if (condition == MSK_HOST_UNKNOWN && host->is_member &&
-               memory->condition == MSK_HOST_DOWN && memory->told == MSK_HOST_TOLD_UP) {
+    } else if (condition == MSK_NODE_UNKNOWN && host->is_member &&
+               memory->condition == MSK_NODE_DOWN && memory->told == MSK_HOST_TOLD_UP) {
         memory->since_mono_us = now->mono_us; /* it lives: its next absence is another one */
     }
     /* The engine may be waiting for an operator's confirmation, whatever was reported before. */
@@ -313,10 +313,10 @@ judge(MskHostMemory *memory, const MskClusterState *state, const MskClusterHost 
     if (verdict.proof.kind != MSK_PROOF_NONE && verdict.proof.when_us == host->fencing.when_us) {
         verdict.told = MSK_HOST_TOLD_DEAD;
         verdict.reason = "it was fenced";
-    } else if (host->condition == MSK_HOST_UNKNOWN) {
+    } else if (host->condition == MSK_NODE_UNKNOWN) {
         verdict.reason = "it is joining or leaving the cluster, or only its Pacemaker is down";
         return verdict;
-    } else if (host->condition == MSK_HOST_UP) {
+    } else if (host->condition == MSK_NODE_UP) {
         verdict.told = MSK_HOST_TOLD_UP;
         verdict.reason = "it is up";
         wait_us = samples_us;
@@ -330,7 +330,7 @@ judge(MskHostMemory *memory, const MskClusterState *state, const MskClusterHost 
                          "sbd may not have been running on it, or the clocks of the cluster differ";
     }
     verdict.is_pending &= memory->told != MSK_HOST_TOLD_DEAD;
-    verdict.is_news = host->condition == MSK_HOST_UP ? memory->told != MSK_HOST_TOLD_UP
+    verdict.is_news = host->condition == MSK_NODE_UP ? memory->told != MSK_HOST_TOLD_UP
                                                      : verdict.told > memory->told;
     verdict.due_mono_us = due_at(memory, verdict.told, wait_us, now);
     return verdict;

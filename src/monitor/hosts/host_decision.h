@@ -39,7 +39,7 @@ typedef struct {
     int64_t told_mono_us;
     bool is_settled;    /* the API has said so: others need not report it */
     char *refused_name; /* (nullable) that the API does not know; "": it was in no segment */
-    MskHostCondition condition; /* when it last was up or down */
+    MskNodeCondition condition; /* when it last was up or down */
     int64_t since_mono_us;      /* that */
     int64_t seen_mono_us;       /* its last state */
     int64_t seen_us;            /* the same moment by the wall clock */

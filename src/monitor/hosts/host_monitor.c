@@ -157,7 +157,7 @@ repeat_refused(const HostMonitor *self)
             *refused = '\0'; /* it may come back under the same name */
         } else if (refused != NULL && strcmp(name, refused) != 0) {
             msk_host_note_told(self->memories, host,
-                               ((MskHostMemory *) memory)->condition == MSK_HOST_UP
+                               ((MskHostMemory *) memory)->condition == MSK_NODE_UP
                                    ? MSK_HOST_TOLD_GONE
                                    : MSK_HOST_TOLD_UP,
                                0); /* as it was before the report */
@@ -206,7 +206,7 @@ still_down(const MskReport *item, void *watch)
 {
     const MskHostMemory *memory = memory_of(watch, item->subject);
 
-    return memory == NULL || memory->condition != MSK_HOST_UP;
+    return memory == NULL || memory->condition != MSK_NODE_UP;
 }
 
 /* ---- the power of a host that is gone -------------------------------------------------------- */
@@ -280,7 +280,7 @@ apply_powers(HostMonitor *self, MskClusterState *state)
         if (answer == NULL) {
             continue;
         }
-        if (host->condition != MSK_HOST_DOWN) {
+        if (host->condition != MSK_NODE_DOWN) {
             (void) g_hash_table_remove(self->powers, host->name); /* it is there */
             continue;
         }
@@ -360,7 +360,7 @@ place_by_name(const HostMonitor *self, const MskClusterState *state)
     for (unsigned i = 0; i < state->hosts->len; i++) {
         const MskClusterHost *host = g_ptr_array_index(state->hosts, i);
 
-        n_before += host->condition == MSK_HOST_UP &&
+        n_before += host->condition == MSK_NODE_UP &&
                     (own == NULL || host->is_remote == own->is_remote) &&
                     g_ascii_strcasecmp(host->name, own_name) < 0;
     }

@@ -51,7 +51,7 @@ typedef struct {
     MskHttpCall *watch;       /* (nullable) */
     unsigned relist;          /* timer, 0: none */
     char *version;            /* (nullable) of the last change that is known */
-    GHashTable *nodes;        /* char * to MskHostCondition, those of now */
+    GHashTable *nodes;        /* char * to MskNodeCondition, those of now */
     GString *line;            /* of the watch: not complete yet */
     bool has_news;            /* the watch has told of a change since the last look */
     int64_t watch_mono_us;    /* when the watch began */
@@ -61,7 +61,7 @@ typedef struct {
 
 /* ---- nodes ----------------------------------------------------------------------------------- */
 
-static MskHostCondition
+static MskNodeCondition
 condition_of(json_t *node)
 {
     json_t *conditions = json_object_get(json_object_get(node, "status"), "conditions");
@@ -74,10 +74,10 @@ condition_of(json_t *node)
         const char *status = json_string_value(json_object_get(condition, "status"));
 
         if (g_strcmp0(type, "Ready") == 0) {
-            return g_strcmp0(status, "Unknown") == 0 ? MSK_HOST_DOWN : MSK_HOST_UP;
+            return g_strcmp0(status, "Unknown") == 0 ? MSK_NODE_DOWN : MSK_NODE_UP;
         }
     }
-    return MSK_HOST_UNKNOWN;
+    return MSK_NODE_UNKNOWN;
 }
 
 /* Returns: whether that is new. */
@@ -87,7 +87,7 @@ take_node(Kubernetes *self, json_t *node, bool is_deleted)
     json_t *metadata = json_object_get(node, "metadata");
     const char *name = json_string_value(json_object_get(metadata, "name"));
     const char *version = json_string_value(json_object_get(metadata, "resourceVersion"));
-    MskHostCondition condition = condition_of(node);
+    MskNodeCondition condition = condition_of(node);
     void *before = NULL;
     bool is_known;
 
@@ -118,7 +118,7 @@ make_state(const Kubernetes *self)
     g_hash_table_iter_init(&iter, self->nodes);
     while (g_hash_table_iter_next(&iter, &name, &condition)) {
         msk_cluster_state_add(state, name)->condition =
-            (MskHostCondition) GPOINTER_TO_INT(condition);
+            (MskNodeCondition) GPOINTER_TO_INT(condition);
     }
     return state;
 }

@@ -88,7 +88,7 @@ read_item(MskMonitorNotes *self, char *item, bool is_own, void (*told)(const cha
 static bool
 reports_before(const MskClusterHost *host, const MskClusterHost *own)
 {
-    return host->condition == MSK_HOST_UP && g_str_has_prefix(host->note, RUNNING) &&
+    return host->condition == MSK_NODE_UP && g_str_has_prefix(host->note, RUNNING) &&
            (host->is_remote != own->is_remote ? own->is_remote
                                               : g_ascii_strcasecmp(host->name, own->name) < 0);
 }

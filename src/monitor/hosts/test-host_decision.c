@@ -181,13 +181,13 @@ state_of(const Step *step, int64_t now_us)
     MskClusterState *state = msk_cluster_state_new();
     MskClusterHost *host;
 
-    msk_cluster_state_add(state, "h1")->condition = MSK_HOST_DOWN; /* itself: never reported */
+    msk_cluster_state_add(state, "h1")->condition = MSK_NODE_DOWN; /* itself: never reported */
     host = msk_cluster_state_add(state, "h3");
     state->is_quorate = !has(step->words, "lost");
     state->can_fence = has(step->words, "device");
-    host->condition = has(step->words, "up")     ? MSK_HOST_UP
-                      : has(step->words, "down") ? MSK_HOST_DOWN
-                                                 : MSK_HOST_UNKNOWN;
+    host->condition = has(step->words, "up")     ? MSK_NODE_UP
+                      : has(step->words, "down") ? MSK_NODE_DOWN
+                                                 : MSK_NODE_UNKNOWN;
     host->is_member = has(step->words, "member");
     host->has_device = state->can_fence;
     host->relies_on_sbd = has(step->words, "sbd");

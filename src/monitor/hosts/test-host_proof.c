@@ -176,9 +176,9 @@ state_of(const World *self)
     state->follows_gap = self->restarted_s == self->now_s && self->device == MSK_PROOF_WATCHDOG;
     host->has_device = true;
     host->relies_on_sbd = self->device == MSK_PROOF_WATCHDOG;
-    host->condition = self->shown == IN_CLUSTER      ? MSK_HOST_UP
-                      : self->shown == ONLY_COROSYNC ? MSK_HOST_UNKNOWN
-                                                     : MSK_HOST_DOWN;
+    host->condition = self->shown == IN_CLUSTER      ? MSK_NODE_UP
+                      : self->shown == ONLY_COROSYNC ? MSK_NODE_UNKNOWN
+                                                     : MSK_NODE_DOWN;
     host->is_member = self->shown == ONLY_COROSYNC;
     host->left_in_order = self->shown == ONLY_COROSYNC || self->shown == LEFT_IN_ORDER;
     if (self->has_history) {

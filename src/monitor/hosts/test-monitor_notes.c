@@ -12,7 +12,7 @@ add_host(MskClusterState *state, const char *name, const char *note, bool is_rem
 {
     MskClusterHost *host = msk_cluster_state_add(state, name);
 
-    host->condition = MSK_HOST_UP;
+    host->condition = MSK_NODE_UP;
     host->is_remote = is_remote;
     host->note = g_strdup(note);
 }
@@ -75,7 +75,7 @@ test_place(void)
         add_host(state, "h2", "running", false);
         add_host(state, "h1", "running", false);
         add_host(state, "h0", "running", false);
-        msk_cluster_state_host(state, "h0")->condition = MSK_HOST_DOWN;
+        msk_cluster_state_host(state, "h0")->condition = MSK_NODE_DOWN;
         g_test_message("%s", rows[i].own_name);
         g_assert_cmpint(msk_monitor_notes_read(notes, state, on_told, told), ==, rows[i].place);
     }
