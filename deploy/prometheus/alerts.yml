@@ -26,8 +26,35 @@ groups:
         annotations:
           summary: The safety gate {{ $labels.gate }} holds the recovery of a failed host
           description: >-
-            {{ $value }} recoveries wait. The progress details of their notifications say what the
-            gate saw and when it opens.
+            {{ $value }} recoveries wait. masakari-status hosts shows why, and the command that
+            would help.
+      - alert: MasakariHostNotRecovered
+        # One series for the three states, so that a change between them does not restart the wait.
+        expr: sum(max by (state) (masakari_hosts{state=~"suspect|fencing|evacuating"})) > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: Failed hosts have been waiting for their recovery for 15 minutes
+          description: >-
+            Instances of {{ $value }} hosts may be down. masakari-status hosts shows what each host
+            waits for.
+      - alert: MasakariHostOutOfService
+        expr: max by (state) (masakari_hosts{state=~"down|returning|degraded|maintenance"}) > 0
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: Hosts have been in the state {{ $labels.state }} for a day
+          description: >-
+            Failures of {{ $value }} hosts and of their instances are not recovered. Take a
+            repaired host back with masakari-manage host return.
+      - alert: MasakariRecoveryPaused
+        expr: max(masakari_recovery_paused_seconds) > 4 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: The recovery of hosts has been paused for {{ $value | humanizeDuration }}
+          description: >-
+            Failed hosts are not evacuated. If the planned work is done, run masakari-manage
+            recovery resume.
       - alert: MasakariRecoveryFailed
         # A counter that is not there before its first event does not increase by it.
         expr: >-

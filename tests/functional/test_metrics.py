@@ -252,6 +252,10 @@ def is_ready(port):
 ALERT_SERIES = {
     "MasakariNotificationsWait": {'masakari_queue_oldest_seconds{status="new"}': "0x9 60x40"},
     "MasakariRecoveryHeld": {'masakari_recoveries_held{gate="storm"}': "0x9 1x40"},
+    "MasakariHostNotRecovered": {'masakari_hosts{state="suspect"}': "1x20 0x30",
+                                 'masakari_hosts{state="fencing"}': "0x20 1x30"},
+    "MasakariHostOutOfService": {'masakari_hosts{state="down"}': "1x50"},
+    "MasakariRecoveryPaused": {"masakari_recovery_paused_seconds": "14000+15x50"},
     "MasakariRecoveryFailed":
         {'masakari_notifications_total{type="VM",status="failed"}': "_x9 1x40"},
     "MasakariMovesFail": {'masakari_moves_total{status="failed"}': "_x9 1x40"},
@@ -267,21 +271,27 @@ ALERT_SERIES = {
     "MasakariReportsWait": {"masakari_monitor_reports_waiting": "1x50",
                             "masakari_monitor_post_failures_total": "0+1x50"},
 }
+# The seconds between the samples of the alerts that wait for more than ten minutes.
+SLOW_ALERTS = {"MasakariHostNotRecovered": 30, "MasakariHostOutOfService": 2400}
 
 
-def test_each_alert_tells_of_its_failure_and_of_no_other(tmp_path):
-    lives = {"masakari_engine_lease_end_seconds": "1000000x50"}
+@pytest.mark.parametrize("step", [15, *SLOW_ALERTS.values()])
+def test_each_alert_tells_of_its_failure_and_of_no_other(tmp_path, step):
+    lives = {"masakari_engine_lease_end_seconds": "1000000x50",
+             'masakari_hosts{state="in_service"}': "3x50"}
     cases = {"MasakariNoEngine": {}, "": lives,
-             **{alert: {**lives, **series} for alert, series in ALERT_SERIES.items()}}
+             **{alert: {**lives, **series} for alert, series in ALERT_SERIES.items()
+                if SLOW_ALERTS.get(alert, 15) == step}}
     tests = [{
-        "interval": "15s",
+        "interval": f"{step}s",
         "input_series": [{"series": name, "values": values} for name, values in series.items()],
         "promql_expr_test": [{
-            "expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "10m",
+            "expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
+            "eval_time": f"{40 * step}s",
             "exp_samples": [{"labels": f'{{alertname="{alert}"}}', "value": 1}] if alert else [],
         }]} for alert, series in cases.items()]
     (tmp_path / "rules.test.yml").write_text(yaml.safe_dump({
-        "rule_files": [str(ALERTS)], "evaluation_interval": "15s", "tests": tests}))
+        "rule_files": [str(ALERTS)], "evaluation_interval": f"{step}s", "tests": tests}))
     done = subprocess.run(["promtool", "test", "rules", tmp_path / "rules.test.yml"], text=True,
                           timeout=120, capture_output=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
