@@ -578,7 +578,7 @@ describe_guest(const Call *call, virDomainPtr domain)
         return NULL;
     }
     guest->server->vcpus = info.nrVirtCpu;
-    guest->server->memory_mib = info.maxMem / 1024;
+    guest->server->memory_mib = info.memory / 1024; /* what its balloon leaves it */
     guest->autostart = autostart != 0;
     guest->saved =
         guest->server->vm_state == MSK_VM_STOPPED && virDomainHasManagedSaveImage(domain, 0) == 1;

@@ -10,7 +10,8 @@ foreach name : ['g_get_real_time', 'g_get_monotonic_time', 'g_uuid_string_random
   wrapped += '-Wl,--wrap=' + name
 endforeach
 simulation = static_library('simulation', 'properties.c', 'simulated_cloud.c',
-  'simulated_libvirt.c', 'simulated_programs.c', 'simulated_task.c', 'simulation.c', dependencies: engine_dep)
+  'simulated_libvirt.c', 'simulated_operator.c', 'simulated_programs.c', 'simulated_task.c',
+  'simulation.c', dependencies: engine_dep)
 
 test('scenarios', executable('test-scenarios', 'test-scenarios.c',
     c_args: '-DSCENARIOS="@0@"'.format(meson.current_source_dir()),

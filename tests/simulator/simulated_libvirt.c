@@ -277,6 +277,10 @@ start(const Request *request, GError **error)
     respect_autostart(server);
     note_request(request);
     check_definition(server, domain_of(server, request->host)->definition);
+    if (request->host->full || server->size * MIB > HOST_MIB) {
+        set_state(server, request->host, MSK_VM_STOPPED, MSK_STOP_FAILURE);
+        return refuse(error, MSK_ERROR_INTERNAL, "cannot allocate memory");
+    }
     if (server->n_refused_starts > 0) {
         server->n_refused_starts--;
         set_state(server, request->host, MSK_VM_STOPPED, MSK_STOP_FAILURE);

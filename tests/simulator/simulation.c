@@ -12,7 +12,9 @@
 #include "engine/core/engine_settings.h"
 #include "simulated_libvirt.h"
 #include "store/claims.h"
+#include "store/event_rows.h"
 #include "store/host_rows.h"
+#include "store/host_states.h"
 #include "store/notification_rows.h"
 #include "store/segment_rows.h"
 
@@ -432,6 +434,33 @@ sim_host_row(const char *name)
     return host;
 }
 
+MskStore *
+sim_store(void)
+{
+    return store;
+}
+
+MskHostStatus *
+sim_host_status(const char *name)
+{
+    g_autoptr(MskHost) row = sim_host_row(name);
+    MskHostStatus *status = NULL;
+
+    g_assert_cmpint(msk_store_host_status(store, row->uuid, &status, NULL), ==, MSK_STORE_DONE);
+    return status;
+}
+
+void
+sim_add_past_failure(const SimHost *host, int64_t age_us)
+{
+    g_autoptr(MskHost) row = sim_host_row(host->name);
+    g_autoptr(MskEvent) event = msk_event_new(MSK_EVENT_HOST_EVACUATING, NULL);
+
+    event->host_uuid = g_strdup(row->uuid);
+    event->at_us = g_get_real_time() - age_us;
+    g_assert_cmpint(msk_store_event_add(store, event, NULL), ==, MSK_STORE_DONE);
+}
+
 void
 sim_clear_maintenance(const char *host)
 {
@@ -486,8 +515,8 @@ sim_add_executable(const char *name)
     sim_set(option);
 }
 
-static MskConfig *
-load_config(void)
+MskConfig *
+sim_config(void)
 {
     g_autoptr(MskConfigSchema) schema = msk_config_schema_new();
     g_autoptr(GPtrArray) overrides = g_ptr_array_new();
@@ -509,7 +538,7 @@ static void
 run_engine(void *data)
 {
     MskEngine **engine = data;
-    g_autoptr(MskConfig) config = load_config();
+    g_autoptr(MskConfig) config = sim_config();
     g_autoptr(GError) error = NULL;
 
     *engine =

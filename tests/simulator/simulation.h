@@ -12,7 +12,8 @@
  */
 
 #include "simulated_cloud.h"
-#include "store/host.h"
+#include "config/config.h"
+#include "store/host_status.h"
 #include "store/notification.h"
 #include "store/store.h"
 
@@ -96,8 +97,26 @@ MskNotification *sim_notification(const char *uuid);
 /** sim_notifications: Returns: (transfer full) (element-type MskNotification) the newest first. */
 GPtrArray *sim_notifications(void);
 MskHost *sim_host_row(const char *name);
+/** sim_host_status: Returns: (transfer full) */
+MskHostStatus *sim_host_status(const char *name);
+/** sim_add_past_failure: the host was evacuated so long ago. */
+void sim_add_past_failure(const SimHost *host, int64_t age_us);
 /** sim_clear_maintenance: as an operator does. */
 void sim_clear_maintenance(const char *host);
+
+/** sim_store, sim_config: for what runs beside the engines. */
+MskStore *sim_store(void);
+MskConfig *sim_config(void);
+
+/* ---- operators, see simulated_operator.c ----------------------------------------------------- */
+
+/** sim_confirm_off, sim_release, sim_return: as masakari-manage. Returns: false if it refuses. */
+bool sim_confirm_off(const SimHost *host);
+bool sim_release(const SimHost *host);
+bool sim_return(const SimHost *host);
+/** sim_pause: @duration_us: 0 for no end. */
+void sim_pause(int64_t duration_us);
+void sim_resume(void);
 
 /* ---- the properties, see properties.c -------------------------------------------------------- */
 

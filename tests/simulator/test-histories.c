@@ -386,6 +386,58 @@ operator_migrates(G_GNUC_UNUSED void *data)
     migrate_anywhere(any_server());
 }
 
+/* ---- the commands of masakari-manage ----------------------------------------------------- */
+
+static SimHost *
+dead_or_any_host(void)
+{
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        if (cloud.hosts[i].off && chance(0.8)) {
+            return &cloud.hosts[i];
+        }
+    }
+    return any_host();
+}
+
+static void
+operator_confirms_off(G_GNUC_UNUSED void *data)
+{
+    SimHost *host = dead_or_any_host();
+
+    if (host->off) {
+        (void) sim_confirm_off(host);
+    }
+}
+
+static void
+operator_releases(G_GNUC_UNUSED void *data)
+{
+    (void) sim_release(dead_or_any_host());
+}
+
+static void
+operator_returns(G_GNUC_UNUSED void *data)
+{
+    SimHost *host = dead_or_any_host();
+
+    sim_sleep(seconds(200));
+    (void) sim_return(host);
+}
+
+static void
+operator_pauses(G_GNUC_UNUSED void *data)
+{
+    bool ends_by_itself = chance(0.5);
+
+    sim_pause(ends_by_itself ? SECOND + seconds(250) : 0);
+    if (!ends_by_itself) {
+        sim_sleep(seconds(250));
+        sim_resume();
+    }
+}
+
+/* ---- all that can happen ----------------------------------------------------------------- */
+
 /* A crash just before, during or just after an operation on the server: too rare by chance. */
 static void
 server_crashes_around_operation(G_GNUC_UNUSED void *data)
@@ -440,6 +492,11 @@ static void (*const deeds[])(void *data) = {
     libvirtd_restarts,
     guest_powers_off,
     owner_takes_snapshot,
+    operator_confirms_off,
+    operator_releases,
+    operator_returns,
+    operator_pauses,
+    host_dies,
     server_crashes_around_operation,
     server_crashes_around_operation,
     server_crashes_around_operation,

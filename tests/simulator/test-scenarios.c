@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /*
- * The scenarios of hosts.txt, instances.txt, processes.txt and returns.txt: what happens, and how
- * it has to end. README.md explains their lines.
+ * The scenarios of the .txt files: what happens, and how it has to end. README.md explains their lines.
  *
  * --faults=<n> also runs each so often with one call of an engine going wrong: it has to end the
  * same, unless it is marked as fragile.
@@ -33,6 +32,7 @@ static struct {
     int64_t report_us;   /* when it is sent; 0: at the start, before any engine runs */
     unsigned n_failures; /* of the host, before */
     int64_t until_us;
+    unsigned n_checks; /* that are still to be made */
     char **end;
     bool fragile;
 } plan;
@@ -184,7 +184,54 @@ happen_to_host(SimHost *host, const char *what)
     return true;
 }
 
+/* @words: <command> [<host> [refused] | <seconds>] */
+static void
+run_command(char **words)
+{
+    static const struct {
+        const char *name;
+        bool (*func)(const SimHost *host);
+    } commands[] = {
+        {"confirm-off", sim_confirm_off}, {"release", sim_release}, {"return", sim_return}};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
+        if (strcmp(words[0], commands[i].name) == 0) {
+            bool is_refused = !commands[i].func(sim_find_host(words[1]));
+
+            if (is_refused != (words[2] != NULL)) {
+                sim_fail("%s is %s", words[0], is_refused ? "refused" : "not refused");
+            }
+            return;
+        }
+    }
+    if (strcmp(words[0], "pause") == 0) {
+        sim_pause(words[1] != NULL ? duration(words[1]) : 0);
+    } else if (strcmp(words[0], "resume") == 0) {
+        sim_resume();
+    } else {
+        misunderstand(words);
+    }
+}
+
 static void check_state(const char *wanted);
+
+/* @words: <seconds> <what has to be true until then>... */
+static void
+keep_checking(char **words)
+{
+    for (; sim_now_us() <= duration(words[0]); sim_sleep(SECOND / 2)) {
+        for (char **wanted = words + 1; *wanted != NULL; wanted++) {
+            check_state(*wanted);
+        }
+    }
+}
+
+/* A scenario does not end before these have been made. */
+static bool
+is_check(char **words)
+{
+    return g_str_has_prefix(words[2], "expect") || strcmp(words[2], "operator") == 0;
+}
 
 static void
 happen(void *data)
@@ -197,6 +244,10 @@ happen(void *data)
         for (char **wanted = words + 3; *wanted != NULL; wanted++) {
             check_state(*wanted);
         }
+    } else if (strcmp(words[2], "expect-until") == 0) {
+        keep_checking(words + 3);
+    } else if (strcmp(words[2], "operator") == 0) {
+        run_command(words + 3);
     } else if (strcmp(words[2], "policy") == 0) {
         cloud.hides_actions = strcmp(words[3], "hides-actions") == 0;
         cloud.hides_diagnostics = strcmp(words[3], "hides-diagnostics") == 0;
@@ -213,6 +264,7 @@ happen(void *data)
                          !happen_to_host(sim_find_host(words[2]), words[3])) {
         misunderstand(words);
     }
+    plan.n_checks -= is_check(words) ? 1 : 0;
 }
 
 /* ---- the lines of a scenario ------------------------------------------------------------- */
@@ -374,6 +426,7 @@ read_line(char **words)
         plan.n_failures = number;
     } else if (strcmp(word, "at") == 0) {
         g_ptr_array_add(plan.deeds, words);
+        plan.n_checks += is_check(words) ? 1 : 0;
     } else if (strcmp(word, "report") == 0) {
         plan.report = words;
     } else if (strcmp(word, "migration-errs") == 0) {
@@ -420,16 +473,25 @@ describe_host(const SimHost *host)
                            host->forced_down ? "+forced-down" : "");
 }
 
-/* @wanted: <name>,...=<description> */
+/* Returns: (transfer full) its state, and the gate that holds it: "suspect/storm". */
+static char *
+describe_status(const char *host)
+{
+    g_autoptr(MskHostStatus) status = sim_host_status(host);
+
+    return g_strjoin("/", msk_host_state_name(status->state), status->waits_for, NULL);
+}
+
+/* @wanted: <name>,...=<description>, or <host>,...:<state> */
 static void
 check_state(const char *wanted)
 {
-    g_auto(GStrv) parts = g_strsplit(wanted, "=", 2);
+    g_auto(GStrv) parts = g_strsplit_set(wanted, "=:", 2);
     g_auto(GStrv) uuids = g_strsplit(parts[0], ",", -1);
 
     for (char **name = uuids; *name != NULL; name++) {
         const SimServer *server = sim_find_server(*name);
-        g_autofree char *is =
+        g_autofree char *is = strchr(wanted, ':') != NULL ? describe_status(*name) :
             server != NULL ? describe_server(server) : describe_host(sim_find_host(*name));
 
         if (strcmp(is, parts[1]) != 0) {
@@ -462,7 +524,7 @@ wait_for_end(const char *notification_uuid)
     for (;;) {
         g_autoptr(MskNotification) notification = sim_notification(notification_uuid);
 
-        if (notification->status >= MSK_NOTIFICATION_FAILED && sim_now_us() >= plan.until_us) {
+        if (notification->status >= MSK_NOTIFICATION_FAILED && sim_now_us() >= plan.until_us && plan.n_checks == 0) {
             return notification->status;
         }
         if (sim_now_us() > MAX_US) {
@@ -497,7 +559,7 @@ simulate(void *data)
     }
     sim_begin(plan.method);
     for (unsigned i = plan.n_failures; i > 0; i--) {
-        g_free(sim_report_host(&cloud.hosts[0], true, -INT64_C(400) * SECOND * i));
+        sim_add_past_failure(&cloud.hosts[0], INT64_C(400) * SECOND * i);
     }
     for (unsigned i = 0; i < plan.deeds->len; i++) {
         msk_task_start("deed", happen, g_ptr_array_index(plan.deeds, i));
@@ -585,7 +647,7 @@ add_scenarios(const char *name, const char *text)
 int
 main(int argc, char **argv)
 {
-    static const char *const files[] = {"hosts", "instances", "libvirt_hosts", "processes",
+    static const char *const files[] = {"gates", "hosts", "instances", "libvirt_hosts", "processes",
                                         "returns"};
 
     g_test_init(&argc, &argv, NULL);

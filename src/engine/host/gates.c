@@ -171,7 +171,14 @@ check_without_devices(const MskGateFacts *facts)
                   host_of(facts));
 }
 
-/* A proof that is not fresh is renewed by fencing again, unless it is an operator's. */
+/* A proof that is not fresh is renewed by fencing again. Not an operator's, whose devices do not
+ * work, and not that of a crash dump, which would be cut short. */
+static bool
+is_renewable(const MskProof *proof)
+{
+    return proof->kind != MSK_PROOF_CONFIRMED && proof->kind != MSK_PROOF_CRASH_DUMP;
+}
+
 static MskGateAnswer
 check_fencing(const MskGateFacts *facts)
 {
@@ -183,7 +190,7 @@ check_fencing(const MskGateFacts *facts)
     if (facts->devices == MSK_DEVICES_UNREAD) {
         return (MskGateAnswer){.position = MSK_GATE_NEEDS_DEVICES};
     }
-    if (facts->devices == MSK_DEVICES_NONE || facts->proof.kind == MSK_PROOF_CONFIRMED) {
+    if (facts->devices == MSK_DEVICES_NONE || !is_renewable(&facts->proof)) {
         return check_without_devices(facts);
     }
     if (facts->fencing_failure != NULL && facts->falls_back && has_heartbeats) {

@@ -108,7 +108,6 @@ static bool
 can_be_confirmed(const MskHostStatus *status, int64_t now_us, GError **error)
 {
     MskProof proof = msk_host_proof(status);
-    bool is_running = status->recovery_status == MSK_NOTIFICATION_RUNNING;
 
     if (status->state == MSK_HOST_MAINTENANCE) {
         return refuse(status, error,
@@ -124,7 +123,7 @@ can_be_confirmed(const MskHostStatus *status, int64_t now_us, GError **error)
     }
     if (msk_host_state_is_failed(status->state) && proof.kind == MSK_PROOF_CONFIRMED &&
         msk_proof_holds(&proof, status->alive_us, now_us) &&
-        (is_running || msk_proof_is_fresh(&proof, now_us))) {
+        msk_proof_is_fresh(&proof, now_us)) {
         return refuse(status, error,
                       "was already confirmed off by %s; 'masakari-status hosts' shows its recovery",
                       proof.source);
@@ -149,7 +148,9 @@ msk_check_confirm_off(const MskOperator *self, const MskHostStatus *status, GErr
         return true;
     }
     /* Nova shows a dead host up for a minute, and a living one down while it is forced down. */
-    if ((life.verdict == MSK_LIFE_UP || status->state == MSK_HOST_RETURNING) &&
+    bool may_be_forced_down = status->host->on_maintenance;
+
+    if ((life.verdict == MSK_LIFE_UP || may_be_forced_down) &&
         wait_for_sign(self, status, since_us, &life)) {
         return refuse(status, error,
                       "shows signs of life, so its instances may be running; nothing was changed. "

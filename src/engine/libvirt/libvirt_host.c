@@ -23,6 +23,14 @@ liveness(const MskRecoveryContext *context, const char *host, int64_t max_age_us
     return msk_probes_life(context->backend_data, host, max_age_us);
 }
 
+/* Huge pages are not part of a host's free memory. QEMU refuses to start where they are missing,
+ * and the next host is tried then. */
+static bool
+needs_memory(const MskStoredGuest *guest)
+{
+    return msk_guest_is_wanted(guest) && strstr(guest->definition, "<hugepages") == NULL;
+}
+
 static GPtrArray *
 list_instances(const MskRecoveryContext *context, G_GNUC_UNUSED MskComputeCall *call,
                const char *host, GError **error)
@@ -45,7 +53,7 @@ list_instances(const MskRecoveryContext *context, G_GNUC_UNUSED MskComputeCall *
             .is_marked = guest->priority >= MSK_GUEST_MARKED / 2,
             .priority = guest->priority,
             .size = guest->memory_mib,
-            .memory_mib = msk_guest_is_wanted(guest) ? guest->memory_mib : 0,
+            .memory_mib = needs_memory(guest) ? guest->memory_mib : 0,
             .record = guest,
             .free_record = (GDestroyNotify) msk_stored_guest_free,
         };

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The commands of masakari-manage, through the functions that it calls. */
+
+#include "engine/core/backends.h"
+#include "engine/host/operator_commands.h"
+#include "simulated_libvirt.h"
+#include "simulation.h"
+#include "store/pauses.h"
+
+#define USER "operator"
+
+typedef bool (*Command)(const MskOperator *who, const MskHostStatus *status, GError **error);
+
+static void
+say(const char *line)
+{
+    sim_log("%s", line);
+}
+
+static bool
+run(const char *name, Command command, const SimHost *host)
+{
+    static const _Atomic int64_t no_lease_us = INT64_MAX;
+    g_autoptr(MskConfig) config = sim_config();
+    g_autoptr(MskHostStatus) status = sim_host_status(host->name);
+    g_autoptr(GError) error = NULL;
+    MskEngineSettings settings = {0};
+    MskRecoveryContext context = {.store = sim_store(),
+                                  .compute =
+                                      cloud.is_libvirt ? sim_libvirt_new() : sim_compute_new(),
+                                  .settings = &settings,
+                                  .lease_until_us = &no_lease_us};
+
+    g_assert_true(msk_engine_settings_load_options(config, &settings, NULL));
+    msk_backends_open(&context);
+    bool done = command(&(MskOperator){&context, USER, say}, status, &error);
+
+    sim_log("%s %s: %s", name, host->name, done ? "done" : error->message);
+    msk_backends_close(&context);
+    msk_compute_free(context.compute);
+    msk_engine_settings_clear(&settings);
+    return done;
+}
+
+static bool
+confirm_off(const MskOperator *who, const MskHostStatus *status, GError **error)
+{
+    return msk_check_confirm_off(who, status, error) && msk_confirm_off(who, status->host, error);
+}
+
+static bool
+release(const MskOperator *who, const MskHostStatus *status, GError **error)
+{
+    return msk_release(who, status->host, error);
+}
+
+bool
+sim_confirm_off(const SimHost *host)
+{
+    return run("confirm-off", confirm_off, host);
+}
+
+bool
+sim_release(const SimHost *host)
+{
+    return run("release", release, host);
+}
+
+bool
+sim_return(const SimHost *host)
+{
+    return run("return", msk_return_host, host);
+}
+
+void
+sim_pause(int64_t duration_us)
+{
+    MskPause *pause = NULL;
+
+    g_assert_cmpint(msk_store_pause(sim_store(), NULL, duration_us, USER, &pause, NULL), !=,
+                    MSK_STORE_FAILED);
+    sim_log("the recovery is paused");
+    msk_pause_free(pause);
+}
+
+void
+sim_resume(void)
+{
+    g_autoptr(GPtrArray) ended = NULL;
+
+    g_assert_cmpint(msk_store_resume(sim_store(), NULL, USER, &ended, NULL), ==, MSK_STORE_DONE);
+    sim_log("the recovery is resumed");
+}
