@@ -38,6 +38,13 @@ status_of(MskStore *store, const char *uuid, char **ret_message)
     return notification->status;
 }
 
+static void
+assert_is_starting(const MskClaim *claim)
+{
+    g_assert_cmpint(claim->instance.phase, ==, STARTING.phase);
+    g_assert_cmpint(claim->instance.own_stop, ==, STARTING.own_stop);
+}
+
 /* What another program does to the tables. */
 static void
 run_sql(const Fixture *fixture, const char *sql)
@@ -78,7 +85,8 @@ test_new_notifications_are_claimed_once_oldest_first(void)
     g_assert_cmpint(first->epoch, ==, 1);
     g_assert_cmpint(first->attempt, ==, 1);
     g_assert_false(first->taken_over);
-    g_assert_null(first->state);
+    g_assert_cmpint(first->instance.phase, ==, MSK_PHASE_STOP);
+    g_assert_cmpint(first->instance.own_stop, ==, MSK_OWN_STOP_NONE);
     fixture_clear(&fixture);
 }
 
@@ -156,7 +164,7 @@ test_error_rows_are_claimed_once_more(void)
     g_autoptr(GPtrArray) again = NULL;
 
     ASSERT_DONE(msk_store_claim_hold(fixture.store, &first, "instance 1", error));
-    ASSERT_DONE(msk_store_claim_save_state(fixture.store, &first, "ordered", error));
+    ASSERT_DONE(msk_store_claim_save_instance(fixture.store, &first, STARTING, error));
     ASSERT_DONE(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_ERROR, NULL, 0, NULL,
                                        NULL, error));
     ASSERT_DONE(msk_store_claim_error(fixture.store, ENGINE_B, 60, 10, &early, error));
@@ -169,7 +177,7 @@ test_error_rows_are_claimed_once_more(void)
     g_assert_cmpint(second->epoch, ==, 2);
     g_assert_cmpint(second->attempt, ==, 2);
     g_assert_false(second->taken_over);
-    g_assert_cmpstr(second->state, ==, "ordered");
+    assert_is_starting(second);
     fixture_clear(&fixture);
 }
 
@@ -275,7 +283,7 @@ test_claims_of_the_dead_are_taken_over(void)
         g_autoptr(MskClaim) claim = claim_one(fixture.store, ENGINE_A);
         MskClaimRef old = claim_ref(claim, ENGINE_A);
 
-        ASSERT_DONE(msk_store_claim_save_state(fixture.store, &old, "start ordered", error));
+        ASSERT_DONE(msk_store_claim_save_instance(fixture.store, &old, STARTING, error));
         char uuid_a[] = ENGINE_A;
         MskLease lease = {.uuid = uuid_a, .stamp = stamp_of(fixture.store, ENGINE_A)};
         bool alive = i == ALIVE || i == RENEWED;
@@ -302,7 +310,7 @@ test_claims_of_the_dead_are_taken_over(void)
             g_assert_true(mine->taken_over);
             g_assert_cmpint(mine->epoch, ==, 2);
             g_assert_cmpint(mine->attempt, ==, 1);
-            g_assert_cmpstr(mine->state, ==, "start ordered");
+            assert_is_starting(mine);
             ASSERT_RESULT(msk_store_claim_finish(fixture.store, &old, MSK_NOTIFICATION_FINISHED,
                                                  NULL, 0, NULL, NULL, error),
                           MSK_STORE_LOST);
@@ -339,6 +347,10 @@ test_a_subject_is_held_by_one_claim(void)
     ASSERT_DONE(msk_store_claim_hold(fixture.store, &first, "instance 7", error));
     ASSERT_DONE(msk_store_claim_hold(fixture.store, &first, "instance 7", error));
     ASSERT_RESULT(msk_store_claim_hold(fixture.store, &second, "instance 7", error),
+                  MSK_STORE_BUSY);
+    ASSERT_DONE(msk_store_claim_is_held(fixture.store, &first, "instance 7", error));
+    ASSERT_DONE(msk_store_claim_is_held(fixture.store, &second, "instance 8", error));
+    ASSERT_RESULT(msk_store_claim_is_held(fixture.store, &second, "instance 7", error),
                   MSK_STORE_BUSY);
     ASSERT_DONE(msk_store_claim_release(fixture.store, &first, error));
     ASSERT_RESULT(msk_store_claim_hold(fixture.store, &second, "instance 7", error),
@@ -515,7 +527,7 @@ test_failed_rows_are_claimed_when_they_are_due(void)
     g_autoptr(GPtrArray) due = NULL;
     g_autoptr(GPtrArray) none = NULL;
 
-    ASSERT_DONE(msk_store_claim_save_state(fixture.store, &first, "stopping stop-ordered", error));
+    ASSERT_DONE(msk_store_claim_save_instance(fixture.store, &first, STARTING, error));
     ASSERT_DONE(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_FAILED, "no room",
                                        later_us, NULL, NULL, error));
     ASSERT_DONE(msk_store_claim_retry(fixture.store, ENGINE_B, 10, &early, error));
@@ -528,7 +540,7 @@ test_failed_rows_are_claimed_when_they_are_due(void)
     MskClaimRef again = claim_ref(second, ENGINE_B);
 
     g_assert_cmpint(second->attempt, ==, 2);
-    g_assert_cmpstr(second->state, ==, "stopping stop-ordered");
+    assert_is_starting(second);
     g_assert_cmpint(second->notification->status, ==, MSK_NOTIFICATION_RUNNING);
     ASSERT_RESULT(msk_store_retry_now(fixture.store, first.notification_uuid, error),
                   MSK_STORE_IN_USE);

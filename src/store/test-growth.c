@@ -3,6 +3,7 @@
 /* What the store's work costs as the history grows, counted in instructions of SQLite's virtual
  * machine, which do not depend on the speed of this one. bench/scale measures MariaDB too. */
 
+#include "store/event_rows.h"
 #include "store/page.h"
 #include "store/purge.h"
 #include "store/test_fixture.h"
@@ -36,7 +37,7 @@ on_new_connection(sqlite3 *connection, G_GNUC_UNUSED char **message,
     return SQLITE_OK;
 }
 
-/* One a minute in the year 2020, each with its ended claim and one move. */
+/* One a minute in the year 2020, each with its ended claim, one move and one event. */
 static void
 add_history(const Fixture *fixture, unsigned n)
 {
@@ -52,7 +53,9 @@ add_history(const Fixture *fixture, unsigned n)
         "INSERT INTO masakari_c_claims (notification_uuid, engine_uuid, epoch, attempt, state, "
         "claimed_at) SELECT uuid, 'e', 1, 1, 'ended', 1 FROM old;"
         "INSERT INTO vmoves (created_at, deleted, uuid, notification_uuid, instance_uuid, "
-        "instance_name, status) SELECT at, 0, uuid, uuid, 'i', 'vm', 'succeeded' FROM old",
+        "instance_name, status) SELECT at, 0, uuid, uuid, 'i', 'vm', 'succeeded' FROM old;"
+        "INSERT INTO masakari_c_events (happened_at, kind, notification_uuid, host_uuid, "
+        "instance_uuid, details) SELECT n, 'started', uuid, 'h', 'i', '{}' FROM old",
         n);
 
     g_assert_true(db->driver->script(db, sql, &error));
@@ -68,6 +71,8 @@ static void
 poll_as_an_idle_engine(MskStore *store, G_GNUC_UNUSED unsigned n_old)
 {
     MskQueueFigure figures[MSK_N_NOTIFICATION_STATUSES];
+    int64_t counts[MSK_N_HOST_STATES];
+    g_auto(MskHostOverview) overview = {0};
     GPtrArray *rows = NULL;
 
     ASSERT_DONE(msk_store_engine_register(store, ENGINE, "ctl1", LEASE_MS, error));
@@ -86,6 +91,8 @@ poll_as_an_idle_engine(MskStore *store, G_GNUC_UNUSED unsigned n_old)
     ASSERT_DONE(msk_store_notification_expire(store, DAY_S, &rows, error));
     drop(&rows);
     ASSERT_DONE(msk_store_queue_figures(store, figures, error));
+    ASSERT_DONE(msk_store_host_overview(store, &overview, error));
+    ASSERT_DONE(msk_store_host_counts(store, counts, error));
 }
 
 static void
@@ -96,6 +103,15 @@ list_the_moves_of_one(MskStore *store, G_GNUC_UNUSED unsigned n_old)
 
     ASSERT_DONE(msk_store_vmove_list(store, &filter, NULL, &moves, error));
     g_assert_cmpuint(moves->len, ==, 1);
+}
+
+static void
+list_the_events_of_one(MskStore *store, G_GNUC_UNUSED unsigned n_old)
+{
+    g_autoptr(GPtrArray) events = NULL;
+
+    ASSERT_DONE(msk_store_events_of(store, AN_OLD, &events, error));
+    g_assert_cmpuint(events->len, ==, 1);
 }
 
 static void
@@ -164,6 +180,7 @@ test_growth(void)
     } cases[] = {
         {"an idle engine", poll_as_an_idle_engine, 1.1},
         {"the moves of a notification", list_the_moves_of_one, 1.1},
+        {"the events of a notification", list_the_events_of_one, 1.1},
         {"the notifications of a day", list_the_last_day, 1.1},
         {"all pages", list_everything, 12},
         {"all pages of finished notifications", list_the_finished, 12},

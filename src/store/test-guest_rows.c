@@ -43,8 +43,8 @@ test_what_is_read_last_counts_until_the_host_is_off(void)
     fixture_init(&fixture);
     (void) add_guest(seen, "low", 0); /* it is in the list */
     (void) add_guest(seen, "high", 9);
-    ASSERT_DONE(msk_store_guests_save(fixture.store, "h1", seen, error));
-    ASSERT_DONE(msk_store_guests_save(fixture.store, "h2", seen, error));
+    ASSERT_DONE(msk_store_guests_save(fixture.store, NULL, "h1", seen, error));
+    ASSERT_DONE(msk_store_guests_save(fixture.store, NULL, "h2", seen, error));
     g_autoptr(GPtrArray) first = list(&fixture, "h1");
     const MskStoredGuest *guest = g_ptr_array_index(first, 0);
 
@@ -55,13 +55,13 @@ test_what_is_read_last_counts_until_the_host_is_off(void)
 
     g_ptr_array_remove_index(seen, 0);
     ((MskStoredGuest *) g_ptr_array_index(seen, 0))->running = false;
-    ASSERT_DONE(msk_store_guests_save(fixture.store, "h1", seen, error));
+    ASSERT_DONE(msk_store_guests_save(fixture.store, NULL, "h1", seen, error));
     g_autoptr(GPtrArray) second = list(&fixture, "h1");
 
     g_assert_cmpuint(second->len, ==, 1);
     g_assert_false(((MskStoredGuest *) g_ptr_array_index(second, 0))->running);
 
-    ASSERT_DONE(msk_store_host_set_off(fixture.store, "h1", true, error));
+    ASSERT_DONE(msk_store_host_set_off(fixture.store, NULL, "h1", true, error));
     bool off = false;
 
     ASSERT_DONE(msk_store_host_is_off(fixture.store, "h1", &off, error));
@@ -69,13 +69,14 @@ test_what_is_read_last_counts_until_the_host_is_off(void)
     ASSERT_DONE(msk_store_host_is_off(fixture.store, "h2", &off, error));
     g_assert_false(off);
     g_ptr_array_set_size(seen, 0);
-    g_assert_cmpint(msk_store_guests_save(fixture.store, "h1", seen, &failure), ==, MSK_STORE_LOST);
-    ASSERT_DONE(msk_store_guest_moved(fixture.store, "h1", g_ptr_array_index(second, 0), "h2",
+    g_assert_cmpint(msk_store_guests_save(fixture.store, NULL, "h1", seen, &failure), ==,
+                    MSK_STORE_IN_USE);
+    ASSERT_DONE(msk_store_guest_moved(fixture.store, NULL, "h1", g_ptr_array_index(second, 0), "h2",
                                       false, error));
     g_autoptr(GPtrArray) third = list(&fixture, "h1");
 
     g_assert_true(((MskStoredGuest *) g_ptr_array_index(third, 0))->moved);
-    ASSERT_DONE(msk_store_host_set_off(fixture.store, "h1", false, error));
+    ASSERT_DONE(msk_store_host_set_off(fixture.store, NULL, "h1", false, error));
     g_autoptr(GPtrArray) last = list(&fixture, "h1");
     g_autoptr(GPtrArray) others = list(&fixture, "h2");
 
@@ -97,22 +98,22 @@ test_one_that_was_moved_is_known_there(void)
 
     guest->autostart = true;
     guest->running = false;
-    ASSERT_DONE(msk_store_guests_save(fixture.store, "h1", seen, error));
+    ASSERT_DONE(msk_store_guests_save(fixture.store, NULL, "h1", seen, error));
     g_autoptr(GPtrArray) known = list(&fixture, "h1");
     const MskStoredGuest *stored = g_ptr_array_index(known, 0);
 
-    ASSERT_DONE(msk_store_host_set_off(fixture.store, "h2", true, error));
-    g_assert_cmpint(msk_store_guest_moved(fixture.store, "h1", stored, "h2", false, &failure), ==,
-                    MSK_STORE_IN_USE);
+    ASSERT_DONE(msk_store_host_set_off(fixture.store, NULL, "h2", true, error));
+    g_assert_cmpint(msk_store_guest_moved(fixture.store, NULL, "h1", stored, "h2", false, &failure),
+                    ==, MSK_STORE_IN_USE);
     /* A look while it was being defined. */
     guest->autostart = false;
-    ASSERT_DONE(msk_store_guests_save(fixture.store, "h3", seen, error));
-    ASSERT_DONE(msk_store_guest_moved(fixture.store, "h1", stored, "h3", false, error));
+    ASSERT_DONE(msk_store_guests_save(fixture.store, NULL, "h3", seen, error));
+    ASSERT_DONE(msk_store_guest_moved(fixture.store, NULL, "h1", stored, "h3", false, error));
     g_autoptr(GPtrArray) begun = list(&fixture, "h3");
 
     g_assert_true(((MskStoredGuest *) g_ptr_array_index(begun, 0))->running);
     /* Later ones do not know of its autostart, either. */
-    ASSERT_DONE(msk_store_guests_save(fixture.store, "h3", seen, error));
+    ASSERT_DONE(msk_store_guests_save(fixture.store, NULL, "h3", seen, error));
     g_autoptr(GPtrArray) old = list(&fixture, "h1");
     g_autoptr(GPtrArray) none = list(&fixture, "h2");
     g_autoptr(GPtrArray) new = list(&fixture, "h3");
@@ -123,7 +124,7 @@ test_one_that_was_moved_is_known_there(void)
     g_assert_cmpuint(new->len, ==, 1);
     g_assert_true(moved->autostart && !moved->running && !moved->moved && moved->priority == 7);
     /* A host that was off, and has the guest now, runs again. */
-    ASSERT_DONE(msk_store_guest_moved(fixture.store, "h1", stored, "h2", true, error));
+    ASSERT_DONE(msk_store_guest_moved(fixture.store, NULL, "h1", stored, "h2", true, error));
     fixture_clear(&fixture);
 }
 
@@ -157,8 +158,8 @@ test_hosts_are_protected_by_others_of_their_segment(void)
     second->on_maintenance = true;
     ASSERT_DONE(msk_store_host_update(fixture.store, second, MSK_HOST_ON_MAINTENANCE, error));
     (void) add_guest(seen, "left", 0); /* it is in the list */
-    ASSERT_DONE(msk_store_guests_save(fixture.store, "gone", seen, error));
-    ASSERT_DONE(msk_store_host_set_off(fixture.store, "h2", true, error));
+    ASSERT_DONE(msk_store_guests_save(fixture.store, NULL, "gone", seen, error));
+    ASSERT_DONE(msk_store_host_set_off(fixture.store, NULL, "h2", true, error));
     ASSERT_DONE(msk_store_guest_hosts_list(fixture.store, &hosts, error));
     g_assert_cmpuint(hosts->len, ==, 4);
     g_assert_true(find_host(hosts, "h1")->protected);
@@ -166,6 +167,54 @@ test_hosts_are_protected_by_others_of_their_segment(void)
     g_assert_true(find_host(hosts, "h2")->off && !find_host(hosts, "h2")->failed);
     g_assert_false(find_host(hosts, "h3")->protected);
     g_assert_null(find_host(hosts, "gone")->segment_uuid);
+    fixture_clear(&fixture);
+}
+
+static void
+test_an_engine_without_a_lease_writes_nothing(void)
+{
+    const MskClaimRef lease = {.engine_uuid = "aaaaaaaa-0000-4000-8000-000000000001"};
+    Fixture fixture;
+    g_autoptr(GPtrArray) seen = g_ptr_array_new_with_free_func(free_guest);
+    const MskStoredGuest *guest = add_guest(seen, "guest", 0);
+    bool off = true;
+
+    fixture_init(&fixture);
+    ASSERT_DONE(msk_store_engine_register(fixture.store, lease.engine_uuid, "a", 60000, error));
+    ASSERT_DONE(msk_store_guests_save(fixture.store, &lease, "h1", seen, error));
+    ASSERT_DONE(msk_store_engine_unregister(fixture.store, lease.engine_uuid, error));
+    ASSERT_RESULT(msk_store_guests_save(fixture.store, &lease, "h2", seen, error), MSK_STORE_LOST);
+    ASSERT_RESULT(msk_store_guest_moved(fixture.store, &lease, "h1", guest, "h2", false, error),
+                  MSK_STORE_LOST);
+    ASSERT_RESULT(msk_store_host_set_off(fixture.store, &lease, "h1", true, error), MSK_STORE_LOST);
+    ASSERT_DONE(msk_store_host_is_off(fixture.store, "h1", &off, error));
+    g_autoptr(GPtrArray) none = list(&fixture, "h2");
+
+    g_assert_false(off);
+    g_assert_cmpuint(none->len, ==, 0);
+    fixture_clear(&fixture);
+}
+
+static void
+test_hosts_fail_by_their_state(void)
+{
+    Fixture fixture;
+
+    fixture_init(&fixture);
+    g_autoptr(MskSegment) segment = make_segment(fixture.store, "segment");
+    g_autoptr(MskHost) host = make_host(fixture.store, segment->uuid, "h1");
+
+    for (MskHostState state = 0; state < MSK_N_HOST_STATES; state++) {
+        g_autoptr(GPtrArray) hosts = NULL;
+        bool is_undecided = state == MSK_HOST_SUSPECT || state == MSK_HOST_FENCING;
+        bool is_settled = state == MSK_HOST_IN_SERVICE || state == MSK_HOST_MAINTENANCE;
+
+        g_test_message("%s", msk_host_state_name(state));
+        enter_state(fixture.store, NULL, host->uuid, state);
+        ASSERT_DONE(msk_store_guest_hosts_list(fixture.store, &hosts, error));
+        g_assert_cmpint(find_host(hosts, "h1")->recovering, ==, is_undecided);
+        g_assert_cmpint(find_host(hosts, "h1")->failed, ==, !is_undecided && !is_settled);
+    }
     fixture_clear(&fixture);
 }
 
@@ -179,5 +228,8 @@ main(int argc, char **argv)
                     test_one_that_was_moved_is_known_there);
     g_test_add_func("/guest_rows/hosts_are_protected_by_others_of_their_segment",
                     test_hosts_are_protected_by_others_of_their_segment);
+    g_test_add_func("/guest_rows/an_engine_without_a_lease_writes_nothing",
+                    test_an_engine_without_a_lease_writes_nothing);
+    g_test_add_func("/guest_rows/hosts_fail_by_their_state", test_hosts_fail_by_their_state);
     return g_test_run();
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/claims.h"
-#include "store/failed_hosts.h"
 #include "store/host_rows.h"
 #include "store/notification_rows.h"
 #include "store/test_fixture.h"
@@ -530,8 +529,11 @@ test_maintenance_of_an_engine_counts_after_a_success_only(void)
             ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, &claims, error));
             MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
 
-            ASSERT_DONE(msk_store_host_failed(fixture.store, &ref, host->uuid, error));
-            if (strcmp(rows[i].first, "COMPUTE_HOST") == 0) {
+            bool is_of_host = strcmp(rows[i].first, "COMPUTE_HOST") == 0;
+
+            enter_state(fixture.store, &ref, host->uuid,
+                        is_of_host ? MSK_HOST_EVACUATING : MSK_HOST_DEGRADED);
+            if (is_of_host) {
                 g_assert_cmpint(post(fixture.store, "h1", "VM", "{}", 1), ==,
                                 MSK_STORE_ON_MAINTENANCE);
             }
@@ -547,9 +549,22 @@ test_maintenance_of_an_engine_counts_after_a_success_only(void)
 }
 
 static void
-test_maintenance_of_an_operator_counts_always(void)
+test_maintenance_of_an_operator_counts(void)
 {
-    for (int was_cleared = 0; was_cleared < 2; was_cleared++) {
+    static const struct {
+        MskHostState state;
+        bool was_cleared;
+        MskStoreResult wanted;
+    } rows[] = {
+        {MSK_HOST_EVACUATING, true, MSK_STORE_ON_MAINTENANCE},
+        {MSK_HOST_FENCING, false, MSK_STORE_ON_MAINTENANCE},
+        {MSK_HOST_DOWN, false, MSK_STORE_ON_MAINTENANCE},
+        {MSK_HOST_DEGRADED, false, MSK_STORE_ON_MAINTENANCE},
+        /* A form that sends all fields again does not end an evacuation. */
+        {MSK_HOST_EVACUATING, false, MSK_STORE_DONE},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
         Fixture fixture;
         g_autoptr(MskHost) host = NULL;
         g_autoptr(GPtrArray) claims = NULL;
@@ -561,15 +576,15 @@ test_maintenance_of_an_operator_counts_always(void)
         ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, &claims, error));
         MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
 
-        ASSERT_DONE(msk_store_host_failed(fixture.store, &ref, host->uuid, error));
+        enter_state(fixture.store, &ref, host->uuid, rows[i].state);
         ASSERT_DONE(msk_store_claim_finish(fixture.store, &ref, MSK_NOTIFICATION_FAILED, NULL, 0,
                                            NULL, NULL, error));
-        if (was_cleared) {
+        if (rows[i].was_cleared) {
             set_maintenance(fixture.store, host->uuid, false);
         }
         set_maintenance(fixture.store, host->uuid, true); /* also where it changes nothing */
         g_assert_cmpint(post(fixture.store, "h1", "COMPUTE_HOST", "{}", g_get_real_time() + SECOND),
-                        ==, MSK_STORE_ON_MAINTENANCE);
+                        ==, rows[i].wanted);
         fixture_clear(&fixture);
     }
 }
@@ -604,7 +619,7 @@ main(int argc, char **argv)
                     test_a_report_waits_for_the_writer_before_it);
     g_test_add_func("/notification_rows/maintenance_of_an_engine_counts_after_a_success_only",
                     test_maintenance_of_an_engine_counts_after_a_success_only);
-    g_test_add_func("/notification_rows/maintenance_of_an_operator_counts_always",
-                    test_maintenance_of_an_operator_counts_always);
+    g_test_add_func("/notification_rows/maintenance_of_an_operator_counts",
+                    test_maintenance_of_an_operator_counts);
     return g_test_run();
 }

@@ -52,10 +52,12 @@ add_notification(const Fixture *self, const char *uuid, const char *status, cons
         "INSERT INTO masakari_c_claims (notification_uuid, engine_uuid, epoch, attempt, state, "
         "claimed_at) VALUES ('%s', 'e', 1, 1, 'ended', 1);"
         "INSERT INTO masakari_c_reserved_hosts VALUES ('%s', 'r');"
+        "INSERT INTO masakari_c_events (happened_at, kind, notification_uuid, host_uuid, "
+        "instance_uuid, details) VALUES (1, 'started', '%s', '', '', '{}');"
         "INSERT INTO logbooks (uuid, name, meta) VALUES ('%s', 'n', '{}');"
         "INSERT INTO flowdetails (uuid, parent_uuid) VALUES ('f%s', '%s');"
         "INSERT INTO atomdetails (uuid, parent_uuid) VALUES ('a%s', 'f%s')",
-        uuid, status, updated, uuid, uuid, uuid, uuid, uuid, uuid, uuid);
+        uuid, status, updated, uuid, uuid, uuid, uuid, uuid, uuid, uuid, uuid);
 
     run_sql(self, sql);
 }
@@ -79,7 +81,14 @@ test_what_is_old_goes(Fixture *self, G_GNUC_UNUSED const void *data)
             "deleted_at) VALUES ('v1', 'n4', 'i', 'x', 1, " OLD
             "), ('v2', 'n4', 'i', 'x', 0, NULL), "
             "('v3', 'n1', 'i', 'x', 0, NULL), ('v4', 'gone', 'i', 'x', 0, NULL);"
-            "INSERT INTO masakari_c_moves VALUES ('v1', '{}'), ('v2', '{}'), ('v3', '{}')");
+            "INSERT INTO masakari_c_move_states VALUES ('v1', 'running', 0), ('v2', 'running', 0), "
+            "('v3', 'running', 0);"
+            "INSERT INTO masakari_c_pauses VALUES ('s1', 1, 0, 'u'), ('s3', 1, 0, 'u'), ('', 1, 0, "
+            "'u')");
+    enter_state(self->store, NULL, "h2", MSK_HOST_DOWN);
+    run_sql(self, "UPDATE masakari_c_host_states SET host_uuid = 'h1';"
+                  "UPDATE masakari_c_events SET happened_at = 1");
+    enter_state(self->store, NULL, "h2", MSK_HOST_DOWN);
     add_notification(self, "n1", "finished", OLD);
     add_notification(self, "n2", "failed", OLD);
     add_notification(self, "n3", "ignored", OLD);
@@ -92,11 +101,16 @@ test_what_is_old_goes(Fixture *self, G_GNUC_UNUSED const void *data)
     purge(self, 30, -1, (const int64_t[]){1, 3, 3, 1});
     g_assert_cmpint(count(self, "failover_segments WHERE uuid IN ('s2', 's3', 's4')"), ==, 3);
     g_assert_cmpint(count(self, "hosts WHERE uuid IN ('h2', 'h3')"), ==, 2);
-    g_assert_cmpint(count(self, "masakari_c_moves WHERE vmove_uuid = 'v2'"), ==, 1);
-    g_assert_cmpint(count(self, "masakari_c_moves"), ==, 1);
+    g_assert_cmpint(count(self, "masakari_c_move_states WHERE vmove_uuid = 'v2'"), ==, 1);
+    g_assert_cmpint(count(self, "masakari_c_move_states"), ==, 1);
     g_assert_cmpint(count(self, "notifications"), ==, 5);
     g_assert_cmpint(count(self, "masakari_c_claims"), ==, 5);
     g_assert_cmpint(count(self, "masakari_c_reserved_hosts"), ==, 5);
+    g_assert_cmpint(count(self, "masakari_c_events WHERE notification_uuid <> ''"), ==, 5);
+    g_assert_cmpint(count(self, "masakari_c_events WHERE notification_uuid = ''"), ==, 1);
+    g_assert_cmpint(count(self, "masakari_c_host_states WHERE host_uuid = 'h2'"), ==, 1);
+    g_assert_cmpint(count(self, "masakari_c_host_states"), ==, 1);
+    g_assert_cmpint(count(self, "masakari_c_pauses"), ==, 2);
     g_assert_cmpint(count(self, "logbooks"), ==, 5);
     g_assert_cmpint(count(self, "atomdetails"), ==, 5);
     purge(self, 30, -1, (const int64_t[]){0, 0, 0, 0});

@@ -1,144 +1,137 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/claims.h"
-#include "store/failed_hosts.h"
-#include "store/host_rows.h"
+#include "store/reserved_hosts.h"
 #include "store/test_fixture.h"
 
 #define ENGINE "aaaaaaaa-0000-4000-8000-000000000001"
 
-static void
-make_reserved(MskStore *store, const char *segment_uuid, const char *name, char **ret_uuid)
-{
-    MskHost host = {.name = g_strdup(name),
-                    .type = g_strdup("COMPUTE"),
-                    .control_attributes = g_strdup("SSH"),
-                    .failover_segment_id = g_strdup(segment_uuid),
-                    .reserved = true};
+/* Two recoveries and two reserved hosts. */
+typedef struct {
+    Fixture fixture;
+    MskStore *store;
+    MskHost *failed;
+    MskHost *reserved[2];
+    GPtrArray *claims;
+    MskClaimRef refs[2];
+} World;
 
-    ASSERT_DONE(msk_store_host_create(store, &host, error));
-    if (ret_uuid != NULL) {
-        *ret_uuid = g_strdup(host.uuid);
+static void
+set_up(World *self, G_GNUC_UNUSED const void *data)
+{
+    static const char *const names[] = {"r1", "r2"};
+
+    fixture_init(&self->fixture);
+    self->store = self->fixture.store;
+    g_autoptr(MskSegment) segment = make_segment(self->store, "segment");
+
+    self->failed = make_host(self->store, segment->uuid, "h1");
+    for (size_t i = 0; i < G_N_ELEMENTS(names); i++) {
+        self->reserved[i] = make_host(self->store, segment->uuid, names[i]);
+        self->reserved[i]->reserved = true;
+        ASSERT_DONE(
+            msk_store_host_update(self->store, self->reserved[i], MSK_HOST_RESERVED, error));
     }
-    msk_host_clear(&host);
+    ASSERT_DONE(msk_store_engine_register(self->store, ENGINE, "a", 60000, error));
+    post_vm(self->store, "h1", "vm1", g_get_real_time(), NULL);
+    post_vm(self->store, "h1", "vm2", g_get_real_time(), NULL);
+    ASSERT_DONE(msk_store_claim_new(self->store, ENGINE, 2, &self->claims, error));
+    for (size_t i = 0; i < G_N_ELEMENTS(self->refs); i++) {
+        self->refs[i] = claim_ref(g_ptr_array_index(self->claims, i), ENGINE);
+    }
 }
 
 static void
-test_one_reserved_host_for_each_failure(void)
+tear_down(World *self, G_GNUC_UNUSED const void *data)
 {
-    Fixture fixture;
-    g_autoptr(GPtrArray) claims = NULL;
-    g_autofree char *first = NULL;
-    g_autofree char *again = NULL;
-    g_autofree char *second = NULL;
-    g_autofree char *none = NULL;
-    g_autofree char *taken = NULL;
-    g_autofree char *not_taken = NULL;
-    g_autofree char *taken_too = NULL;
-    g_autofree char *r1 = NULL;
-    g_autofree char *r2 = NULL;
-    g_autoptr(GError) refusal = NULL;
-    g_autoptr(MskHost) failed = NULL;
-    g_autoptr(MskHost) impaired = NULL;
-    g_autofree char *r3 = NULL;
-    MskFailureCounts counts;
+    msk_host_free(self->failed);
+    msk_host_free(self->reserved[0]);
+    msk_host_free(self->reserved[1]);
+    g_ptr_array_unref(self->claims);
+    fixture_clear(&self->fixture);
+}
 
-    fixture_init(&fixture);
-    g_autoptr(MskSegment) segment = make_segment(fixture.store, "segment");
-    g_autoptr(MskHost) h1 = make_host(fixture.store, segment->uuid, "h1");
+static bool
+is_reserved(const World *self, const char *uuid)
+{
+    g_autoptr(MskHost) host = NULL;
 
-    make_reserved(fixture.store, segment->uuid, "r1", &r1);
-    make_reserved(fixture.store, segment->uuid, "r2", &r2);
-    ASSERT_DONE(msk_store_engine_register(fixture.store, ENGINE, "a", 60000, error));
-    post_vm(fixture.store, "h1", "vm1", g_get_real_time(), NULL);
-    post_vm(fixture.store, "h1", "vm2", g_get_real_time(), NULL);
-    post_vm(fixture.store, "h1", "vm3", g_get_real_time(), NULL);
-    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 3, &claims, error));
-    MskClaimRef one = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
-    MskClaimRef two = claim_ref(g_ptr_array_index(claims, 1), ENGINE);
-    MskClaimRef three = claim_ref(g_ptr_array_index(claims, 2), ENGINE);
+    ASSERT_DONE(msk_store_host_get(self->store, NULL, uuid, &host, error));
+    return host->reserved;
+}
 
-    ASSERT_DONE(
-        msk_store_reserved_take(fixture.store, &one, segment->uuid, NULL, &first, &taken, error));
-    ASSERT_DONE(msk_store_reserved_take(fixture.store, &one, segment->uuid, NULL, &again,
-                                        &not_taken, error));
-    ASSERT_DONE(msk_store_reserved_take(fixture.store, &two, segment->uuid, NULL, &second,
-                                        &taken_too, error));
-    g_assert_cmpstr(first, ==, "r2");
-    g_assert_cmpstr(again, ==, "r2");
-    g_assert_cmpstr(second, ==, "r1");
-    g_assert_cmpstr(taken, ==, r2);
-    g_assert_null(not_taken);
-    g_assert_cmpstr(taken_too, ==, r1);
-    g_assert_cmpint(msk_store_reserved_take(fixture.store, &three, segment->uuid, NULL, &none,
-                                            &not_taken, &refusal),
-                    ==, MSK_STORE_NOT_FOUND);
-    g_assert_null(not_taken);
+/* @host_uuid: (nullable) */
+static void
+assert_has(const World *self, const MskClaimRef *ref, const char *host_uuid)
+{
+    g_autofree char *found = NULL;
 
-    ASSERT_DONE(msk_store_host_failed(fixture.store, &one, h1->uuid, error));
-    ASSERT_DONE(msk_store_host_get(fixture.store, NULL, h1->uuid, &failed, error));
-    g_assert_true(failed->on_maintenance);
-    g_assert_false(failed->reserved);
-
-    ASSERT_DONE(msk_store_count_failures(fixture.store, segment->uuid, "h1", 0, &counts, error));
-    g_assert_cmpuint(counts.hosts, ==, 3);
-    g_assert_cmpuint(counts.hosts_in_segment, ==, 3);
-    g_assert_cmpuint(counts.failed, ==, 0); /* a VM's failure is not its host's */
-    make_reserved(fixture.store, segment->uuid, "r3", &r3);
-    ASSERT_DONE(msk_store_host_impaired(fixture.store, &one, r3, error));
-    ASSERT_DONE(msk_store_host_get(fixture.store, NULL, r3, &impaired, error));
-    g_assert_true(impaired->on_maintenance);
-    g_assert_true(impaired->reserved);
-    fixture_clear(&fixture);
+    ASSERT_RESULT(msk_store_reserved_find(self->store, ref->notification_uuid, &found, error),
+                  host_uuid != NULL ? MSK_STORE_DONE : MSK_STORE_NOT_FOUND);
+    g_assert_cmpstr(found, ==, host_uuid);
 }
 
 static void
-test_a_refused_host_is_left_to_others(void)
+test_one_reserved_host_for_each_failure(World *self, G_GNUC_UNUSED const void *data)
 {
-    Fixture fixture;
-    g_autoptr(GPtrArray) claims = NULL;
-    g_autofree char *r2 = NULL;
-    g_autofree char *returned = NULL;
-    g_autofree char *none = NULL;
-    const struct {
-        unsigned claim;
-        const char *refused;
-        const char *taken;
-    } rows[] = {{0, NULL, "r2"}, {0, "r2", "r1"}, {1, NULL, "r2"}};
+    const char *r1 = self->reserved[0]->uuid;
+    const char *r2 = self->reserved[1]->uuid;
 
-    fixture_init(&fixture);
-    g_autoptr(MskSegment) segment = make_segment(fixture.store, "segment");
-    g_autoptr(MskHost) host = make_host(fixture.store, segment->uuid, "h1");
+    assert_has(self, &self->refs[0], NULL);
+    ASSERT_DONE(msk_store_reserved_take(self->store, &self->refs[0], r2, error));
+    ASSERT_DONE(msk_store_reserved_take(self->store, &self->refs[0], r2, error));
+    g_assert_false(is_reserved(self, r2));
+    ASSERT_RESULT(msk_store_reserved_take(self->store, &self->refs[1], r2, error),
+                  MSK_STORE_NOT_FOUND);
+    ASSERT_DONE(msk_store_reserved_take(self->store, &self->refs[1], r1, error));
+    assert_has(self, &self->refs[0], r2);
+    assert_has(self, &self->refs[1], r1);
+}
 
-    make_reserved(fixture.store, segment->uuid, "r1", NULL);
-    make_reserved(fixture.store, segment->uuid, "r2", &r2);
-    ASSERT_DONE(msk_store_engine_register(fixture.store, ENGINE, "a", 60000, error));
-    post_vm(fixture.store, "h1", "vm1", g_get_real_time(), NULL);
-    post_vm(fixture.store, "h1", "vm2", g_get_real_time(), NULL);
-    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 2, &claims, error));
-    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
-        MskClaimRef ref = claim_ref(g_ptr_array_index(claims, rows[i].claim), ENGINE);
-        g_autofree char *name = NULL;
-        g_autofree char *taken = NULL;
+static void
+test_only_a_free_one_is_taken_and_only_by_the_owner(World *self, G_GNUC_UNUSED const void *data)
+{
+    const char *r1 = self->reserved[0]->uuid;
+    const char *r2 = self->reserved[1]->uuid;
+    MskClaimRef stale = self->refs[0];
 
-        g_test_message("take %zu", i);
-        ASSERT_DONE(msk_store_reserved_take(fixture.store, &ref, segment->uuid, rows[i].refused,
-                                            &name, &taken, error));
-        g_assert_cmpstr(name, ==, rows[i].taken);
-        if (i == 0) {
-            ASSERT_DONE(msk_store_reserved_return(fixture.store, &ref, &returned, error));
-            g_assert_cmpstr(returned, ==, r2);
-            ASSERT_DONE(msk_store_reserved_return(fixture.store, &ref, &none, error));
-            g_assert_null(none);
-        }
-    }
-    fixture_clear(&fixture);
+    stale.epoch++;
+    enter_state(self->store, NULL, r1, MSK_HOST_DEGRADED);
+    g_assert_true(is_reserved(self, r1));
+    ASSERT_RESULT(msk_store_reserved_take(self->store, &self->refs[0], r1, error),
+                  MSK_STORE_NOT_FOUND);
+    ASSERT_RESULT(msk_store_reserved_take(self->store, &self->refs[0], self->failed->uuid, error),
+                  MSK_STORE_NOT_FOUND);
+    ASSERT_RESULT(msk_store_reserved_take(self->store, &stale, r2, error), MSK_STORE_LOST);
+    assert_has(self, &self->refs[0], NULL);
+    ASSERT_DONE(msk_store_reserved_take(self->store, &self->refs[0], r2, error));
+    ASSERT_RESULT(msk_store_reserved_return(self->store, &stale, r2, error), MSK_STORE_LOST);
+    g_assert_false(is_reserved(self, r2));
+}
+
+static void
+test_a_returned_host_is_left_to_others(World *self, G_GNUC_UNUSED const void *data)
+{
+    const char *r2 = self->reserved[1]->uuid;
+
+    ASSERT_DONE(msk_store_reserved_take(self->store, &self->refs[0], r2, error));
+    ASSERT_DONE(msk_store_reserved_return(self->store, &self->refs[0], r2, error));
+    g_assert_true(is_reserved(self, r2));
+    assert_has(self, &self->refs[0], NULL);
+    ASSERT_DONE(msk_store_reserved_take(self->store, &self->refs[1], r2, error));
+    /* Returning it again does not take it from the other recovery. */
+    ASSERT_DONE(msk_store_reserved_return(self->store, &self->refs[0], r2, error));
+    g_assert_false(is_reserved(self, r2));
+    assert_has(self, &self->refs[1], r2);
 }
 
 int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
-    g_test_add_func("/reserved_hosts/take", test_one_reserved_host_for_each_failure);
-    g_test_add_func("/reserved_hosts/refused", test_a_refused_host_is_left_to_others);
+    g_test_add("/reserved_hosts/take", World, NULL, set_up, test_one_reserved_host_for_each_failure,
+               tear_down);
+    g_test_add("/reserved_hosts/refused", World, NULL, set_up,
+               test_only_a_free_one_is_taken_and_only_by_the_owner, tear_down);
+    g_test_add("/reserved_hosts/returned", World, NULL, set_up,
+               test_a_returned_host_is_left_to_others, tear_down);
     return g_test_run();
 }

@@ -2,11 +2,14 @@
 #include "store/store_private.h"
 
 #include "store/claims.h"
-#include "store/failed_hosts.h"
+#include "store/event_rows.h"
 #include "store/host_rows.h"
 #include "store/notification_rows.h"
+#include "store/moves.h"
 #include "store/page.h"
+#include "store/pauses.h"
 #include "store/progress_rows.h"
+#include "store/reserved_hosts.h"
 #include "store/segment_rows.h"
 #include "store/test_fixture.h"
 #include "store/vmove_rows.h"
@@ -83,6 +86,7 @@ add_rows(World *self)
     MskStore *store = self->fixture.store;
     g_autoptr(GPtrArray) claims = NULL;
     g_autoptr(GPtrArray) orphans = NULL;
+    MskPause *pause = NULL;
     g_autoptr(MskFlowProgress) flow = msk_flow_progress_new("instance_recovery_engine");
 
     self->segment = make_segment(store, "segment");
@@ -90,6 +94,10 @@ add_rows(World *self)
     g_autoptr(MskSegment) other = make_segment(store, "other");
     g_autoptr(MskHost) spare = make_host(store, other->uuid, "spare");
 
+    self->host->reserved = true;
+    ASSERT_DONE(msk_store_host_update(store, self->host, MSK_HOST_RESERVED, error));
+    ASSERT_DONE(msk_store_pause(store, self->segment, 0, "user", &pause, error));
+    msk_pause_free(pause);
     ASSERT_DONE(msk_store_engine_register(store, ENGINE, "a", 3600000, error));
     ASSERT_DONE(msk_store_engine_register(store, SLEEPER, "b", 3600000, error));
     post_vm(store, "h1", "old", G_USEC_PER_SEC, NULL);
@@ -103,6 +111,7 @@ add_rows(World *self)
     msk_task_progress_add(msk_flow_progress_task(flow, "StopInstanceTask"), G_USEC_PER_SEC, 0.0,
                           "Stopping");
     ASSERT_DONE(msk_store_progress_save(store, &self->ref, "instance:recovery", flow, error));
+    enter_state(store, &self->ref, self->host->uuid, MSK_HOST_SUSPECT);
     post_vm(store, "h1", "new", g_get_real_time(), NULL);
 }
 
@@ -337,7 +346,7 @@ hold(World *self, GError **error)
 static MskStoreResult
 save_state(World *self, GError **error)
 {
-    return msk_store_claim_save_state(self->store, &self->ref, "ordered", error);
+    return msk_store_claim_save_instance(self->store, &self->ref, STARTING, error);
 }
 
 static MskStoreResult
@@ -395,13 +404,9 @@ save_moves(World *self, GError **error)
 {
     char uuid[] = "cccccccc-0000-4000-8000-000000000003";
     char name[] = "vm";
-    char state[] = "1 pending unknown";
-    MskVmove vmove = {.uuid = uuid, .instance_uuid = name, .instance_name = name};
-    MskStoredMove move = {.vmove = &vmove, .state = state};
-    g_autoptr(GPtrArray) moves = g_ptr_array_new();
+    MskMoveRow move = {.uuid = uuid, .instance_uuid = name, .instance_name = name};
 
-    g_ptr_array_add(moves, &move);
-    return msk_store_moves_save(self->store, &self->ref, moves, "host", error);
+    return msk_store_moves_save(self->store, &self->ref, "h1", (MskMoveRow *[]){&move}, 1, error);
 }
 
 static MskStoreResult
@@ -418,6 +423,89 @@ list_vmoves(World *self, GError **error)
     g_autoptr(GPtrArray) list = NULL;
 
     return msk_store_vmove_list(self->store, NULL, NULL, &list, error);
+}
+
+static MskStoreResult
+set_maintenance(World *self, GError **error)
+{
+    g_autoptr(MskHost) host = spare_host(self);
+
+    host->on_maintenance = true;
+    return msk_store_host_update(self->store, host, MSK_HOST_ON_MAINTENANCE, error);
+}
+
+static MskStoreResult
+change_host(World *self, GError **error)
+{
+    g_auto(MskHostChanged) changed = {0};
+    Entry entry = {MSK_HOST_MAINTENANCE, self->claimed};
+
+    return msk_store_host_change(self->store, &self->ref, self->host->uuid, apply_entry, &entry,
+                                 &changed, error);
+}
+
+static MskStoreResult
+list_statuses(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) list = NULL;
+
+    return msk_store_host_statuses(self->store, self->segment->uuid, &list, error);
+}
+
+static MskStoreResult
+read_overview(World *self, GError **error)
+{
+    g_auto(MskHostOverview) overview = {0};
+
+    return msk_store_host_overview(self->store, &overview, error);
+}
+
+static MskStoreResult
+count_hosts(World *self, GError **error)
+{
+    int64_t counts[MSK_N_HOST_STATES];
+
+    return msk_store_host_counts(self->store, counts, error);
+}
+
+static MskStoreResult
+add_event(World *self, GError **error)
+{
+    g_autoptr(MskEvent) event = msk_event_new(MSK_EVENT_HOOK, MSK_DETAILS("line", "text"));
+
+    return msk_store_event_add(self->store, event, error);
+}
+
+static MskStoreResult
+list_events(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) list = NULL;
+
+    return msk_store_events_of(self->store, self->claimed, &list, error);
+}
+
+static MskStoreResult
+pause_all(World *self, GError **error)
+{
+    MskPause *pause = NULL;
+    MskStoreResult result = msk_store_pause(self->store, NULL, 0, "user", &pause, error);
+
+    msk_pause_free(pause);
+    return result;
+}
+
+static MskStoreResult
+resume_all(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) ended = NULL;
+
+    return msk_store_resume(self->store, NULL, "user", &ended, error);
+}
+
+static MskStoreResult
+take_reserved(World *self, GError **error)
+{
+    return msk_store_reserved_take(self->store, &self->ref, self->host->uuid, error);
 }
 
 static const struct {
@@ -445,7 +533,7 @@ static const struct {
     {"claim_error", claim_error},
     {"claim_take_over", take_over},
     {"claim_hold", hold},
-    {"claim_save_state", save_state},
+    {"claim_save_instance", save_state},
     {"claim_release", release},
     {"claim_release_strays", release_strays},
     {"claim_finish", finish},
@@ -454,6 +542,16 @@ static const struct {
     {"moves_save", save_moves},
     {"moves_list", list_moves},
     {"vmove_list", list_vmoves},
+    {"host_maintenance", set_maintenance},
+    {"host_change", change_host},
+    {"host_statuses", list_statuses},
+    {"host_overview", read_overview},
+    {"host_counts", count_hosts},
+    {"event_add", add_event},
+    {"events_of", list_events},
+    {"pause", pause_all},
+    {"resume", resume_all},
+    {"reserved_take", take_reserved},
 };
 
 /* ---- the test ------------------------------------------------------------------------------ */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/claims.h"
-#include "store/failed_hosts.h"
+#include "store/moves.h"
 #include "store/test_fixture.h"
 #include "store/vmove_rows.h"
 
@@ -35,59 +35,80 @@ world_clear(World *self)
     fixture_clear(&self->fixture);
 }
 
-static void
-free_move(void *data)
-{
-    msk_stored_move_free(data);
-}
-
 /* Two evacuations that are planned: of i1 and i2. */
 static GPtrArray *
 plan_moves(void)
 {
-    GPtrArray *moves = g_ptr_array_new_with_free_func(free_move);
+    GPtrArray *moves = g_ptr_array_new_with_free_func((GDestroyNotify) msk_move_row_free);
 
     for (int i = 1; i <= 2; i++) {
-        MskStoredMove *move = g_new0(MskStoredMove, 1);
+        MskMoveRow *move = g_new0(MskMoveRow, 1);
 
-        move->vmove = g_new0(MskVmove, 1);
-        move->vmove->uuid = g_uuid_string_random();
-        move->vmove->instance_uuid = g_strdup_printf("i%d", i);
-        move->vmove->instance_name = g_strdup("vm");
-        move->vmove->source_host = g_strdup("h1");
-        move->vmove->status = g_strdup("pending");
-        move->state = g_strdup("1 pending unknown");
+        move->uuid = g_uuid_string_random();
+        move->instance_uuid = g_strdup_printf("i%d", i);
+        move->instance_name = i == 1 ? g_strdup("vm") : NULL;
         g_ptr_array_add(moves, move);
     }
     return moves;
 }
 
+static MskStoreResult
+save(const World *self, const GPtrArray *moves, GError **error)
+{
+    return msk_store_moves_save(self->fixture.store, &self->ref, "h1",
+                                (MskMoveRow *const *) moves->pdata, moves->len, error);
+}
+
 static void
 test_the_next_engine_reads_what_was_saved(void)
 {
+    static const struct {
+        MskMoveStatus status;
+        MskWanted wanted;
+        bool locked;
+        bool has_message;
+        bool is_unfinished;
+    } rows[] = {
+        {MSK_MOVE_PENDING, MSK_WANTED_UNKNOWN, false, false, false},
+        {MSK_MOVE_ONGOING, MSK_WANTED_RUNNING, true, false, true},
+        {MSK_MOVE_FAILED, MSK_WANTED_ERROR, true, true, true},
+        {MSK_MOVE_IGNORED, MSK_WANTED_LEFT_OFF, false, true, false},
+        {MSK_MOVE_SUCCEEDED, MSK_WANTED_STOPPED, false, true, false},
+    };
     World world;
     g_autoptr(GPtrArray) moves = plan_moves();
-    g_autoptr(GPtrArray) read = NULL;
-    MskStoredMove *first = g_ptr_array_index(moves, 0);
+    MskMoveRow *first = g_ptr_array_index(moves, 0);
 
     world_init(&world);
     MskStore *store = world.fixture.store;
 
-    ASSERT_DONE(msk_store_moves_save(store, &world.ref, moves, "host 1 1 1", error));
-    g_free(first->vmove->status);
-    first->vmove->status = g_strdup("ongoing");
-    g_free(first->state);
-    first->state = g_strdup("1 ongoing active");
-    ASSERT_DONE(msk_store_moves_save(store, &world.ref, moves, NULL, error));
-    ASSERT_DONE(msk_store_moves_list(store, world.ref.notification_uuid, &read, error));
-    g_assert_cmpuint(read->len, ==, 2);
-    const MskStoredMove *one = g_ptr_array_index(read, 0);
+    first->message = g_strdup("why");
+    first->dest_host = g_strdup("h2");
+    first->start_us = INT64_C(1795418060000000);
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_autoptr(GPtrArray) read = NULL;
+        g_autoptr(GPtrArray) unfinished = NULL;
 
-    g_assert_cmpstr(one->vmove->status, ==, "ongoing");
-    g_assert_cmpstr(one->state, ==, "1 ongoing active");
-    /* An engine that takes over asks no gate again if the host was being evacuated just now. */
-    g_assert_cmpint(one->age_us, >=, 0);
-    g_assert_cmpint(one->age_us, <, INT64_C(60000000));
+        g_test_message("%s", msk_move_status_name(rows[i].status));
+        first->status = rows[i].status;
+        first->wanted = rows[i].wanted;
+        first->locked = rows[i].locked;
+        ASSERT_DONE(save(&world, moves, error));
+        ASSERT_DONE(msk_store_moves_list(store, world.ref.notification_uuid, &read, error));
+        ASSERT_DONE(msk_store_moves_list_unfinished(store, "h1", &unfinished, error));
+        g_assert_cmpuint(read->len, ==, 2);
+        g_assert_cmpuint(unfinished->len, ==, rows[i].is_unfinished);
+        const MskMoveRow *one = g_ptr_array_index(read, 0);
+
+        g_assert_cmpstr(one->uuid, ==, first->uuid);
+        g_assert_cmpint(one->status, ==, rows[i].status);
+        g_assert_cmpint(one->wanted, ==, rows[i].wanted);
+        g_assert_cmpint(one->locked, ==, rows[i].locked);
+        g_assert_cmpstr(one->message, ==, rows[i].has_message ? "why" : NULL);
+        g_assert_cmpstr(one->dest_host, ==, "h2");
+        g_assert_cmpint(one->start_us, ==, first->start_us);
+        g_assert_cmpint(one->end_us, ==, 0);
+    }
     world_clear(&world);
 }
 
@@ -100,8 +121,7 @@ test_only_the_owner_of_the_claim_saves(void)
 
     world_init(&world);
     world.ref.epoch++;
-    ASSERT_RESULT(msk_store_moves_save(world.fixture.store, &world.ref, moves, NULL, error),
-                  MSK_STORE_LOST);
+    ASSERT_RESULT(save(&world, moves, error), MSK_STORE_LOST);
     ASSERT_DONE(
         msk_store_moves_list(world.fixture.store, world.ref.notification_uuid, &read, error));
     g_assert_cmpuint(read->len, ==, 0);
@@ -116,22 +136,21 @@ test_the_api_reads_them_one_by_one_and_filtered(void)
     g_autoptr(GPtrArray) ongoing = NULL;
     g_autoptr(GPtrArray) all = NULL;
     g_autoptr(MskVmove) read = NULL;
-    MskVmove *vmove = ((MskStoredMove *) g_ptr_array_index(moves, 0))->vmove;
+    MskMoveRow *move = g_ptr_array_index(moves, 0);
 
     world_init(&world);
     MskStore *store = world.fixture.store;
     const char *notification_uuid = world.ref.notification_uuid;
 
-    g_free(vmove->status);
-    vmove->status = g_strdup("ongoing");
-    vmove->start_time_us = 1795418060114763;
-    ASSERT_DONE(msk_store_moves_save(store, &world.ref, moves, NULL, error));
-    ASSERT_DONE(msk_store_vmove_get(store, notification_uuid, vmove->uuid, &read, error));
+    move->status = MSK_MOVE_ONGOING;
+    move->start_us = 1795418060114763;
+    ASSERT_DONE(save(&world, moves, error));
+    ASSERT_DONE(msk_store_vmove_get(store, notification_uuid, move->uuid, &read, error));
     g_assert_cmpstr(read->instance_uuid, ==, "i1");
     g_assert_cmpstr(read->type, ==, "evacuation");
     g_assert_cmpint(read->start_time_us, ==, 1795418060000000);
     g_assert_cmpint(read->end_time_us, ==, 0);
-    ASSERT_RESULT(msk_store_vmove_get(store, world.segment->uuid, vmove->uuid, &read, error),
+    ASSERT_RESULT(msk_store_vmove_get(store, world.segment->uuid, move->uuid, &read, error),
                   MSK_STORE_NOT_FOUND);
 
     MskVmoveFilter filter = {
@@ -141,34 +160,6 @@ test_the_api_reads_them_one_by_one_and_filtered(void)
     g_assert_cmpuint(ongoing->len, ==, 1);
     ASSERT_DONE(msk_store_vmove_list(store, NULL, NULL, &all, error));
     g_assert_cmpuint(all->len, ==, 2);
-    world_clear(&world);
-}
-
-/* The gates of a host's recovery count the hosts that are being evacuated. */
-static void
-test_a_host_counts_once_its_evacuation_has_begun(void)
-{
-    World world;
-    g_autoptr(GPtrArray) moves = plan_moves();
-    MskVmove *vmove = ((MskStoredMove *) g_ptr_array_index(moves, 0))->vmove;
-    MskFailureCounts counts = {0};
-
-    world_init(&world);
-    MskStore *store = world.fixture.store;
-    const char *segment = world.segment->uuid;
-
-    ASSERT_DONE(msk_store_moves_save(store, &world.ref, moves, NULL, error));
-    ASSERT_DONE(msk_store_count_failures(store, segment, "h2", 0, &counts, error));
-    g_assert_cmpuint(counts.begun, ==, 0); /* planned is not begun */
-    vmove->start_time_us = g_get_real_time();
-    ASSERT_DONE(msk_store_moves_save(store, &world.ref, moves, NULL, error));
-    ASSERT_DONE(msk_store_count_failures(store, segment, "h2", 0, &counts, error));
-    g_assert_cmpuint(counts.begun, ==, 1);
-    ASSERT_DONE(msk_store_count_failures(store, segment, "h1", 0, &counts, error));
-    g_assert_cmpuint(counts.begun, ==, 0); /* its own does not count */
-    ASSERT_DONE(msk_store_count_failures(store, segment, "h2", vmove->start_time_us + 10000000,
-                                         &counts, error));
-    g_assert_cmpuint(counts.begun, ==, 0); /* too long ago */
     world_clear(&world);
 }
 
@@ -182,7 +173,5 @@ main(int argc, char **argv)
                     test_only_the_owner_of_the_claim_saves);
     g_test_add_func("/vmove_rows/the_api_reads_them_one_by_one_and_filtered",
                     test_the_api_reads_them_one_by_one_and_filtered);
-    g_test_add_func("/vmove_rows/a_host_counts_once_its_evacuation_has_begun",
-                    test_a_host_counts_once_its_evacuation_has_begun);
     return g_test_run();
 }

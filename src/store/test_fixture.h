@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "store/claims.h"
 #include "store/host_rows.h"
+#include "store/host_states.h"
 #include "store/notification_rows.h"
 #include "store/segment_rows.h"
 #include "store/store_private.h"
@@ -222,3 +223,32 @@ claim_ref(const MskClaim *claim, const char *engine_uuid)
         g_assert_no_error(assert_error);                                                           \
         g_assert_cmpint(assert_result, ==, (wanted));                                              \
     } while (0)
+
+/* Any state of an instance's recovery but the first. */
+#define STARTING ((MskInstanceState){MSK_PHASE_START, MSK_OWN_STOP_REQUESTED})
+
+typedef struct {
+    MskHostState state;
+    const char *notification_uuid; /* (nullable) */
+} Entry;
+
+G_GNUC_UNUSED static bool
+apply_entry(MskHostChange *change, void *data)
+{
+    const Entry *entry = data;
+
+    msk_host_status_enter(change->status, entry->state, "a test", change->now_us);
+    g_free(change->status->notification_uuid);
+    change->status->notification_uuid = g_strdup(entry->notification_uuid);
+    return true;
+}
+
+/* @ref: (nullable) its notification becomes the host's. */
+G_GNUC_UNUSED static void
+enter_state(MskStore *store, const MskClaimRef *ref, const char *host_uuid, MskHostState state)
+{
+    g_auto(MskHostChanged) changed = {0};
+    Entry entry = {state, ref != NULL ? ref->notification_uuid : NULL};
+
+    ASSERT_DONE(msk_store_host_change(store, ref, host_uuid, apply_entry, &entry, &changed, error));
+}

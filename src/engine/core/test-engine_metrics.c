@@ -2,6 +2,7 @@
 #include "engine/core/engine_metrics.h"
 #include "store/claims.h"
 #include "store/notification_rows.h"
+#include "store/pauses.h"
 
 #include <string.h>
 
@@ -41,6 +42,36 @@ test_a_notification_from_claim_to_end(void)
 }
 
 static void
+count_event(MskEventKind kind, const char *const *details)
+{
+    g_autoptr(MskEvent) event = msk_event_new(kind, details);
+
+    msk_engine_count_event(event);
+}
+
+static void
+test_hosts_and_pauses(void)
+{
+    const int64_t counts[MSK_N_HOST_STATES] = {[MSK_HOST_IN_SERVICE] = 7, [MSK_HOST_DOWN] = 2};
+    MskPause pause = {.since_us = 10 * SECOND};
+    g_auto(MskHostOverview) overview = {.now_us = 100 * SECOND, .pauses = g_ptr_array_new()};
+
+    g_ptr_array_add(overview.pauses, &pause);
+    msk_metrics_start(msk_engine_metrics, msk_n_engine_metrics);
+    msk_engine_count_hosts(counts, &overview);
+    count_event(MSK_EVENT_HOST_IN_SERVICE, MSK_DETAILS("from", "returning"));
+    count_event(MSK_EVENT_HOST_IN_SERVICE, MSK_DETAILS("from", "suspect")); /* a false alarm */
+    g_autofree char *text = page();
+
+    msk_metrics_stop();
+    g_assert_nonnull(strstr(text, "masakari_hosts{state=\"in_service\"} 7\n"));
+    g_assert_nonnull(strstr(text, "masakari_hosts{state=\"down\"} 2\n"));
+    g_assert_nonnull(strstr(text, "masakari_hosts{state=\"suspect\"} 0\n"));
+    g_assert_nonnull(strstr(text, "masakari_recovery_paused_seconds 90\n"));
+    g_assert_nonnull(strstr(text, "masakari_hosts_returned_total 1\n"));
+}
+
+static void
 test_gates_and_moves(void)
 {
     msk_metrics_start(msk_engine_metrics, msk_n_engine_metrics);
@@ -49,8 +80,8 @@ test_gates_and_moves(void)
     msk_engine_count_gate("storm", "heartbeat");
     msk_engine_count_gate(NULL, "storm");
     msk_engine_count_gate("storm", NULL);
-    msk_engine_count_move("succeeded", 2 * SECOND);
-    msk_engine_count_move("failed", 0);
+    count_event(MSK_EVENT_MOVE_SUCCEEDED, MSK_DETAILS("took_us", "2000000"));
+    count_event(MSK_EVENT_MOVE_FAILED, NULL);
     g_autofree char *text = page();
 
     msk_metrics_stop();
@@ -90,5 +121,6 @@ main(int argc, char **argv)
     g_test_add_func("/engine_metrics/notification", test_a_notification_from_claim_to_end);
     g_test_add_func("/engine_metrics/gates_and_moves", test_gates_and_moves);
     g_test_add_func("/engine_metrics/queue_and_lease", test_queue_and_lease);
+    g_test_add_func("/engine_metrics/hosts_and_pauses", test_hosts_and_pauses);
     return g_test_run();
 }

@@ -115,6 +115,40 @@ test_in_a_cloud(void)
 }
 
 static void
+test_what_is_said_about_the_host(void)
+{
+    static const struct {
+        const char *payload;
+        MskHostReport report;
+        MskProofKind proof;
+    } rows[] = {
+        {"{\"event\": \"STOPPED\", \"host_status\": \"NORMAL\"}", MSK_REPORT_FAILED,
+         MSK_PROOF_NONE},
+        {"{\"event\": \"STOPPED\", \"host_status\": \"NORMAL\", \"fenced\": true}",
+         MSK_REPORT_FAILED, MSK_PROOF_UNSPECIFIED},
+        {"{\"event\": \"STOPPED\", \"host_status\": \"UNKNOWN\", \"fenced\": true}",
+         MSK_REPORT_UNCONFIRMED, MSK_PROOF_NONE},
+        {"{\"event\": \"STARTED\", \"host_status\": \"NORMAL\"}", MSK_REPORT_BACK, MSK_PROOF_NONE},
+        {"{\"event\": \"STARTED\", \"host_status\": \"UNKNOWN\"}", MSK_REPORT_NONE, MSK_PROOF_NONE},
+        {"{\"event\": \"STOPPED\"}", MSK_REPORT_NONE, MSK_PROOF_NONE},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        char type[] = "COMPUTE_HOST";
+        g_autofree char *payload = g_strdup(rows[i].payload);
+        MskNotification notification = {.meta.created_at_us = G_USEC_PER_SEC,
+                                        .type = type,
+                                        .payload = payload,
+                                        .generated_time_us = G_USEC_PER_SEC};
+        g_auto(MskTriage) triage = msk_notification_triage(&notification, true, true);
+
+        g_test_message("%s", payload);
+        g_assert_cmpint(triage.host_report, ==, rows[i].report);
+        g_assert_cmpint(triage.proof.kind, ==, rows[i].proof);
+    }
+}
+
+static void
 test_message_of_a_disabled_segment(void)
 {
     MskNotification notification = {0};
@@ -195,5 +229,6 @@ main(int argc, char **argv)
     g_test_add_func("/triage/end_status", test_end_status);
     g_test_add_func("/triage/is_of_instance", test_is_of_instance);
     g_test_add_func("/triage/started_since", test_started_since);
+    g_test_add_func("/triage/host_report", test_what_is_said_about_the_host);
     return g_test_run();
 }

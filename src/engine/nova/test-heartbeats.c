@@ -46,9 +46,9 @@ test_when_a_host_is_known_to_be_dead(void)
     static const struct {
         const char *what;
         Look looks[6];
-        MskHostLife life; /* of a, at the last look */
+        MskLiveness life; /* of a, at the last look */
     } table[] = {
-        {"it is up", {{1, 5, 5, 'u', 'u'}}, MSK_LIFE_ALIVE},
+        {"it is up", {{1, 5, 5, 'u', 'u'}}, MSK_LIFE_UP},
         {"down, and b was not seen to report yet", {{1, 5, 70, 'd', 'u'}}, MSK_LIFE_SILENT},
         {"down, while b reports", {{1, 5, 70, 'd', 'u'}, {9, 5, 80, 'd', 'u'}}, MSK_LIFE_DEAD},
         {"b has reported, and nothing is known of it now",
@@ -74,7 +74,6 @@ test_when_a_host_is_known_to_be_dead(void)
 
     for (size_t i = 0; i < G_N_ELEMENTS(table); i++) {
         MskHeartbeats *heartbeats = msk_heartbeats_new();
-        g_autofree char *reason = NULL;
         int64_t last_us = 0;
 
         g_test_message("%s", table[i].what);
@@ -82,9 +81,10 @@ test_when_a_host_is_known_to_be_dead(void)
             look(heartbeats, &table[i].looks[j]);
             last_us = table[i].looks[j].at_s * S;
         }
-        g_assert_cmpint(msk_heartbeats_judge(heartbeats, "a", SILENCE_US, last_us, &reason), ==,
-                        table[i].life);
-        g_assert_nonnull(reason);
+        MskLife life = msk_heartbeats_judge(heartbeats, "a", SILENCE_US, last_us);
+
+        g_assert_cmpint(life.verdict, ==, table[i].life);
+        g_assert_nonnull(life.reason);
         msk_heartbeats_free(heartbeats);
     }
 }
@@ -93,10 +93,9 @@ static void
 test_a_host_without_a_service_is_unknown(void)
 {
     MskHeartbeats *heartbeats = msk_heartbeats_new();
-    g_autofree char *reason = NULL;
 
-    g_assert_cmpint(msk_heartbeats_judge(heartbeats, "a", SILENCE_US, S, &reason), ==,
-                    MSK_LIFE_UNKNOWN);
+    g_assert_cmpint(msk_heartbeats_judge(heartbeats, "a", SILENCE_US, S).verdict, ==,
+                    MSK_LIFE_NO_SERVICE);
     msk_heartbeats_free(heartbeats);
 }
 
@@ -109,34 +108,57 @@ live(MskHeartbeats *heartbeats, int64_t from_s, int64_t to_s)
     }
 }
 
+static MskLife
+life_of(MskHeartbeats *heartbeats, const char *host, int64_t now_s)
+{
+    return msk_heartbeats_judge(heartbeats, host, SILENCE_US, now_s * S);
+}
+
 static void
-test_how_long_a_host_lives(void)
+test_signs_of_life(void)
 {
     MskHeartbeats *heartbeats = msk_heartbeats_new();
 
-    live(heartbeats, 1, 100);
-    g_assert_cmpint(msk_heartbeats_life(heartbeats, "a", 100 * S), ==, 90 * S);
-    g_assert_cmpint(msk_heartbeats_life(heartbeats, "a", 200 * S), ==, -1);
-    g_assert_cmpuint(msk_heartbeats_count(heartbeats, "a", 80 * S), ==, 3);
-    g_assert_cmpint(msk_heartbeats_life(heartbeats, "b", 100 * S), ==, -1);
-    /* It is started again within 40 s: that is another life, though Nova has noticed nothing. */
-    live(heartbeats, 140, 170);
-    g_assert_cmpint(msk_heartbeats_life(heartbeats, "a", 170 * S), ==, 30 * S);
+    live(heartbeats, 1, 15);
+    g_assert_cmpint(life_of(heartbeats, "a", 15).signs, ==, MSK_SIGNS_UNKNOWN);
+    live(heartbeats, 16, 105);
+    MskLife life = life_of(heartbeats, "a", 105);
+
+    g_assert_cmpint(life.signs, ==, MSK_SIGNS_STEADY);
+    g_assert_cmpint(life.alive_after_us, ==, 99 * S);
+    g_assert_cmpint(life.silent_since_us, ==, 100 * S);
+    g_assert_cmpint(life.checked_us, ==, 105 * S);
+    g_assert_cmpint(life_of(heartbeats, "b", 105).signs, ==, MSK_SIGNS_STOPPED);
+    g_assert_cmpint(life_of(heartbeats, "b", 105).alive_after_us, ==, 0);
+    /* It is started again within 40 s: that is a break, though Nova has noticed nothing. */
+    look(heartbeats, &(Look){135, 100, 1, 'u', 'u'});
+    g_assert_cmpint(life_of(heartbeats, "a", 135).signs, ==, MSK_SIGNS_STOPPED);
+    live(heartbeats, 140, 145);
+    g_assert_cmpint(life_of(heartbeats, "a", 145).signs, ==, MSK_SIGNS_UNKNOWN);
+    live(heartbeats, 146, 150);
+    g_assert_cmpint(life_of(heartbeats, "a", 150).signs, ==, MSK_SIGNS_STEADY);
     msk_heartbeats_free(heartbeats);
 }
 
 static void
 test_our_own_change_is_no_heartbeat(void)
 {
-    MskHeartbeats *heartbeats = msk_heartbeats_new();
+    for (int is_read_back = 0; is_read_back <= 1; is_read_back++) {
+        MskHeartbeats *heartbeats = msk_heartbeats_new();
+        MskComputeService *changed = service("a", 2, 'f');
 
-    look(heartbeats, &(Look){1, 1, 1, 'd', 'u'});
-    msk_heartbeats_expect(heartbeats, "a");
-    look(heartbeats, &(Look){2, 2, 1, 'f', 'u'});
-    g_assert_cmpuint(msk_heartbeats_count(heartbeats, "a", 0), ==, 0);
-    look(heartbeats, &(Look){3, 3, 1, 'f', 'u'});
-    g_assert_cmpuint(msk_heartbeats_count(heartbeats, "a", 0), ==, 1);
-    msk_heartbeats_free(heartbeats);
+        look(heartbeats, &(Look){1, 1, 1, 'd', 'u'});
+        msk_heartbeats_expect(heartbeats, "a");
+        if (is_read_back) {
+            msk_heartbeats_changed(heartbeats, changed, 2 * S);
+        }
+        look(heartbeats, &(Look){2, 2, 1, 'f', 'u'});
+        g_assert_cmpint(life_of(heartbeats, "a", 2).alive_after_us, ==, 0);
+        look(heartbeats, &(Look){3, 3, 1, 'f', 'u'});
+        g_assert_cmpint(life_of(heartbeats, "a", 3).alive_after_us, ==, 2 * S);
+        msk_compute_service_free(changed);
+        msk_heartbeats_free(heartbeats);
+    }
 }
 
 int
@@ -147,7 +169,7 @@ main(int argc, char **argv)
                     test_when_a_host_is_known_to_be_dead);
     g_test_add_func("/heartbeats/a_host_without_a_service_is_unknown",
                     test_a_host_without_a_service_is_unknown);
-    g_test_add_func("/heartbeats/how_long_a_host_lives", test_how_long_a_host_lives);
+    g_test_add_func("/heartbeats/signs_of_life", test_signs_of_life);
     g_test_add_func("/heartbeats/our_own_change_is_no_heartbeat",
                     test_our_own_change_is_no_heartbeat);
     return g_test_run();
