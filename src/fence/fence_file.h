@@ -10,7 +10,6 @@
  */
 
 #include "fence/fence_plan.h"
-#include "fence/fencing.h"
 
 #define MSK_FENCE_FILE_MAX_BYTES    4194304u
 #define MSK_FENCE_FILE_MAX_SECTIONS 16384u

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 fence = static_library('fence', 'device_check.c', 'fence_agent.c', 'fence_file.c', 'fence_host.c', 'fence_plan.c',
-  'fencing.c', 'proof.c', include_directories: inc,
+  'proof.c', include_directories: inc,
   dependencies: [host_dep, store_dep])
 fence_dep = declare_dependency(link_with: fence, dependencies: [host_dep, store_dep])
 

@@ -7,9 +7,11 @@
 #include "base/datetime.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "bus/wakeup.h"
 #include "engine/host/operator_commands.h"
 #include "manage/find.h"
 #include "program/operator_context.h"
+#include "program/service_options.h"
 #include "store/host_states.h"
 #include "store/pauses.h"
 
@@ -49,14 +51,16 @@ open_operator(MskManageCall *call, MskOperator *ret, GError **error)
     return opened;
 }
 
-/* A command that only engines carry out says when something keeps them from it. */
+/* Wakes the engines, and says when something keeps them from carrying out the command. */
 static bool
-say_obstacle(MskManageCall *call, const MskHost *host, GError **error)
+hand_to_engines(MskManageCall *call, const MskHost *host, GError **error)
 {
     g_auto(MskHostOverview) overview = {0};
     g_autoptr(GPtrArray) engines = NULL;
+    g_autofree char *wakeup_dir = msk_service_wakeup_dir(call->config);
     bool is_running = false;
 
+    (void) msk_wakeup_send(wakeup_dir); /* engines on other machines poll */
     if (msk_store_host_overview(call->store, &overview, error) != MSK_STORE_DONE ||
         msk_store_engine_list(call->store, &engines, error) != MSK_STORE_DONE) {
         return false;
@@ -95,7 +99,7 @@ msk_manage_host_confirm_off(MskManageCall *call, GError **error)
            msk_confirm_off(&who, status->host, error) &&
            msk_manage_say(error, "Host %s is confirmed off, so its instances can be evacuated.",
                           name) &&
-           say_obstacle(call, status->host, error);
+           hand_to_engines(call, status->host, error);
 }
 
 bool
@@ -142,7 +146,7 @@ msk_manage_recovery_release(MskManageCall *call, GError **error)
 
         if (!msk_release(&who, host, error) ||
             !msk_manage_say(error, "Host %s may pass the storm and rate gates.", host->name) ||
-            (i + 1 == hosts->len && !say_obstacle(call, host, error))) {
+            (i + 1 == hosts->len && !hand_to_engines(call, host, error))) {
             return false;
         }
     }

@@ -4,6 +4,7 @@
 
 #include "status/doctor.h"
 
+#include "engine/host/gates.h"
 #include "status/host_advice.h"
 #include "store/host_states.h"
 #include "store/pauses.h"
@@ -24,9 +25,10 @@ msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
         const MskPause *pause = g_ptr_array_index(overview.pauses, i);
         g_autofree char *scope = msk_pause_scope(pause);
         g_autofree char *end = msk_pause_end(pause);
+        g_autofree char *command = msk_resume_command(pause);
+        g_autofree char *remedy = g_strconcat("when the planned work is done, run: ", command, NULL);
 
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "recoveries",
-                       "when the planned work is done, run: masakari-manage recovery resume",
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "recoveries", remedy,
                        "%s has paused the recovery of %s %s", pause->user, scope, end);
     }
     for (unsigned i = 0; i < overview.troubled->len; i++) {

@@ -74,6 +74,9 @@ update(SimServer *server)
             is_found = true;
         }
     }
+    for (unsigned i = 0; !is_found && !has_newest(server, server->host) && i < cloud.n_hosts; i++) {
+        server->host = has_newest(server, &cloud.hosts[i]) ? &cloud.hosts[i] : server->host;
+    }
     if (server->copies != 0) {
         owners[index_of(server)].host = server->host;
     }

@@ -299,6 +299,14 @@ msk_command_for_host(const char *command, const char *host)
 }
 
 char *
+msk_resume_command(const MskPause *pause)
+{
+    return pause->segment != NULL
+               ? msk_command_for_host("masakari-manage recovery resume --segment HOST", pause->segment)
+               : g_strdup("masakari-manage recovery resume");
+}
+
+char *
 msk_gate_command(const MskGate *self, const char *host)
 {
     return self->command != NULL ? msk_command_for_host(self->command, host) : NULL;

@@ -12,6 +12,7 @@
 #include "engine/host/host_table.h"
 #include "engine/host/life.h"
 #include "fence/proof.h"
+#include "store/pauses.h"
 
 typedef enum {
     MSK_DEVICES_UNREAD, /* reading them is slow in a large cloud, so a gate has to ask for it */
@@ -70,5 +71,7 @@ char *msk_gate_command(const MskGate *self, const char *host);
 /** msk_gate_remedy: Returns: (transfer full) its advice and command. */
 char *msk_gate_remedy(const MskGate *self, const char *host);
 
+/** msk_resume_command: Returns: (transfer full) the command that ends this pause. */
+char *msk_resume_command(const MskPause *pause);
 /** msk_command_for_host: Returns: (transfer full) @command with HOST replaced, quoted if needed. */
 char *msk_command_for_host(const char *command, const char *host);

@@ -14,6 +14,13 @@
 
 /* ---- the notification -------------------------------------------------------------------- */
 
+static const char *
+cause_of(const MskRecovery *recovery)
+{
+    return recovery->triage.proof.kind == MSK_PROOF_CONFIRMED ? "an operator says that it is off"
+                                                              : "a monitor reported it as failed";
+}
+
 static void
 apply_failure(MskHostChange *change, const MskRecovery *recovery, MskHostInput input,
               const char *cause)
@@ -53,7 +60,7 @@ store_report(MskHostChange *change, void *data)
     } else if (status->state != MSK_HOST_DOWN) {
         apply_failure(change, recovery,
                       status->state == MSK_HOST_FENCING ? MSK_INPUT_NEEDS_PROOF : MSK_INPUT_REPORTED,
-                      "a monitor reported it as failed");
+                      cause_of(recovery));
     }
     return true;
 }
@@ -110,7 +117,7 @@ store_beginning(MskHostChange *change, void *data)
     if (self->start != START_AT_GATES) {
         return false;
     }
-    apply_failure(change, self->recovery, MSK_INPUT_REPORTED, "a monitor reported it as failed");
+    apply_failure(change, self->recovery, MSK_INPUT_REPORTED, cause_of(self->recovery));
     msk_host_adopt(change->status, self->recovery);
     return true;
 }

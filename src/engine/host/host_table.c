@@ -202,7 +202,8 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
         g_autofree char *scope = msk_pause_scope(pause);
         g_autofree char *end = msk_pause_end(pause);
 
-        view.pause = g_strdup_printf("%s paused the recovery of %s %s", pause->user, scope, end);
+        view.pause = g_strdup_printf("%s paused the recovery of %s %s%s", pause->user, scope, end,
+                                     pause->segment != NULL ? " (resume with --segment to leave other pauses in force)" : "");
         view.paused_until_us = pause->until_us;
     }
     view.segment = count_failures(self, segment, settings->storm_segment_percent,

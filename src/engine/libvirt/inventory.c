@@ -288,9 +288,10 @@ read_guests(const Look *self)
 {
     MskProbes *probes = self->context->backend_data;
     int64_t began_us = msk_probes_begin(probes, self->host->name);
-    GPtrArray *guests = msk_compute_list_guests(self->context->compute, NULL, self->host->name, NULL);
+    g_autoptr(GError) error = NULL;
+    GPtrArray *guests = msk_compute_list_guests(self->context->compute, NULL, self->host->name, &error);
 
-    msk_probes_end(probes, self->host->name, began_us, guests != NULL);
+    msk_probes_end(probes, self->host->name, began_us, error);
     return guests;
 }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/libvirt/libvirt_host.h"
 
+#include <string.h>
+
 #include "engine/libvirt/inventory.h"
 #include "engine/libvirt/libvirt_move.h"
 #include "engine/libvirt/probes.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/libvirt/probes.h"
 
+#include "base/error.h"
 #include "engine/core/time_limits.h"
 
 typedef struct {
@@ -57,8 +58,10 @@ msk_probes_begin(MskProbes *self, const char *host)
 }
 
 void
-msk_probes_end(MskProbes *self, const char *host, int64_t began_us, bool has_answered)
+msk_probes_end(MskProbes *self, const char *host, int64_t began_us, const GError *error)
 {
+    bool has_answered = error == NULL || g_error_matches(error, MSK_ERROR, MSK_ERROR_INTERNAL);
+
     g_mutex_lock(&self->lock);
     Probe *probe = probe_of(self, host);
     MskLife *life = &probe->life;
@@ -84,10 +87,11 @@ void
 msk_probes_run(MskProbes *self, const char *host)
 {
     int64_t began_us = msk_probes_begin(self, host);
+    g_autoptr(GError) error = NULL;
     MskNode unused;
 
-    msk_probes_end(self, host, began_us,
-                   msk_compute_get_node(self->compute, NULL, host, &unused, NULL));
+    (void) msk_compute_get_node(self->compute, NULL, host, &unused, &error); /* @error tells */
+    msk_probes_end(self, host, began_us, error);
 }
 
 static Probe

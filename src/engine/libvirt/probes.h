@@ -18,7 +18,8 @@ void msk_probes_free(MskProbes *self);
 
 /** msk_probes_begin: a query of @host is about to be sent. Returns: its time, for the next call. */
 int64_t msk_probes_begin(MskProbes *self, const char *host);
-void msk_probes_end(MskProbes *self, const char *host, int64_t began_us, bool has_answered);
+/** msk_probes_end: @error: (nullable) of the query. One that the daemon has sent is an answer. */
+void msk_probes_end(MskProbes *self, const char *host, int64_t began_us, const GError *error);
 
 /** msk_probes_run: queries the host now. Blocks. */
 void msk_probes_run(MskProbes *self, const char *host);
