@@ -267,7 +267,8 @@ msk_duration_parse(const char *text, int64_t *ret_us)
     uint64_t count = g_ascii_isdigit(*text) ? g_ascii_strtoull(text, &end, 10) : 0;
 
     for (size_t i = 0; end != NULL && i < G_N_ELEMENTS(units); i++) {
-        if (g_ascii_strcasecmp(end, units[i].unit) == 0 && count <= (uint64_t) (MAX_S / units[i].seconds)) {
+        if (g_ascii_strcasecmp(end, units[i].unit) == 0 &&
+            count <= (uint64_t) (MAX_S / units[i].seconds)) {
             *ret_us = (int64_t) count * units[i].seconds * G_USEC_PER_SEC;
             return true;
         }

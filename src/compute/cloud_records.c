@@ -10,7 +10,7 @@ msk_compute_service_free(MskComputeService *self)
     g_free(self->id);
     g_free(self->host);
     g_free(self->binary);
-g_free(self->zone);
+    g_free(self->zone);
     g_free(self->disabled_reason);
     g_free(self);
 }

@@ -15,7 +15,7 @@ typedef struct {
     char *id;
     char *host;
     char *binary;
-    char *zone; /* (nullable) the availability zone of its host */
+    char *zone;   /* (nullable) the availability zone of its host */
     bool up;      /* the cloud believes that it runs; false at once when forced down */
     bool enabled; /* the scheduler may choose its host */
     bool forced_down;

@@ -167,7 +167,8 @@ msk_manage_record(MskManageCall *self, GError **error, const char *format, ...)
     g_autofree char *command = g_strdup_vprintf(format, arguments);
 
     va_end(arguments);
-    g_autoptr(MskEvent) event = msk_event_new(MSK_EVENT_COMMAND, MSK_DETAILS("user", msk_manage_user(), "command", command));
+    g_autoptr(MskEvent) event = msk_event_new(
+        MSK_EVENT_COMMAND, MSK_DETAILS("user", msk_manage_user(), "command", command));
 
     if (msk_store_event_add(self->store, event, error) != MSK_STORE_DONE) {
         g_prefix_error(error, "the command was carried out, but could not be recorded: ");

@@ -53,7 +53,8 @@ bool msk_manage_confirm(const MskManageCall *self, GError **error, const char *w
 
 /** msk_manage_record: stores an event that the user has run the command @format, without the name
  *  of the program. */
-bool msk_manage_record(MskManageCall *self, GError **error, const char *format, ...) G_GNUC_PRINTF(3, 4);
+bool msk_manage_record(MskManageCall *self, GError **error, const char *format, ...)
+    G_GNUC_PRINTF(3, 4);
 
 /** msk_manage_say: prints one line on standard output. */
 bool msk_manage_say(GError **error, const char *format, ...) G_GNUC_PRINTF(2, 3);

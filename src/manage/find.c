@@ -120,7 +120,8 @@ msk_manage_host_status(MskManageCall *call, const MskHost *host, GError **error)
 
     if (msk_store_host_status(call->store, host->uuid, &status, error) == MSK_STORE_NOT_FOUND) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "host %s has just been removed by another operator; nothing was changed", host->name);
+                    "host %s has just been removed by another operator; nothing was changed",
+                    host->name);
     }
     return status;
 }

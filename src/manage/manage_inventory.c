@@ -114,7 +114,7 @@ msk_manage_segment_add(MskManageCall *call, GError **error)
                     segment->name);
     }
     return result == MSK_STORE_DONE &&
-msk_manage_record(call, error, "segment add %s", segment->name) &&
+           msk_manage_record(call, error, "segment add %s", segment->name) &&
            msk_manage_say(error, "Added segment %s with recovery method %s.", segment->name,
                           segment->recovery_method);
 }
@@ -146,7 +146,7 @@ msk_manage_segment_remove(MskManageCall *call, GError **error)
     MskStoreResult result = msk_inventory_segment_delete(inventory, segment->uuid, error);
 
     return is_done(inventory, result, segment, "segment", segment->name, error) &&
-msk_manage_record(call, error, "segment remove %s", segment->name) &&
+           msk_manage_record(call, error, "segment remove %s", segment->name) &&
            msk_manage_say(error, "Removed segment %s with %u host%s.", segment->name, hosts->len,
                           plural);
 }
@@ -226,7 +226,7 @@ msk_manage_host_add(MskManageCall *call, GError **error)
         refuse_known_host(inventory->store, host->name, error);
     }
     return is_done(inventory, result, segment, "segment", segment->name, error) &&
-msk_manage_record(call, error, "host add %s", host->name) &&
+           msk_manage_record(call, error, "host add %s", host->name) &&
            msk_manage_say(error, "Added %shost %s to segment %s.",
                           host->reserved ? "reserved " : "", host->name, segment->name);
 }
@@ -245,7 +245,7 @@ msk_manage_host_remove(MskManageCall *call, GError **error)
         msk_inventory_host_delete(inventory, host->failover_segment_id, host->uuid, error);
 
     return is_done(inventory, result, host->segment, "host", host->name, error) &&
-msk_manage_record(call, error, "host remove %s", host->name) &&
+           msk_manage_record(call, error, "host remove %s", host->name) &&
            msk_manage_say(error, "Removed host %s from segment %s.", host->name,
                           host->segment->name);
 }
@@ -254,12 +254,14 @@ static bool
 check_maintenance(const MskHostStatus *status, bool is_on, GError **error)
 {
     MskHostState state = status->state;
-    bool applies = is_on ? !msk_host_state_is_failed(state) || state == MSK_HOST_DOWN || !status->host->on_maintenance
+    bool applies = is_on ? !msk_host_state_is_failed(state) || state == MSK_HOST_DOWN ||
+                               !status->host->on_maintenance
                          : state == MSK_HOST_MAINTENANCE || state == MSK_HOST_IN_SERVICE;
 
     if (!applies) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "host %s is in state %s; nothing was changed. %s", status->host->name, msk_host_state_name(state),
+                    "host %s is in state %s; nothing was changed. %s", status->host->name,
+                    msk_host_state_name(state),
                     is_on ? "To end its recovery, use 'masakari-manage recovery cancel'"
                           : "To take it back into service, use 'masakari-manage host return'");
     }
@@ -275,7 +277,8 @@ msk_manage_host_maintenance(MskManageCall *call, GError **error)
     g_autoptr(MskHost) changes = g_new0(MskHost, 1);
     bool is_on = g_str_equal(call->arguments[1], "on");
 
-    g_autoptr(MskHostStatus) status = host != NULL ? msk_manage_host_status(call, host, error) : NULL;
+    g_autoptr(MskHostStatus) status =
+        host != NULL ? msk_manage_host_status(call, host, error) : NULL;
 
     if (status == NULL || !check_maintenance(status, is_on, error)) {
         return false;
@@ -289,7 +292,8 @@ msk_manage_host_maintenance(MskManageCall *call, GError **error)
         msk_inventory_host_update(inventory, host, changes, MSK_HOST_ON_MAINTENANCE, error);
 
     return is_done(inventory, result, host->segment, "host", host->name, error) &&
-msk_manage_record(call, error, "host maintenance %s %s", host->name, call->arguments[1]) &&
+           msk_manage_record(call, error, "host maintenance %s %s", host->name,
+                             call->arguments[1]) &&
            msk_manage_say(error,
                           is_on ? "Host %s is on maintenance: its failures are not recovered."
                                 : "Host %s is back in service: its failures are recovered again.",

@@ -42,7 +42,7 @@ bool
 msk_manage_recovery_retry(MskManageCall *call, GError **error)
 {
     return change_notification(call, msk_store_retry_now, error) &&
- msk_manage_record(call, error, "recovery retry %s", call->arguments[0]);
+           msk_manage_record(call, error, "recovery retry %s", call->arguments[0]);
 }
 
 static MskStoreResult
@@ -55,5 +55,5 @@ bool
 msk_manage_recovery_cancel(MskManageCall *call, GError **error)
 {
     return change_notification(call, cancel, error) &&
- msk_manage_record(call, error, "recovery cancel %s", call->arguments[0]);
+           msk_manage_record(call, error, "recovery cancel %s", call->arguments[0]);
 }

@@ -26,7 +26,8 @@ msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
         g_autofree char *scope = msk_pause_scope(pause);
         g_autofree char *end = msk_pause_end(pause);
         g_autofree char *command = msk_resume_command(pause);
-        g_autofree char *remedy = g_strconcat("when the planned work is done, run: ", command, NULL);
+        g_autofree char *remedy =
+            g_strconcat("when the planned work is done, run: ", command, NULL);
 
         msk_doctor_add(findings, MSK_FINDING_WARNING, "recoveries", remedy,
                        "%s has paused the recovery of %s %s", pause->user, scope, end);

@@ -50,7 +50,8 @@ msk_host_advise(const MskHostStatus *status)
     static const char *const advice[MSK_N_HOST_STATES] = {
         [MSK_HOST_DOWN] = "Repair and start the host, then run",
         [MSK_HOST_RETURNING] = "To take it back now, run",
-        [MSK_HOST_DEGRADED] = "Start nova-compute there; the engine then takes the host back, or run",
+        [MSK_HOST_DEGRADED] =
+            "Start nova-compute there; the engine then takes the host back, or run",
         [MSK_HOST_MAINTENANCE] = "When the work is done, run",
     };
 

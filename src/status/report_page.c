@@ -445,7 +445,8 @@ add_remedy(GString *html, const MskTimeline *timeline)
 {
     add(html, "<p><strong>Remedy:</strong> %s", timeline->remedy);
     if (timeline->can_be_retried) {
-        add(html, " Then run: <code>masakari-manage recovery retry %s</code>", timeline->notification->uuid);
+        add(html, " Then run: <code>masakari-manage recovery retry %s</code>",
+            timeline->notification->uuid);
     }
     g_string_append(html, "</p>");
 }
@@ -497,8 +498,8 @@ add_mark(MskReportPage *self, const MskTimeline *timeline)
     add(timeline->remedy != NULL ? self->failed_marks : self->marks,
         "<a href=\"#n-%s\"><circle class=\"%s\" cx=\"%.2f%%\" cy=\"50%%\" r=\"8\"><title>%s, %s: "
         "%s</title></circle></a>",
-        timeline->notification->uuid, status_of(timeline)->class, percent(&axis, timeline->reported_us),
-        time, timeline->title, status_of(timeline)->word);
+        timeline->notification->uuid, status_of(timeline)->class,
+        percent(&axis, timeline->reported_us), time, timeline->title, status_of(timeline)->word);
 }
 
 void
@@ -512,7 +513,8 @@ msk_report_page_add(MskReportPage *self, const MskTimeline *timeline)
     self->n_vms += g_strcmp0(type, "VM") == 0 ? 1 : 0;
     self->n_servers += timeline->n_servers;
     self->n_running += msk_timeline_is_over(timeline) ? 0 : 1;
-    g_array_append_vals(self->back_after_us, timeline->back_after_us->data, timeline->back_after_us->len);
+    g_array_append_vals(self->back_after_us, timeline->back_after_us->data,
+                        timeline->back_after_us->len);
     if (timeline->remedy != NULL) {
         add_to_do(self, timeline);
     }

@@ -17,11 +17,8 @@ enum { USAGE = 2, UNEXPECTED = 255 };
 enum { HELP_COLUMN = 24, HELP_WIDTH = 78 };
 
 static const MskStatusCommand *const commands[] = {
-    &msk_status_hosts,
-    &msk_status_report,
-    &msk_status_doctor,
-    &msk_status_watch,
-    &msk_status_upgrade,
+    &msk_status_hosts, &msk_status_report,  &msk_status_doctor,
+    &msk_status_watch, &msk_status_upgrade,
 };
 
 static int exit_status; /* of the command */

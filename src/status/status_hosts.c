@@ -57,8 +57,8 @@ static int
 compare_hosts(const void *a, const void *b)
 {
     static const int urgency[MSK_N_HOST_STATES] = {
-        [MSK_HOST_FENCING] = 7,  [MSK_HOST_SUSPECT] = 6,   [MSK_HOST_EVACUATING] = 5,
-        [MSK_HOST_DEGRADED] = 4, [MSK_HOST_RETURNING] = 3, [MSK_HOST_DOWN] = 2,
+        [MSK_HOST_FENCING] = 7,    [MSK_HOST_SUSPECT] = 6,   [MSK_HOST_EVACUATING] = 5,
+        [MSK_HOST_DEGRADED] = 4,   [MSK_HOST_RETURNING] = 3, [MSK_HOST_DOWN] = 2,
         [MSK_HOST_MAINTENANCE] = 1};
     const MskHostStatus *left = *(MskHostStatus *const *) a;
     const MskHostStatus *right = *(MskHostStatus *const *) b;
@@ -188,11 +188,11 @@ format_json(const Picture *self)
     for (unsigned i = 0; i < self->overview.pauses->len; i++) {
         const MskPause *pause = g_ptr_array_index(self->overview.pauses, i);
 
-        (void) json_array_append_new(
-            pauses, json_pack("{s:o, s:o, s:o, s:o}", "segment", describe_text(pause->segment),
-                              "user", describe_text(pause->user), "since",
-                              describe_time(pause->since_us), "until",
-                              describe_time(pause->until_us)));
+        (void) json_array_append_new(pauses, json_pack("{s:o, s:o, s:o, s:o}", "segment",
+                                                       describe_text(pause->segment), "user",
+                                                       describe_text(pause->user), "since",
+                                                       describe_time(pause->since_us), "until",
+                                                       describe_time(pause->until_us)));
     }
     json_auto_t *all =
         json_pack("{s:i, s:o, s:o}", "engines", self->n_engines, "pauses", pauses, "hosts", hosts);
@@ -234,7 +234,8 @@ add_details(GString *out, const MskHostStatus *status, char **last_wait)
     if (is_repeated) {
         add_detail(out, "waits for", "the same as above");
     } else {
-        g_autofree char *text = g_strconcat(advice.advice, advice.command != NULL ? ":" : ".", NULL);
+        g_autofree char *text =
+            g_strconcat(advice.advice, advice.command != NULL ? ":" : ".", NULL);
 
         add_detail(out, "why", status->state != MSK_HOST_IN_SERVICE ? status->cause : NULL);
         add_detail(out, "waits for", advice.waits_for);
@@ -294,8 +295,8 @@ add_summary(GString *out, const Picture *self)
             separator = ", ";
         }
     }
-    g_string_append(out, self->hosts->len > 0 ? ".\n"
-                                              : ". Add one with 'masakari-manage host add'.\n");
+    g_string_append(out,
+                    self->hosts->len > 0 ? ".\n" : ". Add one with 'masakari-manage host add'.\n");
     if (self->n_engines == 0) {
         g_string_append(out, "No masakari-engine is running: nothing is recovered, and these "
                              "states may be out of date.\n");

@@ -44,11 +44,11 @@ static const GOptionEntry options[] = {
 typedef struct {
     MskStore *store;
     GHashTable *timelines; /* uuid to MskTimeline, of the last look */
-    GPtrArray *order;    /* uuids, those that are not over first, then the newest */
-    GHashTable *told;    /* uuids of all that were seen in any look */
-    char *failure;       /* (nullable) why the last look failed */
-    int64_t newest_id;   /* of the notifications of the last look */
-    int64_t event_id; /* of the last event that was read */
+    GPtrArray *order;      /* uuids, those that are not over first, then the newest */
+    GHashTable *told;      /* uuids of all that were seen in any look */
+    char *failure;         /* (nullable) why the last look failed */
+    int64_t newest_id;     /* of the notifications of the last look */
+    int64_t event_id;      /* of the last event that was read */
     bool has_looked;
     bool on_terminal;
     bool has_colours;
@@ -161,7 +161,8 @@ look(Watch *self, GPtrArray *order, GError **error)
                                                       MSK_STATUS_BIT(MSK_NOTIFICATION_ERROR)};
     const MskPage first = {
         .sorts = newest_first, .n_sorts = 1, .limit = self->on_terminal ? MAX_ACTIVE : -1};
-    g_autoptr(GHashTable) now = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_timeline);
+    g_autoptr(GHashTable) now =
+        g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_timeline);
     g_autoptr(GPtrArray) running = NULL;
     g_autoptr(GPtrArray) newest = g_ptr_array_new_with_free_func(free_notification);
     g_autoptr(GPtrArray) ended = g_ptr_array_new_with_free_func(free_notification);
@@ -189,10 +190,12 @@ say_for(const char *uuid, int64_t time_us, const char *text)
     bool is_long = g_utf8_strlen(text, -1) > MAX_LINE;
     g_autofree char *cut = is_long ? g_utf8_substring(text, 0, MAX_LINE - 3) : NULL;
 
-    (void) printf("%s %s %s%s\n", time, uuid != NULL ? uuid : "-", is_long ? cut : text, is_long ? "..." : "");
+    (void) printf("%s %s %s%s\n", time, uuid != NULL ? uuid : "-", is_long ? cut : text,
+                  is_long ? "..." : "");
 }
 
-static void G_GNUC_PRINTF(3, 4) say(const MskTimeline *timeline, int64_t time_us, const char *format, ...)
+static void G_GNUC_PRINTF(3, 4)
+    say(const MskTimeline *timeline, int64_t time_us, const char *format, ...)
 {
     va_list args;
 
@@ -239,7 +242,8 @@ list_ended_servers(const MskTimeline *timeline)
     GHashTable *ended = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
 
     for (unsigned i = 0; timeline != NULL && i < timeline->tries->len; i++) {
-        const GPtrArray *servers = ((const MskTry *) g_ptr_array_index(timeline->tries, i))->servers;
+        const GPtrArray *servers =
+            ((const MskTry *) g_ptr_array_index(timeline->tries, i))->servers;
 
         for (unsigned j = 0; j < servers->len; j++) {
             MskSpan *server = g_ptr_array_index(servers, j);
@@ -374,9 +378,9 @@ draw_progress(Screen *self, const MskTimeline *timeline)
 {
     const MskTry *last = g_ptr_array_index(timeline->tries, timeline->tries->len - 1);
     bool has_servers = last->servers->len > 0;
-    double done = has_servers
-                      ? (double) (timeline->n_back + timeline->n_failed) / MAX(timeline->n_servers, 1)
-                      : last->progress;
+    double done =
+        has_servers ? (double) (timeline->n_back + timeline->n_failed) / MAX(timeline->n_servers, 1)
+                    : last->progress;
     int filled = (int) (CLAMP(done, 0.0, 1.0) * BAR_WIDTH);
     g_autofree char *full = g_strnfill((gsize) filled, '#');
     g_autofree char *empty = g_strnfill((gsize) (BAR_WIDTH - filled), '.');
@@ -390,8 +394,7 @@ draw_progress(Screen *self, const MskTimeline *timeline)
     if (last->messages->len > 0) {
         const MskSpan *message = g_ptr_array_index(last->messages, last->messages->len - 1);
 
-        draw(self, message->state == MSK_SPAN_WAITING ? YELLOW : PLAIN, "  %s",
-             message->name);
+        draw(self, message->state == MSK_SPAN_WAITING ? YELLOW : PLAIN, "  %s", message->name);
     }
     for (unsigned i = 0; i < last->servers->len; i++) {
         const MskSpan *server = g_ptr_array_index(last->servers, i);
@@ -416,8 +419,9 @@ draw_timeline(Screen *self, const MskTimeline *timeline)
     };
     MskNotificationStatus status = timeline->notification->status;
     g_autofree char *time = msk_moment_text(timeline->reported_us, "%H:%M:%S");
-    g_autofree char *took = msk_duration_text(
-        (msk_timeline_is_over(timeline) ? timeline->end_us : g_get_real_time()) - timeline->reported_us);
+    g_autofree char *took =
+        msk_duration_text((msk_timeline_is_over(timeline) ? timeline->end_us : g_get_real_time()) -
+                          timeline->reported_us);
 
     draw(self, timeline->is_left_alone ? PLAIN : colours[status], "%s  %-8s %8s  %s%s%s", time,
          msk_notification_status_name(status), took, timeline->title,

@@ -214,7 +214,8 @@ find_event(const MskTimeline *self, const MskProgressDetail *detail)
     for (unsigned i = 0; i < self->events->len; i++) {
         const MskEvent *event = g_ptr_array_index(self->events, i);
 
-        if (event->at_us == detail->timestamp_us && msk_event_type(event->kind)->task != MSK_EVENT_NO_TASK) {
+        if (event->at_us == detail->timestamp_us &&
+            msk_event_type(event->kind)->task != MSK_EVENT_NO_TASK) {
             return event;
         }
     }
@@ -231,7 +232,9 @@ begin_wait(MskTry *try, const MskEvent *event)
     if (event->kind != MSK_EVENT_GATE_HELD) {
         return NULL;
     }
-    MskSpan *span = add_span(try->steps, g_strconcat("Held by gate ", msk_event_get(event, "gate"), NULL), event->at_us, MSK_SPAN_WAITING);
+    MskSpan *span =
+        add_span(try->steps, g_strconcat("Held by gate ", msk_event_get(event, "gate"), NULL),
+                 event->at_us, MSK_SPAN_WAITING);
 
     span->note = msk_printable(msk_event_get(event, "reason"));
     return span;
@@ -257,8 +260,9 @@ add_steps(const MskTimeline *self, MskTry *try, const MskTaskProgress *task, boo
         const MskEvent *event = find_event(self, detail);
         MskEventKind kind = event != NULL ? event->kind : MSK_N_EVENT_KINDS;
         int64_t at_us = detail->timestamp_us;
-        const MskSpan *message = add_span(try->messages, msk_printable(detail->message), at_us,
-                                          kind == MSK_EVENT_GATE_HELD ? MSK_SPAN_WAITING : MSK_SPAN_DONE);
+        const MskSpan *message =
+            add_span(try->messages, msk_printable(detail->message), at_us,
+                     kind == MSK_EVENT_GATE_HELD ? MSK_SPAN_WAITING : MSK_SPAN_DONE);
 
         if (wait != NULL) {
             wait->end_us = at_us;
@@ -274,11 +278,14 @@ add_steps(const MskTimeline *self, MskTry *try, const MskTaskProgress *task, boo
             end->end_us = at_us;
             end->note = g_strdup(message->name);
         } else if (wait == NULL && kind != MSK_EVENT_GATE_OPEN) {
-            own = own != NULL ? own : add_span(try->steps, name_of_task(task->name), at_us, state_of_task(task));
+            own = own != NULL
+                      ? own
+                      : add_span(try->steps, name_of_task(task->name), at_us, state_of_task(task));
             own->end_us = at_us;
             own->has_moves = g_str_equal(task->name, EVACUATE_TASK);
             /* Why there was nothing to do. */
-            own->note = task->details->len == 1 && detail->progress >= 1.0 ? g_strdup(message->name) : NULL;
+            own->note =
+                task->details->len == 1 && detail->progress >= 1.0 ? g_strdup(message->name) : NULL;
         }
         try->end_us = MAX(try->end_us, at_us);
         try->start_us = try->start_us != 0 ? MIN(try->start_us, at_us) : at_us;
@@ -438,9 +445,9 @@ read_servers(MskTimeline *self, MskStore *store, GError **error)
         const MskVmove *vmove = g_ptr_array_index(vmoves, i);
         MskTry *try = try_of(self, vmove->start_time_us);
         bool has_name = vmove->instance_name != NULL && *vmove->instance_name != '\0';
-        MskSpan *span =
-            add_span(try->servers, msk_printable(has_name ? vmove->instance_name : vmove->instance_uuid),
-                     vmove->start_time_us, state_of(vmove));
+        MskSpan *span = add_span(
+            try->servers, msk_printable(has_name ? vmove->instance_name : vmove->instance_uuid),
+            vmove->start_time_us, state_of(vmove));
 
         span->uuid = msk_printable(vmove->instance_uuid != NULL ? vmove->instance_uuid : "");
         if (span->start_us != 0) {
@@ -479,7 +486,8 @@ msk_timeline_is_over(const MskTimeline *self)
 static const MskEvent *
 find_last_event(const MskTimeline *self, MskEventKind one, MskEventKind other)
 {
-    const MskTry *last = self->tries->len > 0 ? g_ptr_array_index(self->tries, self->tries->len - 1) : NULL;
+    const MskTry *last =
+        self->tries->len > 0 ? g_ptr_array_index(self->tries, self->tries->len - 1) : NULL;
 
     for (unsigned i = self->events->len; last != NULL && i > 0; i--) {
         const MskEvent *event = g_ptr_array_index(self->events, i - 1);
@@ -571,9 +579,11 @@ advise_retry(const MskTimeline *self)
     if (remedy != NULL) {
         return msk_printable(msk_event_get(remedy, "remedy"));
     }
-    g_autofree char *cause = g_utf8_substring(message, 0, MIN(g_utf8_strlen(message, -1), MAX_CAUSE));
+    g_autofree char *cause =
+        g_utf8_substring(message, 0, MIN(g_utf8_strlen(message, -1), MAX_CAUSE));
 
-    return g_strdup_printf("Remove the cause: %s%s", *cause != '\0' ? cause : "the log of masakari-engine has it.",
+    return g_strdup_printf("Remove the cause: %s%s",
+                           *cause != '\0' ? cause : "the log of masakari-engine has it.",
                            strlen(cause) < strlen(message) ? "…" : "");
 }
 
@@ -585,11 +595,14 @@ find_remedy(MskTimeline *self, const MskHostStatus *host)
     const MskNotification *notification = self->notification;
     g_auto(MskTriage) triage = msk_notification_triage(notification, true, true);
     bool is_of_host = host != NULL && triage.host_report != MSK_REPORT_NONE;
-    bool is_present = is_of_host && msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN &&
-                      (host->notification_uuid != NULL ? g_str_equal(host->notification_uuid, notification->uuid)
-                                                       : msk_notification_time(notification) == host->reported_us) &&
+    bool is_present = is_of_host && msk_host_state_is_failed(host->state) &&
+                      host->state != MSK_HOST_DOWN &&
+                      (host->notification_uuid != NULL
+                           ? g_str_equal(host->notification_uuid, notification->uuid)
+                           : msk_notification_time(notification) == host->reported_us) &&
                       host->alive_us < host->reported_us;
-    bool has_failed = notification->status == MSK_NOTIFICATION_FAILED || notification->status == MSK_NOTIFICATION_ERROR;
+    bool has_failed = notification->status == MSK_NOTIFICATION_FAILED ||
+                      notification->status == MSK_NOTIFICATION_ERROR;
 
     if (is_present && host->waits_for != NULL) {
         g_auto(MskHostAdvice) advice = msk_host_advise(host);
@@ -605,11 +618,13 @@ find_remedy(MskTimeline *self, const MskHostStatus *host)
 static bool
 read_host(MskTimeline *self, MskStore *store, MskHostStatus **ret, GError **error)
 {
-    MskStoreResult result = msk_store_host_status(store, self->notification->source_host_uuid, ret, error);
+    MskStoreResult result =
+        msk_store_host_status(store, self->notification->source_host_uuid, ret, error);
     const MskHost *host = *ret != NULL ? (*ret)->host : NULL;
 
     self->host = msk_printable(host != NULL ? host->name : self->notification->source_host_uuid);
-    self->segment = msk_printable(host != NULL && host->segment != NULL ? host->segment->name : NULL);
+    self->segment =
+        msk_printable(host != NULL && host->segment != NULL ? host->segment->name : NULL);
     return result != MSK_STORE_FAILED;
 }
 
@@ -626,8 +641,8 @@ msk_timeline_read(MskStore *store, MskNotification *notification, GError **error
     g_autoptr(MskHostStatus) host = NULL;
 
     if (!read_host(self, store, &host, error) ||
- msk_store_events_of(store, notification->uuid, &self->events, error) != MSK_STORE_DONE || !read_progress(self, store, error) ||
-        !read_servers(self, store, error)) {
+        msk_store_events_of(store, notification->uuid, &self->events, error) != MSK_STORE_DONE ||
+        !read_progress(self, store, error) || !read_servers(self, store, error)) {
         return NULL;
     }
     tell_what_was_reported(self);

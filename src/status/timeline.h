@@ -57,8 +57,8 @@ typedef struct {
     char *remedy;        /* (nullable) what a person can do */
     bool can_be_retried; /* and then has to, with `masakari-manage recovery retry` */
     bool is_left_alone;  /* finished without starting its server; the message says why */
-    bool was_reverted; /* the last try has given up, or had nothing to do */
-    GPtrArray *events; /* MskEvent */
+    bool was_reverted;   /* the last try has given up, or had nothing to do */
+    GPtrArray *events;   /* MskEvent */
     GPtrArray *tries;    /* MskTry */
     int64_t reported_us; /* by the reporter's clock */
     int64_t end_us;      /* 0: not ended */
@@ -71,7 +71,7 @@ typedef struct {
 /** msk_timeline_read: @notification: (transfer full).
  *  Returns: (transfer full); NULL with @error when the database fails. */
 MskTimeline *msk_timeline_read(MskStore *store, MskNotification *notification,
-                         GError **error) G_GNUC_WARN_UNUSED_RESULT;
+                               GError **error) G_GNUC_WARN_UNUSED_RESULT;
 void msk_timeline_free(MskTimeline *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskTimeline, msk_timeline_free)
 

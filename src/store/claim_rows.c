@@ -11,7 +11,8 @@ static const char *const phase_names[] = {
     [MSK_PHASE_STOP] = "stop", [MSK_PHASE_START] = "start", [MSK_PHASE_CONFIRM] = "confirm"};
 
 static const char *const own_stop_names[] = {[MSK_OWN_STOP_NONE] = "none",
-    [MSK_OWN_STOP_REQUESTED] = "requested", [MSK_OWN_STOP_UNANSWERED] = "unanswered"};
+                                             [MSK_OWN_STOP_REQUESTED] = "requested",
+                                             [MSK_OWN_STOP_UNANSWERED] = "unanswered"};
 
 static MskStoreResult
 check_lease(MskDb *db, const char *engine_uuid, GError **error)
@@ -266,7 +267,8 @@ msk_claim_cancel_retry(MskDb *db, const char *notification_uuid, GError **error)
                       "UPDATE notifications SET status = 'failed' WHERE notification_uuid = ? AND "
                       "status = 'error'",
                       MSK_DB_ARGS(MSK_DB_T(notification_uuid)), NULL, error) &&
-           msk_db_run(db, "UPDATE masakari_c_claims SET retry_at = NULL WHERE notification_uuid = ?",
+           msk_db_run(db,
+                      "UPDATE masakari_c_claims SET retry_at = NULL WHERE notification_uuid = ?",
                       MSK_DB_ARGS(MSK_DB_T(notification_uuid)), NULL, error);
 }
 

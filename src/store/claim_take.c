@@ -67,7 +67,8 @@ find_errors(MskDb *db, const Request *request, GError **error)
 
 /* Written so that only the index on the subject applies: the ended claims and the failed
  * notifications are the whole history. */
-#define HAS_FAILED MSK_DB_UNINDEXED("c.state") " = 'ended' AND " MSK_DB_UNINDEXED("n.status") " = 'failed'"
+#define HAS_FAILED                                                                                 \
+    MSK_DB_UNINDEXED("c.state") " = 'ended' AND " MSK_DB_UNINDEXED("n.status") " = 'failed'"
 
 static GPtrArray *
 find_due(MskDb *db, const Request *request, GError **error)
@@ -155,8 +156,8 @@ begin(MskDb *db, const Request *request, const char *uuid, bool *ret, GError **e
                     "UPDATE masakari_c_claims SET engine_uuid = ?, epoch = epoch + 1, "
                     "state = 'active', claimed_at = ?, attempt = attempt + 1, ended_at = NULL, "
                     "retry_at = NULL, subject = NULL WHERE notification_uuid = ?",
-                    MSK_DB_ARGS(engine, MSK_DB_I(request->now_us), MSK_DB_T(uuid)),
-                    &changed, error)) {
+                    MSK_DB_ARGS(engine, MSK_DB_I(request->now_us), MSK_DB_T(uuid)), &changed,
+                    error)) {
         return false;
     }
     if (changed > 0) {
@@ -190,7 +191,8 @@ add_claim(MskDb *db, Request *request, const char *uuid, GError **error)
 {
     g_autoptr(MskClaim) claim = g_new0(MskClaim, 1);
     g_autoptr(MskDbStatement) row = msk_db_query(
-        db, "SELECT epoch, attempt, phase, own_stop FROM masakari_c_claims WHERE notification_uuid = ?",
+        db,
+        "SELECT epoch, attempt, phase, own_stop FROM masakari_c_claims WHERE notification_uuid = ?",
         MSK_DB_ARGS(MSK_DB_T(uuid)), error);
 
     if (row == NULL || msk_db_step(row, error) < 0) {

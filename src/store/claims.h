@@ -54,7 +54,7 @@ typedef struct {
     int64_t attempt;               /* from 1; one more when an error row was claimed again */
     bool taken_over;               /* another engine may have begun the recovery */
     int64_t waited_us;             /* since it was reported, by the database's clock */
-    MskInstanceState instance; /* what msk_store_claim_save_instance() saved last */
+    MskInstanceState instance;     /* what msk_store_claim_save_instance() saved last */
 } MskClaim;
 
 /** msk_claim_free: @self: (nullable) */
@@ -142,12 +142,14 @@ MskStoreResult msk_store_claim_take_over(MskStore *self, const char *engine_uuid
  */
 MskStoreResult msk_store_claim_hold(MskStore *self, const MskClaimRef *ref, const char *subject,
                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;
-/** msk_store_claim_is_held: for waiting without a write. Returns: DONE if @subject is free, BUSY. */
+/** msk_store_claim_is_held: for waiting without a write. Returns: DONE if @subject is free, BUSY.
+ */
 MskStoreResult msk_store_claim_is_held(MskStore *self, const MskClaimRef *ref, const char *subject,
                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_claim_save_instance: Returns: DONE, LOST. When DONE it outlives a power cut. */
-MskStoreResult msk_store_claim_save_instance(MskStore *self, const MskClaimRef *ref, MskInstanceState state,
-                                          GError **error) G_GNUC_WARN_UNUSED_RESULT;
+MskStoreResult msk_store_claim_save_instance(MskStore *self, const MskClaimRef *ref,
+                                             MskInstanceState state,
+                                             GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /**
  * msk_store_claim_release_strays: hands back what @engine_uuid has claimed without knowing: claims
  * whose answer was lost. They are taken over like those of a dead engine, by this one or another.

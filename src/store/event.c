@@ -20,7 +20,8 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
     [MSK_EVENT_HOST_EVACUATING] = {"host_evacuating", "Host {host} is being evacuated: {cause}",
                                    NO_TASK, 0},
     [MSK_EVENT_HOST_DOWN] = {"host_down", "Host {host} is down: {cause}", NO_TASK, 0},
-    [MSK_EVENT_HOST_RETURNING] = {"host_returning", "Host {host} is returning: {cause}", NO_TASK, 0},
+    [MSK_EVENT_HOST_RETURNING] = {"host_returning", "Host {host} is returning: {cause}", NO_TASK,
+                                  0},
     [MSK_EVENT_HOST_DEGRADED] = {"host_degraded", "Host {host} is degraded: {cause}", NO_TASK, 0},
     [MSK_EVENT_HOST_MAINTENANCE] = {"host_maintenance", "Host {host} is on maintenance: {cause}",
                                     NO_TASK, 0},
@@ -79,7 +80,8 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                                  CONFIRM, 0},
 
     /* upstream */
-    [MSK_EVENT_DISABLING] = {"disabling", "Disabling compute service on host: '{host}'", DISABLE, 0},
+    [MSK_EVENT_DISABLING] = {"disabling", "Disabling compute service on host: '{host}'", DISABLE,
+                             0},
     [MSK_EVENT_DISABLED] = {"disabled", "Disabled compute service on host: '{host}'", DISABLE, 1},
     [MSK_EVENT_WAS_DISABLED] = {"was_disabled",
                                 "Skipping recovery for process nova-compute as it is already "
@@ -107,7 +109,8 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
     [MSK_EVENT_MARKED_COUNTED] = {"marked_counted", "Total HA Enabled instances count: '{count}'",
                                   PREPARE, 0.6},
     [MSK_EVENT_UNMARKED_COUNTED] = {"unmarked_counted",
-                                    "Total Non-HA Enabled instances count: '{count}'", PREPARE, 0.7},
+                                    "Total Non-HA Enabled instances count: '{count}'", PREPARE,
+                                    0.7},
     [MSK_EVENT_ALL_COUNTED] = {"all_counted",
                                "All instances (HA Enabled/Non-HA Enabled) should be considered for "
                                "evacuation. Total count is: '{count}'",
@@ -124,7 +127,8 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
     [MSK_EVENT_RESERVED_TAKEN] = {"reserved_taken", "Enabling reserved host: '{reserved}'",
                                   EVACUATE, 0.1},
     [MSK_EVENT_AGGREGATE_JOINED] = {"aggregate_joined",
-                                    "Added host {reserved} to aggregate {aggregate}", EVACUATE, 0.3},
+                                    "Added host {reserved} to aggregate {aggregate}", EVACUATE,
+                                    0.3},
     [MSK_EVENT_MOVE_STARTED] = {"move_started", "Evacuation of instance started: '{instance}'",
                                 EVACUATE, 0.5},
     [MSK_EVENT_MOVES_SUCCEEDED] = {"moves_succeeded",

@@ -186,7 +186,8 @@ save_guests(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_guests_save(MskStore *self, const MskClaimRef *ref, const char *host, const GPtrArray *guests, GError **error)
+msk_store_guests_save(MskStore *self, const MskClaimRef *ref, const char *host,
+                      const GPtrArray *guests, GError **error)
 {
     Work work = {.ref = ref, .write = save_guests, .host = host, .guests = guests};
     MskStoreResult result = msk_store_read(self, list_guests, &work, error);
@@ -232,10 +233,15 @@ move_guest(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_guest_moved(MskStore *self, const MskClaimRef *ref, const char *host, const MskStoredGuest *guest, const char *to,
-                      bool runs_again, GError **error)
+msk_store_guest_moved(MskStore *self, const MskClaimRef *ref, const char *host,
+                      const MskStoredGuest *guest, const char *to, bool runs_again, GError **error)
 {
-    Work work = {.ref = ref, .write = move_guest, .host = host, .guest = guest, .to = to, .runs_again = runs_again};
+    Work work = {.ref = ref,
+                 .write = move_guest,
+                 .host = host,
+                 .guest = guest,
+                 .to = to,
+                 .runs_again = runs_again};
 
     return msk_store_write(self, write_if_claimed, &work, error);
 }
@@ -266,7 +272,8 @@ set_off(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_host_set_off(MskStore *self, const MskClaimRef *ref, const char *host, bool off, GError **error)
+msk_store_host_set_off(MskStore *self, const MskClaimRef *ref, const char *host, bool off,
+                       GError **error)
 {
     Work work = {.ref = ref, .write = set_off, .host = host, .off = off};
 
@@ -301,9 +308,9 @@ msk_store_host_is_off(MskStore *self, const char *host, bool *ret, GError **erro
     "r.state IN ('suspect', 'fencing') OR EXISTS (SELECT 1 FROM notifications n WHERE "            \
     "n.source_host_uuid = h.uuid AND n.type = 'COMPUTE_HOST' AND n.deleted = 0 AND n.status IN "   \
     "('new', 'running'))"
-#define IS_OFF  "EXISTS (SELECT 1 FROM masakari_c_hosts_off f WHERE f.host = h.name)"
+#define IS_OFF          "EXISTS (SELECT 1 FROM masakari_c_hosts_off f WHERE f.host = h.name)"
 #define FLAG(condition) ", CASE WHEN " condition " THEN 1 ELSE 0 END"
-#define FLAGS FLAG(IS_PROTECTED) FLAG(HAS_FAILED) FLAG(IS_RECOVERING) FLAG(IS_OFF)
+#define FLAGS           FLAG(IS_PROTECTED) FLAG(HAS_FAILED) FLAG(IS_RECOVERING) FLAG(IS_OFF)
 #define HOSTS                                                                                      \
     "SELECT h.name, h.failover_segment_id" FLAGS " FROM hosts h JOIN failover_segments s ON "      \
     "s.uuid = h.failover_segment_id LEFT JOIN masakari_c_host_states r ON r.host_uuid = h.uuid "   \

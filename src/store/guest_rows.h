@@ -23,7 +23,8 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskStoredGuest, msk_stored_guest_free)
 /** msk_store_guests_save: @guests: (element-type MskStoredGuest) replace what was known of @host;
  *  one that had autostart keeps it. Writes only what differs. Returns: DONE; IN_USE when the host
  *  is off. */
-MskStoreResult msk_store_guests_save(MskStore *self, const MskClaimRef *ref, const char *host, const GPtrArray *guests,
+MskStoreResult msk_store_guests_save(MskStore *self, const MskClaimRef *ref, const char *host,
+                                     const GPtrArray *guests,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_guests_list: @ret: (element-type MskStoredGuest) those of @host, in the order in which
  *  they are started. Returns: DONE. */
@@ -32,13 +33,13 @@ MskStoreResult msk_store_guests_list(MskStore *self, const char *host, GPtrArray
 /** msk_store_guest_moved: from now on @guest of @host belongs to the host @to, and is there as it
  * was to be. @runs_again: whether @to has answered since it was off. Returns: DONE; IN_USE when @to
  * is off otherwise: the guest still has to be moved. */
-MskStoreResult msk_store_guest_moved(MskStore *self, const MskClaimRef *ref, const char *host, const MskStoredGuest *guest,
-                                     const char *to, bool runs_again,
+MskStoreResult msk_store_guest_moved(MskStore *self, const MskClaimRef *ref, const char *host,
+                                     const MskStoredGuest *guest, const char *to, bool runs_again,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_host_set_off: @off: it was turned off, and its guests are started elsewhere; false: it
  *  runs again, and has none of those that were moved. Returns: DONE. */
-MskStoreResult msk_store_host_set_off(MskStore *self, const MskClaimRef *ref, const char *host, bool off,
-                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
+MskStoreResult msk_store_host_set_off(MskStore *self, const MskClaimRef *ref, const char *host,
+                                      bool off, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_host_is_off: @ret: (out) see msk_store_host_set_off(). Returns: DONE. */
 MskStoreResult msk_store_host_is_off(MskStore *self, const char *host, bool *ret,

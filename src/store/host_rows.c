@@ -53,7 +53,7 @@ filter_hosts(MskListQuery *query, MskDb *db, const void *data)
 const MskTable msk_hosts_table = {
     .name = "hosts",
     .select = "SELECT " MSK_SELECT_HOST
- " FROM hosts t LEFT JOIN failover_segments s ON s.uuid = t.failover_segment_id",
+              " FROM hosts t LEFT JOIN failover_segments s ON s.uuid = t.failover_segment_id",
     .columns = columns,
     .n_columns = G_N_ELEMENTS(columns),
     .uuid_column = "uuid",
@@ -207,8 +207,9 @@ update_work(MskDb *db, void *data, GError **error)
     }
     g_autofree char *now = msk_store_now_text(db, error);
 
-    if (now == NULL || ((change->fields & MSK_HOST_ON_MAINTENANCE) != 0 &&
-                        !msk_store_follow_maintenance(db, row->uuid, change->wanted->on_maintenance, error))) {
+    if (now == NULL ||
+        ((change->fields & MSK_HOST_ON_MAINTENANCE) != 0 &&
+         !msk_store_follow_maintenance(db, row->uuid, change->wanted->on_maintenance, error))) {
         return MSK_STORE_FAILED;
     }
     if (merge(row, change->wanted, change->fields)) {

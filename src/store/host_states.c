@@ -19,7 +19,8 @@
     "LEFT JOIN masakari_c_claims c ON c.notification_uuid = r.notification_uuid "                  \
     "WHERE t.deleted = 0"
 #define ALL_HOSTS                                                                                  \
-    COLUMNS "FROM hosts t LEFT JOIN masakari_c_host_states r ON r.host_uuid = t.uuid " OTHER_TABLES
+    COLUMNS "FROM hosts t LEFT JOIN masakari_c_host_states r ON r.host_uuid = "                    \
+            "t.uuid " OTHER_TABLES
 /* CROSS JOIN makes SQLite begin with the few rows that the index of states finds. */
 #define TROUBLED_HOSTS                                                                             \
     COLUMNS                                                                                        \
@@ -198,11 +199,11 @@ is_any_at_the_gates(const GPtrArray *troubled)
 static bool
 read_segment_sizes(MskDb *db, MskHostOverview *self, GError **error)
 {
-    g_autoptr(MskDbStatement) row = msk_db_query(
-        db,
-        "SELECT failover_segment_id, COUNT(*) FROM hosts WHERE deleted = 0 GROUP BY "
-        "failover_segment_id",
-        MSK_DB_NO_ARGS, error);
+    g_autoptr(MskDbStatement) row =
+        msk_db_query(db,
+                     "SELECT failover_segment_id, COUNT(*) FROM hosts WHERE deleted = 0 GROUP BY "
+                     "failover_segment_id",
+                     MSK_DB_NO_ARGS, error);
     int more = row != NULL ? msk_db_step(row, error) : -1;
 
     for (; more == 1; more = msk_db_step(row, error)) {
@@ -227,13 +228,13 @@ overview_work(MskDb *db, void *data, GError **error)
 
     msk_host_overview_clear(self);
     self->segment_sizes = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
-    bool done = db->driver->now_us(db, &self->now_us, error) &&
-                (self->troubled = read_statuses(db, TROUBLED_HOSTS, MSK_DB_NO_ARGS, error)) &&
-                (self->waiting =
-                     msk_rows_read(db, waiting, MSK_DB_NO_ARGS, msk_notifications_table.read,
-                                   msk_notifications_table.free_row, error)) &&
-                (self->pauses = msk_store_read_pauses(db, self->now_us, error)) &&
-                (!is_any_at_the_gates(self->troubled) || read_segment_sizes(db, self, error));
+    bool done =
+        db->driver->now_us(db, &self->now_us, error) &&
+        (self->troubled = read_statuses(db, TROUBLED_HOSTS, MSK_DB_NO_ARGS, error)) &&
+        (self->waiting = msk_rows_read(db, waiting, MSK_DB_NO_ARGS, msk_notifications_table.read,
+                                       msk_notifications_table.free_row, error)) &&
+        (self->pauses = msk_store_read_pauses(db, self->now_us, error)) &&
+        (!is_any_at_the_gates(self->troubled) || read_segment_sizes(db, self, error));
 
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }

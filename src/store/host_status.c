@@ -5,10 +5,14 @@ const char *
 msk_host_state_name(MskHostState state)
 {
     static const char *const names[MSK_N_HOST_STATES] = {
-        [MSK_HOST_IN_SERVICE] = "in_service", [MSK_HOST_SUSPECT] = "suspect",
-        [MSK_HOST_FENCING] = "fencing",       [MSK_HOST_EVACUATING] = "evacuating",
-        [MSK_HOST_DOWN] = "down",             [MSK_HOST_RETURNING] = "returning",
-        [MSK_HOST_DEGRADED] = "degraded",     [MSK_HOST_MAINTENANCE] = "maintenance",
+        [MSK_HOST_IN_SERVICE] = "in_service",
+        [MSK_HOST_SUSPECT] = "suspect",
+        [MSK_HOST_FENCING] = "fencing",
+        [MSK_HOST_EVACUATING] = "evacuating",
+        [MSK_HOST_DOWN] = "down",
+        [MSK_HOST_RETURNING] = "returning",
+        [MSK_HOST_DEGRADED] = "degraded",
+        [MSK_HOST_MAINTENANCE] = "maintenance",
     };
 
     g_assert((unsigned) state < MSK_N_HOST_STATES);

@@ -235,7 +235,7 @@ apply(MskDb *db, void *data, GError **error)
         return applied > 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
     }
     return msk_upgrade_prepare_step(db, sync->step, error) &&
- db->driver->script(db, sync->step->sql, error) &&
+                   db->driver->script(db, sync->step->sql, error) &&
                    (sync->step->adds != NULL || record(db, sync->step->name, error))
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;

@@ -10,13 +10,13 @@
     "m ON m.vmove_uuid = t.uuid WHERE t.deleted = 0 AND "
 
 static const char *const status_names[] = {
-    [MSK_MOVE_PENDING] = "pending", [MSK_MOVE_ONGOING] = "ongoing",
+    [MSK_MOVE_PENDING] = "pending",     [MSK_MOVE_ONGOING] = "ongoing",
     [MSK_MOVE_SUCCEEDED] = "succeeded", [MSK_MOVE_IGNORED] = "ignored",
     [MSK_MOVE_FAILED] = "failed",
 };
 
 static const char *const wanted_names[] = {
-    [MSK_WANTED_UNKNOWN] = "unknown", [MSK_WANTED_RUNNING] = "running",
+    [MSK_WANTED_UNKNOWN] = "unknown",   [MSK_WANTED_RUNNING] = "running",
     [MSK_WANTED_LEFT_OFF] = "left_off", [MSK_WANTED_STOPPED] = "stopped",
     [MSK_WANTED_ERROR] = "error",
 };

@@ -179,9 +179,10 @@ since_us(const Create *create)
  */
 #define CLOSED                                                                                     \
     "CASE WHEN h.on_maintenance = 1 AND NOT EXISTS (SELECT 1 FROM masakari_c_host_states r "       \
-    "LEFT JOIN notifications f ON f.notification_uuid = r.notification_uuid WHERE r.host_uuid = "       \
+    "LEFT JOIN notifications f ON f.notification_uuid = r.notification_uuid WHERE r.host_uuid = "  \
     "h.uuid AND r.state NOT IN ('in_service', 'maintenance') AND (f.status = 'failed' OR "         \
-    "r.state IN ('suspect', 'fencing') OR (r.state = 'degraded' AND ? <> 'PROCESS'))) THEN 1 ELSE 0 END"
+    "r.state IN ('suspect', 'fencing') OR (r.state = 'degraded' AND ? <> 'PROCESS'))) THEN 1 "     \
+    "ELSE 0 END"
 
 /* The host, the clock and the candidates in one question: each has its way to a server. */
 static MskStoreResult

@@ -59,7 +59,7 @@ retry_work(MskDb *db, void *data, GError **error)
                                 "epoch, attempt, state, claimed_at) VALUES (?, '', 1, 1, 'ended', "
                                 "0)",
                                 MSK_DB_ARGS(uuid), NULL, error)) &&
-msk_claim_retry_now(db, order->uuid, error)
+                   msk_claim_retry_now(db, order->uuid, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
@@ -94,7 +94,7 @@ cancel_work(MskDb *db, void *data, GError **error)
                               "'running', 'error', 'failed') AND deleted = 0",
                               MSK_DB_ARGS(MSK_DB_T(order->message), MSK_DB_T(now), uuid), NULL,
                               error) &&
-msk_claim_cancel_retry(db, order->uuid, error)
+                   msk_claim_cancel_retry(db, order->uuid, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }

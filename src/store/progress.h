@@ -58,7 +58,7 @@ typedef struct {
     char *uuid; /* of this run of the flow */
     char *name; /* such as "instance_recovery_engine" */
     MskProgressState state;
-    GPtrArray *tasks; /* (element-type MskTaskProgress) in the order of execution */
+    GPtrArray *tasks;      /* (element-type MskTaskProgress) in the order of execution */
     GPtrArray *new_events; /* (element-type MskEvent) that the next save stores with it */
 } MskFlowProgress;
 

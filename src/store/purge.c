@@ -185,8 +185,11 @@ now_work(MskDb *db, void *data, GError **error)
 static MskStoreResult
 remove_loose_events(MskDb *db, void *data, GError **error)
 {
-    return msk_db_run(db, "DELETE FROM masakari_c_events WHERE notification_uuid = '' AND happened_at < ?",
-                      MSK_DB_ARGS(MSK_DB_I(*(const int64_t *) data)), NULL, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
+    return msk_db_run(
+               db, "DELETE FROM masakari_c_events WHERE notification_uuid = '' AND happened_at < ?",
+               MSK_DB_ARGS(MSK_DB_I(*(const int64_t *) data)), NULL, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
 }
 
 const char *

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /*
- * The scenarios of the .txt files: what happens, and how it has to end. README.md explains their lines.
+ * The scenarios of the .txt files: what happens, and how it has to end. README.md explains their
+ * lines.
  *
  * --faults=<n> also runs each so often with one call of an engine going wrong: it has to end the
  * same, unless it is marked as fragile.
@@ -491,8 +492,9 @@ check_state(const char *wanted)
 
     for (char **name = uuids; *name != NULL; name++) {
         const SimServer *server = sim_find_server(*name);
-        g_autofree char *is = strchr(wanted, ':') != NULL ? describe_status(*name) :
-            server != NULL ? describe_server(server) : describe_host(sim_find_host(*name));
+        g_autofree char *is = strchr(wanted, ':') != NULL ? describe_status(*name)
+                              : server != NULL            ? describe_server(server)
+                                                          : describe_host(sim_find_host(*name));
 
         if (strcmp(is, parts[1]) != 0) {
             sim_fail("%s is %s, not %s", *name, is, parts[1]);
@@ -524,7 +526,8 @@ wait_for_end(const char *notification_uuid)
     for (;;) {
         g_autoptr(MskNotification) notification = sim_notification(notification_uuid);
 
-        if (notification->status >= MSK_NOTIFICATION_FAILED && sim_now_us() >= plan.until_us && plan.n_checks == 0) {
+        if (notification->status >= MSK_NOTIFICATION_FAILED && sim_now_us() >= plan.until_us &&
+            plan.n_checks == 0) {
             return notification->status;
         }
         if (sim_now_us() > MAX_US) {
@@ -647,8 +650,8 @@ add_scenarios(const char *name, const char *text)
 int
 main(int argc, char **argv)
 {
-    static const char *const files[] = {"gates", "hosts", "instances", "libvirt_hosts", "processes",
-                                        "returns"};
+    static const char *const files[] = {"gates",         "hosts",     "instances",
+                                        "libvirt_hosts", "processes", "returns"};
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {

@@ -32,7 +32,8 @@ static bool
 find_host(MskRecovery *self)
 {
     const MskNotification *notification = self->claim->notification;
-    MskStoreResult result = MSK_RECOVERY_STORE(self, msk_store_host_get, NULL, notification->source_host_uuid, &self->host);
+    MskStoreResult result = MSK_RECOVERY_STORE(self, msk_store_host_get, NULL,
+                                               notification->source_host_uuid, &self->host);
 
     if (result == MSK_STORE_NOT_FOUND) {
         return msk_recovery_end(self, MSK_NOTIFICATION_ERROR, false, "its host does not exist",
@@ -63,8 +64,9 @@ triage(MskRecovery *self)
 {
     const MskSegment *segment = self->host->segment;
 
-    self->triage = msk_notification_triage(
-        self->claim->notification, segment == NULL || segment->enabled, self->context->host_backend->has_services);
+    self->triage =
+        msk_notification_triage(self->claim->notification, segment == NULL || segment->enabled,
+                                self->context->host_backend->has_services);
     if (is_expired(self)) {
         log_error("Notification %s is expired: it was too old when this engine took it",
                   uuid_of(self));
@@ -74,8 +76,9 @@ triage(MskRecovery *self)
     }
     notify_start(self);
     return self->triage.kind != MSK_TRIAGE_END ||
-           (msk_host_note_report(self) && msk_recovery_end(self, self->triage.status, false, self->triage.reason,
-                            g_strdup(self->triage.message)));
+           (msk_host_note_report(self) &&
+            msk_recovery_end(self, self->triage.status, false, self->triage.reason,
+                             g_strdup(self->triage.message)));
 }
 
 /* One recovery of an instance or a host at a time, whichever engine has it. */
@@ -96,7 +99,8 @@ hold(MskRecovery *self)
     if (!msk_host_note_report(self)) { /* it may bring the proof that the other one waits for */
         return false;
     }
-    for (int64_t pause_us = FIRST_BUSY_US; result == MSK_STORE_BUSY && msk_recovery_pause(self, pause_us);
+    for (int64_t pause_us = FIRST_BUSY_US;
+         result == MSK_STORE_BUSY && msk_recovery_pause(self, pause_us);
          pause_us = MIN(2 * pause_us, MAX_BUSY_US)) {
         result = MSK_RECOVERY_STORE(self, msk_store_claim_is_held, &self->ref, subject);
         if (result == MSK_STORE_DONE) {
@@ -187,8 +191,9 @@ store_end(MskRecovery *self)
     if (self->progress != NULL) {
         msk_flow_progress_end(self->progress, self->reverted);
     }
-    if (MSK_RECOVERY_STORE(self, msk_store_claim_finish, &self->ref, self->status, self->message, next_us,
-            self->names != NULL ? self->names->book : NULL, self->progress) == MSK_STORE_DONE) {
+    if (MSK_RECOVERY_STORE(self, msk_store_claim_finish, &self->ref, self->status, self->message,
+                           next_us, self->names != NULL ? self->names->book : NULL,
+                           self->progress) == MSK_STORE_DONE) {
         announce_end(self);
     } else {
         self->ended = false;

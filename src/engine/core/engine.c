@@ -14,14 +14,14 @@
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
 
-#define POLL_US    (INT64_C(2) * G_USEC_PER_SEC)
-#define LEASE_MS   12000
-#define RENEW_US   INT64_C(3500000)
-#define COUNT_US (INT64_C(10) * G_USEC_PER_SEC)
-#define JOBS_POLL_US INT64_C(20000)
-#define MAX_RECOVERIES    1000u
-#define DRAIN_US          (INT64_C(1) * G_USEC_PER_SEC)
-#define LEAVE_US          (INT64_C(15) * G_USEC_PER_SEC) /* for requests that are under way */
+#define POLL_US        (INT64_C(2) * G_USEC_PER_SEC)
+#define LEASE_MS       12000
+#define RENEW_US       INT64_C(3500000)
+#define COUNT_US       (INT64_C(10) * G_USEC_PER_SEC)
+#define JOBS_POLL_US   INT64_C(20000)
+#define MAX_RECOVERIES 1000u
+#define DRAIN_US       (INT64_C(1) * G_USEC_PER_SEC)
+#define LEAVE_US       (INT64_C(15) * G_USEC_PER_SEC) /* for requests that are under way */
 
 /* A recovery, and its thread. */
 typedef struct {
@@ -43,7 +43,7 @@ struct MskEngine {
     bool registered;
     int64_t renewed_us;
     int64_t polled_us;      /* when all kinds of work were looked for */
-    int64_t counted_us; /* when hosts were counted for the metrics */
+    int64_t counted_us;     /* when hosts were counted for the metrics */
     int64_t expired_us;     /* when old notifications were */
     bool may_have_strays;   /* a claim failed: it may have worked without an answer */
     MskLeaseWatch *leases;  /* of the other engines */
@@ -122,8 +122,7 @@ reap(MskEngine *self)
 
         msk_task_join(work->task);
         /* Its claim may still be ours. */
-        self->may_have_strays =
-            self->may_have_strays || !work->recovery->ended;
+        self->may_have_strays = self->may_have_strays || !work->recovery->ended;
     }
     msk_engine_count_running(n);
     return n;
@@ -224,7 +223,8 @@ start_recoveries(MskEngine *self, GPtrArray *claims)
         Work *work = g_new0(Work, 1);
 
         work->engine = self;
-        work->recovery = msk_recovery_new(&self->context, self->uuid, g_ptr_array_steal_index(claims, 0));
+        work->recovery =
+            msk_recovery_new(&self->context, self->uuid, g_ptr_array_steal_index(claims, 0));
         g_mutex_lock(&self->lock);
         g_ptr_array_add(self->works, work);
         g_mutex_unlock(&self->lock);
@@ -291,7 +291,8 @@ claim_new(MskEngine *self)
     bool is_any = claims->len > 0;
 
     start_recoveries(self, claims);
-    return !is_any || start_backend_jobs(self); /* a notification may mean that a host has changed */
+    return !is_any ||
+           start_backend_jobs(self); /* a notification may mean that a host has changed */
 }
 
 static bool
@@ -421,7 +422,9 @@ watch_hosts(MskEngine *self)
     }
     msk_watch_hosts(&self->context, self->jobs, &overview);
     /* This reads every host, so it is done less often while none is troubled. */
-    if (msk_metrics_are_on() && (overview.troubled->len > 0 || self->counted_us == 0 || msk_now_us() - self->counted_us >= COUNT_US) &&
+    if (msk_metrics_are_on() &&
+        (overview.troubled->len > 0 || self->counted_us == 0 ||
+         msk_now_us() - self->counted_us >= COUNT_US) &&
         msk_store_host_counts(self->context.store, counts, NULL) == MSK_STORE_DONE) {
         msk_engine_count_hosts(counts, &overview);
         self->counted_us = msk_now_us();
@@ -459,9 +462,9 @@ expire(MskEngine *self)
 static void
 find_work(MskEngine *self)
 {
-    bool (*const steps[])(MskEngine *) = {start_backend_jobs, expire,       watch_engines,
-                                          take_over,   claim_again,  stop_cancelled,
-                                          count_queue, watch_hosts};
+    bool (*const steps[])(MskEngine *) = {start_backend_jobs, expire,      watch_engines,
+                                          take_over,          claim_again, stop_cancelled,
+                                          count_queue,        watch_hosts};
 
     if (!release_strays(self) || !claim_new(self) || msk_now_us() - self->polled_us < POLL_US) {
         return;
@@ -510,7 +513,8 @@ leave(MskEngine *self)
 
     if (!wait_for_threads(self, true, DRAIN_US)) {
         stop_recoveries(self, MSK_HAND_BACK);
-        self->left_threads = !wait_for_threads(self, false, LEAVE_US) || msk_jobs_reap(self->jobs) > 0;
+        self->left_threads =
+            !wait_for_threads(self, false, LEAVE_US) || msk_jobs_reap(self->jobs) > 0;
     }
     self->lease_until_us = 0;
     if (self->registered &&

@@ -64,10 +64,15 @@ const MskMetricFamily msk_engine_metrics[] = {
     [RETURNED] = {.name = "masakari_hosts_returned_total",
                   .type = MSK_METRIC_COUNTER,
                   .help = "Hosts that were taken back after their failure"},
-    [HOSTS] = {.name = "masakari_hosts", .type = MSK_METRIC_GAUGE,
-               .help = "Hosts of all failover segments, by state", .labels = {"state"}},
-    [PAUSED] = {.name = "masakari_recovery_paused_seconds", .type = MSK_METRIC_GAUGE,
-                .help = "For how long the oldest pause of host recoveries has lasted; 0 when there is none"},
+    [HOSTS] = {.name = "masakari_hosts",
+               .type = MSK_METRIC_GAUGE,
+               .help = "Hosts of all failover segments, by state",
+               .labels = {"state"}},
+    [PAUSED] =
+        {.name = "masakari_recovery_paused_seconds",
+         .type = MSK_METRIC_GAUGE,
+         .help =
+             "For how long the oldest pause of host recoveries has lasted; 0 when there is none"},
     [RUNNING] = {.name = "masakari_recoveries_running",
                  .type = MSK_METRIC_GAUGE,
                  .help = "Notifications that this engine has in hand"},
@@ -131,7 +136,8 @@ count_move(const char *status, const char *took_us)
 {
     msk_metric_add(&msk_engine_metrics[MOVES], 1, status, NULL);
     if (took_us != NULL) {
-        msk_metric_observe(&msk_engine_metrics[EVACUATE], seconds(g_ascii_strtoll(took_us, NULL, 10)), status, NULL);
+        msk_metric_observe(&msk_engine_metrics[EVACUATE],
+                           seconds(g_ascii_strtoll(took_us, NULL, 10)), status, NULL);
     }
 }
 
@@ -170,12 +176,15 @@ msk_engine_count_gate(const char *was, const char *is)
 void
 msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES], const MskHostOverview *overview)
 {
-    const MskPause *oldest = overview->pauses->len > 0 ? g_ptr_array_index(overview->pauses, 0) : NULL;
+    const MskPause *oldest =
+        overview->pauses->len > 0 ? g_ptr_array_index(overview->pauses, 0) : NULL;
 
     for (unsigned i = 0; i < MSK_N_HOST_STATES; i++) {
-        msk_metric_set(&msk_engine_metrics[HOSTS], (double) counts[i], msk_host_state_name((MskHostState) i), NULL);
+        msk_metric_set(&msk_engine_metrics[HOSTS], (double) counts[i],
+                       msk_host_state_name((MskHostState) i), NULL);
     }
-    msk_metric_set(&msk_engine_metrics[PAUSED], oldest != NULL ? seconds(overview->now_us - oldest->since_us) : 0, NULL, NULL);
+    msk_metric_set(&msk_engine_metrics[PAUSED],
+                   oldest != NULL ? seconds(overview->now_us - oldest->since_us) : 0, NULL, NULL);
 }
 
 void

@@ -34,7 +34,8 @@ void msk_engine_count_event(const MskEvent *event);
 void msk_engine_count_gate(const char *was, const char *is);
 
 /** msk_engine_count_hosts: their states, and the pauses. */
-void msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES], const MskHostOverview *overview);
+void msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES],
+                            const MskHostOverview *overview);
 
 /** msk_engine_count_running: how many notifications this engine has in hand. */
 void msk_engine_count_running(unsigned n);

@@ -201,7 +201,7 @@ static const MskOption host_options[] = {
      .own = true,
      .is_mutable = true,
      .help = "A host that failed more often within auto_return_window is not taken back "
-"automatically."},
+             "automatically."},
     {.group = "host_failure",
      .name = "dry_run",
      .is_mutable = true,
@@ -349,8 +349,10 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
         .join_aggregates = msk_config_bool(config, group, "add_reserved_host_to_aggregate"),
         .dry_run = msk_config_bool(config, group, "dry_run"),
         /* Interned, as recoveries keep copies of this struct. */
-        .ha_key = g_intern_string(msk_config_string(config, group, "ha_enabled_instance_metadata_key")),
-        .disable_reason = g_intern_string(msk_config_string(config, group, "service_disable_reason")),
+        .ha_key =
+            g_intern_string(msk_config_string(config, group, "ha_enabled_instance_metadata_key")),
+        .disable_reason =
+            g_intern_string(msk_config_string(config, group, "service_disable_reason")),
         .rate_limit = (unsigned) msk_config_int(config, group, "rate_limit"),
         .auto_return = msk_config_bool(config, group, "auto_return"),
         .return_after_us = msk_config_int(config, group, "auto_return_after") * G_USEC_PER_SEC,

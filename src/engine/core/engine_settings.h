@@ -23,7 +23,7 @@ typedef struct {
     bool ignore_error_instances;
     bool join_aggregates; /* add_reserved_host_to_aggregate */
     bool dry_run;
-    const char *ha_key; /* (static) (nullable) ha_enabled_instance_metadata_key */
+    const char *ha_key;         /* (static) (nullable) ha_enabled_instance_metadata_key */
     const char *disable_reason; /* (static) (nullable) service_disable_reason */
     bool auto_return;
     int64_t return_after_us;
@@ -45,7 +45,7 @@ typedef struct {
 
     int64_t wait_period_after_evacuation_us;
     int64_t wait_period_after_service_update_us;
-    unsigned host_threads; /* host_failure_recovery_threads */
+    unsigned host_threads;        /* host_failure_recovery_threads */
     char *process_disable_reason; /* [process_failure] service_disable_reason */
     GMutex lock;                  /* of these, which SIGHUP changes: */
     MskHostSettings host;
@@ -70,8 +70,10 @@ void msk_engine_add_options(MskConfigSchema *schema);
 bool msk_engine_settings_load(const MskConfig *config, MskEngineSettings *ret,
                               GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_engine_settings_load_options: the same without the flows, whose programs only an engine needs. */
-bool msk_engine_settings_load_options(const MskConfig *config, MskEngineSettings *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_engine_settings_load_options: the same without the flows, whose programs only an engine
+ * needs. */
+bool msk_engine_settings_load_options(const MskConfig *config, MskEngineSettings *ret,
+                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_engine_settings_load_gates: what can change while the engine runs: the options of
  *  [host_failure]. After a failure none of them has changed.

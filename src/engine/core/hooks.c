@@ -35,7 +35,7 @@ tell_line(Run *self)
     if ((*text != '\0' || line.progress >= 0.0) && self->n_lines++ < MAX_LINES) {
         self->progress = line.progress >= 0.0 ? line.progress : self->progress;
         msk_recovery_hook_event(self->recovery, self->name, MSK_PROGRESS_RUNNING, self->progress,
-                             text);
+                                text);
     }
 }
 
@@ -214,7 +214,7 @@ run_unless_done(MskRecovery *recovery, const MskExecTask *hook, const MskExecPro
     case MSK_EXEC_SKIP:
         if (history == MSK_EXEC_SUCCEEDED_ONCE) {
             msk_recovery_hook_event(recovery, hook->name, MSK_PROGRESS_SUCCESS, 1.0,
-                                 "Not run again: it succeeded before");
+                                    "Not run again: it succeeded before");
         }
         return NULL;
     case MSK_EXEC_REFUSE:
@@ -226,7 +226,7 @@ run_unless_done(MskRecovery *recovery, const MskExecTask *hook, const MskExecPro
         break;
     }
     msk_recovery_hook_event(recovery, hook->name, MSK_PROGRESS_RUNNING, 0.0,
-                         repeated ? "Running once more, as the task is repeatable" : "Running");
+                            repeated ? "Running once more, as the task is repeatable" : "Running");
     if (!msk_recovery_save_progress(recovery)) {
         return NULL;
     }

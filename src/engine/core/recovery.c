@@ -345,7 +345,8 @@ load_progress(MskRecovery *self)
     if (!self->claim->taken_over && self->claim->attempt <= 1) {
         return true;
     }
-    MskStoreResult result = MSK_RECOVERY_STORE(self, msk_store_progress_list, uuid_of(self), &flows);
+    MskStoreResult result =
+        MSK_RECOVERY_STORE(self, msk_store_progress_list, uuid_of(self), &flows);
 
     if (result != MSK_STORE_DONE || flows->len == 0) {
         return result == MSK_STORE_DONE;
@@ -418,7 +419,8 @@ wait_for_lease(MskRecovery *self, MskStop most, MskComputeCall *ret)
     int64_t deadline_us = most == MSK_GO_ON ? INT64_MAX : msk_now_us() + UNDO_US;
 
     for (MskStop stop = msk_recovery_why_stopped(self);
-         (stop == MSK_GO_ON || stop == most) && msk_now_us() < deadline_us; stop = msk_recovery_why_stopped(self)) {
+         (stop == MSK_GO_ON || stop == most) && msk_now_us() < deadline_us;
+         stop = msk_recovery_why_stopped(self)) {
         int64_t until_us = *self->context->lease_until_us - MSK_LEASE_MARGIN_US;
 
         if (msk_now_us() < until_us) {

@@ -106,10 +106,11 @@ triage_host(const MskNotification *notification, const json_t *payload)
                      "host_status is not NORMAL");
         triage.host_report = is_stopped ? MSK_REPORT_UNCONFIRMED : MSK_REPORT_NONE;
     } else if (is_stopped) {
-        triage = (MskTriage){.kind = MSK_TRIAGE_RECOVER_HOST,
-                             .host_report = MSK_REPORT_FAILED,
-                             .proof = msk_proof_from_payload(payload, notification->generated_time_us,
-                                                             notification->meta.created_at_us)};
+        triage =
+            (MskTriage){.kind = MSK_TRIAGE_RECOVER_HOST,
+                        .host_report = MSK_REPORT_FAILED,
+                        .proof = msk_proof_from_payload(payload, notification->generated_time_us,
+                                                        notification->meta.created_at_us)};
     } else {
         triage = triage_started_or_stopped(event);
         triage.host_report = is_any_case(event, "STARTED") ? MSK_REPORT_BACK : MSK_REPORT_NONE;
@@ -141,7 +142,8 @@ triage_process(const json_t *payload, bool has_services)
 }
 
 MskTriage
-msk_notification_triage(const MskNotification *notification, bool segment_enabled, bool has_services)
+msk_notification_triage(const MskNotification *notification, bool segment_enabled,
+                        bool has_services)
 {
     MskTriage triage;
 

@@ -37,7 +37,7 @@ typedef struct {
     MskHostReport host_report;
     char *instance_uuid;          /* of MSK_TRIAGE_RECOVER_INSTANCE */
     MskIncident incident;         /* of MSK_TRIAGE_RECOVER_INSTANCE */
-    MskProof proof; /* of MSK_TRIAGE_RECOVER_HOST; may be none */
+    MskProof proof;               /* of MSK_TRIAGE_RECOVER_HOST; may be none */
     MskNotificationStatus status; /* of MSK_TRIAGE_END */
     const char *message;          /* (static) (nullable) for the row, where users read it */
     const char *reason;           /* (static) of MSK_TRIAGE_END: for the operator's log */

@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * versioned_events: notification.process.start, and .end or .error, and host.update for the hosts that
- * a recovery changes, for listeners of the message bus.
+ * versioned_events: notification.process.start, and .end or .error, and host.update for the hosts
+ * that a recovery changes, for listeners of the message bus.
  *
  * As in the Python service the status in an end or error is "running": it is told before the row
  * is ended there. A disabled segment has no events, and a report that calls for no recovery of an

@@ -21,7 +21,7 @@ msk_evacuation_init(MskEvacuation *self, MskRecovery *recovery)
                             .host = recovery->host->name,
                             .moves = g_array_new(FALSE, FALSE, sizeof(MskMove)),
                             .joined = g_ptr_array_new_with_free_func(g_free),
-.one_checks = MSK_LIMIT(1)};
+                            .one_checks = MSK_LIMIT(1)};
     load_settings(self);
 }
 

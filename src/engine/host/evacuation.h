@@ -45,7 +45,7 @@ typedef struct {
     GPtrArray *instances; /* (nullable) MskInstance */
     GArray *moves;        /* MskMove, in the order of their start */
     const char *reserved; /* (nullable) the host that takes them all */
-    GPtrArray *joined; /* char *: the aggregates that it has joined for this */
+    GPtrArray *joined;    /* char *: the aggregates that it has joined for this */
     MskLimit places;      /* for moves that are under way */
     GMutex lock;          /* of the targets, while moves run */
     GPtrArray *targets;   /* (nullable) MskTarget */

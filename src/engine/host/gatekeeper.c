@@ -242,12 +242,14 @@ fence(Keeper *self)
     if (self->fencing_failure == NULL) {
         msk_recovery_event(self->recovery, MSK_EVENT_FENCING, NULL);
         set_holder(self, NULL); /* so that a failure is told */
-        if (!msk_host_input(self->recovery, MSK_INPUT_NEEDS_PROOF, "its fence agents are running")) {
+        if (!msk_host_input(self->recovery, MSK_INPUT_NEEDS_PROOF,
+                            "its fence agents are running")) {
             return false;
         }
     }
     g_clear_pointer(&self->fencing_failure, g_free);
-    self->proof = msk_host_fence(self->evacuation, plan, self->view.status->proof_us, &self->fencing_failure);
+    self->proof =
+        msk_host_fence(self->evacuation, plan, self->view.status->proof_us, &self->fencing_failure);
     self->fencing_ended_us = msk_now_us();
     self->proof.when_us =
         self->proof.kind != MSK_PROOF_NONE ? to_database_time(self, self->fencing_ended_us) : 0;
@@ -374,8 +376,9 @@ watch_after_false_alarm(Keeper *self, const MskHostStatus *status)
         }
         read_life(self, MSK_FALSE_ALARM_POLL_US);
         if (msk_host_state_is_failed(now->state) || self->life.verdict == MSK_LIFE_DEAD) {
-            return msk_host_update(self->recovery, store_suspicion, self->recovery, NULL) ? MSK_RETRY_LATER
-                                                                                : MSK_STOPPED;
+            return msk_host_update(self->recovery, store_suspicion, self->recovery, NULL)
+                       ? MSK_RETRY_LATER
+                       : MSK_STOPPED;
         }
         if (has_monitor_seen_it_back(self, now)) {
             break;

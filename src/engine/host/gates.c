@@ -89,14 +89,12 @@ check_storm(const MskGateFacts *facts)
                                         "still silent are then fenced and evacuated",
                                         until);
 
-    return answer(MSK_GATE_CLOSED, needs_release ? 0 : count->storm_until_us,
-                  "%u of %u hosts of %s failed within [host_failure] storm_window, more than %u "
-                  "%%, which suggests a network fault. %s",
-                  count->n_failed, count->n_hosts,
-                  in_segment ? "the failover segment" : "all segments",
-                  in_segment ? facts->settings->storm_segment_percent
-                             : facts->settings->storm_percent,
-                  end);
+    return answer(
+        MSK_GATE_CLOSED, needs_release ? 0 : count->storm_until_us,
+        "%u of %u hosts of %s failed within [host_failure] storm_window, more than %u "
+        "%%, which suggests a network fault. %s",
+        count->n_failed, count->n_hosts, in_segment ? "the failover segment" : "all segments",
+        in_segment ? facts->settings->storm_segment_percent : facts->settings->storm_percent, end);
 }
 
 static MskGateAnswer
@@ -302,7 +300,8 @@ char *
 msk_resume_command(const MskPause *pause)
 {
     return pause->segment != NULL
-               ? msk_command_for_host("masakari-manage recovery resume --segment HOST", pause->segment)
+               ? msk_command_for_host("masakari-manage recovery resume --segment HOST",
+                                      pause->segment)
                : g_strdup("masakari-manage recovery resume");
 }
 

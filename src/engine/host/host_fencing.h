@@ -17,4 +17,5 @@ MskFencePlan *msk_host_fence_plan(MskRecovery *recovery, GError **error);
  * @known_proof_us: the time of the proof that is stored already, or 0.
  * @ret_failure: (out) (transfer full) set if the agents have ended without proof.
  */
-MskProof msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, int64_t known_proof_us, char **ret_failure);
+MskProof msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, int64_t known_proof_us,
+                        char **ret_failure);

@@ -48,8 +48,7 @@ store_report(MskHostChange *change, void *data)
             MAX(status->alive_us, msk_notification_time(recovery->claim->notification));
     } else if (recovery->triage.host_report == MSK_REPORT_UNCONFIRMED) {
         /* A recovery that is running has its own ways to get proof. */
-        if (status->recovery_status == MSK_NOTIFICATION_RUNNING ||
-            status->state == MSK_HOST_DOWN) {
+        if (status->recovery_status == MSK_NOTIFICATION_RUNNING || status->state == MSK_HOST_DOWN) {
             return false;
         }
         apply_failure(change, recovery, MSK_INPUT_NEEDS_PROOF, "its cluster has lost it");
@@ -59,7 +58,8 @@ store_report(MskHostChange *change, void *data)
         }
     } else if (status->state != MSK_HOST_DOWN) {
         apply_failure(change, recovery,
-                      status->state == MSK_HOST_FENCING ? MSK_INPUT_NEEDS_PROOF : MSK_INPUT_REPORTED,
+                      status->state == MSK_HOST_FENCING ? MSK_INPUT_NEEDS_PROOF
+                                                        : MSK_INPUT_REPORTED,
                       cause_of(recovery));
     }
     return true;
@@ -280,7 +280,8 @@ static void
 end_evacuated(MskEvacuation *self)
 {
     bool has_moves = self->rows->len > 0;
-    bool evacuates = has_task(self, MSK_HOST_TASK_PREPARE) && has_task(self, MSK_HOST_TASK_EVACUATE);
+    bool evacuates =
+        has_task(self, MSK_HOST_TASK_PREPARE) && has_task(self, MSK_HOST_TASK_EVACUATE);
     const char *reason = !evacuates  ? "the flow evacuates nothing"
                          : has_moves ? "every instance was evacuated"
                                      : "no instance had to be evacuated";
@@ -333,8 +334,9 @@ begin_progress(MskEvacuation *self)
     MskRecovery *recovery = self->recovery;
 
     return msk_recovery_begin(recovery, &names,
-                              msk_recovery_method(recovery->host)->first == MSK_WAY_RESERVED ? MSK_FLOW_HOST_RH
-                                                                         : MSK_FLOW_HOST_AUTO) &&
+                              msk_recovery_method(recovery->host)->first == MSK_WAY_RESERVED
+                                  ? MSK_FLOW_HOST_RH
+                                  : MSK_FLOW_HOST_AUTO) &&
            MSK_RECOVERY_STORE(recovery, msk_store_moves_list, recovery->ref.notification_uuid,
                               &self->rows) == MSK_STORE_DONE;
 }
@@ -388,9 +390,10 @@ msk_recover_host(MskRecovery *recovery)
     if (beginning.start == START_EVACUATED) {
         finish(recovery, self.rows->len == 0, "the host has been evacuated already");
     } else if (beginning.start == START_SUPERSEDED) {
-        (void) msk_recovery_end(recovery, MSK_NOTIFICATION_FAILED, true, "it is superseded",
-                                g_strdup_printf("Host '%s' was reported again: see notification %s.",
-                                                self.host, status->notification_uuid));
+        (void) msk_recovery_end(
+            recovery, MSK_NOTIFICATION_FAILED, true, "it is superseded",
+            g_strdup_printf("Host '%s' was reported again: see notification %s.", self.host,
+                            status->notification_uuid));
     } else {
         recover(&self, &beginning);
     }

@@ -143,11 +143,12 @@ return_automatically(const MskJob *job, int64_t now_us)
                                   (int) n_failures),
                   0);
     } else if (now_us < self->status->since_us + needed_us) {
-        note_wait(job, MSK_LOG_INFO,
-                  g_strdup_printf("auto_return takes it back once it has lived for %" G_GINT64_FORMAT
-                                  " s without a break",
-                                  needed_us / G_USEC_PER_SEC),
-                  self->status->since_us + needed_us);
+        note_wait(
+            job, MSK_LOG_INFO,
+            g_strdup_printf("auto_return takes it back once it has lived for %" G_GINT64_FORMAT
+                            " s without a break",
+                            needed_us / G_USEC_PER_SEC),
+            self->status->since_us + needed_us);
     } else {
         restore(job);
     }
@@ -160,8 +161,8 @@ check_host(const MskJob *job)
 {
     const Watch *self = job->data;
     const MskHostStatus *status = self->status;
-    MskLife life =
-        job->context->host_backend->liveness(job->context, status->host->name, self->interval_us / 2);
+    MskLife life = job->context->host_backend->liveness(job->context, status->host->name,
+                                                        self->interval_us / 2);
     int64_t now_us = msk_now_us() + self->clock_us;
     int64_t alive_us = life.alive_after_us + self->clock_us;
     bool lives = life.signs == MSK_SIGNS_STEADY;

@@ -85,11 +85,10 @@ list_failures(MskHostTable *self)
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
         const MskHostStatus *status = g_ptr_array_index(self->overview.troubled, i);
         const MskGate *gate = msk_gate_find(status->waits_for);
-        Failure failure = {status->host->uuid, status->host->failover_segment_id,
-                           status->reported_us,
-                           status->recovery_status == MSK_NOTIFICATION_RUNNING &&
-                               status->state < MSK_HOST_EVACUATING &&
-                               (gate == NULL || gate->keeps_place)};
+        Failure failure = {
+            status->host->uuid, status->host->failover_segment_id, status->reported_us,
+            status->recovery_status == MSK_NOTIFICATION_RUNNING &&
+                status->state < MSK_HOST_EVACUATING && (gate == NULL || gate->keeps_place)};
 
         if (msk_host_state_is_failed(status->state)) {
             g_array_append_val(self->failures, failure);
@@ -137,11 +136,10 @@ static MskFailureCount
 count_failures(const MskHostTable *self, const char *segment_uuid, unsigned percent,
                int64_t window_us, int64_t now_us)
 {
-    MskFailureCount count = {
-        .n_hosts =
-            segment_uuid != NULL
-                ? GPOINTER_TO_UINT(g_hash_table_lookup(self->overview.segment_sizes, segment_uuid))
-                : self->overview.n_hosts};
+    MskFailureCount count = {.n_hosts = segment_uuid != NULL
+                                            ? GPOINTER_TO_UINT(g_hash_table_lookup(
+                                                  self->overview.segment_sizes, segment_uuid))
+                                            : self->overview.n_hosts};
     uint64_t n_allowed = percent > 0 ? MAX((uint64_t) count.n_hosts * percent / 100, 1) : UINT_MAX;
 
     for (unsigned i = 0; i < self->failures->len; i++) {
@@ -189,7 +187,8 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
     const char *segment = host->failover_segment_id;
     const MskPause *pause = msk_pause_find(self->overview.pauses, segment);
     int64_t seen_us = msk_now_us();
- MskHostView view = {.now_us = self->overview.now_us + seen_us - self->read_us, .seen_us = seen_us};
+    MskHostView view = {.now_us = self->overview.now_us + seen_us - self->read_us,
+                        .seen_us = seen_us};
 
     for (unsigned i = 0; i < self->overview.troubled->len && view.status == NULL; i++) {
         const MskHostStatus *status = g_ptr_array_index(self->overview.troubled, i);
@@ -203,7 +202,9 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
         g_autofree char *end = msk_pause_end(pause);
 
         view.pause = g_strdup_printf("%s paused the recovery of %s %s%s", pause->user, scope, end,
-                                     pause->segment != NULL ? " (resume with --segment to leave other pauses in force)" : "");
+                                     pause->segment != NULL
+                                         ? " (resume with --segment to leave other pauses in force)"
+                                         : "");
         view.paused_until_us = pause->until_us;
     }
     view.segment = count_failures(self, segment, settings->storm_segment_percent,

@@ -123,10 +123,9 @@ static bool
 is_selected(Plan *self, const MskInstance *instance, MskWanted wanted)
 {
     const MskHostSettings *settings = &self->evacuation->settings;
-    bool was_in_error =
-        instance->error != MSK_NOT_IN_ERROR &&
-        (wanted != MSK_WANTED_UNKNOWN ? wanted == MSK_WANTED_ERROR
-                                      : instance->error == MSK_IN_ERROR);
+    bool was_in_error = instance->error != MSK_NOT_IN_ERROR &&
+                        (wanted != MSK_WANTED_UNKNOWN ? wanted == MSK_WANTED_ERROR
+                                                      : instance->error == MSK_IN_ERROR);
 
     if (settings->ignore_error_instances && was_in_error) {
         if (instance->is_marked) {
@@ -297,9 +296,9 @@ tell_end(MskEvacuation *self, const MskMoveRow *row)
     MskEventKind kind = row->status == MSK_MOVE_SUCCEEDED ? MSK_EVENT_MOVE_SUCCEEDED
                         : row->status == MSK_MOVE_IGNORED ? MSK_EVENT_MOVE_IGNORED
                                                           : MSK_EVENT_MOVE_FAILED;
-    g_autofree char *took =
-        row->start_us > 0 ? g_strdup_printf("%" G_GINT64_FORMAT, row->end_us - row->start_us)
-                          : NULL;
+    g_autofree char *took = row->start_us > 0
+                                ? g_strdup_printf("%" G_GINT64_FORMAT, row->end_us - row->start_us)
+                                : NULL;
 
     msk_recovery_event(self->recovery, kind,
                        MSK_DETAILS("instance", row->instance_uuid, "target", row->dest_host,

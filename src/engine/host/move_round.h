@@ -15,7 +15,6 @@
 /** msk_round_plan: lists the instances, and makes the moves of @self. Returns: DONE, STOPPED. */
 MskOutcome msk_round_plan(MskEvacuation *self);
 
-
 /** msk_round_store: Returns: DONE, STOPPED. */
 MskOutcome msk_round_store(MskEvacuation *self);
 

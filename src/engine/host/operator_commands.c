@@ -122,8 +122,7 @@ can_be_confirmed(const MskHostStatus *status, int64_t now_us, GError **error)
                       status->host->segment->name);
     }
     if (msk_host_state_is_failed(status->state) && proof.kind == MSK_PROOF_CONFIRMED &&
-        msk_proof_holds(&proof, status->alive_us, now_us) &&
-        msk_proof_is_fresh(&proof, now_us)) {
+        msk_proof_holds(&proof, status->alive_us, now_us) && msk_proof_is_fresh(&proof, now_us)) {
         return refuse(status, error,
                       "was already confirmed off by %s; 'masakari-status hosts' shows its recovery",
                       proof.source);

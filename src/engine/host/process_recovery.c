@@ -19,7 +19,9 @@ typedef struct {
 static bool
 fail(Process *self, unsigned task, const char *why, const char *reason)
 {
-    msk_recovery_event(self->recovery, task == TASK_DISABLE ? MSK_EVENT_DISABLE_FAILED : MSK_EVENT_DISABLED_UNCONFIRMED, NULL);
+    msk_recovery_event(
+        self->recovery,
+        task == TASK_DISABLE ? MSK_EVENT_DISABLE_FAILED : MSK_EVENT_DISABLED_UNCONFIRMED, NULL);
     return msk_recovery_end(self->recovery, MSK_NOTIFICATION_ERROR, true, reason,
                             g_strdup_printf("Failed to disable service " MSK_NOVA_COMPUTE
                                             " on host '%s': %s",
@@ -61,7 +63,8 @@ store_failure(MskHostChange *change, void *data)
 static bool
 is_back_in_service(const MskRecovery *recovery)
 {
-    return recovery->claim->attempt > 1 && !recovery->claim->taken_over && !recovery->host->on_maintenance;
+    return recovery->claim->attempt > 1 && !recovery->claim->taken_over &&
+           !recovery->host->on_maintenance;
 }
 
 static bool
@@ -154,8 +157,8 @@ msk_recover_process(MskRecovery *recovery)
                                 "skipped: the host was taken back into service since", NULL);
         return;
     }
-    if (msk_host_update(recovery, store_failure, recovery, NULL) && msk_recovery_begin(recovery, &names, MSK_FLOW_PROCESS) &&
-        run_hooks(&self, TASK_DISABLE) &&
+    if (msk_host_update(recovery, store_failure, recovery, NULL) &&
+        msk_recovery_begin(recovery, &names, MSK_FLOW_PROCESS) && run_hooks(&self, TASK_DISABLE) &&
         (!msk_recovery_flow_has(recovery->tasks, TASK_DISABLE) || disable(&self)) &&
         run_hooks(&self, TASK_CONFIRM) &&
         (!msk_recovery_flow_has(recovery->tasks, TASK_CONFIRM) || confirm(&self)) &&

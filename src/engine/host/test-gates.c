@@ -1,1 +1,5 @@
-int main(void){return 1;}
+int
+main(void)
+{
+    return 1;
+}

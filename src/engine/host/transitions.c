@@ -117,10 +117,9 @@ msk_host_apply(MskHostChange *change, MskHostInput input, const char *cause)
 MskProof
 msk_host_proof(const MskHostStatus *status)
 {
-    return status->proof_kind != NULL
-               ? msk_proof_make(msk_proof_kind_from_name(status->proof_kind), status->proof_source,
-                                status->proof_us)
-               : (MskProof){0};
+    return status->proof_kind != NULL ? msk_proof_make(msk_proof_kind_from_name(status->proof_kind),
+                                                       status->proof_source, status->proof_us)
+                                      : (MskProof){0};
 }
 
 void

@@ -104,7 +104,8 @@ skip(MskAttempt *self, const char *why)
 static void
 ignore(MskAttempt *self)
 {
-    msk_recovery_event(self->recovery, MSK_EVENT_IGNORED, MSK_DETAILS("state", msk_vm_state_name(self->server->vm_state)));
+    msk_recovery_event(self->recovery, MSK_EVENT_IGNORED,
+                       MSK_DETAILS("state", msk_vm_state_name(self->server->vm_state)));
     (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_IGNORED, true,
                             "ignored: the instance is paused or rescued", NULL);
 }

@@ -20,7 +20,8 @@ list_others(MskRecovery *recovery, const char *host_uuid, int64_t since_us)
     MskPage page = {.limit = MAX_NOTIFICATIONS};
     GPtrArray *all = NULL;
 
-    MskStoreResult result = MSK_RECOVERY_STORE(recovery, msk_store_notification_list, &filter, &page, &all);
+    MskStoreResult result =
+        MSK_RECOVERY_STORE(recovery, msk_store_notification_list, &filter, &page, &all);
 
     if (result != MSK_STORE_DONE) {
         return NULL;
@@ -51,7 +52,8 @@ read_restart(MskRecovery *recovery, const MskNotification *other, int64_t since_
 {
     g_autoptr(GPtrArray) flows = NULL;
 
-    MskStoreResult result = MSK_RECOVERY_STORE(recovery, msk_store_progress_list, other->uuid, &flows);
+    MskStoreResult result =
+        MSK_RECOVERY_STORE(recovery, msk_store_progress_list, other->uuid, &flows);
 
     for (unsigned i = 0; result == MSK_STORE_DONE && i < flows->len; i++) {
         *ret = *ret || msk_flow_started_instance_since(g_ptr_array_index(flows, i), since_us);

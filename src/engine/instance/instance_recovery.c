@@ -49,7 +49,8 @@ is_off(const MskServer *server)
 static bool
 save_state(MskAttempt *self)
 {
-    return MSK_RECOVERY_STORE(self->recovery, msk_store_claim_save_instance, &self->recovery->ref, self->state) == MSK_STORE_DONE;
+    return MSK_RECOVERY_STORE(self->recovery, msk_store_claim_save_instance, &self->recovery->ref,
+                              self->state) == MSK_STORE_DONE;
 }
 
 /* A request uses the decision up, and is not sent once that has expired. */
@@ -95,7 +96,8 @@ static bool
 reset_state_if_needed(MskAttempt *self, MskComputeCall *call, GError **error)
 {
     if (self->server->task_state != NULL) {
-        msk_recovery_event(self->recovery, MSK_EVENT_TASK_ABANDONED, MSK_DETAILS("task", self->server->task_state));
+        msk_recovery_event(self->recovery, MSK_EVENT_TASK_ABANDONED,
+                           MSK_DETAILS("task", self->server->task_state));
     } else if (self->server->vm_state == MSK_VM_RESIZED) {
         msk_recovery_event(self->recovery, MSK_EVENT_RESIZE_ABANDONED, NULL);
     } else {
@@ -264,7 +266,9 @@ start_instance(MskAttempt *self)
         return MSK_PHASE_ENDED;
     }
     if (!has_task(self, MSK_TASK_START)) {
-        msk_recovery_event(self->recovery, MSK_EVENT_LEFT_OFF, MSK_DETAILS("reason", "it is off, and the flow has no task that starts it"));
+        msk_recovery_event(
+            self->recovery, MSK_EVENT_LEFT_OFF,
+            MSK_DETAILS("reason", "it is off, and the flow has no task that starts it"));
         msk_attempt_finish(self, "the instance is off, and the flow does not start it");
         return MSK_PHASE_ENDED;
     }

@@ -134,8 +134,8 @@ write_down(const Look *self)
             return;
         }
     }
-    MskStoreResult result =
-        msk_store_guests_save(self->context->store, &self->job->lease, self->host->name, seen, &error);
+    MskStoreResult result = msk_store_guests_save(self->context->store, &self->job->lease,
+                                                  self->host->name, seen, &error);
 
     if (result == MSK_STORE_FAILED) {
         msk_outage_log_add(self->context->outages, result, error);
@@ -206,8 +206,9 @@ let_go(const Look *self)
             return; /* the next time */
         }
     }
-    if (self->known->len > 0 && msk_store_guests_save(self->context->store, &self->job->lease, self->host->name, none,
-                                                      &error) == MSK_STORE_DONE) {
+    if (self->known->len > 0 &&
+        msk_store_guests_save(self->context->store, &self->job->lease, self->host->name, none,
+                              &error) == MSK_STORE_DONE) {
         log_info("Host %s is not protected any more: its instances have their autostart back",
                  self->host->name);
     }
@@ -261,8 +262,8 @@ take_back(const Look *self)
 
         done = (known == NULL || settle(self, guest, known)) && done;
     }
-    if (done && msk_store_host_set_off(self->context->store, &self->job->lease, self->host->name, false, &error) ==
-                    MSK_STORE_DONE) {
+    if (done && msk_store_host_set_off(self->context->store, &self->job->lease, self->host->name,
+                                       false, &error) == MSK_STORE_DONE) {
         log_info("Host %s runs again, and has no instance that was moved", self->host->name);
     }
 }
@@ -289,7 +290,8 @@ read_guests(const Look *self)
     MskProbes *probes = self->context->backend_data;
     int64_t began_us = msk_probes_begin(probes, self->host->name);
     g_autoptr(GError) error = NULL;
-    GPtrArray *guests = msk_compute_list_guests(self->context->compute, NULL, self->host->name, &error);
+    GPtrArray *guests =
+        msk_compute_list_guests(self->context->compute, NULL, self->host->name, &error);
 
     msk_probes_end(probes, self->host->name, began_us, error);
     return guests;
@@ -300,12 +302,16 @@ read_host(const MskJob *job)
 {
     const Subject *subject = job->data;
     const MskGuestHost *host = subject->host;
-    Look self = {.job = job, .context = job->context, .hosts = subject->hosts, .host = host,
+    Look self = {.job = job,
+                 .context = job->context,
+                 .hosts = subject->hosts,
+                 .host = host,
                  .settings = msk_engine_settings_host(job->context->settings, NULL, 0)};
     g_autoptr(GPtrArray) guests = NULL;
     g_autoptr(GPtrArray) known = NULL;
 
-    /* Instances that a host stops while it shuts down must not be stored as stopped by their owner. */
+    /* Instances that a host stops while it shuts down must not be stored as stopped by their owner.
+     */
     if (host->recovering) {
         msk_probes_run(job->context->backend_data, host->name);
         return;

@@ -109,10 +109,10 @@ restore(const MskRestoreRequest *request, char **ret_text)
         !is_off) {
         return MSK_RESTORE_DONE;
     }
-    *ret_text = g_strdup(error != NULL
-                             ? error->message
-                             : "masakari-engine has not undefined the moved instances there yet; "
-                               "it has to be running, and to reach all hosts of the segment");
+    *ret_text =
+        g_strdup(error != NULL ? error->message
+                               : "masakari-engine has not undefined the moved instances there yet; "
+                                 "it has to be running, and to reach all hosts of the segment");
     return MSK_RESTORE_WAITING;
 }
 

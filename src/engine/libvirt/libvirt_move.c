@@ -99,9 +99,9 @@ find_place(const Move *self)
             place.defined = host;
         } else if (server == NULL && error->code != MSK_ERROR_NOT_FOUND && host->must_answer &&
                    place.unknown == NULL && !has_failed(self, host)) {
-            place.unknown = g_strdup_printf(
-                "Host '%s' does not say whether it runs the instance: %s", host->name,
-                error->message);
+            place.unknown =
+                g_strdup_printf("Host '%s' does not say whether it runs the instance: %s",
+                                host->name, error->message);
         }
     }
     return place;
@@ -298,7 +298,8 @@ try_once(Move *self)
     }
     g_autofree char *why =
         self->refused->len > 0
-            ? g_strconcat("No host of the segment can have the instance: ", self->row->message, NULL)
+            ? g_strconcat("No host of the segment can have the instance: ", self->row->message,
+                          NULL)
             : g_strdup("No other host of the segment is in service and answers");
 
     return fail(self, why);

@@ -21,11 +21,11 @@ typedef struct {
     bool up;
     int64_t up_since_us; /* as far as it was seen */
     bool forced_down;
-    bool expected; /* the next change is our own */
-    bool dead;     /* it was known to be dead, and has not reported since */
-    int64_t beat_us; /* when its last report was seen; 0: never */
+    bool expected;       /* the next change is our own */
+    bool dead;           /* it was known to be dead, and has not reported since */
+    int64_t beat_us;     /* when its last report was seen; 0: never */
     int64_t interval_us; /* the shortest between two reports; 0: not known */
-    bool is_steady; /* its last two reports came without a break */
+    bool is_steady;      /* its last two reports came without a break */
 } Service;
 
 struct MskHeartbeats {
@@ -33,10 +33,10 @@ struct MskHeartbeats {
     GHashTable *services; /* host to Service */
     int64_t read_us;
 
-    MskLimit one_asks; /* protects what follows */
+    MskLimit one_asks;   /* protects what follows */
     int64_t answered_us; /* or failed */
-    int64_t next_us; /* not before, as Nova wishes */
-    char *failure; /* (nullable) of the last request */
+    int64_t next_us;     /* not before, as Nova wishes */
+    char *failure;       /* (nullable) of the last request */
 };
 
 MskHeartbeats *
@@ -147,7 +147,8 @@ msk_heartbeats_refresh(MskHeartbeats *self, MskCompute *compute, int64_t max_age
     int64_t oldest_us = msk_now_us() - max_age_us;
 
     msk_limit_enter(&self->one_asks);
-    if (self->answered_us == 0 || (self->answered_us <= oldest_us && msk_now_us() >= self->next_us)) {
+    if (self->answered_us == 0 ||
+        (self->answered_us <= oldest_us && msk_now_us() >= self->next_us)) {
         ask_nova(self, compute);
     }
     bool has_answered = self->failure == NULL;

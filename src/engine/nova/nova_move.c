@@ -226,8 +226,8 @@ begin(Move *self)
     row->status = MSK_MOVE_ONGOING;
     row->locked = row->locked || !server->locked;
     row->start_us = row->start_us > 0 ? row->start_us : g_get_real_time();
-    bool is_saved =
-        before.status == row->status && before.wanted == row->wanted && before.locked == row->locked;
+    bool is_saved = before.status == row->status && before.wanted == row->wanted &&
+                    before.locked == row->locked;
 
     return is_saved || msk_evacuation_save(self->evacuation, row)
                ? msk_evacuation_wait_until_safe(self->evacuation, &self->deadline_us)
@@ -425,8 +425,8 @@ fail_migrating(Move *self)
 
     (void) msk_compute_find_live_migration(self->recovery->context->compute, &call, uuid, &target,
                                            NULL); /* then the host is not named */
-    g_autofree char *place = target != NULL ? g_strdup_printf("host '%s'", target)
-                                            : g_strdup("the migration's target");
+    g_autofree char *place =
+        target != NULL ? g_strdup_printf("host '%s'", target) : g_strdup("the migration's target");
     g_autofree char *why = g_strdup_printf(
         "The host died while the instance was being migrated, and it may run on %s. Look there "
         "(virsh list). If it does not run, evacuate it: openstack server set --state error %s; "
@@ -443,8 +443,8 @@ stop_unless_started(Move *self)
 {
     MskComputeCall call = msk_recovery_read(self->recovery);
     g_autoptr(GError) error = NULL;
-    g_autoptr(GPtrArray) actions = msk_compute_list_actions(
-        self->recovery->context->compute, &call, self->row->instance_uuid, &error);
+    g_autoptr(GPtrArray) actions = msk_compute_list_actions(self->recovery->context->compute, &call,
+                                                            self->row->instance_uuid, &error);
 
     if (actions == NULL && self->facts.is_late) {
         g_autofree char *why = g_strdup_printf(
