@@ -419,12 +419,14 @@ def test_the_engine_dies_between_an_order_and_its_records(site, event, moment):
     wait_until(lambda: first.popen.poll() is not None, what="the engine's death")
     with contextlib.closing(sqlite3.connect(site.services.dir / "masakari.sqlite",
                                             timeout=60)) as database:
-        rows = database.execute("SELECT saved_state, state, epoch FROM masakari_c_claims"
+        rows = database.execute("SELECT phase, own_stop, state, epoch FROM masakari_c_claims"
                                 " WHERE notification_uuid = ?", [number]).fetchall()
-    assert len(rows) == 1 and rows[0][1:] == ("active", 1)
+    assert len(rows) == 1 and rows[0][2:] == ("active", 1)
     # A stop is ordered before a start is; both are on disk before they are given.
-    assert rows[0][0].startswith("stopping stop-ordered" if moment.endswith("stop")
-                                 else "starting")
+    if moment.endswith("stop"):
+        assert rows[0][:2] == ("stop", "requested")
+    else:
+        assert rows[0][0] == "start"
     site.engine()
     assert site.end(number)["status"] == "finished"
     assert site.state("fw") == "running"

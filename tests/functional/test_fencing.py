@@ -118,8 +118,7 @@ def test_a_host_is_off_before_anything_is_evacuated():
         report = site.report()
         assert site.end(report)["status"] == "finished"
         check_fenced(nova)
-        site.tells(report, "Fencing host 'cmp1'", "Gate 'fencing' is open: Host 'cmp1' is off",
-                   "Gate 'heartbeat' is not asked")
+        site.tells(report, "Fencing host 'cmp1'", "Gate 'fencing' is open: host 'cmp1' is off")
         runs = site.agents.runs()
         assert [run["verb"] for run in runs] == ["off", "status"]
         for run in runs:

@@ -108,6 +108,44 @@ def test_a_reserved_host_that_cannot_be_enabled_stays_reserved(method, reserved,
         engine.wait_log("Reserved host 'cmp4' cannot be enabled")
 
 
+def test_the_reserved_host_in_the_zone_of_the_failed_one_is_taken():
+    with ModelNova(("cmp1", "cmp2", "cmp3", "cmp4")) as nova, \
+            site_with(nova, "reserved_host", ("cmp3", "cmp4")) as site:
+        guest = nova.boot("cmp1")
+        nova.hosts["cmp3"].enabled = nova.hosts["cmp4"].enabled = False
+        nova.hosts["cmp4"].zone = "elsewhere"
+        site.engine()
+        site.finish(site.report())
+        assert nova.servers[guest].host == "cmp3"
+        assert reserved_hosts(site) == {"cmp4"} and not nova.hosts["cmp4"].enabled
+
+
+def test_a_reserved_host_that_received_nothing_is_given_back():
+    with ModelNova() as nova, site_with(nova, "rh_priority", ("cmp3",)) as site:
+        guest = nova.boot("cmp1")
+        nova.hosts["cmp3"].enabled = False
+        nova.hosts["cmp3"].zone = "elsewhere"
+        site.engine()
+        site.finish(site.report())
+        assert nova.servers[guest].host == "cmp2"
+        assert reserved_hosts(site) == {"cmp3"} and not nova.hosts["cmp3"].enabled
+
+
+def test_what_nova_refuses_for_good_is_requested_once_and_holds_up_nothing():
+    with ModelNova() as nova, site_with(nova) as site:
+        refused = [nova.boot("cmp1", f"win{i}", has_vtpm=True, metadata={"HA_Enabled": "True"})
+                   for i in range(3)]
+        others = [nova.boot("cmp1", f"web{i}") for i in range(3)]
+        site.engine()
+        report = site.report()
+        assert site.end(report)["status"] == "failed"
+        check_rescued(nova, others)
+        assert nova.calls["evacuate"] == 6
+        for guest in refused:
+            assert "vTPM" in site.moves(report)[guest]["message"]
+            assert (nova.servers[guest].vm_state, nova.servers[guest].locked) == ("active", False)
+
+
 def test_a_reserved_host_joins_each_aggregate_that_takes_it():
     with ModelNova() as nova, site_with(nova, "reserved_host", ("cmp3",)) as site:
         nova.boot("cmp1")

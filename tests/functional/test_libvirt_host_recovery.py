@@ -89,8 +89,8 @@ def test_another_report_has_the_proof():
 
 
 @pytest.mark.parametrize("word", [
-    pytest.param("off of host", marks=pytest.mark.full),
-    pytest.param("Instances to be evacuated", marks=pytest.mark.full), "runs on host"])
+    pytest.param("is being evacuated", marks=pytest.mark.full),
+    pytest.param("Instances to be evacuated", marks=pytest.mark.full), "is now on host"])
 def test_another_engine_finishes_what_one_left(site, word):
     first = site.engine()
     names = [f"guest{number}" for number in range(4)]

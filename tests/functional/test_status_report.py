@@ -91,7 +91,7 @@ def test_a_page_tells_what_happened(browser, tmp_path):
         assert browser.run(TEXTS, ".to-do li > a") == ["Host cmp3 failed"]
         assert f"masakari-manage recovery retry {unfenced}" in browser.run(TEXTS, ".to-do li")[0]
         held = browser.run(TEXTS, f"#n-{unfenced} tbody tr")
-        assert any("Turn the host off" in row and "fence_missing" in row for row in held), held
+        assert any("Fence the host" in row and "fence_missing" in row for row in held), held
 
         # What users typed is text, and no part of the page.
         assert browser.run("return document.querySelectorAll('b b, img, script').length") == 0
@@ -128,7 +128,7 @@ def test_servers_that_were_left_alone_are_not_back():
         assert "<b>1<small> of 1</small></b>server back" in report(config)
         for uuid, why in (unmarked, "it is not Ha_Enabled"), (elsewhere, "it is on another host"):
             page = report(config, "--notification", uuid)
-            assert ">left alone</span>" in page and f"The server was left alone, as {why}" in page
+            assert ">left alone</span>" in page and f"The instance was left alone, as {why}" in page
             assert "median" not in page and "1 of 1" not in page
 
 
@@ -150,7 +150,7 @@ def test_a_host_that_may_be_on_waits_for_a_person():
         site.end(site.post("COMPUTE_HOST", "cmp1", {
             "event": "STOPPED", "cluster_status": "OFFLINE", "host_status": "UNKNOWN"}))
         config = site.services.config_file()
-        remedy = "off, then run stonith_admin --confirm HOST"
+        remedy = "masakari-manage host confirm-off cmp1"
         assert remedy in report(config)
 
         site.end(site.post("COMPUTE_HOST", "cmp1", {

@@ -39,7 +39,7 @@ mtype = { IDLE, SAVING, SETTLING, LOOKING, STORING, ORDERING, WAITING, ENDING }
 mtype status = NEW;
 byte owner = NOBODY; /* engine uuid and epoch: an engine never owns a claim twice as the same */
 bool released;
-bool ordered;           /* saved_state */
+bool ordered;           /* phase and own_stop of the claim */
 bool registered[N_IDS];
 bool renewed[8];        /* [watcher * N_IDS + id]: not the stamp any more that the watcher has read */
 

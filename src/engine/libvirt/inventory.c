@@ -148,7 +148,7 @@ write_down(const Look *self)
 
             if (strcmp(stored->uuid, guest->server->uuid) == 0 &&
                 set_autostart(self, stored->uuid, false)) {
-                log_info("Instance %s of host %s: this engine sees to its autostart from now on",
+                log_info("Instance %s of host %s: masakari-engine has taken over its autostart",
                          stored->uuid, self->host->name);
             }
         }
