@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/upgrade.h"
 
-#include <string.h>
-
 #include "base/error.h"
 #include "store/claim_rows.h"
 #include "store/rows.h"
@@ -120,13 +118,20 @@ convert_move(MskDb *db, char **row, GError **error)
       "'%STOPPED%' AND (" n ".type = 'COMPUTE_HOST' OR (" n ".type = 'PROCESS' AND " n ".payload " \
       "LIKE '%nova-compute%'))"
 
+#define MOVES_BEGAN                                                                                \
+    "(SELECT CAST(MIN(v.created_at) AS CHAR) FROM vmoves v WHERE v.notification_uuid = "           \
+    "n.notification_uuid)"
+
+#define LAST_FAILURE                                                                               \
+    "(SELECT MAX(l.id) FROM notifications l WHERE l.source_host_uuid = h.uuid AND " IS_FAILURE(    \
+        "l") ")"
+
 /* Each host that is out of service, with its last failure. */
 #define HOSTS                                                                                      \
-    "SELECT h.uuid, n.notification_uuid, n.type, c.subject, c.saved_state FROM hosts h JOIN "      \
-    "notifications n ON n.id = (SELECT MAX(l.id) FROM notifications l WHERE l.source_host_uuid = " \
-    "h.uuid AND " IS_FAILURE("l") ") JOIN masakari_c_claims c ON c.notification_uuid = "           \
-                                  "n.notification_uuid WHERE h.deleted = 0 AND "                   \
-                                  "(h.on_maintenance = 1 OR c.subject = 'returning')"
+    "SELECT h.uuid, n.notification_uuid, " MOVES_BEGAN ", c.subject, c.saved_state FROM hosts h "  \
+    "JOIN notifications n ON n.id = " LAST_FAILURE " JOIN masakari_c_claims c ON "                 \
+    "c.notification_uuid = n.notification_uuid WHERE h.deleted = 0 AND "                           \
+    "(h.on_maintenance = 1 OR c.subject = 'returning')"
 
 /* The second release noted the engine's maintenance in masakari_c_reserved_hosts, with the columns
  * swapped. With the first, the host must not have been changed since its recovery.
@@ -149,26 +154,18 @@ was_set_by_engine(MskDb *db, const MskHostStatus *status, GError **error)
     return ended_us == 0 || status->host->meta.updated_at_us <= ended_us;
 }
 
-/* auto_return counts these events. */
-static bool
-record_failures(MskDb *db, const MskHostStatus *status, GError **error)
+/* Earlier engines set on_maintenance before they asked the gates, so only moves show that a host
+ * had passed them. Any other unfinished recovery may have been held, and stays so. */
+static MskHostState
+state_after(const MskNotification *failure, bool has_moves, bool is_returning)
 {
-    g_autoptr(GPtrArray) times = msk_rows_read_texts(
-        db,
-        "SELECT CAST(n.created_at AS CHAR) FROM notifications n WHERE n.source_host_uuid = ? AND "
-        "n.type = 'COMPUTE_HOST' AND " IS_FAILURE("n") " ORDER BY n.id DESC LIMIT 100",
-        MSK_DB_ARGS(MSK_DB_T(status->host->uuid)), error);
-    g_autoptr(MskEvent) event = msk_event_new(
-        MSK_EVENT_HOST_EVACUATING, MSK_DETAILS("host", status->host->name, "cause", status->cause));
-
-    event->host_uuid = g_strdup(status->host->uuid);
-    for (unsigned i = 0; times != NULL && i < times->len; i++) {
-        event->at_us = msk_db_parse_time(g_ptr_array_index(times, i));
-        if (!msk_store_write_event(db, event, error)) {
-            return false;
-        }
+    if (g_str_equal(failure->type, "PROCESS")) {
+        return MSK_HOST_DEGRADED;
     }
-    return times != NULL;
+    if (failure->status == MSK_NOTIFICATION_FINISHED) {
+        return is_returning ? MSK_HOST_RETURNING : MSK_HOST_DOWN;
+    }
+    return has_moves ? MSK_HOST_EVACUATING : MSK_HOST_SUSPECT;
 }
 
 static bool
@@ -176,6 +173,7 @@ convert_host(MskDb *db, char **row, GError **error)
 {
     g_autoptr(MskHostStatus) status = NULL;
     g_autoptr(MskNotification) failure = NULL;
+    const char *moves_began = row[2];
     bool is_returning = g_strcmp0(row[3], "returning") == 0;
 
     if (msk_store_read_host_status(db, row[0], &status, error) != MSK_STORE_DONE ||
@@ -191,17 +189,34 @@ convert_host(MskDb *db, char **row, GError **error)
     if (by_engine <= 0) {
         return by_engine == 0;
     }
-    /* An unfinished recovery may have been at any step. It passes the gates again. */
-    MskHostState state = g_str_equal(row[2], "PROCESS")                 ? MSK_HOST_DEGRADED
-                         : failure->status == MSK_NOTIFICATION_FINISHED ? MSK_HOST_DOWN
-                                                                        : MSK_HOST_EVACUATING;
-
-    msk_host_status_enter(status, state, "it failed before the upgrade to this release",
+    msk_host_status_enter(status, state_after(failure, moves_began != NULL, is_returning),
+                          "it failed before the upgrade to this release",
                           failure->meta.created_at_us);
+    /* It may have been fenced, or its compute service disabled. */
+    status->state_if_alive = MSK_HOST_RETURNING;
     status->reported_us = failure->meta.created_at_us;
-    return msk_store_write_host_status(db, status, error) && record_failures(db, status, error) &&
-           msk_db_run(db, "UPDATE hosts SET on_maintenance = 1 WHERE uuid = ?",
-                      MSK_DB_ARGS(MSK_DB_T(row[0])), NULL, error);
+    status->evacuating_us = moves_began != NULL ? msk_db_parse_time(moves_began) : 0;
+    return msk_db_run(db, "UPDATE hosts SET on_maintenance = 1 WHERE uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_T(row[0])), NULL, error) &&
+           msk_store_write_host_status(db, status, error);
+}
+
+/* auto_return counts these events, also of hosts that are in service now. */
+#define EVACUATIONS                                                                                \
+    "SELECT h.uuid, h.name, CAST(n.created_at AS CHAR) FROM notifications n JOIN hosts h ON "      \
+    "h.uuid = n.source_host_uuid WHERE h.deleted = 0 AND n.type = 'COMPUTE_HOST' AND "             \
+    "(n.status = 'finished' OR " MOVES_BEGAN " IS NOT NULL) AND " IS_FAILURE("n")
+
+static bool
+convert_evacuation(MskDb *db, char **row, GError **error)
+{
+    g_autoptr(MskEvent) event = msk_event_new(
+        MSK_EVENT_HOST_EVACUATING,
+        MSK_DETAILS("host", row[1], "cause", "it failed before the upgrade to this release"));
+
+    event->host_uuid = g_strdup(row[0]);
+    event->at_us = msk_db_parse_time(row[2]);
+    return msk_store_write_event(db, event, error);
 }
 
 /* ---- all of it --------------------------------------------------------------------------- */
@@ -230,8 +245,10 @@ convert_rows(MskDb *db, const Conversion *conversion, GError **error)
 static bool
 convert(MskDb *db, GError **error)
 {
-    static const Conversion conversions[] = {
-        {CLAIMS, 3, convert_claim}, {MOVES, 2, convert_move}, {HOSTS, 5, convert_host}};
+    static const Conversion conversions[] = {{CLAIMS, 3, convert_claim},
+                                             {MOVES, 2, convert_move},
+                                             {HOSTS, 5, convert_host},
+                                             {EVACUATIONS, 3, convert_evacuation}};
     /* The emptied tables and columns stay, as the API and masakari-manage of earlier releases name
      * them. */
     static const char *const clean_ups[] = {
@@ -239,7 +256,9 @@ convert(MskDb *db, GError **error)
         "DELETE FROM masakari_c_moves",
         "DELETE FROM masakari_c_reserved_hosts WHERE notification_uuid IN (SELECT uuid FROM hosts)",
     };
-    bool done = db->driver->align_collations == NULL || db->driver->align_collations(db, error);
+    /* No engine of this release has run yet, so all events are from an interrupted conversion. */
+    bool done = (db->driver->align_collations == NULL || db->driver->align_collations(db, error)) &&
+                msk_db_run(db, "DELETE FROM masakari_c_events", MSK_DB_NO_ARGS, NULL, error);
 
     for (size_t i = 0; done && i < G_N_ELEMENTS(conversions); i++) {
         done = convert_rows(db, &conversions[i], error);
