@@ -375,9 +375,11 @@ msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenan
     }
     MskHostState before = status->state;
     MskHostState state = on_maintenance ? MSK_HOST_MAINTENANCE : MSK_HOST_IN_SERVICE;
+    bool is_given_up = status->recovery_status == MSK_NOTIFICATION_FAILED && status->retry_us == 0;
     /* A form sends all fields again. That must not end a recovery that has instances to move. */
     bool is_repeated = on_maintenance == status->host->on_maintenance &&
-                       msk_host_state_is_failed(before) && before != MSK_HOST_DOWN;
+                       msk_host_state_is_failed(before) && before != MSK_HOST_DOWN &&
+                       !(on_maintenance && is_given_up);
 
     if (state == before || is_repeated) {
         return true;

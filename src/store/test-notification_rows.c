@@ -555,13 +555,15 @@ test_maintenance_of_an_operator_counts(void)
         MskHostState state;
         bool was_cleared;
         MskStoreResult wanted;
+        int64_t next_try_us;
     } rows[] = {
-        {MSK_HOST_EVACUATING, true, MSK_STORE_ON_MAINTENANCE},
-        {MSK_HOST_FENCING, false, MSK_STORE_ON_MAINTENANCE},
-        {MSK_HOST_DOWN, false, MSK_STORE_ON_MAINTENANCE},
-        {MSK_HOST_DEGRADED, false, MSK_STORE_ON_MAINTENANCE},
-        /* A form that sends all fields again does not end an evacuation. */
-        {MSK_HOST_EVACUATING, false, MSK_STORE_DONE},
+        {MSK_HOST_EVACUATING, true, MSK_STORE_ON_MAINTENANCE, 0},
+        {MSK_HOST_FENCING, false, MSK_STORE_ON_MAINTENANCE, 0},
+        {MSK_HOST_DOWN, false, MSK_STORE_ON_MAINTENANCE, 0},
+        {MSK_HOST_DEGRADED, false, MSK_STORE_ON_MAINTENANCE, 0},
+        {MSK_HOST_EVACUATING, false, MSK_STORE_ON_MAINTENANCE, 0},
+        /* A form that sends all fields again does not end an evacuation that is tried again. */
+        {MSK_HOST_EVACUATING, false, MSK_STORE_DONE, 1},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
@@ -577,8 +579,8 @@ test_maintenance_of_an_operator_counts(void)
         MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
 
         enter_state(fixture.store, &ref, host->uuid, rows[i].state);
-        ASSERT_DONE(msk_store_claim_finish(fixture.store, &ref, MSK_NOTIFICATION_FAILED, NULL, 0,
-                                           NULL, NULL, error));
+        ASSERT_DONE(msk_store_claim_finish(fixture.store, &ref, MSK_NOTIFICATION_FAILED, NULL,
+                                           rows[i].next_try_us, NULL, NULL, error));
         if (rows[i].was_cleared) {
             set_maintenance(fixture.store, host->uuid, false);
         }
