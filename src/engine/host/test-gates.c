@@ -1,5 +1,299 @@
-int
-main(void)
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/gates.h"
+
+#include <string.h>
+
+#include "engine/core/time_limits.h"
+
+#define NOW_US   INT64_C(1767225600000000)
+#define UNTIL_US (NOW_US + MSK_SECONDS(300))
+
+/* How a case differs from a suspect host of Nova that was just reported, is up, and has no fence
+ * device. */
+enum {
+    PAUSED = 1 << 0,
+    DISARMED = 1 << 1,
+    SEGMENT_STORM = 1 << 2,
+    CLOUD_STORM = 1 << 3,
+    NEEDS_RELEASE = 1 << 4, /* the option */
+    WAS_HELD = 1 << 5,      /* by the storm gate */
+    RELEASED = 1 << 6,
+    IN_FENCING = 1 << 7,
+    ONE_AHEAD = 1 << 8, /* the limit is two */
+    TWO_AHEAD = 1 << 9,
+    NO_LIMIT = 1 << 10,
+    STALE_PROOF = 1 << 11,
+    STALE_REPORT = 1 << 12,
+    UNREAD = 1 << 13, /* the devices */
+    DEVICES = 1 << 14,
+    FENCING_FAILED = 1 << 15,
+    FENCING_DUE = 1 << 16,
+    FALLS_BACK = 1 << 17,
+    DRY_RUN = 1 << 18,
+    LIBVIRT = 1 << 19,
+    DEAD = 1 << 20,
+    SILENT = 1 << 21, /* for longer than a heartbeat takes */
+    NO_NOVA = 1 << 22,
+    NO_SERVICE = 1 << 23,
+    NO_HEARTBEAT_AGE = 1 << 24,
+};
+
+typedef struct {
+    MskHost host;
+    MskHostStatus status;
+    MskHostView view;
+    MskHostSettings settings;
+    MskGateFacts facts;
+} World;
+
+static MskLiveness
+verdict_of(unsigned flags)
 {
-    return 1;
+    if (flags & (NO_NOVA | NO_SERVICE)) {
+        return flags & NO_NOVA ? MSK_LIFE_UNREACHABLE : MSK_LIFE_NO_SERVICE;
+    }
+    if (flags & (DEAD | SILENT)) {
+        return flags & DEAD ? MSK_LIFE_DEAD : MSK_LIFE_SILENT;
+    }
+    return MSK_LIFE_UP;
+}
+
+static void
+describe_host(World *self, unsigned flags)
+{
+    static char name[] = "h1";
+    static char pause[] = "ann paused it";
+
+    self->host = (MskHost){.name = name};
+    self->status = (MskHostStatus){
+        .host = &self->host, .state = flags & IN_FENCING ? MSK_HOST_FENCING : MSK_HOST_SUSPECT};
+    if (flags & (WAS_HELD | RELEASED)) {
+        self->status.release = flags & RELEASED ? MSK_RELEASE_GRANTED : MSK_RELEASE_REQUIRED;
+    }
+    self->view = (MskHostView){
+        .now_us = NOW_US,
+        .status = &self->status,
+        .pause = flags & PAUSED ? pause : NULL,
+        .paused_until_us = UNTIL_US,
+        .segment = {3, 4, flags & SEGMENT_STORM ? UNTIL_US : 0},
+        .all = {7, 9, flags & CLOUD_STORM ? UNTIL_US : 0},
+        .n_ahead = (flags & ONE_AHEAD ? 1U : 0U) + (flags & TWO_AHEAD ? 2U : 0U),
+        .rate_free_us = UNTIL_US,
+    };
+}
+
+static void
+world_init(World *self, unsigned flags, MskProofKind proof)
+{
+    describe_host(self, flags);
+    self->settings = (MskHostSettings){
+        .heartbeat_age_us = flags & NO_HEARTBEAT_AGE ? 0 : MSK_SECONDS(60),
+        .storm_segment_percent = 50,
+        .storm_percent = 60,
+        .storm_needs_release = flags & NEEDS_RELEASE,
+        .rate_limit = flags & NO_LIMIT ? 0 : 2,
+        .dry_run = flags & DRY_RUN,
+        .disarmed = flags & DISARMED ? "armed" : NULL,
+    };
+    self->facts = (MskGateFacts){
+        .settings = &self->settings,
+        .view = &self->view,
+        .proof = msk_proof_make(proof, "bmc", NOW_US - MSK_SECONDS(flags & STALE_PROOF ? 60 : 1)),
+        .heartbeat_us = flags & LIBVIRT ? 0 : MSK_NOVA_HEARTBEAT_US,
+        .life = {.verdict = verdict_of(flags),
+                 .reason = "seen so",
+                 .checked_us = flags & SILENT ? MSK_NOVA_HEARTBEAT_US : 1},
+        .is_report_fresh = !(flags & STALE_REPORT),
+        .devices = flags & DEVICES ? MSK_DEVICES_SOME : MSK_DEVICES_NONE,
+        .fencing_failure = flags & FENCING_FAILED ? "100%s refused" : NULL,
+        .is_fencing_due = flags & FENCING_DUE,
+        .falls_back = flags & FALLS_BACK,
+    };
+    if (flags & UNREAD) {
+        self->facts.devices = MSK_DEVICES_UNREAD;
+    }
+}
+
+/* Returns: (nullable) the name of the first gate that is not open. */
+static const char *
+ask(const World *self, MskGateAnswer *ret)
+{
+    for (size_t i = 0; i < msk_n_gates; i++) {
+        *ret = msk_gates[i].check(&self->facts);
+        if (ret->position != MSK_GATE_OPEN) {
+            return msk_gates[i].name;
+        }
+        msk_gate_answer_clear(ret);
+    }
+    return NULL;
+}
+
+#define PASSES                   NULL, MSK_GATE_OPEN, NULL, 0
+#define HELD(gate, reason)       gate, MSK_GATE_CLOSED, reason, 0
+#define HELD_UNTIL(gate, reason) gate, MSK_GATE_CLOSED, reason, UNTIL_US
+#define NEEDS(what)              "fencing", MSK_GATE_NEEDS_##what, NULL, 0
+
+#define NONE      MSK_PROOF_NONE
+#define OFF       MSK_PROOF_POWERED_OFF
+#define CONFIRMED MSK_PROOF_CONFIRMED
+
+static const struct {
+    unsigned flags;
+    MskProofKind proof;
+    const char *gate; /* (nullable) */
+    MskGatePosition position;
+    const char *reason; /* (nullable) a part of it */
+    int64_t until_us;
+} cases[] = {
+    {0, OFF, PASSES},
+    {PAUSED, CONFIRMED, HELD_UNTIL("paused", "ann paused it")},
+    {PAUSED | IN_FENCING | RELEASED | DEVICES, NONE, HELD_UNTIL("paused", "ann")},
+    {DISARMED | RELEASED, CONFIRMED, HELD("armed", "[host_failure] armed")},
+
+    {SEGMENT_STORM, OFF, HELD_UNTIL("storm", "3 of 4 hosts of the failover segment")},
+    {SEGMENT_STORM | DEVICES, NONE, HELD_UNTIL("storm", "2026-01-01 00:05:00 UTC")},
+    {CLOUD_STORM, OFF, HELD_UNTIL("storm", "7 of 9 hosts of all segments")},
+    {CLOUD_STORM, OFF, HELD_UNTIL("storm", "more than 60 %")},
+    {SEGMENT_STORM | NEEDS_RELEASE, OFF, HELD("storm", "until an operator releases")},
+    {WAS_HELD | NEEDS_RELEASE, OFF, HELD("storm", "storm_needs_release")},
+    {WAS_HELD, OFF, PASSES},
+    {NEEDS_RELEASE, OFF, PASSES},
+    {SEGMENT_STORM | NEEDS_RELEASE | TWO_AHEAD | RELEASED, OFF, PASSES},
+    {SEGMENT_STORM | TWO_AHEAD | IN_FENCING, OFF, PASSES},
+    {SEGMENT_STORM, CONFIRMED, PASSES},
+
+    {ONE_AHEAD, OFF, PASSES},
+    {TWO_AHEAD, OFF, HELD_UNTIL("rate", "rate_limit is 2")},
+    {ONE_AHEAD | TWO_AHEAD, OFF, HELD("rate", "3 other hosts")},
+    {TWO_AHEAD | NO_LIMIT, OFF, PASSES},
+
+    {UNREAD | NO_NOVA, OFF, PASSES},
+    {UNREAD | DEAD, NONE, NEEDS(DEVICES)},
+    {DEVICES, NONE, NEEDS(FENCING)},
+    {DEVICES | DEAD, NONE, NEEDS(FENCING)},
+    {DEVICES | DEAD | STALE_PROOF, OFF, NEEDS(FENCING)},
+    {DEVICES | DEAD | STALE_PROOF, CONFIRMED, PASSES},
+    {DEVICES | DEAD | STALE_PROOF, MSK_PROOF_CRASH_DUMP, PASSES},
+    {DEVICES | STALE_REPORT, NONE, HELD("fencing", "watched for signs of life")},
+    {DEVICES | STALE_REPORT | SILENT, NONE, NEEDS(FENCING)},
+    {DEVICES | NO_NOVA, NONE, HELD("fencing", "could not be evacuated")},
+    {DEVICES | NO_SERVICE, NONE, HELD("fencing", "could not be evacuated")},
+    {DEVICES | FENCING_FAILED | DEAD, NONE, HELD("fencing", "100%s refused")},
+    {DEVICES | FENCING_FAILED | FENCING_DUE, NONE, NEEDS(FENCING)},
+    {DEVICES | FENCING_FAILED | FALLS_BACK | DEAD, NONE, PASSES},
+    {DEVICES | FENCING_FAILED | FALLS_BACK, NONE, HELD("heartbeat", "seen so")},
+    {DEVICES | DRY_RUN, NONE, PASSES},
+
+    {LIBVIRT | DEAD, NONE, HELD("fencing", "no fence device")},
+    {LIBVIRT, MSK_PROOF_WATCHDOG, PASSES},
+    {LIBVIRT | STALE_PROOF | SILENT, CONFIRMED, PASSES},
+    {LIBVIRT | STALE_PROOF | NO_NOVA, CONFIRMED, HELD("fencing", "watched")},
+    {LIBVIRT | DEVICES | NO_NOVA, NONE, NEEDS(FENCING)},
+    {LIBVIRT | DEVICES | FENCING_FAILED | FALLS_BACK | DEAD, NONE, HELD("fencing", "refused")},
+
+    {DEAD, NONE, PASSES},
+    {0, NONE, HELD("heartbeat", "not known to be dead")},
+    {SILENT, NONE, HELD("heartbeat", "not known to be dead")},
+    {NO_SERVICE, NONE, HELD("heartbeat", "not known to be dead")},
+    {STALE_PROOF, OFF, HELD("heartbeat", "not known to be dead")},
+    {NO_HEARTBEAT_AGE, NONE, PASSES},
+    {NO_HEARTBEAT_AGE | NO_NOVA, NONE, HELD("heartbeat", "not known to be dead")},
+};
+
+static void
+test_which_gate_holds(void)
+{
+    unsigned closed = 0;
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        World world;
+        g_auto(MskGateAnswer) answer = {0};
+
+        world_init(&world, cases[i].flags, cases[i].proof);
+        const char *gate = ask(&world, &answer);
+
+        g_test_message("case %zu: %s", i, answer.reason != NULL ? answer.reason : "");
+        g_assert_cmpstr(gate, ==, cases[i].gate);
+        g_assert_cmpint(answer.position, ==, cases[i].position);
+        g_assert_cmpint(answer.until_us, ==, cases[i].until_us);
+        if (cases[i].position == MSK_GATE_CLOSED) {
+            g_assert_true(answer.reason != NULL && strstr(answer.reason, cases[i].reason) != NULL);
+            closed |= 1U << (msk_gate_find(gate) - msk_gates);
+        }
+    }
+    g_assert_cmpuint(closed, ==, (1U << msk_n_gates) - 1); /* a new gate needs a case */
+}
+
+/* Whatever else is the case. */
+static void
+test_nothing_passes_without_evidence(void)
+{
+    g_autoptr(GRand) random = g_rand_new_with_seed(21);
+    unsigned n_passed = 0;
+
+    for (unsigned turn = 0; turn < 20000; turn++) {
+        unsigned flags = g_rand_int(random);
+        World world;
+        g_auto(MskGateAnswer) answer = {0};
+
+        flags &= g_rand_int(random); /* otherwise the first gates would hold nearly all */
+        world_init(&world, flags, NONE);
+        const char *gate = ask(&world, &answer);
+
+        if (gate == NULL || answer.position == MSK_GATE_NEEDS_FENCING) {
+            g_assert_cmphex(flags & (PAUSED | DISARMED), ==, 0);
+            g_assert_false(gate != NULL && (flags & DRY_RUN));
+        }
+        if (gate == NULL && !(flags & DRY_RUN)) {
+            n_passed++;
+            g_assert_cmphex(flags & (LIBVIRT | NO_NOVA | UNREAD), ==, 0);
+            g_assert_true(world.facts.life.verdict == MSK_LIFE_DEAD || (flags & NO_HEARTBEAT_AGE));
+            g_assert_true(!(flags & DEVICES) || (flags & FALLS_BACK));
+        }
+    }
+    g_assert_cmpuint(n_passed, >, 100);
+}
+
+static void
+test_every_gate_has_a_remedy(void)
+{
+    for (size_t i = 0; i < msk_n_gates; i++) {
+        const MskGate *gate = &msk_gates[i];
+        g_autofree char *remedy = msk_gate_remedy(gate, "h1");
+
+        g_assert_true(msk_gate_find(gate->name) == gate);
+        g_assert_cmpuint(strlen(gate->name), <=, 16); /* the column waits_for */
+        g_assert_cmpint(gate->life_poll_us, >, 0);
+        g_assert_true(g_str_has_prefix(remedy, gate->advice));
+        g_assert_null(strstr(remedy, "HOST"));
+    }
+    g_assert_null(msk_gate_find(NULL));
+    g_assert_null(msk_gate_find("return"));
+}
+
+static void
+test_a_host_s_name_is_one_word_of_a_command(void)
+{
+    static const char *const names[] = {"compute-1.example", "HOST", "a b", "o'neil; $(id)"};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(names); i++) {
+        g_autofree char *command = msk_gate_command(msk_gate_find("fencing"), names[i]);
+        g_auto(GStrv) words = NULL;
+
+        g_assert_true(g_shell_parse_argv(command, NULL, &words, NULL));
+        g_assert_cmpuint(g_strv_length(words), ==, 4);
+        g_assert_cmpstr(words[2], ==, "confirm-off");
+        g_assert_cmpstr(words[3], ==, names[i]);
+    }
+}
+
+int
+main(int argc, char **argv)
+{
+    g_test_init(&argc, &argv, NULL);
+    g_test_add_func("/gates/which_gate_holds", test_which_gate_holds);
+    g_test_add_func("/gates/nothing_passes_without_evidence", test_nothing_passes_without_evidence);
+    g_test_add_func("/gates/remedies", test_every_gate_has_a_remedy);
+    g_test_add_func("/gates/commands", test_a_host_s_name_is_one_word_of_a_command);
+    return g_test_run();
 }
