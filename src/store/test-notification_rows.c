@@ -178,9 +178,10 @@ test_what_fails_again_after_its_recovery_is_another_incident(void)
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
         Fixture fixture;
+
+        setup(&fixture); /* this can take seconds on a server */
         int64_t before_us = g_get_real_time() - 5 * SECOND;
 
-        setup(&fixture);
         g_test_message("row %zu", i);
         g_assert_cmpint(post(fixture.store, "h1", rows[i].type, "{}", before_us), ==,
                         MSK_STORE_DONE);

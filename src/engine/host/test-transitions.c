@@ -35,20 +35,13 @@ add_proof(MskHostStatus *status, MskProofKind kind, int64_t when_us)
 static void
 test_every_state_with_every_input(void)
 {
-    /* The next state from each one; "." stays. */
+    /* The next state from each one, in the order of the letters; "." stays. */
     static const char *const table[MSK_N_HOST_INPUTS] = {
-        // clang-format off
-        /*                          ISFEDRGM */
-        [MSK_INPUT_REPORTED]     = "S.S.SSSS",
-        [MSK_INPUT_NEEDS_PROOF]  = "FF...FF.",
-        [MSK_INPUT_OFF]          = ".EE.....",
-        [MSK_INPUT_EVACUATED]    = "...D....",
-        [MSK_INPUT_ALIVE]        = ".IIRR...",
-        [MSK_INPUT_SILENT]       = ".....D..",
-        [MSK_INPUT_DRY_RUN]      = ".II.....",
-        [MSK_INPUT_SERVICE_DIED] = "G.......",
-        [MSK_INPUT_RESTORED]     = ".....III",
-        // clang-format on
+        [MSK_INPUT_REPORTED] = "S.S.SSSS", [MSK_INPUT_NEEDS_PROOF] = "FF...FF.",
+        [MSK_INPUT_OFF] = ".EE.....",      [MSK_INPUT_EVACUATED] = "...D....",
+        [MSK_INPUT_ALIVE] = ".IIRR...",    [MSK_INPUT_SILENT] = ".....D..",
+        [MSK_INPUT_DRY_RUN] = ".II.....",  [MSK_INPUT_SERVICE_DIED] = "G.......",
+        [MSK_INPUT_RESTORED] = ".....III",
     };
 
     g_assert_cmpuint(strlen(letters), ==, MSK_N_HOST_STATES);
