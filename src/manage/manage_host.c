@@ -73,7 +73,7 @@ hand_to_engines(MskManageCall *call, const MskHost *host, GError **error)
                                      "recovery resume'.");
     }
     return msk_manage_say(error, "%s",
-                          is_running ? "Follow the recovery with 'masakari-status watch'."
+                          is_running ? "'masakari-status hosts' shows how the recovery goes on."
                                      : "No masakari-engine is running; the recovery goes on when "
                                        "one is started.");
 }

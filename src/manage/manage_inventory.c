@@ -254,8 +254,9 @@ static bool
 check_maintenance(const MskHostStatus *status, bool is_on, GError **error)
 {
     MskHostState state = status->state;
+    bool is_given_up = status->recovery_status == MSK_NOTIFICATION_FAILED && status->retry_us == 0;
     bool applies = is_on ? !msk_host_state_is_failed(state) || state == MSK_HOST_DOWN ||
-                               !status->host->on_maintenance
+                               is_given_up || !status->host->on_maintenance
                          : state == MSK_HOST_MAINTENANCE || state == MSK_HOST_IN_SERVICE;
 
     if (!applies) {

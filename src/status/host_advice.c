@@ -24,7 +24,8 @@ advise_failed(const MskHostStatus *status)
     bool has_ended = status->recovery_status == MSK_NOTIFICATION_ERROR ||
                      status->recovery_status == MSK_NOTIFICATION_FAILED;
 
-    if (gate != NULL) {
+    /* A cancelled recovery is not held any more. One that a gate gave up still needs its remedy. */
+    if (gate != NULL && (!has_ended || gate->gives_up)) {
         return (MskHostAdvice){g_strdup_printf("gate '%s': %s", gate->name, status->wait_reason),
                                gate->advice, msk_gate_command(gate, status->host->name), true};
     }

@@ -315,7 +315,7 @@ end_alive(MskEvacuation *self)
         self, MSK_NEVER, MSK_EVENT_NOT_RECOVERED,
         had_begun ? "it was started while it was recovered. The instances that are left there were "
                     "not evacuated, as they may be running."
-                  : "it is alive, so nothing was fenced or evacuated.",
+                  : "it is alive, so nothing was evacuated.",
         "The host is running. Check its instances, and start those that are off.");
     self->recovery->status = MSK_NOTIFICATION_FAILED;
 }

@@ -234,6 +234,7 @@ store_release(MskHostChange *change, void *data)
         return false;
     }
     change->status->release = MSK_RELEASE_GRANTED;
+    change->retry_now = change->status->recovery_status != MSK_NOTIFICATION_RUNNING;
     g_ptr_array_add(change->events, msk_event_new(MSK_EVENT_RELEASED, NULL));
     return true;
 }
