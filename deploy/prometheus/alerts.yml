@@ -45,8 +45,8 @@ groups:
         annotations:
           summary: Hosts have been in the state {{ $labels.state }} for a day
           description: >-
-            Failures of {{ $value }} hosts and of their instances are not recovered. Take a
-            repaired host back with masakari-manage host return.
+            {{ $value }} hosts are out of service. masakari-status hosts names them; take a
+            repaired one back with masakari-manage host return.
       - alert: MasakariRecoveryPaused
         expr: max(masakari_recovery_paused_seconds) > 4 * 3600
         labels: {severity: warning}

@@ -1,80 +1,91 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The commands of the pages for operators, as they stand there, on a real cloud: there is no room
-for the servers of a dead host, so its notification is in error; there is some; the host returns."""
+"""The commands of the runbooks, as they stand there, on a real cloud: a dead host is confirmed off,
+there is no room for its instance, then there is some, and the host is repaired."""
 import json
 import re
-import shlex
 import subprocess
 
-import pytest
-
-from kit.daemon import SYSTEM_PATH
-from kit.host import ROOT, environment, wait_until
+from kit.host import ROOT, KitError, wait_until
 from kit.recovery_site import cloud_site
+from kit.services import program
 
 DEAD, OTHER = "cmp1", "cmp2"
 
 
-def commands(page, heading, begin):
-    """Those of a section of a page under docs/ that begin so."""
-    text = (ROOT / "docs" / page).read_text(encoding="utf-8")
+def commands(heading, host=DEAD, uuid=""):
+    """The arguments of each masakari-manage that stands on a line of its own in that section."""
+    text = (ROOT / "docs/operate/runbooks.md").read_text(encoding="utf-8")
     section = text.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
-    found = re.findall(rf"(?:^    |`)({begin} [^`\n]+)", section, re.MULTILINE)
-    assert found, (page, heading)
-    return found
+    found = re.findall(r"^ {4,}masakari-manage (.+)", section, re.MULTILINE)
+    assert found, heading
+    return [line.replace("HOST", host).replace("UUID", uuid).split() for line in found]
 
 
-@pytest.fixture(name="openstack")
-def fixture_openstack(cloud, tmp_path):
-    """openstack(COMMAND): whether it succeeded for an administrator."""
-    def run(command):
-        config = tmp_path / "clouds.yaml"
-        config.write_text(json.dumps({"clouds": {"kit": {
-            "auth": {"auth_url": cloud.keystone.url, "username": "admin", "password": "pw",
-                     "project_name": "admin", "user_domain_id": "default",
-                     "project_domain_id": "default"},
-            "region_name": "RegionOne"}}}), encoding="utf-8")
-        env = environment(PATH=SYSTEM_PATH, OS_CLIENT_CONFIG_FILE=str(config), OS_CLOUD="kit")
-        done = subprocess.run(shlex.split(command), env=env, capture_output=True, text=True,
-                              timeout=300, check=False)
-        return done.returncode == 0 or print(command, done.stdout, done.stderr)
-
-    return run
+def overview(site):
+    """What masakari-status hosts shows, with the hosts by name."""
+    done = subprocess.run([program("masakari-status"), "--config-file", site.services.config_file(),
+                           "hosts", "--json"], capture_output=True, check=True, timeout=120)
+    shown = json.loads(done.stdout)
+    return {**shown, "hosts": {host["name"]: host for host in shown["hosts"]}}
 
 
-def test_a_notification_in_error_and_a_host_that_returns(cloud, openstack):
+def succeeds(site, arguments):
+    """Whether masakari-manage has done all that it was asked for."""
+    try:
+        site.services.manage(*arguments)
+    except KitError as error:
+        print(error)
+        return False
+    return True
+
+
+def do_planned_work(site):
+    """Begins and ends a maintenance and a pause."""
+    maintenance, pause, resume = commands("Planned work", OTHER)
+    site.services.manage(*maintenance)
+    site.services.manage(*pause)
+    shown = overview(site)
+    assert (shown["hosts"][OTHER]["state"], len(shown["pauses"])) == ("maintenance", 1)
+    site.services.manage(*maintenance[:-1], "off")
+    site.services.manage(*resume)
+    shown = overview(site)
+    assert (shown["hosts"][OTHER]["state"], shown["pauses"]) == ("in_service", [])
+
+
+def test_a_host_is_confirmed_off_retried_and_taken_back(cloud):
     nova = cloud.nova
     guest = nova.boot("runbook", DEAD)
     others = [name for name in nova.services() if name != DEAD]
     try:
         with cloud_site(cloud) as site:
             site.engine()
-            cloud.keystone.register("masakari", "instance-ha",
-                                    f"http://127.0.0.1:{site.services.port}/v1/%(tenant_id)s")
-            segment = site.segment_of("auto", DEAD, OTHER)
+            site.segment_of("auto", DEAD, OTHER)
+            do_planned_work(site)
+
             for name in others:
                 nova.enable(name, False)
             nova.kill_host(DEAD)
-            nova.force_down(DEAD)
-            report = site.report(DEAD)
-            shown = site.end(report, ("error", "failed"))
-            assert "No valid host was found" in shown["message"]
+            confirm, = commands("Fencing failed")
+            site.services.manage(*confirm, "--yes")
+            report = wait_until(lambda: overview(site)["hosts"][DEAD]["notification"], 120,
+                                "the recovery to begin", 1)
+            assert "No valid host was found" in site.end(report, ("error", "failed"))["message"]
 
             nova.enable(OTHER)
-            retry, _ = commands("operate/runbooks.md", "A notification is in error, or failed",
-                                "masakari-manage")
-            site.services.manage(*retry.replace("UUID", report).split()[1:])
+            retry, = commands("A recovery failed", uuid=report)
+            shown = overview(site)["hosts"][DEAD]
+            assert (shown["state"], shown["command"].split()[1:]) == ("evacuating", retry)
+            site.services.manage(*retry)
             wait_until(lambda: site.is_over(report, ("finished",)), 400, "the second try")
             assert nova.server(guest)["OS-EXT-SRV-ATTR:host"] == OTHER
+            assert overview(site)["hosts"][DEAD]["state"] == "down"
 
             nova.start_host(DEAD)
-            for command in commands("reference/engine.md", "Hosts that return", "openstack"):
-                command = command.replace("SEGMENT", segment).replace("HOST", DEAD)
-                wait_until(lambda c=command: openstack(c), 300, command)
+            take_back, = commands("A host has been repaired")
+            wait_until(lambda: succeeds(site, take_back), 300, "the host's return", 1)
             seen = nova.services()[DEAD]
             assert (seen["state"], seen["status"], seen["forced_down"]) == ("up", "enabled", False)
-            hosts = site.rest.get(f"/segments/{segment}/hosts")["hosts"]
-            assert not any(host["on_maintenance"] for host in hosts)
+            assert overview(site)["hosts"][DEAD]["state"] == "in_service"
     finally:
         for name in others:
             nova.enable(name)

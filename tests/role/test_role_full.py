@@ -266,7 +266,7 @@ def kill(cloud):
 
 
 def bring_back(cloud):
-    """What docs/reference/engine.md has for a host that returns."""
+    """Takes a repaired host back through the APIs of Nova and Masakari."""
     cloud.site["compute2"].boot()
     cloud.nova("start_host", "compute2")
     nova, masakari = (["openstack", "--os-cloud", "default", *words] for words in (
