@@ -9,9 +9,12 @@ import types
 
 import pytest
 
+from kit import released
+from kit.booted import Site
 from kit.debian import Debian, IMAGES
 from kit.host import BUILD, KitError, ROOT, release_version, short_directory, tail, wait_until
-from kit.packages import SingleMachine, build, tarball
+from kit.packages import Machine, SingleMachine, build, tarball
+from role.crashes import Crashes
 
 # The first case waits until the image is made and the packages are built, which all others use.
 pytestmark = [pytest.mark.xdist_group("packages"), pytest.mark.timeout(2400)]
@@ -231,6 +234,76 @@ def test_installed_upgraded_removed_and_purged(debs, old):
         machine.run("apt-get purge -y 'masakari-c-*'")
         assert machine.run(traces) == before
     shutil.rmtree(older)
+
+
+CONTROL_HOST = """
+apt-get install -y {older}/masakari-c-common_* {older}/masakari-c-api_* {older}/masakari-c-engine_*
+cat >/etc/masakari/masakari.conf <<END
+[DEFAULT]
+auth_strategy = noauth2
+transport_url = local://
+os_privileged_user_auth_url = http://127.0.0.1:8774/v3
+os_privileged_user_name = masakari
+os_privileged_user_password = pw
+os_privileged_user_tenant = service
+nova_catalog_admin_info = compute:nova:publicURL
+[database]
+connection = mysql+pymysql://masakari:secret@control1/masakari
+END
+timeout 60 sh -c 'until curl -so /dev/null http://127.0.0.1:8774/; do sleep 0.2; done'
+runuser -u masakari -- masakari-manage db sync
+systemctl start masakari-api masakari-engine
+"""
+DATABASE_AND_NOVA = f"""
+printf '[mysqld]\\nbind-address = 0.0.0.0\\n' >/etc/mysql/mariadb.conf.d/99-site.cnf
+systemd-run {ROOT}/tests/role/model_nova.py 8774 compute1
+systemctl start mariadb
+mariadb -e "CREATE DATABASE masakari;
+            GRANT ALL ON masakari.* TO masakari@'%' IDENTIFIED BY 'secret'"
+"""
+
+
+def running_versions(machine):
+    """Those of the API and the engine; None for one that does not run."""
+    answers = [machine.try_run(f"/proc/$(systemctl show -P MainPID {name})/exe --version")
+               for name in ("masakari-api", "masakari-engine")]
+    return [said.split()[1] if status == 0 else None for status, said in answers]
+
+
+def test_two_control_hosts_are_upgraded_while_notifications_arrive(debs, tmp_path):
+    """The first one waits, because the engine of the second still holds a lease. The second one
+    converts the database, and then the first one starts its new programs by itself."""
+    release, packages = debs
+    upgrade = f"cd {packages}; apt-get install -y ./*-c-common_* ./*-api_* ./*-engine_*"
+    old, new = "0.1.0", release_version()
+    for name in ("common", "api", "engine"):
+        write_older(*packages.glob(f"masakari-c-{name}_*.deb"), released.build(released.SECOND),
+                    tmp_path)
+    with Site(debian(release), ["control1", "control2"], [packages, tmp_path]) as site:
+        first, second = map(Machine, site.hosts.values())
+        first.run(DATABASE_AND_NOVA)
+        second.run("systemd-run --uid=root ssh -N -L 8774:127.0.0.1:8774 control1")
+        for machine in (first, second):
+            machine.run(CONTROL_HOST.format(older=tmp_path))
+        apis = [f"http://{name}:15868/v1" for name in site.hosts]
+        post = "curl -sf -H 'Content-Type: application/json' -d"
+        segment = json.loads(first.run(f"{post} '{json.dumps(SEGMENT)}' {apis[0]}/segments"))
+        host = {"host": {"name": "compute1", "type": "COMPUTE", "control_attributes": "SSH"}}
+        first.run(f"{post} '{json.dumps(host)}'"
+                  f" {apis[0]}/segments/{segment['segment']['uuid']}/hosts")
+
+        with Crashes(first.host, "compute1", "admin", *apis) as crashes:
+            crashes.wait_for(3)
+            assert "Upgrade the other control hosts now" in first.run(upgrade)
+            assert running_versions(first) == [old, None]
+            assert running_versions(second) == [old, old]
+            crashes.wait_for(3)
+            second.run(upgrade)
+            for machine in (second, first):
+                wait_until(lambda: running_versions(machine) == [new, new], 180,
+                           f"the new programs of {machine.host.name}", interval=1)
+            crashes.wait_for(3)
+            crashes.finish()
 
 
 def write_older(path, old, directory):

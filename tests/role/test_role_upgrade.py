@@ -1,0 +1,53 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The role upgrades two control hosts from the previous release while notifications arrive."""
+import shutil
+
+import pytest
+
+from kit import released
+from kit.host import release_version
+from role.crashes import Crashes
+from role.osa_cloud import VIP
+from role.test_role import CONTROL, active
+
+# It deploys to a second control host, and then to both.
+pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400), pytest.mark.full]
+HOSTS = ["infra1", "infra2"]
+BIN = "/openstack/venvs/masakari-c-31.0.0/bin"
+
+
+def go_back(cloud):
+    """Gives the control hosts the programs and an empty database of the previous release."""
+    old = released.build(released.SECOND)
+    for host in (cloud.site[name] for name in HOSTS):
+        host.run(["systemctl", "stop", *CONTROL])
+        for name in [*CONTROL, "masakari-manage"]:
+            shutil.copy(old / "src/cmd" / name, host.path(f"{BIN}/{name}"))
+    cloud.control.run(["mariadb", "-e", "DROP DATABASE masakari; CREATE DATABASE masakari"])
+    cloud.control.run(["runuser", "-u", "masakari", "--", f"{BIN}/masakari-manage", "db", "sync"])
+    for name in HOSTS:
+        cloud.site[name].run(["systemctl", "start", *CONTROL])
+    cloud.play("--limit", "infra1", "--tags", "masakari-segments")
+
+
+def test_no_notification_is_lost(deployed):
+    limit = ("--limit", ",".join(HOSTS))
+    deployed.place(HOSTS, deployed.compute)
+    deployed.balance(HOSTS)
+    deployed.play(*limit, masakari_canary={})
+    go_back(deployed)
+
+    with Crashes(deployed.control, "compute1", deployed.token(),
+                 f"https://{VIP}:15868/v1") as crashes:
+        crashes.wait_for(3)
+        play = deployed.play(*limit)
+        crashes.finish()
+    assert "changed: [infra1 -> infra2] => (item=infra2)" in play.changes()
+    for host in (deployed.site[name] for name in HOSTS):
+        running = active(host, *CONTROL)
+        assert [host.run([f"/proc/{pid}/exe", "--version"]).stdout.split()
+                for pid in running.values()] == [[name, release_version()] for name in CONTROL]
+
+    deployed.place(["infra1"], deployed.compute)
+    deployed.balance(["infra1"])
+    deployed.site["infra2"].run(["systemctl", "disable", "--now", *CONTROL])
