@@ -2,10 +2,10 @@
 #pragma once
 
 /*
- * cluster_state: the hosts of a cluster as one of them sees them at a moment, whoever tells it:
+ * cluster_state: a snapshot of a cluster's hosts as seen from one of them. It comes from
  * Pacemaker, Corosync, Consul or Kubernetes.
  *
- * Threads: any; a state belongs to whoever holds it.
+ * Threads: any, but one at a time for each state.
  */
 
 #include <glib.h>
@@ -25,9 +25,9 @@ typedef struct {
     char *id; /* (nullable) Pacemaker's */
     MskNodeCondition condition;
     bool is_remote;     /* a node of pacemaker_remote */
-    bool is_member;     /* while unknown: Corosync has it, so it may be alive */
+    bool is_member;     /* while unknown: a Corosync member, so it may be alive */
     bool is_disabled;   /* a remote node that the cluster is told not to connect to */
-    bool left_in_order; /* while down: its cluster programs were stopped, it did not vanish */
+    bool left_in_order; /* while down: its cluster services were stopped cleanly */
     bool is_given_up;   /* while down: it has died, and the cluster will not fence it */
     bool has_device;    /* while down: a fence device is configured for it */
     char *device;       /* (nullable) its agent and address, which other hosts may share */
@@ -36,14 +36,14 @@ typedef struct {
     bool is_being_fenced; /* a fencing is pending */
     MskProof fencing; /* the last one in Pacemaker's history, dated by the clock of some member */
     MskProof power;   /* while down: its fence devices have reported that it is off */
-    char *note;       /* (nullable) what the monitor there has written for the others */
+    char *note;       /* (nullable) what its monitor wrote for the others */
 } MskClusterHost;
 
 typedef struct {
     bool is_quorate;
     bool follows_gap;    /* events may have been missed, and another member may be answering now */
-    bool can_fence;      /* the cluster fences at all */
-    bool in_maintenance; /* the cluster leaves all hosts alone now */
+    bool can_fence;      /* fencing is enabled */
+    bool in_maintenance; /* Pacemaker's maintenance mode */
     GPtrArray *hosts;    /* of MskClusterHost, owned */
     GHashTable *by_name; /* private */
 } MskClusterState;
@@ -53,7 +53,7 @@ MskClusterState *msk_cluster_state_new(void);
 void msk_cluster_state_free(MskClusterState *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskClusterState, msk_cluster_state_free)
 
-/** msk_cluster_state_add: Returns: (owned by @self) a host of that name; all else is 0. */
+/** msk_cluster_state_add: Returns: (owned by @self) a new, zeroed host with that name. */
 MskClusterHost *msk_cluster_state_add(MskClusterState *self, const char *name);
 
 /**

@@ -32,7 +32,7 @@ struct MskCorosync {
 
 static void connect_all(MskCorosync *self);
 
-/* ---- what Corosync tells --------------------------------------------------------------------- */
+/* ---- Corosync's callbacks ------------------------------------------------------------------- */
 
 static void
 on_quorum(quorum_handle_t handle, uint32_t quorate, uint64_t ring, uint32_t n_members,
@@ -110,7 +110,7 @@ disconnect(MskCorosync *self)
 {
     if (self->quorum_source != 0) {
         (void) g_source_remove(self->quorum_source);
-        (void) quorum_finalize(self->quorum); /* it may have gone away before */
+        (void) quorum_finalize(self->quorum); /* it may be disconnected already */
     }
     if (self->cpg_source != 0) {
         (void) g_source_remove(self->cpg_source);
@@ -229,12 +229,12 @@ connect_all(MskCorosync *self)
     cs_error_t status = connect_quorum(self);
 
     if (status != CS_OK) {
-        fail(self, "the connection for its quorum failed", status);
+        fail(self, "cannot connect to the quorum service", status);
         return;
     }
     status = connect_group(self);
     if (status != CS_OK) {
-        fail(self, "joining the group of monitors failed", status);
+        fail(self, "cannot join the group of monitors", status);
         return;
     }
     self->is_connected = true;
@@ -273,7 +273,7 @@ msk_corosync_free(MskCorosync *self)
     g_free(self);
 }
 
-/* ---- questions ------------------------------------------------------------------------------- */
+/* ---- queries -------------------------------------------------------------------------------- */
 
 bool
 msk_corosync_is_connected(const MskCorosync *self)

@@ -2,12 +2,12 @@
 #pragma once
 
 /*
- * corosync: the membership of the cluster as Corosync on this host tells it, at once when it
- * changes, and the group of all monitors that run on its members. When Corosync goes away or is not
- * there yet, it is looked for again.
+ * corosync: follows the cluster's membership and quorum through the local Corosync, and joins
+ * the process group of all host monitors. It reconnects when Corosync stops or is not running
+ * yet.
  *
- * The group gives the monitors an order in which they report, and carries short texts that reach
- * every one of them. Corosync tells it of a monitor that has died, as of a host.
+ * The group defines the order in which the monitors report, and carries short messages to all of
+ * them. Corosync removes a monitor from the group when it or its host dies.
  *
  * Threads: belongs to the thread that iterates the default GMainContext.
  * Source: corosync(7), quorum.h, cpg.h, cmap.h. Users other than root need an entry in
@@ -17,9 +17,9 @@
 #include "cluster/cluster_state.h"
 
 typedef struct {
-    /** changed: of the members, the quorum or the group, or Corosync came or went. */
+    /** changed: the membership, the quorum, the group or the connection has changed. */
     void (*changed)(void *data);
-    /** joined: another monitor is in the group that was not. */
+    /** joined: another monitor has joined the group. */
     void (*joined)(void *data);
     /** told: another monitor has sent @text; valid for the call. */
     void (*told)(const char *text, void *data);
@@ -27,13 +27,13 @@ typedef struct {
 
 typedef struct MskCorosync MskCorosync;
 
-/** msk_corosync_new: @group: (nullable) (static) NULL: be in none. @callbacks: (static) */
+/** msk_corosync_new: @group: (nullable) (static) NULL joins no group. @callbacks: (static) */
 MskCorosync *msk_corosync_new(const char *group, const MskCorosyncCallbacks *callbacks, void *data);
 /** msk_corosync_free: leaves the group. @self: (nullable) */
 void msk_corosync_free(MskCorosync *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskCorosync, msk_corosync_free)
 
-/** msk_corosync_is_connected: whether the functions below know anything. */
+/** msk_corosync_is_connected: whether the functions below return current data. */
 bool msk_corosync_is_connected(const MskCorosync *self);
 
 /** msk_corosync_problem: Returns: (owned by @self) why it is not connected; "" when it is. */
@@ -42,7 +42,7 @@ const char *msk_corosync_problem(const MskCorosync *self);
 /** msk_corosync_has_member: @number: of the host, which is also Pacemaker's id of it. */
 bool msk_corosync_has_member(const MskCorosync *self, uint32_t number);
 
-/** msk_corosync_is_quorate: whether this host is of the part of the cluster that may act. */
+/** msk_corosync_is_quorate: whether this host is in the partition that has quorum. */
 bool msk_corosync_is_quorate(const MskCorosync *self);
 
 /**
@@ -55,9 +55,9 @@ int msk_corosync_place(const MskCorosync *self);
 void msk_corosync_tell(MskCorosync *self, const char *text);
 
 /**
- * msk_corosync_state: the hosts of Corosync's node list, for clusters without Pacemaker. Corosync
- * does not tell a host that was shut down from one that has died.
+ * msk_corosync_state: the hosts of Corosync's node list, for clusters without Pacemaker.
+ * Corosync cannot tell a shutdown from a crash.
  *
- * Returns: (transfer full) (nullable) NULL when Corosync is not there.
+ * Returns: (transfer full) (nullable) NULL when Corosync is not running.
  */
 MskClusterState *msk_corosync_state(const MskCorosync *self);

@@ -5,9 +5,9 @@
 #include "base/error.h"
 #include "cluster/pacemaker_command.h"
 
-/* The attribute of a host that has its note. */
+/* The node attribute that holds a monitor's note. */
 #define NOTE "masakari-hostmonitor"
-/* What the key of an operation that connects to a remote node has behind the node's name. */
+/* The suffix of the key of the operation that connects to a remote node. */
 #define START "_start_0"
 
 /* What was read so far. */
@@ -61,7 +61,7 @@ read_node(xmlTextReader *reader, MskClusterState *state)
     bool is_remote = g_strcmp0(type, "remote") == 0;
     MskClusterHost *host;
 
-    /* Resources and histories name nodes as well, without a word on their state. */
+    /* Resources and histories also contain <node> elements, but without a state. */
     if (name == NULL || online == NULL || (!is_remote && g_strcmp0(type, "member") != 0)) {
         return;
     }
@@ -91,7 +91,8 @@ read_attribute(xmlTextReader *reader, const Answer *answer)
     }
 }
 
-/* The connection to a remote node is a resource of its name, which can be stopped like others. */
+/* The connection to a remote node is a resource with the node's name, which can be stopped like
+ * others. */
 static void
 read_resource(xmlTextReader *reader, const MskClusterState *state)
 {
@@ -187,7 +188,7 @@ read_element(xmlTextReader *reader, const char *name, bool is_end, void *data)
     }
 }
 
-/* The newest of each host. */
+/* Keeps the newest fencing of each host. */
 static void
 settle_fencings(Answer *answer)
 {
@@ -231,7 +232,7 @@ read_node_state(xmlTextReader *reader, MskClusterState *state)
     MskClusterHost *host = name != NULL ? msk_cluster_state_host(state, name) : NULL;
     bool is_connected = member != NULL && !g_str_equal(member, "false");
 
-    /* Pacemaker 3.0 says 0 of each remote node, whatever its state. */
+    /* Pacemaker 3.0 writes 0 for every remote node, whatever its state. */
     if (host == NULL || g_strcmp0(member, "0") == 0) {
         return;
     }
@@ -325,7 +326,7 @@ msk_crm_mon_run(bool asks_members, GError **error)
 bool
 msk_crm_mon_write_note(const char *host, const char *note, GError **error)
 {
-    /* attrd_updater of Pacemaker 3.0 keeps the attributes of remote nodes to itself. */
+    /* attrd_updater of Pacemaker 3.0 does not write the attributes of remote nodes to the CIB. */
     const char *const arguments[] = {"--node", host,         "--name", NOTE, "--update",
                                      note,     "--lifetime", "reboot", NULL};
     g_autoptr(GString) answer = msk_pacemaker_command("crm_attribute", arguments, error);

@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * crm_mon: what Pacemaker's `crm_mon --output-as=xml` says of the cluster's hosts. It knows more
- * than the CIB: pacemaker_remote nodes, hosts that still have to be fenced, and fencing's history.
+ * crm_mon: reads the state of the hosts from `crm_mon --output-as=xml`, which has more than the
+ * CIB: pacemaker_remote nodes, hosts that still have to be fenced, and fencing's history.
  *
  * Threads: any.
  * Source: Pacemaker 2.1 and 3.0, xml/api/crm_mon-*.rng, nodes-*.rng and fence-event-*.rng.
@@ -14,8 +14,8 @@
 /**
  * msk_crm_mon_parse:
  * @text: any bytes.
- * @error: %MSK_ERROR_INVALID with what is wrong, when it is not a whole answer of crm_mon;
- *   %MSK_ERROR_UNAVAILABLE when crm_mon says in it why it has nothing to tell.
+ * @error: %MSK_ERROR_INVALID with what is wrong, when it is not complete output of crm_mon;
+ *   %MSK_ERROR_UNAVAILABLE when crm_mon reports an error.
  *
  * Returns: (transfer full) (nullable) without what only the CIB knows: has_device, and whether a
  *   fencing that is called "off" or "reboot" really switched the power.
@@ -27,20 +27,19 @@ MskClusterState *msk_crm_mon_parse(const char *text, size_t length, GError **err
 int64_t msk_crm_mon_time(const char *text);
 
 /**
- * msk_crm_mon_settle_remotes:
- * @state: of msk_crm_mon_parse(), which takes a remote node for up while Pacemaker still tries to
- *   connect to it, and for down while another host takes its connection over, and a member for down
- *   though only its Pacemaker is.
- * @text: the node_state and lrm_rsc_op elements of the CIB, which know better; any bytes.
- * @error: %MSK_ERROR_INVALID with what is wrong with @text.
+ * msk_crm_mon_settle_remotes: corrects @state with the CIB.
+ * @state: from msk_crm_mon_parse(). crm_mon shows a remote node as up while Pacemaker is still
+ * connecting to it, and as down while its connection moves to another host. It also shows a
+ * member as down if only its Pacemaker is.
+ * @text: the node_state and lrm_rsc_op elements of the CIB; any bytes.
+ * @error: %MSK_ERROR_INVALID if @text is invalid.
  */
 bool msk_crm_mon_settle_remotes(MskClusterState *state, const char *text, size_t length,
                                 GError **error);
 
 /**
- * msk_crm_mon_run: asks Pacemaker. Blocks, at most half a minute.
- * @asks_members: whether a host that is down for Pacemaker is still a member of Corosync, which
- *   cannot be asked itself.
+ * msk_crm_mon_run: queries Pacemaker. Blocks, at most half a minute.
+ * @asks_members: also read Corosync's membership from the CIB, if Corosync is unavailable.
  * @error: as msk_crm_mon_parse(); %MSK_ERROR_UNAVAILABLE when Pacemaker does not run, does not
  *   answer, or crm_mon is not there; %MSK_ERROR_DENIED when this user may not ask.
  *

@@ -3,12 +3,12 @@
 
 #include <string.h>
 
-/* What is known of a host. One that is not in the table may have asked before anybody listened. */
+/* The state of a host. One that is not in the table may have requested a shutdown unnoticed. */
 typedef enum {
-    UP = 1,  /* and has not asked */
-    LEAVING, /* it has asked */
+    UP = 1,  /* and has not requested a shutdown */
+    LEAVING, /* it has requested a shutdown */
     LEFT,
-    MISSING, /* it was up, and is gone; its request may come yet */
+    MISSING, /* was up and is gone; its request may still arrive */
     DEAD,
 } Life;
 
@@ -43,7 +43,7 @@ life_of(const MskDepartures *self, const char *id)
 static void
 set_life(MskDepartures *self, const char *id, Life life)
 {
-    /* Whether it was there does not matter. */
+    /* The result only says whether the key was new. */
     (void) g_hash_table_insert(self->lives, g_strdup(id), GINT_TO_POINTER((int) life));
 }
 
@@ -57,8 +57,8 @@ attribute(const xmlNode *node, const char *name)
     return copy;
 }
 
-/* <nvpair id="status-3-shutdown" name="shutdown" value="1766508600"/>; a value of 0 takes it back.
- */
+/* <nvpair id="status-3-shutdown" name="shutdown" value="1766508600"/>; a value of 0 withdraws
+ * it. */
 static void
 note_pair(MskDepartures *self, const xmlNode *pair)
 {
@@ -101,7 +101,7 @@ may_have_asked(void *id, void *life, void *data)
 void
 msk_departures_miss(MskDepartures *self)
 {
-    (void) g_hash_table_foreach_remove(self->lives, may_have_asked, NULL); /* how many */
+    (void) g_hash_table_foreach_remove(self->lives, may_have_asked, NULL); /* returns a count */
 }
 
 bool

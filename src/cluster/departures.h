@@ -2,17 +2,18 @@
 #pragma once
 
 /*
- * departures: whether a host that Pacemaker takes for shut down in good order really was.
+ * departures: detects hosts that have crashed although Pacemaker shows them as shut down
+ * cleanly.
  *
- * When the host that decides for the cluster (the DC) dies, the next DC does not know what to
- * expect of the others. It takes each one that died at the same time and ran no resource for shut
- * down, and does not fence it. But a host that is shut down has asked for that before: Pacemaker
- * sets its attribute "shutdown" then. So a host that was up and is gone without it has died.
+ * When the designated controller (DC) dies, the next DC does not know which hosts it should
+ * expect. It assumes that a host that died at the same time and ran no resource was shut down,
+ * and does not fence it. But a clean shutdown first sets the node attribute "shutdown", so a
+ * host that disappears without that attribute has crashed.
  *
- * Pacemaker never says that it expects a remote node, and without fencing takes each one that is
- * gone for shut down. The same shows that it has died, unless its connection was switched off.
+ * Pacemaker never marks a remote node as expected, and without fencing it assumes that every
+ * missing one was shut down. The same test applies, unless its connection resource was disabled.
  *
- * Threads: any; belongs to whoever holds it.
+ * Threads: any, but one at a time.
  * Source: Pacemaker 2.1 and 3.0, join_make_offer() and handle_shutdown_request() of
  * pacemaker-controld.
  */
@@ -28,7 +29,7 @@ MskDepartures *msk_departures_new(void);
 void msk_departures_free(MskDepartures *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskDepartures, msk_departures_free)
 
-/** msk_departures_note: @change: (nullable) a change of the CIB, as Pacemaker tells of it. */
+/** msk_departures_note: @change: (nullable) a change of the CIB, from Pacemaker's notification. */
 void msk_departures_note(MskDepartures *self, const xmlNode *change);
 
 /** msk_departures_miss: changes of the CIB may have been missed. */
@@ -36,9 +37,9 @@ void msk_departures_miss(MskDepartures *self);
 
 /**
  * msk_departures_correct: sets left_in_order and is_given_up of the hosts that have died.
- * @state: of crm_mon, asked after the last call of msk_departures_miss().
+ * @state: of crm_mon, read after the last call of msk_departures_miss().
  *
- * Returns: false when a host has gone just now: a change that explains it may still be on its way.
- *   Ask crm_mon once more.
+ * Returns: false when a host has just disappeared, and its shutdown request may still arrive.
+ * Run crm_mon again.
  */
 bool msk_departures_correct(MskDepartures *self, const MskClusterState *state);

@@ -10,7 +10,7 @@ enum { TIMEOUT_MS = 30000, MAX_BYTES = 64 << 20, MAX_ERRORS = 300 };
 
 typedef struct {
     GString *answer;
-    GString *errors; /* also warnings, which do not count when there is an answer */
+    GString *errors; /* also warnings, which are ignored if there is output */
 } Said;
 
 static void
@@ -43,8 +43,7 @@ msk_pacemaker_command(const char *name, const char *const *arguments, GError **e
 
     if (end == MSK_CHILD_NOT_STARTED) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "%s cannot be run: %s; it is of the package pacemaker-cli-utils or "
-                    "pacemaker-cli",
+                    "cannot run %s: %s; install the package pacemaker-cli-utils or pacemaker-cli",
                     path, g_strerror(status));
         return NULL;
     }

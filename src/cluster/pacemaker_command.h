@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * pacemaker_command: what Pacemaker's command line tools answer in XML.
+ * pacemaker_command: runs Pacemaker's command line tools and parses their XML output.
  * Threads: any.
  */
 

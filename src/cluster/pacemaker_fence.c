@@ -20,7 +20,7 @@ read_element(xmlTextReader *reader, const char *name, bool is_end, void *data)
         answer->status = code != NULL ? (int) g_ascii_strtoll(code, NULL, 10) : -1;
         g_free(answer->message);
         answer->message = msk_xml_attribute(reader, "message");
-    } else if (!is_end && g_str_equal(name, "error")) { /* follows its status, and knows more */
+    } else if (!is_end && g_str_equal(name, "error")) { /* follows <status>, with more detail */
         xmlChar *text = xmlTextReaderReadString(reader);
 
         g_free(answer->message);

@@ -15,8 +15,8 @@
 /**
  * msk_pacemaker_fence: turns @host off, or reboots it.
  * @tolerance_s: nothing is done if the same fencing has succeeded within this time.
- * @error: %MSK_ERROR_UNAVAILABLE with what hinders Pacemaker. After half a minute without an answer
- *   Pacemaker goes on all the same.
+ * @error: %MSK_ERROR_UNAVAILABLE with Pacemaker's reason. After a timeout, Pacemaker may still
+ * fence the host.
  *
  * Blocks, at most a minute. Returns: whether Pacemaker has fenced it.
  */

@@ -14,7 +14,7 @@
 
 #define CLIENT "masakari-hostmonitor"
 
-/* On the wire since Pacemaker 1.1; each version has other names for them in its headers. */
+/* These wire names are stable since Pacemaker 1.1, unlike the macros in its headers. */
 #define FENCED       "st_notify_fence"
 #define DISCONNECTED "st_notify_disconnect"
 #define CIB_CHANGED  "cib_diff_notify"
@@ -25,11 +25,11 @@ static struct {
     stonith_t *fencer; /* NULL: it does not run */
     cib_t *cib;
     bool is_lost;
-    bool is_new; /* what crm_mon has said is older */
+    bool is_new; /* connected after crm_mon's last run */
     MskDepartures *departures;
 } watch;
 
-/* A resource's own history and counters in the CIB say nothing of a host. */
+/* Changes of resource history and of the CIB's counters do not concern hosts. */
 static bool
 is_of_hosts(const xmlNode *node)
 {
@@ -76,7 +76,7 @@ static void
 lose(void)
 {
     if (!watch.is_lost) {
-        watch.is_lost = true; /* it is freed by the next start: Pacemaker's code is in a callback */
+        watch.is_lost = true; /* freed by the next start, not in Pacemaker's callback */
         watch.changed(watch.data);
     }
 }
@@ -96,7 +96,7 @@ on_cib_lost(void *data)
     lose();
 }
 
-/* Pacemaker's libraries want a name before they are used; what else it sets is put back. */
+/* Pacemaker's libraries need a client name. Undo the other effects of setting it. */
 static void
 name_client(void)
 {
@@ -170,9 +170,9 @@ msk_pacemaker_watch_correct(const MskClusterState *state)
 void
 msk_pacemaker_watch_stop(void)
 {
-    watch.is_lost = true; /* so that nobody is told of an end that is wanted */
+    watch.is_lost = true; /* suppresses the callback for this disconnect */
     if (watch.cib != NULL) {
-        (void) watch.cib->cmds->signoff(watch.cib); /* it may have gone away before */
+        (void) watch.cib->cmds->signoff(watch.cib); /* it may be disconnected already */
         cib_delete(watch.cib);
     }
     if (watch.fencer != NULL) {

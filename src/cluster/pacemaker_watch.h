@@ -2,15 +2,14 @@
 #pragma once
 
 /*
- * pacemaker_watch: says at once when something happens in Pacemaker that can change what crm_mon
- * tells of the hosts: a host was fenced, or the cluster's view of a host has changed. What has
- * happened is for crm_mon to say.
+ * pacemaker_watch: calls back as soon as a host is fenced or the cluster's view of a host
+ * changes. The caller then runs crm_mon for the details.
  *
- * There is one in a program: Pacemaker's callbacks do not say for whom they are.
+ * There is one watch in a process, because Pacemaker's callbacks take no user data.
  *
  * Threads: belongs to the thread that iterates the default GMainContext.
- * Source: Pacemaker 2.1 and 3.0, crm/stonith-ng.h and crm/cib.h. Users other than root have to be
- * in the group haclient.
+ * Source: Pacemaker 2.1 and 3.0, crm/stonith-ng.h and crm/cib.h. Users other than root have to
+ * be in the group haclient.
  */
 
 #include "cluster/cluster_state.h"
@@ -29,9 +28,9 @@ bool msk_pacemaker_watch_is_new(void);
 
 /**
  * msk_pacemaker_watch_correct:
- * @state: of crm_mon. Hosts that have died are no longer said to have left in good order.
+ * @state: of crm_mon. left_in_order is cleared for hosts that have crashed.
  *
- * Returns: false when crm_mon has to be asked once more before that is certain.
+ * Returns: false when crm_mon has to run again before that is certain.
  */
 bool msk_pacemaker_watch_correct(const MskClusterState *state);
 

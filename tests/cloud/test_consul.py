@@ -36,11 +36,11 @@ def test_an_agent_dies_and_returns(consul, it):
 
 def test_without_a_leader_nothing_is_reported(consul, it):
     consul.kill("h2", "h3")
-    it.wait_log("the cluster has no quorum here: nothing is reported until it has")
+    it.wait_log("the cluster has no quorum; nothing is reported until it has")
     consul.wait_failed("h1", "h2", "h3")
     time.sleep(3)  # the monitor asks three times more
     assert it.host_reports() == []
-    assert it.log().count("no quorum here") == 1
+    assert it.log().count("has no quorum") == 1
     consul.start("h2")
     it.wait_host_reports(("h3", "STOPPED"))
 

@@ -57,7 +57,7 @@ def test_a_rolling_upgrade_after_an_earlier_fencing(release):
         for name in ("h1", "h2"):
             count = it.log(name).count("is known again")
             cluster.programs[f"pacemakerd {name}"].stop()
-            it.wait_log(name, "no host is watched now")
+            it.wait_log(name, "no host is monitored")
             cluster.start_pacemaker(name)
             cluster.wait_members([name])
             it.wait_log(name, "is known again", count + 1)

@@ -424,7 +424,7 @@ def test_pacemaker_is_killed_and_started_again():
         it.start_monitors()
         it.cluster.power.order = "refuse"  # so that the host goes on
         it.cluster.programs["pacemakerd h1"].kill()
-        it.wait_log("h1", "no host is watched now")
+        it.wait_log("h1", "no host is monitored")
         it.cluster.start_pacemaker("h1")
         it.cluster.power.order = "obey"
         it.cluster.wait_members(["h1"])

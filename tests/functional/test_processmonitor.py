@@ -261,7 +261,7 @@ def test_the_list_is_read_again(place):
 
 @pytest.mark.parametrize("spoil, message", [
     (lambda text: text.encode("utf-16"), "process_list.yaml is in UTF-16; save it as UTF-8"),
-    (lambda text: text.replace("restart_", "restat_").encode(), ":6: 'restat_command' is no key"),
+    (lambda text: text.replace("restart_", "restat_").encode(), ":6: 'restat_command' is not a valid key"),
     (lambda text: text[:text.index("restart_") + 4].encode(), ":7: this is no YAML"),
 ], ids=["another encoding", "a wrong key", "cut short"])
 def test_a_list_that_is_spoilt_stops_no_monitoring(place, spoil, message):
@@ -365,7 +365,7 @@ def test_a_process_that_dies_while_the_monitor_is_away(place):
 @pytest.mark.parametrize("text, message", [
     (None, "process_list.yaml: No such file or directory"),
     ("a: b\n", "process_list.yaml:1: this has to be a list"),
-    ("- process_name: a\n  restart: b\n", "process_list.yaml:2: 'restart' is no key"),
+    ("- process_name: a\n  restart: b\n", "process_list.yaml:2: 'restart' is not a valid key"),
 ])
 def test_a_list_that_cannot_be_used_is_an_error_at_the_start(place, text, message):
     if text is not None:

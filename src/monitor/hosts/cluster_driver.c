@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /*
- * cluster_driver: the hosts of a cluster of Corosync, with or without Pacemaker.
+ * cluster_driver: the hosts of a Corosync cluster, with or without Pacemaker.
  *
- * Corosync and Pacemaker say at once that something has happened; what has happened is then asked
- * from crm_mon. Where Pacemaker is not installed, Corosync's own list of members is the state.
+ * Corosync and Pacemaker signal each change, and the driver then reads the state from crm_mon.
+ * Without Pacemaker it uses Corosync's membership.
  */
 
 #include "monitor/hosts/host_driver.h"
@@ -34,8 +34,8 @@ typedef struct {
     const MskHostDriverCallbacks *callbacks;
     void *data;
     MskCorosync *corosync; /* NULL on a node of pacemaker_remote */
-    MskWorker *asker;      /* of the state */
-    GHashTable *power;     /* char *, a fence device, to MskWorker: asks it */
+    MskWorker *asker;      /* runs crm_mon */
+    GHashTable *power;     /* a fence device's name to the MskWorker that queries it */
     const char *own_name;
     MskMonitorNotes *notes; /* NULL for --check */
     char *node;             /* (nullable) this host for Pacemaker, if there are remote nodes */
@@ -48,7 +48,7 @@ typedef struct {
     unsigned power_retries;
     unsigned power_pause_s;
     bool requests_fencing;
-    bool in_maintenance; /* the cluster, when it was asked last */
+    bool in_maintenance; /* the cluster, at the last poll */
 } Cluster;
 
 static bool
@@ -145,13 +145,13 @@ on_note_written(void *data)
     Cluster *self = note->cluster;
 
     if (note->error != NULL && !self->is_note_refused) {
-        log_warning("monitors on other hosts may report a failure again, as this one cannot tell "
-                    "them what it has reported: %s",
+        log_warning("cannot share this monitor's notifications with the others, which may send "
+                    "duplicates: %s",
                     note->error->message);
     }
     self->is_note_refused = note->error != NULL;
     if (self->is_note_refused) {
-        g_clear_pointer(&self->note, g_free); /* the next look writes it again */
+        g_clear_pointer(&self->note, g_free); /* the next poll writes it again */
     }
     note_free(note);
 }
@@ -187,7 +187,7 @@ has_remotes(const MskClusterState *state)
     return found;
 }
 
-/* Nodes of pacemaker_remote have no Corosync that joins their monitors to the others. */
+/* Remote nodes have no Corosync, so their monitors communicate through node attributes. */
 static void
 exchange_notes(Cluster *self, const MskClusterState *state)
 {
@@ -230,7 +230,7 @@ cluster_tell(void *driver, const char *text)
     }
 }
 
-/* ---- asking Pacemaker ------------------------------------------------------------------------ */
+/* ---- querying Pacemaker --------------------------------------------------------------------- */
 
 typedef struct {
     Cluster *cluster;
@@ -268,8 +268,8 @@ on_pacemaker_changed(void *data)
     self->callbacks->changed(self->data);
 }
 
-/* For Pacemaker a host is gone, too, when only Pacemaker has crashed or was stopped there, as for
- * an upgrade. Its servers run on until the host is fenced; then Corosync loses it. */
+/* Pacemaker also shows a host as offline if only its Pacemaker has crashed or was stopped, as
+ * for an upgrade. Its instances keep running until it is fenced and leaves Corosync. */
 static void
 keep_members(const Cluster *self, const MskClusterState *state)
 {
@@ -285,14 +285,14 @@ keep_members(const Cluster *self, const MskClusterState *state)
     }
 }
 
-/* Without Corosync this monitor does not hear the others, and reports what they have reported. */
+/* Without Corosync this monitor cannot coordinate with the others, and sends duplicates. */
 static void
 note_corosync(Cluster *self)
 {
     const char *problem = self->corosync != NULL ? msk_corosync_problem(self->corosync) : "";
 
     if (*problem != '\0' && !self->is_corosync_silent) {
-        log_warning("the other monitors are not heard: %s", problem);
+        log_warning("cannot coordinate with the other monitors: %s", problem);
     }
     self->is_corosync_silent = *problem != '\0';
 }
@@ -306,7 +306,7 @@ on_looked(void *data)
     Cluster *self = look->cluster;
 
     if (look->state != NULL) {
-        (void) msk_pacemaker_watch_start(on_pacemaker_changed, self); /* else after the next look */
+        (void) msk_pacemaker_watch_start(on_pacemaker_changed, self); /* retried at the next poll */
         self->has_reconnected |= msk_pacemaker_watch_is_new();
         if (!msk_pacemaker_watch_correct(look->state)) {
             look_free(look);
@@ -315,7 +315,7 @@ on_looked(void *data)
         }
         if (self->corosync != NULL && msk_corosync_is_connected(self->corosync) &&
             !msk_corosync_is_quorate(self->corosync)) {
-            look->state->is_quorate = false; /* Pacemaker has not heard of it yet */
+            look->state->is_quorate = false; /* Pacemaker lags behind Corosync */
         }
         look->state->follows_gap = self->has_reconnected;
         self->has_reconnected = false;
@@ -358,7 +358,7 @@ cluster_look(void *driver)
     msk_worker_push(self->asker, do_look, on_looked, look_free, look);
 }
 
-/* ---- whether a host is off ------------------------------------------------------------------- */
+/* ---- power queries -------------------------------------------------------------------------- */
 
 typedef struct {
     Cluster *cluster;
@@ -408,7 +408,7 @@ query_power(const MskFencePlan *plan, PowerQuestion *question)
     question->power = msk_fence_query_power(&request, &question->proof, &question->said);
 }
 
-/* The cluster's history then says that it was fenced. */
+/* On success, the fencing appears in Pacemaker's history. */
 static void
 request_fencing(const PowerQuestion *question, bool turns_off)
 {
@@ -472,8 +472,8 @@ on_power(void *data)
     question_free(question);
 }
 
-/* One for each device that is the first of a host: many allow one session at a time, and one
- * without power does not answer. */
+/* One worker for each device that is the first of a host. Many devices allow one session at a
+ * time, and one that does not answer must not delay the others. */
 static MskWorker *
 worker_of(const Cluster *self, const MskClusterHost *host)
 {
@@ -523,7 +523,7 @@ on_joined(void *data)
     self->callbacks->joined(self->data);
 }
 
-/* ---- beginning and end ----------------------------------------------------------------------- */
+/* ---- start and stop ------------------------------------------------------------------------- */
 
 static void
 cluster_free(void *driver)
@@ -533,7 +533,7 @@ cluster_free(void *driver)
     msk_pacemaker_watch_stop();
     msk_corosync_free(self->corosync);
     if (self->note != NULL) {
-        /* After those that are not written yet, or the others wait for this one to report. */
+        /* Queued after pending notes. Without it, the others would wait for this monitor's turn. */
         write_note(self, false);
         if (!msk_worker_wait(self->asker, LAST_NOTE_MS)) {
             log_warning("Pacemaker has not been told that this monitor stops: the next ones may "
@@ -562,7 +562,7 @@ cluster_start(const MskConfig *config, const MskHostDriverCallbacks *callbacks, 
         .changed = on_corosync_changed, .joined = on_joined, .told = on_told};
     Cluster *self = g_new0(Cluster, 1);
 
-    (void) error; /* a cluster may be made later */
+    (void) error; /* the cluster may be started later */
     self->callbacks = callbacks;
     self->data = data;
     self->place = -1;

@@ -55,7 +55,7 @@ struct Consul {
     MskHttpClient *http;
     MskHealthMatrix matrix;
     Network networks[MSK_MAX_NETWORKS];
-    unsigned n_open; /* requests of the present look */
+    unsigned n_open; /* unanswered requests of the current poll */
 };
 
 /* ---- from members to hosts ------------------------------------------------------------------- */
@@ -274,7 +274,7 @@ consul_look(void *driver)
     }
 }
 
-/* ---- beginning and end ----------------------------------------------------------------------- */
+/* ---- start and stop ------------------------------------------------------------------------- */
 
 /* "10.0.0.1", "10.0.0.1:8500", "::1", "[::1]:8500", a name, or a URL. */
 static char *
@@ -284,7 +284,7 @@ url_of(const char *address, bool uses_tls)
     const char *colon;
     bool is_bare_v6;
 
-    g_assert(address != NULL); /* read_matrix() has looked */
+    g_assert(address != NULL); /* checked by read_matrix() */
     if (strstr(address, "://") != NULL) {
         return g_strconcat(address, g_str_has_suffix(address, "/") ? "v1" : "/v1", NULL);
     }

@@ -44,8 +44,8 @@ value_of(Reading *reading, const yaml_node_t *mapping, const char *key, const ch
     yaml_node_t *found = NULL;
 
     if (mapping == NULL || mapping->type != YAML_MAPPING_NODE) {
-        (void) msk_yaml_refuse(&reading->file, mapping, error, "here '%s' and '%s' have to be", key,
-                               other);
+        (void) msk_yaml_refuse(&reading->file, mapping, error, "expected the keys '%s' and '%s'",
+                               key, other);
         return NULL;
     }
     for (const yaml_node_pair_t *pair = mapping->data.mapping.pairs.start;
@@ -56,7 +56,7 @@ value_of(Reading *reading, const yaml_node_t *mapping, const char *key, const ch
             found = msk_yaml_node(&reading->file, pair->value);
         } else if (!g_str_equal(text_of(name), other)) {
             (void) msk_yaml_refuse(&reading->file, name, error,
-                                   "'%s' is not known; there are '%s' and '%s'", text_of(name), key,
+                                   "'%s' is not a valid key; use '%s' and '%s'", text_of(name), key,
                                    other);
             return NULL;
         }
@@ -101,7 +101,7 @@ read_networks(Reading *reading, const yaml_node_t *list, GError **error)
         if (name == NULL) {
             return msk_yaml_refuse(
                 &reading->file, item, error,
-                "'%s' is no network, or there twice; there are manage, tenant and storage",
+                "'%s' is an unknown or repeated network; use manage, tenant and storage",
                 text_of(item));
         }
         matrix->networks[matrix->n_networks++] = name;
@@ -142,7 +142,7 @@ read_row(Reading *reading, const yaml_node_t *row, GError **error)
 
         if (!g_str_equal(text_of(item), "recovery")) {
             return msk_yaml_refuse(&reading->file, item, error,
-                                   "'%s' is no action; there is recovery", text_of(item));
+                                   "'%s' is not a valid action; use recovery", text_of(item));
         }
     }
     if (matrix->is_known[down] && matrix->recovers[down] != (length_of(action) > 0)) {

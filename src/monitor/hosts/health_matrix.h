@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * health_matrix: which of a host's networks have to fail until its servers are recovered elsewhere,
- * [consul] matrix_config_file.
+ * health_matrix: which of a host's networks have to fail before its instances are recovered
+ * elsewhere, [consul] matrix_config_file.
  *
  *   sequence: [manage, tenant, storage]     the networks; each has a Consul agent
  *   matrix:
@@ -27,7 +27,7 @@ typedef struct {
     bool recovers[1 << MSK_MAX_NETWORKS];
 } MskHealthMatrix;
 
-/** msk_health_matrix_default: what holds without a file: a host without storage is recovered. */
+/** msk_health_matrix_default: the default recovers a host whose storage network is down. */
 MskHealthMatrix msk_health_matrix_default(void);
 
 /** msk_health_matrix_parse: @path: for messages. See msk_health_matrix_load(). */

@@ -12,7 +12,7 @@
 #define SPREAD_US (5 * SECOND)
 /* Another monitor's report can be known here before the state that it is about. */
 #define SETTLE_US (10 * SECOND)
-/* A change within this time of the one before it is a flap, and costs time for each. */
+/* A change within this time of the previous one is a flap, and each flap adds a delay. */
 #define FLAP_US      (10 * MINUTE)
 #define FLAP_COST_US (10 * SECOND)
 #define FREE_FLAPS   2u /* a host that dies and returns */
@@ -171,7 +171,7 @@ note_condition(MskHostMemory *memory, MskNodeCondition condition, int64_t mono_u
     memory->n_flaps = is_flap ? MIN(memory->n_flaps + 1, MAX_FLAPS) : 0;
     if (memory->condition == MSK_NODE_UP &&
         (memory->told == MSK_HOST_TOLD_UP || memory->since_mono_us > memory->told_mono_us)) {
-        memory->told = MSK_HOST_TOLD_UP; /* what was told is of an earlier failure */
+        memory->told = MSK_HOST_TOLD_UP; /* the last notification was about an earlier failure */
         memory->told_mono_us = 0;        /* and it was seen to be up since */
     }
     memory->condition = condition;
@@ -228,7 +228,7 @@ remember(MskHostMemory *memory, const MskClusterHost *host, const MskHostRules *
     }
 }
 
-/* Of a host that is gone: what may be said of it, and how long after it went. */
+/* Fills in @verdict for an unreachable host. Returns the delay before it is reported. */
 static int64_t
 judge_gone(const MskClusterState *state, const MskClusterHost *host, const MskHostRules *rules,
            int64_t samples_us, MskHostVerdict *verdict)
@@ -275,7 +275,7 @@ judge_gone(const MskClusterState *state, const MskClusterHost *host, const MskHo
     return samples_us;
 }
 
-/* Each monitor's turn begins when there is something new to tell. */
+/* The monitors' turns are counted from when the notification became necessary. */
 static int64_t
 due_at(MskHostMemory *memory, MskHostTold news, int64_t wait_us, const MskHostMoment *now)
 {

@@ -26,7 +26,7 @@
 
 #include "cluster/cluster_state.h"
 
-/* What the API knows of a host. The numbers are in files and in messages to other monitors. */
+/* What was last reported of a host. The numbers are stored in files, and sent to other monitors. */
 typedef enum {
     MSK_HOST_TOLD_UP = 0,
     MSK_HOST_TOLD_GONE = 1, /* STOPPED, UNKNOWN */
@@ -44,7 +44,7 @@ typedef struct {
     int64_t seen_mono_us;       /* its last state */
     int64_t seen_us;            /* the same moment by the wall clock */
     unsigned n_flaps;           /* changes that soon followed another */
-    MskHostTold news;           /* what there was to report of it last */
+    MskHostTold news;           /* the last verdict */
     int64_t news_mono_us;       /* since when */
     /* Signs of life, by our clock; no fencing before one of these proves anything. */
     int64_t alive_us;     /* it was a member of the cluster at least until then */
@@ -61,7 +61,7 @@ typedef struct {
 void msk_host_memory_free(MskHostMemory *self);
 
 typedef struct {
-    const char *own_name; /* never reported: a host cannot tell of its own death */
+    const char *own_name; /* never reported: a host cannot report its own failure */
     bool only_remotes;    /* restrict_to_remotes */
     bool can_prove;       /* the driver can prove a death */
     bool needs_no_proof;  /* disable_ipmi_check */
@@ -80,7 +80,7 @@ typedef struct {
 
 typedef struct {
     const char *host;         /* (owned by the state) */
-    bool is_news;             /* it is to be reported at due_mono_us, unless its state changes */
+    bool is_news;             /* report it at due_mono_us, unless its state changes */
     MskHostTold told;         /* then: what to report */
     MskProof proof;           /* then: the proof of its death, or none */
     bool may_request_fencing; /* Pacemaker has not fenced it, and will not by itself */
@@ -106,5 +106,5 @@ GHashTable *msk_host_memories_new(void);
  */
 void msk_host_note_unwatched(GHashTable *memories);
 
-/** msk_host_note_told: the API knows @told of @host, by this monitor or another one. */
+/** msk_host_note_told: records that this or another monitor has reported @host as @told. */
 void msk_host_note_told(GHashTable *memories, const char *host, MskHostTold told, int64_t mono_us);

@@ -2,10 +2,10 @@
 #pragma once
 
 /*
- * host_driver: who tells the host monitor of the hosts: [host] monitoring_driver.
+ * host_driver: the source of the hosts' states, chosen by [host] monitoring_driver.
  *
- * A driver calls back as soon as something may have changed; the monitor then asks for the state,
- * and asks each monitoring_interval as well.
+ * A driver calls back as soon as something may have changed; the monitor then polls the state,
+ * and does so every monitoring_interval as well.
  *
  * Threads: belongs to the thread that iterates the default GMainContext.
  */
@@ -15,16 +15,19 @@
 #include "fence/fence_host.h"
 
 typedef struct {
-    /** changed: it is worth to look now. */
+    /** changed: the state may have changed. */
     void (*changed)(void *data);
     /** state: answers look(). @state: (transfer full) (nullable) NULL: @error says why. */
     void (*state)(MskClusterState *state, const GError *error, void *data);
     /** power: answers ask_power(). @proof: none unless it is off. @said: what the devices said. */
     void (*power)(const char *host, MskFencePower power, const MskProof *proof, const char *said,
                   void *data);
-    /** joined: (nullable) another monitor has begun, and knows nothing yet. */
+    /** joined: (nullable) another monitor has started, and needs the reported states. */
     void (*joined)(void *data);
-    /** told: (nullable) another monitor has sent @text. NULL, for --check: this is none of them. */
+    /**
+     * told: (nullable) another monitor has sent @text. NULL for --check, which does not join
+     * them.
+     */
     void (*told)(const char *text, void *data);
 } MskHostDriverCallbacks;
 
@@ -41,7 +44,7 @@ typedef struct {
     /** look: asks for the state. Each call has to lead to one call of state(), within a time limit:
      *  the monitor asks again only then. */
     void (*look)(void *driver);
-    /* What only the default driver has. */
+    /* Only the default driver has the following. */
     /** ask_power: (nullable) whether a host that is gone is off, by its fence device. @may_fence:
      * Pacemaker is asked to fence the host if it is not off. */
     void (*ask_power)(void *driver, const MskClusterHost *host, bool may_fence);

@@ -88,7 +88,7 @@ msk_host_memory_from_text(GHashTable *memories, const char *text, size_t length,
     if (!ok) {
         g_hash_table_remove_all(memories);
         g_set_error_literal(error, MSK_ERROR, MSK_ERROR_INVALID,
-                            "it is not what a host monitor has written");
+                            "the file was not written by a host monitor");
     }
     return ok;
 }

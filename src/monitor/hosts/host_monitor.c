@@ -12,12 +12,12 @@
 #include "base/log.h"
 
 #define MAX_FILE_BYTES (16 << 20)
-/* While a host is gone and nothing proves it, events may be missed, but not for long. */
+/* The poll interval while a host is down without proof, in case an event is missed. */
 #define PENDING_INTERVAL_US (5 * (int64_t) G_USEC_PER_SEC)
 
-/* What the fence device of a host that is gone has said. */
+/* The result of the power query for an unreachable host. */
 typedef struct {
-    bool is_asked; /* and has not answered yet */
+    bool is_asked; /* and no answer has arrived yet */
     bool has_answered;
     MskFencePower power;
     MskProof proof;
@@ -39,9 +39,9 @@ typedef struct {
     GHashTable *reasons; /* char * to const char *: the last one in the log */
 
     bool is_looking;
-    bool has_changed; /* since the question was sent */
+    bool has_changed; /* since the current poll began */
     bool is_closed;
-    bool is_silent; /* the driver could not tell the last time */
+    bool is_silent; /* the last poll failed */
     int quorum;     /* as it was last; -1: not known yet */
     unsigned timer;
 } HostMonitor;
@@ -67,7 +67,7 @@ save(HostMonitor *self)
     if (g_strcmp0(text, self->memory_text) != 0) {
         g_free(self->memory_text);
         self->memory_text = g_strdup(text);
-        /* After the report: a kill in between must not lose it. */
+        /* Written after the notification, so that a crash in between cannot lose it. */
         msk_disk_put_in_turn(msk_monitor_disk(self->monitor), self->memory_path,
                              g_steal_pointer(&text));
     }
@@ -96,7 +96,7 @@ report(HostMonitor *self, const MskHostVerdict *verdict)
     item->hostname = g_strdup(msk_segment_names_of(self->names, verdict->host));
     item->vital = !is_up;
     item->says_down = !is_up;
-    (void) msk_monitor_report(self->monitor, item); /* the same news may wait already */
+    (void) msk_monitor_report(self->monitor, item); /* an equal one may be spooled */
     msk_host_note_told(self->memories, verdict->host, verdict->told, g_get_monotonic_time());
 }
 
@@ -140,7 +140,7 @@ on_refused(const MskReport *item, void *watch)
     }
 }
 
-/* What was refused is reported again once its host has another name in its segment. */
+/* Repeats a rejected notification once its host has a different name in its segment. */
 static void
 repeat_refused(const HostMonitor *self)
 {
@@ -180,7 +180,7 @@ on_told(const char *text, void *data)
     }
 }
 
-/* A monitor that was away must not report again what others have reported meanwhile. */
+/* Tells a monitor that has just started what was reported, so that it sends no duplicates. */
 static void
 on_joined(void *data)
 {
@@ -209,7 +209,7 @@ still_down(const MskReport *item, void *watch)
     return memory == NULL || memory->condition != MSK_NODE_UP;
 }
 
-/* ---- the power of a host that is gone -------------------------------------------------------- */
+/* ---- power queries -------------------------------------------------------------------------- */
 
 static PowerAnswer *
 power_of(HostMonitor *self, const char *host)
@@ -342,14 +342,14 @@ look(HostMonitor *self)
     self->driver->look(self->driver_data);
 }
 
-/* Drivers call this from within callbacks of libraries, where they cannot be asked. */
+/* Drivers call this from callbacks of libraries that are not reentrant, so defer the poll. */
 static void
 on_changed(void *data)
 {
     look_in(data, 0);
 }
 
-/* Where Corosync does not know the monitors: their hosts, by name. */
+/* Orders the monitors by host name, if Corosync provides no order. */
 static unsigned
 place_by_name(const HostMonitor *self, const MskClusterState *state)
 {
@@ -387,12 +387,12 @@ note_quorum(HostMonitor *self, const MskClusterState *state)
         if (state->is_quorate) {
             log_info("the cluster has quorum: its %u hosts are watched", state->hosts->len);
         } else {
-            log_warning("the cluster has no quorum here: nothing is reported until it has");
+            log_warning("this part of the cluster has no quorum; nothing is reported until it has");
         }
     }
 }
 
-/* Returns: when to look again at the latest. */
+/* Returns: the latest time for the next poll. */
 static int64_t
 judge(HostMonitor *self, const MskClusterState *state)
 {
@@ -436,8 +436,9 @@ on_state(MskClusterState *answer, const GError *error, void *data)
     self->is_looking = false;
     if (state == NULL) {
         if (!self->is_silent) {
-            log_warning("no host is watched now, and it is tried again until it succeeds: %s",
-                        error->message);
+            log_warning(
+                "cannot read the state of the cluster, so no host is monitored; retrying: %s",
+                error->message);
         }
         self->is_silent = true;
         msk_host_note_unwatched(self->memories);
@@ -461,7 +462,7 @@ on_state(MskClusterState *answer, const GError *error, void *data)
     }
 }
 
-/* ---- beginning and end ----------------------------------------------------------------------- */
+/* ---- start and stop ------------------------------------------------------------------------- */
 
 static const MskHostDriver *
 driver_of(const MskConfig *config)
@@ -507,7 +508,7 @@ memory_path_of(const char *state_dir)
     return g_build_filename(state_dir, "hosts.json", NULL);
 }
 
-/* Returns: (transfer full) what an earlier run has left. */
+/* Returns: (transfer full) the state that an earlier run has saved. */
 static GHashTable *
 load_memories(const char *path)
 {
@@ -605,7 +606,7 @@ say_verdict(const MskClusterHost *host, const MskHostVerdict *verdict, int64_t m
     }
 }
 
-/* What a driver tells while --check waits for it. */
+/* The driver's result for --check. */
 typedef struct {
     MskClusterState *state;
     GError *error;

@@ -2,7 +2,7 @@
 #include "monitor/hosts/host_monitor.h"
 
 #define NOT_NEEDED                                                                                 \
-    "Accepted, without effect: Corosync itself says whether this host can talk to the others."
+    "Accepted, but has no effect: Corosync reports whether this host can reach the others."
 
 static const char *const drivers[] = {"default", "consul", "kubernetes", NULL};
 static const char *const node_types[] = {"autodetect", "cluster", "remote", NULL};
@@ -12,7 +12,7 @@ static const MskOption options[] = {
      .name = "monitoring_driver",
      .initial = "default",
      .choices = drivers,
-     .help = "Who tells of the hosts: 'default' is Pacemaker and Corosync."},
+     .help = "The source of the hosts' states. 'default' is Corosync, with or without Pacemaker."},
     {.group = "host",
      .name = "monitoring_interval",
      .type = MSK_OPTION_INT,
@@ -21,8 +21,8 @@ static const MskOption options[] = {
      .has_bounds = true,
      .min = 1,
      .max = 86400,
-     .help = "How often the state of all hosts is read. Changes are seen at once, without it, but "
-             "for those that Consul tells of."},
+     .help = "How often the state of all hosts is polled. With Consul this sets the detection "
+             "time; the other drivers also see changes at once."},
     {.group = "host",
      .name = "monitoring_samples",
      .type = MSK_OPTION_INT,
@@ -30,28 +30,28 @@ static const MskOption options[] = {
      .has_bounds = true,
      .min = 1,
      .max = 1000,
-     .help = "A change that nothing proves is reported when it has lasted for this number of "
-             "monitoring intervals, the first one not counted. A fenced host is reported at once."},
+     .help = "A change without proof is reported once it has been seen in this many samples, one "
+             "monitoring_interval apart. A fenced host is reported at once."},
     {.group = "host",
      .name = "api_retry_max",
      .type = MSK_OPTION_INT,
      .initial = "12",
-     .help = "After so many failed tries in a row to report to the API, an error is logged. "
-             "Nothing is given up."},
+     .help = "The number of consecutive failed deliveries to the API after which an error is "
+             "logged. The monitor keeps trying."},
     {.group = "host",
      .name = "api_retry_interval",
      .type = MSK_OPTION_INT,
      .initial = "10",
      .unit = "seconds",
-     .help = "The longest pause between tries; the first ones are shorter."},
+     .help = "The longest delay between delivery attempts; the first delays are shorter."},
     {.group = "host",
      .name = "disable_ipmi_check",
      .type = MSK_OPTION_BOOL,
      .initial = "false",
-     .help = "Of a host for which the cluster has no fence device: whether its failure is reported "
-             "with host_status NORMAL, on which Masakari acts, although nothing proves that the "
-             "host is dead. Else it is UNKNOWN, which Masakari only records. Where there is a "
-             "device, NORMAL always needs confirmed fencing."},
+     .help = "Applies to hosts that have no fence device in Pacemaker. If true, their failure is "
+             "reported without proof as host_status NORMAL, which starts a recovery. If false, it "
+             "is reported as UNKNOWN, which the engine only records. A host with a device is "
+             "reported as NORMAL only with proof."},
     {.group = "host",
      .name = "restrict_to_remotes",
      .type = MSK_OPTION_BOOL,
@@ -62,18 +62,18 @@ static const MskOption options[] = {
      .type = MSK_OPTION_INT,
      .initial = "5",
      .unit = "seconds",
-     .help = "How long a fence device may take to say whether a host is off."},
+     .help = "The timeout of one power query to a fence device."},
     {.group = "host",
      .name = "ipmi_retry_max",
      .type = MSK_OPTION_INT,
      .initial = "3",
-     .help = "How often a fence device that does not answer is asked again."},
+     .help = "How often a failed power query is retried."},
     {.group = "host",
      .name = "ipmi_retry_interval",
      .type = MSK_OPTION_INT,
      .initial = "10",
      .unit = "seconds",
-     .help = "The pause before that."},
+     .help = "The delay before a power query is retried."},
     {.group = "host",
      .name = "stonith_wait",
      .type = MSK_OPTION_INT,
@@ -82,8 +82,8 @@ static const MskOption options[] = {
      .has_bounds = true,
      .min = 0,
      .max = 86400,
-     .help = "How long fencing may take before the failure is reported as UNKNOWN. Once it is "
-             "confirmed, the failure is reported as NORMAL, at any time."},
+     .help = "How long to wait for fencing before the failure is reported as UNKNOWN. It is "
+             "reported as NORMAL as soon as fencing is confirmed, even later."},
     {.group = "host",
      .name = "absence_wait",
      .type = MSK_OPTION_INT,
@@ -93,34 +93,37 @@ static const MskOption options[] = {
      .min = 0,
      .max = 86400,
      .own = true,
-     .help = "How long a host that was shut down in good order may stay away before it is reported "
-             "like one that has died. Masakari ignores the report while the host is on "
-             "maintenance."},
+     .help = "How long a host that was shut down cleanly may stay down before it is reported as "
+             "failed. The API rejects that notification if the host is on maintenance."},
     {.group = "host",
      .name = "request_fencing",
      .type = MSK_OPTION_BOOL,
      .initial = "true",
      .own = true,
-     .help = "Of a host that has died together with the one that decides for the cluster (the DC), "
-             "and that Pacemaker therefore does not fence: whether Pacemaker is asked to fence it. "
-             "Else it is reported with host_status UNKNOWN for as long as it has power."},
+     .help = "Whether to ask Pacemaker to fence a host that has died together with the designated "
+             "controller (DC). Pacemaker does not fence such a host by itself. If false, the host "
+             "is reported with host_status UNKNOWN for as long as it has power."},
     {.group = "host",
      .name = "pacemaker_node_type",
      .initial = "autodetect",
      .choices = node_types,
-     .help = "'remote' on nodes of pacemaker_remote, which have no Corosync. 'autodetect' finds "
-             "out."},
+     .help = "Use 'remote' on nodes of pacemaker_remote, which have no Corosync. 'autodetect' "
+             "works on both kinds of node."},
     {.group = "consul",
      .name = "agent_manage",
      .help = "The Consul agent of this host in the management network, such as 10.0.0.1:8500 or "
              "[fd00::1]:8500."},
-    {.group = "consul", .name = "agent_tenant", .help = "The same in the network of the servers."},
-    {.group = "consul", .name = "agent_storage", .help = "The same in the network of the storage."},
+    {.group = "consul",
+     .name = "agent_tenant",
+     .help = "The Consul agent of this host in the tenant network."},
+    {.group = "consul",
+     .name = "agent_storage",
+     .help = "The Consul agent of this host in the storage network."},
     {.group = "consul",
      .name = "matrix_config_file",
-     .help = "A YAML file that says which of these networks have to fail until the servers of a "
-             "host are recovered. Without it, storage decides, or where it has no agent all "
-             "networks together."},
+     .help =
+         "A YAML file that says which of these networks must fail before a host is recovered. "
+         "Without it, the storage network decides, or all networks together if it has no agent."},
     {.group = "consul",
      .name = "token",
      .secret = true,
@@ -172,8 +175,7 @@ static const MskOption options[] = {
      .name = "service_account_dir",
      .initial = "/var/run/secrets/kubernetes.io/serviceaccount",
      .own = true,
-     .help = "Where the token and the certificate authority of the API server are: the files token "
-             "and ca.crt."},
+     .help = "The directory with the service account's files token and ca.crt."},
     {.group = "host",
      .name = "tcpdump_timeout",
      .type = MSK_OPTION_INT,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /*
- * kubernetes_driver: the nodes of the Kubernetes cluster in which the monitor's own pod runs. One
- * whose kubelet is silent is down: its condition Ready is "Unknown". "False" is a kubelet's own
- * word, so that node lives.
+ * kubernetes_driver: the nodes of the Kubernetes cluster in which the monitor's own pod runs. A
+ * node is down if its condition Ready is "Unknown". "False" is set by a kubelet, which is therefore
+ * alive.
  *
  *   list of the nodes ──▶ watch from there on ──▶ each change at once
  *        ▲                        │ breaks, or is refused (410: too old)
@@ -53,7 +53,7 @@ typedef struct {
     char *version;            /* (nullable) of the last change that is known */
     GHashTable *nodes;        /* char * to MskNodeCondition, those of now */
     GString *line;            /* of the watch: not complete yet */
-    bool has_news;            /* the watch has told of a change since the last look */
+    bool has_news;            /* the watch has delivered a change since the last poll */
     int64_t watch_mono_us;    /* when the watch began */
     unsigned n_short_watches; /* in a row */
     bool is_watch_forbidden;
@@ -100,7 +100,7 @@ take_node(Kubernetes *self, json_t *node, bool is_deleted)
     }
     is_known = g_hash_table_lookup_extended(self->nodes, name, NULL, &before);
     if (is_deleted) {
-        return g_hash_table_remove(self->nodes, name); /* being removed is no failure */
+        return g_hash_table_remove(self->nodes, name); /* removal is not a failure */
     }
     (void) g_hash_table_insert(self->nodes, g_strdup(name), GINT_TO_POINTER(condition));
     return !is_known || GPOINTER_TO_INT(before) != (int) condition;
@@ -187,7 +187,7 @@ on_relist(void *data)
     Kubernetes *self = data;
 
     self->relist = 0;
-    self->has_news = false; /* the list has all of it */
+    self->has_news = false; /* the new list will include it */
     self->callbacks->changed(self->data);
     return G_SOURCE_REMOVE;
 }
@@ -213,7 +213,7 @@ on_watch_ended(const MskHttpAnswer *answer, const GError *error, void *data)
     self->n_short_watches = was_short ? self->n_short_watches + 1 : 0;
     if (answer != NULL && answer->status == 200 && self->version != NULL &&
         self->n_short_watches <= 1) {
-        begin_watch(self); /* its time was over */
+        begin_watch(self); /* it has timed out normally */
         return;
     }
     log_debug("watching the nodes ended, they are listed again: %s",
@@ -262,7 +262,7 @@ on_list(const MskHttpAnswer *answer, const GError *error, void *data)
     g_hash_table_remove_all(self->nodes);
     json_array_foreach(items, place, node)
     {
-        (void) take_node(self, node, false); /* all is told now */
+        (void) take_node(self, node, false); /* the whole state follows */
     }
     g_free(self->version);
     self->version = g_strdup(
@@ -274,7 +274,7 @@ on_list(const MskHttpAnswer *answer, const GError *error, void *data)
     self->callbacks->state(make_state(self), NULL, self->data);
 }
 
-/* A watch can be dead without a word, so the list is read at each interval. */
+/* A watch can hang silently, so the list is read at each interval. */
 static void
 kubernetes_look(void *driver)
 {
@@ -294,7 +294,7 @@ kubernetes_look(void *driver)
     (void) get(self, self->lists, self->url, NULL, on_list); /* it is cancelled with the client */
 }
 
-/* ---- beginning and end ----------------------------------------------------------------------- */
+/* ---- start and stop ------------------------------------------------------------------------- */
 
 static void
 kubernetes_free(void *driver)

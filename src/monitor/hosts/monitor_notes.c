@@ -8,7 +8,7 @@
 #define RUNNING "running"
 #define STOPPED "stopped"
 
-/* The last news of a host that any monitor has told. */
+/* The latest state that any monitor has reported for a host. */
 typedef struct {
     char *text;
     int64_t time_s;
@@ -57,7 +57,7 @@ set_news(MskMonitorNotes *self, const char *host, const char *text, int64_t time
     news->text = g_strdup(text);
     news->time_s = time_s;
     news->is_own = is_own;
-    (void) g_hash_table_insert(self->news, g_strdup(host), news); /* whether there was older news */
+    (void) g_hash_table_insert(self->news, g_strdup(host), news); /* replaces an older entry */
 }
 
 /* "told 2 h3 1766508600" */
@@ -104,7 +104,7 @@ msk_monitor_notes_read(MskMonitorNotes *self, const MskClusterState *state,
         const MskClusterHost *host = g_ptr_array_index(state->hosts, i);
         g_auto(GStrv) items = g_strsplit(host->note != NULL ? host->note : "", ";", 0);
 
-        /* Its own note is of interest once, after a restart. */
+        /* This monitor's own note is read only once, after a restart. */
         for (size_t j = 1; items[0] != NULL && items[j] != NULL && (host != own || !self->has_read);
              j++) {
             read_item(self, items[j], host == own, told, data);

@@ -2,12 +2,12 @@
 #pragma once
 
 /*
- * monitor_notes: what the monitors of a cluster know of each other where Corosync does not reach
- * them all, because some run on nodes of pacemaker_remote. Each keeps a note on its own host, among
- * Pacemaker's attributes, where all can read it. Pacemaker removes it when the host is lost.
+ * monitor_notes: coordinates the monitors of a cluster with remote nodes, which Corosync does not
+ * reach. Each monitor keeps a note in a Pacemaker attribute of its own node. Pacemaker removes it
+ * when the host is lost.
  *
  *   "running;told 2 h3 1766508600;told 0 h5 1766508700"   see msk_host_message(); UTC seconds
- *   "stopped;…"                                           a monitor that was stopped in good order
+ *   "stopped;…"                                           a monitor that was stopped cleanly
  *
  * Pure. Threads: any; belongs to whoever holds it.
  */

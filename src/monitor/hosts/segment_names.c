@@ -18,7 +18,7 @@ struct MskSegmentNames {
     MskHostListing *listing; /* (nullable) while they are being read */
     GPtrArray *hosts;        /* of char *: the cluster's, to be compared with them */
     int64_t next_mono_us;
-    GHashTable *logged; /* set of char *: hosts whose difference was told */
+    GHashTable *logged; /* set of char *: hosts that a warning has named */
 };
 
 const char *

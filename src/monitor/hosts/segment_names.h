@@ -2,9 +2,9 @@
 #pragma once
 
 /*
- * segment_names: what the API calls the hosts of the cluster. It takes reports only under the name
- * that a host has in its failover segment, and a cluster may have that name in other letter case,
- * or with or without the domain (base/host_name.h).
+ * segment_names: maps the cluster's host names to the API's. The API accepts a notification only
+ * with the name that a host has in its failover segment, and a cluster may have that name in
+ * other letter case, or with or without the domain (base/host_name.h).
  *
  * The names are read at the start, and at least hourly; until then a host has its name in the
  * cluster.

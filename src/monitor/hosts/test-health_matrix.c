@@ -63,12 +63,13 @@ test_mistakes(void)
         const char *text;
         const char *message;
     } rows[] = {
-        {"", "1: here 'sequence' and 'matrix' have to be"},
-        {"- a", "1: here 'sequence' and 'matrix' have to be"},
+        {"", "1: expected the keys 'sequence' and 'matrix'"},
+        {"- a", "1: expected the keys 'sequence' and 'matrix'"},
         {"sequence: [manage]", "1: 'matrix' is missing"},
         {"sequence: manage\nmatrix: []", "1: 'sequence' has to be a list, such as [up, down]"},
         {"sequence: [manage]\nmatrix:\n\t- health: [up]", "3: this is no YAML: "},
-        {"sequence: [manage, manage]\nmatrix: []", "1: 'manage' is no network, or there twice; "},
+        {"sequence: [manage, manage]\nmatrix: []",
+         "1: 'manage' is an unknown or repeated network; "},
         {"sequence: [manage]\rmatrix:\r- health: [up]\r  action: []\r  health: [down]\r",
          "5: health is there twice; remove one, or put a '-'"},
         {"sequence: [manage]\nmatrix: []\nmatrix: []", "3: matrix is there twice"},
@@ -82,9 +83,9 @@ test_mistakes(void)
          "3: 'health' needs 1 values, one for each network"},
         {"sequence: [manage]\nmatrix:\n- health: [on]\n  action: []", "3: 'on' is neither up nor"},
         {"sequence: [manage]\nmatrix:\n- health: [up]\n  action: [reboot]",
-         "4: 'reboot' is no action; there is recovery"},
+         "4: 'reboot' is not a valid action; use recovery"},
         {"sequence: [manage]\nmatrix:\n- health: [up]\n  actions: []",
-         "4: 'actions' is not known; there are 'health' and 'action'"},
+         "4: 'actions' is not a valid key; use 'health' and 'action'"},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {

@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 enum {
-    SHOWN_BYTES = 1000, /* of what a command wrote: its end */
+    SHOWN_BYTES = 1000, /* from the end of a command's output */
     MAX_LINE = 4096,
     REQUEST_MS = 10000,
-    ROOT_TIMEOUT_MS = 3600000, /* the monitor gives up before */
+    ROOT_TIMEOUT_MS = 3600000, /* the monitor times out first */
 };
 
 /* ---- without the helper --------------------------------------------------------------------- */
@@ -52,7 +52,7 @@ find_program(const char *name)
     return NULL;
 }
 
-/* Returns: (transfer full) how it ended, for people; NULL for exit status 0. */
+/* Returns: (transfer full) a description of the failure; NULL for exit status 0. */
 static char *
 describe_end(MskChildEnd end, int status, unsigned timeout_ms)
 {

@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * listed_command: runs a command of process_list.yaml: its words as they stand, without a shell,
- * for a limited time.
+ * listed_command: runs a command of process_list.yaml: split into words, without a shell, and with
+ * a timeout.
  *
  * Commands with run_as_root go through masakari-processmonitor-root, which systemd starts as root
  * for each connection to a socket. It takes the name of an entry, not a command, and reads the list

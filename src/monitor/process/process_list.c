@@ -117,11 +117,10 @@ read_pair(MskYamlFile *list, const yaml_node_pair_t *pair, MskProcessEntry *entr
     if (place != NULL) {
         return read_text(list, name, value, place, error);
     }
-    return msk_yaml_refuse(
-        list, key, error,
-        "'%s' is no key; a process has process_name, start_command, restart_command, each "
-        "with pre_ and post_ before it, and run_as_root",
-        name);
+    return msk_yaml_refuse(list, key, error,
+                           "'%s' is not a valid key; use process_name, start_command, "
+                           "restart_command (each also with pre_ and post_), or run_as_root",
+                           name);
 }
 
 static bool
@@ -150,7 +149,7 @@ read_entry(MskYamlFile *list, const yaml_node_t *node, GPtrArray *entries, GErro
         return msk_yaml_refuse(list, node, error, "%s has no restart_command", entry->name);
     }
     if (msk_process_list_find(entries, entry->name) != NULL) {
-        return msk_yaml_refuse(list, node, error, "%s is there twice", entry->name);
+        return msk_yaml_refuse(list, node, error, "%s is listed twice", entry->name);
     }
     g_ptr_array_add(entries, g_steal_pointer(&entry));
     return true;
@@ -202,7 +201,7 @@ msk_process_list_load(const char *path, GError **error)
     return text == NULL ? NULL : msk_process_list_parse(path, text, length, error);
 }
 
-/* Whether nobody but root can change @path, or put another file in its place. */
+/* Whether only root can change or replace @path. */
 static bool
 is_roots_own(const char *path, GError **error)
 {
@@ -210,7 +209,7 @@ is_roots_own(const char *path, GError **error)
 
     for (;;) {
         struct stat status;
-        bool is_shared; /* such as /tmp: nobody can move what is root's */
+        bool is_shared; /* sticky, like /tmp: only root can move root's files */
 
         if (lstat(at, &status) != 0) {
             g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND, "%s: %s", at, g_strerror(errno));

@@ -98,7 +98,7 @@ msk_process_match(const char *name, const char *command_line, size_t length)
     unsigned match = MSK_MATCH_NONE;
 
     if (*shown == '\0') {
-        return MSK_MATCH_NONE; /* of the kernel, or one that has ended */
+        return MSK_MATCH_NONE; /* a kernel thread or a zombie */
     }
     if (strstr(shown, name) != NULL) {
         match |= MSK_MATCH_TEXT;

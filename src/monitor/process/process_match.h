@@ -18,7 +18,7 @@
 
 typedef enum {
     MSK_MATCH_NONE = 0,
-    MSK_MATCH_TEXT = 1, /* process_name stands in its command line */
+    MSK_MATCH_TEXT = 1, /* process_name occurs in its command line */
     MSK_MATCH_PROGRAM =
         2, /* its program, or the script of its interpreter, has the last path's name */
     MSK_MATCH_BOTH = 3,
@@ -36,7 +36,7 @@ bool msk_process_may_be_program(const char *name);
 
 typedef struct {
     MskProcessMatch match;
-    MskProcessId process; /* of the best matches the one that was started first */
+    MskProcessId process; /* the oldest of the best matches */
 } MskFoundProcess;
 
 /**

@@ -23,8 +23,8 @@
 #define SEEN           "seen "
 
 enum {
-    APPEAR_MS = 1000,  /* after its start command, before the next one is run */
-    FIRST_LOOK_MS = 2, /* then twice as long each time */
+    APPEAR_MS = 1000,  /* the wait after a start command, before the next entry */
+    FIRST_LOOK_MS = 2, /* doubled with each poll */
     LAST_LOOK_MS = 500,
 };
 
@@ -33,25 +33,26 @@ static const MskOption options[] = {
      .name = "process_list_path",
      .type = MSK_OPTION_STRING,
      .initial = "/etc/masakarimonitors/process_list.yaml",
-     .help = "The list of the processes that are watched. It is read again when it changes."},
+     .help = "The list of processes to monitor. It is reloaded when it changes."},
     {.group = GROUP,
      .name = "check_interval",
      .type = MSK_OPTION_INT,
      .initial = "5",
      .unit = "seconds",
-     .help = "How often a process that was not found is looked for, and the list for changes. The "
-             "end of a process that was found is seen at once."},
+     .help = "How often the monitor searches for missing processes and checks the list for "
+             "changes. The exit of a monitored process is detected at once."},
     {.group = GROUP,
      .name = "restart_retries",
      .type = MSK_OPTION_INT,
      .initial = "3",
-     .help = "How often a restart that failed is tried again before the process is reported."},
+     .help = "How often a failed restart is retried before the process is reported."},
     {.group = GROUP,
      .name = "restart_interval",
      .type = MSK_OPTION_INT,
      .initial = "5",
      .unit = "seconds",
-     .help = "The pause between these tries, and how long a process has to appear after one."},
+     .help = "The delay between restart attempts, and the time within which the process must "
+             "appear after one."},
     {.group = GROUP,
      .name = "command_timeout",
      .type = MSK_OPTION_INT,
@@ -61,27 +62,26 @@ static const MskOption options[] = {
      .min = 1,
      .max = 3600,
      .own = true,
-     .help = "A command of the list that runs longer is killed, and has failed."},
+     .help = "A command of the list that runs longer than this is killed, and counts as failed."},
     {.group = GROUP,
      .name = "root_socket",
      .type = MSK_OPTION_STRING,
      .initial = "/run/masakarimonitors/root.sock",
      .own = true,
-     .help =
-         "Where masakari-processmonitor-root listens, which runs the commands with run_as_root. "
-         "A monitor that runs as root does without it."},
+     .help = "The socket of masakari-processmonitor-root, which runs the commands with "
+             "run_as_root. A monitor that runs as root does not use it."},
     {.group = GROUP,
      .name = "api_retry_max",
      .type = MSK_OPTION_INT,
      .initial = "12",
-     .help = "After so many failed tries in a row to report to the API, an error is logged. "
-             "Nothing is given up."},
+     .help = "The number of consecutive failed deliveries to the API after which an error is "
+             "logged. The monitor keeps trying."},
     {.group = GROUP,
      .name = "api_retry_interval",
      .type = MSK_OPTION_INT,
      .initial = "10",
      .unit = "seconds",
-     .help = "The longest pause between tries; the first ones are shorter."},
+     .help = "The longest delay between delivery attempts; the first delays are shorter."},
 };
 
 void
@@ -95,15 +95,15 @@ enum { IS_UP, RESTARTS };
 static const MskMetricFamily metrics[] = {
     [IS_UP] = {.name = "masakari_monitor_process_up",
                .type = MSK_METRIC_GAUGE,
-               .help = "Whether a process of the list runs",
+               .help = "Whether a listed process is running",
                .labels = {"process"}},
     [RESTARTS] = {.name = "masakari_monitor_process_restarts_total",
                   .type = MSK_METRIC_COUNTER,
-                  .help = "Tries to restart a process, by how they ended: restarted, failed",
+                  .help = "Attempts to restart a process, by outcome: restarted, failed",
                   .labels = {"process", "outcome"}},
 };
 
-/* Counted, as workers that are left behind need it, too; it never changes. */
+/* Immutable, and reference-counted because workers can outlive the monitor. */
 typedef struct {
     char *list_path;
     char *root_socket;
@@ -132,16 +132,16 @@ typedef struct {
     ProcessMonitor *monitor;
     MskProcessEntry *entry;
     Phase phase;
-    bool was_seen;    /* by an earlier run, since the host has started */
-    bool is_started;  /* its start commands were run, or are not to be */
+    bool was_seen;    /* by an earlier run since the host booted */
+    bool is_started;  /* its start commands were run or are skipped */
     bool is_busy;     /* one of its commands runs */
-    bool is_told;     /* that it was not found */
-    bool has_program; /* found by its program: the text alone is not enough any more */
+    bool is_told;     /* its absence was logged */
+    bool has_program; /* matched by its program, so a text match no longer counts */
     MskProcessId id;  /* the process that is watched, or was last */
     char *unit;       /* (nullable) its systemd service */
     int pidfd;        /* -1: none */
     unsigned pidfd_source;
-    unsigned timer;      /* until the next try, or until it has lived long enough */
+    unsigned timer;      /* until the next attempt, or until it counts as stable */
     unsigned n_failures; /* of this outage */
     bool is_reported;    /* as STOPPED */
     MskWorker *worker;
@@ -189,7 +189,7 @@ process_free(void *data)
 
 /* ---- commands, on a worker ------------------------------------------------------------------- */
 
-/* The commands of one process, and what came of them. */
+/* The commands of one process, and their result. */
 typedef struct {
     Settings *settings;
     ProcessMonitor *monitor; /* main thread only */
@@ -243,7 +243,7 @@ find(Job *self)
     return is_good_enough(self->found.match, self->needs_program);
 }
 
-/* Looks for the process until it is there or the time is over. */
+/* Polls for the process until it appears or the timeout passes. */
 static bool
 await_process(Job *self, unsigned timeout_ms)
 {
@@ -285,8 +285,8 @@ run_command(Job *self, MskProcessCommand command)
     return msk_listed_command_run(text, settings->command_ms, -1, &self->error);
 }
 
-/* A service that systemd starts or stops just now is left to it for as long as the Python monitor
- * takes to notice. Returns: whether the process is back. */
+/* If systemd is restarting the service, waits for it for check_interval, which is the Python
+ * monitor's detection time. Returns: whether the process is back. */
 static bool
 leave_to_systemd(Job *self)
 {
@@ -318,7 +318,7 @@ log_failure(Job *self)
     }
 }
 
-/* As upstream: a start_command that fails does not keep the last one from being run. */
+/* As upstream, post_start_command runs even if start_command has failed. */
 static void
 run_start(void *data)
 {
@@ -346,7 +346,7 @@ run_restart(void *data)
         return;
     }
     g_set_error(&self->error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                "'%s' ended well, but there is no such process after %u s",
+                "'%s' succeeded, but the process has not appeared after %u s",
                 self->entry->commands[MSK_PROCESS_RESTART], self->settings->restart_ms / 1000);
 }
 
@@ -365,9 +365,9 @@ job_new(Process *process)
     return job;
 }
 
-/* ---- what is remembered ---------------------------------------------------------------------- */
+/* ---- saved state ---------------------------------------------------------------------------- */
 
-/* The boot, then a line for each process that was seen since, and each that is reported. */
+/* Writes the boot id, then one line for each process that was seen, and for each reported one. */
 static void
 save(ProcessMonitor *self)
 {
@@ -386,7 +386,7 @@ save(ProcessMonitor *self)
     if (g_strcmp0(text->str, self->memory_text) != 0) {
         g_free(self->memory_text);
         self->memory_text = g_strdup(text->str);
-        /* After the report: a kill in between must not lose it. */
+        /* Written after the notification, so that a crash in between cannot lose it. */
         msk_disk_put_in_turn(msk_monitor_disk(self->monitor), self->memory_path,
                              g_strdup(text->str));
     }
@@ -403,7 +403,7 @@ load(ProcessMonitor *self)
     bool is_this_boot = lines[0] != NULL && g_str_equal(lines[0], self->boot_id);
 
     if (text == NULL && !g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
-        log_warning("which processes ran before is not known: %s", error->message);
+        log_warning("cannot load the saved process state; starting without it: %s", error->message);
     }
     for (size_t i = 0; lines[0] != NULL && lines[i] != NULL; i++) {
         bool is_reported = g_str_has_prefix(lines[i], REPORTED);
@@ -438,7 +438,7 @@ report(const Process *self, const char *event)
 
     item->vital = true;
     item->says_down = g_str_equal(event, "STOPPED");
-    (void) msk_monitor_report(self->monitor->monitor, item); /* the same news may wait already */
+    (void) msk_monitor_report(self->monitor->monitor, item); /* an equal one may be spooled */
 }
 
 static gboolean
@@ -459,7 +459,7 @@ on_lived(void *data)
 
 static gboolean on_ended(int fd, GIOCondition condition, void *data);
 
-/* In place of the one that is watched, if there is one. False when it has ended already. */
+/* Starts watching @found instead of the current process. False if it has already exited. */
 static bool
 attach(Process *self, const MskFoundProcess *found)
 {
@@ -569,7 +569,7 @@ on_ended(int fd, GIOCondition condition, void *data)
     self->pidfd_source = 0;
     detach(self);
     log_warning("%s has ended: process %d", self->entry->name, self->id.pid);
-    /* While its commands run, their end looks for it. */
+    /* If a command is running, its completion searches for the process. */
     if (!self->is_busy && !self->monitor->is_closing && !look_for(self)) {
         lose(self);
     }
@@ -595,12 +595,12 @@ on_restarted(void *data)
     Job *job = data;
     Process *self = process_of(job->monitor, job->entry->name);
 
-    g_assert(self != NULL); /* its worker goes with it, and this call with the worker */
+    g_assert(self != NULL); /* freeing a process cancels this callback */
     self->is_busy = false;
     if (job->error == NULL && attach(self, &job->found)) {
         msk_metric_add(&metrics[RESTARTS], 1, short_name(self->entry), "restarted");
     } else if (!self->monitor->is_closing) {
-        log_warning("%s is not restarted: %s", self->entry->name,
+        log_warning("restarting %s failed: %s", self->entry->name,
                     job->error != NULL ? job->error->message : "it ended at once");
         try_again(self);
     }
@@ -618,7 +618,7 @@ restart(Process *self)
 
 /* ---- the list -------------------------------------------------------------------------------- */
 
-/* Found in the moment before it ran its program, or while only another process had the text. */
+/* True if it was found just before its exec, or if only another process matched the text. */
 static bool
 is_known_by_text(const Process *self)
 {
@@ -648,8 +648,8 @@ note_missing(Process *self)
     }
 }
 
-/* Looks through all processes once: for those that were not found yet, or stay down, and for the
- * programs of those that are known by their text only. */
+/* Scans /proc once, for processes that were never found or stay down, and for a better match for
+ * those that matched by text only. */
 static void
 look_for_missing(ProcessMonitor *self, bool tell)
 {
@@ -684,15 +684,16 @@ look_for_missing(ProcessMonitor *self, bool tell)
 
 static void start_next(ProcessMonitor *self);
 
-/* Its start command was run, and it is not there. */
+/* Handles a process that is missing after its start command. */
 static void
 miss(Process *self)
 {
     if (self->phase == UP) {
         lose(self);
     } else if (self->phase == UNSEEN && self->was_seen) {
-        log_warning("%s has ended while no monitor ran, and its start command has not helped",
-                    self->entry->name);
+        log_warning(
+            "%s exited while no monitor was running, and its start command did not start it",
+            self->entry->name);
         set_phase(self, DOWN);
         self->timer = g_timeout_add(self->monitor->settings->restart_ms, on_retry, self);
     }
@@ -732,7 +733,7 @@ start_next(ProcessMonitor *self)
     }
 }
 
-/* What is in the list already goes on as it is. */
+/* Applies a new list. Entries that were in the old list keep their state. */
 static void
 take_list(ProcessMonitor *self, GPtrArray *list, bool is_first)
 {
@@ -785,14 +786,14 @@ on_check(void *data)
             log_info("%s has changed: %u processes", self->settings->list_path, list->len);
             take_list(self, list, false);
         } else {
-            log_error("%s; the processes of before are watched on", error->message);
+            log_error("%s; keeping the previous list", error->message);
         }
     }
     look_for_missing(self, true);
     return G_SOURCE_CONTINUE;
 }
 
-/* ---- beginning and end ----------------------------------------------------------------------- */
+/* ---- start and stop ------------------------------------------------------------------------- */
 
 static unsigned
 read_seconds(const MskConfig *config, const char *name)
@@ -845,7 +846,7 @@ start(MskMonitor *monitor, MskConfig *config, GError **error)
     self->monitor = monitor;
     self->settings = settings;
     self->starter = msk_worker_new("msk-start");
-    (void) is_changed(self); /* from now on */
+    (void) is_changed(self); /* records the file's status */
     take_list(self, list, true);
     self->boot_id = msk_boot_id();
     self->memory_path = g_build_filename(msk_monitor_state_dir(monitor), "processes", NULL);
@@ -864,8 +865,8 @@ still_down(const MskReport *item, void *watch)
     return process == NULL || process->phase != UP;
 }
 
-/* There only because it makes a 409 the end of a report: while the host is on maintenance the API
- * refuses what it has no use for. */
+/* This callback exists only to make a 409 final: the API rejects notifications for a host that
+ * is on maintenance. */
 static void
 settled(const MskReport *item, void *watch)
 {

@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * process_monitor: starts the processes of process_list.yaml, watches them, starts those anew that
+ * process_monitor: starts the processes of process_list.yaml, watches them, restarts those that
  * die, and reports those that stay dead.
  *
  *            found                    ended                  a try failed, too often
@@ -10,8 +10,8 @@
  *                      ▲                restarted                  (STOPPED)              │
  *                      └───────────────────── found (STARTED) ────────────────────────────┘
  *
- * A process that ends again before it has lived for a while is another failed try of the same
- * outage: one that dies at each start is given up as well.
+ * A process that exits soon after a restart counts as a failed attempt of the same outage, so one
+ * that dies at every start is reported too.
  *
  * Threads: belongs to the thread that iterates the default GMainContext. Commands run on one worker
  * for all at the start, in the order of the list, and on a worker for each process later.
