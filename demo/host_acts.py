@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The acts with three hosts: one dies, and one is cut off while nobody can turn it off.
+"""The acts with three hosts: one loses its power, and one its network while it cannot be fenced.
 
-Each line that is told has its source: the clock of the demo when it cuts something, the power
-switch's own record, the guest's console, and the programs' logs for the rest.
+The times come from the demo's clock when it cuts something, from the power switch's record, from
+the guest's console, and otherwise from the programs' logs.
 """
 import re
 import time
@@ -15,11 +15,11 @@ REPORTED = ("hostmonitor-*", re.compile(r"host (\S+) is reported as STOPPED"))
 HELD = ("masakari-engine", re.compile(r"Recovery of host \S+ is held: gate 'fencing': (.*)"))
 STARTED = ("masakari-engine", re.compile(r"Instance \S+ is now on host (\S+)"))
 SETTLED = ("masakari-engine", re.compile(r"Host (\S+) runs again"))
-HELD_S = 8  # how long the second host is watched: the engine asks for its end every five seconds
+HELD_S = 8  # how long the second host is watched: the engine retries the fencing meanwhile
 
 
 class Story:
-    """What becomes of the guest when its host fails, told as it happens."""
+    """Prints the events of a host failure as they happen."""
 
     def __init__(self, screen, site, host):
         self.screen = screen
@@ -35,15 +35,15 @@ class Story:
         self.screen.moment(at, at - self.began, text)
 
     def wait(self, what, condition):
-        """Returns what condition() returns, once that is something."""
+        """Waits until condition() returns a true value, and returns that."""
         with self.screen.waiting(f"waiting for {what}"):
             return wait_until(condition, LIMIT_S, what, 0.05)
 
     def wait_report(self):
         """Until a monitor on another host has reported the failure."""
-        line = self.wait(f"the other hosts to miss {self.host}", lambda: self.logs.first(REPORTED))
+        line = self.wait(f"the other hosts to report {self.host}", lambda: self.logs.first(REPORTED))
         reporter = line.log.stem.removeprefix("hostmonitor-")
-        self.tell(line.at, f"masakari-hostmonitor on {reporter} reports that {self.host} is gone")
+        self.tell(line.at, f"masakari-hostmonitor on {reporter} reports {self.host} as failed")
 
     def _turned_off_at(self):
         return next((at for at, action, host, status in self.site.cluster.power.runs
@@ -51,10 +51,10 @@ class Story:
                     None)
 
     def wait_return(self, why=""):
-        """Until the old host is turned off, and the guest is back on another one."""
-        at = self.wait(f"{self.host} to be turned off", self._turned_off_at)
-        self.tell(at, f"masakari-engine turns {self.host} off{why}, and the power switch confirms"
-                  f" it: only now {VM} may run elsewhere")
+        """Waits until the old host is fenced, and the guest runs on another one."""
+        at = self.wait(f"{self.host} to be fenced", self._turned_off_at)
+        self.tell(at, f"masakari-engine fences {self.host}{why}, and the power switch confirms"
+                  f" that it is off: only now {VM} may run elsewhere")
         line = self.wait(f"{VM} to be started elsewhere", lambda: self.logs.first(STARTED))
         self.new_host = line.match[1]
         self.tell(line.at, f"masakari-engine has started {VM} on {self.new_host}")
@@ -65,14 +65,14 @@ class Story:
         return self.site.words(self.new_host)[self.said[self.new_host]:][:2]
 
     def show_consoles(self):
-        """The last words on the old host and the first ones on the new; returns whether the guest
-        has gone on where it was."""
+        """Prints the last console lines on the old host and the first on the new one. Returns
+        whether the guest's counter has continued."""
         before, after = self.site.words(self.host)[-2:], self._first_words()
         self.screen.line(f"  The console of {VM}, which counts on its disk:")
         for host, words in ((self.host, before), (self.new_host, after)):
             for word in words:
                 self.screen.line(f"    on {host}  {word[0].strip()}")
-        # It may have written one more number than it could tell.
+        # It may have written one more number than it could print.
         return int(after[0][3]) - int(before[-1][3]) in (1, 2)
 
 
@@ -92,22 +92,22 @@ def dead_host(screen, site):
 
 
 def returned_host(screen, site, host):
-    """The dead host works again: there have to be three for the next act."""
+    """Returns the dead host to service, because the next act needs three."""
     logs = Logs(*site.machines())
     with screen.step(f"{host} has power again; {VM} is not started there a second time"):
         site.boot(host)
-        wait_until(lambda: logs.first(SETTLED), LIMIT_S, f"the engine to see to {host}", 0.05)
+        wait_until(lambda: logs.first(SETTLED), LIMIT_S, f"the engine to clean up {host}", 0.05)
         site.take_back(host)
 
 
 def cut_host(screen, site):
-    """Cuts the network of the guest's host while it cannot be turned off."""
+    """Cuts the network of the guest's host while it cannot be fenced."""
     host = site.home()
-    screen.title(f"Act 5: {host}, on which {VM} runs, loses its network, and cannot be turned off")
+    screen.title(f"Act 5: {host}, on which {VM} runs, loses its network, and cannot be fenced")
     story = Story(screen, site, host)
     site.cluster.power.order = "refuse"
     site.cluster.cut(host)
-    story.tell(story.began, f"{host} is cut off. {VM} still runs there, but nobody can see that")
+    story.tell(story.began, f"{host} is cut off. {VM} still runs there, unseen by the others")
     story.wait_report()
     line = story.wait("masakari-engine to decide", lambda: story.logs.first(HELD))
     story.tell(line.at, f"masakari-engine does not move {VM}: {line.match[1]}")
@@ -117,18 +117,18 @@ def cut_host(screen, site):
             homes.add(tuple(site.where()))
             time.sleep(0.5)
     story.wait(f"{VM} to write again", lambda: len(site.words(host)) > wrote)
-    story.tell(time.time(), f"{VM} still writes on its disk, on {host}. A second {VM} elsewhere"
-               " would write there as well, and destroy it")
+    story.tell(time.time(), f"{VM} still writes to its disk, on {host}. A second {VM} elsewhere"
+               " would write there as well, and corrupt it")
     site.cluster.power.order = "obey"
-    story.tell(time.time(), f"{host} can be turned off again")
+    story.tell(time.time(), f"{host} can be fenced again")
     story.wait_return()
     goes_on = story.show_consoles()
-    return [(homes == {(host,)}, f"act 5: {VM} stayed on {host} until that was turned off"),
+    return [(homes == {(host,)}, f"act 5: {VM} stayed on {host} until that host was fenced"),
             (goes_on, f"act 5: {VM} goes on counting on {story.new_host}")]
 
 
 def play(screen, site):
-    """Both acts; returns the verdict, [(whether it holds, what)]."""
+    """Both acts; returns the verdict, [(passed, description)]."""
     dead = site.home()
     verdict = dead_host(screen, site)
     returned_host(screen, site, dead)
