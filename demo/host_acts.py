@@ -41,7 +41,7 @@ class Story:
 
     def wait_report(self):
         """Until a monitor on another host has reported the failure."""
-        line = self.wait(f"the other hosts to report {self.host}", lambda: self.logs.first(REPORTED))
+        line = self.wait(f"the report of {self.host}", lambda: self.logs.first(REPORTED))
         reporter = line.log.stem.removeprefix("hostmonitor-")
         self.tell(line.at, f"masakari-hostmonitor on {reporter} reports {self.host} as failed")
 

@@ -261,7 +261,8 @@ def test_the_list_is_read_again(place):
 
 @pytest.mark.parametrize("spoil, message", [
     (lambda text: text.encode("utf-16"), "process_list.yaml is in UTF-16; save it as UTF-8"),
-    (lambda text: text.replace("restart_", "restat_").encode(), ":6: 'restat_command' is not a valid key"),
+    (lambda text: text.replace("restart_", "restat_").encode(),
+     ":6: 'restat_command' is not a valid key"),
     (lambda text: text[:text.index("restart_") + 4].encode(), ":7: this is no YAML"),
 ], ids=["another encoding", "a wrong key", "cut short"])
 def test_a_list_that_is_spoilt_stops_no_monitoring(place, spoil, message):
