@@ -12,7 +12,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     g_autofree char *text = fuzz_text(data, size);
     g_autoptr(GHashTable) memories = msk_host_memories_new();
     const char *host = NULL;
-    MskHostTold told = MSK_HOST_TOLD_UP;
+    MskReportedState told = MSK_REPORTED_UP;
 
     if (msk_host_memory_from_text(memories, text, strlen(text), NULL)) {
         g_autofree char *written = msk_host_memory_to_text(memories);

@@ -372,12 +372,12 @@ typedef struct {
     bool may_fence;
     bool is_being_fenced;
     int64_t asked_mono_us;
-} PowerQuestion;
+} PowerQuery;
 
 static void
 question_free(void *data)
 {
-    PowerQuestion *self = data;
+    PowerQuery *self = data;
 
     g_free(self->host);
     g_free(self->said);
@@ -393,7 +393,7 @@ never_stop(int64_t delay_us, void *data)
 }
 
 static void
-query_power(const MskFencePlan *plan, PowerQuestion *question)
+query_power(const MskFencePlan *plan, PowerQuery *question)
 {
     const MskFenceRequest request = {.plan = plan,
                                      .host = question->host,
@@ -410,7 +410,7 @@ query_power(const MskFencePlan *plan, PowerQuestion *question)
 
 /* On success, the fencing appears in Pacemaker's history. */
 static void
-request_fencing(const PowerQuestion *question, bool turns_off)
+request_fencing(const PowerQuery *question, bool turns_off)
 {
     g_autoptr(GError) error = NULL;
     /* Another monitor may have had the host fenced while its power was queried. */
@@ -429,7 +429,7 @@ request_fencing(const PowerQuestion *question, bool turns_off)
 static void
 do_ask_power(void *data)
 {
-    PowerQuestion *question = data;
+    PowerQuery *question = data;
     g_autoptr(GError) error = NULL;
     g_autoptr(MskCib) cib = msk_cib_read(&error);
 
@@ -464,7 +464,7 @@ do_ask_power(void *data)
 static void
 on_power(void *data)
 {
-    PowerQuestion *question = data;
+    PowerQuery *question = data;
     const Cluster *self = question->cluster;
 
     self->callbacks->power(question->host, question->power, &question->proof,
@@ -491,7 +491,7 @@ static void
 cluster_ask_power(void *driver, const MskClusterHost *host, bool may_fence)
 {
     Cluster *self = driver;
-    PowerQuestion *question = g_new0(PowerQuestion, 1);
+    PowerQuery *question = g_new0(PowerQuery, 1);
 
     question->cluster = self;
     question->host = g_strdup(host->name);

@@ -52,7 +52,8 @@ memory_of(GHashTable *memories, const char *host)
 }
 
 void
-msk_host_note_told(GHashTable *memories, const char *host, MskHostTold told, int64_t mono_us)
+msk_host_note_reported(GHashTable *memories, const char *host, MskReportedState told,
+                       int64_t mono_us)
 {
     MskHostMemory *memory = memory_of(memories, host);
 
@@ -170,9 +171,9 @@ note_condition(MskHostMemory *memory, MskNodeCondition condition, int64_t mono_u
 
     memory->n_flaps = is_flap ? MIN(memory->n_flaps + 1, MAX_FLAPS) : 0;
     if (memory->condition == MSK_NODE_UP &&
-        (memory->told == MSK_HOST_TOLD_UP || memory->since_mono_us > memory->told_mono_us)) {
-        memory->told = MSK_HOST_TOLD_UP; /* the last notification was about an earlier failure */
-        memory->told_mono_us = 0;        /* and it was seen to be up since */
+        (memory->told == MSK_REPORTED_UP || memory->since_mono_us > memory->told_mono_us)) {
+        memory->told = MSK_REPORTED_UP; /* the last notification was about an earlier failure */
+        memory->told_mono_us = 0;       /* and it was seen to be up since */
     }
     memory->condition = condition;
     memory->since_mono_us = mono_us;
@@ -213,7 +214,7 @@ remember(MskHostMemory *memory, const MskClusterHost *host, const MskHostRules *
     if (condition != MSK_NODE_UNKNOWN && condition != memory->condition) {
         note_condition(memory, condition, now->mono_us);
     } else if (condition == MSK_NODE_UNKNOWN && host->is_member &&
-               memory->condition == MSK_NODE_DOWN && memory->told == MSK_HOST_TOLD_UP) {
+               memory->condition == MSK_NODE_DOWN && memory->told == MSK_REPORTED_UP) {
         memory->since_mono_us = now->mono_us; /* it lives: its next absence is another one */
     }
     /* The engine may be waiting for an operator's confirmation, whatever was reported before. */
@@ -221,9 +222,9 @@ remember(MskHostMemory *memory, const MskClusterHost *host, const MskHostRules *
         bool was_told_before = now->mono_us - memory->told_mono_us > now->real_us - proof.when_us;
 
         memory->confirmed_us = proof.when_us;
-        if (memory->told == MSK_HOST_TOLD_DEAD && was_told_before) {
-            memory->told = MSK_HOST_TOLD_GONE;
-            memory->news = MSK_HOST_TOLD_GONE;
+        if (memory->told == MSK_REPORTED_DEAD && was_told_before) {
+            memory->told = MSK_REPORTED_UNREACHABLE;
+            memory->news = MSK_REPORTED_UNREACHABLE;
         }
     }
 }
@@ -239,17 +240,17 @@ judge_gone(const MskClusterState *state, const MskClusterHost *host, const MskHo
     verdict->has_device = has_device;
     verdict->is_pending = has_device && !host->left_in_order && !is_off;
     verdict->told = !has_device && (rules->needs_no_proof || !rules->can_prove)
-                        ? MSK_HOST_TOLD_DEAD
-                        : MSK_HOST_TOLD_GONE;
+                        ? MSK_REPORTED_DEAD
+                        : MSK_REPORTED_UNREACHABLE;
     if (host->left_in_order) {
-        verdict->told = is_off ? MSK_HOST_TOLD_DEAD : verdict->told;
+        verdict->told = is_off ? MSK_REPORTED_DEAD : verdict->told;
         verdict->reason = is_off ? "it was shut down in good order, and its fence device "
                                    "says that it is off"
                                  : "it was shut down in good order, and stays away";
         return MAX(rules->absence_us, samples_us);
     }
     if (is_off) {
-        verdict->told = MSK_HOST_TOLD_DEAD;
+        verdict->told = MSK_REPORTED_DEAD;
         verdict->reason = "it is gone, and its fence device says that it is off";
         return 0;
     }
@@ -277,9 +278,9 @@ judge_gone(const MskClusterState *state, const MskClusterHost *host, const MskHo
 
 /* The monitors' turns are counted from when the notification became necessary. */
 static int64_t
-due_at(MskHostMemory *memory, MskHostTold news, int64_t wait_us, const MskHostMoment *now)
+due_at(MskHostMemory *memory, MskReportedState news, int64_t wait_us, const MskHostMoment *now)
 {
-    bool adds_proof = memory->told == MSK_HOST_TOLD_GONE && news == MSK_HOST_TOLD_DEAD;
+    bool adds_proof = memory->told == MSK_REPORTED_UNREACHABLE && news == MSK_REPORTED_DEAD;
     int64_t due_us = memory->since_mono_us + wait_us;
 
     if (memory->news != news) {
@@ -311,27 +312,27 @@ judge(MskHostMemory *memory, const MskClusterState *state, const MskClusterHost 
     verdict.may_request_fencing =
         host->is_given_up && !memory->was_fenced && !host->is_being_fenced;
     if (verdict.proof.kind != MSK_PROOF_NONE && verdict.proof.when_us == host->fencing.when_us) {
-        verdict.told = MSK_HOST_TOLD_DEAD;
+        verdict.told = MSK_REPORTED_DEAD;
         verdict.reason = "it was fenced";
     } else if (host->condition == MSK_NODE_UNKNOWN) {
         verdict.reason = "it is joining or leaving the cluster, or only its Pacemaker is down";
         return verdict;
     } else if (host->condition == MSK_NODE_UP) {
-        verdict.told = MSK_HOST_TOLD_UP;
+        verdict.told = MSK_REPORTED_UP;
         verdict.reason = "it is up";
         wait_us = samples_us;
     } else {
         wait_us = judge_gone(state, host, rules, samples_us, &verdict);
     }
-    if (verdict.told == MSK_HOST_TOLD_GONE && memory->told == MSK_HOST_TOLD_DEAD) {
+    if (verdict.told == MSK_REPORTED_UNREACHABLE && memory->told == MSK_REPORTED_DEAD) {
         verdict.reason = "its death has been reported";
-    } else if (verdict.told == MSK_HOST_TOLD_GONE && memory->was_fenced) {
+    } else if (verdict.told == MSK_REPORTED_UNREACHABLE && memory->was_fenced) {
         verdict.reason = "Pacemaker's fencing of it is no proof: the host may have booted since, "
                          "sbd may not have been running on it, or the clocks of the cluster differ";
     }
-    verdict.is_pending &= memory->told != MSK_HOST_TOLD_DEAD;
-    verdict.is_news = host->condition == MSK_NODE_UP ? memory->told != MSK_HOST_TOLD_UP
-                                                     : verdict.told > memory->told;
+    verdict.is_pending &= memory->told != MSK_REPORTED_DEAD;
+    verdict.needs_notification = host->condition == MSK_NODE_UP ? memory->told != MSK_REPORTED_UP
+                                                                : verdict.told > memory->told;
     verdict.due_mono_us = due_at(memory, verdict.told, wait_us, now);
     return verdict;
 }

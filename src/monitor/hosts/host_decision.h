@@ -28,14 +28,14 @@
 
 /* What was last reported of a host. The numbers are stored in files, and sent to other monitors. */
 typedef enum {
-    MSK_HOST_TOLD_UP = 0,
-    MSK_HOST_TOLD_GONE = 1, /* STOPPED, UNKNOWN */
-    MSK_HOST_TOLD_DEAD = 2, /* STOPPED, NORMAL */
-} MskHostTold;
+    MSK_REPORTED_UP = 0,
+    MSK_REPORTED_UNREACHABLE = 1, /* STOPPED, UNKNOWN */
+    MSK_REPORTED_DEAD = 2,        /* STOPPED, NORMAL */
+} MskReportedState;
 
 /* What is remembered of a host. */
 typedef struct {
-    MskHostTold told;
+    MskReportedState told;
     int64_t told_mono_us;
     bool is_settled;    /* the API has said so: others need not report it */
     char *refused_name; /* (nullable) that the API does not know; "": it was in no segment */
@@ -44,7 +44,7 @@ typedef struct {
     int64_t seen_mono_us;       /* its last state */
     int64_t seen_us;            /* the same moment by the wall clock */
     unsigned n_flaps;           /* changes that soon followed another */
-    MskHostTold news;           /* the last verdict */
+    MskReportedState news;      /* the last verdict */
     int64_t news_mono_us;       /* since when */
     /* Signs of life, by our clock; no fencing before one of these proves anything. */
     int64_t alive_us;     /* it was a member of the cluster at least until then */
@@ -80,8 +80,8 @@ typedef struct {
 
 typedef struct {
     const char *host;         /* (owned by the state) */
-    bool is_news;             /* report it at due_mono_us, unless its state changes */
-    MskHostTold told;         /* then: what to report */
+    bool needs_notification;  /* report it at due_mono_us, unless its state changes */
+    MskReportedState told;    /* then: what to report */
     MskProof proof;           /* then: the proof of its death, or none */
     bool may_request_fencing; /* Pacemaker has not fenced it, and will not by itself */
     bool is_pending;          /* it is gone, and a proof may come at any time */
@@ -106,5 +106,6 @@ GHashTable *msk_host_memories_new(void);
  */
 void msk_host_note_unwatched(GHashTable *memories);
 
-/** msk_host_note_told: records that this or another monitor has reported @host as @told. */
-void msk_host_note_told(GHashTable *memories, const char *host, MskHostTold told, int64_t mono_us);
+/** msk_host_note_reported: records that this or another monitor has reported @host as @told. */
+void msk_host_note_reported(GHashTable *memories, const char *host, MskReportedState told,
+                            int64_t mono_us);

@@ -26,7 +26,7 @@ msk_host_memory_to_text(GHashTable *memories)
     while (g_hash_table_iter_next(&iter, &name, &value)) {
         const MskHostMemory *memory = value;
 
-        MskHostTold told = memory->refused_name != NULL ? MSK_HOST_TOLD_UP : memory->told;
+        MskReportedState told = memory->refused_name != NULL ? MSK_REPORTED_UP : memory->told;
         g_autofree char *returned =
             memory->returned_us != 0 ? msk_datetime_format_rest(memory->returned_us) : NULL;
 
@@ -48,12 +48,12 @@ read_host(GHashTable *memories, const char *name, json_t *value)
     json_t *old_fencing = json_object_get(value, "old_fencing");
     MskHostMemory *memory;
 
-    if (!json_is_integer(told) || json_integer_value(told) < MSK_HOST_TOLD_UP ||
-        json_integer_value(told) > MSK_HOST_TOLD_DEAD ||
+    if (!json_is_integer(told) || json_integer_value(told) < MSK_REPORTED_UP ||
+        json_integer_value(told) > MSK_REPORTED_DEAD ||
         (!json_is_string(old_fencing) && !json_is_null(old_fencing))) {
         return false;
     }
-    msk_host_note_told(memories, name, (MskHostTold) json_integer_value(told), 0);
+    msk_host_note_reported(memories, name, (MskReportedState) json_integer_value(told), 0);
     memory = g_hash_table_lookup(memories, name);
     if (memory == NULL) {
         return false; /* names are in lower case */
@@ -94,20 +94,20 @@ msk_host_memory_from_text(GHashTable *memories, const char *text, size_t length,
 }
 
 char *
-msk_host_message(const char *host, MskHostTold told)
+msk_host_message(const char *host, MskReportedState told)
 {
     return g_strdup_printf("told %d %s", (int) told, host);
 }
 
 bool
-msk_host_message_read(const char *text, const char **ret_host, MskHostTold *ret_told)
+msk_host_message_read(const char *text, const char **ret_host, MskReportedState *ret_told)
 {
-    if (!g_str_has_prefix(text, "told ") || text[5] < '0' + MSK_HOST_TOLD_UP ||
-        text[5] > '0' + MSK_HOST_TOLD_DEAD || text[6] != ' ' || text[7] == '\0' ||
+    if (!g_str_has_prefix(text, "told ") || text[5] < '0' + MSK_REPORTED_UP ||
+        text[5] > '0' + MSK_REPORTED_DEAD || text[6] != ' ' || text[7] == '\0' ||
         !g_utf8_validate(text, -1, NULL)) {
         return false;
     }
-    *ret_told = (MskHostTold) (text[5] - '0');
+    *ret_told = (MskReportedState) (text[5] - '0');
     *ret_host = text + 7;
     return true;
 }

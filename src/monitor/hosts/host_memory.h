@@ -9,7 +9,7 @@
  *
  *   "old_fencing" is a time: no fencing up to then proves anything.
  *
- *   "told 2 h3": the API knows that h3 is dead; see MskHostTold.
+ *   "told 2 h3": the API knows that h3 is dead; see MskReportedState.
  *
  * Pure; any thread.
  */
@@ -27,7 +27,7 @@ bool msk_host_memory_from_text(GHashTable *memories, const char *text, size_t le
                                GError **error);
 
 /** msk_host_message: Returns: (transfer full) for the other monitors. */
-char *msk_host_message(const char *host, MskHostTold told);
+char *msk_host_message(const char *host, MskReportedState told);
 
 /** msk_host_message_read: @ret_host: (out) (owned by @text). Returns: whether @text is one. */
-bool msk_host_message_read(const char *text, const char **ret_host, MskHostTold *ret_told);
+bool msk_host_message_read(const char *text, const char **ret_host, MskReportedState *ret_told);

@@ -76,8 +76,8 @@ save(HostMonitor *self)
 static void
 report(HostMonitor *self, const MskHostVerdict *verdict)
 {
-    bool is_up = verdict->told == MSK_HOST_TOLD_UP;
-    const char *status = verdict->told == MSK_HOST_TOLD_GONE ? "UNKNOWN" : "NORMAL";
+    bool is_up = verdict->told == MSK_REPORTED_UP;
+    const char *status = verdict->told == MSK_REPORTED_UNREACHABLE ? "UNKNOWN" : "NORMAL";
     json_t *payload =
         json_pack("{s:s, s:s, s:s}", "event", is_up ? "STARTED" : "STOPPED", "cluster_status",
                   is_up ? "ONLINE" : "OFFLINE", "host_status", status);
@@ -97,7 +97,7 @@ report(HostMonitor *self, const MskHostVerdict *verdict)
     item->vital = !is_up;
     item->says_down = !is_up;
     (void) msk_monitor_report(self->monitor, item); /* an equal one may be spooled */
-    msk_host_note_told(self->memories, verdict->host, verdict->told, g_get_monotonic_time());
+    msk_host_note_reported(self->memories, verdict->host, verdict->told, g_get_monotonic_time());
 }
 
 /* The API has it: no other monitor needs to report it. */
@@ -109,9 +109,9 @@ on_settled(const MskReport *item, void *watch)
     json_t *payload = json_loads(item->payload, 0, NULL);
     const char *event = json_string_value(json_object_get(payload, "event"));
     const char *status = json_string_value(json_object_get(payload, "host_status"));
-    MskHostTold told = g_strcmp0(event, "STARTED") == 0   ? MSK_HOST_TOLD_UP
-                       : g_strcmp0(status, "NORMAL") == 0 ? MSK_HOST_TOLD_DEAD
-                                                          : MSK_HOST_TOLD_GONE;
+    MskReportedState told = g_strcmp0(event, "STARTED") == 0   ? MSK_REPORTED_UP
+                            : g_strcmp0(status, "NORMAL") == 0 ? MSK_REPORTED_DEAD
+                                                               : MSK_REPORTED_UNREACHABLE;
     g_autofree char *text = msk_host_message(item->subject, told);
 
     json_decref(payload);
@@ -156,11 +156,11 @@ repeat_refused(const HostMonitor *self)
         if (refused != NULL && name == NULL) {
             *refused = '\0'; /* it may come back under the same name */
         } else if (refused != NULL && strcmp(name, refused) != 0) {
-            msk_host_note_told(self->memories, host,
-                               ((MskHostMemory *) memory)->condition == MSK_NODE_UP
-                                   ? MSK_HOST_TOLD_GONE
-                                   : MSK_HOST_TOLD_UP,
-                               0); /* as it was before the report */
+            msk_host_note_reported(self->memories, host,
+                                   ((MskHostMemory *) memory)->condition == MSK_NODE_UP
+                                       ? MSK_REPORTED_UNREACHABLE
+                                       : MSK_REPORTED_UP,
+                                   0); /* as it was before the report */
         }
     }
 }
@@ -170,11 +170,11 @@ on_told(const char *text, void *data)
 {
     HostMonitor *self = data;
     const char *host;
-    MskHostTold told;
+    MskReportedState told;
 
     if (msk_host_message_read(text, &host, &told)) {
         log_debug("another monitor has reported host %s: %s", host, text);
-        msk_host_note_told(self->memories, host, told, g_get_monotonic_time());
+        msk_host_note_reported(self->memories, host, told, g_get_monotonic_time());
         memory_of(self, host)->is_settled = true;
         save(self);
     }
@@ -193,7 +193,7 @@ on_joined(void *data)
     while (g_hash_table_iter_next(&iter, &host, &value)) {
         const MskHostMemory *memory = value;
 
-        if (memory->told != MSK_HOST_TOLD_UP && memory->is_settled) {
+        if (memory->told != MSK_REPORTED_UP && memory->is_settled) {
             g_autofree char *text = msk_host_message(host, memory->told);
 
             self->driver->tell(self->driver_data, text);
@@ -257,7 +257,7 @@ has_to_ask_power(HostMonitor *self, const MskClusterState *state, const MskHostV
 {
     PowerAnswer *answer;
 
-    if (verdict->told != MSK_HOST_TOLD_GONE || !verdict->has_device ||
+    if (verdict->told != MSK_REPORTED_UNREACHABLE || !verdict->has_device ||
         self->driver->ask_power == NULL) {
         return false;
     }
@@ -294,8 +294,8 @@ repeat_power_query(HostMonitor *self, const MskClusterState *state, const MskHos
 {
     PowerAnswer *answer = g_hash_table_lookup(self->powers, verdict->host);
 
-    if (answer != NULL && !answer->is_asked && verdict->told == MSK_HOST_TOLD_GONE &&
-        memory_of(self, verdict->host)->told != MSK_HOST_TOLD_DEAD &&
+    if (answer != NULL && !answer->is_asked && verdict->told == MSK_REPORTED_UNREACHABLE &&
+        memory_of(self, verdict->host)->told != MSK_REPORTED_DEAD &&
         (answer->power == MSK_FENCE_POWER_OFF || /* but too long ago */
          g_get_monotonic_time() - answer->mono_us >= self->interval_us)) {
         answer->is_asked = true;
@@ -411,9 +411,9 @@ judge(HostMonitor *self, const MskClusterState *state)
 
         note_reason(self, verdict);
         repeat_power_query(self, state, verdict);
-        if (verdict->is_news && verdict->due_mono_us > now.mono_us) {
+        if (verdict->needs_notification && verdict->due_mono_us > now.mono_us) {
             next_mono_us = MIN(next_mono_us, verdict->due_mono_us);
-        } else if (verdict->is_news && !has_to_ask_power(self, state, verdict)) {
+        } else if (verdict->needs_notification && !has_to_ask_power(self, state, verdict)) {
             report(self, verdict);
         } else if (verdict->is_pending && now.place == 0) {
             /* The monitor that has reported it may have died since. */
@@ -597,10 +597,10 @@ say_verdict(const MskClusterHost *host, const MskHostVerdict *verdict, int64_t m
         wait_s > 0 ? g_strdup_printf(" after %d s", (int) wait_s) : g_strdup("");
 
     msk_check_say("host %s: %s: %s", host->name, conditions[host->condition], verdict->reason);
-    if (verdict->is_news) {
+    if (verdict->needs_notification) {
         msk_check_say("host %s: would be reported as %s%s%s", host->name, reports[verdict->told],
                       when,
-                      verdict->told == MSK_HOST_TOLD_GONE && verdict->has_device
+                      verdict->told == MSK_REPORTED_UNREACHABLE && verdict->has_device
                           ? ", or with NORMAL if its fence device says that it is off"
                           : "");
     }

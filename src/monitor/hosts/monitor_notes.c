@@ -69,7 +69,7 @@ read_item(MskMonitorNotes *self, char *item, bool is_own, void (*told)(const cha
     int64_t time_s = 0;
     const News *known;
     const char *host;
-    MskHostTold what;
+    MskReportedState what;
 
     if (blank == NULL || !g_ascii_string_to_signed(blank + 1, 10, 1, G_MAXINT64, &time_s, NULL)) {
         return;
@@ -119,7 +119,7 @@ void
 msk_monitor_notes_add(MskMonitorNotes *self, const char *text, int64_t real_us)
 {
     const char *host;
-    MskHostTold what;
+    MskReportedState what;
     const News *known;
 
     if (!msk_host_message_read(text, &host, &what)) {

@@ -20,7 +20,7 @@ enum { START_S = 100000, END_S = 1000 };
  *   silent               Pacemaker does not answer
  *   place=N              so many monitors report before this one
  *   unheard=N            there are N monitors, which do not hear each other
- *   told=N               another monitor has reported it, see MskHostTold
+ *   told=N               another monitor has reported it, see MskReportedState
  *
  * Expected is "SECOND STATUS" for each report; "dead!" has proof. "SECOND fence" is the
  * first moment from which the monitor would ask Pacemaker to fence it.
@@ -228,7 +228,7 @@ run_second(GHashTable *memories, const Step *step, int64_t second, GString *repo
                                .n_unheard = unheard != NULL ? (unsigned) number(unheard) : 0};
 
     if (told != NULL && second == step->begin_s) {
-        msk_host_note_told(memories, "h3", (MskHostTold) number(told), now.mono_us);
+        msk_host_note_reported(memories, "h3", (MskReportedState) number(told), now.mono_us);
     }
     if (has(step->words, "silent")) {
         msk_host_note_unwatched(memories);
@@ -242,11 +242,11 @@ run_second(GHashTable *memories, const Step *step, int64_t second, GString *repo
     if (verdict->may_request_fencing && strstr(reports->str, "fence") == NULL) {
         g_string_append_printf(reports, "%s%d fence", reports->len > 0 ? ", " : "", (int) second);
     }
-    if (verdict->is_news && verdict->due_mono_us <= now.mono_us) {
+    if (verdict->needs_notification && verdict->due_mono_us <= now.mono_us) {
         g_string_append_printf(reports, "%s%d %s%s", reports->len > 0 ? ", " : "", (int) second,
                                names[verdict->told],
                                verdict->proof.kind != MSK_PROOF_NONE ? "!" : "");
-        msk_host_note_told(memories, verdict->host, verdict->told, now.mono_us);
+        msk_host_note_reported(memories, verdict->host, verdict->told, now.mono_us);
     }
 }
 

@@ -15,9 +15,9 @@ test_file(void)
     g_autofree char *again = NULL;
     MskHostMemory *memory;
 
-    msk_host_note_told(written, "H3", MSK_HOST_TOLD_DEAD, 5);
-    msk_host_note_told(written, "h2", MSK_HOST_TOLD_UP, 5);
-    msk_host_note_told(written, "h4", MSK_HOST_TOLD_DEAD, 5);
+    msk_host_note_reported(written, "H3", MSK_REPORTED_DEAD, 5);
+    msk_host_note_reported(written, "h2", MSK_REPORTED_UP, 5);
+    msk_host_note_reported(written, "h4", MSK_REPORTED_DEAD, 5);
     memory = g_hash_table_lookup(written, "h4");
     memory->refused_name = g_strdup("h4");
     memory = g_hash_table_lookup(written, "h3");
@@ -28,11 +28,11 @@ test_file(void)
     again = msk_host_memory_to_text(read);
     g_assert_cmpstr(again, ==, text);
     memory = g_hash_table_lookup(read, "h3");
-    g_assert_cmpint(memory->told, ==, MSK_HOST_TOLD_DEAD);
+    g_assert_cmpint(memory->told, ==, MSK_REPORTED_DEAD);
     g_assert_cmpint(memory->returned_us, ==, 1798046209148854);
     g_assert_true(memory->was_unwatched);
     memory = g_hash_table_lookup(read, "h4"); /* so that the next run reports it */
-    g_assert_cmpint(memory->told, ==, MSK_HOST_TOLD_UP);
+    g_assert_cmpint(memory->told, ==, MSK_REPORTED_UP);
 }
 
 static void
@@ -78,13 +78,13 @@ test_messages(void)
 {
     static const char *const wrong[] = {"",        "told",      "told 3 h3", "told -1 h3",
                                         "told 2 ", "told 22 h", "tell 2 h3", "told 2 \xff"};
-    g_autofree char *text = msk_host_message("h3", MSK_HOST_TOLD_GONE);
+    g_autofree char *text = msk_host_message("h3", MSK_REPORTED_UNREACHABLE);
     const char *host = NULL;
-    MskHostTold told = MSK_HOST_TOLD_UP;
+    MskReportedState told = MSK_REPORTED_UP;
 
     g_assert_true(msk_host_message_read(text, &host, &told));
     g_assert_cmpstr(host, ==, "h3");
-    g_assert_cmpint(told, ==, MSK_HOST_TOLD_GONE);
+    g_assert_cmpint(told, ==, MSK_REPORTED_UNREACHABLE);
     for (size_t i = 0; i < G_N_ELEMENTS(wrong); i++) {
         g_test_message("%s", wrong[i]);
         g_assert_false(msk_host_message_read(wrong[i], &host, &told));
