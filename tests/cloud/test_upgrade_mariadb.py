@@ -1,12 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-"""From the released programs to today's and back, on MariaDB; tests/functional/test_upgrade.py has
-SQLite."""
+"""From each release to today's programs, on MariaDB; functional/test_upgrade.py has SQLite."""
+import itertools
+import subprocess
+import threading
+
 import pytest
 
 from fakes.nova import ModelNova
 from kit import upgrade
 from kit.mariadb import MariaDb
-from kit.upgrade import DIRECTIONS, Upgrade
+from kit.relay import Relay
+from kit.upgrade import MOMENTS, Upgrade
+
+pytestmark = pytest.mark.xdist_group("upgrade")
+
+QUICK = [("host", "evacuate", "hang_after"), ("instance", "os-stop", "hang_after")]
+COM_QUERY, COM_STMT_PREPARE = 0x03, 0x16
 
 
 @pytest.fixture(scope="module", name="server")
@@ -15,38 +24,68 @@ def fixture_server():
         yield made
 
 
-@pytest.fixture(name="database")
-def fixture_database(server):
-    """The connection string of an empty database."""
-    server.drop("masakari")
-    server.create("masakari")
-    return server.url("masakari", query="charset=utf8mb4")
+@pytest.mark.parametrize(("kind", "label", "fault"), [
+    pytest.param(*moment, marks=[] if moment in QUICK else pytest.mark.full) for moment in MOMENTS])
+def test_a_half_done_recovery_is_finished_once(release, server, kind, label, fault):
+    with ModelNova() as nova, Upgrade(nova, release, server) as site:
+        upgrade.check_half_done(site, kind, label, fault)
 
 
-@pytest.fixture(name="back", params=DIRECTIONS.values(), ids=DIRECTIONS)
-def fixture_back(request):
-    """Whether today's programs are left for the released ones."""
-    return request.param
+@pytest.mark.parametrize("check", [
+    upgrade.check_orderly, *(pytest.param(check, marks=pytest.mark.full) for check in (
+        upgrade.check_old_api, upgrade.check_frozen, upgrade.check_retry))])
+def test_an_upgrade(release, server, check):
+    with ModelNova() as nova, Upgrade(nova, release, server) as site:
+        check(site)
 
 
-# Where an order has had its effect and nobody knows, which is what the database has to tell.
-@pytest.mark.parametrize(("kind", "label"), [
-    ("host", "evacuate"), pytest.param("instance", "os-stop", marks=pytest.mark.full),
-    pytest.param("process", "service", marks=pytest.mark.full)])
-def test_the_other_engine_finishes_what_one_left_half_done(old, database, back, kind, label):
-    with ModelNova() as nova, Upgrade(nova, old, back, database) as site:
-        upgrade.check_half_done(site, kind, label, "hang_after")
-
-
-@pytest.mark.full
-def test_engines_of_both_releases_share_the_work(old, database, back):
-    dead = [f"cmp{number}" for number in range(1, 6)]
-    with ModelNova((*dead, "alive"), evacuation_s=2, spread_s=2) as nova, \
-            Upgrade(nova, old, back, database) as site:
-        upgrade.check_rolling(site, dead)
-
-
-def test_the_database_opens_whole(old, database, back):
+def test_the_database_opens_whole(release, server):
     with ModelNova([f"cmp{number}" for number in range(1, 6)]) as nova, \
-            Upgrade(nova, old, back, database) as site:
+            Upgrade(nova, release, server) as site:
         upgrade.check_whole(site)
+
+
+class Interrupter(Relay):
+    """Kills the client after the first SQL statement that no client has sent before. A script is
+    cut there too, as if the server had died: MariaDB commits each change of a table by itself."""
+
+    def __init__(self, port):
+        super().__init__(port)
+        self.client = None
+        self.has_client = threading.Event()
+        self._seen = set()
+
+    def _changed(self, data):
+        if len(data) < 5 or data[3] != 0 or data[4] not in (COM_QUERY, COM_STMT_PREPARE):
+            return data
+        statements = data[5:].split(b";\n")
+        new = next((place for place, one in enumerate(statements) if one not in self._seen), None)
+        if new is None:
+            return data
+        self._seen.add(statements[new])
+        self.has_client.wait()
+        self.client.kill()
+        self.client.wait()
+        script = data[4:5] + b";\n".join(statements[:new + 1])
+        return len(script).to_bytes(3, "little") + b"\0" + script
+
+
+def test_an_interrupted_sync_is_run_again(release, server):
+    with ModelNova() as nova, Upgrade(nova, release, server) as site, \
+            Interrupter(server.port) as way:
+        report, guests = upgrade.leave_half_done(site, "host", "evacuate", "hang_after")
+        upgrade.expire_leases(site.services, server)
+        database = site.services.options["database"]
+        direct = database["connection"]
+        database["connection"] = direct.replace(f":{server.port}/", f":{way.port}/")
+        for n_killed in itertools.count():
+            way.has_client.clear()
+            with subprocess.Popen(site.sync_command(), stderr=subprocess.PIPE) as way.client:
+                way.has_client.set()
+                said = way.client.communicate(timeout=120)[1]
+            if way.client.returncode >= 0:
+                break
+        assert n_killed > 10 and way.client.returncode == 0, said
+        database["connection"] = direct
+        site.engine()
+        upgrade.check_recovered(site, "host", report, guests)

@@ -1,61 +1,133 @@
 # SPDX-License-Identifier: Apache-2.0
-"""From the released programs to today's and back, on SQLite; tests/cloud/test_upgrade_mariadb.py
-has MariaDB. kit/released.py builds them."""
+"""From each release to today's programs, on SQLite; cloud/test_upgrade_mariadb.py has MariaDB.
+kit/released.py builds the releases."""
+import itertools
+import signal
+import subprocess
+
 import pytest
 
 from fakes.nova import ModelNova
-from kit import guest, upgrade
+from kit import guest, released, upgrade
 from kit.host import BUILD, wait_until
+from kit.kvm_hosts import KvmHosts
 from kit.monitoring import Monitoring
-from kit.upgrade import DIRECTIONS, MOMENTS, Upgrade
+from kit.services import Services
+from kit.upgrade import MOMENTS, Upgrade
 from test_engine import Site as KvmSite
 
 pytestmark = pytest.mark.plain_build
 
+# Where a request has had its effect and the old engine does not know, or the other way round.
+QUICK = [("host", "evacuate", "hang_after"), ("host", "lock", "hang_after"),
+         ("instance", "os-stop", "hang_after"), ("instance", "os-start", "hang"),
+         ("process", "service", "hang_after")]
 
-@pytest.fixture(name="back", params=DIRECTIONS.values(), ids=DIRECTIONS)
-def fixture_back(request):
-    """Whether today's programs are left for the released ones."""
-    return request.param
+
+def dying_at(moment):
+    return {"LD_PRELOAD": str(BUILD / "tests" / "kit" / "die_at.so"), "MSK_DIE_AT": moment}
 
 
-@pytest.mark.parametrize(("kind", "label", "fault"), MOMENTS)
-def test_the_other_engine_finishes_what_one_left_half_done(old, back, kind, label, fault):
-    with ModelNova() as nova, Upgrade(nova, old, back) as site:
+@pytest.mark.parametrize(("kind", "label", "fault"), [
+    pytest.param(*moment, marks=[] if moment in QUICK else pytest.mark.full) for moment in MOMENTS])
+def test_a_half_done_recovery_is_finished_once(release, kind, label, fault):
+    with ModelNova() as nova, Upgrade(nova, release) as site:
         upgrade.check_half_done(site, kind, label, fault)
 
 
-@pytest.mark.parametrize("moment", ["after-stop", "before-start", "after-start"])
-def test_the_other_engine_finishes_what_one_left_half_done_without_openstack(old, back, moment):
-    before, after = (BUILD, old) if back else (old, BUILD)
+@pytest.mark.parametrize("check", [upgrade.check_orderly, upgrade.check_old_api,
+                                   pytest.param(upgrade.check_frozen, marks=pytest.mark.full),
+                                   pytest.param(upgrade.check_retry, marks=pytest.mark.full)])
+def test_an_upgrade(release, check):
+    with ModelNova() as nova, Upgrade(nova, release) as site:
+        check(site)
+
+
+def test_the_database_opens_whole(release):
+    with ModelNova([f"cmp{number}" for number in range(1, 6)]) as nova, \
+            Upgrade(nova, release) as site:
+        upgrade.check_whole(site)
+
+
+def test_an_interrupted_sync_is_run_again(release):
+    """The kernel kills it at a write beyond a limit, which rises by one page each time."""
+    with ModelNova() as nova, Upgrade(nova, release) as site:
+        report, guests = upgrade.leave_half_done(site, "host", "evacuate", "hang_after")
+        site.api.stop()
+        upgrade.expire_leases(site.services)  # as the last user, this also empties the log
+        for n_killed in itertools.count():
+            limit = 32768 + 4096 * n_killed  # SQLite's index of the log takes 32 KiB
+            done = subprocess.run(["prlimit", f"--fsize={limit}", "--core=0", *site.sync_command()],
+                                  capture_output=True, text=True, timeout=60, check=False)
+            if done.returncode != -signal.SIGXFSZ:
+                break
+        assert n_killed > 10 and done.returncode == 0, done
+        site.services.api()
+        site.engine()
+        upgrade.check_recovered(site, "host", report, guests)
+
+
+# -- without OpenStack -----------------------------------------------------------------------------
+
+@pytest.mark.parametrize("moment", [
+    "after-stop", *(pytest.param(one, marks=pytest.mark.full)
+                    for one in ("before-stop", "before-start", "after-start"))])
+def test_a_half_done_restart_is_finished_once_without_openstack(release, moment):
     with KvmSite() as site:
-        site.api()
+        services = site.services
+        (services.dir / "masakari.sqlite").unlink()
+        services.db_sync(build=release)
+        services.api(build=release)
+        site.rest.segment_with_host(site.host.name)
         uuid = site.guest("fw")
-        first = site.engine(build=before, env={
-            "LD_PRELOAD": str(BUILD / "tests" / "kit" / "die_at.so"), "MSK_DIE_AT": moment})
+        first = site.engine(build=release, env=dying_at(moment))
         report = site.report(uuid, "QEMU_GUEST_AGENT_ERROR")
         wait_until(lambda: not first.alive(), what="the engine's death")
-        site.engine(build=after)
+        upgrade.expire_leases(services)
+        services.db_sync()
+        site.engine()
         assert site.end(report)["status"] == "finished"
         assert site.state("fw") == "running"
         assert site.n_starts("fw") == 2
 
 
-def test_engines_of_both_releases_share_the_work(old, back):
-    dead = [f"cmp{number}" for number in range(1, 6)]
-    with ModelNova((*dead, "alive"), evacuation_s=2, spread_s=2) as nova, \
-            Upgrade(nova, old, back) as site:
-        upgrade.check_rolling(site, dead)
+class SecondRelease(Services):
+    """Its database and API are those of the second release; the first recovers no libvirt host."""
+
+    def db_sync(self, build=None):
+        super().db_sync(build or released.build(released.SECOND))
+
+    def api(self, **kwargs):
+        return super().api(build=released.build(released.SECOND), **kwargs)
 
 
-def test_the_database_opens_whole(old, back):
-    with ModelNova([f"cmp{number}" for number in range(1, 6)]) as nova, \
-            Upgrade(nova, old, back) as site:
-        upgrade.check_whole(site)
+@pytest.mark.parametrize("release", [released.SECOND], indirect=True, ids=["c7f40e3"])
+@pytest.mark.parametrize("moment", [pytest.param("before-start", marks=pytest.mark.full),
+                                    "after-start"])
+def test_a_half_done_host_recovery_is_finished_once_without_openstack(release, moment):
+    site = KvmHosts()
+    site.services.stop()
+    site.services = SecondRelease()
+    with site:
+        first = site.engine(build=release, env=dying_at(moment))
+        for name in "ab":
+            site.guest("h1", name)
+        site.crash("h1")
+        report = site.report("h1")
+        wait_until(lambda: not first.alive(), 120, "the engine's death")
+        upgrade.expire_leases(site.services)
+        site.services.db_sync(build=BUILD)
+        site.engine()
+        assert site.end(report)["status"] == "finished"
+        assert {move["status"] for move in site.moves(report).values()} == {"succeeded"}
+        for name in "ab":
+            assert list(site.where(name).values()) == ["running"]
+            assert site.n_starts(name) == 1
 
 
 # -- the instance monitor's files ------------------------------------------------------------------
 
+@pytest.mark.parametrize("back", [False, True], ids=["upgrade", "way back"])
 def test_the_monitor_s_spool_and_memory_open_whole(old, back, host):
     """Reports that wait, and guests that die while no monitor runs."""
     before, after = (BUILD, old) if back else (old, BUILD)

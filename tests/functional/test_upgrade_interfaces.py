@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What operators and their programs rely on is there after an upgrade: options, flags, routes,
-metrics, and what the programs of recovery flows are given. Each is asked of the released programs
-and of today's; kit/released.py builds the former."""
+metrics, and what the programs of recovery flows are given. Each is asked of each release
+and of today's programs; kit/released.py builds the former."""
 import json
 import re
 import subprocess
@@ -11,12 +11,11 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 from fakes.nova import ModelNova
-from kit import released
 from kit.host import BUILD, wait_until
 from kit.monitoring import Monitoring
 from kit.recovery_site import Site
 from kit.services import Rest, free_port, program
-from kit.upgrade import PROCESS, has_all_of
+from kit.upgrade import PROCESS, Upgrade, has_all_of
 
 pytestmark = pytest.mark.plain_build
 
@@ -38,9 +37,9 @@ def dump(build, project):
 
 
 @pytest.mark.parametrize("project", ["masakari", "masakarimonitors"])
-def test_every_option_goes_on_working(old, project):
+def test_every_option_goes_on_working(release, project):
     mine, wrong = dump(BUILD, project), []
-    for key, was in dump(old, project).items():
+    for key, was in dump(release, project).items():
         now = mine.get(key)
         if now is None:
             wrong.append(f"{key} is gone")
@@ -68,17 +67,19 @@ def usage(build, name):
 
 
 # Those of a command, not of the program.
-OF_COMMANDS = {"--age_in_days", "--max_rows", "--json"}
+OF_COMMANDS = {"--age_in_days", "--max_rows", "--json", "--interval", "--notification", "--since",
+               "--until", "--output", "--only", "--shared-storage", "--timeout"}
 
 
 @pytest.mark.parametrize("name", ["api", "engine", "instancemonitor", "manage", "status"])
-def test_every_flag_and_command_is_there(old, name):
+def test_every_flag_and_command_is_there(release, name):
     (flags, commands), (mine, my_commands) = (
-        usage(build, f"masakari-{name}") for build in (old, BUILD))
+        usage(build, f"masakari-{name}") for build in (release, BUILD))
     assert len(flags) > 10 and (commands or name != "manage")
     assert flags <= mine and commands <= my_commands
     taken = [f"{flag}x" if flag.endswith("=") else flag
-             for flag in sorted(flags - OF_COMMANDS - {"--help"}) if flag.startswith("--")]
+             for flag in sorted(flags - {"--help"})
+             if flag.startswith("--") and flag.rstrip("=") not in OF_COMMANDS]
     done = subprocess.run([program(f"masakari-{name}"), *taken, "--version"], capture_output=True,
                           text=True, timeout=60, check=False)
     assert done.returncode == 0, done.stderr
@@ -89,9 +90,9 @@ def test_every_flag_and_command_is_there(old, name):
 UNKNOWN = "11111111-2222-3333-4444-555555555555"
 
 
-def routes():
+def routes(release):
     """(method, path) of each route of the released API that does something, from its own table."""
-    table = (released.source(released.FIRST) / "src/api/routes.c").read_text(encoding="utf-8")
+    table = (release.parent / "source/src/api/routes.c").read_text(encoding="utf-8")
     return re.findall(r'\{"([A-Z]+)", "([^"]*)", "\w+",[^}]*\bmsk_api_', table)
 
 
@@ -103,7 +104,7 @@ def ask(port, method, path, version):
     return status, body if status < 300 else None
 
 
-def test_every_route_answers_as_before(old):
+def test_every_route_answers_as_before(release):
     with ModelNova() as nova, Site(nova) as site:
         segment = site.segment_of("auto", "cmp1")
         nova.boot("cmp1")
@@ -117,8 +118,8 @@ def test_every_route_answers_as_before(old):
                "notifications": report, "vmoves": next(iter(site.moves(report).values()))["uuid"]}
         mine, was = site.services.port, free_port()
         site.services.options["DEFAULT"]["masakari_api_listen_port"] = was
-        site.services.api(build=old, log_name="old-api")
-        found = routes()
+        site.services.api(build=release, log_name="old-api")
+        found = routes(release)
         assert len(found) > 15
         for method, pattern in found:
             known = re.sub(r"(\w+)/\{\w+\}", lambda part: f"{part[1]}/{ids[part[1]]}", pattern)
@@ -146,13 +147,12 @@ def families(port):
 def metrics_of(build):
     """The metrics of the programs of a build after a host, a VM and a process were recovered."""
     ports = {name: free_port() for name in ("api", "engine", "instancemonitor")}
-    with ModelNova() as nova, Site(nova) as site, Monitoring() as monitoring:
+    with ModelNova() as nova, Upgrade(nova, build) as site, Monitoring() as monitoring:
         site.services.options["metrics"] = {
             "api_port": ports["api"], "engine_port": ports["engine"]}
         monitoring.options["metrics"] = {"instancemonitor_port": ports["instancemonitor"]}
         monitoring.services.monitor(build=build)
-        site.services.started.pop().stop()
-        site.services.api(build=build, log_name="api-with-metrics")
+        site.replace_api(build)
         site.engine(build=build)
         site.segment_of("auto", "cmp1", "cmp2", "cmp3")
         guests = [nova.boot("cmp1"), nova.boot("cmp2")]
@@ -175,8 +175,8 @@ def settled(ports):
     return first if first == {name: families(port) for name, port in ports.items()} else None
 
 
-def test_every_metric_is_there(old):
-    before, now = metrics_of(old), metrics_of(BUILD)
+def test_every_metric_is_there(release):
+    before, now = metrics_of(release), metrics_of(BUILD)
     for name, was in before.items():
         assert len(was) > 5
         for family, (kind, labels) in was.items():
@@ -211,7 +211,7 @@ print("50% half")
 
 def hooks_of(build):
     """What the programs of all flows are given by an engine, and what is shown of them."""
-    with ModelNova(("cmp1", "cmp2", "cmp3")) as nova, Site(nova) as site:
+    with ModelNova(("cmp1", "cmp2", "cmp3")) as nova, Upgrade(nova, build) as site:
         tasks, given = site.services.dir / "tasks.d", site.services.dir / "given"
         tasks.mkdir()
         given.mkdir()
@@ -247,8 +247,8 @@ def forms(value):
     return value
 
 
-def test_programs_of_flows_are_given_the_same(old):
-    (was_shown, was), (now_shown, now) = hooks_of(old), hooks_of(BUILD)
+def test_programs_of_flows_are_given_the_same(release):
+    (was_shown, was), (now_shown, now) = hooks_of(release), hooks_of(BUILD)
     assert len(was) == 9 and was_shown == now_shown
     assert was.keys() == now.keys()
     for name, given in was.items():
