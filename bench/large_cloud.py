@@ -73,7 +73,7 @@ class LargeCloud(contextlib.ExitStack):
         self.nova = self.enter_context(TimedNova(size))
         self.services = self.enter_context(Services())
         self.reports = Reports(self.services.rest)
-        self.segment = ""
+        self.api: Any = None
         self._engines = 0
 
     def __enter__(self) -> "LargeCloud":
@@ -90,15 +90,18 @@ class LargeCloud(contextlib.ExitStack):
         return self.services.engine(build=self.build, log_name=f"engine{self._engines}")
 
     @contextlib.contextmanager
-    def transaction(self) -> Iterator[Execute]:
-        """execute(sql, values) beside the programs; it returns a cursor."""
+    def _loading(self) -> Iterator[Execute]:
+        """execute(sql, values) for a bulk load while no program runs; it returns a cursor."""
         if self.server is not None:
             with self.server.rows("masakari") as execute:
                 yield execute
         else:
             with contextlib.closing(sqlite3.connect(self.services.dir / "masakari.sqlite")) as db:
+                db.executescript("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF;"
+                                 " PRAGMA cache_size = -1000000; PRAGMA temp_store = MEMORY")
                 with db:
                     yield db.execute
+                db.execute("PRAGMA journal_mode = WAL")
 
     def _prepare(self) -> None:
         options = self.services.options
@@ -110,8 +113,8 @@ class LargeCloud(contextlib.ExitStack):
             server.create("masakari")
             options["database"]["connection"] = server.url("masakari")
         self.services.db_sync(build=self.build)
-        self.services.api(build=self.build)
-        self.segment = self.reports.segment_of("auto", *self.nova.hosts)
+        self.api = self.services.api(build=self.build)
+        self.reports.segment_of("auto", *self.nova.hosts)
         engine = self.engine()
         crashed = self.nova.instances_on("cmp1")[0].uuid
         self.nova.crash(crashed)
@@ -119,7 +122,8 @@ class LargeCloud(contextlib.ExitStack):
         self.nova.kill_host("cmp0", ago_s=90)
         of_host = self.reports.finish(self.reports.report("cmp0"))
         engine.stop()
-        with self.transaction() as execute:
+        self.api.stop()
+        with self._loading() as execute:
             self._number_the_copies(execute)
             for notification, is_of_host in (of_instance, 0), (of_host, 1):
                 self._copy(execute, notification["notification_uuid"], is_of_host)
@@ -130,6 +134,7 @@ class LargeCloud(contextlib.ExitStack):
             if self.server is not None:
                 for table in self._tables(execute):
                     execute(f"ANALYZE TABLE {table}")  # as InnoDB does while a table grows
+        self.api = self.services.api(build=self.build)
 
     def _number_the_copies(self, execute: Execute) -> None:
         """One row for each old notification: the start of its UUIDs, its time and its host."""
