@@ -65,6 +65,7 @@ typedef struct {
     const char *for_update; /* ends a SELECT whose rows the transaction is going to change */
     const char *by_index;   /* (nullable) the index hint keyword, between a table and "(<index>)" */
     const char *now;        /* SQL for the current time; NULL if now_us() needs no round trip */
+    const char *for_bulk_work; /* (nullable) a script that lets a connection change many rows */
 
     const MskMigration *migrations;
 

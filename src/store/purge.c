@@ -152,6 +152,11 @@ remove_work(MskDb *db, void *data, GError **error)
 {
     Purge *purge = data;
     const Dependent *dependents = kinds[purge->kind].dependents;
+    const char *tuning = db->driver->for_bulk_work;
+
+    if (tuning != NULL && !db->driver->script(db, tuning, error)) {
+        return MSK_STORE_FAILED;
+    }
     g_autoptr(GPtrArray) keys = read_keys(db, purge, error);
     g_autofree MskDbValue *values = g_new(MskDbValue, BATCH);
     size_t n = 0;

@@ -471,6 +471,8 @@ const MskDbDriver msk_sqlite_driver = {
     .rollback = rollback,
     .has_table = has_table,
     .has_index = has_index,
+    /* With the small cache of the daemons, each page would be read and written many times. */
+    .for_bulk_work = "PRAGMA cache_size = -65536; PRAGMA wal_autocheckpoint = 16384",
     .now_us = now_us,
     .check = check,
     .changes = changes,
