@@ -82,6 +82,7 @@ clouds:
 EOF
 cat >/etc/systemd/system/site-nova.service <<EOF
 [Service]
+Environment=KEYSTONE_URL=$url
 ExecStart=$(dirname "$0")/model_nova.py 8774 $*
 [Install]
 WantedBy=multi-user.target

@@ -7,15 +7,29 @@
 It takes any token. POST /test/METHOD with a JSON list of arguments does what a test does with the
 model: boot, add_host, kill_host, start_host, evacuations, and the methods below.
 """
+import functools
+import json
+import os
 import pathlib
 import signal
 import sys
+import urllib.request
 import uuid
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
+from fakes import nova
 from fakes.fault_server import Answer
 from fakes.nova import Host, ModelNova
+
+
+@functools.cache
+def user_of(token):
+    """The id of a token's user, by the Keystone of $KEYSTONE_URL."""
+    request = urllib.request.Request(f"{os.environ['KEYSTONE_URL']}/auth/tokens?nocatalog",
+                                     headers={"X-Auth-Token": token, "X-Subject-Token": token})
+    with urllib.request.urlopen(request, timeout=60) as answer:
+        return json.load(answer)["token"]["user"]["id"]
 
 
 class AnyToken(set):
@@ -76,6 +90,9 @@ class Service(ModelNova):
             return Answer(200, {"version": {
                 "id": "v2.1", "status": "CURRENT", "version": f"2.{self.minor}",
                 "min_version": "2.1", "links": [{"rel": "self", "href": f"{self.url}/v2.1/"}]}})
+        # The engine knows its own stops by their user, whose id the real Keystone has chosen.
+        if request.target.endswith("/action") and "KEYSTONE_URL" in os.environ:
+            nova.ENGINE = user_of(request.headers["x-auth-token"])
         return super().answer(request)
 
 
