@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Fencing by a real sbd and an emulated watchdog. sbd runs only inside QEMU machines: see the
+warning in kit/watchdog_host.py."""
+import shutil
+import time
+
+import pytest
+
+from kit import guest
+from kit.cluster import DEVICE, nvpairs
+from kit.guest_cluster import GuestCluster
+from kit.host import wait_until
+from kit.host_monitoring import HostMonitoring
+from kit.kvm_hosts import guest_known
+from kit.services import program
+from kit.watchdog_host import BOOT_S, WATCHDOG_S, WatchdogCluster
+from kit.witness import Witness
+
+pytestmark = [pytest.mark.full, pytest.mark.timeout(3600), pytest.mark.xdist_group("watchdog")]
+PATIENT = {"stonith_wait": 300}
+
+
+def doctor(machine):
+    """What the doctor says on that host."""
+    shutil.copy(program("masakari-status"), machine.dir)
+    return machine.run("./masakari-status doctor --only cluster --timeout 300")
+
+
+def check_reset_before_the_report(it, name):
+    it.wait_reports(f"{name} STOPPED NORMAL fenced", timeout=BOOT_S)
+    resets = it.cluster.machines[name].resets()
+    assert it.proofs() == ["watchdog"]
+    assert resets and resets[0] < it.posts()[0]["t"]
+
+
+def test_a_host_with_a_dead_bmc_resets_itself_and_its_guest_runs_elsewhere():
+    """The host boots again while it is still cut off, and must not start the guest."""
+    with GuestCluster(options=PATIENT, cluster=WatchdogCluster(
+            machines=["h3"], libvirt=True, levels=["bmc", "watchdog"], token_ms=10000,
+            devices={"bmc": {"pcmk_host_list": "h1 h2 h3", "broken": 1}})) as it:
+        cluster, machine = it.cluster, it.cluster.machines["h3"]
+        cluster.arm()
+        assert "OK      watchdog: sbd runs on this host" in doctor(machine)
+        uuid, disk = guest.new_uuid(), Witness(cluster.dir / "guest.img")
+        it.disks.append(disk)
+        (machine.dir / "guest.xml").write_text(
+            guest.firmware("guest", uuid=uuid, devices=[disk.device()]), encoding="ascii")
+        machine.run("virsh 'define guest.xml; autostart guest; start guest'")
+        first = disk.wait_writer(timeout=BOOT_S)
+        wait_until(lambda: guest_known(it.engines, "h3", uuid), BOOT_S, "the engine to know it", 1)
+        wait_until(lambda: not list(machine.dir.glob("libvirt/autostart/*")), BOOT_S,
+                   "the engine to take over the autostart", 1)
+        assert not machine.resets()
+        began = time.time()
+        cluster.cut("h3")
+        second = disk.wait_writer(but=first, timeout=BOOT_S, interval=0.2)
+        print(f"reset after {machine.resets()[0] - began:.0f} s, "
+              f"the guest ran elsewhere after {time.time() - began:.0f} s")
+        assert any(cluster[name].qemu_pid("guest") for name in ("h1", "h2"))
+        wait_until(lambda: machine.boots("ready") == 2, BOOT_S, "h3 to boot again", 1)
+        assert machine.run("virsh domstate guest").strip() == "shut off"
+        assert disk.writer() == second
+
+
+def test_a_remote_node_with_only_a_watchdog():
+    with HostMonitoring(options=PATIENT, cluster=WatchdogCluster(
+            ["h1"], remotes=["r1"], machines=["r1"], devices={})) as it:
+        it.cluster.arm()
+        it.start_monitors()
+        it.cluster.cut("r1")
+        check_reset_before_the_report(it, "r1")
+
+
+def test_a_shared_disk():
+    """h2 writes the message, so it is a QEMU machine too."""
+    with HostMonitoring(options=PATIENT, cluster=WatchdogCluster(
+            machines=["h2", "h3"], disk=True, devices={}, token_ms=10000)) as it:
+        cluster = it.cluster
+        cluster.configure("resources", DEVICE.format(name="sbd", agent="fence_sbd", pairs=nvpairs(
+            "sbd", {"devices": "/dev/vda", "pcmk_host_list": "h2 h3", "pcmk_off_action": "reboot",
+                    "pcmk_off_timeout": 300, "power_timeout": 8 * WATCHDOG_S})))
+        cluster.configure("constraints",
+                          '<rsc_location id="not-h1" rsc="sbd" node="h1" score="-INFINITY"/>')
+        assert "OK      watchdog: sbd runs on this host" in doctor(cluster.machines["h3"])
+        it.start_monitors(["h1"])
+        cluster.cut("h3")
+        check_reset_before_the_report(it, "h3")
