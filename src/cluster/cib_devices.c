@@ -503,6 +503,7 @@ msk_cib_fencing_of(const MskCib *self, const char *host)
     }
     if (may_use_watchdog && has_watchdog(self, key)) {
         count_agent(&fencing, WATCHDOG_AGENT, NULL);
+        fencing.assumes_reset = true;
     }
     return fencing;
 }

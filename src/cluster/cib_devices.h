@@ -44,6 +44,10 @@ typedef struct {
     bool has_device;    /* Pacemaker may be able to fence the host */
     bool has_only_bmc;  /* and only through devices that lose their power together with it */
     bool relies_on_sbd; /* a fencing may succeed only because sbd is assumed to run on the host */
+    /* Pacemaker may assume, without a message on a disk, that the host has reset itself. That is
+     * wrong for a remote node: sbd 1.5 waits there for a pacemakerd that does not exist, and feeds
+     * the watchdog meanwhile. */
+    bool assumes_reset;
     /* What a successful "off" and "reboot" prove. The history does not say which device was used,
      * so this is MSK_PROOF_UNSPECIFIED when the host's devices differ. */
     MskProofKind off_proves;

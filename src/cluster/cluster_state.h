@@ -33,6 +33,7 @@ typedef struct {
     char *device;       /* (nullable) its agent and address, which other hosts may share */
     bool
         relies_on_sbd; /* while not up: Pacemaker may have assumed that its watchdog has reset it */
+    bool never_resets; /* and that assumption is known to be wrong, see MskCibFencing */
     bool is_being_fenced; /* a fencing is pending */
     MskProof fencing; /* the last one in Pacemaker's history, dated by the clock of some member */
     MskProof power;   /* while down: its fence devices have reported that it is off */

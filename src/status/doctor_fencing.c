@@ -167,6 +167,29 @@ check_watchdog(MskDoctorCheck *self, const MskCib *cib)
 }
 
 static void
+check_remote_nodes(MskDoctorCheck *self, const MskCib *cib)
+{
+    const MskClusterState *cluster = self->doctor->facts.cluster;
+    g_auto(MskNames) remotes = {0};
+
+    for (unsigned i = 0; msk_cib_watchdog_timeout_ms(cib) != 0 && i < cluster->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
+
+        if (host->is_remote && msk_cib_fencing_of(cib, host->name).assumes_reset) {
+            msk_names_add(&remotes, "%s", host->name);
+        }
+    }
+    if (remotes.n > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
+                       "give sbd a shared disk and use fence_sbd, and leave remote nodes out of "
+                       "the pcmk_host_list of fence_watchdog",
+                       "Pacemaker relies on sbd without a disk for the remote nodes %s, but such "
+                       "an sbd never resets a remote node",
+                       msk_names_text(&remotes));
+    }
+}
+
+static void
 check_watchdog_if_used(MskDoctorCheck *self, const MskCib *cib)
 {
     const MskClusterState *cluster = self->doctor->facts.cluster;
@@ -182,6 +205,7 @@ check_watchdog_if_used(MskDoctorCheck *self, const MskCib *cib)
     if (is_used) {
         check_watchdog(self, cib);
     }
+    check_remote_nodes(self, cib);
 }
 
 /* ---- Pacemaker's devices ----------------------------------------------------------------- */

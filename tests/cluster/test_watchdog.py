@@ -15,6 +15,7 @@ from kit.kvm_hosts import guest_known
 from kit.services import program
 from kit.watchdog_host import BOOT_S, WATCHDOG_S, WatchdogCluster
 from kit.witness import Witness
+from test_hostmonitor import stays
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(3600), pytest.mark.xdist_group("watchdog")]
 PATIENT = {"stonith_wait": 300}
@@ -24,13 +25,6 @@ def doctor(machine):
     """What the doctor says on that host."""
     shutil.copy(program("masakari-status"), machine.dir)
     return machine.run("./masakari-status doctor --only cluster --timeout 300")
-
-
-def check_reset_before_the_report(it, name):
-    it.wait_reports(f"{name} STOPPED NORMAL fenced", timeout=BOOT_S)
-    resets = it.cluster.machines[name].resets()
-    assert it.proofs() == ["watchdog"]
-    assert resets and resets[0] < it.posts()[0]["t"]
 
 
 def test_a_host_with_a_dead_bmc_resets_itself_and_its_guest_runs_elsewhere():
@@ -62,26 +56,37 @@ def test_a_host_with_a_dead_bmc_resets_itself_and_its_guest_runs_elsewhere():
         assert disk.writer() == second
 
 
-def test_a_remote_node_with_only_a_watchdog():
-    with HostMonitoring(options=PATIENT, cluster=WatchdogCluster(
-            ["h1"], remotes=["r1"], machines=["r1"], devices={})) as it:
+def test_a_remote_node_without_a_disk_is_not_reset_and_not_reported_as_fenced():
+    """Pacemaker declares it fenced, but sbd 1.5 never arms itself on a remote node. Pacemaker
+    connects to no remote node before it has some fence device, so h1 has one."""
+    with HostMonitoring(cluster=WatchdogCluster(
+            ["h1"], remotes=["r1"], machines=["r1"],
+            devices={"power": {"pcmk_host_list": "h1"}})) as it:
         it.cluster.arm()
         it.start_monitors()
         it.cluster.cut("r1")
-        check_reset_before_the_report(it, "r1")
+        it.wait_log("h1", "Pacemaker's fencing of it is no proof", timeout=BOOT_S)
+        it.wait_reports("r1 STOPPED UNKNOWN", timeout=BOOT_S)
+        stays(it, "r1 STOPPED UNKNOWN")
+        assert it.cluster.machines["r1"].resets() == []
 
 
-def test_a_shared_disk():
+@pytest.mark.parametrize("victim, hosts", [
+    ("h3", {}), ("r1", {"names": ["h1", "h2"], "remotes": ["r1"]})], ids=["member", "remote"])
+def test_a_shared_disk(victim, hosts):
     """h2 writes the message, so it is a QEMU machine too."""
     with HostMonitoring(options=PATIENT, cluster=WatchdogCluster(
-            machines=["h2", "h3"], disk=True, devices={}, token_ms=10000)) as it:
+            machines=["h2", victim], disk=True, token_ms=10000, **hosts,
+            devices={"power": {"pcmk_host_list": "h1"}})) as it:
         cluster = it.cluster
         cluster.configure("resources", DEVICE.format(name="sbd", agent="fence_sbd", pairs=nvpairs(
-            "sbd", {"devices": "/dev/vda", "pcmk_host_list": "h2 h3", "pcmk_off_action": "reboot",
+            "sbd", {"devices": "/dev/vda", "pcmk_host_list": victim, "pcmk_off_action": "reboot",
                     "pcmk_off_timeout": 300, "power_timeout": 8 * WATCHDOG_S})))
         cluster.configure("constraints",
                           '<rsc_location id="not-h1" rsc="sbd" node="h1" score="-INFINITY"/>')
-        assert "OK      watchdog: sbd runs on this host" in doctor(cluster.machines["h3"])
+        assert "OK      watchdog: sbd runs on this host" in doctor(cluster.machines[victim])
         it.start_monitors(["h1"])
-        cluster.cut("h3")
-        check_reset_before_the_report(it, "h3")
+        cluster.cut(victim)
+        it.wait_reports(f"{victim} STOPPED NORMAL fenced", timeout=BOOT_S)
+        assert it.proofs() == ["watchdog"]
+        assert cluster.machines[victim].resets()[0] < it.posts()[0]["t"]

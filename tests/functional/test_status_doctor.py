@@ -18,7 +18,8 @@ from kit.services import Services, program
 pytestmark = pytest.mark.one_thread
 
 # The doctor only checks that the watchdog is a character device; it never opens it.
-WATCHDOG = {"watchdog_s": 14, "sbd": 'SBD_WATCHDOG_DEV="/dev/zero"\r\nSBD_WATCHDOG_TIMEOUT=7\r\n'}
+WATCHDOG = {"watchdog_s": 14, "remotes": (),
+            "sbd": 'SBD_WATCHDOG_DEV="/dev/zero"\r\nSBD_WATCHDOG_TIMEOUT=7\r\n'}
 
 
 @contextlib.contextmanager
@@ -187,6 +188,7 @@ def test_nothing_is_claimed_of_a_cluster_that_is_not_seen():
     ({**WATCHDOG, "watchdog_s": -1}, 1, ("WARNING", "watchdog", "is negative")),
     ({**WATCHDOG, "two_node": True}, 2, ("PROBLEM", "watchdog", "keeps its quorum")),
     ({**WATCHDOG, "sbd": "SBD_WATCHDOG_DEV=/dev/null"}, 2, ("PROBLEM", "watchdog", "not a watch")),
+    ({**WATCHDOG, "remotes": ["cmp2"]}, 2, ("PROBLEM", "watchdog", "remote nodes cmp2, but")),
     ({**WATCHDOG, "sbd": None}, 2, ("PROBLEM", "watchdog", "sbd, which does not run here")),
     ({"failing": "cibadmin", "remotes": ()}, 1, ("WARNING", "fencing", "devices are not known")),
     ({"quorate": False}, 2, ("PROBLEM", "quorum", "has none")),

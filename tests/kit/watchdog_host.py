@@ -74,6 +74,7 @@ hostname {name}
 ip link set lo up
 ip address add {address}/24 dev eth0
 ip link set eth0 up
+busybox syslogd -O "$PWD/syslog"
 install sbd /usr/sbin/sbd
 cp sbd.default /etc/default/sbd
 set -a; . /etc/default/sbd; PCMK_logfile=/run/pacemaker.log; set +a
@@ -100,14 +101,14 @@ MEMBER = """\
 mkdir -p /run/corosync
 corosync -f >>corosync.log 2>&1 &
 until corosync-cmapctl -g totem.cluster_name; do sleep 0.5; done
-sbd -p /run/sbd.pid watch &
+sbd -v -p /run/sbd.pid watch &
 until [ -s /run/sbd.pid ]; do sleep 0.2; done
 pacemakerd >>pacemakerd.log 2>&1 &
 """
 REMOTE = """\
 install pacemaker-remoted /usr/sbin/
 pacemaker-remoted >>pacemaker-remoted.log 2>&1 &
-sbd -p /run/sbd.pid watch &
+sbd -v -p /run/sbd.pid watch &
 """
 # An emulated machine that lacks CPU time misses the time-outs of Corosync and sbd. QEMU's monitor
 # writes its events into a file, for as long as its input stays open.
@@ -278,7 +279,7 @@ class WatchdogCluster(Cluster):
     def describe(self) -> str:
         return super().describe() + "".join(
             f"\n--- {name}, reset at {machine.resets()}\n{tail(machine.dir / 'console', 30)}"
-            for name, machine in self.machines.items())
+            f"\n{tail(machine.dir / 'syslog', 30)}" for name, machine in self.machines.items())
 
     def configure(self, scope: str, xml: str) -> None:
         """Adds something to Pacemaker's configuration."""
@@ -293,3 +294,7 @@ class WatchdogCluster(Cluster):
         first.run(["crm_attribute", "--name", "stonith-watchdog-timeout", "--update",
                    2 * WATCHDOG_S])
         first.run(["crm_resource", "--wait"], timeout=BOOT_S)
+        # Until then sbd feeds the watchdog whatever happens.
+        wait_until(lambda: all("Active cluster detected" in whole_lines(machine.dir / "syslog")
+                               for name, machine in self.machines.items() if name in self.names),
+                   BOOT_S, "sbd to see the cluster", 1)

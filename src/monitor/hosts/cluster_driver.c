@@ -79,7 +79,7 @@ find_devices(const MskClusterState *state)
     for (unsigned i = 0; state->can_fence && i < state->hosts->len; i++) {
         MskClusterHost *host = g_ptr_array_index(state->hosts, i);
         /* Where the CIB cannot be read, the host may have any device. */
-        MskCibFencing fencing = {.has_device = true, .relies_on_sbd = true};
+        MskCibFencing fencing = {.has_device = true, .relies_on_sbd = true, .assumes_reset = true};
 
         if (host->condition == MSK_NODE_UP) {
             continue;
@@ -98,6 +98,7 @@ find_devices(const MskClusterState *state)
         }
         host->has_device = fencing.has_device;
         host->relies_on_sbd = fencing.relies_on_sbd;
+        host->never_resets = host->is_remote && fencing.assumes_reset;
         host->fencing.kind = kind_of_fencing(host->fencing.kind, &fencing);
     }
 }

@@ -125,6 +125,13 @@ note_fencing(MskHostMemory *memory, const MskClusterHost *host, int64_t now_us)
     if (host->condition == MSK_NODE_UP) {
         memory->was_fenced = false;
         memory->is_sbd_armed = true;
+        memory->joined_us = memory->is_outside ? now_us : memory->joined_us;
+        memory->is_outside = false;
+    } else if (!memory->is_outside) {
+        /* sbd feeds the watchdog unconditionally until it has seen the cluster, some seconds after
+         * the host has joined. */
+        memory->is_sbd_armed &= now_us - memory->joined_us > MEMBERSHIP_LAG_US;
+        memory->is_outside = true;
     }
     memory->was_fenced |= host->fencing.when_us > last_seen_alive_us(memory) ||
                           host->fencing.when_us > now_us + MSK_PROOF_CLOCK_TOLERANCE_US;
@@ -140,8 +147,8 @@ proof_of(const MskHostMemory *memory, const MskClusterHost *host, int64_t now_us
 {
     int64_t alive_us = MAX(last_seen_alive_us(memory), memory->unwatched_us);
     /* Pacemaker only assumes that the watchdog has fired, also of a host where sbd was stopped. */
-    bool is_credible =
-        !host->relies_on_sbd || memory->is_sbd_armed || host->fencing.kind == MSK_PROOF_CONFIRMED;
+    bool is_credible = !host->relies_on_sbd || (memory->is_sbd_armed && !host->never_resets) ||
+                       host->fencing.kind == MSK_PROOF_CONFIRMED;
 
     if (host->condition == MSK_NODE_UP) {
         return (MskProof){0};
@@ -189,6 +196,7 @@ follow_clock(MskHostMemory *memory, const MskClusterHost *host, const MskHostMom
     if (memory->seen_us != 0 && step_us < -SECOND) {
         memory->alive_us += step_us;
         memory->unwatched_us += step_us;
+        memory->joined_us += step_us;
         memory->returned_us = MAX(memory->returned_us + step_us, host->fencing.when_us + SECOND);
     }
     memory->seen_us = now->real_us;

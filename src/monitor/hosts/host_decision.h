@@ -51,6 +51,8 @@ typedef struct {
     int64_t returned_us;  /* it was seen after an absence; this one survives a restart */
     int64_t unwatched_us; /* it may have been alive until then without being seen */
     int64_t confirmed_us; /* the last confirmation by an operator that was seen */
+    int64_t joined_us;    /* when it last came up; 0: before the monitor began to watch */
+    bool is_outside;      /* it was not up at its last state */
     bool was_unwatched;   /* since its last state */
     bool was_absent;      /* it was down, and has given no sign of life since */
     bool was_fenced;      /* since it last was up */

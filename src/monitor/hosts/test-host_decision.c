@@ -15,6 +15,7 @@ enum { START_S = 100000, END_S = 1000 };
  *   left                 it was shut down in good order
  *   fenced=N             its last fencing was in second N, and has turned it off
  *   reboot, sbd, human   or has rebooted it, has relied on its watchdog, was an operator's word
+ *   inert                its watchdog never fires
  *   member               Corosync has it
  *   lost                 the cluster has no quorum
  *   silent               Pacemaker does not answer
@@ -70,6 +71,14 @@ static const struct {
     {"its watchdog has reset it while the cluster chose a DC",
      "0: up, 10: down lost device sbd, 15: down device sbd, 25: down left device sbd fenced=25",
      "25 dead!"},
+    {"it was lost before its sbd can have seen the cluster",
+     "0: down left device sbd, 10: up, 40: down device sbd, 70: down device sbd fenced=70",
+     "70 gone"},
+    {"it was lost two minutes after it joined",
+     "0: down left device sbd, 10: up, 130: down device sbd, 150: down device sbd fenced=150",
+     "150 dead!"},
+    {"it is a remote node without a disk",
+     "0: up, 10: down device sbd inert, 20: down device sbd inert fenced=20", "40 gone"},
     {"its sbd was stopped with the cluster",
      "0: up, 10: down left device sbd, 20: down left device sbd fenced=20", "310 gone"},
     {"it has not joined since the whole cluster was restarted",
@@ -191,6 +200,7 @@ state_of(const Step *step, int64_t now_us)
     host->is_member = has(step->words, "member");
     host->has_device = state->can_fence;
     host->relies_on_sbd = has(step->words, "sbd");
+    host->never_resets = has(step->words, "inert");
     if (has(step->words, "off")) {
         host->power = msk_proof_make(MSK_PROOF_POWERED_OFF, "device", now_us);
     }
