@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The engine's periodic check of fence devices, and fencing with Debian's own agents."""
+import socket
+import subprocess
+
 from kit.host import wait_until
 from kit.services import Rest, free_port
 from test_fencing import SECRET, check_fenced, check_untouched, living_host
@@ -49,3 +52,36 @@ def test_the_last_valid_file_stays_in_force():
         wait_metric(port, "masakari_fence_file_invalid 1")
         assert site.end(site.report())["status"] == "finished"
         check_fenced(nova)
+
+
+def test_a_silent_bmc_delays_the_next_level_by_one_run():
+    with living_host() as (site, nova), socket.create_server(("127.0.0.1", 0)) as bmc:
+        (site.agents.dir / "fence_redfish").symlink_to("/usr/sbin/fence_redfish")
+        site.devices(cmp1={"agent": "fence_redfish", "ip": "127.0.0.1", "username": "u",
+                           "ipport": bmc.getsockname()[1], "password": SECRET, "timeout": 2},
+                     cmp1_pdu=site.agents.device(nova.machine, level=2))
+        site.segment_of("auto", "cmp1", "cmp2")
+        engine = site.engine()
+        assert site.end(site.report())["status"] == "finished"
+        check_fenced(nova)
+        assert len(engine.wait_log("fence_redfish", "of host cmp1:")) == 1
+
+
+def test_a_host_that_writes_a_crash_dump_is_evacuated_and_keeps_its_power():
+    with living_host() as (site, nova):
+        port = free_port()
+        (site.agents.dir / "fence_kdump").symlink_to("/usr/sbin/fence_kdump")
+        site.devices(cmp1={"agent": "fence_kdump", "nodename": "127.0.0.1", "ipport": port,
+                           "family": "ipv4"},
+                     cmp1_pdu=site.agents.device(nova.machine, level=2))
+        site.segment_of("auto", "cmp1", "cmp2")
+        site.engine()
+        nova.kill_host("cmp1")
+        with subprocess.Popen(["/usr/libexec/fence-agents/fence_kdump_send", "-p", str(port), "-i",
+                               "1", "127.0.0.1"]) as crash_kernel:
+            try:
+                assert site.end(site.report())["status"] == "finished"
+            finally:
+                crash_kernel.kill()
+        assert nova.evacuations(nova.guest) == ["done"]
+        assert nova.machine.runs() and site.agents.runs() == []
