@@ -400,6 +400,22 @@ masakari_fence_device: {}
 # masakari_stonith_devices:
 # The packages of the fence agents.
 masakari_fence_packages: "{{ _masakari_fence_packages }}"
+# Whether a compute host resets itself by its watchdog when it loses the cluster, so that it is evacuated even if its
+# masakari_fence_device does not answer or it has none. Set it in the inventory, for all compute hosts or for some.
+# Turning it on restarts Pacemaker on these hosts, one after the other; instances keep running.
+masakari_watchdog: false
+# The watchdog device of the host.
+masakari_watchdog_device: /dev/watchdog
+# The seconds after which a host that has lost the cluster resets itself. The same for all hosts.
+masakari_watchdog_timeout: 15
+# The seconds that Pacemaker waits for that before the host counts as fenced; at least twice masakari_watchdog_timeout.
+masakari_watchdog_wait: "{{ 2 * masakari_watchdog_timeout | int }}"
+# Up to three block devices that all nodes share and that `sbd create` has initialized. Without any, sbd relies on quorum.
+# Remote nodes need a disk.
+masakari_watchdog_disks: []
+# The packages of sbd.
+masakari_watchdog_packages: >-
+  {{ ['sbd'] + (masakari_watchdog_disks | length > 0) | ternary(_masakari_sbd_agent_packages, []) }}
 # Whether a host without a fence device is evacuated, though nobody has confirmed that it is off. A host that was only
 # unreachable then runs its servers twice, on the same disks.
 masakari_evacuate_without_fencing: "{{ masakari_monitor_corosync_ipmi_check | default(false) }}"

@@ -13,6 +13,8 @@ options:
   properties:
     description:
       - Cluster options, such as stonith-enabled, and their values.
+      - An option stonith-* is set as fencing-* where the cluster has it under that name, which
+        Pacemaker 3.0.2 prefers.
       - Fencing is not turned off while the cluster has means for it that others have set up.
     type: dict
     default: {}
@@ -24,6 +26,12 @@ options:
     type: list
     elements: dict
     default: []
+  levels:
+    description:
+      - For each node, the id of the fence device of each level. Other levels of this module are
+        removed. A node that has levels of others keeps only those. Without this option, no level
+        is changed.
+    type: dict
   nodes:
     description:
       - All nodes of the cluster. Another one that has left is forgotten, with the resource of its
@@ -68,8 +76,10 @@ from ansible.module_utils.basic import AnsibleModule
 ARGUMENTS = {
     "properties": {"type": "dict", "default": {}},
     "resources": {"type": "list", "elements": "dict", "default": [], "no_log": True},
+    "levels": {"type": "dict"},
     "nodes": {"type": "list", "elements": "str", "default": []},
 }
+LEVEL = "masakari-level-"
 
 
 def text(value):
@@ -205,9 +215,36 @@ class Cluster:
             found.append("the watchdog")
         return found
 
+    def set_levels(self, wanted):
+        """Makes this module's fencing levels what they have to be."""
+        there = self.cib.findall("configuration/fencing-topology/fencing-level")
+        theirs = {level.get("target") for level in there if not level.get("id").startswith(LEVEL)}
+        levels = {f"{LEVEL}{node}-{index}": {"target": node, "index": str(index), "devices": device}
+                  for node, devices in wanted.items() if node not in theirs
+                  for index, device in enumerate(devices, 1)}
+        for name in (level.get("id") for level in there):
+            if name.startswith(LEVEL) and name not in levels:
+                self.done.append(f"{name} removed")
+                if not self.module.check_mode:
+                    self.cibadmin("--delete", "--scope", "fencing-topology",
+                                  xml=f'<fencing-level id="{name}"/>')
+        if (levels and self.cib.find("configuration/fencing-topology") is None
+                and not self.module.check_mode):
+            self.cibadmin("--create", "--scope", "configuration", xml="<fencing-topology/>")
+        for name, level in levels.items():
+            self.put("fencing-topology", ElementTree.Element("fencing-level", id=name, **level),
+                     name)
+
+    def spellings(self, name):
+        """The names under which the cluster has an option; if under none, the given one."""
+        names = {name, name.replace("stonith-", "fencing-", 1)}
+        return sorted(one for one in names if self.cib.find(
+            f"configuration/crm_config//nvpair[@name='{one}']") is not None) or [name]
+
     def set_properties(self, values):
         """Sets cluster options wherever the configuration has them, or in the usual set."""
-        for name, value in sorted(values.items()):
+        spelled = {one: value for name, value in values.items() for one in self.spellings(name)}
+        for name, value in sorted(spelled.items()):
             there = self.cib.find(f"configuration/crm_config//nvpair[@name='{name}']")
             if there is not None and there.get("value") == text(value):
                 continue
@@ -233,6 +270,8 @@ def main():
         if resource.get("never_on"):
             cluster.put("constraints", location(resource),
                         f"{resource['id']} never on {resource['never_on']}")
+    if module.params["levels"] is not None:
+        cluster.set_levels(module.params["levels"])
     properties, other_fencing = dict(module.params["properties"]), cluster.other_fencing()
     if other_fencing and text(properties.get("stonith-enabled")).lower() == "false":
         del properties["stonith-enabled"]

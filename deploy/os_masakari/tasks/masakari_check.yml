@@ -74,6 +74,14 @@
           | selectattr('1') | rejectattr('1.agent', 'defined') | map('first')
       }}
 
+- name: Check the watchdog
+  ansible.builtin.include_tasks:
+    file: masakari_check_watchdog.yml
+    apply:
+      tags:
+        - always
+  when: masakari_watchdog | bool and inventory_hostname in _masakari_monitor_group
+
 - name: Check that pacemaker_corosync keeps the fence devices
   ansible.builtin.assert:
     that: masakari_stonith_devices | map(attribute='name') | difference(pacemaker_stonith_devices | map(attribute='name')) | length == 0

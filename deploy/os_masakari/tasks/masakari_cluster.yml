@@ -48,6 +48,17 @@
     mode: "0644"
   when: inventory_hostname in _masakari_members
 
+- name: Set up the watchdog
+  ansible.builtin.include_tasks:
+    file: masakari_watchdog.yml
+    apply:
+      tags:
+        - masakari-config
+        - masakari-cluster
+  when: >-
+    (masakari_watchdog | bool and inventory_hostname in _masakari_monitor_group)
+    or (masakari_watchdog_disks | length > 0 and inventory_hostname in _masakari_members and _masakari_watchdog_hosts | length > 0)
+
 - name: Bring the cluster as a whole up to date
   ansible.builtin.include_tasks:
     file: masakari_cluster_once.yml

@@ -128,6 +128,17 @@
   delegate_to: "{{ _masakari_live_member }}"
   when: _masakari_quorum.stdout | default('') == '1'
 
+- name: Complete the watchdog
+  ansible.builtin.include_tasks:
+    file: masakari_watchdog_once.yml
+    apply:
+      tags:
+        - masakari-config
+        - masakari-cluster
+  when:
+    - _masakari_watchdog_hosts | length > 0
+    - _masakari_quorum.stdout | default('') == '1'
+
 - name: Say which hosts cannot be turned off
   ansible.builtin.debug:
     msg: >-
@@ -142,7 +153,7 @@
     _masakari_others: "{{ _masakari_pacemaker.other_fencing | default([]) }}"
     _masakari_unfenced: >-
       {{
-        _masakari_monitor_group | reject('in', _masakari_nameless) | map('extract', hostvars, ['ansible_facts', 'nodename'])
-          | difference(_masakari_fence_devices | map('first'))
+        _masakari_monitor_group | reject('in', _masakari_nameless + _masakari_watchdog_hosts)
+          | map('extract', hostvars, ['ansible_facts', 'nodename']) | difference(_masakari_fence_devices | map('first'))
       }}
   when: _masakari_unfenced | length > 0

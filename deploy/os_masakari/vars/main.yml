@@ -334,6 +334,17 @@ _masakari_fence_devices: >-
         | map('default', {}))
       | selectattr('1.agent', 'defined')
   }}
+_masakari_watchdog_hosts: >-
+  {%- set hosts = [] -%}
+  {%- for host in _masakari_monitor_group if hostvars[host].masakari_watchdog | default(false) | bool -%}
+  {%-   set _ = hosts.append(host) -%}
+  {%- endfor -%}
+  {{ hosts }}
+_masakari_sbd_settings: "{{ _masakari_corosync_options | dirname }}/sbd"
+_masakari_sbd_agent_packages: "{{ ('fence-agents' in _masakari_fence_packages) | ternary(['fence-agents'], ['fence-agents-sbd']) }}"
+# Ends with 0 if sbd runs with its present settings, 1 if it does not run, and 2 if its settings are newer.
+_masakari_sbd_is_current: >-
+  { systemctl is-active --quiet sbd sbd_remote || exit 1; [ /run/sbd.pid -nt {{ _masakari_sbd_settings }} ] || exit 2; }
 # Their packages, where each agent has its own. Some come under several names.
 _masakari_agent_packages: >-
   {{

@@ -15,5 +15,16 @@ masakari_stonith_devices: >-
   {%-   set _ = devices.append({'name': 'fence-' ~ node, 'agent': hostvars[host].masakari_fence_device.agent,
           'params': {'pcmk_host_list': node, 'pcmk_host_check': 'static-list'}}) -%}
   {%- endfor -%}
+  {%- set watched = [] -%}
+  {%- for host in groups['masakari_monitor'] | default([]) if hostvars[host].masakari_watchdog | default(false) | bool -%}
+  {%-   set _ = watched.append(host) -%}
+  {%- endfor -%}
+  {%- if watched -%}
+  {%-   set disks = hostvars[watched[0]].masakari_watchdog_disks | default([]) -%}
+  {%-   set name = 'sbd' if disks else 'watchdog' -%}
+  {#    It is for no host until masakari_watchdog_once.yml has seen where sbd runs. -#}
+  {%-   set _ = devices.append({'name': name, 'agent': 'fence_' ~ name,
+          'params': {'pcmk_host_list': 'no-host-yet'} | combine({'devices': disks | join(',')} if disks else {})}) -%}
+  {%- endif -%}
   {{ devices }}
 pacemaker_stonith_devices: "{{ masakari_stonith_devices }}"
