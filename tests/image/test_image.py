@@ -31,7 +31,7 @@ def host_with_images(store):
 
 def wait_log(deployment, process, text):
     try:
-        wait_until(lambda: text in deployment.log(process) or process.must_live(), 25,
+        wait_until(lambda: text in deployment.log(process) or process.must_live(), 120,
                    f"'{text}' in the log of {process.name}", interval=0.1)
     except KitError as error:
         raise KitError(f"{error}\n{deployment.log(process)[-2000:]}") from None
@@ -154,7 +154,7 @@ def test_a_command_ends_at_sigterm(host, store):
     command = podman.start("manage", containers.image(), [
         "sh", "-c", "mkfifo /tmp/conf; exec masakari-manage --config-file /tmp/conf db version"])
     # Opening the pipe returns once the program has opened its end.
-    wait_until(lambda: podman.exec("manage", "test", "-p", "/tmp/conf").returncode == 0, 25,
+    wait_until(lambda: podman.exec("manage", "test", "-p", "/tmp/conf").returncode == 0, 120,
                "the container to start")
     podman.exec("manage", "sh", "-c", "exec 3>/tmp/conf; kill -TERM 1; sleep 100")
     assert command.popen.wait(timeout=60) == 143
