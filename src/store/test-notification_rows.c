@@ -222,21 +222,21 @@ test_the_same_notification_is_a_duplicate_whatever_the_clocks_say(void)
     static const char *const types[] = {"VM", "PROCESS", "COMPUTE_HOST"};
     static const int64_t ahead_us[] = {-3600 * SECOND, -30 * SECOND, 0,
                                        SECOND / 2,     30 * SECOND,  3600 * SECOND};
+    Fixture fixture;
 
+    setup(&fixture);
     for (size_t i = 0; i < G_N_ELEMENTS(types) * G_N_ELEMENTS(ahead_us); i++) {
         const char *type = types[i % G_N_ELEMENTS(types)];
-        Fixture fixture;
-
-        setup(&fixture);
+        g_autofree char *payload = g_strdup_printf("{\"case\": %zu}", i);
         int64_t generated_us = g_get_real_time() + ahead_us[i / G_N_ELEMENTS(types)];
 
         g_test_message("case %zu", i);
-        g_assert_cmpint(post(fixture.store, "h1", type, "{}", generated_us), ==, MSK_STORE_DONE);
+        g_assert_cmpint(post(fixture.store, "h1", type, payload, generated_us), ==, MSK_STORE_DONE);
         finish_new_notification(fixture.store);
-        g_assert_cmpint(post(fixture.store, "h1", type, "{}", generated_us), ==,
+        g_assert_cmpint(post(fixture.store, "h1", type, payload, generated_us), ==,
                         MSK_STORE_DUPLICATE);
-        fixture_clear(&fixture);
     }
+    fixture_clear(&fixture);
 }
 
 static void
