@@ -603,12 +603,16 @@ find_remedy(MskTimeline *self, const MskHostStatus *host)
                       host->alive_us < host->reported_us;
     bool has_failed = notification->status == MSK_NOTIFICATION_FAILED ||
                       notification->status == MSK_NOTIFICATION_ERROR;
+    bool booted_meanwhile = is_of_host && host->state == MSK_HOST_RETURNING &&
+                            g_strcmp0(host->notification_uuid, notification->uuid) == 0;
 
     if (is_present && host->waits_for != NULL) {
         g_auto(MskHostAdvice) advice = msk_host_advise(host);
         g_autofree char *remedy = msk_host_advice_remedy(&advice);
 
         self->remedy = msk_printable(remedy);
+    } else if (has_failed && booted_meanwhile) {
+        self->remedy = advise_retry(self);
     } else if (has_failed && (!is_of_host || is_present || self->events->len == 0)) {
         self->remedy = advise_retry(self);
         self->can_be_retried = true;

@@ -621,15 +621,15 @@ def test_a_locked_database_is_waited_for(site):
 
 
 def test_a_query_that_fails_is_told(site):
-    """Only the search for hosts that live again needs this column."""
+    """Only the overview of the hosts needs this table."""
     engine = site.engine()
     engine.wait_log("is ready")
     database = sqlite3.connect(site.services.dir / "masakari.sqlite", timeout=60,
                                isolation_level=None)
     with contextlib.closing(database):
-        database.execute("ALTER TABLE hosts RENAME COLUMN updated_at TO renamed")
-        engine.wait_log("The database fails", "updated_at")
-        database.execute("ALTER TABLE hosts RENAME COLUMN renamed TO updated_at")
+        database.execute("ALTER TABLE masakari_c_pauses RENAME TO renamed")
+        engine.wait_log("The database fails", "masakari_c_pauses")
+        database.execute("ALTER TABLE renamed RENAME TO masakari_c_pauses")
     engine.wait_log("The database answers again")
 
 

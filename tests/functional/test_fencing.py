@@ -194,7 +194,7 @@ def test_the_next_level_is_tried_with_an_agent_of_the_package():
         finally:
             stop.set()
             puller.join()
-        site.tells(report, "fence_dummy of fencing level 2 says so")
+        site.tells(report, "according to fence_dummy of fencing level 2")
         check_fenced(nova)
 
 

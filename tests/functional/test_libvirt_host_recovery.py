@@ -66,7 +66,7 @@ def test_without_proof_nothing_moves():
         site.guest("h1", "guest")
         site.crash("h1")
         held = site.report("h1")
-        tells(site, held, "nobody has confirmed that host 'h1' is off")
+        tells(site, held, "nothing proves that host 'h1' is off")
         assert site.where("guest") == {}
         site.services.manage("recovery", "cancel", held)
         assert site.end(site.report("h1", fenced=True))["status"] == "finished"
@@ -80,7 +80,7 @@ def test_another_report_has_the_proof():
         site.guest("h1", "guest")
         site.crash("h1")
         held = site.report("h1")
-        tells(site, held, "nobody has confirmed that host 'h1' is off")
+        tells(site, held, "nothing proves that host 'h1' is off")
         second = site.report("h1", fenced=True)
         assert site.end(held)["status"] == "finished"
         assert site.end(second)["status"] == "finished"
@@ -132,7 +132,7 @@ def test_a_host_that_boots_again_starts_nothing_that_lives_elsewhere(site):
     site.crash("h1")
     report = site.report("h1")
     ended = site.end(report, ("error", "failed"))
-    assert "were not moved" in ended["message"] and "local.img" in ended["message"]
+    assert "Failed to evacuate" in ended["message"] and "local.img" in ended["message"]
     assert site.moves(report)["shared"]["status"] == "succeeded"
     assert site.where("local") == {}
     new_home = next(iter(site.where("shared")))

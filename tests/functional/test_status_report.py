@@ -71,6 +71,7 @@ def recovered(method="auto"):
                    site.post("PROCESS", "cmp2", {"event": "STOPPED", "process_name": HOSTILE})]
         for one in reports:
             site.end(one)
+        nova.kill_host("cmp3", ago_s=90)
         reports.append(site.report("cmp3"))
         site.end(reports[-1])
         yield site, reports
@@ -89,7 +90,7 @@ def test_a_page_tells_what_happened(browser, tmp_path):
         assert browser.run(TEXTS, f"#n-{guest} .pill") == ["recovered"]
         assert browser.run(TEXTS, f"#n-{unfenced} .pill") == ["failed"]
         assert browser.run(TEXTS, ".to-do li > a") == ["Host cmp3 failed"]
-        assert f"masakari-manage recovery retry {unfenced}" in browser.run(TEXTS, ".to-do li")[0]
+        assert "masakari-manage host confirm-off cmp3" in browser.run(TEXTS, ".to-do li")[0]
         held = browser.run(TEXTS, f"#n-{unfenced} tbody tr")
         assert any("Fence the host" in row and "fence_missing" in row for row in held), held
 
