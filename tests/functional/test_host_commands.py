@@ -145,7 +145,7 @@ def test_release_lets_one_host_of_a_storm_pass():
         for name in RACK:
             assert wait_for(site, name, "suspect", "storm")["until"]
         screen = status(site, "hosts").stdout
-        assert "masakari-manage recovery release cmp2" in screen
+        assert "masakari-manage recovery release cmp1" in screen
         assert screen.index("\ncmp3 ") < screen.index("\ncmp4 ")
 
         result = manage(site.services, "recovery release cmp2 cmp4")

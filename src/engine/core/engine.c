@@ -415,10 +415,12 @@ static bool
 watch_hosts(MskEngine *self)
 {
     g_auto(MskHostOverview) overview = {0};
+    g_autoptr(GError) error = NULL;
     int64_t counts[MSK_N_HOST_STATES];
+    MskStoreResult result = msk_store_host_overview(self->context.store, &overview, &error);
 
-    if (msk_store_host_overview(self->context.store, &overview, NULL) != MSK_STORE_DONE) {
-        return true; /* the other steps log that */
+    if (!check(self, result, error)) {
+        return false;
     }
     msk_watch_hosts(&self->context, self->jobs, &overview);
     /* This reads every host, so it is done less often while none is troubled. */
