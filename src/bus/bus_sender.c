@@ -123,7 +123,8 @@ put_back(MskBusSender *self, Message *message)
 {
     message->attempts++;
     if (message->attempts == self->max_attempts) {
-        log_error("A message for %s could not be sent in %u attempts and is dropped",
+        log_error("A message for %s could not be sent in %u attempts and is dropped; check "
+                  "RabbitMQ. No recovery is lost, as engines also read the database",
                   message->routing_key, message->attempts);
         message_free(message);
     } else {

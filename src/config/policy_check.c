@@ -49,7 +49,7 @@ read_kind(MskPolicyCheck *self, const char *kind, GError **error)
 
     if (strcmp(kind, "http") == 0 || strcmp(kind, "https") == 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "%s: checks, which ask another server, are not supported: write the rule with "
+                    "a check that asks another server (%s:) is not supported; write the rule with "
                     "roles and attributes",
                     kind);
         return false;

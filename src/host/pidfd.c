@@ -145,8 +145,8 @@ msk_pidfd_open(const MskProcessId *process, GError **error)
     }
     /* Checked after the open, because from then on the PID cannot be reused unnoticed. */
     if (!msk_process_id(process->pid, &now) || now.start_time != process->start_time) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND, "watching process %d: it has ended",
-                    process->pid);
+        g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND,
+                    "process %d ended before it could be watched", process->pid);
         (void) close(fd); /* nothing was written to it */
         return -1;
     }

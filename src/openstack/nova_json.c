@@ -193,7 +193,7 @@ msk_nova_parse_servers(const char *body, size_t length, GPtrArray *into, char **
         last_uuid = server->uuid;
         if (json_object_get(object, "OS-EXT-SRV-ATTR:host") == NULL) {
             g_set_error(error, MSK_ERROR, MSK_ERROR_DENIED,
-                        "Nova does not tell on which hosts the servers are; the account of "
+                        "Nova does not show the hosts of the servers; the account of "
                         "[DEFAULT] os_privileged_user_name needs the role admin");
             return false;
         }

@@ -68,7 +68,8 @@ triage(MskRecovery *self)
         msk_notification_triage(self->claim->notification, segment == NULL || segment->enabled,
                                 self->context->host_backend->has_services);
     if (is_expired(self)) {
-        log_error("Notification %s is expired: it was too old when this engine took it",
+        log_error("Notification %s is expired: it is older than [DEFAULT] "
+                  "notifications_expired_interval, so nothing is recovered",
                   uuid_of(self));
         return msk_recovery_end(
             self, MSK_NOTIFICATION_FAILED, false, "it is expired: nothing is done for it any more",
@@ -210,13 +211,14 @@ hand_back(MskRecovery *self)
     if (msk_store_claim_release(self->context->store, &self->ref, &error) == MSK_STORE_DONE) {
         log_info("Notification %s is handed back for another engine to go on with", uuid_of(self));
     } else {
-        log_warning("Notification %s could not be handed back; an engine takes it over once this "
-                    "one is gone",
+        log_warning("Notification %s could not be released; another engine takes it over when this "
+                    "one has stopped",
                     uuid_of(self));
     }
 }
 
-/* The notification was ended by others; the instance or host is free for other recoveries. */
+/* The notification was cancelled or has expired; the instance or host is free for other recoveries.
+ */
 static void
 let_go(MskRecovery *self)
 {
@@ -225,7 +227,8 @@ let_go(MskRecovery *self)
         self->context->store, &self->ref, MSK_NOTIFICATION_FAILED, NULL, 0, NULL, NULL, &error);
 
     msk_outage_log_add(self->context->outages, result, error);
-    log_warning("Notification %s was ended by others: its recovery is cancelled", uuid_of(self));
+    log_warning("Notification %s was cancelled by an operator or has expired; its recovery stops",
+                uuid_of(self));
 }
 
 void
@@ -250,8 +253,8 @@ msk_dispatch(MskRecovery *self)
     } else if (msk_recovery_why_stopped(self) == MSK_CANCELLED) {
         let_go(self);
     } else {
-        log_warning("Notification %s is not ours any more, leaving it alone: another engine took "
-                    "it over, or it was ended by others",
+        log_warning("Notification %s was taken over by another engine, cancelled or has expired; "
+                    "this engine stops working on it",
                     notification->uuid);
     }
 }

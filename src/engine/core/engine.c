@@ -167,9 +167,10 @@ take_identity(MskEngine *self, GError **error)
 static void
 on_lease_lost(MskEngine *self)
 {
-    log_warning(
-        "The lease of engine %s has expired: other engines have its recoveries, beginning again",
-        self->uuid);
+    log_warning("The lease of engine %s has expired, so other engines take over its recoveries; it "
+                "registers again. "
+                "Check whether the database or this machine was stalled",
+                self->uuid);
     msk_engine_count_lease_lost();
     self->lease_until_us = 0;
     stop_recoveries(self, MSK_CLAIM_LOST);
@@ -366,7 +367,7 @@ watch_engines(MskEngine *self)
     g_clear_pointer(&self->dead_leases, g_ptr_array_unref);
     self->dead_leases = msk_lease_watch_look(self->leases, asked_us, msk_now_us(), leases);
     for (unsigned i = 0; i < self->dead_leases->len; i++) {
-        log_warning("Engine %s has not renewed its lease for %d s: taking over what it had",
+        log_warning("Engine %s has not renewed its lease for %d s: taking over its recoveries",
                     ((const MskLease *) g_ptr_array_index(self->dead_leases, i))->uuid,
                     LEASE_MS / 1000);
     }
@@ -451,8 +452,8 @@ expire(MskEngine *self)
         return true; /* the next time */
     }
     for (unsigned i = 0; i < uuids->len; i++) {
-        log_error("Notification %s is expired: it did not come to an end within %" G_GINT64_FORMAT
-                  " s of its generation, and is failed now",
+        log_error("Notification %s is expired: it did not end within %" G_GINT64_FORMAT
+                  " s ([DEFAULT] notifications_expired_interval), and is marked as failed",
                   (const char *) g_ptr_array_index(uuids, i), age_s);
     }
     return true;

@@ -230,8 +230,9 @@ settle(const Look *self, const MskGuest *guest, const MskStoredGuest *known)
         return false;
     }
     if (runs && elsewhere == RUNS) {
-        log_error("Instance %s runs on host %s, and on another one: stop one of them", known->uuid,
-                  self->host->name);
+        log_error("Instance %s is running both on host %s and on the host that it was moved to, "
+                  "which corrupts its disks; stop one of the two at once",
+                  known->uuid, self->host->name);
         return false;
     }
     if (runs || (known->moved ? elsewhere == NOWHERE

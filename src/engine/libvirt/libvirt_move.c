@@ -255,7 +255,7 @@ bring_up(Move *self, MskTarget *host, bool was_defined)
         }
         return wait_a_moment(self);
     }
-    log_warning("Notification %s: host %s cannot have instance %s: %s",
+    log_warning("Notification %s: host %s cannot take instance %s: %s",
                 self->recovery->ref.notification_uuid, host->name, self->guest->uuid,
                 error->message);
     if (!was_defined) {
@@ -298,7 +298,7 @@ try_once(Move *self)
     }
     g_autofree char *why =
         self->refused->len > 0
-            ? g_strconcat("No host of the segment can have the instance: ", self->row->message,
+            ? g_strconcat("No host of the segment can take the instance: ", self->row->message,
                           NULL)
             : g_strdup("No other host of the segment is in service and answers");
 

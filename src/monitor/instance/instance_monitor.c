@@ -389,7 +389,9 @@ on_disconnected(const GError *reason, void *data)
         self->check->error = g_error_copy(reason);
         return;
     }
-    log_warning("%s; QEMU processes known so far are still watched", reason->message);
+    log_warning("%s; check libvirtd. The monitor reconnects by itself. Until then QEMU processes "
+                "known so far are still watched, but new instances are not",
+                reason->message);
 }
 
 static const MskLibvirtWatchCallbacks libvirt_callbacks = {
