@@ -25,4 +25,4 @@ const MskRecoveryMethod *msk_recovery_method(const MskHost *host);
 
 /** msk_move_by_method: runs the round that is planned, and further ones for the instances that are
  *  left. Returns: as msk_round_run(); with RETRY_LATER and NEVER the recovery has ended. */
-MskOutcome msk_move_by_method(MskEvacuation *self);
+MskOutcome msk_move_by_method(MskEvacuation *evacuation);
