@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "program/exit.h"
+#include "program/init_signals.h"
 #include "program/program_args.h"
 #include "host/journal.h"
 #include "host/service_manager.h"
@@ -482,25 +483,6 @@ open_standard_streams(void)
     }
 }
 
-static void
-exit_at_signal(int number)
-{
-    _exit(128 + number);
-}
-
-/* The kernel drops signals without a handler for process 1, which a container's program is. A
- * daemon replaces this handler with its own. */
-static void
-end_at_signals_as_init(void)
-{
-    const struct sigaction action = {.sa_handler = exit_at_signal};
-
-    if (getpid() == 1) {
-        (void) sigaction(SIGTERM, &action, NULL); /* fails only for a wrong number */
-        (void) sigaction(SIGINT, &action, NULL);  /* as above */
-    }
-}
-
 static bool
 accepts_check(const MskProgram *self, GError **error)
 {
@@ -529,7 +511,7 @@ msk_program_main(const MskProgramSpec *spec, int argc, char **argv)
     g_set_prgname(spec->name);
     /* A closed connection should fail the write, not kill the program. */
     (void) sigaction(SIGPIPE, &ignore, NULL);
-    end_at_signals_as_init();
+    msk_end_at_signals_as_init();
     if (!msk_program_args_parse(argc, argv, spec->run != NULL, &self.args, &error) ||
         !accepts_check(&self, &error)) {
         complain(spec, error);

@@ -25,7 +25,8 @@ EXIT = re.compile(r'(?<![\w.>])(exit|_exit|abort)\s*\(')
 # A process that a file has made by fork() ends there, by _exit().
 EXIT_OR_CHILD = re.compile(r'(?<![\w.>])(exit|abort)\s*\(')
 FORK = re.compile(r'(?<![\w.>])fork\s*\(')
-MAY_EXIT = ('src/cmd/', 'src/status/')
+# init_signals.c does what the kernel does for every process but the first.
+MAY_EXIT = ('src/cmd/', 'src/status/', 'src/program/init_signals.c')
 
 
 def banned_calls(root):
