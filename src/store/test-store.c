@@ -323,8 +323,8 @@ lose_the_transaction_once(MskDb *db, void *data, GError **error)
     int *n_runs = data;
 
     if (!msk_db_run(db,
-                    "INSERT INTO masakari_c_engines (uuid, host, started_at, lease_until) VALUES "
-                    "('e', 'h', 1, 2)",
+                    "INSERT INTO masakari_c_engines (uuid, host, started_at, lease_until, "
+                    "engine_format) VALUES ('e', 'h', 1, 2, 3)",
                     MSK_DB_NO_ARGS, NULL, error) ||
         (++*n_runs == 1 && !db->driver->script(db, "ROLLBACK", error))) {
         return MSK_STORE_FAILED;
