@@ -371,7 +371,8 @@ watch_after_false_alarm(Keeper *self, const MskHostStatus *status)
         g_autoptr(MskHostStatus) now = NULL;
 
         if (MSK_RECOVERY_STORE(self->recovery, msk_store_host_status, self->recovery->host->uuid,
-                               &now) != MSK_STORE_DONE) {
+                               &now) != MSK_STORE_DONE ||
+            now == NULL) {
             return MSK_STOPPED;
         }
         read_life(self, MSK_FALSE_ALARM_POLL_US);

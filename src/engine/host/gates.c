@@ -208,9 +208,10 @@ check_fencing(const MskGateFacts *facts)
     if (facts->settings->dry_run) {
         return answer(MSK_GATE_OPEN, 0, "Dry run: host '%s' would be fenced now", host_of(facts));
     }
-    return facts->is_report_fresh || has_stayed_silent(facts)
-               ? (MskGateAnswer){.position = MSK_GATE_NEEDS_FENCING}
-               : watch_longer(facts);
+    if (!facts->is_report_fresh && !has_stayed_silent(facts)) {
+        return watch_longer(facts);
+    }
+    return (MskGateAnswer){.position = MSK_GATE_NEEDS_FENCING};
 }
 
 static MskGateAnswer

@@ -23,7 +23,7 @@ list_others(MskRecovery *recovery, const char *host_uuid, int64_t since_us)
     MskStoreResult result =
         MSK_RECOVERY_STORE(recovery, msk_store_notification_list, &filter, &page, &all);
 
-    if (result != MSK_STORE_DONE) {
+    if (result != MSK_STORE_DONE || all == NULL) {
         return NULL;
     }
     for (unsigned i = all->len; i > 0; i--) {
@@ -124,7 +124,7 @@ msk_instance_was_shut_down(MskRecovery *recovery, const char *host, int64_t sinc
     *ret = false;
     MskStoreResult result = MSK_RECOVERY_STORE(recovery, msk_store_host_get_by_name, host, &row);
 
-    if (result != MSK_STORE_DONE) {
+    if (result != MSK_STORE_DONE || row == NULL) {
         return result == MSK_STORE_NOT_FOUND; /* a host outside the segments sends nothing */
     }
     g_autoptr(GPtrArray) others = list_others(recovery, row->uuid, since_us);
