@@ -543,7 +543,7 @@ def test_a_sleeping_engine_finds_its_work_taken(site):
     site.host.libvirtd()
     assert site.end(number)["status"] == "finished"
     first.signal(signal.SIGCONT)
-    wait_until(lambda: "has expired: other engines" in first.log.read_text(encoding="utf-8"),
+    wait_until(lambda: "has expired, so other engines" in first.log.read_text(encoding="utf-8"),
                what="the sleeper to notice")
     time.sleep(0.5)
     assert site.n_starts("fw") == 2
