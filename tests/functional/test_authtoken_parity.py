@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Keystone is believed as keystonemiddleware, and the Python service behind it, believe it: the
 real classes and our API ask the same model of a Keystone, in all that it can say of a token."""
+import http.server
 import itertools
 import json
 import random
+import sys
 import urllib.parse
 
 import pytest
@@ -17,6 +19,9 @@ masakari_auth = pytest.importorskip("masakari.api.auth",
                                     reason="needs the package python3-masakari")
 masakari_policy = pytest.importorskip("masakari.policy")
 masakari_urlmap = pytest.importorskip("masakari.api.urlmap")
+# Masakari imports eventlet.wsgi, which leaves its own copy of http.server in the package http. A
+# server of that copy, in any test that is collected later, never returns from shutdown().
+http.server = sys.modules["http.server"]
 
 import webob.dec
 from oslo_config import cfg
