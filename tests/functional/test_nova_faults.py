@@ -148,7 +148,7 @@ def test_a_keystone_elsewhere_says_nothing_of_what_there_is(nova, driver, guest,
     nova.fault("token", "status", status=status)
     answer = driver(*words.format(guest).split())
     assert refusal(answer) == ("unavailable", 0, False)
-    assert ("https://elsewhere.invalid/v3: write" in answer["message"]) == (status != 404), answer
+    assert ("https://elsewhere.invalid/v3: set" in answer["message"]) == (status != 404), answer
     assert nova.evacuations(guest) == []
 
 

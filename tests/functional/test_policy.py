@@ -251,7 +251,7 @@ def test_hangup_reads_them_at_once(services):
     ("a: role:x\nb: nonsense\n", "policy.yaml:2: rule \"b\": \"nonsense\" is not a valid check"),
     ("admin_api: !\n", "policy.yaml:1: the check must be text"),
     ("a: rule:b\nb: rule:a\n", "policy.yaml:1: the policy rule \"a\" refers to itself"),
-    ("a: https://check.example.org/\n", "policy.yaml:1: rule \"a\": https: checks"),
+    ("a: https://check.example.org/\n", "policy.yaml:1: rule \"a\": a check that asks another"),
     ("{\"a\": \"role:x\"", "policy.yaml:2: this is no YAML"),
 ])
 def test_a_bad_file_stops_the_start(services, text, says):

@@ -40,7 +40,7 @@ def test_a_recovery_at_work_is_cancelled():
             site.services.manage("recovery", "retry", report)
         site.services.manage("recovery", "cancel", report)
         log = site.engines[0].log
-        wait_until(lambda: "its recovery is cancelled" in log.read_text("utf-8"), 60,
+        wait_until(lambda: "its recovery stops" in log.read_text("utf-8"), 60,
                    "the end of the recovery")
         ordered = nova.calls["evacuate"]
         shown = site.show(report)
