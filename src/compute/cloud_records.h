@@ -20,8 +20,8 @@ typedef struct {
     bool enabled; /* the scheduler may choose its host */
     bool forced_down;
     char *disabled_reason; /* (nullable) */
-    /* When its row was last written, in whole seconds by the cloud's clock; 0 for never. A living
-     * service writes it every 10 s; so does everybody who enables, disables or forces it down. */
+    /* When its row was last written, in whole seconds by the cloud's clock; 0 for never. A running
+     * service writes it every 10 s; enabling, disabling and forcing down write it too. */
     int64_t updated_us;
 } MskComputeService;
 
@@ -39,7 +39,7 @@ typedef struct {
 
 /* What became of an evacuation, by its record. */
 typedef enum {
-    MSK_MIGRATION_UNDER_WAY, /* accepted, pre-migrating or any other word: not at its end */
+    MSK_MIGRATION_UNDER_WAY, /* accepted, pre-migrating or an unknown status */
     MSK_MIGRATION_DONE,      /* the server is on its new host ("done", later "completed") */
     MSK_MIGRATION_FAILED,    /* it stayed ("error", "failed", "cancelled") */
 } MskMigrationState;
@@ -50,7 +50,7 @@ typedef struct {
     char *instance_uuid;
     char *source_host;
     char *dest_host; /* (nullable) not chosen yet */
-    char *status;    /* the cloud's word */
+    char *status;    /* Nova's status string */
     MskMigrationState state;
     int64_t created_us;
     int64_t updated_us; /* created_us when it was never changed */
@@ -59,14 +59,14 @@ typedef struct {
 void msk_migration_free(MskMigration *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskMigration, msk_migration_free)
 
-/** msk_migration_state: @status: the cloud's word. */
+/** msk_migration_state: @status: Nova's status string. */
 MskMigrationState msk_migration_state(const char *status);
 
-/* What was done to a server, by its owner, by an operator, or by the cloud itself. */
+/* An instance action, requested by the owner, an operator, or the cloud itself. */
 typedef struct {
     char *name;       /* such as "stop" */
-    bool by_user;     /* false: nobody asked for it, the cloud did it by itself */
-    bool ours;        /* with the credentials that this program has */
+    bool by_user;     /* false: the cloud started it by itself */
+    bool ours;        /* requested with this program's credentials */
     bool failed;      /* Nova accepted it, and could not carry it out */
     int64_t start_us; /* when it was asked for, by the cloud's clock */
     int64_t done_us;  /* when a host worked on it last; 0: not known */
@@ -84,5 +84,5 @@ typedef struct {
 void msk_aggregate_free(MskAggregate *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskAggregate, msk_aggregate_free)
 
-/** msk_aggregate_has_host: Returns: whether @host, in this very spelling, is in it. */
+/** msk_aggregate_has_host: Returns: whether @host (case-sensitive) is a member. */
 bool msk_aggregate_has_host(const MskAggregate *self, const char *host);

@@ -6,7 +6,7 @@
 
 #define STRINGS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* What the drivers read. `nova` is the Python services' only way, so it stays the default. */
+/* The drivers' options. `nova` is the default because Python Masakari supports nothing else. */
 static const MskOption options[] = {
     {.group = "DEFAULT",
      .name = "compute_driver",
@@ -14,8 +14,8 @@ static const MskOption options[] = {
      .initial = "nova",
      .choices = STRINGS("nova", "libvirt"),
      .own = true,
-     .help = "What runs the virtual machines: OpenStack's compute service, or the libvirt daemons "
-             "of a few hosts, without OpenStack."},
+     .help = "What runs the instances: OpenStack Nova, or the libvirt daemons of a few hosts "
+             "without OpenStack."},
     {.group = "DEFAULT",
      .name = "host",
      .type = MSK_OPTION_HOST,
@@ -26,7 +26,7 @@ static const MskOption options[] = {
      .type = MSK_OPTION_STRING,
      .initial = "qemu:///system",
      .own = true,
-     .help = "The libvirt daemon of every host that host_uris does not name."},
+     .help = "The libvirt URI for every host that is not listed in host_uris."},
     {.group = "libvirt",
      .name = "host_uris",
      .type = MSK_OPTION_DICT,
@@ -44,9 +44,9 @@ static const MskOption options[] = {
      .min = 1,
      .max = 600,
      .own = true,
-     .help = "How long a libvirt daemon may take to describe a virtual machine; to start or to "
-             "stop one it may take four times as long. Beyond that it is taken for hung, and asked "
-             "again later."},
+     .help = "How long libvirtd may take to answer a query about an instance. A start or stop may "
+             "take four times as long. After that the daemon is treated as hung, and the call is "
+             "retried later."},
 };
 
 enum { CALL_SECONDS, CALL_ERRORS };
@@ -81,14 +81,14 @@ msk_compute_free(MskCompute *self)
 /* One call to the driver. */
 typedef struct {
     const char *name;     /* of the call, for metrics */
-    MskComputeCall *call; /* the caller's, made blank, or one that nobody looks at */
+    MskComputeCall *call; /* the caller's, with its outputs reset, or @spare */
     MskComputeCall spare;
     MskLimit *limit;
     int64_t began_us;
     GError *reason;
 } Work;
 
-/* Waits until the call may be made. Returns: false, with the reason set, when it is too late. */
+/* Waits for a free slot. Returns: false, with the reason set, when the deadline has passed. */
 static bool
 begin(Work *work, MskCompute *self, MskComputeCall *call, const char *name)
 {
@@ -104,13 +104,14 @@ begin(Work *work, MskCompute *self, MskComputeCall *call, const char *name)
     if (work->call->until_us == 0 || work->began_us < work->call->until_us) {
         return true;
     }
-    work->reason =
-        g_error_new(MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "The request %s was not sent, because it had to wait for too long", name);
+    work->reason = g_error_new(
+        MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+        "The request %s was not sent: its deadline passed while it waited for other requests",
+        name);
     return false;
 }
 
-/* Returns: whether it went well; hands the error on if not. */
+/* Returns: @done; propagates the error if that is false. */
 static bool
 end(Work *work, bool done, GError **error)
 {
@@ -132,8 +133,7 @@ is_cloud(const MskCompute *self, GError **error)
 {
     if (!self->driver->is_cloud) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "compute_driver %s cannot do this: it knows no services, locks, aggregates or "
-                    "evacuations",
+                    "compute_driver %s does not support services, locks, aggregates or evacuations",
                     self->driver->name);
         return false;
     }
@@ -407,7 +407,7 @@ has_guests(const MskCompute *self, GError **error)
 {
     if (self->driver->list_guests == NULL) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "compute_driver %s does not tell what its hosts have defined",
+                    "compute_driver %s cannot list or define the domains of a host",
                     self->driver->name);
     }
     return self->driver->list_guests != NULL;

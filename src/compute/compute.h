@@ -2,33 +2,32 @@
 #pragma once
 
 /*
- * compute: what runs the virtual machines, behind one interface. The driver is the option
- * [DEFAULT] compute_driver: `nova` asks OpenStack's compute service; `libvirt` talks to the libvirt
- * daemons of a few hosts itself, and knows only hosts and servers: whatever needs a cloud
- * (services, evacuation, locks, aggregates) it answers with INVALID, see MskComputeDriver.is_cloud.
+ * compute: the interface to whatever runs the instances. [DEFAULT] compute_driver selects the
+ * driver: `nova` calls OpenStack's compute service; `libvirt` connects to the libvirt daemons of a
+ * few hosts, and knows only hosts and servers. It fails every call that needs a cloud (services,
+ * evacuation, locks, aggregates) with INVALID; see MskComputeDriver.is_cloud.
  *
- * Every call blocks, but not longer than [libvirt] call_timeout, or four times that to start and
- * stop servers; with Nova not longer than [nova] call_timeout for each request it consists of. A
- * peer that hangs costs its callers that long and no more. Any thread may call; at most
- * MSK_COMPUTE_MAX_CALLS reads and as many changes are under way at a time, and other callers wait.
- * A driver repeats nothing by itself but what was refused because its token had ended: whether and
- * when to try again is the caller's business.
+ * Every call blocks, for at most [libvirt] call_timeout (four times that to start or stop a
+ * server), or [nova] call_timeout for each HTTP request. Any thread may call. At most
+ * MSK_COMPUTE_MAX_CALLS queries and as many changes run at a time; further callers wait. A driver
+ * retries only a request that was refused because its token had expired. All other retries are up
+ * to the caller.
  *
  * Errors, of every call:
- *   UNAVAILABLE  the peer is away, hangs, is overloaded or dropped the connection; see the call's
- *                effect_unknown before an order is repeated
+ *   UNAVAILABLE  the peer is unreachable, hangs, is overloaded or dropped the connection; check
+ *                effect_unknown before repeating a request
  *   NOT_FOUND    the cloud does not know the server (host, service, aggregate)
  *   CONFLICT     the present state does not allow the call
  *   DENIED       the credentials are refused
- *   INVALID      the peer calls the request wrong, or the driver cannot do such a thing at all
+ *   INVALID      the peer rejects the request as invalid, or the driver does not support it
  *   INTERNAL     anything else
  * Messages name the host and the server, and what Nova said.
  *
- * What could not be read is an error, never missing: Nova leaves out of its lists what is in a cell
- * whose database does not answer, with status 200. So where a list of the servers, or of the
- * evacuations, of one host comes out empty, the driver makes sure that the cell of that host
- * answers, and a service is NOT_FOUND only when all cells, or that of its host, have said so. The
- * exceptions are msk_compute_list_changed_evacuations() and msk_compute_list_services().
+ * Data that could not be read is an error, never an empty result. Nova omits from its lists a cell
+ * whose database is unreachable, and still returns 200. So when a host's list of servers or
+ * evacuations is empty, the driver checks that the host's cell responds, and a service is NOT_FOUND
+ * only when all cells, or the host's cell, have responded. The exceptions are
+ * msk_compute_list_changed_evacuations() and msk_compute_list_services().
  *
  * Source: api-ref of the Compute API 2.53 to 2.93; upstream masakari/compute/nova.py.
  */
@@ -51,24 +50,24 @@ typedef struct {
     const char *host; /* (nullable) with Nova, which knows where it is */
 } MskServerRef;
 
-/* What goes with one call, and what became of it beside its result and error. All zero is a call
- * of which nothing is known; one struct serves one call at a time. */
+/* The optional inputs and outputs of one call. It may be all zero, and serves one call at a
+ * time. */
 typedef struct {
     const char *request_id; /* (nullable) "req-" and a UUID: Nova's log lines show it, too */
-    /* 0, or when the request must have been sent, on msk_now_us(): later it is not sent any more,
-     * and the call fails with UNAVAILABLE. */
+    /* The deadline for sending the request, on msk_now_us(); 0 for none. After it, the call fails
+     * with UNAVAILABLE and sends nothing. */
     int64_t until_us;
     /* Set by the call. */
     unsigned status;        /* of the last HTTP answer; 0 without one */
-    unsigned retry_after_s; /* how long the peer asks to be left alone; 0 when it does not say */
-    /* The call failed, and yet may have been carried out, or may still be: an evacuation is not
-     * ordered again before the migrations have been asked for. False: refused, nothing happened. */
+    unsigned retry_after_s; /* the peer's Retry-After; 0 without one */
+    /* The call failed, but the request may have been executed, or may still be: list the migrations
+     * before repeating an evacuation. False: it was refused and had no effect. */
     bool effect_unknown;
 } MskComputeCall;
 
-/* A driver. Functions below `is_cloud` are NULL in a driver that has it false, those below
- * `list_guests` in one that has it true, all others are set; see the msk_compute_* function of the
- * same name. @call is never NULL. */
+/* A driver. The functions below `is_cloud` are NULL unless it is true; those from `list_guests` on
+ * are NULL if it is true; all others are set. See the msk_compute_* function of the same name.
+ * @call is never NULL. */
 typedef struct {
     const char *name;
     bool (*find_host)(MskCompute *self, MskComputeCall *call, const char *host, GError **error);
@@ -110,8 +109,8 @@ typedef struct {
     bool (*set_aggregate_host)(MskCompute *self, MskComputeCall *call, int64_t aggregate_id,
                                const char *host, bool member, GError **error);
 
-    /* Its hosts know nothing of one another: which of them has a server is for the caller to say.
-     * NULL, as the functions below, also where a program only asks for hosts. */
+    /* For hosts without a cloud, where the caller tracks which host has a server. These functions
+     * are also NULL in a program that only looks up hosts. */
     GPtrArray *(*list_guests)(MskCompute *self, MskComputeCall *call, const char *host,
                               GError **error);
     bool (*get_node)(MskCompute *self, MskComputeCall *call, const char *host, MskNode *ret,
@@ -128,7 +127,7 @@ typedef struct {
 struct MskCompute {
     const MskComputeDriver *driver; /* (static) */
     MskLimit reads;
-    MskLimit changes; /* one rests on what was read just now, so it does not wait behind reads */
+    MskLimit changes; /* separate, so that a change does not queue while its query goes stale */
 };
 
 #define MSK_COMPUTE(of)                                                                            \
@@ -136,7 +135,7 @@ struct MskCompute {
                   .reads = MSK_LIMIT(MSK_COMPUTE_MAX_CALLS),                                       \
                   .changes = MSK_LIMIT(MSK_COMPUTE_MAX_CALLS)})
 
-/** What the calls below feed. */
+/** The metrics of the calls below. */
 extern const MskMetricFamily msk_compute_metrics[];
 extern const size_t msk_n_compute_metrics;
 
@@ -148,13 +147,13 @@ void msk_compute_free(MskCompute *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskCompute, msk_compute_free)
 
 /*
- * The calls. @call: (inout) (nullable) see MskComputeCall. The error codes above hold; only what a
- * call adds to them is said.
+ * The calls. @call: (inout) (nullable) see MskComputeCall. The error codes above apply to all of
+ * them; each comment lists only additional conditions.
  */
 
 /**
  * msk_compute_find_host:
- * @host: the name a user gives a host of a segment; upper and lower case are different.
+ * @host: the name of a segment's host; case-sensitive.
  * @error: %MSK_ERROR_NOT_FOUND when the cloud has no such host.
  *
  * With the nova driver a host is known when it has a compute service. With the libvirt driver a
@@ -171,9 +170,9 @@ MskServer *msk_compute_get_server(MskCompute *self, MskComputeCall *call, const 
 /**
  * msk_compute_stop_server:
  *
- * Asks for power off; hard with libvirt, as the server's image says with Nova. When it returns true
- * the order was taken; the server may need a moment.
- * @error: %MSK_ERROR_CONFLICT when it is off already, or (Nova) something is being done to it.
+ * Requests a power-off: hard with libvirt; with Nova, as the server's image specifies. True means
+ * that the request was accepted; the server may still be running.
+ * @error: %MSK_ERROR_CONFLICT when it is off already, or (Nova) has a task in progress.
  */
 bool msk_compute_stop_server(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                              GError **error);
@@ -181,8 +180,8 @@ bool msk_compute_stop_server(MskCompute *self, MskComputeCall *call, const MskSe
 /**
  * msk_compute_start_server:
  *
- * Asks for power on. @error: %MSK_ERROR_CONFLICT when it is running already, (Nova) something is
- * being done to it, or (libvirt) another process has one of its disks open.
+ * Requests a power-on. @error: %MSK_ERROR_CONFLICT when it is running already, (Nova) has a task in
+ * progress, or (libvirt) another process has one of its disks open.
  */
 bool msk_compute_start_server(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                               GError **error);
@@ -192,7 +191,7 @@ bool msk_compute_start_server(MskCompute *self, MskComputeCall *call, const MskS
 /**
  * msk_compute_get_service:
  * @binary: such as %MSK_NOVA_COMPUTE.
- * @error: %MSK_ERROR_NOT_FOUND when @host, in this very spelling, has no such service.
+ * @error: %MSK_ERROR_NOT_FOUND when @host (case-sensitive) has no such service.
  *
  * Returns: (transfer full) the service of a host.
  */
@@ -207,23 +206,22 @@ GPtrArray *msk_compute_list_services(MskCompute *self, MskComputeCall *call, con
 /**
  * msk_compute_set_service:
  * @service: of msk_compute_get_service(); only its id and names are used.
- * @change: what is to be different; at least one thing.
- * @error: %MSK_ERROR_CONFLICT when forced_down cannot be taken back because evacuations of the host
- *   are not cleaned up yet: its compute service must be restarted first.
+ * @change: must change at least one field.
+ * @error: %MSK_ERROR_CONFLICT when forced_down cannot be cleared because the host's evacuations are
+ *   not cleaned up yet: its compute service must be restarted first.
  *
- * Giving it what it has already is no error. Nova lets forced_down be taken back while evacuations
- * are under way, so ask the migrations first. All goes out as one request: a host that has just
- * died is disabled and forced down together, because Nova would try to tell a service that it still
- * takes for up, and wait for its answer.
+ * Setting the current value is no error. Nova allows clearing forced_down during evacuations, so
+ * check the migrations first. All fields are sent in one request: a host that has just died is
+ * disabled and forced down together, because Nova would otherwise call a service that it still
+ * considers up, and wait for the reply.
  */
 bool msk_compute_set_service(MskCompute *self, MskComputeCall *call,
                              const MskComputeService *service, const MskServiceChange *change,
                              GError **error);
 
 /**
- * msk_compute_list_servers: the servers of all projects on @host, page after page until there are
- * no more. A host that the cloud does not know has none. Nova takes "CMP1" for "cmp1" here; servers
- * of a host with another spelling are left out.
+ * msk_compute_list_servers: the servers of all projects on @host, from all pages. An unknown host
+ * has none. Nova's filter ignores case; servers of a host whose name differs in case are omitted.
  *
  * Returns: (transfer full) (element-type MskServer)
  */
@@ -242,17 +240,17 @@ GPtrArray *msk_compute_list_migrations(MskCompute *self, MskComputeCall *call,
 /**
  * msk_compute_list_changed_evacuations: those whose records Nova has changed at or after @since_us,
  * or a few seconds before; of all hosts, the newest first.
- * @since_us: by this machine's clock; by how much the cloud's differs, its answers tell.
+ * @since_us: by the local clock; the driver corrects it by the offset seen in Nova's responses.
  *
- * For polling many evacuations with one request. One that is not in the list was not changed, as
- * far as the clocks can be trusted, or its cell did not answer: nothing follows from that.
+ * For polling many evacuations with one request. Conclude nothing from a missing evacuation: it may
+ * be unchanged, the clocks may be off, or its cell may be unreachable.
  * Returns: (transfer full) (element-type MskMigration)
  */
 GPtrArray *msk_compute_list_changed_evacuations(MskCompute *self, MskComputeCall *call,
                                                 int64_t since_us, GError **error);
 
-/** msk_compute_list_actions: Returns: (transfer full) (element-type MskServerAction) what was done
- *  to a server, the last thing first; also to one that was deleted. */
+/** msk_compute_list_actions: Returns: (transfer full) (element-type MskServerAction) the instance
+ * actions of a server, newest first; also of a deleted server. */
 GPtrArray *msk_compute_list_actions(MskCompute *self, MskComputeCall *call, const char *uuid,
                                     GError **error);
 
@@ -260,7 +258,7 @@ GPtrArray *msk_compute_list_actions(MskCompute *self, MskComputeCall *call, cons
  * msk_compute_is_running: asks the hypervisor, through nova-compute, and waits 10 s at most.
  * @ret: (out) whether the server's QEMU process runs and is not paused.
  * @error: %MSK_ERROR_UNAVAILABLE while libvirtd or nova-compute is down; any other code when the
- *   hypervisor cannot be asked at all.
+ *   hypervisor cannot be queried at all.
  *
  * Nova stores a fault of the server for each answer but "it runs", so this is not for polling.
  */
@@ -273,21 +271,21 @@ bool msk_compute_find_live_migration(MskCompute *self, MskComputeCall *call, con
                                      char **ret_target, GError **error);
 
 /**
- * msk_compute_evacuate: orders a server's evacuation.
+ * msk_compute_evacuate: requests a server's evacuation.
  * @target: (nullable) the host to go to; NULL lets the scheduler choose.
  * @error: %MSK_ERROR_CONFLICT when its host is still in use, or its vm_state forbids it;
  *   %MSK_ERROR_NOT_FOUND for the server or the target; %MSK_ERROR_INVALID when it is on @target.
  *
- * True says that the order was taken, not more: "no valid host" comes out later, as a migration in
- * error and the server in MSK_VM_ERROR on its old host. Nova does not refuse a second evacuation of
- * a server that is on its way and thereby breaks it: never call this twice without having asked the
- * migrations in between. The request is sent on a fresh connection, so that libcurl does not repeat
- * it either.
+ * True means only that the request was accepted: "no valid host" appears later, as a migration in
+ * error and the server in MSK_VM_ERROR on its old host. Nova accepts a second evacuation of a
+ * server that is being evacuated, which breaks the server: never call this twice without listing
+ * the migrations in between. The request uses a new connection, so that libcurl does not repeat it
+ * either.
  */
 bool msk_compute_evacuate(MskCompute *self, MskComputeCall *call, const char *uuid,
                           const char *target, GError **error);
 
-/** msk_compute_set_locked: locks a server against its users, or unlocks it. Twice is no error. */
+/** msk_compute_set_locked: locks a server against its users, or unlocks it. Idempotent. */
 bool msk_compute_set_locked(MskCompute *self, MskComputeCall *call, const char *uuid, bool locked,
                             GError **error);
 
@@ -301,18 +299,18 @@ GPtrArray *msk_compute_list_aggregates(MskCompute *self, MskComputeCall *call, G
 
 /**
  * msk_compute_set_aggregate_host: adds @host to an aggregate, or takes it out.
- * @member: whether it shall be in.
- * @error: %MSK_ERROR_CONFLICT when it is in already; %MSK_ERROR_INVALID when it cannot be, being in
- *   another availability zone; %MSK_ERROR_NOT_FOUND for an aggregate or host that is not there, or
- * a host that is not in.
+ * @member: true to add, false to remove.
+ * @error: %MSK_ERROR_CONFLICT when the host is a member already; %MSK_ERROR_INVALID when it is in
+ *   another availability zone; %MSK_ERROR_NOT_FOUND for an unknown aggregate or host, or when
+ *   removing a host that is no member.
  */
 bool msk_compute_set_aggregate_host(MskCompute *self, MskComputeCall *call, int64_t aggregate_id,
                                     const char *host, bool member, GError **error);
 
 /* ---- hosts without a cloud ------------------------------------------------------------------- */
 
-/** msk_compute_list_guests: Returns: (transfer full) (element-type MskGuest) the servers that @host
- *  has defined, but for those that it forgets once they are off. */
+/** msk_compute_list_guests: Returns: (transfer full) (element-type MskGuest) the persistent domains
+ * of @host. */
 GPtrArray *msk_compute_list_guests(MskCompute *self, MskComputeCall *call, const char *host,
                                    GError **error);
 
@@ -321,19 +319,19 @@ bool msk_compute_get_node(MskCompute *self, MskComputeCall *call, const char *ho
                           GError **error);
 
 /**
- * msk_compute_define_guest: makes a server known to a host, or changes its definition there, and
- * looks for its disks. It does not start it.
- * @error: %MSK_ERROR_INTERNAL when the host cannot use the definition, or has not all disks; it
- * stays defined in the latter case.
+ * msk_compute_define_guest: defines or redefines a domain on a host, and checks that its disks
+ * exist. It does not start the domain.
+ * @error: %MSK_ERROR_INTERNAL when the host rejects the definition, or lacks a disk; in the latter
+ *   case the domain stays defined.
  */
 bool msk_compute_define_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                               const char *definition, GError **error);
 
-/** msk_compute_undefine_guest: a host forgets a server; its disks and the variables of its firmware
- *  are kept. @error: %MSK_ERROR_CONFLICT when it runs there. */
+/** msk_compute_undefine_guest: undefines a domain, and keeps its disks and NVRAM. @error:
+ * %MSK_ERROR_CONFLICT when it runs there. */
 bool msk_compute_undefine_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                                 GError **error);
 
-/** msk_compute_set_autostart: whether its host is to start a server by itself when that boots. */
+/** msk_compute_set_autostart: sets whether the host starts the domain at boot. */
 bool msk_compute_set_autostart(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                                bool autostart, GError **error);

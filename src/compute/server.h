@@ -2,10 +2,9 @@
 #pragma once
 
 /*
- * server: one virtual machine as the cloud describes it. The word is Nova's; libvirt's domains are
- * told in the same terms.
- * Plain data; the owner of the struct owns its strings. Pure; any thread.
- * Source: Nova's vm_states as upstream masakari/engine/drivers/taskflow compares them.
+ * server: one virtual machine as the cloud describes it. The term is Nova's; libvirt's domains are
+ * mapped to the same fields. Plain data; the owner of the struct owns its strings. Pure; any
+ * thread. Source: Nova's vm_states as upstream masakari/engine/drivers/taskflow compares them.
  */
 
 #include <glib.h>
@@ -35,7 +34,7 @@ typedef enum {
     MSK_STOP_DEPARTED, /* migrated away, saved to disk, or reverted to a snapshot that was off */
 } MskStopReason;
 
-/* What the hypervisor was last seen to do with it. The values are Nova's. */
+/* The last known power state on the hypervisor. The values are Nova's. */
 typedef enum {
     MSK_POWER_UNKNOWN = 0,
     MSK_POWER_RUNNING = 1,
@@ -48,18 +47,18 @@ typedef enum {
 typedef struct {
     char *uuid;
     char *name;       /* (nullable) */
-    char *host;       /* (nullable) where it is, by the cloud's word */
+    char *host;       /* (nullable) according to the cloud */
     char *hypervisor; /* (nullable) that host's other name, where it has one */
     MskVmState vm_state;
     MskStopReason stop_reason; /* of MSK_VM_STOPPED */
-    char *task_state;          /* (nullable) what is being done to it now, NULL for nothing */
+    char *task_state;          /* (nullable) the task in progress */
     MskPowerState power_state;
     bool locked;        /* against its users; administrators may act */
-    char *host_status;  /* (nullable) UP, DOWN, UNKNOWN or MAINTENANCE, where it is told */
+    char *host_status;  /* (nullable) UP, DOWN, UNKNOWN or MAINTENANCE, if reported */
     char *fault;        /* (nullable) why it is in MSK_VM_ERROR, where the cloud says so */
     char *launched_at;  /* (nullable) when it came to its host, as the cloud writes it */
     int64_t updated_us; /* when its record last changed, by the cloud's clock; 0: not known */
-    unsigned vcpus;     /* its size, as far as the cloud tells; 0 else */
+    unsigned vcpus;     /* its size; 0 if the cloud does not report it */
     uint64_t memory_mib;
     uint64_t disk_gib;
     bool has_image_disk;     /* its disk was made from an image, and is no volume */
@@ -72,12 +71,12 @@ typedef struct {
     MskServer *server;
     char *definition; /* libvirt's XML, from which any host can start it; it may hold passwords */
     bool autostart;   /* its host starts it when that boots */
-    bool saved;       /* its memory was saved on the host: elsewhere it would begin anew */
+    bool saved;       /* its memory was saved on the host: elsewhere it would boot afresh */
 } MskGuest;
 
-/* What a host tells of itself. */
+/* What libvirt reports about a host. */
 typedef struct {
-    uint64_t free_mib; /* memory that servers could have which are started there */
+    uint64_t free_mib; /* memory available for further servers */
     int64_t uptime_s;  /* about */
 } MskNode;
 

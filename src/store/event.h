@@ -138,5 +138,5 @@ void msk_event_set(MskEvent *self, const char *key, const char *value);
 /** msk_event_get: Returns: (nullable) (owned by @self) */
 const char *msk_event_get(const MskEvent *self, const char *key);
 
-/** msk_event_text: Returns: (transfer full) the sentence for people. */
+/** msk_event_text: Returns: (transfer full) the human-readable text. */
 char *msk_event_text(const MskEvent *self);

@@ -16,42 +16,43 @@
 
 static const MskOption options[] = {
     SECONDS("verify_interval", "1", 0,
-            "The longest wait between two looks at a server that is being stopped or started. The "
-            "first looks follow one another faster."),
+            "The longest interval between two polls of an instance that is being stopped or "
+            "started. The first polls come faster."),
     SECONDS("wait_period_after_power_off", "180", 0,
-            "How long a server may take to stop. Also how long a compute driver that does not "
-            "answer is asked again before the recovery is given up."),
-    SECONDS("wait_period_after_power_on", "60", 0, "How long a server may take to start."),
+            "How long an instance may take to stop. Also how long requests are retried while Nova "
+            "or libvirt is unreachable, before the recovery fails."),
+    SECONDS("wait_period_after_power_on", "60", 0, "How long an instance may take to start."),
     SECONDS("process_unfinished_notifications_interval", "120", 1,
-            "How long after a recovery that ended in status error it is tried once more. "
-            "Notifications in status new need no such interval, they are taken at once."),
+            "The delay before a recovery that ended in status error is retried once. Notifications "
+            "in status new are processed immediately."),
     SECONDS("check_expired_notifications_interval", "600", 1,
-            "How often notifications are looked for that are too old."),
+            "How often the engine checks for expired notifications."),
     SECONDS("notifications_expired_interval", "86400", 1,
-            "The age from which on a notification that did not come to an end is failed."),
+            "The age at which an unfinished notification expires and is set to failed."),
     {.group = "instance_failure",
      .name = "process_all_instances",
      .type = MSK_OPTION_BOOL,
      .initial = "false",
-     .help = "Whether all instances are recovered, or only those whose metadata say so."},
+     .help = "Whether all instances are recovered, or only those marked with "
+             "ha_enabled_instance_metadata_key."},
     {.group = "instance_failure",
      .name = "ha_enabled_instance_metadata_key",
      .type = MSK_OPTION_STRING,
      .initial = "HA_Enabled",
-     .help = "The metadata key whose value, when true, makes an instance one that is recovered. "
-             "True are 1, t, true, on, y and yes, in any case."},
+     .help = "The metadata key that marks an instance for recovery. The values 1, t, true, on, y "
+             "and yes count as true, regardless of case."},
     {.group = "instance_failure",
      .name = "restart_stopped_instances",
      .type = MSK_OPTION_BOOL,
      .initial = "false",
      .own = true,
-     .help = "Whether an instance that somebody stopped through Nova is started when it is "
-             "reported down, as the Python engine does."},
+     .help = "Whether an instance that was stopped through Nova is started again when a "
+             "notification arrives for it, as Python Masakari does."},
     SECONDS("wait_period_after_evacuation", "90", 0,
-            "How long the evacuation of a server may take."),
+            "How long the evacuation of an instance may take."),
     SECONDS("wait_period_after_service_update", "180", 0,
-            "The longest wait for the compute service of a failed host to be seen down. It is "
-            "forced down, so this takes a moment only."),
+            "How long to wait at most for Nova to show the compute service of a failed host as "
+            "down. The engine forces the service down, so the wait is normally short."),
     {.group = "DEFAULT",
      .name = "host_failure_recovery_threads",
      .type = MSK_OPTION_INT,
@@ -59,8 +60,8 @@ static const MskOption options[] = {
      .has_bounds = true,
      .min = 1,
      .max = 10000,
-     .help = "How many servers of a failed host are evacuated at the same time. 8 is better where "
-             "the compute service has processors to spare."},
+     .help = "How many instances of a failed host are evacuated in parallel. 8 is faster if Nova's "
+             "services have spare CPU capacity."},
 };
 
 #define PERCENT(option, initially, text)                                                           \
@@ -82,15 +83,15 @@ static const MskOption host_options[] = {
      .is_mutable = true,
      .type = MSK_OPTION_BOOL,
      .initial = "true",
-     .help = "Whether all instances of a failed host are evacuated, or only those whose metadata "
-             "say so. Those whose metadata say so come first."},
+     .help = "Whether all instances of a failed host are evacuated, or only those marked with "
+             "ha_enabled_instance_metadata_key. Marked instances are evacuated first."},
     {.group = "host_failure",
      .name = "ha_enabled_instance_metadata_key",
      .is_mutable = true,
      .type = MSK_OPTION_STRING,
      .initial = "HA_Enabled",
-     .help = "The metadata key whose value, when true, makes an instance of a failed host one that "
-             "is evacuated first. True are 1, t, true, on, y and yes, in any case."},
+     .help = "The metadata key that marks an instance to be evacuated first. The values 1, t, "
+             "true, on, y and yes count as true, regardless of case."},
     {.group = "host_failure",
      .name = "ignore_instances_in_error_state",
      .is_mutable = true,
@@ -108,15 +109,16 @@ static const MskOption host_options[] = {
      .is_mutable = true,
      .type = MSK_OPTION_STRING,
      .initial = "Masakari detected host failed.",
-     .help = "The reason that the compute service of a failed host is disabled with."},
+     .help = "The disabled reason that is set on the compute service of a failed host."},
     OWN_SECONDS("heartbeat_age", "60",
-                "A host whose compute service somebody forced down is evacuated once that service "
-                "has not reported for so long, while others did: a server that still runs would "
-                "lose its disk. At least Nova's service_down_time. Other hosts are evacuated once "
-                "Nova says that they are down. 0 evacuates a host whatever its service does."),
+                "If the compute service of a host is already forced down, the host is evacuated "
+                "only after that service has sent no heartbeat for this long while other services "
+                "did, because evacuating a running instance corrupts its disk. Set it to at least "
+                "Nova's service_down_time. Other hosts are evacuated once Nova shows them as down. "
+                "0 disables the heartbeat check."),
     OWN_SECONDS("hold_timeout", "600",
-                "How long the compute service of a host that was reported may still be heard of "
-                "before its recovery is given up."),
+                "How long the compute service of a host that was reported as failed may keep "
+                "sending heartbeats before the recovery is given up."),
     OWN_SECONDS(
         "storm_window", "300",
         "How long a failure counts for storm_segment_percent, storm_percent and rate_limit."),
@@ -133,9 +135,10 @@ static const MskOption host_options[] = {
      .initial = "false",
      .own = true,
      .is_mutable = true,
-     .help = "Whether a host that the storm gate has held stays held until an operator runs "
-             "'masakari-manage recovery release', or it gives a sign of life. Otherwise the gate "
-             "opens by itself after storm_window."},
+     .help =
+         "Whether a host that the storm gate has held stays held until an operator runs "
+         "'masakari-manage recovery release', or the host gives a sign of life. Otherwise the gate "
+         "opens by itself after storm_window."},
     {.group = "host_failure",
      .name = "rate_limit",
      .type = MSK_OPTION_INT,
@@ -145,17 +148,17 @@ static const MskOption host_options[] = {
      .max = 10000,
      .own = true,
      .is_mutable = true,
-     .help = "From how many hosts servers may begin to be evacuated within storm_window; the "
-             "recoveries of others wait. 0 is any number."},
+     .help = "How many host evacuations may start within storm_window; further recoveries wait. 0 "
+             "means no limit."},
     {.group = "host_failure",
      .name = "armed",
      .type = MSK_OPTION_BOOL,
      .initial = "true",
      .own = true,
      .is_mutable = true,
-     .help = "Whether failed hosts are recovered. While false, their notifications wait and say so "
-             "in their progress; with true they go on. What has begun to be evacuated goes on. To "
-             "turn off one failover segment, set its 'enabled'."},
+     .help = "Whether failed hosts are recovered. While false, their recoveries are held, and they "
+             "continue when it is true again. Evacuations that have started are completed. To "
+             "disable one failover segment, set its 'enabled' to false."},
     {.group = "host_failure",
      .name = "disarmed_until",
      .type = MSK_OPTION_INT,
@@ -166,30 +169,30 @@ static const MskOption host_options[] = {
      .max = MAX_MOMENT,
      .own = true,
      .is_mutable = true,
-     .help = "Until then it is as if 'armed' were false, for maintenance that ends by itself: "
-             "date -d '2 hours' +%s prints such a number."},
+     .help = "Host recoveries are held until this time, as with armed = false. Use it for a "
+             "maintenance window; date -d '2 hours' +%s prints a suitable value."},
     {.group = "host_failure",
      .name = "disarmed_segments",
      .type = MSK_OPTION_DICT,
      .initial = "",
      .own = true,
      .is_mutable = true,
-     .help = "Failover segments of which no host is recovered until a time: uuids, each with a "
-             "colon and seconds since 1970, as for disarmed_until. Notifications wait; with a "
-             "segment's 'enabled' set to false they would be ignored."},
+     .help = "Failover segments whose host recoveries are held until a given time, as UUID:TIME "
+             "pairs, with TIME as in disarmed_until. Their notifications wait, whereas those of a "
+             "disabled segment are ignored."},
     {.group = "host_failure",
      .name = "auto_return",
      .type = MSK_OPTION_BOOL,
      .initial = "false",
      .own = true,
      .is_mutable = true,
-     .help =
-         "Whether a host whose failure was recovered is taken back once its compute service, or "
-         "without OpenStack its libvirt daemon, lives again: forced-down is lifted, "
-         "on_maintenance cleared, and the service enabled."},
-    OWN_SECONDS("auto_return_after", "300",
-                "How long such a host has to be heard of without a break before it is taken back. "
-                "Twice as long for each further failure within auto_return_window."),
+     .help = "Whether an evacuated host returns to service automatically once its compute service "
+             "(without OpenStack, its libvirtd) is up again. The engine clears forced_down and "
+             "on_maintenance, and enables the service."},
+    OWN_SECONDS(
+        "auto_return_after", "300",
+        "How long an evacuated host must be up without interruption before auto_return returns it "
+        "to service. The time doubles with each further failure within auto_return_window."),
     OWN_SECONDS("auto_return_window", "86400", "How long a failure counts for auto_return."),
     {.group = "host_failure",
      .name = "auto_return_max_failures",
@@ -200,7 +203,7 @@ static const MskOption host_options[] = {
      .max = 1000,
      .own = true,
      .is_mutable = true,
-     .help = "A host that failed more often within auto_return_window is not taken back "
+     .help = "A host that failed more often within auto_return_window does not return to service "
              "automatically."},
     {.group = "host_failure",
      .name = "dry_run",
@@ -208,14 +211,13 @@ static const MskOption host_options[] = {
      .type = MSK_OPTION_BOOL,
      .initial = "false",
      .own = true,
-     .help = "Whether the recovery of a host only tells what it would do."},
+     .help = "Whether the recovery of a host only reports what it would do."},
     {.group = "process_failure",
      .name = "service_disable_reason",
      .type = MSK_OPTION_STRING,
      .initial = "Masakari detected process failed.",
-     .help =
-         "The reason that the compute service of a host is disabled with when it died and could "
-         "not be restarted."},
+     .help = "The disabled reason that is set on a compute service that died and could not be "
+             "restarted."},
 };
 
 static const MskOption fence_options[] = {
@@ -223,9 +225,10 @@ static const MskOption fence_options[] = {
      .name = "devices_file",
      .type = MSK_OPTION_STRING,
      .own = true,
-     .help = "The file that says how hosts are turned off, as INI: a section [host] for each "
-             "device, with agent = fence_ipmilan and the options of that agent. Only its owner may "
-             "read it. A host with devices is turned off before it is evacuated."},
+     .help =
+         "The INI file of the fence devices: a section [host] for each "
+         "device, with agent = fence_ipmilan and the options of that agent. The file must be "
+         "readable only by its owner. A host with fence devices is fenced before it is evacuated."},
     {.group = "fencing",
      .name = "agents_dir",
      .type = MSK_OPTION_STRING,
@@ -238,9 +241,8 @@ static const MskOption fence_options[] = {
      .initial = "false",
      .own = true,
      .help = "Whether a host whose fencing is not confirmed is evacuated once its compute service "
-             "is known to be down, as a host without devices. "
-             "Otherwise its recovery is held, the fencing is tried again, and after "
-             "[host_failure] hold_timeout it is given up."},
+             "is known to be down, like a host without fence devices. Otherwise the recovery is "
+             "held while fencing is retried, and is given up after [host_failure] hold_timeout."},
 };
 
 void
@@ -284,9 +286,9 @@ load_segments(const MskConfig *config, GError **error)
 
         if (!g_uuid_string_is_valid(uuid) || !msk_parse_int64(text, 0, MAX_MOMENT, until_us)) {
             g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                        "[host_failure] disarmed_segments: '%s:%s' is not the uuid of a failover "
-                        "segment, a colon, and seconds since 1970, such as date -d '2 hours' +%%s "
-                        "prints them",
+                        "[host_failure] disarmed_segments: '%s:%s' is not of the form UUID:TIME. "
+                        "Give the UUID of a failover segment and seconds since 1970, as printed by "
+                        "date -d '2 hours' +%%s",
                         (const char *) uuid, (const char *) text);
             return NULL;
         }

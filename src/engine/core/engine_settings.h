@@ -2,9 +2,8 @@
 #pragma once
 
 /*
- * engine_settings: what an operator can set about recoveries, read from the configuration at the
- * start; the mutable ones once more on SIGHUP.
- * Source: upstream masakari/conf/engine.py and engine_driver.py.
+ * engine_settings: the options that control recoveries. They are read at startup, and the mutable
+ * ones again on SIGHUP. Source: upstream masakari/conf/engine.py and engine_driver.py.
  */
 
 #include "engine/core/engine_flows.h"
@@ -47,7 +46,7 @@ typedef struct {
     int64_t wait_period_after_service_update_us;
     unsigned host_threads;        /* host_failure_recovery_threads */
     char *process_disable_reason; /* [process_failure] service_disable_reason */
-    GMutex lock;                  /* of these, which SIGHUP changes: */
+    GMutex lock;                  /* guards the fields that SIGHUP changes: */
     MskHostSettings host;
     bool armed;
     int64_t disarmed_until_us;     /* since the epoch */
