@@ -330,6 +330,16 @@ msk_cib_turns_off(const MskCib *self)
     return g_strcmp0(action, "off") == 0 || g_strcmp0(action, "poweroff") == 0;
 }
 
+bool
+msk_cib_fences_at_startup(const MskCib *self)
+{
+    static const char *const no[] = {"false", "off", "no", "n", "0", NULL};
+    const char *text = g_hash_table_lookup(self->options, "startup-fencing");
+    g_autofree char *value = g_ascii_strdown(text != NULL ? text : "true", -1);
+
+    return !g_strv_contains(no, value);
+}
+
 int64_t
 msk_cib_watchdog_timeout_ms(const MskCib *self)
 {

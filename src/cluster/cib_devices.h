@@ -36,6 +36,10 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskCib, msk_cib_free)
 /** msk_cib_turns_off: whether a fenced host is powered off. Pacemaker's default is to reboot it. */
 bool msk_cib_turns_off(const MskCib *self);
 
+/** msk_cib_fences_at_startup: whether a cluster that starts fences at once every host that it has
+ *  not seen. That is Pacemaker's default. */
+bool msk_cib_fences_at_startup(const MskCib *self);
+
 /** msk_cib_watchdog_timeout_ms: how long Pacemaker waits for a lost host to reset itself. 0: it
  *  does not rely on that. Negative: twice the time-out of sbd on the host that fences. */
 int64_t msk_cib_watchdog_timeout_ms(const MskCib *self);

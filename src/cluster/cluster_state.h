@@ -29,6 +29,7 @@ typedef struct {
     bool is_disabled;   /* a remote node that the cluster is told not to connect to */
     bool left_in_order; /* while down: its cluster services were stopped cleanly */
     bool is_given_up;   /* while down: it has died, and the cluster will not fence it */
+    bool is_unseen;     /* while not up: it has not joined since the whole cluster started */
     bool has_device;    /* while down: a fence device is configured for it */
     char *device;       /* (nullable) its agent and address, which other hosts may share */
     bool
@@ -42,6 +43,7 @@ typedef struct {
 
 typedef struct {
     bool is_quorate;
+    bool waits_for_all;  /* without quorum: Corosync grants none until every host has joined */
     bool follows_gap;    /* events may have been missed, and another member may be answering now */
     bool can_fence;      /* fencing is enabled */
     bool in_maintenance; /* Pacemaker's maintenance mode */

@@ -344,6 +344,16 @@ node_value(cmap_handle_t map, const char *key, const char *name)
     return copy;
 }
 
+/* Corosync keeps the status of every host that has been a member since it started. */
+static bool
+has_been_member(cmap_handle_t map, uint32_t number)
+{
+    g_autofree char *key = g_strdup_printf("runtime.members.%u.status", number);
+    size_t length = 0;
+
+    return cmap_get(map, key, NULL, &length, NULL) != CS_ERR_NOT_EXIST;
+}
+
 static void
 add_host(const MskCorosync *self, cmap_handle_t map, const char *key, MskClusterState *state)
 {
@@ -354,9 +364,25 @@ add_host(const MskCorosync *self, cmap_handle_t map, const char *key, MskCluster
         name = node_value(map, key, "ring0_addr");
     }
     if (name != NULL && cmap_get_uint32(map, key, &number) == CS_OK) {
-        msk_cluster_state_add(state, name)->condition =
-            msk_corosync_has_member(self, number) ? MSK_NODE_UP : MSK_NODE_DOWN;
+        MskClusterHost *host = msk_cluster_state_add(state, name);
+
+        host->condition = msk_corosync_has_member(self, number) ? MSK_NODE_UP : MSK_NODE_DOWN;
+        host->is_unseen = host->condition == MSK_NODE_DOWN && !has_been_member(map, number);
     }
+}
+
+bool
+msk_corosync_waits_for_all(const MskCorosync *self)
+{
+    cmap_handle_t map;
+    uint8_t status = 0;
+
+    if (!self->is_connected || self->is_quorate || cmap_initialize(&map) != CS_OK) {
+        return false;
+    }
+    (void) cmap_get_uint8(map, MSK_COROSYNC_WAITS_KEY, &status); /* absent without the option */
+    (void) cmap_finalize(map);                                   /* only read from */
+    return status != 0;
 }
 
 MskClusterState *
@@ -371,6 +397,7 @@ msk_corosync_state(const MskCorosync *self)
         return NULL;
     }
     state->is_quorate = self->is_quorate;
+    state->waits_for_all = msk_corosync_waits_for_all(self);
     if (cmap_iter_init(map, "nodelist.node.", &iter) == CS_OK) {
         while (cmap_iter_next(map, iter, key, NULL, NULL) == CS_OK) {
             if (g_str_has_suffix(key, ".nodeid")) {

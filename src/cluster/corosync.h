@@ -16,6 +16,10 @@
 
 #include "cluster/cluster_state.h"
 
+/* 1 while wait_for_all or two_node withholds the quorum; and the command that ends the wait. */
+#define MSK_COROSYNC_WAITS_KEY   "runtime.votequorum.wait_for_all_status"
+#define MSK_COROSYNC_END_WAITING "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
+
 typedef struct {
     /** changed: the membership, the quorum, the group or the connection has changed. */
     void (*changed)(void *data);
@@ -44,6 +48,9 @@ bool msk_corosync_has_member(const MskCorosync *self, uint32_t number);
 
 /** msk_corosync_is_quorate: whether this host is in the partition that has quorum. */
 bool msk_corosync_is_quorate(const MskCorosync *self);
+
+/** msk_corosync_waits_for_all: whether there is no quorum until every host has joined once. */
+bool msk_corosync_waits_for_all(const MskCorosync *self);
 
 /**
  * msk_corosync_place: Returns: how many monitors come before this one in the group, so 0 for the

@@ -276,16 +276,66 @@ read_status(xmlTextReader *reader, const char *name, bool is_end, void *data)
     }
 }
 
-bool
-msk_crm_mon_settle_remotes(MskClusterState *state, const char *text, size_t length, GError **error)
+static bool
+read_states(MskClusterState *state, const char *text, size_t length, MskXmlElement element,
+            GError **error)
 {
     static const char *const roots[] = {"xpath-query", "node_state", NULL};
 
-    if (!msk_xml_read(text, length, roots, read_status, state, error)) {
+    if (!msk_xml_read(text, length, roots, element, state, error)) {
         g_prefix_error(error, "the answer of cibadmin cannot be used: ");
         return false;
     }
     return true;
+}
+
+bool
+msk_crm_mon_settle_remotes(MskClusterState *state, const char *text, size_t length, GError **error)
+{
+    return read_states(state, text, length, read_status, error);
+}
+
+/* The CIB's status is empty when the cluster starts. A member gets "in_ccm" when it first joins or
+ * is fenced. A remote node has that at once, and gets "node_fenced" on these occasions. */
+static void
+read_sighting(xmlTextReader *reader, const char *name, bool is_end, void *data)
+{
+    if (is_end || !g_str_equal(name, "node_state")) {
+        return;
+    }
+    g_autofree char *node = msk_xml_attribute(reader, "uname");
+    MskClusterHost *host = node != NULL ? msk_cluster_state_host(data, node) : NULL;
+
+    if (host != NULL) {
+        g_autofree char *mark =
+            msk_xml_attribute(reader, host->is_remote ? "node_fenced" : "in_ccm");
+
+        host->is_unseen &= mark == NULL;
+    }
+}
+
+bool
+msk_crm_mon_find_unseen(MskClusterState *state, const char *text, size_t length, GError **error)
+{
+    for (unsigned i = 0; i < state->hosts->len; i++) {
+        MskClusterHost *host = g_ptr_array_index(state->hosts, i);
+
+        host->is_unseen = host->condition != MSK_NODE_UP && !host->is_disabled;
+    }
+    return read_states(state, text, length, read_sighting, error);
+}
+
+static bool
+is_any_down(const MskClusterState *state)
+{
+    bool found = false;
+
+    for (unsigned i = 0; i < state->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(state->hosts, i);
+
+        found = found || host->condition == MSK_NODE_DOWN;
+    }
+    return found;
 }
 
 static bool
@@ -312,11 +362,14 @@ msk_crm_mon_run(bool asks_members, GError **error)
     g_autoptr(GString) answer = msk_pacemaker_command("crm_mon", arguments, error);
     g_autoptr(MskClusterState) state =
         answer != NULL ? msk_crm_mon_parse(answer->str, answer->len, error) : NULL;
-    g_autoptr(GString) nodes = NULL;
+    bool needs_settling = state != NULL && (asks_members || has_remotes(state));
 
-    if (state != NULL && (asks_members || has_remotes(state))) {
-        nodes = msk_pacemaker_command("cibadmin", states, error);
-        if (nodes == NULL || !msk_crm_mon_settle_remotes(state, nodes->str, nodes->len, error)) {
+    if (needs_settling || (state != NULL && is_any_down(state))) {
+        g_autoptr(GString) nodes = msk_pacemaker_command("cibadmin", states, error);
+
+        if (nodes == NULL ||
+            (needs_settling && !msk_crm_mon_settle_remotes(state, nodes->str, nodes->len, error)) ||
+            !msk_crm_mon_find_unseen(state, nodes->str, nodes->len, error)) {
             return NULL;
         }
     }

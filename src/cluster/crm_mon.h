@@ -38,6 +38,14 @@ bool msk_crm_mon_settle_remotes(MskClusterState *state, const char *text, size_t
                                 GError **error);
 
 /**
+ * msk_crm_mon_find_unseen: sets is_unseen of the hosts that Pacemaker's startup fencing is meant
+ * for. With startup-fencing=false, crm_mon shows them as if they had been shut down cleanly.
+ * @text, @error: as for msk_crm_mon_settle_remotes().
+ */
+bool msk_crm_mon_find_unseen(MskClusterState *state, const char *text, size_t length,
+                             GError **error);
+
+/**
  * msk_crm_mon_run: queries Pacemaker. Blocks, at most half a minute.
  * @asks_members: also read Corosync's membership from the CIB, if Corosync is unavailable.
  * @error: as msk_crm_mon_parse(); %MSK_ERROR_UNAVAILABLE when Pacemaker does not run, does not

@@ -115,6 +115,15 @@ read_all(xmlTextReader *reader, const char *const *roots, MskXmlElement element,
 }
 
 bool
+msk_cmapctl_is_set(const char *key)
+{
+    const char *const arguments[] = {"-g", key, NULL};
+    g_autoptr(GString) answer = msk_pacemaker_command("corosync-cmapctl", arguments, NULL);
+
+    return answer != NULL && g_str_has_suffix(g_strchomp(answer->str), "= 1");
+}
+
+bool
 msk_xml_read(const char *text, size_t length, const char *const *roots, MskXmlElement element,
              void *data, GError **error)
 {

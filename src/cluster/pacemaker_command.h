@@ -20,6 +20,9 @@
  */
 GString *msk_pacemaker_command(const char *name, const char *const *arguments, GError **error);
 
+/** msk_cmapctl_is_set: whether Corosync answers, and has the value 1 for @key. Blocks as above. */
+bool msk_cmapctl_is_set(const char *key);
+
 /** MskXmlElement: an element begins or, with @is_end, ends. */
 typedef void (*MskXmlElement)(xmlTextReader *reader, const char *name, bool is_end, void *data);
 

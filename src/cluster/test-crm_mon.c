@@ -195,6 +195,34 @@ test_members(void)
 }
 
 static void
+test_unseen(void)
+{
+    static const char text[] = "<crm_mon><nodes>"
+                               "<node name='left' online='false' type='member'/>"
+                               "<node name='up' online='true' type='member'/>"
+                               "<node name='remote-left' online='false' type='remote'/>"
+                               "<node name='disabled' online='false' type='remote'/>"
+                               "<node name='unseen' online='false' type='member'/>"
+                               "<node name='unseen-with-attribute' online='false' type='member'/>"
+                               "<node name='unseen-remote' online='false' type='remote'/></nodes>"
+                               "<resource id='disabled' target_role='Stopped'/></crm_mon>";
+    static const char nodes[] = "<xpath-query><node_state uname='left' in_ccm='0'/><node_state/>"
+                                "<node_state uname='remote-left' in_ccm='false' node_fenced='0'/>"
+                                "<node_state uname='unseen-with-attribute'/>"
+                                "<node_state uname='unseen-remote' in_ccm='false'/></xpath-query>";
+    g_autoptr(MskClusterState) state = msk_crm_mon_parse(text, strlen(text), NULL);
+
+    g_assert_true(msk_crm_mon_find_unseen(state, nodes, strlen(nodes), NULL));
+    for (unsigned i = 0; i < state->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(state->hosts, i);
+
+        g_test_message("%s", host->name);
+        g_assert_cmpint(host->is_unseen, ==, g_str_has_prefix(host->name, "unseen"));
+    }
+    g_assert_false(msk_crm_mon_find_unseen(state, nodes, strlen(nodes) - 1, NULL));
+}
+
+static void
 test_failures(void)
 {
     static const struct {
@@ -280,6 +308,7 @@ main(int argc, char **argv)
     g_test_add_func("/crm_mon/pacemaker_3", test_pacemaker_3);
     g_test_add_func("/crm_mon/remote_nodes", test_remotes);
     g_test_add_func("/crm_mon/members_without_pacemaker", test_members);
+    g_test_add_func("/crm_mon/unseen_hosts", test_unseen);
     g_test_add_func("/crm_mon/what_cannot_be_used", test_failures);
     g_test_add_func("/crm_mon/a_cluster_that_begins", test_little);
     g_test_add_func("/crm_mon/many_hosts", test_many_hosts);

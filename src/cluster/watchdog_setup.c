@@ -84,15 +84,6 @@ is_sbd_running(void)
     return pid > 0 && pid <= G_MAXINT && (kill((pid_t) pid, 0) == 0 || errno == EPERM);
 }
 
-static bool
-is_two_node(void)
-{
-    static const char *const arguments[] = {"-g", "runtime.votequorum.two_node", NULL};
-    g_autoptr(GString) answer = msk_pacemaker_command("corosync-cmapctl", arguments, NULL);
-
-    return answer != NULL && g_str_has_suffix(g_strchomp(answer->str), "= 1");
-}
-
 MskWatchdogSetup
 msk_watchdog_setup_read(void)
 {
@@ -119,6 +110,6 @@ msk_watchdog_setup_read(void)
     self.timeout_s = CLAMP(self.timeout_s, 0, G_MAXINT32);
     look_at_device(&self);
     self.is_running = is_sbd_running();
-    self.is_two_node = is_two_node();
+    self.is_two_node = msk_cmapctl_is_set("runtime.votequorum.two_node");
     return self;
 }

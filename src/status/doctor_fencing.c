@@ -6,7 +6,9 @@
 #include "base/error.h"
 #include "base/host_name.h"
 #include "cluster/cib_devices.h"
+#include "cluster/corosync.h"
 #include "cluster/crm_mon.h"
+#include "cluster/pacemaker_command.h"
 #include "cluster/watchdog_setup.h"
 #include "fence/device_check.h"
 #include "fence/fence_agent.h"
@@ -17,6 +19,47 @@
 #define ASK_CLUSTER   "run masakari-status doctor --only cluster as root on a member of the cluster"
 
 /* ---- the cluster ------------------------------------------------------------------------- */
+
+static void
+check_quorum(MskDoctorCheck *self, const MskClusterState *cluster)
+{
+    if (cluster->is_quorate) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "quorum", NULL,
+                       "this part of the cluster has it (hosts: %u)", cluster->hosts->len);
+    } else if (msk_cmapctl_is_set(MSK_COROSYNC_WAITS_KEY)) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "quorum",
+                       "start the missing hosts; if one stays dead, power it off and "
+                       "run: " MSK_COROSYNC_END_WAITING,
+                       "Corosync grants none until all hosts have joined (wait_for_all), so no "
+                       "host is fenced or reported");
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "quorum",
+                       "start the other hosts of the cluster, or repair their network",
+                       "this part of the cluster has none, so it fences and reports no host");
+    }
+}
+
+static void
+check_unseen_hosts(MskDoctorCheck *self, const MskClusterState *cluster)
+{
+    g_auto(MskNames) unseen = {0};
+
+    for (unsigned i = 0; cluster->is_quorate && i < cluster->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
+
+        if (host->is_unseen) {
+            msk_names_add(&unseen, "%s", host->name);
+        }
+    }
+    if (unseen.n > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "startup",
+                       "start them; to recover a dead one now, power it off and run: "
+                       "masakari-manage host confirm-off HOST",
+                       "these hosts have not joined since the cluster started, and are not "
+                       "recovered before [host] startup_grace has expired: %s",
+                       msk_names_text(&unseen));
+    }
+}
 
 void
 msk_doctor_cluster(MskDoctorCheck *self)
@@ -43,13 +86,29 @@ msk_doctor_cluster(MskDoctorCheck *self)
         return;
     }
     self->facts.cluster = cluster;
-    if (!cluster->is_quorate) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "quorum",
-                       "start the other hosts of the cluster, or repair their network",
-                       "this part of the cluster has none, so it fences and reports no host");
-    } else {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "quorum", NULL,
-                       "this part of the cluster has it (hosts: %u)", cluster->hosts->len);
+    check_quorum(self, cluster);
+    check_unseen_hosts(self, cluster);
+}
+
+/* What the cluster would do if all its hosts lost their power. */
+static void
+check_cold_start(MskDoctorCheck *self, const MskCib *cib)
+{
+    if (msk_cib_fences_at_startup(cib)) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "startup",
+                       "crm_attribute --name startup-fencing --update false, unless Pacemaker runs "
+                       "other resources than fence devices and remote nodes",
+                       "startup-fencing is on: hosts that are still booting are fenced as soon as "
+                       "the others have quorum");
+    }
+    /* Two hosts have no majority, and must wait for each other. */
+    if (msk_cmapctl_is_set("quorum.wait_for_all") &&
+        !msk_cmapctl_is_set("runtime.votequorum.two_node")) {
+        msk_doctor_add(
+            self->findings, MSK_FINDING_WARNING, "startup",
+            "remove it from Corosync's configuration on all members",
+            "wait_for_all is set: if one host stays dead, the cluster gets no quorum and "
+            "recovers nothing");
     }
 }
 
@@ -259,6 +318,7 @@ msk_doctor_cluster_fencing(MskDoctorCheck *self)
     }
     warn_of_lone_bmcs(self, &lone_bmcs);
     check_watchdog_if_used(self, cib);
+    check_cold_start(self, cib);
 }
 
 /* ---- the engine's devices ---------------------------------------------------------------- */
@@ -447,6 +507,7 @@ check_coverage(MskDoctorCheck *self, const GPtrArray *all)
     warn_of_lone_bmcs(self, &lone_bmcs);
     if (pacemaker.cib != NULL) {
         check_watchdog_if_used(self, pacemaker.cib);
+        check_cold_start(self, pacemaker.cib);
     }
 }
 

@@ -166,6 +166,17 @@ def test_consul_the_known_networks_decide_where_they_suffice(it, agents, unknown
     it.wait_host_reports(("h3", "STOPPED"), ("h3", "STARTED"))
 
 
+def test_consul_after_a_boot_missing_hosts_get_time_to_boot(it, agents):
+    monitor = start(it)
+    saved = wait_until(lambda: next(it.dir.rglob("hosts.json"), None), 60, "the saved hosts")
+    assert monitor.stop() == 0
+    saved.write_text(saved.read_text().replace('"seen_in_boot": "', '"seen_in_boot": "earlier-'))
+    see(agents["storage"], "h3", FAILED)
+    start(it).wait_log("host h3: it has not joined since the cluster started")
+    see(agents["storage"], "h2", FAILED)
+    it.wait_host_reports(("h2", "STOPPED"))
+
+
 def test_an_empty_host_name_is_refused_with_its_line(it, agents):
     it.options.setdefault("DEFAULT", {})["hostname"] = ""
     process = it.services.start("masakari-hostmonitor", monitor=True, ready=False, args=["--check"])

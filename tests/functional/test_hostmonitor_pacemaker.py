@@ -63,7 +63,7 @@ class Pacemaker:
                                     str(name in down).lower(), kind if number > 1 else "member")
                         for number, name in enumerate(names, 1))
         self.tell("states.xml", "<xpath-query>" + "".join(
-            f'<node_state uname="{name}" in_ccm="{str(name not in down).lower()}"/>'
+            f'<node_state uname="{name}" in_ccm="{str(name not in down).lower()}" node_fenced="0"/>'
             for name in names) + "</xpath-query>\n")
         answer = ANSWER.format(nodes=nodes, fences=str(fences).lower(),
                                fencings="".join(FENCED.format(name, now) for name in fenced))

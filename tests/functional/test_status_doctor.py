@@ -17,6 +17,7 @@ from kit.services import Services, program
 
 pytestmark = pytest.mark.one_thread
 
+TWO_NODE = "runtime.votequorum.two_node"
 # The doctor only checks that the watchdog is a character device; it never opens it.
 WATCHDOG = {"watchdog_s": 14, "remotes": (),
             "sbd": 'SBD_WATCHDOG_DEV="/dev/zero"\r\nSBD_WATCHDOG_TIMEOUT=7\r\n'}
@@ -186,12 +187,18 @@ def test_nothing_is_claimed_of_a_cluster_that_is_not_seen():
     ({"agent": "fence_ipmilan", **WATCHDOG}, 0, ("OK", "watchdog", "/dev/zero", "time-out of 7 s")),
     ({**WATCHDOG, "watchdog_s": 13}, 2, ("PROBLEM", "watchdog", "waits 13 s", "--update 14")),
     ({**WATCHDOG, "watchdog_s": -1}, 1, ("WARNING", "watchdog", "is negative")),
-    ({**WATCHDOG, "two_node": True}, 2, ("PROBLEM", "watchdog", "keeps its quorum")),
+    ({**WATCHDOG, "corosync": TWO_NODE}, 2, ("PROBLEM", "watchdog", "keeps its quorum")),
     ({**WATCHDOG, "sbd": "SBD_WATCHDOG_DEV=/dev/null"}, 2, ("PROBLEM", "watchdog", "not a watch")),
     ({**WATCHDOG, "remotes": ["cmp2"]}, 2, ("PROBLEM", "watchdog", "remote nodes cmp2, but")),
     ({**WATCHDOG, "sbd": None}, 2, ("PROBLEM", "watchdog", "sbd, which does not run here")),
     ({"failing": "cibadmin", "remotes": ()}, 1, ("WARNING", "fencing", "devices are not known")),
     ({"quorate": False}, 2, ("PROBLEM", "quorum", "has none")),
+    ({"quorate": False, "corosync": "runtime.votequorum.wait_for_all_status"}, 2,
+     ("PROBLEM", "quorum", "run: corosync-cmapctl -s quorum.cancel_wait_for_all u8 1")),
+    ({"startup_fencing": "true"}, 1, ("WARNING", "startup", "startup-fencing is on")),
+    ({"corosync": "quorum.wait_for_all"}, 1, ("WARNING", "startup", "wait_for_all is set")),
+    ({"corosync": f"quorum.wait_for_all {TWO_NODE}"}, 0, ("OK", "quorum")),
+    ({"unseen": ["cmp3"]}, 1, ("WARNING", "startup", "expired: cmp3;", "host confirm-off")),
     ({"failing": "crm_mon"}, 2, ("PROBLEM", "quorum", "Not connected", "as root on a member")),
 ])
 def test_the_cluster_alone_needs_no_configuration(tmp_path, cluster, status, finding):
@@ -199,7 +206,7 @@ def test_the_cluster_alone_needs_no_configuration(tmp_path, cluster, status, fin
                               **{"fenced": "cmp1 cmp2", "remotes": ["cmp2"], **cluster})
     one(lines, *finding)
     assert ended == status, lines
-    assert {line.split()[1] for line in lines} <= {"quorum:", "fencing:", "watchdog:"}
+    assert {line.split()[1] for line in lines} <= {"quorum:", "fencing:", "watchdog:", "startup:"}
 
 
 def test_only_takes_nothing_else():

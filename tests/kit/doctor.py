@@ -11,10 +11,11 @@ from kit.services import program, write_config
 
 CLUSTER = """#!/bin/sh
 case " {failing} " in *" ${{0##*/}} "*) echo "Not connected" >&2; exit 102;; esac
-[ "$2" != runtime.votequorum.two_node ] || exec echo "$2 (u8) = {two_node}"
+case "$1 {corosync} " in -g*" $2 "*) exec echo "$2 (u8) = 1";; -g*) exit 1;; esac
 [ "$3" != --no-children ] || exec echo '<xpath-query/>'
 [ "$1" != --query ] || exec cat <<'END'
 <configuration><crm_config><nvpair name="stonith-action" value="{action}"/>
+<nvpair name="startup-fencing" value="{startup_fencing}"/>
 <nvpair name="stonith-watchdog-timeout" value="{watchdog_s}"/></crm_config>
 <resources><primitive id="d" class="stonith" type="{agent}">
 <instance_attributes id="a"><nvpair id="p" name="pcmk_host_list" value="{fenced}"/>
@@ -25,7 +26,8 @@ cat <<'END'
 <current_dc present="true" with_quorum="{quorate}"/>
 <cluster_options stonith-enabled="{fences}"/></summary>
 <nodes><node name="cmp1" id="1" online="true" standby="false" maintenance="false" pending="false"
-unclean="false" expected_up="true" type="member"/>{remotes}</nodes><status code="0" message="OK"/>
+unclean="false" expected_up="true" type="member"/>{remotes}{unseen}</nodes>
+<status code="0" message="OK"/>
 </pacemaker-result>
 END
 """
@@ -48,9 +50,11 @@ def doctor(services, *arguments, **cluster):
 
 
 def run_doctor(directory, *arguments, quorate=True, fenced="", action="off", remotes=(),
-               failing="", agent="fence_apc", watchdog_s=0, two_node=False, sbd=None):
+               failing="", agent="fence_apc", watchdog_s=0, corosync="", sbd=None,
+               startup_fencing="false", unseen=()):
     """Returns (exit status, its lines). No Pacemaker of this machine is asked: the cluster has the
     member cmp1, and a fence device for the hosts `fenced`; the tools `failing` get no answer.
+    `corosync` has the keys that are 1 there, and `unseen` more members, which have never joined.
     `sbd` is the text of /etc/default/sbd; the doctor's own process then stands in for sbd."""
     if sbd is not None:
         (directory / "pacemaker.default").mkdir(exist_ok=True)
@@ -59,7 +63,8 @@ def run_doctor(directory, *arguments, quorate=True, fenced="", action="off", rem
     pacemaker.write_text(CLUSTER.format(
         quorate=str(quorate).lower(), fenced=fenced, fences=str(fenced != "").lower(),
         action=action, failing=failing, agent=agent, watchdog_s=watchdog_s,
-        two_node=int(two_node),
+        corosync=corosync, startup_fencing=startup_fencing,
+        unseen="".join(f'<node name="{name}" online="false" type="member"/>' for name in unseen),
         remotes="".join(f'<node name="{name}" online="true" type="remote"/>' for name in remotes)))
     pacemaker.chmod(0o755)
     alone = ["unshare", "--mount", *(["--map-root-user"] if os.geteuid() != 0 else [])]

@@ -5,9 +5,10 @@
 - name: Look at the members
   ansible.builtin.import_tasks: masakari_cluster_encryption.yml
 
-# A cluster that starts turns off the hosts that it knows and does not see. It may wait for quorum until then.
-- name: Remove the fence devices of hosts that have left
+# By default a cluster that starts turns off the hosts that it knows and does not see. It may wait for quorum until then.
+- name: Remove the fence devices of hosts that have left, and turn startup fencing off
   masakari_pacemaker:
+    properties: "{{ {} if 'startup-fencing' in pacemaker_cluster_properties | default({}) else {'startup-fencing': false} }}"
     nodes: "{{ _masakari_nodes_wanted }}"
   register: _masakari_devices_left
   until: _masakari_devices_left.done is defined or ansible_check_mode
@@ -19,7 +20,7 @@
     - not ansible_check_mode
   delegate_to: "{{ _masakari_live_member }}"
 
-# All that differ leave in good order before the first comes back, and none has quorum before all are there.
+# All that differ leave in good order before the first comes back. Without startup fencing, the first ones leave the last alone.
 - name: Turn encryption on or off
   when:
     - _masakari_encryption.differ | length > 0

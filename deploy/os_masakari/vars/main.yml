@@ -356,10 +356,11 @@ _masakari_agent_packages: >-
   }}
 # A fenced host stays off: after a reboot it would start instances that run elsewhere by now. A device that has failed is tried again
 # when Pacemaker checks the cluster, by default every 15 minutes. What the operator has in pacemaker_cluster_properties is left to
-# the role pacemaker_corosync.
+# the role pacemaker_corosync. After a power cut, the host monitor has missing hosts fenced once they have had time to boot.
 _masakari_properties: >-
   {{
-    {'stonith-enabled': _masakari_has_fence_devices, 'stonith-action': 'off', 'cluster-recheck-interval': '60s'} | dict2items
+    {'stonith-enabled': _masakari_has_fence_devices, 'stonith-action': 'off', 'cluster-recheck-interval': '60s',
+     'startup-fencing': false} | dict2items
       | rejectattr('key', 'in', pacemaker_cluster_properties | default({}) | map('regex_replace', '^fencing-', 'stonith-')) | items2dict
   }}
 # The complete definitions of the fence devices and remote nodes, which pacemaker_corosync creates with a minimum of settings.

@@ -317,6 +317,7 @@ on_looked(void *data)
         if (self->corosync != NULL && msk_corosync_is_connected(self->corosync) &&
             !msk_corosync_is_quorate(self->corosync)) {
             look->state->is_quorate = false; /* Pacemaker lags behind Corosync */
+            look->state->waits_for_all = msk_corosync_waits_for_all(self->corosync);
         }
         look->state->follows_gap = self->has_reconnected;
         self->has_reconnected = false;
@@ -371,6 +372,7 @@ typedef struct {
     unsigned n_left;
     unsigned pause_s;
     bool may_fence;
+    bool is_unseen;
     bool is_being_fenced;
     int64_t asked_mono_us;
 } PowerQuery;
@@ -417,9 +419,10 @@ request_fencing(const PowerQuery *question, bool turns_off)
     /* Another monitor may have had the host fenced while its power was queried. */
     int64_t waited_s = (g_get_monotonic_time() - question->asked_mono_us) / G_USEC_PER_SEC;
 
-    log_info("host %s died together with the cluster's designated controller, so Pacemaker does "
-             "not fence it by itself; requesting the fencing now",
-             question->host);
+    log_info("host %s %s, so Pacemaker does not fence it by itself; requesting the fencing now",
+             question->host,
+             question->is_unseen ? "has not joined since the cluster started"
+                                 : "died together with the cluster's designated controller");
     if (!msk_pacemaker_fence(question->host, turns_off, (unsigned) waited_s + FENCING_TOLERANCE_S,
                              &error)) {
         log_warning("Pacemaker was asked to fence host %s, and has not confirmed it: %s",
@@ -496,8 +499,9 @@ cluster_ask_power(void *driver, const MskClusterHost *host, bool may_fence)
 
     question->cluster = self;
     question->host = g_strdup(host->name);
-    question->may_fence =
-        may_fence && self->requests_fencing && !self->in_maintenance && !host->is_remote;
+    question->may_fence = may_fence && self->requests_fencing && !self->in_maintenance &&
+                          (!host->is_remote || host->is_unseen);
+    question->is_unseen = host->is_unseen;
     question->is_being_fenced = host->is_being_fenced;
     question->asked_mono_us = g_get_monotonic_time();
     question->timeout_s = self->power_timeout_s;
@@ -586,6 +590,7 @@ cluster_start(const MskConfig *config, const MskHostDriverCallbacks *callbacks, 
 const MskHostDriver msk_cluster_driver = {
     .name = "default",
     .can_prove = true,
+    .knows_unseen = true,
     .start = cluster_start,
     .free = cluster_free,
     .look = cluster_look,

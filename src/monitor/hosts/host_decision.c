@@ -26,6 +26,7 @@ msk_host_memory_free(MskHostMemory *self)
 {
     if (self != NULL) {
         g_free(self->refused_name);
+        g_free(self->seen_in_boot);
         g_free(self);
     }
 }
@@ -202,6 +203,27 @@ follow_clock(MskHostMemory *memory, const MskClusterHost *host, const MskHostMom
     memory->seen_us = now->real_us;
 }
 
+/* A grace period never begins for a host that vanishes while it is watched, even if the cluster has
+ * lost its record of the host. */
+static void
+note_grace(MskHostMemory *memory, const MskClusterHost *host, const MskHostRules *rules,
+           int64_t mono_us)
+{
+    bool is_other_boot =
+        rules->boot_id != NULL && g_strcmp0(memory->seen_in_boot, rules->boot_id) != 0;
+    bool is_unseen = host->is_unseen || (is_other_boot && memory->seen_in_boot != NULL);
+
+    if (host->condition == MSK_NODE_UP && is_other_boot) {
+        g_free(memory->seen_in_boot);
+        memory->seen_in_boot = g_strdup(rules->boot_id);
+    }
+    if (host->condition == MSK_NODE_UP || !is_unseen) {
+        memory->grace_end_mono_us = 0;
+    } else if (memory->grace_end_mono_us == 0 && memory->was_unwatched) {
+        memory->grace_end_mono_us = mono_us + rules->startup_us;
+    }
+}
+
 static void
 remember(MskHostMemory *memory, const MskClusterHost *host, const MskHostRules *rules,
          const MskHostMoment *now)
@@ -212,6 +234,7 @@ remember(MskHostMemory *memory, const MskClusterHost *host, const MskHostRules *
     }
     follow_clock(memory, host, now);
     memory->seen_mono_us = now->mono_us;
+    note_grace(memory, host, rules, now->mono_us);
     note_signs_of_life(memory, host, now->real_us);
     note_fencing(memory, host, now->real_us);
 
@@ -284,6 +307,26 @@ judge_gone(const MskClusterState *state, const MskClusterHost *host, const MskHo
     return samples_us;
 }
 
+/* Corrects @verdict for a host that is missing since the cluster started. Returns the delay before
+ * it is reported. */
+static int64_t
+judge_unseen(const MskHostMemory *memory, const MskClusterHost *host, int64_t mono_us,
+             MskHostVerdict *verdict)
+{
+    bool is_over = mono_us >= memory->grace_end_mono_us;
+
+    verdict->is_pending = is_over && verdict->has_device && verdict->proof.kind == MSK_PROOF_NONE;
+    verdict->may_request_fencing = is_over && (host->left_in_order || host->is_given_up) &&
+                                   !memory->was_fenced && !host->is_being_fenced;
+    verdict->reason =
+        is_over
+            ? "it has not joined since the cluster started, and [host] startup_grace has expired"
+            : "it has not joined since the cluster started, and has [host] startup_grace to "
+              "boot. To recover it sooner, power it off and run masakari-manage host "
+              "confirm-off with its name";
+    return memory->grace_end_mono_us - memory->since_mono_us;
+}
+
 /* The monitors' turns are counted from when the notification became necessary. */
 static int64_t
 due_at(MskHostMemory *memory, MskReportedState news, int64_t wait_us, const MskHostMoment *now)
@@ -331,6 +374,10 @@ judge(MskHostMemory *memory, const MskClusterState *state, const MskClusterHost 
         wait_us = samples_us;
     } else {
         wait_us = judge_gone(state, host, rules, samples_us, &verdict);
+        if (memory->grace_end_mono_us != 0) {
+            wait_us = judge_unseen(memory, host, now->mono_us, &verdict);
+            wait_us = MAX(wait_us, samples_us);
+        }
     }
     if (verdict.told == MSK_REPORTED_UNREACHABLE && memory->told == MSK_REPORTED_DEAD) {
         verdict.reason = "its death has been reported";

@@ -12,11 +12,15 @@
  *   gone, no device, disable_ipmi_check = false              STOPPED    UNKNOWN      the samples
  *   shut down in good order, and stays away                  STOPPED    as above     absence_wait
  *     and its fence device says that it is off               STOPPED    NORMAL       absence_wait
+ *   missing since the whole cluster started, and not fenced  STOPPED    as if gone   startup_grace
  *   back                                                     STARTED    NORMAL       the samples
  *
  * NORMAL follows an UNKNOWN as soon as there is proof. Without quorum nothing is reported. A host
  * that comes and goes waits longer each time, unless there is proof. One monitor reports; each of
  * the others waits for its turn, in case that the ones before it have failed.
+ *
+ * After a power cut, a missing host may still be booting. Pacemaker can only fence it at once or
+ * never (startup-fencing), so the monitor asks for that fencing when the grace period has expired.
  *
  * A fencing in Pacemaker's history counts only while msk_proof_holds() says so. It is recognized by
  * its time alone, never by its text: each member stamps the same fencing with its own clock.
@@ -44,6 +48,8 @@ typedef struct {
     int64_t seen_mono_us;       /* its last state */
     int64_t seen_us;            /* the same moment by the wall clock */
     unsigned n_flaps;           /* changes that soon followed another */
+    int64_t grace_end_mono_us;  /* it is missing since the cluster started; 0: it is not */
+    char *seen_in_boot;         /* (nullable) this machine's boot ID when it last was up */
     MskReportedState news;      /* the last verdict */
     int64_t news_mono_us;       /* since when */
     /* Signs of life, by our clock; no fencing before one of these proves anything. */
@@ -64,13 +70,17 @@ void msk_host_memory_free(MskHostMemory *self);
 
 typedef struct {
     const char *own_name; /* never reported: a host cannot report its own failure */
-    bool only_remotes;    /* restrict_to_remotes */
-    bool can_prove;       /* the driver can prove a death */
-    bool needs_no_proof;  /* disable_ipmi_check */
-    int64_t interval_us;  /* monitoring_interval */
-    int64_t samples_us;   /* how long a change has to last */
-    int64_t fencing_us;   /* stonith_wait */
-    int64_t absence_us;   /* absence_wait */
+    /* (nullable) of this machine, for drivers that do not know which hosts are unseen. Those that
+     * were last up before this machine booted then count as unseen. */
+    const char *boot_id;
+    bool only_remotes;   /* restrict_to_remotes */
+    bool can_prove;      /* the driver can prove a death */
+    bool needs_no_proof; /* disable_ipmi_check */
+    int64_t interval_us; /* monitoring_interval */
+    int64_t samples_us;  /* how long a change has to last */
+    int64_t fencing_us;  /* stonith_wait */
+    int64_t absence_us;  /* absence_wait */
+    int64_t startup_us;  /* startup_grace */
 } MskHostRules;
 
 typedef struct {

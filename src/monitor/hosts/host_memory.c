@@ -30,9 +30,9 @@ msk_host_memory_to_text(GHashTable *memories)
         g_autofree char *returned =
             memory->returned_us != 0 ? msk_datetime_format_rest(memory->returned_us) : NULL;
 
-        (void) json_object_set_new(
-            hosts, name, /* NULL for a name that is no UTF-8: left out */
-            json_pack("{s:i, s:s?}", "told", (int) told, "old_fencing", returned));
+        (void) json_object_set_new(hosts, name, /* NULL for a name that is no UTF-8: left out */
+                                   json_pack("{s:i, s:s?, s:s*}", "told", (int) told, "old_fencing",
+                                             returned, "seen_in_boot", memory->seen_in_boot));
     }
     text = json_dumps(root, JSON_SORT_KEYS);
     copy = g_strdup(text);
@@ -58,6 +58,8 @@ read_host(GHashTable *memories, const char *name, json_t *value)
     if (memory == NULL) {
         return false; /* names are in lower case */
     }
+    g_free(memory->seen_in_boot);
+    memory->seen_in_boot = g_strdup(json_string_value(json_object_get(value, "seen_in_boot")));
     /* A released monitor has stored the stamp of a fencing that the host has survived. Other
      * members have stamped that fencing a little later. */
     if (json_is_string(old_fencing)) {

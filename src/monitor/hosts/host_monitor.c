@@ -3,6 +3,8 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "cluster/corosync.h"
+#include "host/pidfd.h"
 #include "monitor/hosts/host_decision.h"
 #include "monitor/hosts/host_driver.h"
 #include "monitor/hosts/host_memory.h"
@@ -24,12 +26,15 @@ typedef struct {
     int64_t mono_us; /* of its answer */
 } PowerAnswer;
 
+typedef enum { QUORUM_UNKNOWN, QUORUM_HELD, QUORUM_MISSING, QUORUM_WITHHELD } Quorum;
+
 typedef struct {
     MskMonitor *monitor;
     MskConfig *config;
     const MskHostDriver *driver;
     void *driver_data;
     MskHostRules rules;
+    char *boot_id;
     int64_t interval_us;
     char *memory_path;
     char *memory_text; /* as it was written last */
@@ -42,7 +47,7 @@ typedef struct {
     bool has_changed; /* since the current poll began */
     bool is_closed;
     bool is_silent; /* the last poll failed */
-    int quorum;     /* as it was last; -1: not known yet */
+    Quorum quorum;  /* as it was last */
     unsigned timer;
 } HostMonitor;
 
@@ -382,13 +387,22 @@ note_reason(HostMonitor *self, const MskHostVerdict *verdict)
 static void
 note_quorum(HostMonitor *self, const MskClusterState *state)
 {
-    if (self->quorum != (int) state->is_quorate) {
-        self->quorum = state->is_quorate;
-        if (state->is_quorate) {
-            log_info("the cluster has quorum: its %u hosts are watched", state->hosts->len);
-        } else {
-            log_warning("this part of the cluster has no quorum; nothing is reported until it has");
-        }
+    Quorum quorum = state->is_quorate      ? QUORUM_HELD
+                    : state->waits_for_all ? QUORUM_WITHHELD
+                                           : QUORUM_MISSING;
+
+    if (quorum == self->quorum) {
+        return;
+    }
+    self->quorum = quorum;
+    if (quorum == QUORUM_HELD) {
+        log_info("the cluster has quorum: its %u hosts are watched", state->hosts->len);
+    } else if (quorum == QUORUM_WITHHELD) {
+        log_warning("the cluster has no quorum until all its hosts have joined (wait_for_all), so "
+                    "nothing is reported. If a host stays dead, power it off and run: %s",
+                    MSK_COROSYNC_END_WAITING);
+    } else {
+        log_warning("this part of the cluster has no quorum; nothing is reported until it has");
     }
 }
 
@@ -486,12 +500,13 @@ seconds_us(const MskConfig *config, const char *name)
 }
 
 static MskHostRules
-rules_of(const MskConfig *config, const MskHostDriver *driver)
+rules_of(const MskConfig *config, const MskHostDriver *driver, const char *boot_id)
 {
     int64_t n_samples = msk_config_int(config, "host", "monitoring_samples");
 
     return (MskHostRules){
         .own_name = msk_config_string(config, "DEFAULT", "hostname"),
+        .boot_id = driver->knows_unseen ? NULL : boot_id,
         .only_remotes = msk_config_bool(config, "host", "restrict_to_remotes"),
         .can_prove = driver->can_prove,
         .needs_no_proof = msk_config_bool(config, "host", "disable_ipmi_check"),
@@ -499,6 +514,7 @@ rules_of(const MskConfig *config, const MskHostDriver *driver)
         .samples_us = (n_samples - 1) * seconds_us(config, "monitoring_interval"),
         .fencing_us = seconds_us(config, "stonith_wait"),
         .absence_us = seconds_us(config, "absence_wait"),
+        .startup_us = seconds_us(config, "startup_grace"),
     };
 }
 
@@ -540,6 +556,7 @@ host_monitor_free(void *watch)
     g_hash_table_unref(self->memories);
     g_hash_table_unref(self->powers);
     g_hash_table_unref(self->reasons);
+    g_free(self->boot_id);
     g_free(self->memory_path);
     g_free(self->memory_text);
     msk_config_unref(self->config);
@@ -559,14 +576,14 @@ host_monitor_start(MskMonitor *monitor, MskConfig *config, GError **error)
     self->monitor = monitor;
     self->config = msk_config_ref(config);
     self->driver = driver_of(config);
-    self->rules = rules_of(config, self->driver);
+    self->boot_id = msk_boot_id();
+    self->rules = rules_of(config, self->driver, self->boot_id);
     self->interval_us = seconds_us(config, "monitoring_interval");
     self->memory_path = memory_path_of(msk_monitor_state_dir(monitor));
     self->memories = load_memories(self->memory_path);
     self->names = msk_segment_names_new(monitor, on_changed, self);
     self->powers = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     self->reasons = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
-    self->quorum = -1;
     self->driver_data = self->driver->start(config, &callbacks, self, error);
     if (self->driver_data == NULL) {
         host_monitor_free(self);
@@ -660,7 +677,8 @@ static bool
 host_monitor_check(MskConfig *config, GError **error)
 {
     const MskHostDriver *driver = driver_of(config);
-    const MskHostRules rules = rules_of(config, driver);
+    g_autofree char *boot_id = msk_boot_id();
+    const MskHostRules rules = rules_of(config, driver, boot_id);
     g_autofree char *state_dir = g_build_filename(
         msk_config_string(config, "DEFAULT", "state_path"), msk_host_monitor_kind.name, NULL);
     g_autofree char *path = memory_path_of(state_dir);
@@ -674,6 +692,10 @@ host_monitor_check(MskConfig *config, GError **error)
     }
     msk_check_say("the cluster has %u hosts, and %s", state->hosts->len,
                   state->is_quorate ? "quorum" : "no quorum here: nothing would be reported");
+    if (state->waits_for_all) {
+        msk_check_say("Corosync waits for all hosts. If one stays dead, power it off and run: %s",
+                      MSK_COROSYNC_END_WAITING);
+    }
     verdicts = msk_host_decide(memories, state, &rules, &now);
     for (unsigned i = 0; i < verdicts->len; i++) {
         const MskHostVerdict *verdict = &g_array_index(verdicts, MskHostVerdict, i);

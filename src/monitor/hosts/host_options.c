@@ -96,13 +96,27 @@ static const MskOption options[] = {
      .help = "How long a host that was shut down cleanly may stay down before it is reported as "
              "failed. The API rejects that notification if the host is on maintenance."},
     {.group = "host",
+     .name = "startup_grace",
+     .type = MSK_OPTION_INT,
+     .initial = "2700",
+     .unit = "seconds",
+     .has_bounds = true,
+     .min = 0,
+     .max = 86400,
+     .own = true,
+     .help = "How long a host may take to join after the whole cluster has started, as after a "
+             "power cut. It counts from when the cluster has quorum. A host that is still missing "
+             "then is fenced and reported as failed. Pacemaker needs startup-fencing=false, or it "
+             "fences the host at once."},
+    {.group = "host",
      .name = "request_fencing",
      .type = MSK_OPTION_BOOL,
      .initial = "true",
      .own = true,
      .help = "Whether to ask Pacemaker to fence a host that has died together with the designated "
-             "controller (DC). Pacemaker does not fence such a host by itself. If false, the host "
-             "is reported with host_status UNKNOWN for as long as it has power."},
+             "controller (DC), or is still missing after startup_grace. Pacemaker does not fence "
+             "such a host by itself. If false, the host is reported with host_status UNKNOWN for "
+             "as long as it has power."},
     {.group = "host",
      .name = "pacemaker_node_type",
      .initial = "autodetect",

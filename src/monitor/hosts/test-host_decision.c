@@ -13,6 +13,8 @@ enum { START_S = 100000, END_S = 1000 };
  *   off                  which says that it is off
  *   forgotten            it has died, and the cluster will not fence it
  *   left                 it was shut down in good order
+ *   unseen               it has not joined since the cluster started
+ *   boot=ID              the driver does not know that; this machine has that boot ID
  *   fenced=N             its last fencing was in second N, and has turned it off
  *   reboot, sbd, human   or has rebooted it, has relied on its watchdog, was an operator's word
  *   inert                its watchdog never fires
@@ -111,6 +113,39 @@ static const struct {
     {"its Pacemaker is upgraded, and it boots twice meanwhile",
      "0: up, 10: down left trust, 200: unknown member, 1000: down left trust, 1200: up", ""},
 
+    /* The whole cluster has started, and the grace period is 600 s. */
+    {"it boots slowly", "0: down left unseen device, 599: up", ""},
+    {"it boots slowly, and nothing needs proof", "0: down unseen trust, 599: up", ""},
+    {"it gets its power late", "0: down left unseen device off, 500: up", ""},
+    {"it never joins", "0: down left unseen device, 605: down left device fenced=605",
+     "600 fence, 600 gone, 605 dead!"},
+    {"it never gets its power", "0: down left unseen device off", "600 fence, 600 dead!"},
+    {"it never joins, and the engine fences", "0: down unseen trust", "600 dead"},
+    {"the grace period begins with the quorum", "0: down lost unseen trust, 100: down unseen trust",
+     "700 dead"},
+    {"an election does not prolong it",
+     "0: down unseen trust, 100: down lost unseen trust, 105: down unseen trust", "600 dead"},
+    {"the cluster restarts beside the monitor", "0: up, 10: silent, 20: down unseen trust",
+     "620 dead"},
+    {"a remote node is tried again and again",
+     "0: unknown unseen trust, 60: down unseen trust, 120: unknown unseen trust, 180: down unseen "
+     "trust",
+     "600 dead"},
+    {"the second monitor waits for the first", "0: down unseen trust place=1", "610 dead"},
+    {"Pacemaker's startup fencing is on", "0: down unseen device, 5: down left device fenced=5",
+     "5 dead!"},
+    {"an operator ends the wait",
+     "0: down left unseen device, 50: down left device human fenced=50", "50 dead!"},
+    {"it joins late, and dies", "0: down unseen trust, 100: up, 200: down trust", "200 dead"},
+    {"it dies while it is watched, and the cluster has forgotten it",
+     "0: up, 10: down unseen trust", "10 dead"},
+    {"this machine has booted since it was up", "0: up boot=a, 10: silent, 20: down trust boot=b",
+     "620 dead"},
+    {"only the monitor has restarted", "0: up boot=a, 10: silent, 20: down trust boot=a",
+     "20 dead"},
+    {"it was up after this machine booted",
+     "0: up boot=a, 10: silent, 20: up boot=b, 30: silent, 40: down trust boot=b", "40 dead"},
+
     /* The monitor starts late. */
     {"it was fenced before the monitor started", "0: down device fenced=-10", "0 dead!"},
     {"it was fenced yesterday", "0: down device fenced=-86400", "30 gone"},
@@ -206,6 +241,7 @@ state_of(const Step *step, int64_t now_us)
     }
     host->is_given_up = has(step->words, "forgotten");
     host->left_in_order = has(step->words, "left");
+    host->is_unseen = has(step->words, "unseen");
     if (fenced != NULL) {
         MskProofKind kind = has(step->words, "reboot")  ? MSK_PROOF_REBOOTED
                             : has(step->words, "human") ? MSK_PROOF_CONFIRMED
@@ -225,8 +261,11 @@ run_second(GHashTable *memories, const Step *step, int64_t second, GString *repo
     g_autofree char *unheard = value_of(step->words, "unheard");
     g_autofree char *place = value_of(step->words, "place");
     g_autofree char *told = value_of(step->words, "told");
+    g_autofree char *boot_id = value_of(step->words, "boot");
     g_autoptr(GArray) verdicts = NULL;
     const MskHostRules rules = {.own_name = "H1.example.org",
+                                .boot_id = boot_id,
+                                .startup_us = 600 * SECOND,
                                 .can_prove = true,
                                 .needs_no_proof = has(step->words, "trust"),
                                 .samples_us = has(step->words, "samples") ? 20 * SECOND : 0,

@@ -22,6 +22,7 @@ test_file(void)
     memory->refused_name = g_strdup("h4");
     memory = g_hash_table_lookup(written, "h3");
     memory->returned_us = 1798046209148854;
+    memory->seen_in_boot = g_strdup("a");
     text = msk_host_memory_to_text(written);
     g_assert_true(msk_host_memory_from_text(read, text, strlen(text), &error));
     g_assert_no_error(error);
@@ -30,6 +31,7 @@ test_file(void)
     memory = g_hash_table_lookup(read, "h3");
     g_assert_cmpint(memory->told, ==, MSK_REPORTED_DEAD);
     g_assert_cmpint(memory->returned_us, ==, 1798046209148854);
+    g_assert_cmpstr(memory->seen_in_boot, ==, "a");
     g_assert_true(memory->was_unwatched);
     memory = g_hash_table_lookup(read, "h4"); /* so that the next run reports it */
     g_assert_cmpint(memory->told, ==, MSK_REPORTED_UP);

@@ -14,6 +14,8 @@ upgrade:
     together with ``masakari_stonith_devices``.
   - With ``masakari_cluster_mode`` set to ``remote``, new compute hosts join through ``examples/cluster.yml``, which needs release 2.0
     of ``pacemaker_corosync``.
+  - The role sets Pacemaker's ``startup-fencing`` to false and no longer writes ``wait_for_all``, so that hosts get time to boot after a
+    power cut. If the cluster runs resources of your own, set it to true in ``pacemaker_cluster_properties``.
 fixes:
   - The introspective instance monitor keeps running where the role for the Python services has enabled it.
   - Requests to the cloud's own services no longer go through the proxy of ``deployment_environment_variables``.
