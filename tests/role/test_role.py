@@ -102,8 +102,9 @@ def test_the_differences_of_a_first_run_show_no_secret(deployed):
 
 def test_the_canary_comes_after_all_hosts(deployed):
     tasks = re.findall(r"^TASK \[os_masakari : (.*?)\]", deployed.first.text, re.MULTILINE)
-    assert tasks[-1:] == ["Say what is not"] and "See a server come back" in tasks[-5:]
-    assert "Say what is not" not in tasks[:-1]
+    assert tasks[-1:] == ["Report the findings"]
+    assert "Test the recovery of an instance" in tasks[-5:]
+    assert "Report the findings" not in tasks[:-1]
 
 
 @pytest.mark.full

@@ -8,7 +8,7 @@
 
 # A run that fails halfway still has its handlers run. A unit that it has not written yet may be that of a Python service,
 # which the operator has stopped for this run.
-- name: Look which units start our programs
+- name: Find the units that start masakari-c
   ansible.builtin.find:
     paths: /etc/systemd/system
     patterns: "{{ _masakari_here | map('extract', masakari_services, 'service_name') | map('regex_replace', '$', '.service') }}"
@@ -42,7 +42,7 @@
     - masakari-api unit changed
 
 # It finds a new certificate within seconds, but nobody should have to wait for that.
-- name: Have masakari-api read its certificate
+- name: Reload the certificate of masakari-api
   ansible.builtin.systemd_service:
     name: "{{ masakari_services['masakari-api']['service_name'] }}"
     state: reloaded

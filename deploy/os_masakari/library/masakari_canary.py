@@ -39,7 +39,7 @@ author:
 """
 
 EXAMPLES = """
-- name: See a server come back
+- name: Test the recovery of an instance
   masakari_canary:
     image: cirros
     flavor: m1.tiny

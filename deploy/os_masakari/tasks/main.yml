@@ -19,7 +19,7 @@
     - masakari-config
     - masakari-names
 
-- name: Make the database and its user
+- name: Create the database and its user
   ansible.builtin.include_role:
     name: openstack.osa.db_setup
     apply:
@@ -40,7 +40,7 @@
   tags:
     - always
 
-- name: Make the user and virtual host of the brokers
+- name: Create the RabbitMQ user and virtual host
   ansible.builtin.include_role:
     name: openstack.osa.mq_setup
     apply:
@@ -70,7 +70,7 @@
   tags:
     - masakari-install
   block:
-    - name: Make the user
+    - name: Create the system user and its directories
       ansible.builtin.import_tasks: masakari_pre_install.yml
 
     - name: Install from a build
@@ -89,7 +89,7 @@
             - masakari-install
       when: masakari_install_method == 'distro'
 
-- name: Make and install the certificates of the API
+- name: Create and install the certificates of the API
   ansible.builtin.include_role:
     name: pki
     tasks_from: main_certs.yml
@@ -120,13 +120,13 @@
     - masakari-config
     - post-install
 
-- name: Bring the tables up to date
+- name: Migrate the database schema
   ansible.builtin.import_tasks: masakari_db_sync.yml
   when: _masakari_is_first_play_host
   tags:
     - masakari-config
 
-- name: Make the service user and the endpoints
+- name: Create the service user and the endpoints
   ansible.builtin.include_role:
     name: openstack.osa.service_setup
     apply:
@@ -162,7 +162,7 @@
   tags:
     - always
 
-- name: Complete the cluster
+- name: Configure the Pacemaker cluster
   ansible.builtin.include_tasks:
     file: masakari_cluster.yml
     apply:
@@ -176,7 +176,7 @@
     - masakari-config
     - masakari-cluster
 
-- name: Join a cluster that others keep
+- name: Use an externally managed cluster
   ansible.builtin.include_tasks:
     file: masakari_cluster_external.yml
     apply:
@@ -191,7 +191,7 @@
     - masakari-cluster
 
 # What has changed is restarted before the rest is started, so that nothing starts twice.
-- name: Restart what has changed
+- name: Restart the services that have changed
   ansible.builtin.meta: flush_handlers
   tags:
     - always
@@ -213,7 +213,7 @@
     - masakari-config
     - masakari-verify
 
-- name: Let clients reach the API, unchecked
+- name: Enable the API in HAProxy without verifying it
   ansible.builtin.include_tasks:
     file: masakari_balance.yml
     apply:
@@ -244,7 +244,7 @@
     - masakari-segments
 
 # Before the other hosts get the same settings.
-- name: Check that Masakari can use what it needs
+- name: Check the services that Masakari depends on
   environment: "{{ _masakari_without_proxy }}"
   when:
     - masakari_verify | bool
@@ -254,7 +254,7 @@
     - masakari-config
     - masakari-verify
   block:
-    - name: Ask the doctor
+    - name: Run masakari-status doctor
       ansible.builtin.command:
         argv: "{{ _masakari_doctor }}"
       become: true
@@ -263,7 +263,7 @@
       changed_when: false
       failed_when: _masakari_findings.rc not in [0, 1, 2]
 
-    - name: Fail if Masakari cannot use what it needs
+    - name: Fail if Masakari cannot use a service that it depends on
       ansible.builtin.fail:
         msg: "{{ _masakari_lacks | join('; ') }}"
       vars:

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 
-- name: Look for secrets that are missing
+- name: Check for missing secrets
   ansible.builtin.assert:
     that: lookup('ansible.builtin.vars', item, default='') | string | length > 0
     fail_msg: "{{ item }} is not set: add it to user_secrets.yml and run scripts/pw-token-gen.py"
@@ -21,7 +21,7 @@
     quiet: true
 
 # By default masakari_monitors depends on the result.
-- name: Look for monitors that are enabled
+- name: Find the enabled monitors
   ansible.builtin.find:
     paths: /etc/systemd/system/multi-user.target.wants
     patterns: masakari-*monitor.service
@@ -48,7 +48,7 @@
     quiet: true
 
 # Pacemaker knows a host by its own name, and Masakari by Nova's. The host monitor takes them for one if only case or domain differ.
-- name: Check that the cluster and Nova mean the same host
+- name: Check that the cluster and Nova use the same host name
   ansible.builtin.assert:
     that: (masakari_monitor_hostname | lower).split('.')[0] == (ansible_facts['nodename'] | lower).split('.')[0]
     fail_msg: >-
@@ -136,7 +136,7 @@
       processes, use masakari_process_list_extra.
     quiet: true
 
-- name: Say which variables have no effect or another name, and which monitors will be stopped
+- name: Warn about ignored or renamed variables, and monitors that will be stopped
   ansible.builtin.debug:
     msg: "{{ _masakari_notices }}"
   vars:

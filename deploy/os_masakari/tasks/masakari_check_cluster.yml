@@ -3,7 +3,7 @@
 #
 # The role pacemaker_corosync has made this host a member or a remote node before os_masakari runs.
 
-- name: Look for the key of the cluster
+- name: Find the Corosync key
   ansible.builtin.stat:
     path: "/etc/{{ (inventory_hostname in _masakari_members) | ternary('corosync', 'pacemaker') }}/authkey"
     get_checksum: false
@@ -21,7 +21,7 @@
   when: not ansible_check_mode
 
 # A run with --limit knows nothing of the others, and the first control host nothing of the next. One that was fenced stays off.
-- name: Ask the others for their names and addresses
+- name: Gather the names and addresses of the other members
   ansible.builtin.setup:
     gather_subset: "!all,network"
   ignore_unreachable: true
@@ -29,7 +29,7 @@
   delegate_facts: true
   loop: "{{ _masakari_unknown }}"
 
-- name: Check the names and numbers of the members
+- name: Check the names and node IDs of the members
   ansible.builtin.fail:
     msg: "{{ _masakari_members_problem }}"
   when:

@@ -11,7 +11,7 @@
       Upgrade OpenStack-Ansible first.
     quiet: true
 
-- name: Check that a finished build is for this system
+- name: Check that the prebuilt artifact matches this system
   ansible.builtin.assert:
     that: _masakari_artifact_system in ['', _masakari_system]
     fail_msg: >-
@@ -37,7 +37,7 @@
           a repository, and set masakari_install_method: distro.
         quiet: true
 
-    - name: Ask the possible build hosts for their systems
+    - name: Gather the operating systems of the possible build hosts
       ansible.builtin.setup:
         gather_subset: "!all,min"
       ignore_unreachable: true
@@ -61,10 +61,10 @@
 - name: Check that a repository has the packages
   when: masakari_install_method == 'distro'
   block:
-    - name: Refresh the lists of packages
+    - name: Refresh the package lists
       ansible.builtin.import_tasks: masakari_package_lists.yml
 
-    - name: Try whether the packages could be installed
+    - name: Simulate the installation of the packages
       ansible.builtin.package:
         name: "{{ _masakari_here | map('extract', _masakari_packages) }}"
         state: present
@@ -73,7 +73,7 @@
       changed_when: false
 
   rescue:
-    - name: Say that no repository has the packages
+    - name: Fail because no repository has the packages
       ansible.builtin.fail:
         msg: >-
           masakari_install_method is distro (by default it follows install_method), but {{ inventory_hostname }} cannot install the

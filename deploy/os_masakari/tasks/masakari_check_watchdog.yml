@@ -39,7 +39,7 @@
   loop_control:
     label: "{{ item.name }}"
 
-- name: Look for the watchdog
+- name: Find the watchdog device
   ansible.builtin.stat:
     path: "{{ masakari_watchdog_device }}"
     follow: true

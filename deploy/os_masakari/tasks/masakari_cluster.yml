@@ -5,7 +5,7 @@
 # nodes. These tasks add what it cannot do, and change none of its files. It has no setting for encryption, so a member that
 # encrypts reads a second configuration file.
 
-- name: Look at the members that this run leaves out
+- name: Check the encryption of members outside this run
   ansible.builtin.include_tasks:
     file: masakari_cluster_encryption.yml
     apply:
@@ -16,12 +16,12 @@
     - inventory_hostname == (ansible_play_hosts | select('in', _masakari_members) | first | default(''))
     - _masakari_members | difference(ansible_play_hosts) | length > 0
 
-- name: Install what the host monitor and the fence devices call
+- name: Install the cluster tools and fence agents
   ansible.builtin.package:
     name: "{{ _masakari_cluster_packages + (_masakari_fence_devices | length > 0) | ternary(masakari_fence_packages, []) }}"
     state: "{{ masakari_package_state }}"
 
-- name: Let the host monitor ask Corosync
+- name: Give the host monitor access to Corosync
   ansible.builtin.import_tasks: masakari_corosync_access.yml
   when: inventory_hostname in _masakari_members
 
@@ -36,7 +36,7 @@
     - inventory_hostname in _masakari_members
     - masakari_cluster_encryption | bool
 
-- name: Let Corosync read it
+- name: Reload the configuration of Corosync
   ansible.builtin.lineinfile:
     path: "{{ _masakari_corosync_options }}"
     regexp: ^COROSYNC_OPTIONS=
@@ -59,7 +59,7 @@
     (masakari_watchdog | bool and inventory_hostname in _masakari_monitor_group)
     or (masakari_watchdog_disks | length > 0 and inventory_hostname in _masakari_members and _masakari_watchdog_hosts | length > 0)
 
-- name: Bring the cluster as a whole up to date
+- name: Update the cluster-wide configuration
   ansible.builtin.include_tasks:
     file: masakari_cluster_once.yml
     apply:

@@ -5,7 +5,7 @@
 # members out changes nothing of that.
 
 # A member that is off says nothing.
-- name: Ask the members whether they encrypt
+- name: Query the encryption setting of each member
   ansible.builtin.command:
     cmd: corosync-cmapctl totem.
   register: _masakari_totem

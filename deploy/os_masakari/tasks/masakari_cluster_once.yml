@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # Once more, as a member may have failed in this run before it got its files.
-- name: Look at the members
+- name: Check the encryption of the members
   ansible.builtin.import_tasks: masakari_cluster_encryption.yml
 
 # By default a cluster that starts turns off the hosts that it knows and does not see. It may wait for quorum until then.
@@ -26,7 +26,7 @@
     - _masakari_encryption.differ | length > 0
     - _masakari_corosync_key.stat.exists or not ansible_check_mode
   block:
-    - name: Ask where a host monitor runs
+    - name: Find the running host monitors
       ansible.builtin.command:
         argv: "{{ ['systemctl', 'show', '--property=ActiveState', '--value', item.1] }}"
       register: _masakari_host_monitors
@@ -44,7 +44,7 @@
       delegate_to: "{{ item.0 }}"
       loop: "{{ _masakari_stopped_monitors }}"
 
-    - name: Stop the members that differ
+    - name: Stop the members whose encryption changes
       ansible.builtin.systemd_service:
         name: corosync
         state: stopped
@@ -52,14 +52,14 @@
       loop: "{{ _masakari_encryption.differ }}"
 
     # Corosync talks only to members that its configuration has.
-    - name: Tell the other members of new ones
+    - name: Announce the new members to the others
       ansible.builtin.command:
         cmd: corosync-cfgtool -R
       changed_when: true
       delegate_to: "{{ item }}"
       loop: "{{ _masakari_encryption.agree[:1] }}"
 
-    - name: Start the members that differ
+    - name: Start the members whose encryption changes
       ansible.builtin.systemd_service:
         name: pacemaker
         state: started
@@ -73,7 +73,7 @@
 
 # The role pacemaker_corosync has restarted members with our old file when the list of them changes. They wait for a host that
 # was removed until they have read the new one. One command is for all members.
-- name: Have the members read their configuration
+- name: Reload the configuration on the members
   ansible.builtin.command:
     cmd: corosync-cfgtool -R
   register: _masakari_reread
@@ -96,7 +96,7 @@
   delegate_to: "{{ _masakari_live_member }}"
 
 # Pacemaker calls members offline for some seconds more. One that stays so is no reason to go without host monitors.
-- name: Wait until Pacemaker has the members
+- name: Wait until the members have joined Pacemaker
   ansible.builtin.command:
     cmd: crm_mon --one-shot --include=none,nodes --output-as=xml
   register: _masakari_nodes
@@ -120,7 +120,7 @@
   delegate_to: "{{ item.0 }}"
   loop: "{{ _masakari_stopped_monitors }}"
 
-- name: Complete fence devices and remote nodes, and forget nodes that have left
+- name: Configure fence devices and remote nodes, and remove nodes that have left
   masakari_pacemaker:
     properties: "{{ _masakari_properties }}"
     resources: "{{ _masakari_cluster_resources }}"
@@ -129,7 +129,7 @@
   delegate_to: "{{ _masakari_live_member }}"
   when: _masakari_quorum.stdout | default('') == '1'
 
-- name: Complete the watchdog
+- name: Configure watchdog fencing in Pacemaker
   ansible.builtin.include_tasks:
     file: masakari_watchdog_once.yml
     apply:
@@ -140,7 +140,7 @@
     - _masakari_watchdog_hosts | length > 0
     - _masakari_quorum.stdout | default('') == '1'
 
-- name: Say which hosts cannot be turned off
+- name: Warn about hosts that cannot be fenced
   ansible.builtin.debug:
     msg: >-
       {{ _masakari_unfenced | join(', ') }}: no masakari_fence_device.

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 
-- name: Name the user of the host monitor to Corosync
+- name: Authorize the host monitor's user in Corosync
   ansible.builtin.copy:
     content: |
       # Written by Ansible, for masakari-hostmonitor.

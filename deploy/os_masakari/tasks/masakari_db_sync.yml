@@ -4,7 +4,7 @@
 # Engines that store their state in different formats cannot share a database. While an engine of an older format holds a lease,
 # `db sync` changes nothing and ends with status 75. The APIs and monitors keep running, and notifications wait in their table.
 
-- name: Bring the tables up to date
+- name: Migrate the database schema
   ansible.builtin.command:
     cmd: "{{ _masakari_db_sync }}"
   become: true
@@ -25,7 +25,7 @@
       }}
   block:
     # The lease of an engine whose host is off expires by itself.
-    - name: Ask where an engine runs
+    - name: Find the running engines
       ansible.builtin.command:
         argv: "{{ ['systemctl', 'show', '--property=ActiveState', '--value', _masakari_engine_unit] }}"
       register: _masakari_engines
@@ -41,7 +41,7 @@
       delegate_to: "{{ item }}"
       loop: "{{ _masakari_stopped_engines }}"
 
-    - name: Convert the tables once the last lease has ended
+    - name: Convert the tables once the last lease has expired
       ansible.builtin.command:
         cmd: "{{ _masakari_db_sync }}"
       become: true
@@ -52,7 +52,7 @@
       delay: 3
       changed_when: true
 
-    - name: Name the engines that this run leaves stopped
+    - name: Warn about engines that this run leaves stopped
       ansible.builtin.debug:
         msg: >-
           The engine of {{ _masakari_stopped_engines | difference(ansible_play_hosts) | join(', ') }} stays stopped, because it
@@ -67,7 +67,7 @@
       delegate_to: "{{ item }}"
       loop: "{{ _masakari_stopped_engines | difference([inventory_hostname]) }}"
 
-    - name: Say why the tables were not converted
+    - name: Report why the tables were not converted
       ansible.builtin.fail:
         msg: >-
           The database was not converted, and the other control hosts keep the old release:

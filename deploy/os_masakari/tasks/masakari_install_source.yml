@@ -41,7 +41,7 @@
     - inventory_hostname == _masakari_batch[0]
     - masakari_c_artifact_url | length == 0
 
-- name: Look for a finished build
+- name: Check for a cached build
   ansible.builtin.stat:
     path: "{{ _masakari_build }}"
     get_checksum: false
@@ -49,7 +49,7 @@
   delegate_to: localhost
   become: false
 
-- name: Make the directory for a finished build
+- name: Create the directory for the prebuilt artifact
   ansible.builtin.file:
     path: "{{ masakari_c_cache_dir }}"
     state: directory
@@ -60,7 +60,7 @@
     - masakari_c_artifact_url | length > 0
     - _masakari_is_first_of_system
 
-- name: Get a finished build
+- name: Download the prebuilt artifact
   ansible.builtin.get_url:
     url: "{{ masakari_c_artifact_url }}"
     checksum: "{{ masakari_c_artifact_checksum }}"
@@ -79,15 +79,15 @@
     - not _masakari_built.stat.exists
   delegate_to: "{{ masakari_c_build_host }}"
   block:
-    - name: Refresh the lists of packages there
+    - name: Refresh the package lists on the build host
       ansible.builtin.import_tasks: masakari_package_lists.yml
 
-    - name: Install what starts the build
+    - name: Install the prerequisites of the build script
       ansible.builtin.package:
         name: make
         state: present
 
-    - name: Make the directory of builds
+    - name: Create the build directory
       ansible.builtin.file:
         path: "{{ masakari_c_build_dir }}"
         state: directory
@@ -123,7 +123,7 @@
 - name: Install the build
   when: _masakari_built.stat.exists or not ansible_check_mode
   block:
-    - name: Make the directory of the programs
+    - name: Create the directory of the programs
       ansible.builtin.file:
         path: "{{ _masakari_prefix }}"
         state: directory
@@ -139,7 +139,7 @@
       when: _masakari_tree is not changed or not ansible_check_mode
       notify: masakari programs changed
 
-    - name: Ask which packages the programs need
+    - name: List the packages that the programs need
       ansible.builtin.command:
         argv: "{{ ['cat'] + (_masakari_here + ['masakari-manage']) | map('regex_replace', '^', _masakari_prefix ~ '/share/masakari-c/packages/') }}"
       register: _masakari_libraries
@@ -152,13 +152,13 @@
         name: "{{ _masakari_libraries.stdout_lines | unique }}"
         state: present
 
-- name: Make the directory of local facts
+- name: Create the directory of local facts
   ansible.builtin.file:
     path: /etc/ansible/facts.d
     state: directory
     mode: "0755"
 
-- name: Tell the tools of OpenStack-Ansible what is installed
+- name: Record the installed version for OpenStack-Ansible
   community.general.ini_file:
     path: /etc/ansible/facts.d/openstack_ansible.fact
     section: masakari

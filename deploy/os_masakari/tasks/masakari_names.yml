@@ -3,7 +3,7 @@
 #
 # A host that Nova has under another name is not recovered. So that is seen before anything is changed.
 
-- name: Ask Nova for its hosts
+- name: List Nova's compute hosts
   openstack.cloud.compute_service_info:
     cloud: default
     interface: internal
@@ -13,7 +13,7 @@
     ansible_python_interpreter: "{{ masakari_service_setup_host_python_interpreter }}"
   register: _masakari_nova
 
-- name: Look for hosts that Nova does not have
+- name: Check for hosts that are unknown to Nova
   ansible.builtin.assert:
     that: _masakari_strangers | length == 0
     fail_msg: >-

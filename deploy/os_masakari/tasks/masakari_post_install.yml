@@ -4,7 +4,7 @@
 # What a file holds decides which programs are restarted; see handlers/main.yml. A file that a program refuses is not put
 # in its place, so the services go on with the old one. --diff shows none of the files with passwords in them.
 
-- name: Let the programs check masakari.conf
+- name: Write and validate masakari.conf
   when:
     - _masakari_is_control
     - not _masakari_is_new_in_check
@@ -24,14 +24,14 @@
       notify: masakari.conf changed
 
   rescue:
-    - name: Say what is wrong with masakari.conf
+    - name: Report the errors in masakari.conf
       ansible.builtin.fail:
         msg: >-
           {{ masakari_etc_dir }}/masakari.conf stays as it is, and so do the services:
           {{ (ansible_failed_result.stderr | default(ansible_failed_result.msg, true)).splitlines() | last }}.
           Correct the variable that sets it, such as masakari_masakari_conf_overrides, and run the playbook again.
 
-- name: Write policy.yaml, which the API reads again by itself
+- name: Write policy.yaml, which the API reloads automatically
   ansible.builtin.copy:
     content: "{{ masakari_policy_overrides | to_nice_yaml }}"
     dest: "{{ masakari_etc_dir }}/policy.yaml"
@@ -42,7 +42,7 @@
   tags:
     - masakari-policy-override
 
-- name: Write process_list.yaml, which the process monitor reads again by itself
+- name: Write process_list.yaml, which the process monitor reloads automatically
   ansible.builtin.copy:
     content: "{{ masakari_monitors_process_overrides or (masakari_process_list + masakari_process_list_extra) | to_nice_yaml }}"
     dest: "{{ masakari_monitor_etc_dir }}/process_list.yaml"
@@ -51,7 +51,7 @@
     mode: "0640"
   when: "'masakari-processmonitor' in _masakari_here"
 
-- name: Let the programs check masakarimonitors.conf
+- name: Write and validate masakarimonitors.conf
   when:
     - _masakari_is_monitor
     - not _masakari_is_new_in_check
@@ -71,7 +71,7 @@
       notify: masakarimonitors.conf changed
 
   rescue:
-    - name: Say what is wrong with masakarimonitors.conf
+    - name: Report the errors in masakarimonitors.conf
       ansible.builtin.fail:
         msg: >-
           {{ masakari_monitor_etc_dir }}/masakarimonitors.conf stays as it is, and so do the services:

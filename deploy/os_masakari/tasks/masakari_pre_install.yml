@@ -1,22 +1,22 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 
-- name: Refresh the lists of packages
+- name: Refresh the package lists
   ansible.builtin.import_tasks: masakari_package_lists.yml
 
-- name: Make the system group
+- name: Create the system group
   ansible.builtin.group:
     name: "{{ masakari_system_group_name }}"
     gid: "{{ masakari_system_group_gid | default(omit) }}"
     system: true
 
-- name: Make the group that may talk to libvirtd
+- name: Create the group with access to libvirtd
   ansible.builtin.group:
     name: "{{ masakari_monitor_libvirt_group }}"
     system: true
   when: _masakari_is_monitor
 
-- name: Make the system user
+- name: Create the system user
   ansible.builtin.user:
     name: "{{ masakari_system_user_name }}"
     uid: "{{ masakari_system_user_uid | default(omit) }}"
@@ -28,7 +28,7 @@
     home: "{{ masakari_system_user_home }}"
     system: true
 
-- name: Make the directories of the configuration
+- name: Create the configuration directories
   ansible.builtin.file:
     path: "{{ item.path }}"
     state: directory
@@ -46,20 +46,20 @@
   when: item.wanted
 
 # The role for the Python services let this user run privsep-helper as root, with any arguments.
-- name: Take back the right to use sudo
+- name: Remove the sudo rules of Python Masakari
   ansible.builtin.file:
     path: /etc/sudoers.d/masakari_sudoers
     state: absent
 
 # Their units have other names than ours, so both would run. Our packages have these names too, but as links, which are not found.
-- name: Look for monitors of Debian's Python packages
+- name: Find the monitors of Debian's Python packages
   ansible.builtin.find:
     paths: /usr/lib/systemd/system
     patterns: masakari-*-monitor.service
   register: _masakari_debian_monitors
   when: _masakari_is_monitor
 
-- name: Stop them
+- name: Stop the Python monitors
   ansible.builtin.systemd_service:
     name: "{{ item.path | basename }}"
     state: stopped

@@ -12,7 +12,7 @@
   failed_when: _masakari_started is failed and not ansible_check_mode
   when: "'masakari-processmonitor' in _masakari_here"
 
-- name: Start what does not run yet
+- name: Start the services that are not running
   vars:
     _masakari_wanted: >-
       {{
@@ -29,7 +29,7 @@
       failed_when: _masakari_started is failed and not ansible_check_mode
 
     # To the module, one that systemd tries again and again has started.
-    - name: Wait until they are ready
+    - name: Wait until the services are ready
       ansible.builtin.command:
         argv: "{{ ['systemctl', 'show', '--property=ActiveState', '--value'] + _masakari_wanted }}"
       register: _masakari_states
@@ -40,27 +40,27 @@
       when: not ansible_check_mode
 
   rescue:
-    - name: Ask the services why they do not start
+    - name: Collect the errors of the services that do not start
       ansible.builtin.command:
         argv: "{{ ['journalctl', '--priority=err', '--lines=3', '--output=cat'] + _masakari_wanted | map('regex_replace', '^', '--unit=') }}"
       register: _masakari_last_words
       changed_when: false
 
-    - name: Say why they do not start
+    - name: Report why the services do not start
       ansible.builtin.fail:
         msg: >-
           A service of {{ inventory_hostname }} does not start:
           {{ _masakari_last_words.stdout_lines | unique | reject('match', 'Failed to start ') | join('; ') }}.
           Put that right, and run the playbook again.
 
-- name: Look for services that are not wanted here any more
+- name: Find services that are no longer wanted on this host
   ansible.builtin.find:
     paths: /etc/systemd/system
     patterns: "{{ masakari_services | difference(_masakari_here) | map('regex_replace', '$', '.service') }}"
   register: _masakari_leftovers
   when: masakari_services | difference(_masakari_here) | length > 0  # without patterns it finds all units
 
-- name: Stop them
+- name: Stop the unwanted services
   ansible.builtin.systemd_service:
     name: "{{ item.path | basename }}"
     state: stopped

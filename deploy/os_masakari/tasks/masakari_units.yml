@@ -43,7 +43,7 @@
       register: _masakari_units_after
 
     # systemd_service only says that some unit has changed, and a change must restart no other service.
-    - name: Name the services whose units have changed
+    - name: List the services whose units have changed
       ansible.builtin.debug:
         msg: "The unit of {{ item }} has changed"
       changed_when: true

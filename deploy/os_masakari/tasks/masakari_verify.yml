@@ -5,7 +5,7 @@
 
 - name: Check the answers of the API
   block:
-    - name: Ask the API of this host
+    - name: Query the API on this host
       ansible.builtin.uri:
         url: "{{ _masakari_own_url }}{{ item.path }}"
         status_code: "{{ item.status }}"
@@ -52,7 +52,7 @@
         ca_path: "{{ masakari_ca_certificates_file | default(omit, true) }}"
       no_log: true  # the journal would have the token
 
-    - name: Let clients reach the API
+    - name: Enable the API in HAProxy
       ansible.builtin.include_tasks:
         file: masakari_balance.yml
         apply:
@@ -74,7 +74,7 @@
       no_log: true
 
   rescue:
-    - name: Ask what the deployment lacks
+    - name: Diagnose the failure
       ansible.builtin.command:
         argv: "{{ _masakari_doctor }}"
       become: true
@@ -83,7 +83,7 @@
       changed_when: false
       failed_when: false
 
-    - name: Say why the API does not answer as it should
+    - name: Report why the API check failed
       ansible.builtin.fail:
         msg: "{{ _masakari_what ~ (_masakari_why | join('; ')) }}"
       vars:

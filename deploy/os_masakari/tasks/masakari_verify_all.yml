@@ -3,7 +3,7 @@
 #
 # The last host of the play gets here, mostly a compute host. What is checked follows the variables of the first control host.
 
-- name: See a server come back
+- name: Test the recovery of an instance
   masakari_canary:
     image: "{{ _masakari_canary.image }}"
     flavor: "{{ _masakari_canary.flavor }}"
@@ -14,7 +14,7 @@
   when: _masakari_canary | length > 0
 
 # As root, who may ask Pacemaker where the control hosts are its members.
-- name: Ask whether the deployment is ready for a host to die
+- name: Check whether the deployment is ready for a host failure
   ansible.builtin.command:
     argv: "{{ hostvars[_masakari_first_play_host]['_masakari_findings']['cmd'] | default(_masakari_doctor) }}"
   delegate_to: "{{ _masakari_first_play_host }}"
@@ -22,7 +22,7 @@
   changed_when: false
   failed_when: _masakari_readiness.rc not in [0, 1, 2]
 
-- name: Say what is not
+- name: Report the findings
   ansible.builtin.debug:
     msg: "{{ _masakari_doubts }}"
   vars:

@@ -65,7 +65,7 @@
       when: not ansible_check_mode
 
     # By the files, and not by what this run has changed, so that a run that was interrupted is completed by the next one.
-    - name: Ask whether sbd runs with these settings  # noqa: command-instead-of-shell
+    - name: Check whether sbd runs with these settings  # noqa: command-instead-of-shell
       ansible.builtin.shell:
         cmd: "{{ _masakari_sbd_is_current }}"
       register: _masakari_sbd_current

@@ -3,7 +3,7 @@
 #
 # Pacemaker takes a lost host for reset without checking, so it is told only of hosts where sbd is seen to run.
 
-- name: Ask each host for the time-out with which its sbd runs
+- name: Read the time-out of the running sbd on each host
   ansible.builtin.shell:
     cmd: "{{ _masakari_sbd_is_current }} && sed -n 's/^SBD_WATCHDOG_TIMEOUT=//p' {{ _masakari_sbd_settings }}"
   register: _masakari_sbd_timeouts
@@ -14,7 +14,7 @@
   delegate_to: "{{ item }}"
   loop: "{{ _masakari_watchdog_hosts | reject('in', _masakari_nameless) }}"
 
-- name: Have Pacemaker rely on the watchdogs
+- name: Enable watchdog fencing in Pacemaker
   vars:
     _masakari_armed: >-
       {%- set names = [] -%}
