@@ -146,7 +146,8 @@ check_scope(const MskKeystoneAuth *self, Method method, GError **error)
     }
     if (self->system_scope != NULL && strcmp(self->system_scope, "all") != 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "[%s] system_scope = %s: the only valid value is all", self->section,
+                    "[%s] %s = %s: the only valid value is all", self->section,
+                    self->scope_option != NULL ? self->scope_option : "system_scope",
                     self->system_scope);
         return false;
     }
@@ -164,9 +165,9 @@ check_url(const MskKeystoneAuth *self, GError **error)
         return true;
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                "[%s] auth_url must be an http:// or https:// URL, such as "
+                "[%s] %sauth_url must be an http:// or https:// URL, such as "
                 "https://keystone.example.org:5000/v3",
-                self->section);
+                self->section, self->prefix != NULL ? self->prefix : "");
     return false;
 }
 

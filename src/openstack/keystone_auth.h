@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * keystone_auth: the ways to ask Keystone for a token, as the options of a section say, and the
- * request that does it. No I/O.
+ * keystone_auth: validates the authentication options of a section, and builds the token request
+ * from them. No I/O.
  *
  * Threads: any.
  * Source: keystoneauth1 loading and identity plug-ins (v3, generic, application_credential);
@@ -16,7 +16,12 @@
 
 /* Keystone credentials; strings are borrowed and nullable. */
 typedef struct {
-    const char *section; /* for messages: "[keystone_authtoken]" */
+    /* For messages: the section of the options, and their names if these differ from
+     * keystoneauth's. */
+    const char *section;      /* without brackets; never NULL */
+    const char *prefix;       /* of the account's options and of auth_url */
+    const char *scope_option; /* the name of system_scope */
+
     const char *auth_type;
     const char *auth_url;
     const char *username;
@@ -90,7 +95,7 @@ typedef struct {
     }
 
 /**
- * msk_keystone_auth_read: what both macros' rows and auth_type say.
+ * msk_keystone_auth_read: reads auth_type and the options of both macros.
  * @group: (static)
  * @ret: (out) borrows from @config.
  */

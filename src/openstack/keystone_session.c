@@ -12,8 +12,9 @@
 #define TOKENS          "/auth/tokens" /* behind Keystone's URL */
 
 struct MskKeystoneSession {
-    char *section; /* of the configuration, for messages */
-    char *user;    /* "user 'x'", for messages */
+    char *options;    /* "[api]" or "[DEFAULT] os_privileged_user_*", for messages */
+    char *url_option; /* "[api] auth_url", for messages */
+    char *user;       /* "user 'x'", for messages */
     char *auth_url;
     char *token_request; /* JSON with the secrets */
     MskHttpClient *http;
@@ -38,7 +39,10 @@ msk_keystone_session_new(const MskKeystoneAuth *auth, const MskHttpClientOptions
         return NULL;
     }
     self = g_new0(MskKeystoneSession, 1);
-    self->section = g_strdup(auth->section);
+    self->options = auth->prefix != NULL ? g_strdup_printf("[%s] %s*", auth->section, auth->prefix)
+                                         : g_strdup_printf("[%s]", auth->section);
+    self->url_option =
+        g_strdup_printf("[%s] %sauth_url", auth->section, auth->prefix != NULL ? auth->prefix : "");
     self->user = msk_keystone_auth_who(auth);
     self->auth_url = msk_http_url_trim(auth->auth_url);
     self->token_request = msk_keystone_auth_body(auth);
@@ -61,7 +65,8 @@ msk_keystone_session_free(MskKeystoneSession *self)
     g_free(self->token_request);
     g_free(self->auth_url);
     g_free(self->user);
-    g_free(self->section);
+    g_free(self->url_option);
+    g_free(self->options);
     g_cond_clear(&self->changed);
     g_mutex_clear(&self->mutex);
     g_free(self);
@@ -90,8 +95,8 @@ discover_v3(MskKeystoneSession *self, int64_t deadline_mono_us, GError **error)
     if (answer.status >= 500) {
         g_set_error(
             error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-            "Keystone at %s answers version discovery with status %u; check Keystone and auth_url",
-            self->auth_url, answer.status);
+            "Keystone at %s answers version discovery with status %u; check Keystone and %s",
+            self->auth_url, answer.status, self->url_option);
         return NULL;
     }
     return msk_keystone_v3_url(self->auth_url, answer.body, answer.body_length);
@@ -117,7 +122,7 @@ msk_keystone_session_identity_url(MskKeystoneSession *self, int64_t deadline_mon
     return url;
 }
 
-/* ---- asking for a token --------------------------------------------------------------------- */
+/* ---- requesting a token --------------------------------------------------------------------- */
 
 /* Returns: (transfer full) s of {"error": {"message": s}} */
 static char *
@@ -137,7 +142,7 @@ message_of(const MskHttpAnswer *answer)
 /* Credentials follow a redirect only to HTTPS on the same host, so the operator must correct
  * auth_url. @url: the token request's URL. Returns: (transfer full) (nullable) the advice. */
 static char *
-advice_for_redirect(const char *url, const MskHttpAnswer *answer)
+advice_for_redirect(const MskKeystoneSession *self, const char *url, const MskHttpAnswer *answer)
 {
     g_autofree char *location = msk_http_answer_header(answer, "Location");
     g_autofree char *target = NULL;
@@ -156,10 +161,10 @@ advice_for_redirect(const char *url, const MskHttpAnswer *answer)
         return NULL;
     }
     if (!g_str_has_suffix(shown, TOKENS)) {
-        return g_strdup_printf("; it redirects to %s: check auth_url in that section", shown);
+        return g_strdup_printf("; it redirects to %s: check %s", shown, self->url_option);
     }
-    return g_strdup_printf("; it has moved to %.*s: set auth_url in that section to this URL",
-                           (int) (strlen(shown) - strlen(TOKENS)), shown);
+    return g_strdup_printf("; it has moved to %.*s: set %s to this URL",
+                           (int) (strlen(shown) - strlen(TOKENS)), shown, self->url_option);
 }
 
 /* Never sets NOT_FOUND, which callers would take to mean that their own object does not exist. */
@@ -168,24 +173,21 @@ set_refusal(MskKeystoneSession *self, const char *v3_url, const char *url,
             const MskHttpAnswer *answer, GError **error)
 {
     g_autofree char *reason = message_of(answer);
-    g_autofree char *redirect = advice_for_redirect(url, answer);
+    g_autofree char *advice = advice_for_redirect(self, url, answer);
     MskErrorCode code = MSK_ERROR_UNAVAILABLE;
-    const char *advice = "";
 
-    if (redirect != NULL) {
-        advice = redirect;
-    } else if (answer->status == 401 || answer->status == 403) {
+    if (answer->status == 401 || answer->status == 403) {
         code = MSK_ERROR_DENIED;
-        advice = "; check the user name, password, domains and project in that section";
+        advice = g_strdup("; check the user name, password, domains and project in those options");
     } else if (answer->status == 400) {
         code = MSK_ERROR_INVALID;
-        advice = "; check the options in that section";
+        advice = g_strdup("; check those options");
     } else if (answer->status == 404) {
-        advice = "; check auth_url in that section";
+        advice = g_strconcat("; check ", self->url_option, NULL);
     }
     g_set_error(error, MSK_ERROR, (int) code,
-                "Keystone at %s refused a token for %s of [%s] (%u): %s%s", v3_url, self->user,
-                self->section, answer->status, reason, advice);
+                "Keystone at %s refused a token for %s of %s (%u): %s%s", v3_url, self->user,
+                self->options, answer->status, reason, advice != NULL ? advice : "");
 }
 
 static MskKeystoneToken *
@@ -216,8 +218,10 @@ request_token(MskKeystoneSession *self, int64_t deadline_mono_us, GError **error
     g_autofree char *id = msk_http_answer_header(&answer, "X-Subject-Token");
 
     if (id == NULL || *id == '\0') {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "%s answers without a token in X-Subject-Token: is this Keystone?", url);
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+            "%s answers without a token in X-Subject-Token: check that this URL is Keystone's",
+            url);
         return NULL;
     }
     return msk_keystone_token_parse(id, answer.body, answer.body_length, error);

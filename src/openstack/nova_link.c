@@ -19,57 +19,57 @@ struct MskNovaLink {
     const char *interfaces[2];
     MskKeystoneFilter filter;
     int64_t timeout_us;
-    GMutex mutex;   /* guards what follows */
-    unsigned minor; /* 0: not asked yet */
+    GMutex mutex;   /* guards the fields below */
+    unsigned minor; /* 0 until it was queried */
     bool knows_clock;
     int64_t clock_ahead_us;
 };
 
-/* What the Python service reads, and what it has no options for. */
+/* The options that Python Masakari has, and [nova] call_timeout. */
 static const MskOption options[] = {
     {.group = "DEFAULT",
      .name = "nova_catalog_admin_info",
      .type = MSK_OPTION_STRING,
      .initial = "compute:nova:" INTERFACE,
-     .help = "Which endpoint of Keystone's catalogue is Nova's: service type, service name and "
-             "interface, such as compute:nova:internalURL. The name only chooses where there are "
-             "several of the type, and may be empty."},
+     .help = "Selects Nova's endpoint in Keystone's catalog: service type, service name and "
+             "interface, such as compute:nova:internalURL. The name matters only if there are "
+             "several services of the type, and may be empty."},
     {.group = "DEFAULT",
      .name = "os_region_name",
      .type = MSK_OPTION_STRING,
-     .help = "The region of Nova's endpoint, where the catalogue has several."},
+     .help = "The region of Nova's endpoint, if the catalog has several."},
     {.group = "DEFAULT",
      .name = "nova_ca_certificates_file",
      .type = MSK_OPTION_STRING,
-     .help = "A file of the certificates that Keystone and Nova are trusted by, in place of the "
+     .help = "A CA bundle that verifies the certificates of Keystone and Nova, instead of the "
              "system's."},
     {.group = "DEFAULT",
      .name = "nova_api_insecure",
      .type = MSK_OPTION_BOOL,
      .initial = "false",
-     .help = "Trust Keystone and Nova without checking their certificates. Never outside a test."},
+     .help = "Do not verify the certificates of Keystone and Nova. Use this only for tests."},
     {.group = "DEFAULT",
      .name = "os_privileged_user_name",
      .type = MSK_OPTION_STRING,
-     .help = "The account in whose name Nova is asked; it needs the role admin."},
+     .help = "The user that calls Nova. It needs the admin role."},
     {.group = "DEFAULT",
      .name = "os_privileged_user_password",
      .type = MSK_OPTION_STRING,
      .secret = true,
-     .help = "The password of that account."},
+     .help = "The password of that user."},
     {.group = "DEFAULT",
      .name = "os_privileged_user_tenant",
      .type = MSK_OPTION_STRING,
-     .help = "The name of the project that the account's token is for."},
+     .help = "The name of the project that the user's token is scoped to."},
     {.group = "DEFAULT",
      .name = "os_privileged_user_auth_url",
      .type = MSK_OPTION_URI,
-     .help = "The URL of Keystone for that account, with or without /v3."},
+     .help = "The URL of Keystone for that user, with or without /v3."},
     {.group = "DEFAULT",
      .name = "os_user_domain_name",
      .type = MSK_OPTION_STRING,
      .initial = "default",
-     .help = "The name of the account's domain."},
+     .help = "The name of the user's domain."},
     {.group = "DEFAULT",
      .name = "os_project_domain_name",
      .type = MSK_OPTION_STRING,
@@ -78,7 +78,7 @@ static const MskOption options[] = {
     {.group = "DEFAULT",
      .name = "os_system_scope",
      .type = MSK_OPTION_STRING,
-     .help = "'all' for a token of the whole system in place of a project's."},
+     .help = "Set to 'all' for a system-scoped token instead of a project-scoped one."},
     {.group = "nova",
      .name = "call_timeout",
      .type = MSK_OPTION_INT,
@@ -88,11 +88,10 @@ static const MskOption options[] = {
      .min = 1,
      .max = 600,
      .own = true,
-     .help =
-         "How long Nova may take to answer one request, a token of Keystone's included. Beyond "
-         "that it is taken for hung, and asked again later. Nova itself waits for another of its "
-         "services as long as its own [DEFAULT] rpc_response_timeout, 60 s, and then says so: "
-         "with less than a little more, nobody knows what became of an order."},
+     .help = "How long Nova may take to answer one request, including the time to get a token from "
+             "Keystone. After that Nova is treated as hung, and the request is retried later. Keep "
+             "it somewhat above Nova's own [DEFAULT] rpc_response_timeout (60 s); otherwise the "
+             "engine gives up before Nova reports the result of a slow request."},
 };
 
 void
@@ -119,10 +118,11 @@ msk_nova_link_lacks(MskConfig *config)
         const char *value = msk_config_string(config, "DEFAULT", needed[i]);
 
         if (value == NULL || *value == '\0') {
-            return g_strdup_printf("[DEFAULT] %s is not set: compute_driver = nova needs it to ask "
-                                   "Nova (set compute_driver = libvirt for plain libvirt hosts "
-                                   "without OpenStack)",
-                                   needed[i]);
+            return g_strdup_printf(
+                "[DEFAULT] %s is not set: compute_driver = nova needs it to call Nova (set "
+                "compute_driver = libvirt for plain libvirt hosts "
+                "without OpenStack)",
+                needed[i]);
         }
     }
     return NULL;
@@ -133,7 +133,9 @@ open_session(MskNovaLink *self, GError **error)
 {
     const char *project = string(self, "os_privileged_user_tenant");
     MskKeystoneAuth auth = {
-        .section = "[DEFAULT] os_privileged_user_*",
+        .section = "DEFAULT",
+        .prefix = "os_privileged_user_",
+        .scope_option = "os_system_scope",
         .auth_type = "password",
         .auth_url = string(self, "os_privileged_user_auth_url"),
         .username = string(self, "os_privileged_user_name"),
@@ -201,8 +203,8 @@ msk_nova_link_free(MskNovaLink *self)
     g_free(self);
 }
 
-/* Whether a request that got this answer may have been carried out all the same: a proxy that gave
- * up waiting answers 504, Nova itself 500. */
+/* Whether a request that got this status may have been executed anyway: a proxy that timed out
+ * answers 504, Nova itself 500. */
 static bool
 is_effect_unknown(unsigned status)
 {
@@ -225,7 +227,7 @@ error_code_of(unsigned status)
         return MSK_ERROR_NOT_FOUND;
     case 409:
         return MSK_ERROR_CONFLICT;
-    case 413: /* too many requests, in Nova's old words */
+    case 413: /* what older Nova releases send for too many requests */
     case 429:
         return MSK_ERROR_UNAVAILABLE;
     default:
@@ -293,8 +295,8 @@ msk_nova_link_user(MskNovaLink *self)
     return token != NULL ? g_strdup(token->user.id) : NULL;
 }
 
-/* With NOT_FOUND the caller gives a server or a host up for gone, so Nova itself has to say that it
- * has no such thing. A 404 of a proxy does not tell. */
+/* On NOT_FOUND the caller treats a server or a host as deleted, so Nova itself must have said so. A
+ * 404 from a proxy does not mean that. */
 static MskErrorCode
 code_of_answer(const MskHttpAnswer *answer)
 {
@@ -304,7 +306,7 @@ code_of_answer(const MskHttpAnswer *answer)
     return error_code_of(answer->status);
 }
 
-/* Nor does an error that came before Nova was asked for the thing itself. */
+/* Nor does a 404 from an earlier step, such as the token request. */
 static GError *
 not_gone(GError *reason)
 {
@@ -314,7 +316,7 @@ not_gone(GError *reason)
     return reason;
 }
 
-/* As msk_nova_link_send(), without asking for the version first, to @endpoint if given. */
+/* As msk_nova_link_send(), without the version query, and to @endpoint if given. */
 static bool
 exchange(MskNovaLink *self, MskComputeCall *call, const MskNovaRequest *request,
          const char *endpoint, MskHttpAnswer *ret, GError **error)
@@ -357,8 +359,8 @@ exchange(MskNovaLink *self, MskComputeCall *call, const MskNovaRequest *request,
     g_autofree char *place = msk_http_answer_header(&answer, "Location");
     g_autofree char *fault =
         answer.status / 100 == 3 && place != NULL
-            ? g_strdup_printf(
-                  "it has moved to %.300s; correct its endpoint in Keystone's catalogue", place)
+            ? g_strdup_printf("it has moved to %.300s; correct its endpoint in Keystone's catalog",
+                              place)
             : msk_nova_fault_text(answer.body, answer.body_length);
 
     call->effect_unknown = changes_something && is_effect_unknown(answer.status);
@@ -367,9 +369,9 @@ exchange(MskNovaLink *self, MskComputeCall *call, const MskNovaRequest *request,
     return false;
 }
 
-/* Returns: (transfer full) (nullable) where the version is told. */
+/* Returns: (transfer full) (nullable) the URL of Nova's version document. */
 static char *
-version_place(MskNovaLink *self, GError **error)
+version_url(MskNovaLink *self, GError **error)
 {
     g_autoptr(MskKeystoneToken) token =
         msk_keystone_session_token(self->session, g_get_monotonic_time() + self->timeout_us, error);
@@ -379,9 +381,9 @@ version_place(MskNovaLink *self, GError **error)
     return endpoint == NULL ? NULL : msk_nova_version_url(endpoint);
 }
 
-/* Returns: the version as Nova tells it now. */
+/* Queries Nova's highest microversion. */
 static bool
-ask_minor(MskNovaLink *self, MskComputeCall *call, unsigned *ret, GError **error)
+query_minor(MskNovaLink *self, MskComputeCall *call, unsigned *ret, GError **error)
 {
     const MskNovaRequest request = {.what = "ask for Nova's version", .method = "GET", .path = "/"};
     g_autofree char *place = NULL;
@@ -389,7 +391,7 @@ ask_minor(MskNovaLink *self, MskComputeCall *call, unsigned *ret, GError **error
     GError *reason = NULL;
     unsigned minor = 0;
 
-    place = version_place(self, &reason);
+    place = version_url(self, &reason);
     if (place == NULL || !exchange(self, call, &request, place, &answer, &reason)) {
         g_propagate_error(error, not_gone(reason));
         return false;
@@ -416,8 +418,8 @@ msk_nova_link_minor(MskNovaLink *self, MskComputeCall *call, unsigned *ret, GErr
     g_mutex_lock(&self->mutex);
     minor = self->minor;
     g_mutex_unlock(&self->mutex);
-    /* At the start several may ask at once; they hear the same. */
-    if (minor == 0 && !ask_minor(self, call, &minor, error)) {
+    /* At startup several threads may query at once, with the same result. */
+    if (minor == 0 && !query_minor(self, call, &minor, error)) {
         return false;
     }
     g_mutex_lock(&self->mutex);
@@ -441,7 +443,7 @@ msk_nova_link_send(MskNovaLink *self, MskComputeCall *call, const MskNovaRequest
     }
     if (call->status == 406) {
         g_mutex_lock(&self->mutex);
-        self->minor = 0; /* Nova was exchanged for another one */
+        self->minor = 0; /* Nova was replaced by another release */
         g_mutex_unlock(&self->mutex);
     }
     return false;

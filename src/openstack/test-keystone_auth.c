@@ -91,6 +91,15 @@ test_what_is_missing(void)
         {{.section = "api", .auth_type = "token", .token = "t", .auth_url = "ftp://x"}, "auth_url"},
         {{.section = "api", .auth_type = "token", .token = "t", .auth_url = "k:5000"}, "auth_url"},
         {{.section = "api", .auth_type = "token", .token = "t", .auth_url = "http://"}, "auth_url"},
+        {{.section = "DEFAULT",
+          .prefix = "os_",
+          .auth_type = "token",
+          .token = "t",
+          .auth_url = "k"},
+         "[DEFAULT] os_auth_url must"},
+        {{URL, .scope_option = "os_scope", .auth_type = "token", .token = "t",
+          .system_scope = "some"},
+         "[api] os_scope = some"},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {

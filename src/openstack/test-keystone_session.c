@@ -215,7 +215,7 @@ test_where_keystone_has_moved(Fixture *self, const void *unused)
         {"https://new/v3/auth/tokens/?a=/auth/tokens#b", "moved to https://new/v3: set"},
         {"/identity/v3/auth/tokens", "moved to %s/identity/v3: set"},
         {"https://sso/login?next=/v3/auth/tokens",
-         "redirects to https://sso/login: check auth_url"},
+         "redirects to https://sso/login: check [api] auth_url"},
         {"https://[broken/v3/auth/tokens", "not you"},
     };
     g_autofree char *base = test_server_url(self->server, "");

@@ -149,6 +149,8 @@ def test_a_keystone_elsewhere_says_nothing_of_what_there_is(nova, driver, guest,
     answer = driver(*words.format(guest).split())
     assert refusal(answer) == ("unavailable", 0, False)
     assert ("https://elsewhere.invalid/v3: set" in answer["message"]) == (status != 404), answer
+    assert " of [DEFAULT] os_privileged_user_* (" in answer["message"]
+    assert " [DEFAULT] os_privileged_user_auth_url" in answer["message"]
     assert nova.evacuations(guest) == []
 
 
