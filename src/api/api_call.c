@@ -24,7 +24,7 @@ msk_call_query(MskApiCall *self)
     if (self->query == NULL) {
         self->query = msk_query_parse(self->query_text);
         if (self->query == NULL) {
-            msk_fault(self, 400, "Invalid input received: the query is no UTF-8");
+            msk_fault(self, 400, "Invalid input received: the query is not valid UTF-8");
         }
     }
     return self->query;

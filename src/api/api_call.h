@@ -52,7 +52,7 @@ typedef struct {
     MskProxySettings proxy;
     int64_t max_limit; /* [DEFAULT] osapi_max_limit */
     int64_t duplicate_interval_s;
-    int64_t max_body_bytes; /* for the message that says so */
+    int64_t max_body_bytes; /* for the 413 message */
     uint16_t port;          /* that the API listens on; for requests without a Host */
 } MskApiSettings;
 
@@ -79,7 +79,7 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskApiCall, msk_call_clear)
  * msk_call_query:
  *
  * Returns: (nullable) (owned by @self) the fields of the query; NULL when they cannot be decoded,
- *   which is answered then.
+ *   in which case the call has been answered.
  */
 const MskQuery *msk_call_query(MskApiCall *self);
 

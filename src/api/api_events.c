@@ -47,7 +47,7 @@ function_name(const char *action)
 }
 
 void
-msk_api_tell_segment(const MskEventSource *source, const char *action, const MskSegment *segment,
+msk_api_emit_segment(const MskEventSource *source, const char *action, const MskSegment *segment,
                      const char *exception, const char *message)
 {
     g_autofree char *function = function_name(action);
@@ -65,7 +65,7 @@ msk_api_tell_segment(const MskEventSource *source, const char *action, const Msk
 }
 
 void
-msk_api_tell_host(const MskEventSource *source, const char *action, const MskHost *host,
+msk_api_emit_host(const MskEventSource *source, const char *action, const MskHost *host,
                   const char *exception, const char *message)
 {
     g_autofree char *function = function_name(action);
@@ -83,7 +83,7 @@ msk_api_tell_host(const MskEventSource *source, const char *action, const MskHos
 }
 
 void
-msk_api_tell_notification(const MskApiCall *call, const MskNotification *notification,
+msk_api_emit_notification(const MskApiCall *call, const MskNotification *notification,
                           const char *exception, const char *message)
 {
     static const char action[] = "notification.create";
@@ -105,7 +105,7 @@ msk_api_tell_notification(const MskApiCall *call, const MskNotification *notific
 }
 
 void
-msk_api_tell_engines(const MskApiCall *call, const MskNotification *notification)
+msk_api_wake_engines(const MskApiCall *call, const MskNotification *notification)
 {
     const MskApiSettings *settings = call->settings;
 

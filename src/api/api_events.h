@@ -29,13 +29,13 @@ MskEventSource msk_api_event_source(const MskApiCall *call);
  * @action: such as "segment.create". @exception: (nullable) the name of the Python exception
  * class for a failure, with @message; NULL on success.
  */
-void msk_api_tell_segment(const MskEventSource *source, const char *action,
+void msk_api_emit_segment(const MskEventSource *source, const char *action,
                           const MskSegment *segment, const char *exception, const char *message);
-/** msk_api_tell_host: @host: with its segment. */
-void msk_api_tell_host(const MskEventSource *source, const char *action, const MskHost *host,
+/** msk_api_emit_host: @host: with its segment. */
+void msk_api_emit_host(const MskEventSource *source, const char *action, const MskHost *host,
                        const char *exception, const char *message);
-void msk_api_tell_notification(const MskApiCall *call, const MskNotification *notification,
+void msk_api_emit_notification(const MskApiCall *call, const MskNotification *notification,
                                const char *exception, const char *message);
 
-/** msk_api_tell_engines: wakes the engines for a new notification. */
-void msk_api_tell_engines(const MskApiCall *call, const MskNotification *notification);
+/** msk_api_wake_engines: wakes the engines for a new notification. */
+void msk_api_wake_engines(const MskApiCall *call, const MskNotification *notification);

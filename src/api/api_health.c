@@ -52,7 +52,7 @@ add(Report *report, bool available, char *details)
 }
 
 static void
-ask_file(const char *path, Report *report)
+check_file(const char *path, Report *report)
 {
     bool found = exists(path);
 
@@ -63,7 +63,7 @@ ask_file(const char *path, Report *report)
 
 /* The last entry of our port counts. */
 static void
-ask_port(const MskHealthSettings *settings, uint16_t port, Report *report)
+check_port(const MskHealthSettings *settings, uint16_t port, Report *report)
 {
     g_autofree char *prefix = g_strdup_printf("%u:", port);
     const char *path = "";
@@ -123,7 +123,7 @@ write_text(const Report *report, GString *out)
     }
 }
 
-/* Text for load balancers, JSON for those who ask for it. */
+/* Text for load balancers, JSON for clients that accept it. */
 static void
 write_body(const MskApiCall *call, const Report *report, MskHttpResponse *response)
 {
@@ -147,10 +147,10 @@ msk_api_health(MskApiCall *call)
     bool available = true;
 
     if (settings->by_file) {
-        ask_file(settings->file_path, &report);
+        check_file(settings->file_path, &report);
     }
     if (settings->by_port) {
-        ask_port(settings, call->settings->port, &report);
+        check_port(settings, call->settings->port, &report);
     }
     for (size_t i = 0; i < report.n_results; i++) {
         available = available && report.results[i].available;

@@ -187,11 +187,11 @@ check_name(MskApiCall *call, const char *name)
 {
     g_autoptr(GError) error = NULL;
     const char *global_id = msk_log_global_request_id();
-    MskComputeCall question = {.request_id = global_id != NULL ? global_id : msk_log_request_id()};
+    MskComputeCall query = {.request_id = global_id != NULL ? global_id : msk_log_request_id()};
 
     /* A slow Nova must not occupy the workers that store notifications. */
     msk_http_request_leave_place(call->http);
-    bool is_known = msk_compute_find_host(call->settings->compute, &question, name, &error);
+    bool is_known = msk_compute_find_host(call->settings->compute, &query, name, &error);
 
     (void) msk_http_request_take_place(call->http); /* never refused a second time */
     if (is_known) {

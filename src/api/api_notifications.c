@@ -45,7 +45,7 @@ read_notifications(MskStore *store, const void *data, const MskPage *page, GPtrA
     return result;
 }
 
-/* As the database compares: without case, and without blanks at the end. */
+/* Compares as the database does: ignoring case and trailing spaces. */
 static void
 set_status(Filter *filter, const char *text)
 {
@@ -165,12 +165,12 @@ msk_api_notification_create(MskApiCall *call)
     switch ((int) msk_store_notification_create(
         call->settings->store, host, call->settings->duplicate_interval_s, notification, &error)) {
     case MSK_STORE_DONE:
-        msk_api_tell_engines(call, notification);
-        msk_api_tell_notification(call, notification, NULL, NULL);
+        msk_api_wake_engines(call, notification);
+        msk_api_emit_notification(call, notification, NULL, NULL);
         msk_call_reply_object(call, 202, "notification", msk_view_notification(notification));
         break;
     case MSK_STORE_FAILED:
-        msk_api_tell_notification(call, notification, "DBError", "The database failed.");
+        msk_api_emit_notification(call, notification, "DBError", "The database failed.");
         msk_fault_error(call, error);
         break;
     case MSK_STORE_ON_MAINTENANCE:

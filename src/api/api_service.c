@@ -37,7 +37,7 @@ target_clear(Target *self)
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Target, target_clear)
 
-/* ---- where a target leads ----------------------------------------------------------------- */
+/* ---- routing ------------------------------------------------------------------------------ */
 
 /* Runs of slashes count as one. */
 static char *
@@ -169,7 +169,7 @@ read_body(MskApiCall *call, bool may_lack)
     if (may_lack && http->body_size == 0) {
         call->body = json_null();
     } else {
-        /* A NUL, half of a surrogate pair or a number beyond 64 bits has no place in any field. */
+        /* No field can hold a NUL, an unpaired surrogate or a number beyond 64 bits. */
         call->body = json_loadb(http->body, http->body_size, JSON_DECODE_ANY, NULL);
     }
     if (call->body == NULL) {
@@ -329,7 +329,7 @@ const MskMetricFamily msk_api_metrics[] = {
                   .labels = {"method", "code"}},
     [REQUEST_SECONDS] = {.name = "masakari_api_request_seconds",
                          .type = MSK_METRIC_HISTOGRAM,
-                         .help = "From the last byte of a request to its answer",
+                         .help = "Time from the last byte of a request to its response",
                          .labels = {"method"},
                          MSK_METRIC_BOUNDS(msk_metric_request_bounds)},
 };

@@ -13,7 +13,7 @@
 #include <string.h>
 
 enum {
-    TIMEOUT_S = 10, /* the Python service waits for ever */
+    TIMEOUT_S = 10, /* Python Masakari has no timeout */
     MAX_TOKENS = 10000,
     MAX_ANSWER_BYTES = 4 * 1024 * 1024, /* with a large catalogue */
     MAX_IDLE = 16,
@@ -224,7 +224,7 @@ refuse(MskApiCall *call)
     const MskApiAuth *auth = call->settings->auth;
     MskHttpResponse *response = call->response;
 
-    log_info("%s %s is answered 401", call->http->method, call->http->target);
+    log_info("Rejected %s %s with 401: no valid token", call->http->method, call->http->target);
     if (auth->delays_decision) {
         msk_fault_plain(call, 401,
                         "This server could not verify that you are authorized to access the "

@@ -18,7 +18,7 @@
  * @ret: (out) (transfer full) NULL for auth_strategy = noauth2.
  * @error: %MSK_ERROR_INVALID when [keystone_authtoken] lacks something.
  *
- * Asks Keystone nothing yet, so that services may start in any order.
+ * Does not contact Keystone yet, so that services may start in any order.
  */
 bool msk_api_auth_new(const MskConfig *config, MskApiAuth **ret, GError **error);
 /** msk_api_auth_free: @self: (nullable) */
@@ -29,7 +29,7 @@ void msk_api_auth_free(MskApiAuth *self);
 MskKeystoneSession *msk_api_auth_session(const MskConfig *config, GError **error);
 
 /**
- * msk_call_authenticate: sets the caller. Blocks when Keystone has to be asked.
+ * msk_call_authenticate: sets the caller. Blocks when Keystone has to be queried.
  *
  * Returns: false when the call was answered: 401, or 503 if Keystone is unavailable.
  */

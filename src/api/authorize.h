@@ -28,7 +28,7 @@ bool msk_call_authorize(MskApiCall *call, const char *rule);
  * msk_api_reload_policy:
  * @policy: of the running API.
  *
- * Reads the files now, and logs what came of it. Blocks.
+ * Reads the files now, and logs the result. Blocks.
  */
 void msk_api_reload_policy(MskPolicy *policy);
 

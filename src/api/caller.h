@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * caller: who sends a request: as the token says that Keystone has validated, or, without Keystone
- * (noauth2), as the client claims in headers.
+ * caller: the identity behind a request: from the token that Keystone has validated, or, with
+ * noauth2, from the client's headers.
  *
  * Threads: a caller belongs to the thread that answers the request.
  * Source: oslo.context 5 (from_environ); keystonemiddleware auth_token (_request.py).

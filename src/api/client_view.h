@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * client_view: how a client behind proxies sees this server, and which address it has itself:
- * what links in answers and lines of the log are made from.
+ * client_view: the server's URL as a client behind proxies sees it, and the client's own address.
+ * Links in responses and log lines are built from these.
  * Pure; any thread.
  * Source: oslo.middleware http_proxy_to_wsgi.py; RFC 7239; upstream masakari/api/wsgi.py (Request).
  */
@@ -17,7 +17,7 @@ typedef struct {
                                   "HTTP_X_FORWARDED_PROTO" */
 } MskProxySettings;
 
-/* NULL where no proxy says anything: it is as the request has it. */
+/* A field is NULL if no proxy header sets it; the request's own value applies then. */
 typedef struct {
     char *scheme;  /* of letters, digits, "+", "-" and "." */
     char *host;    /* "name" or "name:port" */

@@ -15,7 +15,7 @@ typedef struct {
     const char *const *allow_methods;
     const char *const *allow_headers; /* besides those that are always allowed */
     const char *const *expose_headers;
-    int64_t max_age_s; /* 0: not said */
+    int64_t max_age_s; /* 0: the header is omitted */
     bool allow_credentials;
 } MskCors;
 

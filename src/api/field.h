@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * field: members of a checked request body, and MariaDB's idea of numbers in text.
+ * field: members of a checked request body, and MariaDB's conversion of text to numbers.
  * Pure; any thread.
  */
 

@@ -24,11 +24,11 @@ wants_events(const MskInventory *self)
 /* ---- segments ----------------------------------------------------------------------------- */
 
 static void
-tell_segment_exists(const MskInventory *self, const char *action, const MskSegment *shown)
+emit_segment_exists(const MskInventory *self, const char *action, const MskSegment *shown)
 {
     g_autofree char *message = msk_inventory_name_taken("Failover segment", shown->name);
 
-    msk_api_tell_segment(&self->events, action, shown, "FailoverSegmentExists", message);
+    msk_api_emit_segment(&self->events, action, shown, "FailoverSegmentExists", message);
 }
 
 MskStoreResult
@@ -39,18 +39,18 @@ msk_inventory_segment_create(const MskInventory *self, MskSegment *segment, GErr
 
     shown.meta.id = 0; /* Python Masakari sends the event before the row has an id */
     if (result == MSK_STORE_FAILED) {
-        msk_api_tell_segment(&self->events, "segment.create", &shown, "DBError", DATABASE_FAILED);
+        msk_api_emit_segment(&self->events, "segment.create", &shown, "DBError", DATABASE_FAILED);
     } else if (result == MSK_STORE_NAME_TAKEN) {
-        tell_segment_exists(self, "segment.create", &shown);
+        emit_segment_exists(self, "segment.create", &shown);
     } else {
-        msk_api_tell_segment(&self->events, "segment.create", &shown, NULL, NULL);
+        msk_api_emit_segment(&self->events, "segment.create", &shown, NULL, NULL);
     }
     return result;
 }
 
 /* The event of an update that was refused for its name shows the stored row with the changes. */
 static void
-tell_refused_segment_update(const MskInventory *self, const MskSegment *changes,
+emit_refused_segment_update(const MskInventory *self, const MskSegment *changes,
                             MskSegmentFields fields)
 {
     g_autoptr(MskSegment) stored = NULL;
@@ -74,7 +74,7 @@ tell_refused_segment_update(const MskInventory *self, const MskSegment *changes,
     if ((fields & MSK_SEGMENT_ENABLED) != 0) {
         shown.enabled = changes->enabled;
     }
-    tell_segment_exists(self, "segment.update", &shown);
+    emit_segment_exists(self, "segment.update", &shown);
 }
 
 MskStoreResult
@@ -84,9 +84,9 @@ msk_inventory_segment_update(const MskInventory *self, MskSegment *segment, MskS
     MskStoreResult result = msk_store_segment_update(self->store, segment, fields, error);
 
     if (result == MSK_STORE_DONE) {
-        msk_api_tell_segment(&self->events, "segment.update", segment, NULL, NULL);
+        msk_api_emit_segment(&self->events, "segment.update", segment, NULL, NULL);
     } else if (result == MSK_STORE_NAME_TAKEN) {
-        tell_refused_segment_update(self, segment, fields);
+        emit_refused_segment_update(self, segment, fields);
     }
     return result;
 }
@@ -101,7 +101,7 @@ msk_inventory_segment_delete(const MskInventory *self, const char *uuid, GError 
     MskStoreResult result = msk_store_segment_delete(self->store, uuid, error);
 
     if (result == MSK_STORE_DONE && has_event) {
-        msk_api_tell_segment(&self->events, "segment.delete", segment, NULL, NULL);
+        msk_api_emit_segment(&self->events, "segment.delete", segment, NULL, NULL);
     }
     return result;
 }
@@ -109,11 +109,11 @@ msk_inventory_segment_delete(const MskInventory *self, const char *uuid, GError 
 /* ---- hosts -------------------------------------------------------------------------------- */
 
 static void
-tell_host_exists(const MskInventory *self, const char *action, const MskHost *shown)
+emit_host_exists(const MskInventory *self, const char *action, const MskHost *shown)
 {
     g_autofree char *message = msk_inventory_name_taken("Host", shown->name);
 
-    msk_api_tell_host(&self->events, action, shown, "HostExists", message);
+    msk_api_emit_host(&self->events, action, shown, "HostExists", message);
 }
 
 MskStoreResult
@@ -128,18 +128,18 @@ msk_inventory_host_create(const MskInventory *self, MskSegment *segment, MskHost
     shown.meta.id = 0; /* Python Masakari sends the event before the row has an id */
     shown.segment = segment;
     if (result == MSK_STORE_DONE) {
-        msk_api_tell_host(&self->events, "host.create", &shown, NULL, NULL);
+        msk_api_emit_host(&self->events, "host.create", &shown, NULL, NULL);
     } else if (result == MSK_STORE_FAILED) {
-        msk_api_tell_host(&self->events, "host.create", &shown, "DBError", DATABASE_FAILED);
+        msk_api_emit_host(&self->events, "host.create", &shown, "DBError", DATABASE_FAILED);
     } else if (result == MSK_STORE_NAME_TAKEN) {
-        tell_host_exists(self, "host.create", &shown);
+        emit_host_exists(self, "host.create", &shown);
     }
     return result;
 }
 
 /* The event of an update that was refused for its name shows the stored row with the changes. */
 static void
-tell_refused_host_update(const MskInventory *self, const MskHost *stored, const MskHost *changes,
+emit_refused_host_update(const MskInventory *self, const MskHost *stored, const MskHost *changes,
                          MskHostFields fields)
 {
     MskHost shown = *stored; /* borrows the strings */
@@ -157,7 +157,7 @@ tell_refused_host_update(const MskInventory *self, const MskHost *stored, const 
     if ((fields & MSK_HOST_ON_MAINTENANCE) != 0) {
         shown.on_maintenance = changes->on_maintenance;
     }
-    tell_host_exists(self, "host.update", &shown);
+    emit_host_exists(self, "host.update", &shown);
 }
 
 MskStoreResult
@@ -171,9 +171,9 @@ msk_inventory_host_update(const MskInventory *self, const MskHost *stored, MskHo
     MskStoreResult result = msk_store_host_update(self->store, changes, fields, error);
 
     if (result == MSK_STORE_DONE) {
-        msk_api_tell_host(&self->events, "host.update", changes, NULL, NULL);
+        msk_api_emit_host(&self->events, "host.update", changes, NULL, NULL);
     } else if (result == MSK_STORE_NAME_TAKEN) {
-        tell_refused_host_update(self, stored, changes, fields);
+        emit_refused_host_update(self, stored, changes, fields);
     }
     return result;
 }
@@ -189,7 +189,7 @@ msk_inventory_host_delete(const MskInventory *self, const char *segment_uuid, co
     MskStoreResult result = msk_store_host_delete(self->store, segment_uuid, uuid, error);
 
     if (result == MSK_STORE_DONE && has_event) {
-        msk_api_tell_host(&self->events, "host.delete", host, NULL, NULL);
+        msk_api_emit_host(&self->events, "host.delete", host, NULL, NULL);
     }
     return result;
 }

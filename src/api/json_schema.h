@@ -37,5 +37,5 @@ struct MskSchema {
 };
 
 /** msk_schema_check: Returns: (transfer full) (nullable) what is wrong, for the client; NULL when
- *  @value obeys. */
+ *  @value is valid. */
 char *msk_schema_check(const MskSchema *schema, json_t *value);

@@ -79,8 +79,7 @@ const MskOption msk_middleware_options[] = {
      .name = "detailed",
      .type = MSK_OPTION_BOOL,
      .initial = "False",
-     .help = "Whether /healthcheck also says which file it looked for, and on which system it "
-             "runs."},
+     .help = "Whether /healthcheck also reports the file that it checked, and the platform."},
     {.group = "healthcheck",
      .name = "disable_by_file_path",
      .type = MSK_OPTION_STRING,

@@ -51,7 +51,7 @@ is_name(const char *text)
            strchr(text, '\n') == NULL && is_description(text);
 }
 
-/* As the Python service's expressions, which let a line feed pass at the end. */
+/* Like Python Masakari's regular expressions, this accepts a trailing line feed. */
 static bool
 is_made_of(const char *characters, const char *text)
 {

@@ -62,7 +62,7 @@ static bool
 fail(MskAmqp *self, MskErrorCode code, const char *what, const char *why, GError **error)
 {
     self->broken = true;
-    g_set_error(error, MSK_ERROR, code, "AMQP broker %s: %s: %s", self->where, what, why);
+    g_set_error(error, MSK_ERROR, code, "%s: %s (RabbitMQ at %s)", what, why, self->where);
     return false;
 }
 
@@ -203,9 +203,9 @@ log_in(MskAmqp *self, const MskAmqpPeer *peer, GError **error)
                                          peer->password);
 
     if (reply.reply_type == AMQP_RESPONSE_SERVER_EXCEPTION) {
-        return fail_method(
-            self, "login refused (check the user, password and virtual host in transport_url)",
-            &reply.reply, error);
+        return fail_method(self,
+                           "login refused for the user, password and virtual host in transport_url",
+                           &reply.reply, error);
     }
     return reply.reply_type == AMQP_RESPONSE_NORMAL ||
            fail_library(self, "the login failed", reply.library_error, error);
@@ -668,7 +668,7 @@ msk_amqp_publish(MskAmqp *self, const MskAmqpMessage *message, GError **error)
         return MSK_AMQP_FAILED;
     }
     if (self->refused) {
-        (void) fail(self, MSK_ERROR_UNAVAILABLE, "a message is refused", "the broker sent a nack",
+        (void) fail(self, MSK_ERROR_UNAVAILABLE, "a message was rejected", "the broker sent a nack",
                     error);
         return MSK_AMQP_FAILED;
     }

@@ -5,7 +5,7 @@
  * amqp: one connection to a broker of AMQP 0-9-1, with one channel, publisher confirms, and
  * messages that are acknowledged when they arrive.
  *
- * Whatever fails leaves the connection broken: free it and open another one. What the broker
+ * Any failure leaves the connection broken: free it and open another one. What the broker
  * sends is bounded: frames by what was negotiated, bodies by MSK_AMQP_MAX_BODY.
  *
  * Threads: a connection belongs to one thread, which must call msk_amqp_receive() or

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #define LOG_NAME "oslo.messaging._drivers.impl_rabbit"
+#include "base/error.h"
 #include "base/log.h"
 
 #define DEFAULT_PORT 5672
@@ -80,12 +81,28 @@ msk_bus_open(const MskBusSettings *settings, unsigned broker, GError **error)
     return msk_amqp_open(&peer, error);
 }
 
+static const char *
+remedy_for(const GError *error)
+{
+    switch (error->code) {
+    case MSK_ERROR_DENIED:
+        return "Check the user of transport_url and its permissions on the virtual host";
+    case MSK_ERROR_CONFLICT:
+        return "Give all Masakari services the same queue options in [oslo_messaging_rabbit]";
+    case MSK_ERROR_INVALID:
+        return "Correct that option in [oslo_messaging_rabbit]";
+    default:
+        return "Check that RabbitMQ is running at the address in transport_url";
+    }
+}
+
 /* Logs an outage once as an error, and after that at DEBUG. */
 static void
-log_outage(MskBusLink *self, const char *why)
+log_outage(MskBusLink *self, const GError *why)
 {
     MSK_LOG_AT(self->down ? MSK_LOG_DEBUG : MSK_LOG_ERROR,
-               "The message bus is unreachable for %s, retrying: %s", self->purpose, why);
+               "The message bus is unreachable for %s, retrying: %s. %s", self->purpose,
+               why->message, remedy_for(why));
     self->down = true;
 }
 
@@ -101,7 +118,7 @@ msk_bus_link_connect(MskBusLink *self)
     if (self->amqp == NULL) {
         self->next++;
         self->failed++;
-        log_outage(self, error->message);
+        log_outage(self, error);
     }
     return self->amqp;
 }
@@ -122,7 +139,7 @@ msk_bus_link_drop(MskBusLink *self, const GError *why)
     g_clear_pointer(&self->amqp, msk_amqp_free);
     self->next++;
     self->failed++;
-    log_outage(self, why->message);
+    log_outage(self, why);
 }
 
 int64_t

@@ -53,7 +53,7 @@ typedef struct {
 
 /**
  * msk_rpc_request_read:
- * @error: %MSK_ERROR_INVALID: @message is no request.
+ * @error: %MSK_ERROR_INVALID: @message is not a request.
  *
  * Returns: (transfer full)
  */

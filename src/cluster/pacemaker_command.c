@@ -53,8 +53,10 @@ msk_pacemaker_command(const char *name, const char *const *arguments, GError **e
         return NULL;
     }
     if (answer->len > MAX_BYTES) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "the answer of %s has more than %d bytes",
-                    name, MAX_BYTES);
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "the output of %s exceeds the limit of %d MiB, so the cluster's state cannot "
+                    "be read; run %s by hand to see what is so large",
+                    name, MAX_BYTES >> 20, name);
         return NULL;
     }
     if (answer->len == 0 && status != 0) {
@@ -136,7 +138,9 @@ msk_xml_read(const char *text, size_t length, const char *const *roots, MskXmlEl
                                     XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
     }
     if (reader == NULL) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "it has %zu bytes", length);
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "its size is %zu bytes, but must be between 1 byte and %d MiB", length,
+                    MAX_BYTES >> 20);
         return false;
     }
     ok = read_all(reader, roots, element, data, error);

@@ -230,7 +230,7 @@ test_failures(void)
         MskErrorCode code;
         const char *part; /* of the message */
     } rows[] = {
-        {"", MSK_ERROR_INVALID, "it has 0 bytes"},
+        {"", MSK_ERROR_INVALID, "its size is 0 bytes"},
         {"Error: cluster is not available\n", MSK_ERROR_INVALID, "line 1"},
         {HEAD NODE("up", "true", "false", "false", "true", "member"), MSK_ERROR_INVALID,
          "cut short in line 1"},

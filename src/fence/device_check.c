@@ -27,10 +27,10 @@ const MskMetricFamily msk_fence_metrics[] = {
                  .type = MSK_METRIC_GAUGE,
                  .help = "Fence devices by the result of their last check, ok or failed",
                  .labels = {"result"}},
-    [FILE_INVALID] = {.name = "masakari_fence_file_invalid",
-                      .type = MSK_METRIC_GAUGE,
-                      .help = "1 while the file of fence devices cannot be used and its last valid "
-                              "version is in force"},
+    [FILE_INVALID] =
+        {.name = "masakari_fence_file_invalid",
+         .type = MSK_METRIC_GAUGE,
+         .help = "1 while the fence device file is invalid and its last valid version is used"},
 };
 const size_t msk_n_fence_metrics = G_N_ELEMENTS(msk_fence_metrics);
 

@@ -58,16 +58,16 @@ lacks_status(const char *metadata)
            strstr(actions, "name='status'") == NULL;
 }
 
-/* Keeps the end of what it says. */
+/* Keeps the end of the agent's output. */
 static void
 on_output(const char *bytes, size_t length, bool errors, void *data)
 {
-    GString *said = data;
+    GString *output = data;
 
     (void) errors; /* they are merged */
-    g_string_append_len(said, bytes, (ssize_t) length);
-    if (said->len > MAX_OUTPUT) {
-        g_string_erase(said, 0, (ssize_t) (said->len - MAX_OUTPUT));
+    g_string_append_len(output, bytes, (ssize_t) length);
+    if (output->len > MAX_OUTPUT) {
+        g_string_erase(output, 0, (ssize_t) (output->len - MAX_OUTPUT));
     }
 }
 
@@ -89,13 +89,13 @@ result_of(const MskFenceAgentRun *run, MskChildEnd end, int status, const char *
 }
 
 MskFenceResult
-msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_said)
+msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_output)
 {
     g_autofree char *path = g_build_filename(run->directory, run->device->agent, NULL);
     g_autofree char *input = g_strdup_printf(
         "%s%saction=%s\n", run->device->input,
         run->verb == MSK_FENCE_VERB_REBOOT ? "method=cycle\n" : "", msk_fence_verb_name(run->verb));
-    g_autoptr(GString) said = g_string_new(NULL);
+    g_autoptr(GString) output = g_string_new(NULL);
     MskChildRun child = {.path = path,
                          .input = input,
                          .input_length = strlen(input),
@@ -103,17 +103,17 @@ msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_said)
                          .cancel_fd = run->cancel_fd,
                          .merged_errors = true,
                          .output = on_output,
-                         .data = said};
+                         .data = output};
     int status;
     MskChildEnd end = msk_child_process_run(&child, &status);
 
     memset(input, 0, child.input_length);
     if (end == MSK_CHILD_NOT_STARTED) {
-        *ret_said = g_strdup_printf("%s cannot be run: %s; install the package fence-agents, or "
-                                    "correct [fencing] agents_dir",
-                                    path, g_strerror(status));
+        *ret_output = g_strdup_printf("%s cannot be run: %s; install the package fence-agents, or "
+                                      "correct [fencing] agents_dir",
+                                      path, g_strerror(status));
     } else {
-        *ret_said = msk_fence_plan_mask(run->device, said->str, said->len);
+        *ret_output = msk_fence_plan_mask(run->device, output->str, output->len);
     }
-    return result_of(run, end, status, said->str);
+    return result_of(run, end, status, output->str);
 }

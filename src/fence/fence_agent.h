@@ -51,8 +51,8 @@ typedef struct {
 } MskFenceAgentRun;
 
 /**
- * msk_fence_agent_run: Blocks until the agent has ended, or its time is over; then it and what it
+ * msk_fence_agent_run: Blocks until the agent has ended, or timed out; then it and what it
  * started are killed.
- * @ret_said: (out) (transfer full) the masked end of what it wrote, or why it could not be run.
+ * @ret_output: (out) (transfer full) the masked end of what it wrote, or why it could not be run.
  */
-MskFenceResult msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_said);
+MskFenceResult msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_output);

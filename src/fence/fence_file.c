@@ -191,8 +191,9 @@ read_line(MskFenceFile *self, char *text, unsigned line, GError **error)
         return begin_section(self, text + 1, line, error);
     }
     if (self->sections->len == 0 || strchr(text, '=') == NULL) {
-        return refuse(self, line, error,
-                      "this line is neither a [host], nor name = value below one, nor a # comment");
+        return refuse(
+            self, line, error,
+            "expected a [host] section, a name = value line inside a section, or a # comment");
     }
     return read_option(self, text, line, error);
 }
@@ -262,8 +263,8 @@ check_mode(const char *path, int fd, GError **error)
     }
     if ((status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_DENIED,
-                    "[fencing] devices_file %s is open to others than its owner (mode %04o) and "
-                    "holds secrets: chown it to the user of masakari-engine, then chmod 600",
+                    "[fencing] devices_file %s is accessible to group or others (mode %04o) but "
+                    "contains secrets: chown it to the user of masakari-engine, then chmod 600",
                     path, (unsigned) (status.st_mode & 07777));
         return false;
     }
@@ -354,7 +355,7 @@ sections_matching(const MskFenceFile *self, const char *host, MskHostNameMatch l
     return found;
 }
 
-/* Takes out of @sections those that have another host's name, and refuses the ambiguous ones. */
+/* Removes from @sections those that have another host's name, and refuses the ambiguous ones. */
 static bool
 settle_similar_names(const MskFenceFile *self, const MskFenceHost *host, GPtrArray *sections,
                      GError **error)

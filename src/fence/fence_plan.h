@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * fence_plan: which agents turn a host off. Devices of one level must all confirm (two power
+ * fence_plan: which agents fence a host. Devices of one level must all confirm (two power
  * supplies); the next level is tried when a level fails.
  *
  * From a file, for all hosts:               or from a host's control_attributes:
@@ -14,9 +14,8 @@
  *   agent = fence_apc
  *   level = 2
  *
- * agent, level and timeout are ours; everything else is handed to the agent on its standard input.
- * Pure; any thread.
- * Source: fence-agents, doc/FenceAgentAPI.md.
+ * agent, level and timeout are read by masakari-c; everything else is passed to the agent on its
+ * standard input. Pure; any thread. Source: fence-agents, doc/FenceAgentAPI.md.
  */
 
 #include <glib.h>
@@ -31,7 +30,7 @@ typedef struct {
     unsigned level; /* from 1 */
     char *agent;    /* a file name, "fence_…" */
     unsigned timeout_s;
-    char *input;        /* "name=value\n"…: holds secrets, for nobody's eyes */
+    char *input;        /* "name=value\n"…: contains secrets; never logged */
     GPtrArray *secrets; /* the values in it that must not be shown */
     GPtrArray *names;   /* of the options that were set */
 } MskFenceDevice;

@@ -68,8 +68,8 @@ bool msk_proof_holds(const MskProof *self, int64_t last_alive_us, int64_t now_us
 
 /**
  * msk_proof_is_fresh: whether the host cannot have booted since the proof. A proof that holds but
- * is not fresh relies on somebody having watched for signs of life. Whoever has not watched, or
- * begins a later attempt, queries the power status again.
+ * is not fresh relies on the host having been watched for signs of life. A caller that has not
+ * watched, or begins a later attempt, queries the power status again.
  */
 bool msk_proof_is_fresh(const MskProof *self, int64_t now_us);
 

@@ -588,7 +588,7 @@ deliver(void *data)
     self->listing = false;
     if (job->error == NULL && g_atomic_int_get(&job->link->closed) != 0) {
         g_set_error(&job->error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "the connection to libvirt ended in the meantime");
+                    "the connection to libvirt ended while its domains were being listed");
     }
     if (job->error != NULL) {
         lose_connection(self, job->error);

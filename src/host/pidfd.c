@@ -139,14 +139,14 @@ msk_pidfd_open(const MskProcessId *process, GError **error)
         } else {
             code = MSK_ERROR_INTERNAL;
         }
-        g_set_error(error, MSK_ERROR, code, "watching process %d: %s", process->pid,
-                    g_strerror(errno));
+        g_set_error(error, MSK_ERROR, code, "cannot watch process %d with pidfd_open(): %s",
+                    process->pid, g_strerror(errno));
         return -1;
     }
     /* Checked after the open, because from then on the PID cannot be reused unnoticed. */
     if (!msk_process_id(process->pid, &now) || now.start_time != process->start_time) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND,
-                    "process %d ended before it could be watched", process->pid);
+                    "process %d exited before it could be watched", process->pid);
         (void) close(fd); /* nothing was written to it */
         return -1;
     }

@@ -54,10 +54,10 @@ find_command(const MskManageCommand *commands, const char *const *words, GError 
 
     if (siblings->len > 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "'%s' is no command; the %s commands are: %s", given, group, siblings->str);
+                    "'%s' is not a command; the %s commands are: %s", given, group, siblings->str);
     } else {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "'%s' is no command; see masakari-manage --help", given);
+                    "'%s' is not a command; see masakari-manage --help", given);
     }
     return NULL;
 }

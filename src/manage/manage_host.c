@@ -69,12 +69,12 @@ hand_to_engines(MskManageCall *call, const MskHost *host, GError **error)
         is_running = is_running || ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0;
     }
     if (msk_pause_find(overview.pauses, host->failover_segment_id) != NULL) {
-        return msk_manage_say(error, "The recovery is paused; it goes on after 'masakari-manage "
+        return msk_manage_say(error, "The recovery is paused; it continues after 'masakari-manage "
                                      "recovery resume'.");
     }
     return msk_manage_say(error, "%s",
-                          is_running ? "'masakari-status hosts' shows how the recovery goes on."
-                                     : "No masakari-engine is running; the recovery goes on when "
+                          is_running ? "'masakari-status hosts' shows how the recovery proceeds."
+                                     : "No masakari-engine is running; the recovery continues when "
                                        "one is started.");
 }
 

@@ -52,9 +52,9 @@ append_rule(GString *out, const char *name, json_t *check)
 bool
 msk_manage_policy_sample(MskManageCall *call, GError **error)
 {
-    g_autoptr(GString) text = g_string_new(
-        "# SPDX-License-Identifier: Apache-2.0\n"
-        "# Every policy rule with its default. Take the # away from a rule to change it.\n\n");
+    g_autoptr(GString) text =
+        g_string_new("# SPDX-License-Identifier: Apache-2.0\n"
+                     "# Every policy rule with its default. Uncomment a rule to change it.\n\n");
 
     (void) call;
     for (size_t i = 0; i < msk_n_policy_rules; i++) {
@@ -132,7 +132,7 @@ msk_manage_policy_validate(MskManageCall *call, GError **error)
 
         n_from_files += rule->where != NULL;
         if (rule->is_redundant) {
-            g_string_append_printf(text, "%s: the policy rule \"%s\" says what its default says\n",
+            g_string_append_printf(text, "%s: the policy rule \"%s\" is the same as its default\n",
                                    rule->where, rule->name);
         }
     }
@@ -142,8 +142,8 @@ msk_manage_policy_validate(MskManageCall *call, GError **error)
         return false;
     }
     if (n_wrong > 0) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%u policy rules are not what they seem",
-                    n_wrong);
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "%u policy rules have mistakes; correct those listed above", n_wrong);
         return false;
     }
     return true;

@@ -16,9 +16,9 @@ change_notification(MskManageCall *call, ChangeNotification change, GError **err
     const char *uuid = call->arguments[0];
 
     if (!g_uuid_string_is_valid(uuid)) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "'%s' is no uuid of a notification, as 'openstack notification list' shows it",
-                    uuid);
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_INVALID,
+            "'%s' is not a notification UUID; 'openstack notification list' shows the UUIDs", uuid);
         return false;
     }
     MskStore *store = msk_manage_store(call, error);
@@ -32,7 +32,7 @@ change_notification(MskManageCall *call, ChangeNotification change, GError **err
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "there is no notification %s", uuid);
     } else if (result == MSK_STORE_IN_USE) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "notification %s is being worked on already; to begin anew, cancel it first",
+                    "notification %s is already being processed; to start over, cancel it first",
                     uuid);
     }
     return result == MSK_STORE_DONE;

@@ -64,7 +64,7 @@ char *msk_keystone_session_identity_url(MskKeystoneSession *self, int64_t deadli
 /* One call to a service; borrowed. */
 typedef struct {
     const char *method;
-    const MskKeystoneFilter *service; /* where it goes: an endpoint of the catalogue, */
+    const MskKeystoneFilter *service; /* where it goes: an endpoint of the catalog, */
     const char *endpoint;             /* (nullable) or this one in its place */
     const char *path;                 /* appended to the endpoint: "/servers/detail?x=y" */
     const char *const *headers;       /* (nullable) further ones, NULL-terminated "Name: value" */

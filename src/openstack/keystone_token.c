@@ -245,7 +245,7 @@ msk_keystone_token_parse(const char *id, const char *body, size_t length, GError
     return g_steal_pointer(&self);
 }
 
-/* ---- the catalogue ------------------------------------------------------------------------- */
+/* ---- the catalog ------------------------------------------------------------------------- */
 
 static bool
 is_interface(const char *have, const char *wanted)
@@ -279,7 +279,7 @@ find_endpoint(const MskKeystoneToken *self, const MskKeystoneFilter *filter, con
     return NULL;
 }
 
-/* Returns: (transfer full) what the catalogue has of the service, for a message. */
+/* Returns: (transfer full) what the catalog has of the service, for a message. */
 static char *
 describe_service(const MskKeystoneToken *self, const MskKeystoneFilter *filter)
 {

@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * keystone_token: what Keystone says of a token: whose it is, for what, until when, and where the
- * services of the cloud are. No I/O.
+ * keystone_token: a parsed Keystone token: its user, scope, roles, expiry and service catalog. No
+ * I/O.
  *
  *   {"token": {"user": {"id": s, "name": s, "domain": {"id": s, "name": s}},
  *     "project": {"id": s, "name": s, "domain": {…}} | "domain": {…} | "system": {"all": true},
@@ -84,16 +84,15 @@ void msk_keystone_token_forget_services(MskKeystoneToken *self, const char *kept
 /* Which endpoint is wanted. */
 typedef struct {
     const char *type; /* "compute" */
-    const char
-        *name; /* (nullable) which service to take where there are several of @type; catalogues
-                * often have none, or another one, and the Python service ignores it */
+    const char *name; /* (nullable) which service to take where there are several of @type; catalogs
+                       * often have none, or another one, and the Python service ignores it */
     const char *region; /* (nullable) NULL: any */
     /* (nullable) NULL-terminated, the best first: "internal", "internalURL"; NULL: public */
     const char *const *interfaces;
 } MskKeystoneFilter;
 
 /**
- * msk_keystone_token_has_service: whether the catalogue has a service of @type.
+ * msk_keystone_token_has_service: whether the catalog has a service of @type.
  */
 bool msk_keystone_token_has_service(const MskKeystoneToken *self, const char *type);
 
@@ -102,7 +101,7 @@ bool msk_keystone_token_has_service(const MskKeystoneToken *self, const char *ty
  * @error: %MSK_ERROR_UNAVAILABLE naming the wanted and the available endpoints; not NOT_FOUND,
  * which would be taken to refer to the caller's object.
  *
- * Returns: (owned by @self) the URL as the catalogue has it, or NULL.
+ * Returns: (owned by @self) the URL as the catalog has it, or NULL.
  */
 const char *msk_keystone_token_endpoint(const MskKeystoneToken *self,
                                         const MskKeystoneFilter *filter, GError **error);

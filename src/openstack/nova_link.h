@@ -2,11 +2,10 @@
 #pragma once
 
 /*
- * nova_link: one request to Nova and its answer: the endpoint from the catalogue, the microversion,
- * and what a refusal means in our error codes. Nothing is asked twice, but for a token that ended.
+ * nova_link: sends one request to Nova: finds the endpoint in the catalog, sets the microversion,
+ * and maps a refusal to an error code. A request is repeated only after its token has expired.
  *
- * The first request asks for the API's version; the answer is kept, so that a request costs one
- * call. It is asked for again after a 406.
+ * The first request queries the API's version. The result is cached until Nova answers 406.
  *
  * Threads: any number at once. Blocks.
  * Source: nova api-guide "Microversions", "Faults"; api-ref of the Compute API.
@@ -21,19 +20,19 @@ typedef struct MskNovaLink MskNovaLink;
 
 /* Microversions. */
 #define MSK_NOVA_FLOOR       53 /* the lowest that this needs */
-#define MSK_NOVA_ACTION_ENDS 58 /* an action tells when it was worked on last */
+#define MSK_NOVA_ACTION_ENDS 58 /* an action has the time of its last update */
 #define MSK_NOVA_MIGRATIONS  59 /* migrations have uuids */
-#define MSK_NOVA_DOWN_CELLS  69 /* Nova tells of services whose cell does not answer */
+#define MSK_NOVA_DOWN_CELLS  69 /* Nova lists services whose cell is unreachable */
 
 /** msk_nova_link_add_options: those below [DEFAULT] and [nova]. */
 void msk_nova_link_add_options(MskConfigSchema *schema);
 
-/** msk_nova_link_lacks: Returns: (transfer full) (nullable) which option is missing that every
- *  request needs; NULL when none is. */
+/** msk_nova_link_lacks: Returns: (transfer full) (nullable) a message that names a required option
+ *  that is not set; NULL if all are. */
 char *msk_nova_link_lacks(MskConfig *config);
 
-/** msk_nova_link_new: @error: %MSK_ERROR_INVALID with the option that is missing or of no use.
- *  Asks nobody. Returns: (transfer full) */
+/** msk_nova_link_new: @error: %MSK_ERROR_INVALID with the option that is missing or invalid. Sends
+ * no request. Returns: (transfer full) */
 MskNovaLink *msk_nova_link_new(MskConfig *config, GError **error);
 
 /** msk_nova_link_free: @self: (nullable) */
@@ -45,7 +44,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskNovaLink, msk_nova_link_free)
 bool msk_nova_link_minor(MskNovaLink *self, MskComputeCall *call, unsigned *ret, GError **error);
 
 /** msk_nova_link_clock: @ret_ahead_us: (out) how far Nova's clock is ahead of this machine's, to a
- *  second. Returns: whether an answer has told; behind uwsgi none does. */
+ *  second. Returns: whether a response had a Date header; behind uwsgi none has. */
 bool msk_nova_link_clock(MskNovaLink *self, int64_t *ret_ahead_us);
 
 /** msk_nova_link_token: Blocks when there is none yet. Returns: (transfer full) (nullable) the

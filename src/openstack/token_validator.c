@@ -103,7 +103,7 @@ msk_token_validator_free(MskTokenValidator *self)
     g_free(self);
 }
 
-/* ---- asking Keystone ------------------------------------------------------------------------ */
+/* ---- querying Keystone---------------------------------------------------------------------- */
 
 /* Uses the catalog, as keystonemiddleware does, and falls back to auth_url.
  * Returns: (transfer full) the URL of the v3 API. */
@@ -128,8 +128,8 @@ find_identity(MskTokenValidator *self, int64_t deadline_mono_us, GError **error)
 }
 
 static bool
-ask_once(MskTokenValidator *self, const char *token, bool allow_expired, int64_t deadline_mono_us,
-         MskHttpAnswer *ret, GError **error)
+query_once(MskTokenValidator *self, const char *token, bool allow_expired, int64_t deadline_mono_us,
+           MskHttpAnswer *ret, GError **error)
 {
     g_autofree char *subject = g_strconcat("X-Subject-Token: ", token, NULL);
     const char *const headers[] = {subject, "OpenStack-Identity-Access-Rules: 1", NULL};
@@ -156,15 +156,15 @@ ask_once(MskTokenValidator *self, const char *token, bool allow_expired, int64_t
 }
 
 static bool
-ask(MskTokenValidator *self, const char *token, bool allow_expired, int64_t deadline_mono_us,
-    MskHttpAnswer *ret, GError **error)
+query(MskTokenValidator *self, const char *token, bool allow_expired, int64_t deadline_mono_us,
+      MskHttpAnswer *ret, GError **error)
 {
     int64_t pause_ms = RETRY_FIRST_MS;
 
     for (unsigned n_tries = 0;; n_tries++) {
         g_autoptr(GError) failure = NULL;
 
-        if (ask_once(self, token, allow_expired, deadline_mono_us, ret, &failure)) {
+        if (query_once(self, token, allow_expired, deadline_mono_us, ret, &failure)) {
             return true;
         }
         if (!g_error_matches(failure, MSK_ERROR, MSK_ERROR_UNAVAILABLE) ||
@@ -283,7 +283,7 @@ validate(MskTokenValidator *self, Entry *entry, const char *token, bool allow_ex
     if (wait_for_turn(self, deadline_mono_us, &entry->error)) {
         self->n_queries++;
         g_mutex_unlock(&self->mutex);
-        if (ask(self, token, allow_expired, deadline_mono_us, &answer, &entry->error)) {
+        if (query(self, token, allow_expired, deadline_mono_us, &answer, &entry->error)) {
             verdict = read_answer(self, &answer, &entry->token, &entry->error);
         }
         g_mutex_lock(&self->mutex);
@@ -357,10 +357,10 @@ may_be_token(const char *text)
     return length > 0 && length <= MAX_TOKEN_BYTES;
 }
 
-/* Whether the caller may go on with @entry (nullable), which can mean waiting for Keystone. The
+/* Whether the caller may proceed with @entry (nullable), which can mean waiting for Keystone. The
  * mutex is held. */
 static bool
-may_go_on(const MskTokenValidator *self, const Entry *entry, GError **error)
+may_proceed(const MskTokenValidator *self, const Entry *entry, GError **error)
 {
     if (entry != NULL && entry->is_known) {
         return true;
@@ -392,14 +392,14 @@ msk_token_validator_check(MskTokenValidator *self, const char *token, bool allow
     }
     g_mutex_lock(&self->mutex);
     entry = find(self, key);
-    if (!may_go_on(self, entry, error)) {
+    if (!may_proceed(self, entry, error)) {
         g_mutex_unlock(&self->mutex);
         return MSK_TOKEN_UNAVAILABLE;
     }
     self->n_waiting++;
     if (entry != NULL) {
         entry->n_users++;
-        while (!entry->is_known) { /* the thread that asks has a deadline */
+        while (!entry->is_known) { /* the querying thread has a deadline */
             g_cond_wait(&self->changed, &self->mutex);
         }
     } else {

@@ -2,21 +2,20 @@
 #pragma once
 
 /*
- * token_validator: whether a token that somebody sends is good, as Keystone says, remembered for a
- * while.
+ * token_validator: validates a client's token with Keystone, and caches the result.
  *
- *   check ─▶ remembered? ─yes─▶ its end of life ─▶ answer
+ *   check ─▶ cached? ─yes─▶ check its expiry ─▶ verdict
  *               │no
  *               ▼
- *        asked already? ─yes─▶ wait for that answer
+ *        being validated? ─yes─▶ wait for that result
  *               │no
  *               ▼
- *        Keystone failed last time, and somebody tries? ─yes─▶ unavailable, at once
+ *        Keystone failed last time, and a thread is retrying? ─yes─▶ unavailable, at once
  *               │no
  *               ▼
- *        ask Keystone ─▶ good ones are remembered, bad ones are not
+ *        query Keystone ─▶ only valid tokens are cached
  *
- * A revoked token is refused cache_time after it was seen last at Keystone. The tokens themselves
+ * A revoked token is refused cache_time after its last validation. The tokens themselves
  * are not kept, only their SHA-256.
  *
  * Threads: any number at once.
@@ -33,7 +32,7 @@ typedef struct {
     unsigned max_waiting;  /* callers that wait for Keystone; more are refused; 0: any number */
     unsigned timeout_ms;   /* for one answer, with all tries */
     unsigned max_retries;  /* when Keystone cannot be reached */
-    const char *interface; /* "internal", of the identity endpoint of the catalogue */
+    const char *interface; /* "internal", of the identity endpoint of the catalog */
     const char *region;    /* (nullable) of the same */
     /* (nullable) Masakari's service type; tokens with access rules keep its catalog entry */
     const char *service_type;

@@ -142,7 +142,7 @@ static const Probe probes[] = {
     {.call = "GET /servers/{id}/diagnostics",
      .rule = RULE "os-server-diagnostics",
      .level = MSK_FINDING_WARNING,
-     .consequence = "the engine cannot ask the hypervisor whether an instance runs, and waits "
+     .consequence = "the engine cannot query the hypervisor whether an instance runs, and waits "
                     "until Nova's record shows the instance off, which can take minutes",
      .need = NEEDS_RUNNING_INSTANCE,
      .path = "/diagnostics",
@@ -588,7 +588,7 @@ msk_doctor_permissions(MskDoctorCheck *self)
 
         msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, SUBJECT, remedy,
                        "Nova answers %s with 404 for an instance that it lists, so the engine "
-                       "takes the instances of other projects for deleted and recovers none",
+                       "treats the instances of other projects as deleted and recovers none",
                        show_probe.call);
     } else {
         g_ptr_array_add(trials, g_steal_pointer(&show));

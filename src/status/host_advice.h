@@ -6,7 +6,7 @@
 #include "store/host_status.h"
 
 typedef struct {
-    char *waits_for;     /* (nullable) for people */
+    char *waits_for;     /* (nullable) human-readable */
     const char *advice;  /* (static) (nullable) NULL: the engine needs no help */
     char *command;       /* (nullable) that follows the advice, ready for a shell */
     bool instances_wait; /* instances are down meanwhile */

@@ -14,7 +14,7 @@
 #define MAX_TEXT     600 /* characters of a message */
 
 #define DAY_AND_TIME "%-d %b %Y, %H:%M:%S"
-#define MIN_WIDTH    0.6 /* percent: what took no time is seen as well */
+#define MIN_WIDTH    0.6 /* percent, so that a step that took no time is visible */
 
 struct MskReportPage {
     int64_t since_us;
@@ -39,7 +39,7 @@ static const char *const span_classes[MSK_N_SPAN_STATES] = {
     [MSK_SPAN_IGNORED] = "ignored", [MSK_SPAN_FAILED] = "failed",
 };
 
-/* How a notification stands, in a word and a colour. */
+/* The word and the colour for a notification's status. */
 typedef struct {
     const char *word;
     const char *class;
@@ -54,7 +54,7 @@ static const Status statuses[MSK_N_NOTIFICATION_STATUSES] = {
     [MSK_NOTIFICATION_FINISHED] = {"recovered", "done"},
 };
 
-/* The engine says why where it has left somebody's servers alone. */
+/* For an instance that the engine deliberately did not start; its message gives the reason. */
 static const Status left_alone = {"left alone", "held"};
 
 static const Status *
@@ -142,7 +142,7 @@ static void G_GNUC_PRINTF(2, 3) add(GString *html, const char *format, ...)
     g_string_append(html, text);
 }
 
-/* Appends what a user or the engine said, unless it has no end. */
+/* Appends text from a user or the engine, truncated to MAX_TEXT. */
 static void
 add_text(GString *html, const char *text)
 {
@@ -206,7 +206,7 @@ add_axis(GString *html, const Axis *axis)
 
     add(html,
         "<table role=\"table\" style=\"--grid:%.3f%%\"><thead role=\"rowgroup\"><tr role=\"row\">"
-        "<th role=\"columnheader\"><span class=\"read\">Step or server</span></th>"
+        "<th role=\"columnheader\"><span class=\"read\">Step or instance</span></th>"
         "<th role=\"columnheader\" class=\"time\"><div class=\"axis\"><span>%s</span>",
         (double) axis->tick_us * 100.0 / (double) axis->length_us, start);
     for (int64_t at_us = axis->tick_us; at_us * 100 < axis->length_us * 92;
@@ -234,7 +234,7 @@ add_bar(GString *html, const Axis *axis, const MskSpan *span, const char *class,
     double x = MIN(percent(axis, span->start_us), 100.0 - width);
     g_autofree char *from = msk_moment_text(span->start_us, "%H:%M:%S");
     g_autofree char *to = span->end_us != 0 ? msk_moment_text(span->end_us, "%H:%M:%S")
-                                            : g_strdup("now, and goes on");
+                                            : g_strdup("now (still running)");
 
     g_string_append(html, "<svg aria-hidden=\"true\">");
     if (waited_from_us != 0 && x > percent(axis, waited_from_us)) {
@@ -310,7 +310,7 @@ add_curve(GString *html, const Axis *axis, const GPtrArray *servers)
     }
     g_string_append(path, "H1000");
     add(html,
-        "<tr role=\"row\" class=\"curve-row\"><th role=\"rowheader\" scope=\"row\">Servers back"
+        "<tr role=\"row\" class=\"curve-row\"><th role=\"rowheader\" scope=\"row\">Instances back"
         "<small>%u of %u</small></th><td role=\"cell\" class=\"time\"><svg viewBox=\"0 0 1000 "
         "100\" "
         "preserveAspectRatio=\"none\" aria-hidden=\"true\"><path class=\"area\" d=\"%sV100Z\"/>"
@@ -362,7 +362,7 @@ add_messages(GString *html, const MskTry *try)
     if (try->messages->len == 0) {
         return;
     }
-    g_string_append(html, "<details><summary>What the engine said</summary><ol>");
+    g_string_append(html, "<details><summary>Engine messages</summary><ol>");
     for (unsigned i = 0; i < MIN(try->messages->len, MAX_MESSAGES); i++) {
         const MskSpan *message = g_ptr_array_index(try->messages, i);
 
@@ -405,9 +405,8 @@ add_try(const MskReportPage *self, const MskTimeline *timeline, unsigned number)
     g_string_append(html, "</tbody></table>");
     if (try->servers->len > MAX_SERVERS) {
         add(html,
-            "<p class=\"soft\">Of these %u servers, those that failed and the slowest are shown, "
-            "up "
-            "to %d. All are at GET /v1/notifications/%s/vmoves.</p>",
+            "<p class=\"soft\">Of these %u instances, those that failed and the slowest are shown, "
+            "up to %d. All are at GET /v1/notifications/%s/vmoves.</p>",
             try->servers->len, MAX_SERVERS, timeline->notification->uuid);
     }
     add_messages(html, try);
@@ -426,10 +425,11 @@ add_result(GString *html, const MskTimeline *timeline)
     if (timeline->n_servers > 0) {
         g_autofree char *after = msk_duration_text(last_us);
 
-        add(html, "<p>%u of %u server%s back", timeline->n_back, timeline->n_servers,
+        add(html, "<p>%u of %u instance%s back", timeline->n_back, timeline->n_servers,
             timeline->n_servers == 1 ? "" : "s");
         if (timeline->n_back > 0) {
-            add(html, ", %s %s after the report", timeline->n_back == 1 ? "" : "the last", after);
+            add(html, ", %s %s after the notification", timeline->n_back == 1 ? "" : "the last",
+                after);
         }
         g_string_append(html, ".</p>");
     }
@@ -557,12 +557,13 @@ add_figures(const MskReportPage *self, GString *html)
     g_autoptr(GString) kinds = g_string_new(NULL);
 
     add_count(kinds, self->n_hosts, "host", "hosts");
-    add_count(kinds, self->n_vms, "server", "servers");
+    add_count(kinds, self->n_vms, "instance", "instances");
     add_count(kinds, self->n_processes, "process", "processes");
     add(html,
-        "<div class=\"figures\"><div class=\"card\"><b>%u</b>report%s<br><small>%s</small></div>",
+        "<div class=\"figures\"><div "
+        "class=\"card\"><b>%u</b>notification%s<br><small>%s</small></div>",
         self->n, self->n == 1 ? "" : "s", kinds->str);
-    add(html, "<div class=\"card\"><b>%u<small> of %u</small></b>server%s back</div>", back->len,
+    add(html, "<div class=\"card\"><b>%u<small> of %u</small></b>instance%s back</div>", back->len,
         self->n_servers, self->n_servers == 1 ? "" : "s");
     if (back->len > 0) {
         g_array_sort(back, compare_times);
@@ -570,9 +571,8 @@ add_figures(const MskReportPage *self, GString *html)
         g_autofree char *longest = msk_duration_text(g_array_index(back, int64_t, back->len - 1));
 
         add(html,
-            "<div class=\"card\"><b>%s</b>from the report until a server was "
-            "back<br><small>median; "
-            "the slowest %s</small></div>",
+            "<div class=\"card\"><b>%s</b>from the notification until an instance was "
+            "back<br><small>median; the slowest %s</small></div>",
             median, longest);
     }
     add(html,
@@ -644,11 +644,8 @@ msk_report_page_end(MskReportPage *self)
     g_string_append(html, self->timelines->str);
     if (self->n > MAX_DRAWN) {
         add(html,
-            "<p class=\"soft\">The newest %d of %u reports are drawn, and older ones that need "
-            "you. "
-            "For the others, choose "
-            "another "
-            "period with --since and --until.</p>",
+            "<p class=\"soft\">The newest %d of %u notifications are drawn, and older ones that "
+            "need you. For the others, choose another period with --since and --until.</p>",
             MAX_DRAWN, self->n);
     }
     g_string_append(html, "</body></html>\n");

@@ -77,7 +77,7 @@ run(MskProgram *program, const char *const *arguments, GError **error)
                commands[i]->run(program, (const char *const *) rest, &exit_status, error);
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                "'%s' is no command; see masakari-status --help", name);
+                "'%s' is not a command; see masakari-status --help", name);
     return false;
 }
 
@@ -123,11 +123,12 @@ format_usage(void)
             add_help(text, what, option->description);
         }
     }
-    g_string_append(text, "\nExit status:\n"
-                          "  0    all is well\n"
-                          "  1    doctor: there are warnings\n"
-                          "  2    something has to be changed, or the arguments cannot be used\n"
-                          "  255  it could not be found out, as when the database is away");
+    g_string_append(text,
+                    "\nExit status:\n"
+                    "  0    success\n"
+                    "  1    doctor: there are warnings\n"
+                    "  2    something has to be changed, or the arguments cannot be used\n"
+                    "  255  the command failed, for example because the database is unreachable");
     return g_string_free(text, FALSE);
 }
 

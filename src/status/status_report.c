@@ -24,11 +24,11 @@ static char *output;
 static const GOptionEntry options[] = {
     {"notification", 0, 0, G_OPTION_ARG_STRING, &notification, "only this notification", "UUID"},
     {"since", 0, 0, G_OPTION_ARG_STRING, &since,
-     "what was reported since then: a time of this machine's zone, such as \"2026-12-23 10:00\", "
-     "or "
-     "how long ago, such as 90m, 2h or 7d (24h)",
+     "start of the period: a local time, such as \"2026-12-23 10:00\", or an age, such as 90m, 2h "
+     "or 7d (24h)",
      "TIME"},
-    {"until", 0, 0, G_OPTION_ARG_STRING, &until, "and until then, in the same form (now)", "TIME"},
+    {"until", 0, 0, G_OPTION_ARG_STRING, &until, "end of the period, in the same form (now)",
+     "TIME"},
     {"output", 0, 0, G_OPTION_ARG_FILENAME, &output,
      "write the page to this file (standard output)", "FILE"},
     G_OPTION_ENTRY_NULL,
@@ -47,7 +47,7 @@ parse_age(const char *text, int64_t now_us, int64_t *ret_us)
     return true;
 }
 
-/* A date without a zone is one of this machine's. */
+/* A date without a time zone is local time. */
 static bool
 parse_date(const char *text, int64_t *ret_us)
 {
@@ -79,10 +79,11 @@ read_time(const char *option, const char *text, int64_t now_us, int64_t *ret_us,
     if (text == NULL || parse_age(text, now_us, ret_us) || parse_date(text, ret_us)) {
         return true;
     }
-    g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                "report: --%s '%s' is no time; write one such as \"2026-12-23 10:00\", or how long "
-                "ago, such as 2h or 7d",
-                option, text);
+    g_set_error(
+        error, MSK_ERROR, MSK_ERROR_INVALID,
+        "report: --%s '%s' is not a time; write a date, such as \"2026-12-23 10:00\", or how long "
+        "ago, such as 2h or 7d",
+        option, text);
     return false;
 }
 
@@ -197,13 +198,13 @@ check_notification(GError **error)
 {
     if (since != NULL || until != NULL) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "report: --notification is one notification, and takes no --since or --until");
+                    "report: --notification cannot be combined with --since or --until");
         return false;
     }
     if (!g_uuid_string_is_valid(notification)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "report: '%s' is no uuid of a notification, as 'openstack notification list' "
-                    "shows it",
+                    "report: '%s' is not a notification UUID; 'openstack notification list' shows "
+                    "the UUIDs",
                     notification);
         return false;
     }

@@ -19,7 +19,7 @@ enum { SUCCESS = 0, FAILURE = 2 };
 
 #define TITLE "Upgrade Check Results"
 #define CHECK "Policy File JSON to YAML Migration"
-/* Details are broken at so many columns, and the rest of them indented below the first line. */
+/* Details are wrapped at this width; further lines are indented. */
 #define DETAILS_WIDTH  60
 #define DETAILS_INDENT 9
 
@@ -47,7 +47,7 @@ is_json(const char *path)
     return parsed;
 }
 
-/* Breaks @text at blanks. The first line is @first columns in already. */
+/* Wraps @text at spaces. @first: the prefix of the first line. */
 static void
 append_wrapped(GPtrArray *lines, const char *first, const char *text)
 {
@@ -146,7 +146,7 @@ read_arguments(const char *const *arguments, bool *ret_json, GError **error)
     }
     if (!check) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "no command; it is: upgrade check [--json]");
+                    "the subcommand is missing; run: upgrade check [--json]");
     }
     return check;
 }
@@ -176,6 +176,6 @@ run(MskProgram *program, const char *const *arguments, int *ret_status, GError *
 const MskStatusCommand msk_status_upgrade = {
     .name = "upgrade",
     .usage = "upgrade check [--json]",
-    .help = "say whether something has to be changed before an upgrade",
+    .help = "check whether something has to be changed before an upgrade",
     .run = run,
 };

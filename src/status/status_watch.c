@@ -3,8 +3,8 @@
 /*
  * masakari-status watch: notifications and evacuations as they happen.
  *
- * On a terminal the picture is drawn anew at each look; elsewhere each change is a line. Ctrl-C
- * ends it, also while it waits.
+ * On a terminal the screen is redrawn at each poll; elsewhere each change is printed as a line.
+ * Ctrl-C ends it, also while it waits.
  */
 
 #include "base/error.h"
@@ -29,32 +29,32 @@
 #define MIN_INTERVAL_S 0.2
 #define MAX_INTERVAL_S 3600.0
 #define MAX_ACTIVE     200 /* notifications, on a terminal */
-#define N_NEWEST       20  /* that are looked at, whatever their status */
+#define N_NEWEST       20  /* that are polled, whatever their status */
 #define MAX_LINE       400 /* characters of a change */
 #define BAR_WIDTH      24
 
 static double interval_s = INTERVAL_S;
 
 static const GOptionEntry options[] = {
-    {"interval", 0, 0, G_OPTION_ARG_DOUBLE, &interval_s, "how often the database is looked at (2)",
+    {"interval", 0, 0, G_OPTION_ARG_DOUBLE, &interval_s, "how often the database is polled (2)",
      "SECONDS"},
     G_OPTION_ENTRY_NULL,
 };
 
 typedef struct {
     MskStore *store;
-    GHashTable *timelines; /* uuid to MskTimeline, of the last look */
-    GPtrArray *order;      /* uuids, those that are not over first, then the newest */
-    GHashTable *told;      /* uuids of all that were seen in any look */
-    char *failure;         /* (nullable) why the last look failed */
-    int64_t newest_id;     /* of the notifications of the last look */
+    GHashTable *timelines; /* uuid to MskTimeline, from the last poll */
+    GPtrArray *order;      /* uuids: unfinished ones first, then the newest */
+    GHashTable *seen;      /* uuids of all notifications seen in any poll */
+    char *failure;         /* (nullable) why the last poll failed */
+    int64_t newest_id;     /* of the notifications of the last poll */
     int64_t event_id;      /* of the last event that was read */
-    bool has_looked;
+    bool has_polled;
     bool on_terminal;
     bool has_colours;
 } Watch;
 
-/* ---- looking ----------------------------------------------------------------------------- */
+/* ---- polling ----------------------------------------------------------------------------- */
 
 static void
 free_timeline(void *data)
@@ -62,7 +62,7 @@ free_timeline(void *data)
     msk_timeline_free(data);
 }
 
-/* What is over and has not changed since is not read again. */
+/* A notification that has ended and not changed since is not read again. */
 static bool
 is_known(const Watch *self, const MskNotification *notification)
 {
@@ -74,7 +74,8 @@ is_known(const Watch *self, const MskNotification *notification)
 }
 
 static bool
-look_at(Watch *self, const GPtrArray *found, GHashTable *now, GPtrArray *order, GError **error)
+read_timelines(Watch *self, const GPtrArray *found, GHashTable *now, GPtrArray *order,
+               GError **error)
 {
     for (unsigned i = 0; i < found->len; i++) {
         const MskNotification *one = g_ptr_array_index(found, i);
@@ -100,7 +101,7 @@ look_at(Watch *self, const GPtrArray *found, GHashTable *now, GPtrArray *order, 
     return true;
 }
 
-/* Those that were not over at the last look have an end to be told. */
+/* Adds those that were unfinished at the last poll, so that their end is printed. */
 static bool
 add_ended(const Watch *self, GPtrArray *found, GError **error)
 {
@@ -130,7 +131,7 @@ free_notification(void *data)
 
 static const MskSort newest_first[] = {{"id", true}};
 
-/* Lines leave none out, however many have begun and ended since the last look. */
+/* Line output omits nothing, however many notifications began and ended since the last poll. */
 static bool
 add_newest(const Watch *self, GPtrArray *found, GError **error)
 {
@@ -148,13 +149,13 @@ add_newest(const Watch *self, GPtrArray *found, GError **error)
                 ? ((const MskNotification *) g_ptr_array_index(more, N_NEWEST - 1))->meta.id
                 : 0;
         g_ptr_array_extend_and_steal(found, more);
-    } while (self->has_looked && !self->on_terminal && page.marker > self->newest_id);
+    } while (self->has_polled && !self->on_terminal && page.marker > self->newest_id);
     return true;
 }
 
-/* Returns: (transfer full) (nullable) the timelines of now, by uuid. */
+/* Returns: (transfer full) (nullable) the current timelines, by uuid. */
 static GHashTable *
-look(Watch *self, GPtrArray *order, GError **error)
+poll_timelines(Watch *self, GPtrArray *order, GError **error)
 {
     const MskNotificationFilter active = {.statuses = MSK_STATUS_BIT(MSK_NOTIFICATION_NEW) |
                                                       MSK_STATUS_BIT(MSK_NOTIFICATION_RUNNING) |
@@ -170,8 +171,9 @@ look(Watch *self, GPtrArray *order, GError **error)
     if (msk_store_notification_list(self->store, &active, &first, &running, error) !=
             MSK_STORE_DONE ||
         !add_newest(self, newest, error) || !add_ended(self, ended, error) ||
-        !look_at(self, running, now, order, error) || !look_at(self, ended, now, order, error) ||
-        !look_at(self, newest, now, order, error)) {
+        !read_timelines(self, running, now, order, error) ||
+        !read_timelines(self, ended, now, order, error) ||
+        !read_timelines(self, newest, now, order, error)) {
         return NULL;
     }
     if (newest->len > 0) {
@@ -184,7 +186,7 @@ look(Watch *self, GPtrArray *order, GError **error)
 
 /* @uuid: (nullable) of a notification. @time_us: when it happened. */
 static void
-say_for(const char *uuid, int64_t time_us, const char *text)
+print_line(const char *uuid, int64_t time_us, const char *text)
 {
     g_autofree char *time = msk_moment_text(time_us, "%Y-%m-%dT%H:%M:%S%:z");
     bool is_long = g_utf8_strlen(text, -1) > MAX_LINE;
@@ -195,7 +197,7 @@ say_for(const char *uuid, int64_t time_us, const char *text)
 }
 
 static void G_GNUC_PRINTF(3, 4)
-    say(const MskTimeline *timeline, int64_t time_us, const char *format, ...)
+    print_change(const MskTimeline *timeline, int64_t time_us, const char *format, ...)
 {
     va_list args;
 
@@ -203,7 +205,7 @@ static void G_GNUC_PRINTF(3, 4)
     g_autofree char *text = g_strdup_vprintf(format, args);
 
     va_end(args);
-    say_for(timeline != NULL ? timeline->notification->uuid : NULL, time_us, text);
+    print_line(timeline != NULL ? timeline->notification->uuid : NULL, time_us, text);
 }
 
 static unsigned
@@ -218,7 +220,7 @@ count_messages(const MskTimeline *timeline)
 }
 
 static void
-say_new_messages(const MskTimeline *before, const MskTimeline *now)
+print_new_messages(const MskTimeline *before, const MskTimeline *now)
 {
     unsigned n_known = count_messages(before);
 
@@ -229,15 +231,15 @@ say_new_messages(const MskTimeline *before, const MskTimeline *now)
             if (n++ >= n_known) {
                 const MskSpan *message = g_ptr_array_index(messages, j);
 
-                say(now, message->start_us, "%s", message->name);
+                print_change(now, message->start_us, "%s", message->name);
             }
         }
     }
 }
 
-/* Each server and try that has ended, "0 uuid". */
+/* The set of ended moves, keyed by try and instance: "0 uuid". */
 static GHashTable *
-list_ended_servers(const MskTimeline *timeline)
+list_ended_moves(const MskTimeline *timeline)
 {
     GHashTable *ended = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
 
@@ -258,10 +260,10 @@ list_ended_servers(const MskTimeline *timeline)
 }
 
 static void
-say_ended_servers(const MskTimeline *before, const MskTimeline *now)
+print_ended_moves(const MskTimeline *before, const MskTimeline *now)
 {
-    g_autoptr(GHashTable) known = list_ended_servers(before);
-    g_autoptr(GHashTable) ended = list_ended_servers(now);
+    g_autoptr(GHashTable) known = list_ended_moves(before);
+    g_autoptr(GHashTable) ended = list_ended_moves(now);
     GHashTableIter iter;
     void *key = NULL;
     void *value = NULL;
@@ -276,34 +278,35 @@ say_ended_servers(const MskTimeline *before, const MskTimeline *now)
         if (server->state == MSK_SPAN_DONE) {
             g_autofree char *took = msk_duration_text(server->end_us - server->start_us);
 
-            say(now, server->end_us, "server %s is back on host %s after %s", server->name,
-                server->to != NULL ? server->to : "?", took);
+            print_change(now, server->end_us, "instance %s is back on host %s after %s",
+                         server->name, server->to != NULL ? server->to : "?", took);
         } else {
-            say(now, server->end_us, "server %s %s: %s", server->name,
-                server->state == MSK_SPAN_FAILED ? "was not moved" : "was left alone",
-                server->note != NULL ? server->note : "no reason given");
+            print_change(now, server->end_us, "instance %s %s: %s", server->name,
+                         server->state == MSK_SPAN_FAILED ? "was not moved" : "was left alone",
+                         server->note != NULL ? server->note : "no reason given");
         }
     }
 }
 
 /* @before: (nullable) */
 static void
-say_changes(const MskTimeline *before, const MskTimeline *now)
+print_timeline_changes(const MskTimeline *before, const MskTimeline *now)
 {
     const char *status = msk_notification_status_name(now->notification->status);
 
     if (before == NULL) {
-        say(now, now->reported_us, "%s (%s)", now->title, now->reported);
+        print_change(now, now->reported_us, "%s (%s)", now->title, now->reported);
     }
-    say_new_messages(before, now);
-    say_ended_servers(before, now);
+    print_new_messages(before, now);
+    print_ended_moves(before, now);
     if (before == NULL || before->notification->status != now->notification->status) {
-        say(now, MAX(now->notification->meta.updated_at_us, now->reported_us), "%s%s%s", status,
-            now->message != NULL ? ": " : "", now->message != NULL ? now->message : "");
+        print_change(now, MAX(now->notification->meta.updated_at_us, now->reported_us), "%s%s%s",
+                     status, now->message != NULL ? ": " : "",
+                     now->message != NULL ? now->message : "");
     }
 }
 
-/* What was over when the watch began is no news, and neither is what was not read again. */
+/* Skips notifications that had ended before the watch began, and those that were not read again. */
 static void
 print_changes(Watch *self, GHashTable *now, const GPtrArray *order)
 {
@@ -311,10 +314,10 @@ print_changes(Watch *self, GHashTable *now, const GPtrArray *order)
         const char *uuid = g_ptr_array_index(order, i - 1);
         const MskTimeline *timeline = g_hash_table_lookup(now, uuid);
         const MskTimeline *before = g_hash_table_lookup(self->timelines, uuid);
-        bool is_new = g_hash_table_add(self->told, g_strdup(uuid));
+        bool is_new = g_hash_table_add(self->seen, g_strdup(uuid));
 
-        if (before != NULL || (is_new && (self->has_looked || !msk_timeline_is_over(timeline)))) {
-            say_changes(before, timeline);
+        if (before != NULL || (is_new && (self->has_polled || !msk_timeline_is_over(timeline)))) {
+            print_timeline_changes(before, timeline);
         }
     }
 }
@@ -326,7 +329,7 @@ print_events(Watch *self)
     g_autoptr(GPtrArray) events = NULL;
 
     if (msk_store_events_after(self->store, &self->event_id, &events, NULL) != MSK_STORE_DONE) {
-        return; /* the next look tries again */
+        return; /* the next poll tries again */
     }
     for (unsigned i = 0; i < events->len; i++) {
         const MskEvent *event = g_ptr_array_index(events, i);
@@ -335,7 +338,7 @@ print_events(Watch *self)
             g_autofree char *text = msk_event_text(event);
             g_autofree char *line = msk_printable(text);
 
-            say_for(event->notification_uuid, event->at_us, line);
+            print_line(event->notification_uuid, event->at_us, line);
         }
     }
 }
@@ -386,7 +389,7 @@ draw_progress(Screen *self, const MskTimeline *timeline)
     g_autofree char *empty = g_strnfill((gsize) (BAR_WIDTH - filled), '.');
 
     if (has_servers) {
-        draw(self, PLAIN, "  [%s%s] %u of %u servers back%s", full, empty, timeline->n_back,
+        draw(self, PLAIN, "  [%s%s] %u of %u instances back%s", full, empty, timeline->n_back,
              timeline->n_servers, timeline->n_failed > 0 ? ", some failed" : "");
     } else {
         draw(self, PLAIN, "  [%s%s]", full, empty);
@@ -402,7 +405,7 @@ draw_progress(Screen *self, const MskTimeline *timeline)
         if (server->state == MSK_SPAN_RUNNING) {
             g_autofree char *since = msk_duration_text(g_get_real_time() - server->start_us);
 
-            draw(self, BLUE, "    %s: on its way for %s", server->name, since);
+            draw(self, BLUE, "    %s: evacuating for %s", server->name, since);
         } else if (server->state == MSK_SPAN_FAILED) {
             draw(self, RED, "    %s: %s", server->name, server->note != NULL ? server->note : "");
         }
@@ -441,7 +444,7 @@ draw_all(const Watch *self)
     Screen screen = {self, MAX(size.ws_col, 20), MAX(size.ws_row, 4) - 1};
 
     (void) fputs("\033[H", stdout); /* flushed and checked by the caller */
-    draw(&screen, BOLD, "Failures and recoveries at %s. Ctrl-C ends.", time);
+    draw(&screen, BOLD, "Failures and recoveries at %s. Press Ctrl-C to quit.", time);
     if (self->failure != NULL) {
         draw(&screen, RED, "%s", self->failure);
     } else if (self->order->len == 0) {
@@ -451,7 +454,7 @@ draw_all(const Watch *self)
         const MskTimeline *timeline =
             g_hash_table_lookup(self->timelines, g_ptr_array_index(self->order, i));
 
-        if (timeline != NULL) { /* else the last look failed in between */
+        if (timeline != NULL) { /* else the last poll failed midway */
             draw_timeline(&screen, timeline);
         }
     }
@@ -461,15 +464,15 @@ draw_all(const Watch *self)
 /* ---- the command ------------------------------------------------------------------------- */
 
 static void
-look_and_tell(Watch *self)
+poll_and_print(Watch *self)
 {
     g_autoptr(GError) error = NULL;
     g_autoptr(GPtrArray) order = g_ptr_array_new_with_free_func(g_free);
-    GHashTable *now = look(self, order, &error);
+    GHashTable *now = poll_timelines(self, order, &error);
 
     if (now == NULL) {
         if (!self->on_terminal && self->failure == NULL) {
-            say(NULL, g_get_real_time(), "%s", error->message);
+            print_change(NULL, g_get_real_time(), "%s", error->message);
         }
         g_free(self->failure);
         self->failure = g_strdup(error->message);
@@ -483,7 +486,7 @@ look_and_tell(Watch *self)
         g_ptr_array_unref(self->order);
         self->timelines = now;
         self->order = g_steal_pointer(&order);
-        self->has_looked = true;
+        self->has_polled = true;
     }
     if (self->on_terminal) {
         draw_all(self);
@@ -510,13 +513,13 @@ watch(Watch *self, int signals, GError **error)
 
     (void) fputs(self->on_terminal ? "\033[2J\033[?25l" : "", stdout); /* checked below */
     do {
-        look_and_tell(self);
+        poll_and_print(self);
         if (fflush(stdout) != 0) {
             if (errno == EPIPE) {
-                return true; /* whoever reads has enough */
+                return true; /* the reader has closed the pipe */
             }
-            g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write: %s",
-                        g_strerror(errno));
+            g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                        "cannot write to standard output: %s", g_strerror(errno));
             return false;
         }
     } while (poll(&interrupted, 1, (int) (interval_s * 1000)) == 0);
@@ -544,7 +547,7 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUS
             .store = store,
             .timelines = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_timeline),
             .order = g_ptr_array_new_with_free_func(g_free),
-            .told = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL),
+            .seen = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL),
             .event_id = -1,
             .on_terminal = isatty(STDOUT_FILENO) == 1,
             .has_colours = g_getenv("NO_COLOR") == NULL,
@@ -554,7 +557,7 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUS
         ok = watch(&self, signals, error);
         g_hash_table_unref(self.timelines);
         g_ptr_array_unref(self.order);
-        g_hash_table_unref(self.told);
+        g_hash_table_unref(self.seen);
         g_free(self.failure);
     }
     close(signals);
@@ -564,8 +567,8 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUS
 const MskStatusCommand msk_status_watch = {
     .name = "watch",
     .usage = "watch [OPTION...]",
-    .help = "show failures and recoveries as they happen; one line a change where the output is no "
-            "terminal",
+    .help = "show failures and recoveries as they happen; prints one line per change if the output "
+            "is not a terminal",
     .options = options,
     .run = run,
 };

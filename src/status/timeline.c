@@ -130,7 +130,7 @@ title_of(const MskTimeline *self, const json_t *payload)
                                started ? "is back" : "stopped", self->host);
     }
     return g_strdup_printf(
-        "Server %s %s on host %s", text_of(payload, "instance_uuid", "(without a uuid)"),
+        "Instance %s %s on host %s", text_of(payload, "instance_uuid", "(without a uuid)"),
         g_str_equal(text_of(payload, "event", ""), "LIFECYCLE") ? "stopped" : "has a fault",
         self->host);
 }
@@ -155,7 +155,7 @@ format_payload(json_t *payload)
 }
 
 static void
-tell_what_was_reported(MskTimeline *self)
+describe_notification(MskTimeline *self)
 {
     const char *text = self->notification->payload;
     json_t *payload = json_loads(text != NULL ? text : "", 0, NULL);
@@ -268,7 +268,7 @@ add_steps(const MskTimeline *self, MskTry *try, const MskTaskProgress *task, boo
             wait->end_us = at_us;
         }
         if (wait != NULL && wait->state == MSK_SPAN_DONE && kind == MSK_EVENT_GATE_HELD) {
-            wait->state = MSK_SPAN_FAILED; /* the fencing has */
+            wait->state = MSK_SPAN_FAILED; /* the fencing has failed */
             wait->note = msk_printable(msk_event_get(event, "reason"));
         }
         wait = event != NULL ? begin_wait(try, event) : NULL;
@@ -410,7 +410,7 @@ count_back(MskTimeline *self, int64_t back_us)
     g_array_append_val(self->back_after_us, after_us);
 }
 
-/* A server counts once, as its last evacuation ended. */
+/* An instance counts once, by the result of its last evacuation. */
 static void
 count_servers(MskTimeline *self, GHashTable *last)
 {
@@ -499,8 +499,8 @@ find_last_event(const MskTimeline *self, MskEventKind one, MskEventKind other)
     return NULL;
 }
 
-/* A recovery also ends as finished when the engine has not started the instance. Without events,
- * only the state of its start task tells. Returns: (nullable) (owned by @self) why it has not. */
+/* A recovery also ends as finished when the engine did not start the instance. Without events, only
+ * the state of the start task shows that. Returns: (nullable) (owned by @self) the reason. */
 static const char *
 find_why_left_alone(const MskTimeline *self)
 {
@@ -512,7 +512,7 @@ find_why_left_alone(const MskTimeline *self)
     return self->events->len == 0 && self->was_reverted ? "the engine's messages explain" : NULL;
 }
 
-/* A server that failed on a living host is started there again, and is no evacuation. */
+/* An instance that failed on a running host is restarted there, so it has no vmove. */
 static void
 count_restarted(MskTimeline *self)
 {
@@ -536,7 +536,7 @@ count_restarted(MskTimeline *self)
     }
 }
 
-/* What was cancelled, or ended for good, left its last steps without an end. */
+/* A cancelled or failed recovery leaves its last steps without an end time. */
 static void
 close_steps(GPtrArray *spans, int64_t end_us)
 {
@@ -649,7 +649,7 @@ msk_timeline_read(MskStore *store, MskNotification *notification, GError **error
         !read_progress(self, store, error) || !read_servers(self, store, error)) {
         return NULL;
     }
-    tell_what_was_reported(self);
+    describe_notification(self);
     find_end(self);
     count_restarted(self);
     find_remedy(self, host);

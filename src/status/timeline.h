@@ -2,15 +2,15 @@
 #pragma once
 
 /*
- * timeline: what became of one notification, read from the database for people: what was reported,
- * what held the recovery, its steps, and where each server went.
+ * timeline: the history of one notification, read from the database for display: what was reported,
+ * what held the recovery, its steps, and where each instance went.
  *
  *   timeline ─┬─ try 1 ─┬─ steps:    "Held by gate heartbeat" 10:00:02 to 10:00:31, why
  *          │         └─ servers:  "web-1" 10:00:32 to 10:00:40, cmp1 to cmp3
  *          └─ try 2 ─── …
  *
- * All text is valid UTF-8 without control characters; it is as users typed it, so whoever shows it
- * escapes it.
+ * All text is valid UTF-8 without control characters. It may come from users, so the caller escapes
+ * it for display.
  */
 
 #include "store/notification.h"
@@ -54,8 +54,8 @@ typedef struct {
     char *title;         /* "Host cmp1 failed" */
     char *reported;      /* the rest of the report, "event STOPPED, host_status NORMAL" */
     char *message;       /* (nullable) why the recovery did not go well, in the engine's words */
-    char *remedy;        /* (nullable) what a person can do */
-    bool can_be_retried; /* and then has to, with `masakari-manage recovery retry` */
+    char *remedy;        /* (nullable) what the operator can do */
+    bool can_be_retried; /* the remedy needs `masakari-manage recovery retry` afterwards */
     bool is_left_alone;  /* finished without starting its server; the message says why */
     bool was_reverted;   /* the last try has given up, or had nothing to do */
     GPtrArray *events;   /* MskEvent */
@@ -75,7 +75,7 @@ MskTimeline *msk_timeline_read(MskStore *store, MskNotification *notification,
 void msk_timeline_free(MskTimeline *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskTimeline, msk_timeline_free)
 
-/** msk_timeline_is_over: whether no engine is going to work on it by itself soon. */
+/** msk_timeline_is_over: whether its status is finished, failed or ignored. */
 bool msk_timeline_is_over(const MskTimeline *self);
 
 /** msk_printable: @text: (nullable) Returns: (transfer full) (nullable) one line of valid UTF-8. */

@@ -178,8 +178,8 @@ typedef struct {
     const char *const *known;
 } Strays;
 
-/* This transaction has the lock of writers, so the one whose answer was lost is over: what it
- * claimed is there, or never will be. */
+/* This transaction holds the write lock, so the one whose answer was lost has ended: its claims are
+ * either visible now, or never will be. */
 static MskStoreResult
 release_strays_work(MskDb *db, void *data, GError **error)
 {
@@ -282,7 +282,7 @@ typedef struct {
     bool ended_by_others; /* set in the transaction */
 } Finish;
 
-/* Whether an earlier call of the same has ended it, and its answer was lost: DONE, or LOST. */
+/* DONE if an earlier call, whose answer was lost, has already ended the claim; otherwise LOST. */
 static MskStoreResult
 was_finished(MskDb *db, const Finish *finish, GError **error)
 {
@@ -315,7 +315,7 @@ finish_work(MskDb *db, void *data, GError **error)
     }
     finish->ended_by_others = !ended;
     if (!ended) {
-        return MSK_STORE_DONE; /* so that the end of the claim is kept: it holds nothing any more */
+        return MSK_STORE_DONE; /* commit the end of the claim, which frees its subject */
     }
     return (finish->flow == NULL ||
             msk_store_write_flow(db, uuid, finish->book, finish->flow, error)) &&

@@ -2,7 +2,8 @@
 #pragma once
 
 /*
- * claim_rows: the table masakari_c_claims: a row for each notification that an engine of ours took.
+ * claim_rows: the table masakari_c_claims: a row for each notification that a masakari-c engine
+ * claimed.
  *
  *   state      active: engine_uuid recovers it now; released: it has handed it back; ended
  *   subject    what it works on, such as "instance <uuid>"; no other claim may hold that

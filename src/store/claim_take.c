@@ -6,8 +6,8 @@
 #include "base/error.h"
 #include "store/claims.h"
 
-/* claim_take: gives an engine notifications to recover: new ones, those to be tried once more, and
- * what engines that are gone have left. */
+/* claim_take: gives an engine notifications to recover: new ones, those due for a retry, and those
+ * of dead engines. */
 
 typedef struct Request Request;
 
@@ -50,8 +50,8 @@ find_new(MskDb *db, const Request *request, GError **error)
                                MSK_DB_ARGS(MSK_DB_I(request->max)), error);
 }
 
-/* Without a claim, a Python engine left the row, and its exact end is not known: it is old enough.
- * One that ended in the future is not waited for: the clock was set back. */
+/* A row without a claim was left by a Python engine; its end time is unknown, so it counts as old
+ * enough. So does one that ended in the future, because the clock was set back. */
 static GPtrArray *
 find_errors(MskDb *db, const Request *request, GError **error)
 {
@@ -81,19 +81,19 @@ find_due(MskDb *db, const Request *request, GError **error)
         MSK_DB_ARGS(MSK_DB_I(request->now_us), MSK_DB_I(request->max)), error);
 }
 
-/* Of a claim c: its engine is gone, or has handed it back. */
-#define IS_LEFT                                                                                    \
+/* For a claim c: its engine is no longer registered, or has released it. */
+#define IS_ABANDONED                                                                               \
     "(c.state = 'released' OR (c.state = 'active' AND NOT EXISTS "                                 \
     "(SELECT 1 FROM masakari_c_engines e WHERE e.uuid = c.engine_uuid)))"
 
 static GPtrArray *
-find_left(MskDb *db, const Request *request, GError **error)
+find_abandoned(MskDb *db, const Request *request, GError **error)
 {
     return msk_rows_read_texts(
         db,
         "SELECT c.notification_uuid FROM masakari_c_claims c JOIN notifications n ON "
         "n.notification_uuid = c.notification_uuid WHERE n.status = 'running' AND n.deleted = 0 "
-        "AND " IS_LEFT " ORDER BY n.id LIMIT ?",
+        "AND " IS_ABANDONED " ORDER BY n.id LIMIT ?",
         MSK_DB_ARGS(MSK_DB_I(request->max)), error);
 }
 
@@ -122,7 +122,7 @@ find_waiting(MskDb *db, Request *request, GPtrArray **ret, GError **error)
 }
 
 static MskStoreResult
-look_work(MskDb *db, void *data, GError **error)
+peek_work(MskDb *db, void *data, GError **error)
 {
     g_autoptr(GPtrArray) uuids = NULL;
     MskStoreResult result = find_waiting(db, data, &uuids, error);
@@ -132,8 +132,7 @@ look_work(MskDb *db, void *data, GError **error)
 
 /* ---- claims ------------------------------------------------------------------------------ */
 
-/* An attempt of the engine's own, the first or another. @ret: false when another program was
- * quicker. */
+/* Starts a new attempt. @ret: false when another program claimed the notification first. */
 static bool
 begin(MskDb *db, const Request *request, const char *uuid, bool *ret, GError **error)
 {
@@ -173,7 +172,7 @@ begin(MskDb *db, const Request *request, const char *uuid, bool *ret, GError **e
                       NULL, error);
 }
 
-/* Goes on with the attempt of another engine, whose writes are refused from now on. */
+/* Continues the attempt of another engine, whose writes are refused from now on. */
 static bool
 take_over(MskDb *db, const Request *request, const char *uuid, GError **error)
 {
@@ -239,12 +238,13 @@ claim_work(MskDb *db, void *data, GError **error)
     return result;
 }
 
-/* Engines ask every two seconds, and mostly nothing waits: @look finds that out without a lock. */
+/* Engines poll every two seconds, and mostly nothing is waiting; @peek finds that out without a
+ * lock. */
 static MskStoreResult
-claim(MskStore *self, MskStoreWork look, MskStoreWork work, Request *request, GPtrArray **ret,
+claim(MskStore *self, MskStoreWork peek, MskStoreWork work, Request *request, GPtrArray **ret,
       GError **error)
 {
-    MskStoreResult result = msk_store_read(self, look, request, error);
+    MskStoreResult result = msk_store_read(self, peek, request, error);
 
     if (result == MSK_STORE_NOT_FOUND) {
         *ret = g_ptr_array_new_with_free_func(free_claim);
@@ -262,7 +262,7 @@ msk_store_claim_new(MskStore *self, const char *engine_uuid, unsigned max, GPtrA
 {
     Request request = {.engine_uuid = engine_uuid, .max = max, .find = find_new, .status = "new"};
 
-    return claim(self, look_work, claim_work, &request, ret, error);
+    return claim(self, peek_work, claim_work, &request, ret, error);
 }
 
 MskStoreResult
@@ -275,7 +275,7 @@ msk_store_claim_error(MskStore *self, const char *engine_uuid, int64_t min_age_s
                        .status = "error",
                        .min_age_us = min_age_s * G_USEC_PER_SEC};
 
-    return claim(self, look_work, claim_work, &request, ret, error);
+    return claim(self, peek_work, claim_work, &request, ret, error);
 }
 
 MskStoreResult
@@ -285,7 +285,7 @@ msk_store_claim_retry(MskStore *self, const char *engine_uuid, unsigned max, GPt
     Request request = {
         .engine_uuid = engine_uuid, .max = max, .find = find_due, .status = "failed"};
 
-    return claim(self, look_work, claim_work, &request, ret, error);
+    return claim(self, peek_work, claim_work, &request, ret, error);
 }
 
 /* ---- takeover ---------------------------------------------------------------------------- */
@@ -309,7 +309,7 @@ are_any_registered(MskDb *db, const Request *request, GError **error)
 }
 
 static MskStoreResult
-look_for_left(MskDb *db, void *data, GError **error)
+peek_abandoned(MskDb *db, void *data, GError **error)
 {
     const Request *request = data;
     int64_t one = 0;
@@ -318,8 +318,9 @@ look_for_left(MskDb *db, void *data, GError **error)
     if (registered <= 0) {
         return registered == 0 ? MSK_STORE_LOST : MSK_STORE_FAILED;
     }
-    int found = msk_db_number(db, "SELECT 1 FROM masakari_c_claims c WHERE " IS_LEFT " LIMIT 1",
-                              MSK_DB_NO_ARGS, &one, error);
+    int found =
+        msk_db_number(db, "SELECT 1 FROM masakari_c_claims c WHERE " IS_ABANDONED " LIMIT 1",
+                      MSK_DB_NO_ARGS, &one, error);
 
     return msk_store_result_of(found != 0 ? found : are_any_registered(db, request, error));
 }
@@ -346,14 +347,14 @@ remove_dead_engines(MskDb *db, const Request *request, GError **error)
     return true;
 }
 
-/* Where somebody else has ended the notification there is nothing to take over, but the claim would
- * hold its subject for ever. */
+/* A notification that was ended from outside needs no takeover, but its claim would hold its
+ * subject for ever. */
 static bool
 end_claims_of_ended(MskDb *db, const Request *request, GError **error)
 {
     return msk_db_run(db,
                       "UPDATE masakari_c_claims AS c SET state = 'ended', ended_at = ?, "
-                      "subject = NULL WHERE " IS_LEFT " AND NOT EXISTS (SELECT 1 FROM "
+                      "subject = NULL WHERE " IS_ABANDONED " AND NOT EXISTS (SELECT 1 FROM "
                       "notifications n WHERE n.notification_uuid = c.notification_uuid AND "
                       "n.status = 'running' AND n.deleted = 0)",
                       MSK_DB_ARGS(MSK_DB_I(request->now_us)), NULL, error);
@@ -377,9 +378,9 @@ msk_store_claim_take_over(MskStore *self, const char *engine_uuid, const char *c
 {
     Request request = {.engine_uuid = engine_uuid,
                        .max = max,
-                       .find = find_left,
+                       .find = find_abandoned,
                        .dead_engines = dead_engines,
                        .expired = expired};
 
-    return claim(self, look_for_left, take_over_work, &request, ret, error);
+    return claim(self, peek_abandoned, take_over_work, &request, ret, error);
 }

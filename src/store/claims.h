@@ -15,16 +15,17 @@
  *                    │  └─ take over (dead, expired or released): epoch + 1             │
  *                    └───◀──────────── claim once more: epoch + 1, attempt + 1 ─────────┘
  *
- * A lease is a row that an engine renews. Who sees the same stamp in it for a whole lease, by a
- * clock of its own, takes the engine for dead: see store/lease_watch.h. Whoever takes over
- * an engine's claims removes its lease, so a sleeper that wakes up learns LOST from the next call.
- * Every write below a claim is refused (LOST) unless engine and epoch are still the claim's. */
+ * A lease is a row that an engine renews. An engine that sees the same stamp in it for a whole
+ * lease period, by its own clock, treats the owner as dead: see store/lease_watch.h. Taking over an
+ * engine's claims removes its lease, so an engine that was only stalled gets LOST from its next
+ * call.
+ * Every write under a claim is refused (LOST) unless engine and epoch are still the claim's. */
 
 typedef struct {
     char *uuid;
     char *host;
-    int64_t lease_left_ms; /* by the database's clock, for people; negative: over */
-    int64_t stamp;         /* another one after each renewal; 0: not registered */
+    int64_t lease_left_ms; /* by the database's clock, for display; negative: expired */
+    int64_t stamp;         /* changes with each renewal; 0: not registered */
 } MskEngineRecord;
 
 typedef enum {
@@ -68,7 +69,7 @@ typedef struct {
     int64_t epoch;
 } MskClaimRef;
 
-/** msk_store_engine_register: @uuid: new for each start of an engine; @host: for people. */
+/** msk_store_engine_register: @uuid: new for each start of an engine; @host: for display. */
 MskStoreResult msk_store_engine_register(MskStore *self, const char *uuid, const char *host,
                                          int64_t lease_ms,
                                          GError **error) G_GNUC_WARN_UNUSED_RESULT;
@@ -112,7 +113,7 @@ MskStoreResult msk_store_retry_now(MskStore *self, const char *notification_uuid
 MskStoreResult msk_store_cancel(MskStore *self, const char *notification_uuid, const char *message,
                                 GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_list_cancelled: @ret: (element-type char*) the notifications that this engine has
- *  claimed, and that somebody else has ended. Returns: DONE. */
+ *  claimed, and that were ended from outside. Returns: DONE. */
 MskStoreResult msk_store_list_cancelled(MskStore *self, const char *engine_uuid, GPtrArray **ret,
                                         GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /**
@@ -134,11 +135,10 @@ MskStoreResult msk_store_claim_take_over(MskStore *self, const char *engine_uuid
  * msk_store_claim_hold:
  * @subject: ASCII, what the recovery is about to touch, such as "instance <uuid>".
  *
- * Two claims that have not ended never hold the same subject, whichever engines own them: one VM
- * is recovered by one engine at a time. The claim keeps it until it ends, also when it is released
- * or taken over; holding it again is DONE. An ended claim that begins again (error rows) holds
- * nothing, but its state stays.
- * Returns: DONE, BUSY (try again later), LOST.
+ * Two claims that have not ended never hold the same subject, whichever engines own them: an
+ * instance is recovered by one engine at a time. The claim keeps it until it ends, also when it is
+ * released or taken over; holding it again is DONE. An ended claim that begins again (error rows)
+ * holds nothing, but its state stays. Returns: DONE, BUSY (try again later), LOST.
  */
 MskStoreResult msk_store_claim_hold(MskStore *self, const MskClaimRef *ref, const char *subject,
                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;
@@ -146,7 +146,7 @@ MskStoreResult msk_store_claim_hold(MskStore *self, const MskClaimRef *ref, cons
  */
 MskStoreResult msk_store_claim_is_held(MskStore *self, const MskClaimRef *ref, const char *subject,
                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
-/** msk_store_claim_save_instance: Returns: DONE, LOST. When DONE it outlives a power cut. */
+/** msk_store_claim_save_instance: Returns: DONE, LOST. When DONE it survives a power cut. */
 MskStoreResult msk_store_claim_save_instance(MskStore *self, const MskClaimRef *ref,
                                              MskInstanceState state,
                                              GError **error) G_GNUC_WARN_UNUSED_RESULT;

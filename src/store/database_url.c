@@ -248,8 +248,8 @@ read_parameter(Query *query, const char *name, char **value, GError **error)
     if (!g_strv_contains(ignored, name)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
                     WHERE
-                    "unknown parameter '%s'; known are "
-                    "charset, connect_timeout, read_timeout, write_timeout, unix_socket, "
+                    "unknown parameter '%s'; the supported ones are charset, connect_timeout, "
+                    "read_timeout, write_timeout, unix_socket, "
                     "bind_address, init_command, ssl, ssl_disabled, ssl_ca, ssl_capath, ssl_cert, "
                     "ssl_key, ssl_cipher, ssl_verify_cert, ssl_verify_identity and "
                     "ssl_check_hostname",

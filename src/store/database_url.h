@@ -5,7 +5,7 @@
  * database_url: [database] connection for a server, as SQLAlchemy and PyMySQL read it:
  *
  *   mysql+pymysql://user:p%40ss@host:3306/masakari?charset=utf8mb4&ssl_ca=/etc/ssl/ca.pem
- *   └── dialect[+driver] (the driver is Python's matter and ignored)
+ *   └── dialect[+driver] (the driver is ignored)
  *
  * User and password are percent-decoded, the database's name is not; of the query also '+' is a
  * blank. Pure; any thread.

@@ -57,7 +57,7 @@ typedef enum {
     MSK_DB_CREATE, /* made when missing */
 } MskDbMode;
 
-/* What a kind of database has to offer. Functions take the connection that open() made. */
+/* The interface of a database driver. The functions take the connection that open() returned. */
 typedef struct {
     const char *name;
     bool is_server;         /* it may be unreachable for a while */

@@ -39,7 +39,7 @@ renew_work(MskDb *db, void *data, GError **error)
     return changed == 1 ? MSK_STORE_DONE : MSK_STORE_LOST;
 }
 
-/* An engine that did not hear the answer to its first call makes it again. */
+/* Idempotent, because an engine repeats the call if the answer was lost. */
 static MskStoreResult
 register_work(MskDb *db, void *data, GError **error)
 {

@@ -3,7 +3,7 @@
 #include "store/rows.h"
 #include "store/store_private.h"
 
-/* host_rows: the table hosts, as people and programs change it through the API. What a recovery
+/* host_rows: the table hosts, as the API and masakari-manage change it. What a recovery
  * does with a host that failed is in host_states.c. */
 
 static const MskColumn columns[] = {

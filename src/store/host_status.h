@@ -18,9 +18,9 @@ typedef enum {
     MSK_HOST_FENCING,     /* waiting for proof that it is off */
     MSK_HOST_EVACUATING,  /* it is off; its instances are being moved, or wait for room */
     MSK_HOST_DOWN,        /* nothing is left to move */
-    MSK_HOST_RETURNING,   /* it lives again, and is not in service yet */
+    MSK_HOST_RETURNING,   /* it is up again, but not yet in service */
     MSK_HOST_DEGRADED,    /* nova-compute is dead, the instances run */
-    MSK_HOST_MAINTENANCE, /* the operator's wish */
+    MSK_HOST_MAINTENANCE, /* set by an operator */
     MSK_N_HOST_STATES,    /* keep last */
 } MskHostState;
 
@@ -35,7 +35,7 @@ typedef struct {
     MskHost *host; /* with its segment */
     MskHostState state;
     int64_t since_us;
-    char *cause;                 /* (nullable) for people */
+    char *cause;                 /* (nullable) human-readable */
     MskHostState state_if_alive; /* of suspect and fencing: where a false alarm leads */
     int64_t alive_us;            /* its last known sign of life */
 
@@ -49,7 +49,7 @@ typedef struct {
     MskRelease release;
 
     char *waits_for;       /* (nullable) the name of a gate, or "return" */
-    char *wait_reason;     /* (nullable) for people */
+    char *wait_reason;     /* (nullable) human-readable */
     int64_t wait_until_us; /* when the wait ends by itself */
 
     /* Of that notification. Changes to these are not stored. */
@@ -61,7 +61,7 @@ typedef struct {
 /** msk_host_state_name: Returns: (static) as stored, and as operators and metrics see it. */
 const char *msk_host_state_name(MskHostState state);
 
-/** msk_host_state_is_failed: whether a host in this state is taken for dead. */
+/** msk_host_state_is_failed: whether a host in this state is treated as dead. */
 bool msk_host_state_is_failed(MskHostState state);
 
 /** msk_host_status_enter: sets the state, ends any wait, and makes on_maintenance follow. */

@@ -8,7 +8,7 @@ typedef struct {
 
 struct MskLeaseWatch {
     int64_t lease_us;
-    int64_t looked_us; /* when the last look was answered */
+    int64_t polled_us; /* when the last poll was answered */
     GHashTable *all;   /* uuid to Watched */
 };
 
@@ -63,15 +63,15 @@ msk_lease_watch_free(MskLeaseWatch *self)
 }
 
 GPtrArray *
-msk_lease_watch_look(MskLeaseWatch *self, int64_t asked_us, int64_t answered_us,
-                     const GPtrArray *leases)
+msk_lease_watch_update(MskLeaseWatch *self, int64_t asked_us, int64_t answered_us,
+                       const GPtrArray *leases)
 {
     GPtrArray *expired = g_ptr_array_new_with_free_func(free_lease);
-    bool blind = asked_us - self->looked_us > self->lease_us;
+    bool blind = asked_us - self->polled_us > self->lease_us;
     GHashTable *before = self->all;
 
     self->all = new_table();
-    self->looked_us = answered_us;
+    self->polled_us = answered_us;
     for (unsigned i = 0; i < leases->len; i++) {
         const MskLease *lease = g_ptr_array_index(leases, i);
         const Watched *known = g_hash_table_lookup(before, lease->uuid);

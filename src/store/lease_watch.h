@@ -6,13 +6,13 @@
  *
  *   renewed, or seen for the first time ──▶ watched ──a whole lease without a renewal──▶ expired
  *
- * No clock but the watcher's own counts, and only how long it ran between two looks: two machines,
- * or a machine and its database, need not agree on the time, and the time of day may jump. What is
- * stored in a lease is a stamp that each renewal changes; that a later one means a later time is
- * not used.
+ * Only the watcher's own clock counts, and only the time between two polls. So machines and the
+ * database need not agree on the time, and the wall clock may jump. A lease stores a stamp that
+ * each renewal changes; stamps are compared only for equality.
  *
- * Safe: an owner acts for less than a lease from before it sent the renewal. The watcher counts a
- * whole lease from after it has read that renewal's stamp, to before it asked the last time.
+ * This is safe because an owner acts for less than a lease period, counted from before it sent the
+ * renewal, while the watcher waits a whole period, counted from after it read that renewal's stamp
+ * to before its last query.
  *
  * Pure; the caller's thread.
  */
@@ -40,17 +40,16 @@ void msk_lease_watch_free(MskLeaseWatch *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskLeaseWatch, msk_lease_watch_free)
 
 /**
- * msk_lease_watch_look:
- * @asked_us, @answered_us: when the leases were asked for and when they were there, on a clock that
- *   never jumps and goes on while the machine sleeps.
- * @leases: (element-type MskLease) all that are stored, but for the watcher's own.
+ * msk_lease_watch_update:
+ * @asked_us, @answered_us: when the query was sent and answered, on a clock that never jumps and
+ *   keeps running while the machine is suspended.
+ * @leases: (element-type MskLease) all stored leases except the watcher's own.
  *
- * A watcher that has not looked for longer than a lease begins anew: while it slept, or the
- * database was away, the others could not be seen to live, and get the time to show it.
+ * A watcher that has not polled for longer than a lease period starts over: while it was stalled or
+ * the database was unreachable, it could not see the others' renewals.
  *
- * Returns: (transfer full) (element-type MskLease) those that have expired, as they are stored.
- *   Whoever takes over what their engines had must do so only while the stored stamp is still this
- *   one.
+ * Returns: (transfer full) (element-type MskLease) the expired leases, as they are stored. The
+ * caller may take over an engine's claims only while its stored stamp is still this one.
  */
-GPtrArray *msk_lease_watch_look(MskLeaseWatch *self, int64_t asked_us, int64_t answered_us,
-                                const GPtrArray *leases);
+GPtrArray *msk_lease_watch_update(MskLeaseWatch *self, int64_t asked_us, int64_t answered_us,
+                                  const GPtrArray *leases);

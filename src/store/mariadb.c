@@ -224,7 +224,7 @@ set_beginning(Mariadb *self, const MskDatabaseUrl *url)
     }
 }
 
-/* MySQL speaks another dialect in some places. */
+/* MySQL's dialect differs from MariaDB's in some places. */
 static bool
 is_mysql(Mariadb *self)
 {
@@ -327,7 +327,7 @@ begin(MskDb *db, bool write, GError **error)
                               error);
 }
 
-/* As the server's last answer says. */
+/* Uses the status in the server's last response. */
 static bool
 check_in_transaction(Mariadb *self, GError **error)
 {

@@ -13,14 +13,14 @@
 #define LEGACY_OLDEST 7
 #define LEGACY_NEWEST 8
 
-/* Two that run at once on two nodes of a cluster refuse one another's transactions, and end one
- * another's changes of tables and connections. */
+/* Two syncs on two Galera nodes abort each other's transactions, schema changes and connections, so
+ * a sync retries. */
 #define SYNC_ATTEMPTS 50
 #define SYNC_PAUSE_US (100 * G_TIME_SPAN_MILLISECOND)
 
-/* taskflow's revisions whose tables do for us as they are. They differ in the sizes of columns that
- * only taskflow fills, and in indexes beside the primary keys. A revision that is there is left
- * there: a Python service whose taskflow is older refuses one that it does not know. */
+/* The taskflow revisions whose tables are usable as they are. They differ only in the sizes of
+ * columns that only taskflow fills, and in secondary indexes. An existing revision is kept, because
+ * a Python service with an older taskflow refuses one that it does not know. */
 static const char *const taskflow_revisions[] = {
     "2ad4984f2864", "0bc3e1a3c135", "6df9422fcb43", "40fc8c914bd2", "00af93df9d77", NULL,
 };
@@ -33,7 +33,7 @@ typedef struct {
     char *revision;    /* of masakari; NULL: none */
     char *taskflow;    /* NULL: none */
     const char *stamp; /* the revision that a version of sqlalchemy-migrate equals; else NULL */
-    bool adopted;      /* note was taken of it in an earlier sync */
+    bool adopted;      /* an earlier sync has recorded it */
 } Sync;
 
 static int
@@ -158,7 +158,7 @@ read_legacy(MskDb *db, Sync *sync, GError **error)
     return true;
 }
 
-/* Looks what the Python tool has done to this database before us, and changes nothing. */
+/* Reads which revisions Python Masakari has applied to this database, and changes nothing. */
 static MskStoreResult
 examine(MskDb *db, void *data, GError **error)
 {
@@ -185,7 +185,7 @@ examine(MskDb *db, void *data, GError **error)
                : MSK_STORE_FAILED;
 }
 
-/* The tables in which adopt() takes note; a server's tables are made outside of its transaction. */
+/* Creates the tables that adopt() writes. On a server, DDL cannot be part of its transaction. */
 static MskStoreResult
 prepare(MskDb *db, void *data, GError **error)
 {
@@ -204,7 +204,7 @@ prepare(MskDb *db, void *data, GError **error)
                : MSK_STORE_FAILED;
 }
 
-/* Takes note of what the Python tool has done. */
+/* Records the steps that Python Masakari has already applied. */
 static MskStoreResult
 adopt(MskDb *db, void *data, GError **error)
 {
@@ -267,7 +267,7 @@ examine_and_adopt(MskDb *db, void *data, GError **error)
     return result;
 }
 
-/* A server's lock of the schema holds others off; in a file one transaction has to. */
+/* On a server the schema lock excludes other syncs; with SQLite, a single transaction must. */
 static bool
 take_over(MskDb *db, Sync *sync, GError **error)
 {
@@ -391,7 +391,7 @@ last_wanted(const MskMigration *steps, const char *version, GError **error)
                     version, newest_revision(steps));
     } else if (last < 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "'%s' is no revision of the database that this release knows; the newest is %s",
+                    "'%s' is not a database revision that this release knows; the newest is %s",
                     version, newest_revision(steps));
     }
     return last;
@@ -419,8 +419,8 @@ sync_once(MskDb *db, Sync *sync, int last, GError **error)
 
 /* From the start each time: every step may be run again, and does nothing if it was done. */
 static bool
-sync_patiently(const MskDbDriver *driver, const char *location, const MskStoreOptions *options,
-               Sync *sync, int last, GError **error)
+sync_with_retries(const MskDbDriver *driver, const char *location, const MskStoreOptions *options,
+                  Sync *sync, int last, GError **error)
 {
     for (unsigned n = 1;; n++) {
         GError *failure = NULL;
@@ -455,7 +455,7 @@ msk_store_sync(const MskStoreOptions *options, const char *version, GError **err
     if (last < 0) {
         return false;
     }
-    bool done = sync_patiently(driver, location, options, &sync, last, error);
+    bool done = sync_with_retries(driver, location, options, &sync, last, error);
 
     sync_clear(&sync);
     return done;

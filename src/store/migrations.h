@@ -10,9 +10,9 @@ typedef struct {
     const char *name;     /* "0001-8f848eb45d03", as masakari_c_migrations keeps it */
     const char *revision; /* (nullable) the alembic revision of the Python service it equals */
     const char *sql;
-    /* (nullable) Programs of before refuse a database with a recorded step that they do not know.
-     * One that only adds tables or indexes is not recorded: it is done when the last of them,
-     * which this names, is there. The name of an index ends in "_idx". */
+    /* (nullable) Earlier releases refuse a database with a recorded step that they do not know. So
+     * a step that only adds tables or indexes is not recorded: it counts as applied when the last
+     * of them, named here, exists. The name of an index ends in "_idx". */
     const char *adds;
 } MskMigration;
 

@@ -16,8 +16,8 @@ typedef enum {
     MSK_MOVE_FAILED,
 } MskMoveStatus;
 
-/* How an instance is to be on its new host. This is stored before the first request, because a
- * reset or a failed evacuation puts the instance in error and hides how it was. */
+/* The state that an instance must have on its new host. It is stored before the first request,
+ * because a reset or a failed evacuation puts the instance in error and hides its earlier state. */
 typedef enum {
     MSK_WANTED_UNKNOWN,
     MSK_WANTED_RUNNING,

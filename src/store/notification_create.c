@@ -18,7 +18,7 @@ typedef struct {
     MskNotification *made;
 } Create;
 
-/* Of the question in check(). */
+/* The columns of the query in check(). */
 enum {
     HOST_UUID,
     HOST_SEGMENT,
@@ -115,9 +115,9 @@ read_end(MskDb *db, MskDbStatement *row, int64_t *ret_us, GError **error)
     return true;
 }
 
-/* Whether the recovery of the row had ended when the new failure happened: then the new one is of
- * its own. One of a VM that is ahead of the new one by the interval is of before the clock was set
- * back. Returns: 1, 0, or -1 with @error. */
+/* Whether the row's recovery had ended when the new failure happened, which makes that a separate
+ * failure. An instance's row that is dated more than the interval after the new one is from before
+ * the clock was set back. Returns: 1, 0, or -1 with @error. */
 static int
 ended_before(MskDb *db, const Create *create, MskDbStatement *row, GError **error)
 {
@@ -138,7 +138,7 @@ ended_before(MskDb *db, const Create *create, MskDbStatement *row, GError **erro
     return ended_us < moment_us ? 1 : 0;
 }
 
-/* What was read of the host, and of those rows that may be what @create wants. */
+/* Decides from the host's row and the possible duplicates. */
 static MskStoreResult
 judge(MskDb *db, const Create *create, MskDbStatement *row, GError **error)
 {
@@ -163,8 +163,8 @@ judge(MskDb *db, const Create *create, MskDbStatement *row, GError **error)
     return more < 0 ? MSK_STORE_FAILED : MSK_STORE_DONE;
 }
 
-/* From when on others may be what @create wants. Stored times are whole seconds: one in the second
- * of the interval's begin came before it, unless that is whole itself. */
+/* The earliest time of a possible duplicate. Stored times are whole seconds, so a row in the
+ * interval's first second counts as before it, unless the interval starts on a whole second. */
 static int64_t
 since_us(const Create *create)
 {
@@ -184,7 +184,7 @@ since_us(const Create *create)
     "r.state IN ('suspect', 'fencing') OR (r.state = 'degraded' AND ? <> 'PROCESS'))) THEN 1 "     \
     "ELSE 0 END"
 
-/* The host, the clock and the candidates in one question: each has its way to a server. */
+/* Reads the host, the clock and the possible duplicates in one query, to save round trips. */
 static MskStoreResult
 check(MskDb *db, Create *create, MskNotification *ret, GError **error)
 {

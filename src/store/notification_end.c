@@ -5,8 +5,8 @@
 #include "store/rows.h"
 #include "store/store_private.h"
 
-/* notification_end: notifications that do not end by their recovery: people try them again or
- * cancel them, and those that are too old expire. */
+/* notification_end: changes notifications outside their recovery: operators retry or cancel them,
+ * and old ones expire. */
 
 /* One transaction expires at most so many, to hold the lock shortly. */
 #define EXPIRE_BATCH 500
@@ -16,7 +16,7 @@
 typedef struct {
     const char *uuid;
     const char *message;
-} Order;
+} Command;
 
 /* Whether an engine still works on it, which may not know yet that it was cancelled: 1, 0, -1 with
  * @error. @ret_known: whether there is a claim; a Python engine leaves none. */
@@ -36,11 +36,11 @@ is_claimed(MskDb *db, const char *uuid, bool *ret_known, GError **error)
 static MskStoreResult
 retry_work(MskDb *db, void *data, GError **error)
 {
-    const Order *order = data;
-    MskDbValue uuid = MSK_DB_T(order->uuid);
+    const Command *command = data;
+    MskDbValue uuid = MSK_DB_T(command->uuid);
     bool known = false;
     g_autoptr(MskNotification) notification = NULL;
-    MskStoreResult result = msk_store_read_notification(db, order->uuid, &notification, error);
+    MskStoreResult result = msk_store_read_notification(db, command->uuid, &notification, error);
 
     if (result != MSK_STORE_DONE) {
         return result;
@@ -49,7 +49,7 @@ retry_work(MskDb *db, void *data, GError **error)
         notification->status == MSK_NOTIFICATION_RUNNING) {
         return MSK_STORE_IN_USE;
     }
-    int claimed = is_claimed(db, order->uuid, &known, error);
+    int claimed = is_claimed(db, command->uuid, &known, error);
 
     if (claimed != 0) {
         return claimed > 0 ? MSK_STORE_IN_USE : MSK_STORE_FAILED;
@@ -59,7 +59,7 @@ retry_work(MskDb *db, void *data, GError **error)
                                 "epoch, attempt, state, claimed_at) VALUES (?, '', 1, 1, 'ended', "
                                 "0)",
                                 MSK_DB_ARGS(uuid), NULL, error)) &&
-                   msk_claim_retry_now(db, order->uuid, error)
+                   msk_claim_retry_now(db, command->uuid, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
@@ -67,9 +67,9 @@ retry_work(MskDb *db, void *data, GError **error)
 MskStoreResult
 msk_store_retry_now(MskStore *self, const char *notification_uuid, GError **error)
 {
-    Order order = {.uuid = notification_uuid};
+    Command command = {.uuid = notification_uuid};
 
-    return msk_store_write(self, retry_work, &order, error);
+    return msk_store_write(self, retry_work, &command, error);
 }
 
 /* ---- cancelled --------------------------------------------------------------------------- */
@@ -77,10 +77,10 @@ msk_store_retry_now(MskStore *self, const char *notification_uuid, GError **erro
 static MskStoreResult
 cancel_work(MskDb *db, void *data, GError **error)
 {
-    const Order *order = data;
-    MskDbValue uuid = MSK_DB_T(order->uuid);
+    const Command *command = data;
+    MskDbValue uuid = MSK_DB_T(command->uuid);
     g_autoptr(MskNotification) notification = NULL;
-    MskStoreResult result = msk_store_read_notification(db, order->uuid, &notification, error);
+    MskStoreResult result = msk_store_read_notification(db, command->uuid, &notification, error);
 
     if (result != MSK_STORE_DONE) {
         return result;
@@ -92,9 +92,9 @@ cancel_work(MskDb *db, void *data, GError **error)
                               "UPDATE notifications SET status = 'failed', message = ?, "
                               "updated_at = ? WHERE notification_uuid = ? AND status IN ('new', "
                               "'running', 'error', 'failed') AND deleted = 0",
-                              MSK_DB_ARGS(MSK_DB_T(order->message), MSK_DB_T(now), uuid), NULL,
+                              MSK_DB_ARGS(MSK_DB_T(command->message), MSK_DB_T(now), uuid), NULL,
                               error) &&
-                   msk_claim_cancel_retry(db, order->uuid, error)
+                   msk_claim_cancel_retry(db, command->uuid, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
@@ -102,9 +102,9 @@ cancel_work(MskDb *db, void *data, GError **error)
 MskStoreResult
 msk_store_cancel(MskStore *self, const char *notification_uuid, const char *message, GError **error)
 {
-    Order order = {.uuid = notification_uuid, .message = message};
+    Command command = {.uuid = notification_uuid, .message = message};
 
-    return msk_store_write(self, cancel_work, &order, error);
+    return msk_store_write(self, cancel_work, &command, error);
 }
 
 typedef struct {
@@ -156,7 +156,8 @@ find_expired(MskDb *db, void *data, GError **error)
     g_autofree char *before = msk_db_format_moment(before_us);
 
     g_clear_pointer(&expire->uuids, g_ptr_array_unref);
-    /* One that came late, from a spool, is not cut off in the middle of its recovery. */
+    /* A notification that arrived late, from a spool, does not expire in the middle of its
+     * recovery. */
     expire->uuids = msk_rows_read_texts(
         db,
         "SELECT notification_uuid FROM notifications n WHERE status IN ('new', 'running', "

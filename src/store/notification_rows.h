@@ -26,11 +26,11 @@ typedef struct {
  *   generated_time_us keeps its fraction.
  *
  * In one transaction: finds the host, refuses one on maintenance, looks for a duplicate, inserts.
- * Maintenance that an engine has set, see msk_store_host_failed(), does not count when the recovery
- * that it was for has failed, nor, for other types than "PROCESS", when that was of a process.
- * A duplicate is a row of the same type, host and payload (as JSON) with generated_time not before
- * this one's minus the interval, unless its recovery ended before this report was generated: then
- * the failure is another one. A row with exactly the same generated_time is always a duplicate.
+ * Maintenance that an engine has set does not count if the host's recovery has failed, if the host
+ * is suspect or fencing, or, for types other than "PROCESS", if it is only degraded. A duplicate is
+ * a row with the same type, host and payload (as JSON) whose generated_time is not before this
+ * one's minus the interval, unless its recovery ended before this notification was generated: then
+ * it is a separate failure. A row with exactly the same generated_time is always a duplicate.
  *
  * Returns: DONE, NOT_FOUND (no such host), ON_MAINTENANCE, DUPLICATE. When DONE, the row outlives
  *   a power cut.
@@ -50,7 +50,7 @@ MskStoreResult msk_store_notification_list(MskStore *self, const MskNotification
 /**
  * msk_store_notification_expire:
  * @age_s: rows new, running or error whose generated_time is older by the database's clock become
- *   failed, but for those that an engine took less than so long ago and has not ended.
+ *   failed, except those that an engine claimed less than @age_s ago and has not ended.
  * @ret_uuids: (out) (transfer full) (element-type char*) those that were changed now; at most 500,
  *   so call again while any are.
  */

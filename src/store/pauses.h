@@ -27,7 +27,7 @@ char *msk_pause_scope(const MskPause *self);
 char *msk_pause_end(const MskPause *self);
 
 /**
- * msk_store_pause: begins a pause, or gives one that lasts another end.
+ * msk_store_pause: begins a pause, or changes the end of the current one.
  * @segment: (nullable) NULL for all.
  * @duration_us: 0 for no end.
  * @ret: (out) (transfer full) the pause that is in force afterwards.

@@ -37,10 +37,10 @@ const char *msk_progress_state_name(MskProgressState state);
 /** msk_progress_state_parse: @ret: untouched unless @name is one of the words. */
 bool msk_progress_state_parse(const char *name, MskProgressState *ret);
 
-/** What the name of a task begins with that is a program of the operator's. */
+/** The name prefix of a task that is an operator's program. */
 #define MSK_PROGRAM_PREFIX "exec:"
 
-/* One line of a task's story. */
+/* One line of a task's progress. */
 typedef struct {
     int64_t timestamp_us;
     double progress; /* 0.0 to 1.0, as of this line */
@@ -68,7 +68,7 @@ MskFlowProgress *msk_flow_progress_new(const char *name);
  *  appended when there is none. */
 MskTaskProgress *msk_flow_progress_task(MskFlowProgress *self, const char *name);
 /** msk_flow_progress_end: the flow, and each task of it that has begun, succeeded or was reverted;
- *  but programs stay what they are when they have ended. */
+ *  programs that have ended keep their state. */
 void msk_flow_progress_end(MskFlowProgress *self, bool reverted);
 /** msk_flow_progress_copy: Returns: (transfer full) all of it, for another thread. */
 MskFlowProgress *msk_flow_progress_copy(const MskFlowProgress *self);

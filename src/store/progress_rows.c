@@ -7,7 +7,7 @@
 #include <jansson.h>
 #include <string.h>
 
-/* Python writes 0.1, not 0.10000000000000001; sizes of a task's story that no recovery reaches. */
+/* Python writes 0.1, not 0.10000000000000001. No recovery reaches MAX_DETAILS lines. */
 #define DUMP_FLAGS  (JSON_ENSURE_ASCII | JSON_REAL_PRECISION(15))
 #define MAX_DETAILS 10000
 /* The lists of a host with more than 400 servers are cut short. */
@@ -38,7 +38,8 @@ format_meta(const MskTaskProgress *task)
                      "at_progress", task->progress, "details", "progress_details", lines);
     char *text = json_dumps(meta, DUMP_FLAGS);
 
-    /* MariaDB refuses what is too long. The beginning and the end tell the most. */
+    /* MariaDB refuses text that is too long. Keep the first and the last lines, which say the
+     * most. */
     while (strlen(text) > MSK_DB_MAX_TEXT && json_array_size(lines) > 0) {
         size_t n = json_array_size(lines);
         size_t n_left = n * MSK_DB_MAX_TEXT / strlen(text);

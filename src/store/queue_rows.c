@@ -6,7 +6,7 @@ static const char query_sql[] =
     "SELECT status, COUNT(*), MIN(created_at) FROM notifications WHERE deleted = 0 AND status IN "
     "('new', 'running', 'error') GROUP BY status";
 
-/* A status in other letters was written by some other program, and is nobody's. */
+/* A status in another letter case was written by some other program, and is not counted. */
 static void
 take_row(MskDbStatement *row, int64_t now_us, MskQueueFigure *figures)
 {

@@ -43,7 +43,8 @@ static const struct {
     {SQLITE_IOERR, MSK_ERROR_UNAVAILABLE, "disk I/O error; see the kernel log", false},
     {SQLITE_CANTOPEN, MSK_ERROR_UNAVAILABLE,
      "it cannot be opened; check that the file and its directory exist and are writable", false},
-    {SQLITE_PERM, MSK_ERROR_UNAVAILABLE, "access is refused; check the permissions", false},
+    {SQLITE_PERM, MSK_ERROR_UNAVAILABLE, "permission denied; check the owner and mode of the file",
+     false},
     {SQLITE_CORRUPT, MSK_ERROR_INTERNAL, "the file is damaged; restore it from a backup", false},
     {SQLITE_NOTADB, MSK_ERROR_INTERNAL,
      "the file is not a SQLite database; restore it from a backup, or name another one in "

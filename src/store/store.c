@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A store, and how a call of it gets through: the work of the call is run in a transaction, and
- * once more when another writer or a lost connection was in its way.
+ * Opens a store, and runs the work of each call in a transaction. The work is retried after a
+ * conflict with another writer or a lost connection.
  *
  *   msk_store_look, _read ──────────────────────▶ run ──▶ attempt ──▶ transact ──▶ work
  *   msk_store_write ──▶ group_commit: one at a time ──▶ ┘
@@ -14,8 +14,8 @@
 #include "store/connection_pool.h"
 #include "store/group_commit.h"
 
-/* Work that met another writer or a lost connection is run again within so many busy timeouts; and
- * within four times that, to learn what became of a COMMIT. */
+/* Work that hit a conflict or a lost connection is retried for RETRY_FACTOR busy timeouts, or for
+ * UNKNOWN_FACTOR while the outcome of a COMMIT is unknown. */
 #define RETRY_FACTOR     1
 #define UNKNOWN_FACTOR   4
 #define FIRST_PAUSE_US   (5 * G_TIME_SPAN_MILLISECOND)
@@ -26,7 +26,7 @@ struct MskStore {
     MskConnectionPool *pool;
     unsigned busy_timeout_ms;
     MskGroupCommit *writes;
-    int64_t writer;     /* who this is among all that write to the database */
+    int64_t writer;     /* identifies this program among the database's writers */
     int64_t last_token; /* of a write; only the one that is under way uses it */
 };
 
@@ -36,7 +36,7 @@ typedef enum {
     ACCESS_WRITE, /* and nobody else writes meanwhile */
 } Access;
 
-/* A piece of work on its way through as many attempts as it takes. */
+/* One piece of work, across all its attempts. */
 typedef struct {
     MskStore *store;
     Access access;
@@ -56,10 +56,10 @@ typedef enum {
 } Begin;
 
 /*
- * The answer to a COMMIT may be lost with the connection. So each attempt of a write keeps a token
- * beside what it writes, and the next one reads it: if it is there, the change has been made, and
- * is not made again. In a Galera cluster a lost COMMIT may come through later than that; then the
- * next attempt is refused, and the one after it finds a token of before the last.
+ * The answer to a COMMIT may be lost with the connection. So each attempt of a write stores a token
+ * in its transaction, and the next attempt reads it: if it is there, the change was committed and
+ * is not repeated. In a Galera cluster a lost COMMIT may be applied later still; then the next
+ * attempt fails certification, and the one after it finds an older attempt's token.
  */
 static Begin
 begin_turn(Task *task, MskDb *db, GError **error)
@@ -77,8 +77,8 @@ begin_turn(Task *task, MskDb *db, GError **error)
             return BEGIN_NOT_NEEDED;
         }
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "the database has the change, but from an attempt whose outcome was lost; look "
-                    "again");
+                    "the change was committed by an earlier attempt whose result was lost; read "
+                    "the current state before you repeat the request");
         return BEGIN_FAILED;
     }
     int64_t token = ++store->last_token;
@@ -122,7 +122,7 @@ transact(Task *task, MskDb *db, GError **error)
     bool again = db->again;
 
     driver->rollback(db);
-    db->again = again; /* what becomes of a ROLLBACK says nothing of the work */
+    db->again = again; /* the result of a ROLLBACK says nothing about the work */
     return result;
 }
 
@@ -139,7 +139,7 @@ attempt(Task *task, GError **error)
     db->again = false;
     db->commit_lost = false;
     db->now_us = 0;
-    /* BEGIN and COMMIT would be two of three questions to a server. */
+    /* BEGIN and COMMIT would be two of three round trips to a server. */
     MskStoreResult result = task->access == ACCESS_LOOK && store->driver->is_server
                                 ? task->work(db, task->data, error)
                                 : transact(task, db, error);
@@ -152,8 +152,8 @@ attempt(Task *task, GError **error)
     return result;
 }
 
-/* Sleeps a little longer each time, by chance so that two do not meet again. Returns: whether there
- * is time for another attempt. */
+/* Backs off exponentially, with jitter so that two writers do not collide again. Returns: whether
+ * there is time for another attempt. */
 static bool
 pause_before_next(const Task *task, unsigned n_attempts)
 {
@@ -191,7 +191,7 @@ run(MskStore *self, Access access, MskStoreWork work, void *data, GError **error
             g_propagate_error(error, failure);
             return MSK_STORE_FAILED;
         }
-        log_debug("running again what failed: %s", failure->message);
+        log_debug("Retrying a failed transaction: %s", failure->message);
         g_error_free(failure);
     }
 }
@@ -222,7 +222,7 @@ msk_store_write(MskStore *self, MskStoreWork work, void *data, GError **error)
 
 /* ---- a store ----------------------------------------------------------------------------- */
 
-/* Two programs never have the same, but for a chance of one in 2^63. */
+/* Unique among programs, except for a chance of one in 2^63. */
 static int64_t
 make_writer(void)
 {
@@ -252,12 +252,10 @@ static void
 warn_of_unused(const MskStoreOptions *options)
 {
     if (options->parameters != NULL && *options->parameters != '\0') {
-        log_warning("[database] connection_parameters has no effect, as 'connection' names a file "
-                    "of SQLite");
+        log_warning("[database] connection_parameters has no effect with SQLite; remove it");
     }
     if (options->has_sync_wait) {
-        log_warning("[database] mysql_wsrep_sync_wait has no effect, as 'connection' names a file "
-                    "of SQLite");
+        log_warning("[database] mysql_wsrep_sync_wait has no effect with SQLite; remove it");
     }
 }
 

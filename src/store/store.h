@@ -14,11 +14,10 @@
  * Threads: any thread may call; a store keeps a bounded pool of connections and a caller beyond
  * it waits. Every call blocks, for at most about the busy timeout plus the work itself.
  * Errors, of every call: %MSK_ERROR_UNAVAILABLE when the database is locked, full, read-only or
- * away (nothing was changed, unless the message says that this is not known; trying again may
- * help); %MSK_ERROR_INTERNAL when it is damaged or
- * answers nonsense. Results that a caller has to expect are no errors: see MskStoreResult.
- * Outputs are untouched on failure.
- * Source: upstream masakari/db/sqlalchemy/{models,api}.py.
+ * unreachable (nothing was changed, unless the message says that this is not known; trying again
+ * may help); %MSK_ERROR_INTERNAL when it is damaged or returns invalid data. Results that a caller
+ * has to expect are no errors: see MskStoreResult. Outputs are untouched on failure. Source:
+ * upstream masakari/db/sqlalchemy/{models,api}.py.
  */
 
 #include <glib.h>
@@ -27,7 +26,7 @@
 
 typedef struct MskStore MskStore;
 
-/* What a call came to. @error is set with MSK_STORE_FAILED and with nothing else. */
+/* The result of a call. @error is set only with MSK_STORE_FAILED. */
 typedef enum {
     MSK_STORE_FAILED = -1,
     MSK_STORE_DONE = 0,
@@ -35,7 +34,7 @@ typedef enum {
     MSK_STORE_NAME_TAKEN,     /* another segment or host has this name */
     MSK_STORE_IN_USE,         /* notifications of the segment's hosts are new, running or error */
     MSK_STORE_DUPLICATE,      /* the same failure was reported already */
-    MSK_STORE_ON_MAINTENANCE, /* the host is, so its failures are not taken */
+    MSK_STORE_ON_MAINTENANCE, /* the host is on maintenance, so its notifications are refused */
     MSK_STORE_LOST,           /* the caller no longer owns the claim, or its lease */
     MSK_STORE_BUSY,           /* another claim holds the subject */
 } MskStoreResult;
@@ -45,12 +44,12 @@ typedef struct {
     const char *parameters;   /* (nullable) "a=b&c=d": more of a server's connection string */
     bool has_sync_wait;       /* whether sync_wait is asked for */
     unsigned sync_wait;       /* wsrep_sync_wait of a server's connections */
-    unsigned max_connections; /* from 1; so many may rest */
-    unsigned max_overflow;    /* so many more are opened while callers wait for long */
+    unsigned max_connections; /* at least 1; so many stay open while idle */
+    unsigned max_overflow;    /* extra ones, opened while callers have to wait */
     unsigned busy_timeout_ms; /* how long to wait for another writer */
-    unsigned pool_timeout_ms; /* and for a connection; 0: as long as makes sense */
+    unsigned pool_timeout_ms; /* and for a connection; 0: twice busy_timeout_ms */
     int64_t recycle_s;        /* connections are closed at this age; 0 or less: never */
-    bool of_python;           /* tables of the Python services alone will do, for lists */
+    bool of_python;           /* accept Python Masakari's tables alone, for listing */
 } MskStoreOptions;
 
 /**

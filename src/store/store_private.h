@@ -11,11 +11,11 @@
 #include "store/host_status.h"
 #include "store/moves.h"
 
-/* One transaction's work. Whatever it returns but %MSK_STORE_DONE undoes what it wrote. It may be
- * run again from its start, so it changes nothing but @db and what @data keeps for its result. */
+/* One transaction's work. Any result but %MSK_STORE_DONE rolls it back. It may be run again from
+ * its start, so it changes nothing but @db and its result in @data. */
 typedef MskStoreResult (*MskStoreWork)(MskDb *db, void *data, GError **error);
 
-/** msk_store_look: runs @work, each statement of which may see another moment of the database. */
+/** msk_store_look: runs @work without a snapshot: each statement may see another database state. */
 MskStoreResult msk_store_look(MskStore *self, MskStoreWork work, void *data, GError **error);
 /** msk_store_read: runs @work on one unchanging view of the database. */
 MskStoreResult msk_store_read(MskStore *self, MskStoreWork work, void *data, GError **error);
@@ -23,9 +23,9 @@ MskStoreResult msk_store_read(MskStore *self, MskStoreWork work, void *data, GEr
  *  change whose answer was lost is neither lost nor made twice. @error: also those of the commit.
  */
 MskStoreResult msk_store_write(MskStore *self, MskStoreWork work, void *data, GError **error);
-/** msk_store_n_open: how many connections there are, in use and resting. */
+/** msk_store_n_open: how many connections there are, in use and idle. */
 unsigned msk_store_n_open(MskStore *self);
-/** msk_store_dialect: the driver, for its words; the same for all connections. */
+/** msk_store_dialect: the driver, for its SQL dialect; the same for all connections. */
 const MskDbDriver *msk_store_dialect(const MskStore *self);
 
 /** msk_store_locate: the driver and the place that a connection string names, with its parameters.

@@ -77,7 +77,7 @@ test_conversations(void)
         for (const Look *look = rows[i].looks; look->answered != 0; look++) {
             g_autoptr(GPtrArray) leases = one_lease(look->stamp);
             g_autoptr(GPtrArray) expired =
-                msk_lease_watch_look(watch, look->asked, look->answered, leases);
+                msk_lease_watch_update(watch, look->asked, look->answered, leases);
 
             g_test_message("%s: at %d", rows[i].name, look->asked);
             g_assert_cmpuint(expired->len, ==, look->expired);
@@ -102,7 +102,7 @@ test_each_engine_has_its_own_time(void)
 
         g_ptr_array_add(leases, msk_lease_new("b", now));      /* b does */
         g_ptr_array_add(leases, msk_lease_new("c", now / 20)); /* c did not at the end */
-        expired = msk_lease_watch_look(watch, now, now, leases);
+        expired = msk_lease_watch_update(watch, now, now, leases);
         g_test_message("at %d", now);
         g_assert_cmpuint(expired->len, ==, (now > 110) + (now == 115 || now == 135));
     }

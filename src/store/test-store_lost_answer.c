@@ -441,7 +441,7 @@ test_a_lost_write_comes_through_late(void)
         if (rows[i].kept != NULL) {
             g_assert_cmpint(result, ==, MSK_STORE_FAILED);
             g_assert_error(failure, MSK_ERROR, MSK_ERROR_UNAVAILABLE);
-            g_assert_nonnull(strstr(failure->message, "look again"));
+            g_assert_nonnull(strstr(failure->message, "read the current state"));
         } else {
             g_assert_no_error(failure);
             g_assert_cmpint(result, ==, MSK_STORE_DONE);

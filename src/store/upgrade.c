@@ -39,7 +39,7 @@ retire_old_engines(MskDb *db, GError **error)
         g_set_error(error, MSK_STORE_OLD_ENGINE, MSK_ERROR_CONFLICT,
                     "masakari-engine of an earlier release is running on %s, and cannot use the "
                     "new tables. Stop it on all hosts, then run this command again; an engine that "
-                    "was killed counts for 12 s more",
+                    "was killed still counts as running for 12 s",
                     names);
         return false;
     }

@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * vmove: one VM's move away from a failed host, as part of a notification's recovery.
+ * vmove: one instance's move away from a failed host, as part of a notification's recovery.
  * Plain data; the owner of the struct owns its strings.
  * Source: table vmoves; upstream masakari/objects/vmove.py.
  */

@@ -426,7 +426,7 @@ def test_an_engine_hears_what_is_for_it_for_all_and_for_any(broker, services):
     engine = listening_engine(services)
     transport, client = engine_client(broker)
     missing = python_notification("00000000-0000-4000-8000-000000000000")
-    told = f"An API tells of notification {missing.notification_uuid}"
+    told = f"An API announced notification {missing.notification_uuid}"
     try:
         for number, address in enumerate(({"server": "h1"}, {"fanout": True}, {}), 1):
             client.prepare(**address).cast({}, "process_notification", notification=missing)
@@ -483,7 +483,7 @@ def test_an_engine_answers_with_other_options(broker, services):
 def wait_told(engine):
     """Waits until the engine hears of reports from now on."""
     def told():
-        return log_of(engine).count("An API tells of notification")
+        return log_of(engine).count("An API announced notification")
 
     seen = told()
     wait_until(lambda: told() >= seen + 3, LONG, "the engine to be told of reports")

@@ -94,7 +94,7 @@ def test_the_monitor_that_reports_dies_while_the_host_is_fenced():
         it.start_monitors()
         it.cluster.power.order = "hang"
         it.cluster.cut("h3")
-        it.wait_log("h1", "host h3: it is gone")
+        it.wait_log("h1", "host h3: it is unreachable")
         it.monitors["h1"].kill()
         stays(it)
         assert it.cluster.is_on("h3")
@@ -362,7 +362,7 @@ def test_two_hosts_are_shut_down_at_once():
             list(both.map(it.cluster.leave, gone))
         survivor = next(name for name in it.cluster.names if name not in gone)
         for name in gone:
-            it.wait_log(survivor, f"host {name}: it was shut down in good order")
+            it.wait_log(survivor, f"host {name}: it was shut down cleanly")
         stays(it)
 
 

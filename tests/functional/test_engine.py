@@ -608,15 +608,16 @@ def test_a_locked_database_is_waited_for(site):
     site.kill_and_settle("fw")
     number = site.report(uuid)
     database.execute("BEGIN IMMEDIATE")
-    wait_until(lambda: "The database fails" in engine.log.read_text(encoding="utf-8"), 60,
+    wait_until(lambda: "The database is unavailable" in engine.log.read_text(encoding="utf-8"), 60,
                "the engine to notice")
     database.execute("ROLLBACK")
     database.close()
     assert site.end(number)["status"] == "finished"
-    wait_until(lambda: "The database answers again" in engine.log.read_text(encoding="utf-8"),
+    wait_until(lambda: "The database is available again" in engine.log.read_text(encoding="utf-8"),
                what="the engine to say so")
     log = engine.log.read_text(encoding="utf-8")
-    assert log.count("The database fails") == log.count("The database answers again") == 1
+    assert log.count("The database is unavailable") == 1
+    assert log.count("The database is available again") == 1
     assert site.n_starts("fw") == 3
 
 
@@ -628,9 +629,9 @@ def test_a_query_that_fails_is_told(site):
                                isolation_level=None)
     with contextlib.closing(database):
         database.execute("ALTER TABLE masakari_c_pauses RENAME TO renamed")
-        engine.wait_log("The database fails", "masakari_c_pauses")
+        engine.wait_log("The database is unavailable", "masakari_c_pauses")
         database.execute("ALTER TABLE renamed RENAME TO masakari_c_pauses")
-    engine.wait_log("The database answers again")
+    engine.wait_log("The database is available again")
 
 
 def test_old_notifications_expire(site):

@@ -18,10 +18,10 @@ GOOD = "[h1]\nagent = fence_ipmilan\npassword = geheim\n"
 
 
 @pytest.mark.parametrize("text, mode, status, words", [
-    (GOOD, 0o644, EX_NOPERM, "is open to others than its owner (mode 0644)"),
+    (GOOD, 0o644, EX_NOPERM, "is accessible to group or others (mode 0644)"),
     (GOOD, 0o660, EX_NOPERM, "then chmod 600"),
     ("[h1]\npassword = geheim\n", 0o600, EX_CONFIG, "section [h1]: agent is missing"),
-    ("[h1]\nagent = fence_apc\ngeheim\n", 0o600, EX_CONFIG, "fencing.conf:3: this line is neither"),
+    ("[h1]\nagent = fence_apc\ngeheim\n", 0o600, EX_CONFIG, "fencing.conf:3: expected a [host]"),
     (GOOD + "[H1]\nplug = 2\n", 0o600, EX_CONFIG, "fencing.conf:4: section [H1] repeats"),
 ])
 def test_a_file_that_cannot_be_trusted_or_used_stops_it(text, mode, status, words):

@@ -275,7 +275,7 @@ def test_a_keystone_elsewhere_is_no_vm_that_is_gone(status):
 def test_a_nova_that_fails_is_told_before_a_host_does():
     with ModelNova() as nova, Site(nova) as site:
         nova.fault("services", "status", status=503)
-        site.engine().wait_log("Without Nova no host and no instance can be recovered")
+        site.engine().wait_log("Cannot query Nova, so no host or instance can be recovered")
 
 
 @pytest.mark.threads

@@ -102,7 +102,7 @@ def test_a_monitor_that_stops_while_it_writes_its_note(it):
     (lambda text: text.replace("pacemaker-result", "cluster-state"),
      "it begins with <cluster-state>, not with <pacemaker-result>"),
     (lambda text: '<!DOCTYPE a [<!ENTITY b "c">]>\n' + text, "it begins with <!DOCTYPE>"),
-    (lambda text: text + " " * (64 << 20), "the answer of crm_mon has more than 67108864 bytes"),
+    (lambda text: text + " " * (64 << 20), "the output of crm_mon exceeds the limit of 64 MiB"),
 ], ids=["cut short", "another version", "with a document type", "huge"])
 def test_an_answer_that_cannot_be_used(it, spoil, message):
     """It is said once, and the monitor goes on once there is a better one."""

@@ -317,13 +317,13 @@ def test_validate(services):
                             "os_masakari_api:segments:index": "rule:own"})
     done = run_validate(services)
     assert done.returncode == 0, done.stderr
-    assert 'the policy rule "admin_api" says what its default says' in done.stdout
+    assert 'the policy rule "admin_api" is the same as its default' in done.stdout
     assert done.stdout.endswith("28 rules in force, 3 of them from files, 0 wrong\n")
     write_policy(services, {"os_masakari_api:segments:indx": "rule:own"})
     done = run_validate(services)
     assert done.returncode != 0
     assert "has no effect" in done.stdout and "not defined" in done.stdout
-    assert "2 policy rules are not what they seem" in done.stderr
+    assert "2 policy rules have mistakes" in done.stderr
     write_policy(services, "a: b")
     done = run_validate(services)
     assert done.returncode != 0

@@ -36,7 +36,7 @@ def test_a_recovery_at_work_is_cancelled():
         site.engine()
         report = site.report()
         wait_until(lambda: nova.calls["evacuate"], 60, "the first evacuation")
-        with pytest.raises(KitError, match="(?s)status 1:.*is being worked on"):
+        with pytest.raises(KitError, match="(?s)status 1:.*is already being processed"):
             site.services.manage("recovery", "retry", report)
         site.services.manage("recovery", "cancel", report)
         log = site.engines[0].log
@@ -56,6 +56,6 @@ def test_what_cannot_be_ordered_is_told():
         for order in ("retry", "cancel"):
             with pytest.raises(KitError, match="(?s)status 1:.*there is no notification"):
                 site.services.manage("recovery", order, str(uuid.uuid4()))
-            for wrong, said in (["7"], "is no uuid"), ([], "NOTIFICATION is missing"):
+            for wrong, said in (["7"], "not a notification UUID"), ([], "NOTIFICATION is missing"):
                 with pytest.raises(KitError, match=f"(?s)status 2:.*{said}"):
                     site.services.manage("recovery", order, *wrong)

@@ -126,7 +126,7 @@ def test_servers_that_were_left_alone_are_not_back():
             for guest in (nova.boot("cmp1"), nova.boot("cmp2", metadata=marked),
                           nova.boot("cmp1", metadata=marked))]
         config = site.services.config_file()
-        assert "<b>1<small> of 1</small></b>server back" in report(config)
+        assert "<b>1<small> of 1</small></b>instance back" in report(config)
         for uuid, why in (unmarked, "it is not Ha_Enabled"), (elsewhere, "it is on another host"):
             page = report(config, "--notification", uuid)
             assert ">left alone</span>" in page and f"The instance was left alone, as {why}" in page
@@ -188,9 +188,9 @@ def test_thousands_of_servers_stay_readable(browser, tmp_path):
     assert page.stat().st_size < 100_000
     check_page(browser, page)
     rows = browser.run(TEXTS, "tbody th")
-    assert "Servers back3000 of 3001" in rows and len(rows) < 20
+    assert "Instances back3000 of 3001" in rows and len(rows) < 20
     assert [name for name in rows if name.startswith("vm-")][0].startswith("vm-77")
-    assert "Of these 3001 servers" in browser.run(TEXTS, "section > p.soft")[-1]
+    assert "Of these 3001 instances" in browser.run(TEXTS, "section > p.soft")[-1]
 
 
 def test_thousands_of_reports_stay_readable(browser, tmp_path):
@@ -211,10 +211,10 @@ def test_thousands_of_reports_stay_readable(browser, tmp_path):
 
 
 @pytest.mark.parametrize("arguments, words", [
-    (("--since", "yesterday"), "--since 'yesterday' is no time; write one such as"),
+    (("--since", "yesterday"), "--since 'yesterday' is not a time; write a date"),
     (("--since", "1h", "--until", "2h"), "--since has to be before --until"),
-    (("--notification", "x"), "'x' is no uuid of a notification"),
-    (("--notification", "e" * 8, "--since", "1h"), "takes no --since"),
+    (("--notification", "x"), "'x' is not a notification UUID"),
+    (("--notification", "e" * 8, "--since", "1h"), "cannot be combined with --since"),
     (("--colour",), "--colour"), (("now",), "unexpected argument 'now'"),
 ])
 def test_arguments_that_cannot_be_used(tmp_path, arguments, words):

@@ -122,8 +122,8 @@ def test_a_terminal_shows_the_progress():
             watcher.wait("No failure was reported yet.")
             site.engine()
             report = site.report()
-            watcher.wait("of 20 servers back")
-            watcher.wait(": on its way for ")
+            watcher.wait("of 20 instances back")
+            watcher.wait(": evacuating for ")
             site.end(report)
             watcher.wait("finished")
         finally:

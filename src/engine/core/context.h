@@ -21,7 +21,7 @@ typedef struct {
     const struct MskInstanceBackend *instance_backend;
     const struct MskHostBackend *host_backend;
     void *backend_data;
-    /* When the engine's lease ends, on msk_now_us(). Requests that change something are sent
-     * before: later, another engine may have taken over. */
+    /* When the engine's lease expires, on msk_now_us(). Requests that change something must be sent
+     * before that, because another engine may take over afterwards. */
     const _Atomic int64_t *lease_until_us;
 } MskRecoveryContext;

@@ -28,7 +28,7 @@ typedef struct {
     MskEngine *engine;
     MskRecovery *recovery;
     MskTask *task;
-    bool over; /* the lock of the engine protects it */
+    bool has_ended; /* guarded by the engine's lock */
 } Work;
 
 struct MskEngine {
@@ -38,25 +38,25 @@ struct MskEngine {
     MskRecoveryContext context;
 
     /* Only used by msk_engine_run(): */
-    char *uuid; /* (nullable) another one after the lease was lost */
+    char *uuid; /* (nullable) replaced after the lease is lost */
     MskEngineLock *lock_file;
     bool registered;
     int64_t renewed_us;
-    int64_t polled_us;      /* when all kinds of work were looked for */
+    int64_t polled_us;      /* the last poll for all kinds of work */
     int64_t counted_us;     /* when hosts were counted for the metrics */
-    int64_t expired_us;     /* when old notifications were */
-    bool may_have_strays;   /* a claim failed: it may have worked without an answer */
+    int64_t expired_us;     /* the last check for expired notifications */
+    bool may_have_strays;   /* a claim failed, but may have been committed */
     MskLeaseWatch *leases;  /* of the other engines */
     GPtrArray *dead_leases; /* (nullable) (element-type MskLease) */
     MskJobs *jobs;
 
     _Atomic int64_t lease_until_us;
-    GMutex lock; /* of what follows */
+    GMutex lock; /* guards the fields below */
     GCond changed;
     GPtrArray *works; /* Work */
     bool woken;
     bool stopping;
-    bool left_threads; /* that still use all of this */
+    bool left_threads; /* threads that still use the engine were abandoned */
 };
 
 /* ---- threads ----------------------------------------------------------------------------- */
@@ -84,7 +84,7 @@ run_work(void *data)
 
     msk_dispatch(work->recovery);
     g_mutex_lock(&engine->lock);
-    work->over = true;
+    work->has_ended = true;
     engine->woken = true;
     g_mutex_unlock(&engine->lock);
     msk_task_wake(&engine->changed);
@@ -104,21 +104,21 @@ stop_recoveries(MskEngine *self, MskStop why)
 static unsigned
 reap(MskEngine *self)
 {
-    g_autoptr(GPtrArray) over = g_ptr_array_new_with_free_func(free_work);
+    g_autoptr(GPtrArray) ended = g_ptr_array_new_with_free_func(free_work);
     unsigned n = 0;
 
     g_mutex_lock(&self->lock);
     for (unsigned i = self->works->len; i > 0; i--) {
         const Work *work = g_ptr_array_index(self->works, i - 1);
 
-        n += work->over ? 0 : 1;
-        if (work->over) {
-            g_ptr_array_add(over, g_ptr_array_steal_index_fast(self->works, i - 1));
+        n += work->has_ended ? 0 : 1;
+        if (work->has_ended) {
+            g_ptr_array_add(ended, g_ptr_array_steal_index_fast(self->works, i - 1));
         }
     }
     g_mutex_unlock(&self->lock);
-    for (unsigned i = 0; i < over->len; i++) {
-        const Work *work = g_ptr_array_index(over, i);
+    for (unsigned i = 0; i < ended->len; i++) {
+        const Work *work = g_ptr_array_index(ended, i);
 
         msk_task_join(work->task);
         /* Its claim may still be ours. */
@@ -142,7 +142,7 @@ list_works(MskEngine *self)
     return g_strv_builder_end(keys);
 }
 
-/* ---- who we are -------------------------------------------------------------------------- */
+/* ---- identity ---------------------------------------------------------------------------- */
 
 static void
 drop_identity(MskEngine *self)
@@ -168,8 +168,7 @@ static void
 on_lease_lost(MskEngine *self)
 {
     log_warning("The lease of engine %s has expired, so other engines take over its recoveries; it "
-                "registers again. "
-                "Check whether the database or this machine was stalled",
+                "registers again. Check whether the database or this machine was stalled",
                 self->uuid);
     msk_engine_count_lease_lost();
     self->lease_until_us = 0;
@@ -188,7 +187,7 @@ keep_lease(MskEngine *self)
         return true;
     }
     if (self->uuid == NULL && !take_identity(self, &error)) {
-        log_error("This engine cannot go on, trying again: %s", error->message);
+        log_error("This engine cannot register, trying again: %s", error->message);
         drop_identity(self);
         return false;
     }
@@ -234,7 +233,7 @@ start_recoveries(MskEngine *self, GPtrArray *claims)
     g_clear_pointer(&claims, g_ptr_array_unref);
 }
 
-/* Returns: false when the lease was lost, or the database is away. */
+/* Returns: false when the lease was lost, or the database is unavailable. */
 static bool
 check(MskEngine *self, MskStoreResult result, const GError *error)
 {
@@ -247,14 +246,15 @@ check(MskEngine *self, MskStoreResult result, const GError *error)
 }
 
 static unsigned
-room(MskEngine *self)
+free_slots(MskEngine *self)
 {
     unsigned n = reap(self);
 
     return MAX_RECOVERIES - MIN(n, MAX_RECOVERIES);
 }
 
-/* A claim whose answer was lost is handed back, and taken over like that of a dead engine. */
+/* A claim whose commit was not acknowledged is released, and taken over like that of a dead
+ * engine. */
 static bool
 release_strays(MskEngine *self)
 {
@@ -284,7 +284,7 @@ claim_new(MskEngine *self)
     GPtrArray *claims = NULL;
     g_autoptr(GError) error = NULL;
     MskStoreResult result =
-        msk_store_claim_new(self->context.store, self->uuid, room(self), &claims, &error);
+        msk_store_claim_new(self->context.store, self->uuid, free_slots(self), &claims, &error);
 
     if (!check(self, result, error)) {
         return false;
@@ -304,7 +304,7 @@ take_over(MskEngine *self)
                              : g_new0(char *, 1);
     GPtrArray *claims = NULL;
     g_autoptr(GError) error = NULL;
-    unsigned n_free = room(self);
+    unsigned n_free = free_slots(self);
     MskStoreResult result =
         msk_store_claim_take_over(self->context.store, self->uuid, (const char *const *) dead,
                                   self->dead_leases, n_free, &claims, &error);
@@ -312,7 +312,7 @@ take_over(MskEngine *self)
     if (!check(self, result, error)) {
         return false;
     }
-    bool all = claims->len < n_free; /* otherwise something of theirs may be left */
+    bool all = claims->len < n_free; /* otherwise they may have further claims */
 
     start_recoveries(self, claims);
     for (char **uuid = dead; all && *uuid != NULL; uuid++) {
@@ -321,7 +321,8 @@ take_over(MskEngine *self)
     return true;
 }
 
-/* What ended in error once is tried a second time, and hosts whose servers wait more often. */
+/* Retries recoveries that ended in error once, and those of hosts with waiting instances
+ * repeatedly. */
 static bool
 claim_again(MskEngine *self)
 {
@@ -330,13 +331,14 @@ claim_again(MskEngine *self)
     g_autoptr(GError) error = NULL;
     MskStoreResult result = msk_store_claim_error(self->context.store, self->uuid,
                                                   self->settings.retry_interval_us / G_USEC_PER_SEC,
-                                                  room(self), &errors, &error);
+                                                  free_slots(self), &errors, &error);
 
     if (!check(self, result, error)) {
         return false;
     }
     start_recoveries(self, errors);
-    result = msk_store_claim_retry(self->context.store, self->uuid, room(self), &failed, &error);
+    result =
+        msk_store_claim_retry(self->context.store, self->uuid, free_slots(self), &failed, &error);
     if (!check(self, result, error)) {
         return false;
     }
@@ -365,7 +367,7 @@ watch_engines(MskEngine *self)
         }
     }
     g_clear_pointer(&self->dead_leases, g_ptr_array_unref);
-    self->dead_leases = msk_lease_watch_look(self->leases, asked_us, msk_now_us(), leases);
+    self->dead_leases = msk_lease_watch_update(self->leases, asked_us, msk_now_us(), leases);
     for (unsigned i = 0; i < self->dead_leases->len; i++) {
         log_warning("Engine %s has not renewed its lease for %d s: taking over its recoveries",
                     ((const MskLease *) g_ptr_array_index(self->dead_leases, i))->uuid,
@@ -374,7 +376,7 @@ watch_engines(MskEngine *self)
     return true;
 }
 
-/* Stops the recoveries of notifications that somebody else has ended. */
+/* Stops the recoveries whose notifications were ended from outside, such as by an operator. */
 static bool
 stop_cancelled(MskEngine *self)
 {
@@ -449,7 +451,7 @@ expire(MskEngine *self)
     }
     self->expired_us = msk_now_us();
     if (msk_store_notification_expire(self->context.store, age_s, &uuids, NULL) != MSK_STORE_DONE) {
-        return true; /* the next time */
+        return true; /* retried at the next interval */
     }
     for (unsigned i = 0; i < uuids->len; i++) {
         log_error("Notification %s is expired: it did not end within %" G_GINT64_FORMAT
@@ -477,7 +479,7 @@ find_work(MskEngine *self)
     }
 }
 
-/* Until there may be something to do. Returns: false when the engine is to stop. */
+/* Waits until there may be work. Returns: false when the engine must stop. */
 static bool
 wait_until(MskEngine *self, int64_t until_us)
 {
@@ -510,7 +512,7 @@ wait_for_threads(MskEngine *self, bool with_jobs, int64_t duration_us)
 
 /* A job that waits for an unreachable host or for Nova is left behind. */
 static void
-leave(MskEngine *self)
+shut_down(MskEngine *self)
 {
     g_autoptr(GError) error = NULL;
 
@@ -522,7 +524,7 @@ leave(MskEngine *self)
     self->lease_until_us = 0;
     if (self->registered &&
         msk_store_engine_unregister(self->context.store, self->uuid, &error) == MSK_STORE_FAILED) {
-        log_debug("%s", error->message); /* others find the lock free, or the lease over */
+        log_debug("%s", error->message); /* others will find the lock free, or the lease expired */
     }
 }
 
@@ -534,7 +536,7 @@ msk_engine_run(MskEngine *self)
             find_work(self);
         }
     } while (wait_until(self, msk_now_us() + POLL_US));
-    leave(self);
+    shut_down(self);
 }
 
 void
@@ -561,7 +563,7 @@ msk_engine_reload(MskEngine *self, const MskConfig *config)
     g_autoptr(GError) error = NULL;
 
     if (!msk_engine_settings_load_gates(&self->settings, config, &error)) {
-        log_error("%s; the options of [host_failure] stay as they are", error->message);
+        log_error("%s; the [host_failure] options keep their previous values", error->message);
     }
 }
 

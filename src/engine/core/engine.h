@@ -6,10 +6,10 @@
  *
  *   claims what is new, what failed and is due again, and what dead engines had ─▶ recoveries
  *
- * An engine registers itself in the database and renews its lease there. If it does not, other
- * engines take over what it had. On the same machine they notice at once, by a lock on a file that
- * the kernel gives back. An engine that has lost its lease drops its recoveries and registers anew,
- * under another uuid.
+ * An engine registers in the database and renews its lease there. If the lease expires, other
+ * engines take over its claims. Engines on the same machine notice its death at once, because the
+ * kernel releases its file lock. An engine that has lost its lease drops its recoveries and
+ * registers again with a new UUID.
  *
  * Threads: msk_engine_run() has one of its own; any thread may call the other functions.
  * Source: upstream masakari/engine/manager.py.
@@ -27,7 +27,7 @@ typedef struct MskEngine MskEngine;
 
 /**
  * msk_engine_new:
- * @host: the name of this machine, for people.
+ * @host: the name of this machine, for display.
  * @locks_dir: (nullable) for locks, shared with the other engines of this machine; NULL: none, and
  *   only leases tell that an engine is dead.
  * @store, @compute: (transfer full), also on failure.
@@ -38,20 +38,20 @@ MskEngine *msk_engine_new(const char *host, const char *locks_dir, const MskConf
                           MskStore *store, MskCompute *compute, MskEventNotifier *events,
                           GError **error);
 
-/** msk_engine_run: Blocks until msk_engine_stop(). The database may be away at first. */
+/** msk_engine_run: Blocks until msk_engine_stop(). The database may be unavailable at first. */
 void msk_engine_run(MskEngine *self);
 
 /** msk_engine_wake: there may be a new notification. */
 void msk_engine_wake(MskEngine *self);
 
-/** msk_engine_stop: recoveries get a second to end; then others are handed back, for other engines
- *  to go on with. */
+/** msk_engine_stop: gives the recoveries a second to end, then releases the remaining claims for
+ *  other engines. */
 void msk_engine_stop(MskEngine *self);
 
-/** msk_engine_reload: the mutable options of @config hold from now on. */
+/** msk_engine_reload: the mutable options of @config apply from now on. */
 void msk_engine_reload(MskEngine *self, const MskConfig *config);
 
-/** msk_engine_store: Returns: (owned by @self) for questions of the message bus. */
+/** msk_engine_store: Returns: (owned by @self) for RPC calls. */
 MskStore *msk_engine_store(MskEngine *self);
 
 /** msk_engine_free: @self: (nullable) not running.

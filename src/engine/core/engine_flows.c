@@ -18,7 +18,7 @@
 #define MAX_RUNNING 64
 
 #define HELP(what)                                                                                 \
-    "The tasks of the recovery of " what ", in three lists that are done one after the other. A "  \
+    "The tasks that recover " what ", in three lists that run in sequence. A "                     \
     "task is a built-in one, or exec:NAME for a program of [recovery_tasks] directory."
 
 static const MskOption options[] = {
@@ -27,13 +27,13 @@ static const MskOption options[] = {
      .type = MSK_OPTION_FLOW,
      .initial = "pre: ['disable_compute_service_task'], main: "
                 "['prepare_HA_enabled_instances_task'], post: ['evacuate_instances_task']",
-     .help = HELP("a failed host by the methods auto and auto_priority")},
+     .help = HELP("a failed host with recovery method auto or auto_priority")},
     {.group = FLOWS,
      .name = "host_rh_failure_recovery_tasks",
      .type = MSK_OPTION_FLOW,
      .initial = "pre: ['disable_compute_service_task'], main: "
                 "['prepare_HA_enabled_instances_task', 'evacuate_instances_task'], post: []",
-     .help = HELP("a failed host by the methods reserved_host and rh_priority")},
+     .help = HELP("a failed host with recovery method reserved_host or rh_priority")},
     {.group = FLOWS,
      .name = "instance_failure_recovery_tasks",
      .type = MSK_OPTION_FLOW,
@@ -51,8 +51,8 @@ static const MskOption options[] = {
      .type = MSK_OPTION_STRING,
      .initial = "/etc/masakari/tasks.d",
      .own = true,
-     .help = "Where the programs of recovery flows are. It and they belong to root or to the "
-             "engine's user, and nobody else can write to them."},
+     .help = "The directory of the exec: programs. The directory and the programs must belong to "
+             "root or to the engine's user, and be writable only by their owner."},
     {.group = PROGRAMS,
      .name = "timeout",
      .type = MSK_OPTION_INT,
@@ -62,27 +62,27 @@ static const MskOption options[] = {
      .min = 1,
      .max = MAX_TIMEOUT,
      .own = true,
-     .help = "How long a program may take. Then it and all that it started are killed, and it has "
-             "failed."},
+     .help = "How long a program may run. After that it is killed with all its child processes, "
+             "and counts as failed."},
     {.group = PROGRAMS,
      .name = "timeouts",
      .type = MSK_OPTION_DICT,
      .initial = "",
      .own = true,
-     .help = "The seconds of programs that have another timeout, such as detach-storage:300."},
+     .help = "Timeouts of individual programs, as NAME:SECONDS pairs, such as detach-storage:300."},
     {.group = PROGRAMS,
      .name = "repeatable",
      .type = MSK_OPTION_LIST,
      .initial = "",
      .own = true,
-     .help = "The programs that may be run more than once for one failure. Others are started at "
-             "most once; when it is not known how that ended, the recovery ends in error."},
+     .help = "The programs that may run more than once for one failure. Other programs are started "
+             "at most once; if the result of that run is unknown, the recovery ends in error."},
     {.group = PROGRAMS,
      .name = "optional",
      .type = MSK_OPTION_LIST,
      .initial = "",
      .own = true,
-     .help = "The programs whose failure is told but does not end the recovery."},
+     .help = "The programs whose failure is recorded but does not end the recovery."},
     {.group = PROGRAMS,
      .name = "max_running",
      .type = MSK_OPTION_INT,
@@ -91,7 +91,7 @@ static const MskOption options[] = {
      .min = 1,
      .max = MAX_RUNNING,
      .own = true,
-     .help = "How many programs run at the same time, those of all recoveries together."},
+     .help = "How many programs may run at the same time, across all recoveries."},
 };
 
 void
@@ -116,7 +116,7 @@ refuse(GError **error, const char *task, const char *path, const char *why)
     return false;
 }
 
-/* Who can change a program decides what the engine's user does. */
+/* Anyone who can modify a program can run code as the engine's user. */
 static bool
 check_owner(const char *task, const char *path, const struct stat *status, GError **error)
 {
@@ -125,8 +125,7 @@ check_owner(const char *task, const char *path, const struct stat *status, GErro
                       "belongs to neither root nor the engine's user; change its owner");
     }
     if ((status->st_mode & (S_IWGRP | S_IWOTH)) != 0) {
-        return refuse(error, task, path,
-                      "can be changed by others than its owner; take the right to write from them");
+        return refuse(error, task, path, "is writable by group or others; run chmod go-w on it");
     }
     return true;
 }
@@ -144,9 +143,8 @@ check_program(const char *task, const char *directory, const char *path, GError 
         return refuse(error, task, path, why);
     }
     if (!S_ISREG(status.st_mode) || access(path, X_OK) != 0) {
-        return refuse(
-            error, task, path,
-            "is no program that the engine may execute; give it the right to be executed");
+        return refuse(error, task, path,
+                      "is not a file that the engine's user may execute; run chmod +x on it");
     }
     if (!check_owner(task, path, &status, error)) {
         return false;
@@ -171,7 +169,8 @@ load_program(MskEngineFlows *self, const MskConfig *config, const char *task, GE
     }
     if (timeout != NULL && !msk_parse_int64(timeout, 1, MAX_TIMEOUT, &timeout_s)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "task '%s': '%s' in [" PROGRAMS "] timeouts is no number of seconds from 1 to "
+                    "task '%s': '%s' in [" PROGRAMS
+                    "] timeouts is not a number of seconds from 1 to "
                     "%d; correct it",
                     task, timeout, MAX_TIMEOUT);
         return false;
@@ -216,8 +215,7 @@ check_name(const MskEngineFlows *self, const char *option, const char *name, GEr
         return true;
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                "[" PROGRAMS "] %s: no flow has the task '%s'; correct the name '%s', or leave it "
-                "out",
+                "[" PROGRAMS "] %s: no flow has the task '%s'; correct the name '%s', or remove it",
                 option, task, name);
     return false;
 }
@@ -247,19 +245,19 @@ check_settings(const MskEngineFlows *self, const MskConfig *config, GError **err
     return true;
 }
 
-/* Whoever leaves such a task out should read so before the failure. */
+/* An operator who removed an essential task should learn of it before a failure. */
 static void
-warn_of_idle_flows(const MskEngineFlows *self)
+warn_of_incomplete_flows(const MskEngineFlows *self)
 {
     static const struct {
         MskFlowKind kind;
         unsigned task;
         const char *what;
     } needed[] = {
-        {MSK_FLOW_HOST_AUTO, 2, "evacuates no instance of a failed host"},
-        {MSK_FLOW_HOST_RH, 2, "evacuates no instance of a failed host"},
-        {MSK_FLOW_INSTANCE, 1, "starts no failed instance"},
-        {MSK_FLOW_PROCESS, 0, "keeps the scheduler from no host whose process failed"},
+        {MSK_FLOW_HOST_AUTO, 2, "does not evacuate the instances of a failed host"},
+        {MSK_FLOW_HOST_RH, 2, "does not evacuate the instances of a failed host"},
+        {MSK_FLOW_INSTANCE, 1, "does not restart a failed instance"},
+        {MSK_FLOW_PROCESS, 0, "does not disable a host whose process failed"},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(needed); i++) {
@@ -286,7 +284,7 @@ msk_engine_flows_new(const MskConfig *config, GError **error)
     if (!check_settings(self, config, error)) {
         return NULL;
     }
-    warn_of_idle_flows(self);
+    warn_of_incomplete_flows(self);
     return g_steal_pointer(&self);
 }
 

@@ -2,8 +2,7 @@
 #pragma once
 
 /*
- * engine_flows: the recovery flows and the programs in them, as the configuration has them, checked
- * when the engine starts.
+ * engine_flows: the configured recovery flows and their programs, validated when the engine starts.
  *
  * Threads: the main thread; what is loaded does not change.
  * Source: upstream masakari/conf/engine_driver.py, [taskflow_driver_recovery_flows].
@@ -17,13 +16,13 @@
 typedef struct {
     char *path;
     unsigned timeout_s;
-    bool repeatable; /* it may be run again though it was begun before */
-    bool optional;   /* the recovery goes on when it fails */
+    bool repeatable; /* it may run again after it was started once */
+    bool optional;   /* the recovery continues if it fails */
 } MskExecProgram;
 
 typedef struct {
     MskRecoveryFlow *flows[MSK_N_FLOWS];
-    GHashTable *programs; /* name as flows have it to MskExecProgram */
+    GHashTable *programs; /* task name to MskExecProgram */
     MskLimit running;     /* how many programs may run at a time */
 } MskEngineFlows;
 
@@ -31,11 +30,10 @@ void msk_engine_flows_add_options(MskConfigSchema *schema);
 
 /**
  * msk_engine_flows_new:
- * @error: %MSK_ERROR_INVALID with option, task, reason and remedy: a flow that is not possible, a
- *   program that is missing or that others than the engine's user could change, or a setting of a
- *   program that no flow has.
+ * @error: %MSK_ERROR_INVALID with option, task, reason and remedy: an invalid flow, a program that
+ *   is missing or writable by other users, or a setting for a program that is in no flow.
  *
- * Blocks (looks at the programs' files). Logs flows that do not bring an instance back.
+ * Blocks to stat the programs. Warns about flows that lack an essential task.
  * Returns: (transfer full) the flows, or NULL.
  */
 MskEngineFlows *msk_engine_flows_new(const MskConfig *config, GError **error);

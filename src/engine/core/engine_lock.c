@@ -10,8 +10,8 @@
 
 #include "base/error.h"
 
-#define SUFFIX   ".lock"
-#define MAX_TRYS 10
+#define SUFFIX    ".lock"
+#define MAX_TRIES 10
 
 struct MskEngineLock {
     char *path;
@@ -39,7 +39,7 @@ is_unlinked(int fd)
 static int
 create_locked(const char *path)
 {
-    for (unsigned i = 0; i < MAX_TRYS; i++) {
+    for (unsigned i = 0; i < MAX_TRIES; i++) {
         int fd = open(path, O_CREAT | O_RDWR | O_CLOEXEC | O_NOFOLLOW, 0640);
 
         if (fd < 0) {
@@ -48,7 +48,7 @@ create_locked(const char *path)
         if (flock(fd, LOCK_EX | LOCK_NB) == 0 && !is_unlinked(fd)) {
             return fd;
         }
-        (void) close(fd); /* empty; someone who looks for the dead has it for a moment */
+        (void) close(fd); /* empty; a scan for dead engines holds it briefly */
         g_usleep(1000);
     }
     errno = EAGAIN;
@@ -70,7 +70,7 @@ msk_engine_lock_take(const char *dir, const char *uuid, GError **error)
                       saved_errno == ENOENT || saved_errno == ENOTDIR;
 
         g_set_error(error, MSK_ERROR, denied ? MSK_ERROR_DENIED : MSK_ERROR_UNAVAILABLE,
-                    "cannot lock %s: %s; check that the directory may be written by this user "
+                    "cannot lock %s: %s; check that this user can write to the directory "
                     "([DEFAULT] state_path)",
                     path, g_strerror(saved_errno));
         return NULL;
@@ -88,7 +88,7 @@ msk_engine_lock_free(MskEngineLock *self)
     if (self == NULL) {
         return;
     }
-    (void) unlink(self->path); /* whoever finds it later sees that nobody holds it */
+    (void) unlink(self->path); /* a leftover file is seen as unlocked */
     (void) close(self->fd);    /* empty */
     g_free(self->path);
     g_free(self);
@@ -104,7 +104,7 @@ is_dead(const char *path)
         return false;
     }
     dead = flock(fd, LOCK_EX | LOCK_NB) == 0;
-    (void) close(fd); /* empty; lets go of the lock */
+    (void) close(fd); /* empty; releases the lock */
     return dead;
 }
 

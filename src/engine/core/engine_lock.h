@@ -2,9 +2,9 @@
 #pragma once
 
 /*
- * engine_lock: which engines of this machine live. Each holds a flock on <dir>/<uuid>.lock as long
- * as its process exists; the kernel lets go of it whatever way the process ends. So whoever gets
- * the lock of another engine knows, at once and for certain, that that engine is dead.
+ * engine_lock: tells which engines on this machine are alive. Each engine holds a flock on
+ * <dir>/<uuid>.lock, which the kernel releases however the process ends. An engine that can take
+ * another's lock therefore knows at once that the other is dead.
  *
  * Blocks for the time of a few file operations. Any thread; not two at a time for one directory
  * and process.
@@ -26,17 +26,18 @@ typedef struct MskEngineLock MskEngineLock;
  */
 MskEngineLock *msk_engine_lock_take(const char *dir, const char *uuid, GError **error);
 
-/** msk_engine_lock_free: @self: (nullable) removes the file and lets go. */
+/** msk_engine_lock_free: @self: (nullable) removes the file and unlocks it. */
 void msk_engine_lock_free(MskEngineLock *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskEngineLock, msk_engine_lock_free)
 
 /**
  * msk_engine_lock_list_dead:
- * @own_uuid: is passed over.
+ * @own_uuid: is skipped.
  *
  * Returns: (transfer full) NULL-terminated uuids of the engines in @dir that are dead.
  */
 char **msk_engine_lock_list_dead(const char *dir, const char *own_uuid);
 
-/** msk_engine_lock_forget: removes what a dead engine left, once nothing of its is left to do. */
+/** msk_engine_lock_forget: removes a dead engine's lock file, once all its claims are taken
+ *  over. */
 void msk_engine_lock_forget(const char *dir, const char *uuid);

@@ -17,14 +17,14 @@
 extern const MskMetricFamily msk_engine_metrics[];
 extern const size_t msk_n_engine_metrics;
 
-/** msk_engine_count_claim: a notification was claimed, from @claim on it is worked on. */
+/** msk_engine_count_claim: a notification was claimed. */
 void msk_engine_count_claim(const MskClaim *claim);
 
-/** msk_engine_count_order: the first order of a recovery goes out. @type: of the notification.
+/** msk_engine_count_request: the first request of a recovery is sent. @type: of the notification.
  *  @claimed_mono_us: when it was claimed. */
-void msk_engine_count_order(const char *type, int64_t claimed_mono_us);
+void msk_engine_count_request(const char *type, int64_t claimed_mono_us);
 
-/** msk_engine_count_end: a notification came to its end, and it is stored. */
+/** msk_engine_count_end: the final status of a notification was stored. */
 void msk_engine_count_end(const char *type, MskNotificationStatus status, int64_t claimed_mono_us);
 
 /** msk_engine_count_event: ends of moves, and returns of hosts. */
@@ -37,13 +37,13 @@ void msk_engine_count_gate(const char *was, const char *is);
 void msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES],
                             const MskHostOverview *overview);
 
-/** msk_engine_count_running: how many notifications this engine has in hand. */
+/** msk_engine_count_running: how many notifications this engine is processing. */
 void msk_engine_count_running(unsigned n);
 
 /** msk_engine_count_queue: what the database holds. */
 void msk_engine_count_queue(const MskQueueFigure figures[MSK_N_NOTIFICATION_STATUSES]);
 
-/** msk_engine_count_lease: @until_us: when it ends if it is not renewed, since the epoch. */
+/** msk_engine_count_lease: @until_us: when it expires unless it is renewed, since the epoch. */
 void msk_engine_count_lease(int64_t until_us);
 /** msk_engine_count_lease_lost: the lease of this engine has expired. */
 void msk_engine_count_lease_lost(void);

@@ -26,7 +26,7 @@ typedef struct {
 } Run;
 
 static void
-tell_line(Run *self)
+record_line(Run *self)
 {
     MskExecLine line = msk_exec_line_parse(self->line->str, self->line->len);
     g_autofree char *text = line.text;
@@ -51,14 +51,14 @@ on_output(const char *bytes, size_t length, bool errors, void *data)
     }
     for (size_t i = 0; i < length; i++) {
         if (bytes[i] == '\n') {
-            tell_line(self);
+            record_line(self);
         } else if (self->line->len < MAX_LINE) {
             g_string_append_c(self->line, bytes[i]);
         }
     }
 }
 
-/* Saves the progress. Returns: whether the program may go on. */
+/* Saves the progress. Returns: whether the program may continue. */
 static bool
 watch(void *data)
 {
@@ -117,7 +117,7 @@ run_program(MskRecovery *recovery, const char *name, const MskExecProgram *progr
         int status = 0;
         MskChildEnd end = msk_child_process_run(&child, &status);
 
-        tell_line(&run); /* one without a line end */
+        record_line(&run); /* one without a line end */
         if (run.n_lines > MAX_LINES) {
             g_autofree char *text =
                 g_strdup_printf("%u more lines were left out", run.n_lines - MAX_LINES);
@@ -220,8 +220,8 @@ run_unless_done(MskRecovery *recovery, const MskExecTask *hook, const MskExecPro
     case MSK_EXEC_REFUSE:
         return g_strdup(history == MSK_EXEC_FAILED
                             ? "it failed before, and is not repeatable"
-                            : "it was begun by an engine that is gone, nobody knows what came of "
-                              "it, and it is not repeatable");
+                            : "an engine that has since died started it, its result is unknown, "
+                              "and it is not repeatable");
     case MSK_EXEC_RUN:
         break;
     }
@@ -259,7 +259,7 @@ run_hook(MskRecovery *recovery, const MskExecTask *hook, json_t *subject)
     }
     g_autofree char *text = g_strdup_printf(
         "Failed: %s%s", failure,
-        program->optional ? "; the recovery goes on, because the task is optional" : "");
+        program->optional ? "; the recovery continues, because the task is optional" : "");
 
     msk_recovery_hook_event(recovery, hook->name, MSK_PROGRESS_FAILURE, 1.0, text);
     return program->optional ? NULL : g_strdup_printf("Task '%s' failed: %s", hook->name, failure);

@@ -4,9 +4,9 @@
 /*
  * hooks: runs the operator's programs that the configuration puts between the tasks of a recovery.
  *
- * That a program is started is saved before. If the engine crashes then, another one runs it again
- * only if it is repeatable; otherwise the recovery fails, because nobody knows what the program has
- * done. A program is killed when the recovery is stopped or the engine's lease runs out.
+ * The start of a program is saved before it runs. If the engine then crashes, its successor runs
+ * the program again only if it is repeatable; otherwise the recovery fails, because the result is
+ * unknown. A program is killed when the recovery is stopped or the engine's lease expires.
  */
 
 #include "engine/core/recovery.h"
@@ -14,7 +14,7 @@
 /**
  * msk_run_hooks: runs those before task @before that have not run yet. Blocks.
  * @before: a built-in task, or %MSK_FLOW_MAX_TASKS for those behind the last one.
- * @subject: (transfer full) what the programs are told besides the notification, an object.
+ * @subject: (transfer full) an object that is added to the programs' input.
  * @what: begins the message when one fails, such as "Recovery of host 'h1' failed".
  *
  * Returns: false when the recovery is over: it was stopped, or one has failed.

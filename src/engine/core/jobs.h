@@ -37,6 +37,6 @@ void msk_jobs_start(MskJobs *self, const char *key, void (*run)(const MskJob *jo
 /** msk_jobs_reap: Returns: how many are still running. */
 unsigned msk_jobs_reap(MskJobs *self);
 
-/** msk_job_call: Returns: what goes with a request that changes something. The request is not sent
- *  unless the lease lasts, nor later than the job's last reading can be trusted. */
+/** msk_job_call: Returns: the call for a request that changes something. Its deadline ensures that
+ *  the lease is valid and the job's last query is still fresh. */
 MskComputeCall msk_job_call(const MskJob *self);

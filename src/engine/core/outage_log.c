@@ -35,8 +35,8 @@ msk_outage_log_add(MskOutageLog *self, MskStoreResult result, const GError *erro
     self->fails = fails;
     g_mutex_unlock(&self->lock);
     if (changed && fails) {
-        log_error("The database fails, trying again until it answers: %s", error->message);
+        log_error("The database is unavailable, retrying until it responds: %s", error->message);
     } else if (changed) {
-        log_info("The database answers again");
+        log_info("The database is available again");
     }
 }

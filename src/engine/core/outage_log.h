@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * outage_log: says once that the database fails, and once that it answers again, however many
- * threads notice. Any thread.
+ * outage_log: logs the start and the end of a database outage once each, however many threads
+ * notice it. Any thread.
  */
 
 #include "store/store.h"

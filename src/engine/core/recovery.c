@@ -108,7 +108,7 @@ msk_recovery_pause(MskRecovery *self, int64_t duration_us)
     return go_on;
 }
 
-/* ---- side by side ------------------------------------------------------------------------ */
+/* ---- in parallel ------------------------------------------------------------------------- */
 
 typedef struct {
     MskRecovery *recovery;
@@ -116,14 +116,14 @@ typedef struct {
     void *data;
     unsigned n;
 
-    GMutex lock; /* of what follows */
+    GMutex lock; /* guards the fields below */
     GCond changed;
     unsigned next;
     unsigned n_running;
-} Crew;
+} Workers;
 
 static bool
-take_next(Crew *self, unsigned *ret)
+take_next(Workers *self, unsigned *ret)
 {
     g_mutex_lock(&self->lock);
     bool more = self->next < self->n;
@@ -136,7 +136,7 @@ take_next(Crew *self, unsigned *ret)
 static void
 work(void *data)
 {
-    Crew *self = data;
+    Workers *self = data;
     unsigned i = 0;
 
     while (!msk_recovery_is_stopped(self->recovery) && take_next(self, &i)) {
@@ -149,7 +149,7 @@ work(void *data)
 }
 
 static bool
-are_running(Crew *self)
+are_running(Workers *self)
 {
     g_mutex_lock(&self->lock);
     if (self->n_running > 0) {
@@ -166,14 +166,14 @@ msk_recovery_each(MskRecovery *self, unsigned n, unsigned at_once,
 {
     unsigned n_threads = MIN(n, at_once);
     g_autofree MskTask **threads = g_new0(MskTask *, n_threads + 1);
-    Crew crew = {.recovery = self, .one = one, .data = data, .n = n, .n_running = n_threads};
+    Workers workers = {.recovery = self, .one = one, .data = data, .n = n, .n_running = n_threads};
 
-    g_mutex_init(&crew.lock);
-    g_cond_init(&crew.changed);
+    g_mutex_init(&workers.lock);
+    g_cond_init(&workers.changed);
     for (unsigned i = 0; i < n_threads; i++) {
-        threads[i] = msk_task_start("evacuate", work, &crew);
+        threads[i] = msk_task_start("evacuate", work, &workers);
     }
-    while (are_running(&crew)) {
+    while (are_running(&workers)) {
         if (watch != NULL) {
             watch(data);
         }
@@ -182,8 +182,8 @@ msk_recovery_each(MskRecovery *self, unsigned n, unsigned at_once,
     for (unsigned i = 0; i < n_threads; i++) {
         msk_task_join(threads[i]);
     }
-    g_mutex_clear(&crew.lock);
-    g_cond_clear(&crew.changed);
+    g_mutex_clear(&workers.lock);
+    g_cond_clear(&workers.changed);
 }
 
 /* ---- the database ------------------------------------------------------------------------ */
@@ -336,7 +336,7 @@ list_earlier_hooks(const GPtrArray *flows)
     return earlier;
 }
 
-/* An engine that takes over goes on with the progress of the one before it. */
+/* An engine that takes over continues its predecessor's progress. */
 static bool
 load_progress(MskRecovery *self)
 {
@@ -400,7 +400,7 @@ count_request(MskRecovery *self)
     self->requested = true;
     g_mutex_unlock(&self->lock);
     if (first) {
-        msk_engine_count_order(self->claim->notification->type, self->claimed_mono_us);
+        msk_engine_count_request(self->claim->notification->type, self->claimed_mono_us);
     }
 }
 

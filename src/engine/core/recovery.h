@@ -24,12 +24,12 @@
 
 typedef enum {
     MSK_GO_ON,
-    MSK_HAND_BACK, /* the engine shuts down: another one goes on */
+    MSK_HAND_BACK, /* the engine shuts down; another one continues */
     MSK_CLAIM_LOST,
-    MSK_CANCELLED, /* the notification was ended by others, such as an operator */
+    MSK_CANCELLED, /* the notification was ended from outside, such as by an operator */
 } MskStop;
 
-/* What the progress of a kind of recovery is called in the database, by the Python service. */
+/* The names under which Python Masakari stores the progress of a kind of recovery. */
 typedef struct {
     const char *book;
     const char *flow;
@@ -51,14 +51,14 @@ typedef struct MskRecovery {
     unsigned next_hook;
 
     int stop_fd; /* readable once the recovery is stopped: ends programs that it runs */
-    GMutex lock; /* of what follows */
+    GMutex lock; /* guards the fields below */
     GCond changed;
     MskStop stop;
     MskFlowProgress *progress; /* (nullable) */
     int64_t last_event_us;
     bool progress_changed;
     bool saving;
-    bool requested; /* something, once */
+    bool requested; /* a request has been sent */
     char *error;    /* (nullable) the last one that was logged */
 
     bool ended;
@@ -86,9 +86,9 @@ bool msk_recovery_end(MskRecovery *self, MskNotificationStatus status, bool reve
 /** msk_recovery_pause: waits, and saves the progress. Returns: false when it is stopped. */
 bool msk_recovery_pause(MskRecovery *self, int64_t duration_us);
 
-/** msk_recovery_each: calls @one(@data, i) for each i below @n, @at_once on threads of their own.
- *  Meanwhile it calls @watch(@data) each second on this thread. Those that have not begun are left
- *  out when the recovery is stopped. @watch: (nullable) */
+/** msk_recovery_each: calls @one(@data, i) for each i below @n, on up to @at_once threads.
+ *  Meanwhile it calls @watch(@data) each second on this thread. When the recovery is stopped, items
+ *  that have not started are skipped. @watch: (nullable) */
 void msk_recovery_each(MskRecovery *self, unsigned n, unsigned at_once,
                        void (*one)(void *data, unsigned i), void (*watch)(void *data), void *data);
 
@@ -136,25 +136,25 @@ bool msk_recovery_store_again(MskRecovery *self, MskStoreResult result, GError *
 
 /* ---- the cloud ------------------------------------------------------------------------------- */
 
-/** msk_recovery_read: Returns: what goes with a request that only reads. */
+/** msk_recovery_read: Returns: the call for a query. */
 MskComputeCall msk_recovery_read(const MskRecovery *self);
 
 /**
  * msk_recovery_may_change: waits until the engine's lease is long enough for a request that changes
  * something.
- * @ret: (out) what goes with that request.
+ * @ret: (out) the call for that request.
  */
 bool msk_recovery_may_change(MskRecovery *self, MskComputeCall *ret);
 
-/** msk_recovery_may_undo: the same for what gives a lock back: also after the recovery was
- *  cancelled. */
+/** msk_recovery_may_undo: the same for a request that unlocks an instance, which is also allowed
+ *  after the recovery was cancelled. */
 bool msk_recovery_may_undo(MskRecovery *self, MskComputeCall *ret);
 
 /** msk_recovery_failed: logs why a request failed, once as long as the reason stays the same. */
 void msk_recovery_failed(MskRecovery *self, const GError *error);
 
 /** msk_recovery_back_off: the same, and waits before the request is repeated: longer each time, and
- *  for as long as the cloud wishes. @n_tries: (inout) 0 at first. Returns: as msk_recovery_pause()
+ * at least for its Retry-After. @n_tries: (inout) 0 at first. Returns: as msk_recovery_pause()
  */
 bool msk_recovery_back_off(MskRecovery *self, unsigned *n_tries, const MskComputeCall *call,
                            const GError *error);

@@ -85,13 +85,12 @@ refuse_unknown(const Reading *self, const char *name)
 {
     const char *const *known = flows[self->flow->kind].tasks;
 
-    return refuse(self,
-                  "task '%s' is not known; known are %s, %s, %s%s" NO_OP ", and " MSK_EXEC_PREFIX
-                  "NAME for the program NAME in [recovery_tasks] "
-                  "directory. Classes of Python cannot be loaded: make it a program, or leave it "
-                  "out",
-                  name, known[0], known[1], known[2] != NULL ? known[2] : "",
-                  known[2] != NULL ? ", " : "");
+    return refuse(
+        self,
+        "task '%s' is not known; valid tasks are %s, %s, %s%s" NO_OP ", and " MSK_EXEC_PREFIX
+        "NAME for the program NAME in [recovery_tasks] "
+        "directory. Python classes cannot be loaded: turn the task into a program, or remove it",
+        name, known[0], known[1], known[2] != NULL ? known[2] : "", known[2] != NULL ? ", " : "");
 }
 
 static bool
@@ -101,11 +100,11 @@ add_builtin(Reading *self, unsigned task)
     const char *name = flows[flow->kind].tasks[task];
 
     if (flow->has[task]) {
-        return refuse(self, "task '%s' is named twice; leave one out", name);
+        return refuse(self, "task '%s' is named twice; remove one", name);
     }
     if (task < self->next) {
-        return refuse(self, "task '%s' must come before '%s', which builds upon it; exchange them",
-                      name, flows[flow->kind].tasks[self->next - 1]);
+        return refuse(self, "task '%s' must come before '%s', which depends on it; swap them", name,
+                      flows[flow->kind].tasks[self->next - 1]);
     }
     flow->has[task] = true;
     self->next = task + 1;
@@ -135,8 +134,8 @@ add_exec(Reading *self, const char *name)
 
         if (g_str_equal(other->name, name)) {
             return refuse(self,
-                          "task '%s' is named twice; leave one out, or give the program a "
-                          "second name by a link",
+                          "task '%s' is named twice; remove one, or give the program a second name "
+                          "with a symbolic link",
                           name);
         }
     }
@@ -196,7 +195,7 @@ check_needs(const Reading *self)
         int needed = flows[kind].needs[i];
 
         if (self->flow->has[i] && needed >= 0 && !self->flow->has[needed]) {
-            return refuse(self, "task '%s' needs '%s' before it; add that one, or leave both out",
+            return refuse(self, "task '%s' needs '%s' before it; add that task, or remove both",
                           flows[kind].tasks[i], flows[kind].tasks[needed]);
         }
     }
@@ -268,7 +267,7 @@ msk_exec_decide(MskExecHistory history, bool repeatable)
     return history == MSK_EXEC_SUCCEEDED_ONCE ? MSK_EXEC_SKIP : MSK_EXEC_REFUSE;
 }
 
-/* Returns: how many bytes of @line say the progress; 0 when it does not. */
+/* Returns: the length of the percentage at the start of @line; 0 if there is none. */
 static size_t
 parse_percent(const char *line, size_t length, double *ret)
 {

@@ -2,16 +2,16 @@
 #pragma once
 
 /*
- * recovery_flow: the tasks of a recovery as an operator put them together: built-in ones and
- * programs of the operator's.
+ * recovery_flow: the configured sequence of a recovery's tasks: built-in tasks and the operator's
+ * programs.
  *
  *   pre: [exec:page, disable…]   main: [prepare…, exec:storage]   post: [evacuate…, exec:report]
  *            slot 0   ▲ task 0           ▲ task 1   slot 2              ▲ task 2  slot 3
  *
- * What stands between two built-in tasks is a slot: the recovery waits there until its programs
- * have ended, and looks at the cloud again before it goes on. Programs stand in the slot of
- * the built-in task that comes next. The gates of a recovery are not tasks, and no flow is without
- * them: no program of a host's flow runs before they are open.
+ * The programs between two built-in tasks form a slot, numbered after the built-in task that
+ * follows. The recovery waits for them to end, and reads the cloud's state again before it
+ * continues. Gates are not tasks and cannot be removed: no program of a host's flow runs before
+ * they are open.
  *
  * Pure; any thread.
  * Source: upstream masakari/conf/engine_driver.py and setup.cfg (masakari.task_flow.tasks).
@@ -54,8 +54,8 @@ const char *msk_flow_option(MskFlowKind kind);
 /**
  * msk_recovery_flow_new:
  * @pre, @main_tasks, @post: NULL-terminated names.
- * @error: %MSK_ERROR_INVALID with the task, what is wrong with it and what to do: an unknown one,
- *   one named twice, or built-in ones in an order, or without one, that they cannot work in.
+ * @error: %MSK_ERROR_INVALID with the task, what is wrong with it and what to do: an unknown or
+ * duplicate task, built-in tasks in the wrong order, or a missing prerequisite.
  *
  * Returns: (transfer full) the flow, or NULL.
  */
@@ -70,8 +70,8 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskRecoveryFlow, msk_recovery_flow_free)
  *  and no program. */
 bool msk_recovery_flow_has(const MskRecoveryFlow *self, unsigned task);
 
-/** msk_recovery_flow_row: Returns: the built-in task whose progress tells of @task: itself, or,
- * when the flow is without it, the next one, or the last one. @self: as above. */
+/** msk_recovery_flow_row: Returns: the built-in task whose progress shows @task's events: itself,
+ * or, when the flow lacks it, the next one, or the last one. @self: as above. */
 unsigned msk_recovery_flow_row(const MskRecoveryFlow *self, unsigned task);
 
 /* What is known of earlier runs of a program for the same notification. */
@@ -80,7 +80,7 @@ typedef enum {
     MSK_EXEC_SUCCEEDED,      /* in this attempt */
     MSK_EXEC_SUCCEEDED_ONCE, /* in an earlier attempt */
     MSK_EXEC_FAILED,
-    MSK_EXEC_UNKNOWN, /* it was begun, and whoever began it is gone */
+    MSK_EXEC_UNKNOWN, /* it was started by an engine that has since died */
 } MskExecHistory;
 
 typedef enum {

@@ -18,7 +18,7 @@ struct MskRpcServer {
     MskBusListener *listener;
     MskStore *store;
     bool answers_ping;
-    void (*look)(void *data);
+    void (*wake)(void *data);
     void *data;
 };
 
@@ -30,8 +30,9 @@ get_details(const MskRpcServer *self, const char *uuid, json_t **ret_failure)
     g_autoptr(GPtrArray) flows = NULL;
 
     if (uuid == NULL) {
-        *ret_failure = msk_rpc_failure_new("builtins", "TypeError",
-                                           "the argument notification is no Notification", NULL);
+        *ret_failure =
+            msk_rpc_failure_new("builtins", "TypeError",
+                                "the argument 'notification' is not a Notification object", NULL);
         return NULL;
     }
     if (msk_store_notification_get(self->store, uuid, &notification, NULL) == MSK_STORE_DONE &&
@@ -49,7 +50,8 @@ get_details(const MskRpcServer *self, const char *uuid, json_t **ret_failure)
 static json_t *
 refuse(json_t *failure, json_t **ret_failure)
 {
-    log_warning("A request is refused: %s", json_string_value(json_object_get(failure, "message")));
+    log_warning("Refused an RPC request: %s",
+                json_string_value(json_object_get(failure, "message")));
     *ret_failure = failure;
     return NULL;
 }
@@ -64,8 +66,8 @@ on_request(const MskRpcRequest *request, json_t **ret_failure, void *data)
         return refuse(msk_rpc_failure_version(request->version, request->method), ret_failure);
     }
     if (strcmp(request->method, "process_notification") == 0) {
-        log_debug("An API tells of notification %s", uuid == NULL ? "(none)" : uuid);
-        self->look(self->data);
+        log_debug("An API announced notification %s", uuid == NULL ? "(none)" : uuid);
+        self->wake(self->data);
         return NULL;
     }
     if (strcmp(request->method, "get_notification_recovery_workflow_details") == 0) {
@@ -80,12 +82,12 @@ on_request(const MskRpcRequest *request, json_t **ret_failure, void *data)
 
 MskRpcServer *
 msk_rpc_server_new(MskBusSettings *settings, const char *server, MskStore *store,
-                   void (*look)(void *data), void *data)
+                   void (*wake)(void *data), void *data)
 {
     MskRpcServer *self = g_new0(MskRpcServer, 1);
 
     *self = (MskRpcServer){
-        .store = store, .answers_ping = settings->answers_ping, .look = look, .data = data};
+        .store = store, .answers_ping = settings->answers_ping, .wake = wake, .data = data};
     self->listener = msk_bus_listener_new(msk_bus_settings_ref(settings), server, on_request, self);
     return self;
 }

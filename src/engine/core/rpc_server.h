@@ -2,9 +2,9 @@
 #pragma once
 
 /*
- * rpc_server: what an engine does for the APIs of the message bus, Python's or ours.
+ * rpc_server: serves the RPC calls of masakari-api, both Python Masakari's and masakari-c's.
  *
- *   process_notification (1.0, cast)                        ─▶ look at the database now
+ *   process_notification (1.0, cast)                        ─▶ poll the database now
  *   get_notification_recovery_workflow_details (1.1, call)  ─▶ the progress, from the database
  *   oslo_rpc_server_ping (1.0, call), if configured         ─▶ "pong"
  *
@@ -25,10 +25,10 @@ typedef struct MskRpcServer MskRpcServer;
  * @settings: not local.
  * @server: the host, which names the queue of this engine alone.
  * @store: outlives it.
- * @look: for a cast; on another thread.
+ * @wake: for a cast; on another thread.
  */
 MskRpcServer *msk_rpc_server_new(MskBusSettings *settings, const char *server, MskStore *store,
-                                 void (*look)(void *data), void *data);
+                                 void (*wake)(void *data), void *data);
 
 /** msk_rpc_server_free: @self: (nullable). Blocks for two seconds at most, and while
  *  the database is read. */

@@ -26,7 +26,7 @@ test_a_notification_from_claim_to_end(void)
     msk_metrics_start(msk_engine_metrics, msk_n_engine_metrics);
     msk_engine_count_claim(&claim);
     msk_engine_count_claim(&left);
-    msk_engine_count_order("VM", g_get_monotonic_time());
+    msk_engine_count_request("VM", g_get_monotonic_time());
     msk_engine_count_end("VM", MSK_NOTIFICATION_FINISHED, g_get_monotonic_time());
     g_autofree char *text = page();
 

@@ -96,7 +96,7 @@ static const struct {
 } bad[] = {
     {MSK_FLOW_HOST_AUTO, "notify_task||",
      "host_auto_failure_recovery_tasks|'notify_task' is not known|" DISABLE "|" PREPARE "|" MOVE
-     "|no_op|exec:NAME|make it a program"},
+     "|no_op|exec:NAME|turn the task into a program"},
     {MSK_FLOW_HOST_RH, "|stop_instance_task|", "host_rh_failure_recovery_tasks|is not known"},
     {MSK_FLOW_PROCESS, "||x",
      "process_failure_recovery_tasks|confirm_compute_node_disabled_task, no_op"},

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* time_limits: those of the recoveries that are not options, each with its reason. */
+/* time_limits: the time limits of recoveries that are not options, each with its reason. */
 
 #include <glib.h>
 #include <stdint.h>
@@ -51,7 +51,7 @@
 /* The stored reason of a hold is renewed at most this often. */
 #define MSK_HOLD_NOTE_US MSK_SECONDS(5)
 
-/* A BMC that has refused a login gets this rest. */
+/* The pause before a BMC that refused a login is tried again. */
 #define MSK_FENCE_AGAIN_US MSK_SECONDS(5)
 /* A held recovery notices a fence device that was added after this time. */
 #define MSK_DEVICES_AGE_US MSK_SECONDS(60)
@@ -73,7 +73,7 @@
  * evacuation over later than this after its last check passes the gates again. */
 #define MSK_TAKE_OVER_US MSK_SECONDS(45)
 
-/* Between two looks at something that Nova or libvirt is doing. */
+/* Between two polls of an operation in Nova or libvirt. */
 #define MSK_MOVE_POLL_US INT64_C(500000)
 /* A server is read this often even if Nova's list of migrations shows no change. */
 #define MSK_EVACUATION_POLL_US MSK_SECONDS(10)

@@ -5,9 +5,9 @@
  * versioned_events: notification.process.start, and .end or .error, and host.update for the hosts
  * that a recovery changes, for listeners of the message bus.
  *
- * As in the Python service the status in an end or error is "running": it is told before the row
- * is ended there. A disabled segment has no events, and a report that calls for no recovery of an
- * instance has no end.
+ * As in Python Masakari, the status in an end or error event is "running", because upstream emits
+ * it before it updates the row. A disabled segment has no events, and an instance notification that
+ * needs no recovery has no end event.
  *
  * Threads: main.
  * Source: upstream masakari/engine/manager.py, masakari/engine/utils.py, masakari/objects/host.py.
@@ -19,10 +19,10 @@
 #include "store/host.h"
 #include "store/store.h"
 
-/** msk_engine_notifies: whether @triage is a case of which events tell. */
+/** msk_engine_notifies: whether events are emitted for @triage. */
 bool msk_engine_notifies(const MskTriage *triage);
 
-/** msk_engine_notify_begin: @events: (nullable). A claim that was taken over is not told again. */
+/** msk_engine_notify_begin: @events: (nullable). A claim that was taken over emits nothing. */
 void msk_engine_notify_begin(MskEventNotifier *events, const MskClaim *claim);
 
 /**
@@ -34,5 +34,5 @@ void msk_engine_notify_end(MskEventNotifier *events, const MskNotification *noti
                            bool recovered, MskNotificationStatus status, const char *why);
 
 /** msk_engine_notify_host: @events: (nullable). @host: with its segment, as the engine has left its
- *  row. The Python service's engine tells of it in the name of the API; so does this one. */
+ *  row. As upstream, the engine emits it with the API as publisher. */
 void msk_engine_notify_host(MskEventNotifier *events, const MskHost *host);

@@ -86,7 +86,7 @@ change_service(MskEvacuation *evacuation, const char *host, const MskServiceChan
 
 /* ---- the failed host --------------------------------------------------------------------- */
 
-/* Nova evacuates nothing from a host that it takes for up. */
+/* Nova refuses to evacuate from a host that it considers up. */
 static MskOutcome
 wait_until_down(MskEvacuation *evacuation, const char *why_up, GError **error)
 {
@@ -142,7 +142,7 @@ msk_nova_isolate(MskEvacuation *evacuation, GError **error)
 
 /* ---- a reserved host --------------------------------------------------------------------- */
 
-/* One try for each aggregate of the failed host. @error: one that can pass comes before others. */
+/* One attempt for each aggregate of the failed host. @error: a transient error takes precedence. */
 static void
 set_aggregates(MskEvacuation *evacuation, MskComputeCall *call, const char *host, bool member,
                GError **error)
@@ -193,7 +193,8 @@ join_aggregates(MskEvacuation *evacuation, const char *host)
                                MSK_DETAILS("reserved", host, "reason", error->message));
             return;
         }
-        (void) msk_recovery_back_off(recovery, &n_tries, &call, error); /* the loop asks */
+        (void) msk_recovery_back_off(recovery, &n_tries, &call,
+                                     error); /* the loop checks for a stop */
     }
 }
 
@@ -233,7 +234,7 @@ msk_nova_set_reserved_in_use(MskEvacuation *evacuation, const char *host, bool i
 
 /* ---- a host that returns ----------------------------------------------------------------- */
 
-/* Nova would let forced-down be lifted while evacuations are under way. */
+/* Nova would allow clearing forced_down during evacuations. */
 static bool
 check_evacuated(const MskRecoveryContext *context, const char *host, GError **error)
 {
@@ -285,8 +286,8 @@ msk_nova_restore(const MskRestoreRequest *request, char **ret_text)
 
     /* A degraded host has kept its instances, so their failures have to count again in any case. */
     if (is_foreign && request->status->state != MSK_HOST_DEGRADED) {
-        *ret_text = g_strdup("its compute service was disabled for another reason than its "
-                             "failure, so an operator has to take it back");
+        *ret_text = g_strdup("its compute service was disabled for a reason other than its "
+                             "failure, so an operator has to return it to service");
         return MSK_RESTORE_REFUSED;
     }
     if (!is_lift && !service->up) {

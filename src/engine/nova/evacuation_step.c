@@ -28,7 +28,7 @@ msk_server_is_being_rebuilt(const MskServer *server)
     return server->task_state != NULL && g_str_has_prefix(server->task_state, "rebuild");
 }
 
-/* Nova leaves only a stopped server without a task off. It starts all others. */
+/* Nova starts every evacuated server, except one that is stopped and has no task. */
 MskWanted
 msk_server_wanted(const MskServer *server, MskWanted before)
 {
@@ -105,10 +105,10 @@ wait_for_evacuation(const MskEvacuationFacts *facts, char **ret_reason)
         return MSK_STEP_WAIT;
     }
     *ret_reason = g_strdup_printf(
-        "Failed reason: timeout. Nova accepted the evacuation and has not finished it. A second "
-        "one beside it would break the instance. If the instance runs on no host and none works on "
-        "it any more, request it again: openstack server set --state error %s; openstack server "
-        "evacuate %s",
+        "Failed reason: timeout. Nova accepted the evacuation and has not finished it. A second, "
+        "concurrent evacuation would break the instance. If the instance runs on no host and no "
+        "host is still rebuilding it, request it again: openstack server set --state error %s; "
+        "openstack server evacuate %s",
         facts->server->uuid, facts->server->uuid);
     return MSK_STEP_FAIL;
 }
@@ -150,7 +150,7 @@ decide_not_accepted(const MskEvacuationFacts *facts, char **ret_reason)
         return facts->is_late ? MSK_STEP_FAIL_MIGRATING : MSK_STEP_WAIT;
     }
     if (facts->is_late) {
-        *ret_reason = explain("Nova did not take the evacuation in time", facts->refusal);
+        *ret_reason = explain("Nova did not accept the evacuation in time", facts->refusal);
         return MSK_STEP_FAIL;
     }
     if (msk_server_is_being_rebuilt(server) && !facts->has_settled) {

@@ -32,8 +32,8 @@ typedef struct {
     const char *refusal;   /* (nullable) Nova's answer to the last request, if that has failed */
     bool migrations_known; /* they were read before the server, and it was not changed since */
     bool is_evacuating;    /* one of its migrations has not ended */
-    bool is_late;          /* its time is over */
-    bool has_settled;      /* whatever rebuilds it was given the time to end, or to begin */
+    bool is_late;          /* its deadline has passed */
+    bool has_settled;      /* a running rebuild has had time to end or show up */
     bool cannot_lock;      /* Nova refuses that: it is evacuated without a lock */
     bool is_stopping;      /* on its new host: a stop was requested */
 } MskEvacuationFacts;
@@ -41,7 +41,7 @@ typedef struct {
 typedef enum {
     MSK_STEP_WAIT,
     MSK_STEP_READ_MIGRATIONS,
-    MSK_STEP_SETTLE, /* something rebuilds it, and is no migration: it may end, or begin, now */
+    MSK_STEP_SETTLE, /* a rebuild without a migration: wait for it to end or show up */
     MSK_STEP_LOCK,
     MSK_STEP_RESET,
     MSK_STEP_EVACUATE,

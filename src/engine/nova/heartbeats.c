@@ -6,8 +6,8 @@
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
 
-/* A silence of three of the usual intervals is a break, as is a time without looking. But it is not
- * shorter than this, and as long as Nova's service_down_time while the interval is not known. */
+/* Three usual intervals without a heartbeat, or without a poll, count as a break. A break is at
+ * least this long, and as long as Nova's service_down_time while the interval is unknown. */
 #define MIN_BREAK_US (INT64_C(30) * G_USEC_PER_SEC)
 #define BREAK_US     (INT64_C(60) * G_USEC_PER_SEC)
 
@@ -33,9 +33,9 @@ struct MskHeartbeats {
     GHashTable *services; /* host to Service */
     int64_t read_us;
 
-    MskLimit one_asks;   /* protects what follows */
+    MskLimit one_query;  /* allows one query at a time; guards the fields below */
     int64_t answered_us; /* or failed */
-    int64_t next_us;     /* not before, as Nova wishes */
+    int64_t next_us;     /* the earliest next query, by Retry-After */
     char *failure;       /* (nullable) of the last request */
 };
 
@@ -45,7 +45,7 @@ msk_heartbeats_new(void)
     MskHeartbeats *self = g_new0(MskHeartbeats, 1);
 
     g_mutex_init(&self->lock);
-    self->one_asks = (MskLimit) MSK_LIMIT(1);
+    self->one_query = (MskLimit) MSK_LIMIT(1);
     self->services = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     return self;
 }
@@ -66,7 +66,7 @@ break_of(const Service *self)
 }
 
 static void
-on_report(Service *self, int64_t asked_us)
+on_heartbeat(Service *self, int64_t asked_us)
 {
     self->dead = false;
     if (self->expected) { /* and that change was not read back */
@@ -96,7 +96,7 @@ add(MskHeartbeats *self, const MskComputeService *seen, int64_t asked_us)
     } else if (asked_us < service->seen_us) {
         return; /* an answer that came late */
     } else if (seen->updated_us != service->stamp) {
-        on_report(service, asked_us);
+        on_heartbeat(service, asked_us);
         service->stamp = seen->updated_us;
         service->since_us = asked_us;
     }
@@ -118,7 +118,7 @@ msk_heartbeats_add(MskHeartbeats *self, const GPtrArray *services, int64_t asked
 }
 
 static void
-ask_nova(MskHeartbeats *self, MskCompute *compute)
+query_nova(MskHeartbeats *self, MskCompute *compute)
 {
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
@@ -130,9 +130,9 @@ ask_nova(MskHeartbeats *self, MskCompute *compute)
         msk_heartbeats_add(self, services, asked_us);
     }
     if (services != NULL && self->failure != NULL) {
-        log_info("Nova answers again");
+        log_info("Nova is reachable again");
     } else if (services == NULL && g_strcmp0(self->failure, error->message) != 0) {
-        log_warning("Without Nova no host and no instance can be recovered, trying again: %s",
+        log_warning("Cannot query Nova, so no host or instance can be recovered; retrying: %s",
                     error->message);
     }
     g_free(self->failure);
@@ -146,14 +146,14 @@ msk_heartbeats_refresh(MskHeartbeats *self, MskCompute *compute, int64_t max_age
 {
     int64_t oldest_us = msk_now_us() - max_age_us;
 
-    msk_limit_enter(&self->one_asks);
+    msk_limit_enter(&self->one_query);
     if (self->answered_us == 0 ||
         (self->answered_us <= oldest_us && msk_now_us() >= self->next_us)) {
-        ask_nova(self, compute);
+        query_nova(self, compute);
     }
     bool has_answered = self->failure == NULL;
 
-    msk_limit_leave(&self->one_asks);
+    msk_limit_leave(&self->one_query);
     return has_answered;
 }
 
@@ -182,9 +182,9 @@ msk_heartbeats_changed(MskHeartbeats *self, const MskComputeService *seen, int64
     g_mutex_unlock(&self->lock);
 }
 
-/* Whether another host has reported since then. After a failure of RabbitMQ the first hosts to come
- * back do not show that the rest is dead: they have to be up for @silence_us, or all the time. One
- * that Nova's last list lacks may be down by now. */
+/* Whether another host has sent a heartbeat since @but's last one. After a RabbitMQ outage the
+ * first hosts to come back do not prove that the others are dead, so they must have been up for
+ * @silence_us, or throughout. A host that is missing from Nova's last list may be down by now. */
 static bool
 others_report(const MskHeartbeats *self, const Service *but, int64_t silence_us, int64_t now_us)
 {

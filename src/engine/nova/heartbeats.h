@@ -4,12 +4,12 @@
 /*
  * heartbeats: which compute hosts are known to be dead, by the heartbeats of their nova-compute.
  *
- * A living nova-compute writes the time into its row every few seconds. What counts is that this
- * time changes, not what it says: it is measured with this engine's clock how long it stands still,
- * so the clocks of the cloud need not agree with it, or with one another.
+ * A running nova-compute writes the time into its row every few seconds. Only the change of that
+ * time counts, not its value: the engine measures with its own clock how long it stays the same, so
+ * the cloud's clocks need not agree.
  *
  * Heartbeats pass RabbitMQ and nova-conductor. When one of these fails, all hosts look dead. So a
- * host is only known to be dead while the services of others go on to report.
+ * host is only known to be dead while the services of others keep reporting.
  *
  * Threads: any.
  */

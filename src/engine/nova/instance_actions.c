@@ -6,7 +6,7 @@ typedef enum {
     DELETES = 1 << 0,
     STOPS = 1 << 1,
     STARTS = 1 << 2,
-    REBUILDS = 1 << 3,  /* boots it anew if it was running, and leaves it off if it was off */
+    REBUILDS = 1 << 3,  /* reboots it if it was running, and leaves it off otherwise */
     EVACUATES = 1 << 4, /* the same, but the recovery of a host may have to stop it afterwards */
     MOVES = 1 << 5,     /* the running guest goes on in another QEMU process */
     SNAPSHOTS = 1 << 6, /* a cold one does the same to an instance that runs */
@@ -72,7 +72,7 @@ msk_owner_wish(const GPtrArray *actions, MskWishContext context)
         if (by_owner && !(action->failed && time_of(action) < context.crashed_us)) {
             return MSK_WISH_STOPPED;
         }
-        ran_later = true; /* Nova stops only what it takes for running */
+        ran_later = true; /* Nova stops only an instance that it considers running */
     }
     return MSK_WISH_RUNNING;
 }

@@ -36,7 +36,7 @@ list_actions(MskRecovery *recovery, MskObservation *details)
                                                   recovery->triage.instance_uuid, &details->error);
 
     note_answer(details, &call);
-    /* Nova itself says that it has none; the 404 of a proxy is another error. */
+    /* Nova itself reports no actions; a 404 from a proxy has another error code. */
     if (g_error_matches(details->error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
         g_clear_error(&details->error);
         return g_ptr_array_new();

@@ -8,11 +8,11 @@
 #define MAX_INTERVAL_US INT64_C(500000)
 #define RETRY_US        INT64_C(400000)
 #define MAX_BACK_OFF_US INT64_C(30000000)
-/* Nova works on our requests for a part of the time at most, unless it is very slow. */
+/* Limits the share of time that Nova spends on these polls, unless it is very slow. */
 #define BUSY_SHARE  8
 #define MAX_REST_US INT64_C(2000000)
-/* The clocks of Nova's services may differ by this. Whoever has waited for so long already asks for
- * what changed earlier. */
+/* The clocks of Nova's services may differ by this much. After a wait of LONG_US, the query reaches
+ * back that much further. */
 #define CLOCKS_US INT64_C(60000000)
 #define LONG_US   INT64_C(5000000)
 
@@ -24,14 +24,14 @@ typedef struct {
 
 struct MskServerPoller {
     MskCompute *compute;
-    GMutex lock; /* of what follows */
+    GMutex lock; /* guards the fields below */
     GCond updated;
     GPtrArray *waiters; /* Waiter */
-    bool asking;        /* one of them is */
+    bool is_polling;    /* a waiter is polling */
     int64_t answered_us;
     int64_t answer_took_us;
-    int64_t next_us;     /* not before, as Nova has failed */
-    unsigned n_failures; /* one after the other */
+    int64_t next_us;     /* the earliest next poll, after a failure */
+    unsigned n_failures; /* consecutive */
 };
 
 MskServerPoller *
@@ -57,7 +57,7 @@ msk_server_poller_free(MskServerPoller *self)
 
 /* Returns: since when one of the evacuations may have ended. The lock is held. */
 static int64_t
-oldest_look(const MskServerPoller *self)
+oldest_check(const MskServerPoller *self)
 {
     int64_t oldest_us = msk_now_us();
 
@@ -69,12 +69,12 @@ oldest_look(const MskServerPoller *self)
     return oldest_us;
 }
 
-/* The longer all of them take, the less a moment more counts. The lock is held. */
+/* Polls become less frequent as the evacuations take longer. The lock is held. */
 static int64_t
 next_poll(const MskServerPoller *self)
 {
     int64_t interval_us =
-        CLAMP((msk_now_us() - oldest_look(self)) / 8, MIN_INTERVAL_US, MAX_INTERVAL_US);
+        CLAMP((msk_now_us() - oldest_check(self)) / 8, MIN_INTERVAL_US, MAX_INTERVAL_US);
 
     int64_t rest_us = MIN(BUSY_SHARE * self->answer_took_us, MAX_REST_US);
 
@@ -105,7 +105,7 @@ poll(MskServerPoller *self, MskRecovery *recovery)
 
     g_mutex_lock(&self->lock);
     int64_t asked_us = msk_now_us();
-    int64_t age_us = asked_us - oldest_look(self);
+    int64_t age_us = asked_us - oldest_check(self);
     g_mutex_unlock(&self->lock);
     int64_t since_us = g_get_real_time() - age_us - (age_us > LONG_US ? CLOCKS_US : 0);
 
@@ -143,19 +143,19 @@ msk_server_poller_wait(MskServerPoller *self, MskRecovery *recovery, const MskEv
     g_mutex_lock(&self->lock);
     g_ptr_array_add(self->waiters, &waiter);
     while (!waiter.ended && msk_now_us() < wait->until_us && !msk_recovery_is_stopped(recovery)) {
-        if (self->asking) {
+        if (self->is_polling) {
             (void) msk_task_wait(&self->updated, &self->lock,
                                  MIN(wait->until_us, msk_now_us() + RETRY_US));
             continue;
         }
-        self->asking = true;
+        self->is_polling = true;
         int64_t pause_us = MAX(MIN(next_poll(self), wait->until_us) - msk_now_us(), 0);
         g_mutex_unlock(&self->lock);
         if (msk_recovery_pause(recovery, pause_us) && msk_now_us() < wait->until_us) {
             poll(self, recovery);
         }
         g_mutex_lock(&self->lock);
-        self->asking = false;
+        self->is_polling = false;
         msk_task_wake(&self->updated);
     }
     (void) g_ptr_array_remove_fast(self->waiters, &waiter);

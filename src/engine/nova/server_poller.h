@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * server_poller: waits for evacuations to end, of whichever servers and hosts. One of the threads
- * that wait asks Nova which evacuations have changed, for all of them.
+ * server_poller: waits for the evacuations of any servers and hosts to end. One of the waiting
+ * threads polls Nova for changed evacuations on behalf of all.
  *
  * Threads: any.
  */
@@ -27,7 +27,7 @@ typedef struct {
 
 /**
  * msk_server_poller_wait: waits until an evacuation has ended. How it ended is seen at the server.
- * Waits also while Nova is away.
+ * Waits also while Nova is unreachable.
  *
  * Returns: whether it has ended. False also when the recovery was stopped.
  */

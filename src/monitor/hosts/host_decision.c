@@ -275,35 +275,35 @@ judge_gone(const MskClusterState *state, const MskClusterHost *host, const MskHo
                         : MSK_REPORTED_UNREACHABLE;
     if (host->left_in_order) {
         verdict->told = is_off ? MSK_REPORTED_DEAD : verdict->told;
-        verdict->reason = is_off ? "it was shut down in good order, and its fence device "
-                                   "says that it is off"
-                                 : "it was shut down in good order, and stays away";
+        verdict->reason =
+            is_off ? "it was shut down cleanly, and its fence device reports that it is off"
+                   : "it was shut down cleanly, and has not rejoined the cluster";
         return MAX(rules->absence_us, samples_us);
     }
     if (is_off) {
         verdict->told = MSK_REPORTED_DEAD;
-        verdict->reason = "it is gone, and its fence device says that it is off";
+        verdict->reason = "it is unreachable, and its fence device reports that it is off";
         return 0;
     }
     if (has_device && verdict->may_request_fencing) {
-        verdict->reason = "it has died, and Pacemaker takes it for shut down and does not fence it";
+        verdict->reason =
+            "it has failed, but Pacemaker treats it as shut down cleanly and does not fence it";
         return samples_us;
     }
     if (has_device) {
-        verdict->reason = "it is gone, and fencing has not confirmed its death";
+        verdict->reason = "it is unreachable, and fencing has not been confirmed";
         return MAX(rules->fencing_us, samples_us);
     }
     if (!rules->can_prove) {
-        verdict->reason =
-            "it is gone; [host] monitoring_driver cannot prove a death, so the engine "
-            "checks it";
+        verdict->reason = "it is unreachable; [host] monitoring_driver cannot prove that it is "
+                          "off, so the engine checks that";
         return samples_us;
     }
     verdict->reason = rules->needs_no_proof
-                          ? "it is gone; there is no fence device, and [host] disable_ipmi_check "
-                            "says that no proof is needed"
-                          : "it is gone; there is no fence device that could prove its death, and "
-                            "[host] disable_ipmi_check = false asks for proof";
+                          ? "it is unreachable and has no fence device; [host] disable_ipmi_check "
+                            "= true waives the proof that it is off"
+                          : "it is unreachable and has no fence device to prove that it is off, "
+                            "which [host] disable_ipmi_check = false requires";
     return samples_us;
 }
 
@@ -356,7 +356,7 @@ judge(MskHostMemory *memory, const MskClusterState *state, const MskClusterHost 
     int64_t wait_us = 0;
 
     if (!state->is_quorate) {
-        verdict.reason = "the cluster has no quorum here, so nothing is known of it";
+        verdict.reason = "this node has no quorum, so the state of the host is unknown";
         return verdict;
     }
     verdict.proof = proof_of(memory, host, now->real_us);
@@ -380,7 +380,7 @@ judge(MskHostMemory *memory, const MskClusterState *state, const MskClusterHost 
         }
     }
     if (verdict.told == MSK_REPORTED_UNREACHABLE && memory->told == MSK_REPORTED_DEAD) {
-        verdict.reason = "its death has been reported";
+        verdict.reason = "its failure has already been reported";
     } else if (verdict.told == MSK_REPORTED_UNREACHABLE && memory->was_fenced) {
         verdict.reason = "Pacemaker's fencing of it is no proof: the host may have booted since, "
                          "sbd may not have been running on it, or the clocks of the cluster differ";

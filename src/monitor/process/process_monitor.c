@@ -786,7 +786,9 @@ on_check(void *data)
             log_info("%s has changed: %u processes", self->settings->list_path, list->len);
             take_list(self, list, false);
         } else {
-            log_error("%s; keeping the previous list", error->message);
+            log_error("%s; the processes of the last valid version are monitored until you correct "
+                      "the file",
+                      error->message);
         }
     }
     look_for_missing(self, true);
