@@ -115,3 +115,23 @@ msk_systemd_unit_state(const char *unit, const MskProcessId *ended)
     (void) sd_bus_close_unref(bus); /* always NULL */
     return state;
 }
+
+MskUnitStatus
+msk_systemd_unit_status(const char *unit)
+{
+    g_autofree char *path = NULL;
+    g_autofree char *state = NULL;
+    g_autofree char *file_state = NULL;
+    sd_bus *bus = open_bus();
+    MskUnitStatus status = {
+        .is_known = bus != NULL && sd_bus_path_encode(UNITS, unit, &path) >= 0 &&
+                    sd_bus_get_property_string(bus, SERVICE, path, INTERFACE, "ActiveState", NULL,
+                                               &state) >= 0 &&
+                    sd_bus_get_property_string(bus, SERVICE, path, INTERFACE, "UnitFileState", NULL,
+                                               &file_state) >= 0};
+
+    status.is_active = g_strcmp0(state, "active") == 0 || g_strcmp0(state, "reloading") == 0;
+    status.is_enabled = g_strcmp0(file_state, "enabled") == 0;
+    (void) sd_bus_close_unref(bus); /* always NULL */
+    return status;
+}

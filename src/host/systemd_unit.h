@@ -28,3 +28,11 @@ typedef enum {
 
 /** msk_systemd_unit_state: @ended: the unit's process that exited. */
 MskUnitState msk_systemd_unit_state(const char *unit, const MskProcessId *ended);
+
+typedef struct {
+    bool is_known; /* systemd has answered; a unit that does not exist is then inactive */
+    bool is_active;
+    bool is_enabled;
+} MskUnitStatus;
+
+MskUnitStatus msk_systemd_unit_status(const char *unit);

@@ -125,14 +125,19 @@ look_at_segments(const MskDoctor *self, GPtrArray *findings)
         }
     }
     if (disabled.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "segments",
-                       "openstack segment update --is_enabled True SEGMENT",
-                       "recovery is turned off for %s", msk_names_text(&disabled));
+        msk_doctor_add(
+            findings, MSK_FINDING_WARNING, "segments",
+            self->is_cloud
+                ? "openstack segment update --is_enabled True SEGMENT"
+                : "curl -X PUT -H 'Content-Type: application/json' -H 'OpenStack-API-Version: "
+                  "instance-ha 1.2' "
+                  "-d '{\"segment\": {\"enabled\": true}}' http://API:15868/v1/segments/UUID",
+            "recovery is turned off for %s", msk_names_text(&disabled));
     }
     if (on_maintenance.n > 0) {
         msk_doctor_add(findings, MSK_FINDING_WARNING, "segments",
-                       "once it is repaired, set on_maintenance to false: openstack segment host "
-                       "update --on_maintenance False SEGMENT HOST",
+                       "after planned work, run: masakari-manage host maintenance HOST off; after "
+                       "a failure, run: masakari-manage host return HOST",
                        "on maintenance, so their failures are not taken: %s",
                        msk_names_text(&on_maintenance));
     }

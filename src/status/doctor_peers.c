@@ -134,6 +134,33 @@ msk_doctor_broker(MskDoctorCheck *self)
 
 /* ---- Keystone ---------------------------------------------------------------------------- */
 
+static bool
+listens_on_loopback(const MskConfig *config)
+{
+    const char *address = msk_config_string(config, "DEFAULT", "masakari_api_listen");
+
+    return g_strcmp0(address, "127.0.0.1") == 0 || g_strcmp0(address, "::1") == 0;
+}
+
+static void
+report_noauth(MskDoctorCheck *self)
+{
+    if (self->doctor->is_cloud) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "Keystone",
+                       "set [DEFAULT] auth_strategy = keystone, or let only the hosts' own network "
+                       "reach the API",
+                       "every client of the API is an administrator, as auth_strategy is noauth2");
+    } else if (listens_on_loopback(self->doctor->config)) {
+        msk_doctor_add(self->findings, MSK_FINDING_OK, "Keystone", NULL,
+                       "none is needed, as the API listens only on this machine");
+    } else {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "Keystone",
+                       "run an API on each host with [DEFAULT] masakari_api_listen = 127.0.0.1, or "
+                       "let only the hosts reach it",
+                       "every client of the API is an administrator, as auth_strategy is noauth2");
+    }
+}
+
 void
 msk_doctor_keystone(MskDoctorCheck *self)
 {
@@ -142,10 +169,7 @@ msk_doctor_keystone(MskDoctorCheck *self)
 
     if (strcmp(msk_config_string(self->doctor->config, "DEFAULT", "auth_strategy"), "noauth2") ==
         0) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "Keystone",
-                       "set [DEFAULT] auth_strategy = keystone, or let only the hosts' own network "
-                       "reach the API",
-                       "the API believes everybody, as auth_strategy is noauth2");
+        report_noauth(self);
         return;
     }
     g_autoptr(MskKeystoneSession) session = msk_api_auth_session(self->doctor->config, &error);

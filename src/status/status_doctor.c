@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/task.h"
 #include "status/doctor.h"
+#include "status/doctor_kvm.h"
 #include "status/status_commands.h"
 
 #include <jansson.h>
@@ -26,9 +27,10 @@ static char *only;
 
 static const GOptionEntry options[] = {
     {"only", 0, 0, G_OPTION_ARG_STRING, &only,
-     "check only Pacemaker's quorum and fence devices: as root on a member of its cluster, which "
-     "needs no masakari.conf",
-     "cluster"},
+     "as root and without masakari.conf, check only Pacemaker's quorum and fence devices "
+     "(cluster), "
+     "or those and the setup of this KVM host without OpenStack (host)",
+     "cluster|host"},
     {"shared-storage", 0, 0, G_OPTION_ARG_NONE, &shared_storage,
      "all hosts share the disks of servers (Ceph, NFS), so an evacuation keeps them", NULL},
     {"timeout", 0, 0, G_OPTION_ARG_INT, &timeout_s, "how long each check may take (30)", "SECONDS"},
@@ -227,6 +229,7 @@ examine(MskDoctor *doctor, GPtrArray *findings)
                                                .unfinished =
                                                    "not checked: Nova has not answered all calls"};
     static const MskDoctorCheck libvirt = {.subject = "libvirt", .run = msk_doctor_libvirt};
+    static const MskDoctorCheck kvm = {.subject = "hosts", .run = msk_doctor_kvm_site};
     static const MskDoctorCheck fencing = {.subject = "fencing", .run = msk_doctor_fencing};
     bool all_ended =
         run_checks(doctor, first, G_N_ELEMENTS(first) - (doctor->is_cloud ? 0 : 1), findings);
@@ -239,6 +242,7 @@ examine(MskDoctor *doctor, GPtrArray *findings)
     }
     if (!doctor->is_cloud) { /* it needs the hosts' names */
         all_ended = run_checks(doctor, &libvirt, 1, findings) && all_ended;
+        all_ended = run_checks(doctor, &kvm, 1, findings) && all_ended;
     }
     msk_doctor_compare(doctor, findings);
     return run_checks(doctor, &fencing, 1, findings) && all_ended;
@@ -252,6 +256,15 @@ examine_cluster(MskDoctor *doctor, GPtrArray *findings)
 
     return run_checks(doctor, &quorum, 1, findings) &&
            (doctor->facts.cluster == NULL || run_checks(doctor, &fencing, 1, findings));
+}
+
+static bool
+examine_host(MskDoctor *doctor, GPtrArray *findings)
+{
+    static const MskDoctorCheck host = {.subject = "hosts", .run = msk_doctor_kvm_host};
+    bool all_ended = examine_cluster(doctor, findings);
+
+    return run_checks(doctor, &host, 1, findings) && all_ended;
 }
 
 /* ---- output ------------------------------------------------------------------------------ */
@@ -336,9 +349,9 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_st
                     "doctor: --timeout has to be from 1 to %d seconds", MAX_TIMEOUT_S);
         return false;
     }
-    if (only != NULL && !g_str_equal(only, "cluster")) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "doctor: --only takes 'cluster', not '%s'",
-                    only);
+    if (only != NULL && !g_str_equal(only, "cluster") && !g_str_equal(only, "host")) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "doctor: --only takes 'cluster' or 'host', not '%s'", only);
         return false;
     }
     g_autoptr(MskConfig) config = msk_program_config(program);
@@ -348,16 +361,17 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_st
         .config = config,
         .is_cloud = g_str_equal(msk_config_string(config, "DEFAULT", "compute_driver"), "nova"),
         .shared_storage = shared_storage,
-        .only_cluster = only != NULL,
+        .only_cluster = g_strcmp0(only, "cluster") == 0,
         .timeout_s = (unsigned) timeout_s,
     };
 
     msk_log_set_level(MSK_LOG_ERROR); /* the findings say it */
-    if (!doctor.only_cluster) {
+    if (only == NULL) {
         load_settings(&doctor, &settings, findings);
     }
-    bool all_ended =
-        doctor.only_cluster ? examine_cluster(&doctor, findings) : examine(&doctor, findings);
+    bool all_ended = only == NULL          ? examine(&doctor, findings)
+                     : doctor.only_cluster ? examine_cluster(&doctor, findings)
+                                           : examine_host(&doctor, findings);
 
     for (unsigned i = 0; i < findings->len; i++) {
         *ret_status = MAX(*ret_status, (int) ((MskFinding *) findings->pdata[i])->level);

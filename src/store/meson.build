@@ -26,7 +26,7 @@ store_modules = ['claim_rows', 'claim_take', 'connection_pool', 'connection_stri
   'notification', 'notification_create', 'notification_end', 'notification_rows',
   'notification_status', 'pauses', 'progress', 'progress_rows', 'purge', 'queue_rows',
   'reserved_hosts', 'rows', 'segment', 'segment_rows', 'sqlite', 'store', 'store_options',
-  'upgrade', 'vmove', 'vmove_rows']
+  'server_nodes', 'upgrade', 'vmove', 'vmove_rows']
 store_sources = []
 foreach name : store_modules
   store_sources += files(name + '.c')

@@ -212,7 +212,7 @@ def test_the_cluster_alone_needs_no_configuration(tmp_path, cluster, status, fin
 def test_only_takes_nothing_else():
     done = subprocess.run([program("masakari-status"), "doctor", "--only", "nova"], text=True,
                           capture_output=True, check=False, timeout=60)
-    assert done.returncode == 2 and "--only takes 'cluster', not 'nova'" in done.stderr
+    assert done.returncode == 2 and "takes 'cluster' or 'host', not 'nova'" in done.stderr
 
 
 def test_room_is_what_placement_would_find():
@@ -336,7 +336,7 @@ def test_hosts_without_openstack():
         site.engine()
         site.guest("h1", "guest")
         status, lines = doctor(site.services)
-        assert status == 1, lines  # noauth2
+        assert status == 1, lines  # the engine and the database count as those of h1
         for subject in ("libvirt", "protection", "room", "fencing"):
             one(lines, "OK", subject)
         assert not any("Nova" in line for line in lines)

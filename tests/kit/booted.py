@@ -115,10 +115,19 @@ class BootedHost:
 
     def wait(self, timeout=180):
         """Waits until systemd has started everything."""
-        self._init = wait_until(self._find_init, timeout, f"{self.name} to boot")
+        self.wait_init(timeout)
         wait_until(lambda: self._state() in ("running", "degraded"), timeout,
                    f"the services of {self.name} (systemctl says: {self._state()})", interval=0.2)
         return self
+
+    def wait_init(self, timeout: float = 180) -> None:
+        """Waits only until commands can run."""
+        self._init = wait_until(self._find_init, timeout, f"{self.name} to boot")
+
+    def wait_off(self, timeout: float = 180) -> None:
+        """Waits until it has shut down. A reboot ends there too."""
+        self._container.wait(timeout=timeout)
+        self._init = None
 
     def _state(self):
         return self.run(["systemctl", "is-system-running"], check=False).stdout.strip()
@@ -242,6 +251,14 @@ class Site:
             host.write(f"{SSH}/authorized_keys", key.with_suffix(".pub").read_text("ascii"), 0o600)
             host.write(f"{SSH}/config", "StrictHostKeyChecking no\nLogLevel ERROR\n"
                        "UserKnownHostsFile /dev/null\n", 0o600)
+
+    def cut_power(self) -> None:
+        """All hosts die in the same moment: none sees another one go."""
+        subprocess.run(["nsenter", f"--net=/proc/{self.switch.pid}/ns/net", "sh", "-ec",
+                        "for port in $(ip -brief link show master site | cut -d@ -f1); do"
+                        " ip link set $port nomaster; done"], check=True)
+        for host in self.hosts.values():
+            host.crash()
 
     def close(self):
         """Ends all hosts and the network."""

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* doctor_kvm: the doctor's checks of plain KVM hosts, as docs/install/libvirt.md sets them up. */
+
+#include "host/kvm_setup.h"
+#include "status/doctor.h"
+
+/** msk_doctor_kvm_site: the check on the machine of an engine. It includes that machine's own
+ *  setup if it is one of the hosts. */
+void msk_doctor_kvm_site(MskDoctorCheck *self);
+
+/** msk_doctor_kvm_host: the check of --only host, which needs no database. */
+void msk_doctor_kvm_host(MskDoctorCheck *self);
+
+/** msk_doctor_kvm_setup: libvirt-guests, virtlockd, certificates and services of this machine. */
+void msk_doctor_kvm_setup(const MskKvmSetup *setup, GPtrArray *findings);
+
+/* Instances that would lose some state if they were started on another host. */
+typedef struct {
+    const MskKvmSetup *setup; /* (nullable) NULL: this machine does not see the hosts' storage */
+    MskNames tpm;
+    MskNames uefi;
+} MskLocalState;
+
+void msk_local_state_add(MskLocalState *self, const char *name, const char *definition);
+void msk_local_state_report(const MskLocalState *self, GPtrArray *findings);
+void msk_local_state_clear(MskLocalState *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskLocalState, msk_local_state_clear)
+
+#define MSK_ASK_HOSTS "run masakari-status doctor --only host as root on each host"

@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The doctor's checks of what only a plain KVM host itself can see. */
+
+#include "base/datetime.h"
+#include "base/error.h"
+#include "host/libvirt_domain.h"
+#include "host/systemd_unit.h"
+#include "net/tls_credentials.h"
+#include "status/doctor_kvm.h"
+
+#define RENEW_US (30 * G_TIME_SPAN_DAY)
+#define PKI      "/etc/pki/libvirt"
+
+enum { LIBVIRT_CALLS = 3 };
+
+/* ---- libvirt-guests ---------------------------------------------------------------------- */
+
+static void
+check_guests(const MskKvmSetup *setup, GPtrArray *findings)
+{
+    MskUnitStatus unit = msk_systemd_unit_status("libvirt-guests.service");
+    bool is_used = unit.is_known ? unit.is_enabled || unit.is_active : setup->on_boot != NULL;
+    unsigned n_findings = findings->len;
+
+    if (!is_used) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "libvirt-guests",
+                       "set ON_BOOT=ignore and ON_SHUTDOWN=shutdown for it, and run: systemctl "
+                       "enable --now libvirt-guests",
+                       "it is not enabled, so instances are killed when this host shuts down");
+        return;
+    }
+    if (g_strcmp0(setup->on_boot, "start") == 0) {
+        g_autofree char *remedy = g_strconcat("set ON_BOOT=ignore in ", setup->guests_path, NULL);
+
+        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "libvirt-guests", remedy,
+                       "with ON_BOOT=start this host also starts instances that were recovered "
+                       "elsewhere while it was down, and both copies write to the same disks");
+    }
+    if (g_strcmp0(setup->on_shutdown, "suspend") == 0) {
+        g_autofree char *remedy =
+            g_strconcat("set ON_SHUTDOWN=shutdown in ", setup->guests_path, NULL);
+
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "libvirt-guests", remedy,
+                       "with ON_SHUTDOWN=suspend the memory of instances is saved on this host, so "
+                       "they cannot be recovered on another one");
+    }
+    if (findings->len == n_findings) {
+        msk_doctor_add(findings, MSK_FINDING_OK, "libvirt-guests", NULL,
+                       "it starts no instance at boot");
+    }
+}
+
+/* ---- virtlockd --------------------------------------------------------------------------- */
+
+static void
+check_locks(const MskKvmSetup *setup, GPtrArray *findings)
+{
+    static const char remedy[] = "set file_lockspace_dir in /etc/libvirt/qemu-lockd.conf to a "
+                                 "directory on shared storage, and restart libvirtd";
+
+    if (setup->qemu_error != NULL) {
+        msk_doctor_add(findings, MSK_FINDING_OK, "virtlockd", NULL,
+                       "not looked at: %s; " MSK_ASK_HOSTS, setup->qemu_error->message);
+    } else if (g_strcmp0(setup->lock_manager, "sanlock") == 0) {
+        msk_doctor_add(findings, MSK_FINDING_OK, "virtlockd", NULL, "libvirt uses sanlock instead");
+    } else if (g_strcmp0(setup->lock_manager, "lockd") != 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "virtlockd",
+                       "set lock_manager = \"lockd\" in /etc/libvirt/qemu.conf and a shared "
+                       "file_lockspace_dir in qemu-lockd.conf, and restart libvirtd",
+                       "libvirt does not lock disks, so it may start an instance that runs on "
+                       "another host");
+    } else if (setup->lockspace == NULL) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "virtlockd", remedy,
+                       "it locks the disks themselves, and other hosts do not see a lock on a "
+                       "block device");
+    } else if (!msk_kvm_setup_is_shared(setup, setup->lockspace)) {
+        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "virtlockd", remedy,
+                       "%s is not on shared storage, so other hosts do not see its locks",
+                       setup->lockspace);
+    } else {
+        msk_doctor_add(findings, MSK_FINDING_OK, "virtlockd", NULL, "it keeps its locks in %s",
+                       setup->lockspace);
+    }
+}
+
+/* ---- certificates ------------------------------------------------------------------------ */
+
+static void
+check_certificate(const char *path, const char *key_path, GPtrArray *findings)
+{
+    const MskTlsFiles files = {.cert_file = path, .key_file = key_path, .priority = "NORMAL"};
+    g_autoptr(GError) error = NULL;
+
+    if (!g_file_test(path, G_FILE_TEST_EXISTS)) {
+        return; /* the check of [libvirt] host_uris shows whether one is needed */
+    }
+    g_autoptr(MskTlsCredentials) credentials = msk_tls_credentials_new(&files, &error);
+
+    if (credentials == NULL) {
+        if (error->code != MSK_ERROR_DENIED) { /* the server's key may be only root's */
+            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "TLS",
+                           "install a certificate and its key, and restart libvirtd", "%s",
+                           error->message);
+        }
+        return;
+    }
+    int64_t left_us = msk_tls_credentials_expiry_us(credentials) - g_get_real_time();
+    g_autofree char *end = msk_datetime_format_sql(msk_tls_credentials_expiry_us(credentials));
+
+    msk_doctor_add(
+        findings,
+        left_us <= 0         ? MSK_FINDING_PROBLEM
+        : left_us < RENEW_US ? MSK_FINDING_WARNING
+                             : MSK_FINDING_OK,
+        "TLS", left_us < RENEW_US ? "renew it, and restart libvirtd and masakari-engine" : NULL,
+        "the certificate in %s %s on %.10s", path, left_us <= 0 ? "expired" : "expires", end);
+}
+
+/* ---- services ---------------------------------------------------------------------------- */
+
+static const struct {
+    const char *unit;
+    bool is_required;      /* the others may be neither enabled nor running */
+    const char *otherwise; /* what follows if it does not run */
+    const char *hint;      /* (nullable) added to the remedy */
+} services[] = {
+    {"masakari-instancemonitor.service", true,
+     "instances are not restarted after they crash or this host boots", NULL},
+    {"masakari-hostmonitor.service", true, "this host reports no failure of the others", NULL},
+    {"corosync.service", false, "the other hosts take this one for failed", NULL},
+    {"pacemaker.service", false, "this host fences and reports no other", NULL},
+    {"libvirtd-tls.socket", false, "engines cannot reach this host over TLS", NULL},
+    {"virtproxyd-tls.socket", false, "engines cannot reach this host over TLS", NULL},
+    {"virtlockd.socket", false, "libvirt cannot lock disks", NULL},
+    {"masakari-api.service", false, "the monitors that use it deliver no notification", NULL},
+    {"masakari-engine.service", false, "this host recovers no other", NULL},
+    {"mariadb.service", false, "the API and the engine on this host cannot work",
+     ". After a power cut Galera waits for all its nodes. If one stays dead and MariaDB runs on no "
+     "host, set safe_to_bootstrap: 1 in /var/lib/mysql/grastate.dat on the one with the newest "
+     "data, and run galera_new_cluster there"},
+};
+
+static void
+check_services(GPtrArray *findings)
+{
+    unsigned n_findings = findings->len;
+
+    for (size_t i = 0; i < G_N_ELEMENTS(services); i++) {
+        MskUnitStatus status = msk_systemd_unit_status(services[i].unit);
+        g_autofree char *remedy = g_strconcat("systemctl enable --now ", services[i].unit,
+                                              status.is_active ? NULL : services[i].hint, NULL);
+
+        if (!status.is_known) {
+            msk_doctor_add(findings, MSK_FINDING_OK, "services", NULL,
+                           "not looked at: systemd does not answer");
+            return;
+        }
+        if (!status.is_active && (status.is_enabled || services[i].is_required)) {
+            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "services", remedy,
+                           "%s is not running, so %s", services[i].unit, services[i].otherwise);
+        } else if (status.is_active && !status.is_enabled) {
+            msk_doctor_add(findings, MSK_FINDING_WARNING, "services", remedy,
+                           "%s is not enabled, so it may not run after the next boot",
+                           services[i].unit);
+        }
+    }
+    if (findings->len == n_findings) {
+        msk_doctor_add(findings, MSK_FINDING_OK, "services", NULL, "they run, and start at boot");
+    }
+}
+
+void
+msk_doctor_kvm_setup(const MskKvmSetup *setup, GPtrArray *findings)
+{
+    check_guests(setup, findings);
+    check_locks(setup, findings);
+    check_certificate(PKI "/servercert.pem", PKI "/private/serverkey.pem", findings);
+    check_certificate(PKI "/clientcert.pem", PKI "/private/clientkey.pem", findings);
+    check_services(findings);
+}
+
+/* ---- TPM state and UEFI variables -------------------------------------------------------- */
+
+/* Without a view of the storage, only libvirt's own directories are suspect. */
+static bool
+is_local(const MskLocalState *self, const char *path)
+{
+    return path != NULL && (self->setup != NULL ? !msk_kvm_setup_is_shared(self->setup, path)
+                                                : g_str_has_prefix(path, "/var/lib/libvirt/"));
+}
+
+void
+msk_local_state_add(MskLocalState *self, const char *name, const char *definition)
+{
+    g_auto(MskStateFiles) files = msk_kvm_state_files(definition);
+
+    if (is_local(self, files.tpm)) {
+        msk_names_add(&self->tpm, "%s (%s)", name, files.tpm);
+    }
+    if (is_local(self, files.uefi)) {
+        msk_names_add(&self->uefi, "%s (%s)", name, files.uefi);
+    }
+}
+
+static void
+report_local(const MskLocalState *self, const MskNames *names, const char *what,
+             const char *consequence, GPtrArray *findings)
+{
+    if (names->n > 0 && self->setup != NULL) {
+        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "disks",
+                       "shut them down, move the directory to shared storage, and mount it at the "
+                       "same path on all hosts",
+                       "these instances do not have their %s on shared storage, so %s: %s", what,
+                       consequence, msk_names_text(names));
+    } else if (names->n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "disks",
+                       "mount shared storage there on all hosts, and say so with --shared-storage; "
+                       "to check it, " MSK_ASK_HOSTS,
+                       "these instances have their %s in a directory of libvirt that is not on "
+                       "shared storage by default, so %s: %s",
+                       what, consequence, msk_names_text(names));
+    }
+}
+
+void
+msk_local_state_report(const MskLocalState *self, GPtrArray *findings)
+{
+    report_local(self, &self->tpm, "TPM state", "they get an empty TPM on another host", findings);
+    report_local(self, &self->uefi, "UEFI variables", "they may not boot on another host",
+                 findings);
+    if (self->tpm.n + self->uefi.n == 0 && self->setup != NULL) {
+        msk_doctor_add(findings, MSK_FINDING_OK, "disks", NULL,
+                       "no instance has TPM state or UEFI variables on local storage");
+    }
+}
+
+void
+msk_local_state_clear(MskLocalState *self)
+{
+    msk_names_clear(&self->tpm);
+    msk_names_clear(&self->uefi);
+}
+
+/* ---- --only host ------------------------------------------------------------------------- */
+
+void
+msk_doctor_kvm_host(MskDoctorCheck *self)
+{
+    /* Half of the time, so that the other findings are not lost when libvirtd hangs. */
+    const MskLibvirtOptions options = {.call_timeout_ms = self->doctor->timeout_s * 500,
+                                       .max_calls_per_host = LIBVIRT_CALLS};
+    g_auto(MskKvmSetup) setup = msk_kvm_setup_read();
+    g_auto(MskLocalState) local = {.setup = &setup};
+    g_autoptr(MskLibvirt) libvirt = msk_libvirt_new(&options);
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) guests = msk_libvirt_list_guests(
+        libvirt, msk_config_string(self->doctor->config, "libvirt", "connection_uri"), &error);
+
+    msk_doctor_kvm_setup(&setup, self->findings);
+    if (guests == NULL) {
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "libvirt",
+                       "run this as root on a KVM host, and see that its libvirtd runs", "%s",
+                       error->message);
+        return;
+    }
+    for (unsigned i = 0; i < guests->len; i++) {
+        const MskGuest *guest = g_ptr_array_index(guests, i);
+
+        msk_local_state_add(&local, guest->server->name, guest->definition);
+    }
+    msk_local_state_report(&local, self->findings);
+}

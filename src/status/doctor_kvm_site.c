@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The doctor's checks of several plain KVM hosts together: whether the engine and the database
+ * survive a host, and how the engine reaches the hosts. */
+
+#include "base/host_name.h"
+#include "host/configured_hosts.h"
+#include "status/doctor_kvm.h"
+#include "store/database_url.h"
+#include "store/guest_rows.h"
+#include "store/server_nodes.h"
+#include "store/store_options.h"
+
+#include <string.h>
+
+enum { NODES_FOR_QUORUM = 3 };
+
+static bool
+is_loopback(const char *address)
+{
+    return g_str_equal(address, "localhost") || g_str_has_prefix(address, "127.") ||
+           g_str_equal(address, "::1");
+}
+
+/* ---- what has to survive a host ---------------------------------------------------------- */
+
+static void
+check_engines(MskStore *store, const GPtrArray *hosts, GPtrArray *findings)
+{
+    g_autoptr(GPtrArray) engines = NULL;
+    const char *only_host = NULL;
+
+    if (msk_store_engine_list(store, &engines, NULL) != MSK_STORE_DONE) {
+        return; /* the check of the database reports that */
+    }
+    for (unsigned i = 0; i < engines->len; i++) {
+        const MskEngineRecord *engine = g_ptr_array_index(engines, i);
+        const char *host = msk_host_name_find(hosts, engine->host);
+
+        if (engine->stamp == 0 || engine->lease_left_ms <= 0) {
+            continue;
+        }
+        if (host == NULL || (only_host != NULL && host != only_host)) {
+            msk_doctor_add(findings, MSK_FINDING_OK, "redundancy", NULL,
+                           "an engine survives the failure of any one host");
+            return;
+        }
+        only_host = host;
+    }
+    if (only_host != NULL) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "redundancy",
+                       "run masakari-api and masakari-engine on each host with one Galera cluster, "
+                       "or on a separate machine",
+                       "an engine runs only on host %s, so that host is not recovered", only_host);
+    }
+}
+
+/* Returns: (transfer full) the machine that has the database. */
+static char *
+database_machine(const MskConfig *config)
+{
+    const char *connection = msk_config_string(config, "database", "connection");
+    g_autoptr(MskDatabaseUrl) url =
+        msk_database_url_is(connection) ? msk_database_url_parse(connection, NULL) : NULL;
+    bool is_here = url == NULL || url->unix_socket != NULL || is_loopback(url->host);
+
+    return g_strdup(is_here ? msk_config_string(config, "DEFAULT", "host") : url->host);
+}
+
+static void
+check_database(const MskConfig *config, MskStore *store, const GPtrArray *hosts,
+               GPtrArray *findings)
+{
+    g_autofree char *machine = database_machine(config);
+    const char *host = msk_host_name_find(hosts, machine);
+    unsigned n_nodes = 0;
+
+    if (host == NULL || msk_store_count_nodes(store, &n_nodes, NULL) != MSK_STORE_DONE) {
+        return;
+    }
+    if (n_nodes >= NODES_FOR_QUORUM) {
+        msk_doctor_add(findings, MSK_FINDING_OK, "redundancy", NULL,
+                       "the database has %u Galera nodes", n_nodes);
+        return;
+    }
+    msk_doctor_add(findings, MSK_FINDING_WARNING, "redundancy",
+                   "run MariaDB with Galera on three hosts, or the database on a separate machine",
+                   "the database has %u node%s and stops when host %s fails, so that host is not "
+                   "recovered",
+                   n_nodes, n_nodes == 1 ? "" : "s", host);
+}
+
+/* ---- libvirt's transport ----------------------------------------------------------------- */
+
+static bool
+is_insecure(const char *text)
+{
+    g_autoptr(GUri) uri = g_uri_parse(text, G_URI_FLAGS_PARSE_RELAXED, NULL);
+
+    if (uri == NULL || g_uri_get_host(uri) == NULL || is_loopback(g_uri_get_host(uri))) {
+        return false;
+    }
+    return g_str_has_suffix(g_uri_get_scheme(uri), "+tcp") ||
+           (g_uri_get_query(uri) != NULL && strstr(g_uri_get_query(uri), "no_verify=1") != NULL);
+}
+
+static void
+check_transport(MskConfig *config, const GPtrArray *hosts, GPtrArray *findings)
+{
+    g_autoptr(MskConfiguredHosts) configured = msk_configured_hosts_new(config, NULL);
+    g_auto(MskNames) insecure = {0};
+
+    for (unsigned i = 0; configured != NULL && i < hosts->len; i++) {
+        const char *host = g_ptr_array_index(hosts, i);
+
+        if (is_insecure(msk_configured_hosts_uri(configured, host))) {
+            msk_names_add(&insecure, "%s", host);
+        }
+    }
+    if (insecure.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "TLS",
+                       "give the hosts certificates, and use qemu+tls://HOST/system in [libvirt] "
+                       "host_uris",
+                       "libvirt is reached over plain TCP or with no_verify on %s",
+                       msk_names_text(&insecure));
+    }
+}
+
+/* ---- the check --------------------------------------------------------------------------- */
+
+/* Any instance may be moved to this machine, so those of all hosts are compared with its mounts. */
+static void
+check_local_state(const MskKvmSetup *setup, MskStore *store, const GPtrArray *hosts,
+                  GPtrArray *findings)
+{
+    g_auto(MskLocalState) local = {.setup = setup};
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        g_autoptr(GPtrArray) guests = NULL;
+
+        if (msk_store_guests_list(store, g_ptr_array_index(hosts, i), &guests, NULL) !=
+            MSK_STORE_DONE) {
+            return;
+        }
+        for (unsigned at = 0; at < guests->len; at++) {
+            const MskStoredGuest *guest = g_ptr_array_index(guests, at);
+
+            if (!guest->moved) {
+                msk_local_state_add(&local, guest->name, guest->definition);
+            }
+        }
+    }
+    msk_local_state_report(&local, findings);
+}
+
+void
+msk_doctor_kvm_site(MskDoctorCheck *self)
+{
+    MskConfig *config = self->doctor->config;
+
+    if (self->doctor->facts.hosts == NULL || self->doctor->facts.hosts->len < 2) {
+        return; /* no instance is ever moved */
+    }
+    MskStoreOptions options = msk_store_options(config);
+    g_autoptr(MskStore) store = msk_store_open(&options, NULL);
+    g_autoptr(GPtrArray) hosts = msk_host_list_names(self->doctor->facts.hosts);
+    bool is_a_host = msk_host_name_find(hosts, g_get_host_name()) != NULL;
+    g_auto(MskKvmSetup) setup = is_a_host ? msk_kvm_setup_read() : (MskKvmSetup){0};
+
+    check_transport(config, hosts, self->findings);
+    if (is_a_host) {
+        msk_doctor_kvm_setup(&setup, self->findings);
+    } else {
+        msk_doctor_add(
+            self->findings, MSK_FINDING_OK, "hosts", NULL,
+            "not looked at: libvirt-guests, virtlockd, certificates and services; " MSK_ASK_HOSTS);
+    }
+    if (store == NULL) {
+        return; /* the check of the database reports that */
+    }
+    check_engines(store, hosts, self->findings);
+    check_database(config, store, hosts, self->findings);
+    if (is_a_host || !self->doctor->shared_storage) {
+        check_local_state(is_a_host ? &setup : NULL, store, hosts, self->findings);
+    }
+}
