@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* One transaction removes at most so many rows, so that other writers wait shortly. */
+/* One transaction removes at most so many rows, so that other writers wait only briefly. */
 #define BATCH 500
 
 #define MAX_DEPENDENTS 4
@@ -65,7 +65,7 @@ typedef struct {
     size_t kind;
     const char *before; /* as a datetime column keeps it */
     int64_t limit;
-    GArray *ids;     /* of int64_t: the rows to remove, in their order */
+    GArray *ids;     /* of int64_t: the rows to remove, ascending */
     unsigned next;   /* the first of @ids in this batch */
     int64_t removed; /* by the last transaction */
 } Purge;
@@ -76,6 +76,15 @@ purge_clear(Purge *self)
     g_clear_pointer(&self->ids, g_array_unref);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Purge, purge_clear)
+
+static int
+compare_ids(const void *a, const void *b)
+{
+    int64_t left = *(const int64_t *) a;
+    int64_t right = *(const int64_t *) b;
+
+    return left < right ? -1 : left > right;
+}
 
 /* Searches once, and without the writers' lock: a search for each batch would read the table again
  * and again. */
@@ -96,6 +105,8 @@ find_work(MskDb *db, void *data, GError **error)
 
         g_array_append_val(purge->ids, id);
     }
+    /* Rows with adjacent ids share pages, which are then written once and not for each status. */
+    g_array_sort(purge->ids, compare_ids);
     return more < 0 ? MSK_STORE_FAILED : MSK_STORE_DONE;
 }
 
@@ -186,7 +197,7 @@ now_work(MskDb *db, void *data, GError **error)
     return db->driver->now_us(db, data, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
-/* Those of operators' commands, which belong to no notification. They are few. */
+/* The events of operators' commands, which belong to no notification. They are few. */
 static MskStoreResult
 remove_loose_events(MskDb *db, void *data, GError **error)
 {

@@ -21,6 +21,7 @@
 #define LEASE_MS 60000
 
 static uint64_t n_instructions;
+static int n_pages;
 
 static int
 count_instruction(G_GNUC_UNUSED void *data)
@@ -29,11 +30,24 @@ count_instruction(G_GNUC_UNUSED void *data)
     return 0;
 }
 
+/* Adds the pages that the connection wrote before this commit. */
+static int
+count_pages(void *connection)
+{
+    int written = 0;
+    int unused = 0;
+
+    (void) sqlite3_db_status(connection, SQLITE_DBSTATUS_CACHE_WRITE, &written, &unused, 1);
+    n_pages += written;
+    return 0;
+}
+
 static int
 on_new_connection(sqlite3 *connection, G_GNUC_UNUSED char **message,
                   G_GNUC_UNUSED const sqlite3_api_routines *api)
 {
     sqlite3_progress_handler(connection, 1, count_instruction, NULL);
+    (void) sqlite3_commit_hook(connection, count_pages, connection);
     return SQLITE_OK;
 }
 
@@ -211,6 +225,37 @@ test_growth(void)
     }
 }
 
+static int
+count_pages_of_purge(unsigned n_hosts)
+{
+    Fixture fixture;
+    g_autofree char *sql = g_strdup_printf(
+        "UPDATE masakari_c_events SET host_uuid = printf('%%036d', id %% %u)", n_hosts);
+
+    fixture_init(&fixture);
+    add_history(&fixture, LARGE);
+    MskDb *db = fixture_db(&fixture, MSK_DB_USE);
+
+    g_assert_true(db->driver->script(db, sql, NULL));
+    msk_db_close(db);
+    n_pages = 0;
+    purge(fixture.store, LARGE);
+    fixture_clear(&fixture);
+    return n_pages;
+}
+
+/* With an index of events by host, each batch would rewrite a page for every host. */
+static void
+test_purge_writes_no_more_for_more_hosts(void)
+{
+    int of_one = count_pages_of_purge(1);
+    int of_many = count_pages_of_purge(500);
+
+    g_test_message("%d pages, then %d", of_one, of_many);
+    g_assert_cmpint(of_one, >, 0);
+    g_assert_cmpint(of_many, <, of_one + of_one / 10);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -218,6 +263,8 @@ main(int argc, char **argv)
     /* SQLite declares the entry point without its parameters. */
     g_assert_cmpint(sqlite3_auto_extension((void (*)(void)) on_new_connection), ==, SQLITE_OK);
     g_test_add_func("/growth/ten_times_the_history", test_growth);
+    g_test_add_func("/growth/purge_writes_no_more_for_more_hosts",
+                    test_purge_writes_no_more_for_more_hosts);
     int status = g_test_run();
 
     sqlite3_reset_auto_extension();

@@ -40,8 +40,9 @@ CREATE TABLE IF NOT EXISTS masakari_c_events (
 ) ENGINE=InnoDB;
 CREATE INDEX IF NOT EXISTS masakari_c_events_notification_idx
     ON masakari_c_events (notification_uuid);
-CREATE INDEX IF NOT EXISTS masakari_c_events_host_idx
-    ON masakari_c_events (host_uuid, kind, happened_at);
+-- Ordered by time and not by host, so that a batch of `db purge` changes few pages.
+CREATE INDEX IF NOT EXISTS masakari_c_events_kind_idx
+    ON masakari_c_events (kind, happened_at, host_uuid);
 CREATE TABLE IF NOT EXISTS masakari_c_move_states (
     vmove_uuid VARCHAR(36) NOT NULL,
     wanted VARCHAR(16) NOT NULL,

@@ -39,7 +39,8 @@ CREATE TABLE masakari_c_events (
     details TEXT NOT NULL
 );
 CREATE INDEX masakari_c_events_notification_idx ON masakari_c_events (notification_uuid);
-CREATE INDEX masakari_c_events_host_idx ON masakari_c_events (host_uuid, kind, happened_at);
+-- Ordered by time and not by host, so that a batch of `db purge` changes few pages.
+CREATE INDEX masakari_c_events_kind_idx ON masakari_c_events (kind, happened_at, host_uuid);
 CREATE TABLE masakari_c_move_states (
     vmove_uuid VARCHAR(36) NOT NULL,
     wanted VARCHAR(16) NOT NULL,
