@@ -45,6 +45,7 @@ mount -t cgroup2 cgroup2 /sys/fs/cgroup
 mkdir -p /sys/fs/cgroup/{group}
 echo 0 >/sys/fs/cgroup/{group}/cgroup.procs
 mount -t overlay overlay -o lowerdir={image},upperdir={dir}/upper,workdir={dir}/work {dir}/root
+ip link delete vb-{name} 2>/dev/null || true  # the kernel is slow to remove that of the last boot
 exec systemd-nspawn --quiet --directory={dir}/root --machine={name} --register=no --keep-unit \\
     --boot --console=pipe --private-users=no --network-bridge=site --capability=all \\
     --link-journal=no --resolv-conf=off {binds} systemd.show_status=no
