@@ -47,6 +47,30 @@ groups:
           description: >-
             {{ $value }} hosts are out of service. masakari-status hosts names them; take a
             repaired one back with masakari-manage host return.
+      - alert: MasakariStorageFailed
+        expr: max(masakari_instances_down{state="storage_failed"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} instances have lost their storage, or it is full"
+          description: >-
+            They are resumed or restarted when the storage works again. masakari-status hosts names
+            them, and the log of masakari-instancemonitor names the disks.
+      - alert: MasakariInstancesWait
+        expr: max(masakari_instances_down{state="waiting"}) > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} instances have been waiting to be started for 15 minutes"
+          description: masakari-status hosts shows what they wait for.
+      - alert: MasakariInstanceRanTwice
+        expr: sum(increase(masakari_stale_copies_stopped_total[1h])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A host that came back started an instance that was running elsewhere
+          description: >-
+            The engine has stopped that copy, and its log names the instance. Check the instance's
+            file systems, and run masakari-status doctor --only host on that host.
       - alert: MasakariRecoveryPaused
         expr: max(masakari_recovery_paused_seconds) > 4 * 3600
         labels: {severity: warning}

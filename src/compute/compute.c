@@ -339,6 +339,18 @@ msk_compute_evacuate(MskCompute *self, MskComputeCall *call, const char *uuid, c
 }
 
 bool
+msk_compute_set_paused(MskCompute *self, MskComputeCall *call, const MskServerRef *ref, bool paused,
+                       GError **error)
+{
+    Work work = {0};
+
+    return end(&work,
+               begin(&work, self, call, "set_paused") &&
+                   self->driver->set_paused(self, work.call, ref, paused, &work.reason),
+               error);
+}
+
+bool
 msk_compute_set_locked(MskCompute *self, MskComputeCall *call, const char *uuid, bool locked,
                        GError **error)
 {
@@ -469,7 +481,7 @@ msk_compute_undefine_guest(MskCompute *self, MskComputeCall *call, const MskServ
 
 bool
 msk_compute_set_autostart(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
-                          bool autostart, GError **error)
+                          MskAutostart autostart, GError **error)
 {
     Work work = {0};
 

@@ -77,6 +77,8 @@ typedef struct {
                         GError **error);
     bool (*start_server)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                          GError **error);
+    bool (*set_paused)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref, bool paused,
+                       GError **error);
     void (*free)(MskCompute *self);
 
     /* It has services, locks, aggregates, and moves servers to other hosts. */
@@ -120,7 +122,7 @@ typedef struct {
     bool (*undefine_guest)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                            GError **error);
     bool (*set_autostart)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
-                          bool autostart, GError **error);
+                          MskAutostart autostart, GError **error);
 } MskComputeDriver;
 
 /* The head of each driver's own struct, which sets it with MSK_COMPUTE(). */
@@ -185,6 +187,10 @@ bool msk_compute_stop_server(MskCompute *self, MskComputeCall *call, const MskSe
  */
 bool msk_compute_start_server(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                               GError **error);
+
+/** msk_compute_set_paused: pauses or resumes a server. With Nova it may need a moment. */
+bool msk_compute_set_paused(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                            bool paused, GError **error);
 
 #define MSK_NOVA_COMPUTE "nova-compute" /* the service of a host that runs its servers */
 
@@ -334,4 +340,4 @@ bool msk_compute_undefine_guest(MskCompute *self, MskComputeCall *call, const Ms
 
 /** msk_compute_set_autostart: sets whether the host starts the domain at boot. */
 bool msk_compute_set_autostart(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
-                               bool autostart, GError **error);
+                               MskAutostart autostart, GError **error);

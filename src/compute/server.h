@@ -70,9 +70,16 @@ typedef struct {
 typedef struct {
     MskServer *server;
     char *definition; /* libvirt's XML, from which any host can start it; it may hold passwords */
-    bool autostart;   /* its host starts it when that boots */
-    bool saved;       /* its memory was saved on the host: elsewhere it would boot afresh */
+    bool autostart;   /* libvirt starts it when the host boots */
+    bool remembers_autostart; /* see MSK_AUTOSTART_REMEMBERED */
+    bool saved;               /* its memory was saved on the host: elsewhere it would boot afresh */
 } MskGuest;
+
+typedef enum {
+    MSK_AUTOSTART_OFF,
+    MSK_AUTOSTART_ON,
+    MSK_AUTOSTART_REMEMBERED, /* off in libvirt, and noted in the domain's metadata */
+} MskAutostart;
 
 /* What libvirt reports about a host. */
 typedef struct {

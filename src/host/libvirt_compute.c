@@ -77,6 +77,17 @@ start_server(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref,
     return report(call, done, reason, error);
 }
 
+static bool
+set_paused(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref, bool paused,
+           GError **error)
+{
+    GError *reason = NULL;
+    bool done = msk_libvirt_set_paused(cast(compute)->libvirt, uri_of(compute, ref), ref->uuid,
+                                       paused, &reason);
+
+    return report(call, done, reason, error);
+}
+
 /* ---- guests ------------------------------------------------------------------------------ */
 
 static const char *
@@ -121,8 +132,8 @@ undefine_guest(MskCompute *compute, MskComputeCall *call, const MskServerRef *re
 }
 
 static bool
-set_autostart(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref, bool autostart,
-              GError **error)
+set_autostart(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref,
+              MskAutostart autostart, GError **error)
 {
     GError *reason = NULL;
     bool done = msk_libvirt_set_autostart(cast(compute)->libvirt, uri_of(compute, ref), ref->uuid,
@@ -156,6 +167,7 @@ msk_libvirt_compute_new(MskConfig *config, GError **error)
         .get_server = get_server,
         .stop_server = stop_server,
         .start_server = start_server,
+        .set_paused = set_paused,
         .free = free_compute,
         .list_guests = list_guests,
         .get_node = get_node,

@@ -47,6 +47,8 @@ typedef enum {
     CALL_GET,
     CALL_DESTROY,
     CALL_START,
+    CALL_PAUSE,
+    CALL_RESUME,
     CALL_DEFINE,
     CALL_UNDEFINE,
     CALL_SET_AUTOSTART,
@@ -64,6 +66,8 @@ static const struct {
     [CALL_GET] = {"look at", false, 1},
     [CALL_DESTROY] = {"stop", false, 4},
     [CALL_START] = {"start", false, 4},
+    [CALL_PAUSE] = {"pause", false, 1},
+    [CALL_RESUME] = {"resume", false, 1},
     [CALL_DEFINE] = {"define", false, 1},
     [CALL_UNDEFINE] = {"undefine", false, 1},
     [CALL_SET_AUTOSTART] = {"change the autostart of", false, 1},
@@ -75,8 +79,8 @@ static const struct {
 
 /* What a call needs to know besides the domain. */
 typedef struct {
-    char *definition; /* of CALL_DEFINE */
-    bool autostart;   /* of CALL_SET_AUTOSTART */
+    char *definition;       /* of CALL_DEFINE */
+    MskAutostart autostart; /* of CALL_SET_AUTOSTART */
 } Request;
 
 /* What it brings, as far as it is asked for. */
@@ -537,6 +541,9 @@ describe(const Call *call, virDomainPtr domain, const char *uuid)
     }
     server->name = g_strdup(virDomainGetName(domain));
     server->vm_state = msk_libvirt_map_state(state, reason, &server->stop_reason);
+    if (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR) {
+        server->power_state = MSK_POWER_PAUSED; /* the only kind of error that a resume ends */
+    }
     server->stop_reason = compare_with_failure(call, uuid, server->vm_state, server->stop_reason);
 
     char *xml = virDomainGetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, MSK_LIBVIRT_METADATA_URI,
@@ -580,6 +587,7 @@ describe_guest(const Call *call, virDomainPtr domain)
     guest->server->vcpus = info.nrVirtCpu;
     guest->server->memory_mib = info.memory / 1024; /* what its balloon leaves it */
     guest->autostart = autostart != 0;
+    guest->remembers_autostart = strstr(guest->definition, MSK_LIBVIRT_AUTOSTART_URI) != NULL;
     guest->saved =
         guest->server->vm_state == MSK_VM_STOPPED && virDomainHasManagedSaveImage(domain, 0) == 1;
     return g_steal_pointer(&guest);
@@ -597,7 +605,7 @@ list_guests(const Call *call, virConnectPtr conn, GError **error)
 {
     g_autoptr(GPtrArray) guests = g_ptr_array_new_with_free_func(free_guest);
     virDomainPtr *domains = NULL;
-    int n = virConnectListAllDomains(conn, &domains, VIR_CONNECT_LIST_DOMAINS_PERSISTENT);
+    int n = virConnectListAllDomains(conn, &domains, 0);
     bool failed = n < 0;
 
     if (failed) {
@@ -761,13 +769,45 @@ define(const Call *call, virConnectPtr conn, GError **error)
     return done;
 }
 
+/* libvirt before 8.9 always deletes the state of a TPM, and with shared storage that is the state
+ * of the running instance. It refuses the flag, so such a domain stays defined there. */
+static bool
+undefine(virDomainPtr domain)
+{
+    unsigned flags = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA |
+                     VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA | VIR_DOMAIN_UNDEFINE_KEEP_NVRAM;
+    char *xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
+
+    if (xml == NULL) {
+        return false;
+    }
+    flags |= strstr(xml, "<tpm") != NULL ? VIR_DOMAIN_UNDEFINE_KEEP_TPM : 0;
+    free(xml); /* libvirt's, allocated by malloc */
+    return virDomainUndefineFlags(domain, flags) == 0;
+}
+
+static bool
+set_autostart_note(virDomainPtr domain, bool is_there)
+{
+    return virDomainSetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT,
+                                is_there ? "<autostart/>" : NULL, "masakari_autostart",
+                                MSK_LIBVIRT_AUTOSTART_URI, VIR_DOMAIN_AFFECT_CONFIG) == 0;
+}
+
+/* In an order that loses nothing if the second call fails. */
+static bool
+set_autostart(virDomainPtr domain, MskAutostart autostart)
+{
+    if (autostart == MSK_AUTOSTART_REMEMBERED) {
+        return set_autostart_note(domain, true) && virDomainSetAutostart(domain, 0) == 0;
+    }
+    return virDomainSetAutostart(domain, autostart == MSK_AUTOSTART_ON) == 0 &&
+           set_autostart_note(domain, false);
+}
+
 static bool
 act(const Call *call, virDomainPtr domain, Answer *answer)
 {
-    static const unsigned all =
-        VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA |
-        VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA | VIR_DOMAIN_UNDEFINE_KEEP_NVRAM;
-
     switch (call->kind) {
     case CALL_GET:
         answer->server = describe(call, domain, call->uuid);
@@ -776,10 +816,14 @@ act(const Call *call, virDomainPtr domain, Answer *answer)
         return virDomainDestroy(domain) == 0;
     case CALL_START:
         return virDomainCreate(domain) == 0;
+    case CALL_PAUSE:
+        return virDomainSuspend(domain) == 0;
+    case CALL_RESUME:
+        return virDomainResume(domain) == 0;
     case CALL_UNDEFINE:
-        return virDomainUndefineFlags(domain, all) == 0;
+        return undefine(domain);
     case CALL_SET_AUTOSTART:
-        return virDomainSetAutostart(domain, call->request.autostart) == 0;
+        return set_autostart(domain, call->request.autostart);
     case CALL_DEFINE:
     case CALL_LIST:
     case CALL_GET_NODE:
@@ -1163,6 +1207,13 @@ msk_libvirt_start_domain(MskLibvirt *self, const char *uri, const char *uuid, GE
     return make_call(self, CALL_START, uri, uuid, NULL, NULL, error);
 }
 
+bool
+msk_libvirt_set_paused(MskLibvirt *self, const char *uri, const char *uuid, bool paused,
+                       GError **error)
+{
+    return make_call(self, paused ? CALL_PAUSE : CALL_RESUME, uri, uuid, NULL, NULL, error);
+}
+
 GPtrArray *
 msk_libvirt_list_guests(MskLibvirt *self, const char *uri, GError **error)
 {
@@ -1200,8 +1251,8 @@ msk_libvirt_undefine_domain(MskLibvirt *self, const char *uri, const char *uuid,
 }
 
 bool
-msk_libvirt_set_autostart(MskLibvirt *self, const char *uri, const char *uuid, bool autostart,
-                          GError **error)
+msk_libvirt_set_autostart(MskLibvirt *self, const char *uri, const char *uuid,
+                          MskAutostart autostart, GError **error)
 {
     Request request = {.autostart = autostart};
 

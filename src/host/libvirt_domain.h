@@ -27,6 +27,9 @@
 /* The element below a domain's <metadata> in which operators tell us about it. */
 #define MSK_LIBVIRT_METADATA_URI "https://masakari-c.org/xmlns/instance/1.0"
 
+/* The element with which the engine remembers that a domain had autostart. */
+#define MSK_LIBVIRT_AUTOSTART_URI "https://masakari-c.org/xmlns/autostart/1.0"
+
 typedef struct MskLibvirt MskLibvirt;
 
 typedef struct {
@@ -65,8 +68,11 @@ bool msk_libvirt_destroy_domain(MskLibvirt *self, const char *uri, const char *u
 /** msk_libvirt_start_domain: @error: CONFLICT when it is on, or one of its disks is in use. */
 bool msk_libvirt_start_domain(MskLibvirt *self, const char *uri, const char *uuid, GError **error);
 
-/** msk_libvirt_list_guests: Returns: (transfer full) (element-type MskGuest) the persistent
- * domains; host of their servers is unset. */
+bool msk_libvirt_set_paused(MskLibvirt *self, const char *uri, const char *uuid, bool paused,
+                            GError **error);
+
+/** msk_libvirt_list_guests: Returns: (transfer full) (element-type MskGuest) all domains, transient
+ * ones too; host of their servers is unset. */
 GPtrArray *msk_libvirt_list_guests(MskLibvirt *self, const char *uri, GError **error);
 
 /** msk_libvirt_get_node: its free memory is with what the kernel would give back at once. */
@@ -80,8 +86,8 @@ bool msk_libvirt_define_domain(MskLibvirt *self, const char *uri, const char *uu
 bool msk_libvirt_undefine_domain(MskLibvirt *self, const char *uri, const char *uuid,
                                  GError **error);
 
-bool msk_libvirt_set_autostart(MskLibvirt *self, const char *uri, const char *uuid, bool autostart,
-                               GError **error);
+bool msk_libvirt_set_autostart(MskLibvirt *self, const char *uri, const char *uuid,
+                               MskAutostart autostart, GError **error);
 
 /**
  * msk_libvirt_list_disks:

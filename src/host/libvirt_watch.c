@@ -326,6 +326,7 @@ read_status(virDomainPtr domain, MskDomainStatus *ret)
         .name = g_strdup(virDomainGetName(domain)),
         .active = active,
         .crashed = active && state == VIR_DOMAIN_CRASHED,
+        .paused_by_io_error = state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR,
         .migrating = is_elsewhere(state, reason),
         .reason = active ? MSK_SHUTOFF_UNKNOWN : (MskShutoffReason) reason,
         .autostart = autostart != 0,

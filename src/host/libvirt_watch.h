@@ -93,8 +93,9 @@ typedef struct {
 typedef struct {
     char uuid[37];
     char *name;
-    bool active;             /* has a QEMU: running, paused, crashed and kept, … */
-    bool crashed;            /* when active: its guest has crashed, and it is kept */
+    bool active;  /* has a QEMU: running, paused, crashed and kept, … */
+    bool crashed; /* when active: its guest has crashed, and it is kept */
+    bool paused_by_io_error;
     bool migrating;          /* when active: its guest is not here yet, or not any more */
     MskShutoffReason reason; /* when not active */
     bool autostart;

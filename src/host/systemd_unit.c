@@ -135,3 +135,16 @@ msk_systemd_unit_status(const char *unit)
     (void) sd_bus_close_unref(bus); /* always NULL */
     return status;
 }
+
+bool
+msk_systemd_is_shutting_down(void)
+{
+    g_autofree char *state = NULL; /* as above */
+    sd_bus *bus = open_bus();
+    bool has_answered = bus != NULL && sd_bus_get_property_string(
+                                           bus, SERVICE, "/org/freedesktop/systemd1",
+                                           SERVICE ".Manager", "SystemState", NULL, &state) >= 0;
+
+    (void) sd_bus_close_unref(bus); /* always NULL */
+    return has_answered && g_str_equal(state, "stopping");
+}

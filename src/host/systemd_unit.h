@@ -26,6 +26,9 @@ typedef enum {
     MSK_UNIT_STOPPED, /* stopped on purpose */
 } MskUnitState;
 
+/** msk_systemd_is_shutting_down: whether the host is; false without systemd. */
+bool msk_systemd_is_shutting_down(void);
+
 /** msk_systemd_unit_state: @ended: the unit's process that exited. */
 MskUnitState msk_systemd_unit_state(const char *unit, const MskProcessId *ended);
 

@@ -145,7 +145,8 @@ msk_manage_recovery_release(MskManageCall *call, GError **error)
         const MskHost *host = ((const MskHostStatus *) hosts->pdata[i])->host;
 
         if (!msk_release(&who, host, error) ||
-            !msk_manage_say(error, "Host %s may pass the storm and rate gates.", host->name) ||
+            !msk_manage_say(error, "Host %s may pass the storm, storage and rate gates.",
+                            host->name) ||
             (i + 1 == hosts->len && !hand_to_engines(call, host, error))) {
             return false;
         }

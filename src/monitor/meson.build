@@ -8,7 +8,7 @@ monitor = static_library('monitor', 'common/api_access.c', 'common/api_access_op
   'hosts/segment_names.c',
   'instance/domain_log.c', 'instance/domain_watch.c', 'instance/event_filter.c',
   'instance/instance_life.c', 'instance/instance_monitor.c', 'instance/instance_options.c',
-  'instance/life_memory.c', 'process/listed_command.c',
+  'instance/life_memory.c', 'instance/storage_watch.c', 'process/listed_command.c',
   'process/process_list.c', 'process/process_match.c', 'process/process_monitor.c',
   include_directories: inc, dependencies: [cluster_dep, openstack_dep, yaml])
 monitor_dep = declare_dependency(link_with: monitor, dependencies: [cluster_dep, openstack_dep])

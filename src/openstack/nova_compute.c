@@ -515,6 +515,15 @@ evacuate(MskCompute *compute, MskComputeCall *call, const char *uuid, const char
 }
 
 static bool
+set_paused(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref, bool paused,
+           GError **error)
+{
+    const char *verb = paused ? "pause" : "unpause";
+
+    return act_on_server(compute, call, verb, ref->uuid, msk_nova_action_body(verb), error);
+}
+
+static bool
 set_locked(MskCompute *compute, MskComputeCall *call, const char *uuid, bool locked, GError **error)
 {
     const char *verb = locked ? "lock" : "unlock";
@@ -606,6 +615,7 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .is_running = is_running,
         .find_live_migration = find_live_migration,
         .evacuate = evacuate,
+        .set_paused = set_paused,
         .set_locked = set_locked,
         .reset_state = reset_state,
         .list_aggregates = list_aggregates,

@@ -6,7 +6,7 @@
  *
  * doctor must never change a cloud. A call that changes something is sent only in a form that
  * passes Nova's policy check and is then certain to be rejected, whatever else happens in the cloud
- * at that moment. Stop, start, lock, unlock and reset of the state have no such form: Nova looks
+ * at that moment. Stop, start, pause, lock and reset of the state have no such form: Nova looks
  * the instance up before it checks the policy, and afterwards rejects them at most for the
  * instance's state, which can change at any time. For those, only the account's roles are checked.
  *
@@ -220,9 +220,11 @@ static const Probe probes[] = {
      .status_if_allowed = BAD_REQUEST},
 };
 
-#define UNTRIABLE_CALLS "stop, start, lock, unlock and reset of the state of an instance"
+#define UNTRIABLE_CALLS                                                                            \
+    "stop, start, pause, unpause, lock, unlock and reset of the state of an instance"
 #define UNTRIABLE_RULES                                                                            \
-    RULE "servers:stop, " RULE "servers:start, " RULE "os-lock-server:lock, " RULE                 \
+    RULE "servers:stop, " RULE "servers:start, " RULE "os-pause-server:pause, " RULE               \
+         "os-pause-server:unpause, " RULE "os-lock-server:lock, " RULE                             \
          "os-lock-server:unlock and " RULE "os-admin-actions:reset_state"
 
 /* ---- one call ------------------------------------------------------------------------------- */

@@ -12,6 +12,7 @@
 #include "base/wrap.h"
 #include "engine/host/host_backend.h"
 #include "program/operator_context.h"
+#include "status/doctor.h"
 #include "status/host_advice.h"
 #include "status/status_commands.h"
 #include "status/timeline.h"
@@ -35,6 +36,7 @@ typedef struct {
     MskHostOverview overview;
     GPtrArray *hosts;     /* MskHostStatus, the troubled ones first */
     GPtrArray *instances; /* for the first of them: the uuids of its instances, or NULL */
+    GHashTable *down;     /* a host's uuid to a GPtrArray of its MskDownInstance */
     unsigned counts[MSK_N_HOST_STATES];
     unsigned n_shown;
     unsigned n_engines;
@@ -47,6 +49,7 @@ clear_picture(Picture *self)
     msk_host_overview_clear(&self->overview);
     g_clear_pointer(&self->hosts, g_ptr_array_unref);
     g_clear_pointer(&self->instances, g_ptr_array_unref);
+    g_clear_pointer(&self->down, g_hash_table_unref);
     g_free(self->failure);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Picture, clear_picture)
@@ -54,7 +57,7 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Picture, clear_picture)
 /* ---- reading ----------------------------------------------------------------------------- */
 
 static int
-compare_hosts(const void *a, const void *b)
+compare_hosts(const void *a, const void *b, void *down)
 {
     static const int urgency[MSK_N_HOST_STATES] = {
         [MSK_HOST_FENCING] = 7,    [MSK_HOST_SUSPECT] = 6,   [MSK_HOST_EVACUATING] = 5,
@@ -63,8 +66,11 @@ compare_hosts(const void *a, const void *b)
     const MskHostStatus *left = *(MskHostStatus *const *) a;
     const MskHostStatus *right = *(MskHostStatus *const *) b;
 
-    return left->state != right->state ? urgency[right->state] - urgency[left->state]
-                                       : strverscmp(left->host->name, right->host->name);
+    int order = left->state != right->state ? urgency[right->state] - urgency[left->state]
+                                            : g_hash_table_contains(down, right->host->uuid) -
+                                                  g_hash_table_contains(down, left->host->uuid);
+
+    return order != 0 ? order : strverscmp(left->host->name, right->host->name);
 }
 
 static void
@@ -100,6 +106,29 @@ read_instances(Picture *self, MskConfig *config, MskStore *store)
 }
 
 static bool
+read_down(Picture *self, MskStore *store, GError **error)
+{
+    g_autoptr(GPtrArray) rows = NULL;
+
+    self->down =
+        g_hash_table_new_full(g_str_hash, g_str_equal, NULL, (GDestroyNotify) g_ptr_array_unref);
+    if (msk_store_down_list(store, NULL, &rows, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = rows->len; i > 0; i--) {
+        MskDownInstance *row = g_ptr_array_steal_index(rows, i - 1);
+        GPtrArray *of_host = g_hash_table_lookup(self->down, row->host_uuid);
+
+        if (of_host == NULL) {
+            of_host = g_ptr_array_new_with_free_func((GDestroyNotify) msk_down_instance_free);
+            (void) g_hash_table_insert(self->down, row->host_uuid, of_host); /* it is new */
+        }
+        g_ptr_array_insert(of_host, 0, row);
+    }
+    return true;
+}
+
+static bool
 read_picture(Picture *self, MskConfig *config, MskStore *store, GError **error)
 {
     g_autoptr(GPtrArray) engines = NULL;
@@ -107,18 +136,25 @@ read_picture(Picture *self, MskConfig *config, MskStore *store, GError **error)
     self->instances = g_ptr_array_new_with_free_func(free_uuids);
     if (msk_store_host_overview(store, &self->overview, error) != MSK_STORE_DONE ||
         msk_store_host_statuses(store, NULL, &self->hosts, error) != MSK_STORE_DONE ||
-        msk_store_engine_list(store, &engines, error) != MSK_STORE_DONE) {
+        msk_store_engine_list(store, &engines, error) != MSK_STORE_DONE ||
+        !read_down(self, store, error)) {
         return false;
     }
-    g_ptr_array_sort(self->hosts, compare_hosts);
+    unsigned n_healthy = 0;
+
+    g_ptr_array_sort_with_data(self->hosts, compare_hosts, self->down);
     for (unsigned i = 0; i < self->hosts->len; i++) {
-        self->counts[((const MskHostStatus *) self->hosts->pdata[i])->state]++;
+        const MskHostStatus *status = g_ptr_array_index(self->hosts, i);
+
+        self->counts[status->state]++;
+        n_healthy += status->state == MSK_HOST_IN_SERVICE &&
+                             !g_hash_table_contains(self->down, status->host->uuid)
+                         ? 1
+                         : 0;
     }
     for (unsigned i = 0; i < engines->len; i++) {
         self->n_engines += ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0 ? 1 : 0;
     }
-    unsigned n_healthy = self->counts[MSK_HOST_IN_SERVICE];
-
     self->n_shown = self->hosts->len - (n_healthy > MAX_LISTED && !show_all ? n_healthy : 0);
     read_instances(self, config, store);
     return true;
@@ -155,8 +191,25 @@ describe_text(const char *text)
     return valid != NULL ? json_string(valid) : json_null();
 }
 
+/* @rows: (nullable) */
 static json_t *
-describe_host(const MskHostStatus *status, const GPtrArray *instances)
+describe_down(const GPtrArray *rows)
+{
+    json_t *all = json_array();
+
+    for (unsigned i = 0; rows != NULL && i < rows->len; i++) {
+        const MskDownInstance *row = g_ptr_array_index(rows, i);
+
+        (void) json_array_append_new(
+            all, json_pack("{s:o, s:s, s:o, s:o}", "uuid", describe_text(row->uuid), "state",
+                           msk_down_state_name(row->state), "since", describe_time(row->since_us),
+                           "reason", describe_text(msk_down_describe(row)))); /* needs memory */
+    }
+    return all;
+}
+
+static json_t *
+describe_host(const MskHostStatus *status, const GPtrArray *instances, const GPtrArray *down)
 {
     g_auto(MskHostAdvice) advice = msk_host_advise(status);
     json_t *uuids = instances != NULL ? json_array() : json_null();
@@ -165,14 +218,15 @@ describe_host(const MskHostStatus *status, const GPtrArray *instances)
         (void) json_array_append_new(uuids, describe_text(instances->pdata[i])); /* needs memory */
     }
     return json_pack(
-        "{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:s?, s:o, s:s?, s:o, s:o, s:s?, s:o}", "name",
+        "{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:s?, s:o, s:s?, s:o, s:o, s:s?, s:o, s:o}", "name",
         describe_text(status->host->name), "uuid", status->host->uuid, "segment",
         describe_text(segment_of(status)), "reserved", status->host->reserved, "state",
         msk_host_state_name(status->state), "since", describe_time(status->since_us), "cause",
         describe_text(status->cause), "notification", status->notification_uuid, "instances", uuids,
         "waits_for", status->waits_for, "reason", describe_text(advice.waits_for), "until",
         describe_time(status->wait_until_us != 0 ? status->wait_until_us : status->retry_us),
-        "advice", advice.advice, "command", describe_text(advice.command));
+        "advice", advice.advice, "command", describe_text(advice.command), "down",
+        describe_down(down));
 }
 
 static char *
@@ -182,8 +236,10 @@ format_json(const Picture *self)
     json_t *pauses = json_array();
 
     for (unsigned i = 0; i < self->hosts->len; i++) {
-        (void) json_array_append_new(hosts,
-                                     describe_host(self->hosts->pdata[i], instances_of(self, i)));
+        const MskHostStatus *status = g_ptr_array_index(self->hosts, i);
+        const GPtrArray *down = g_hash_table_lookup(self->down, status->host->uuid);
+
+        (void) json_array_append_new(hosts, describe_host(status, instances_of(self, i), down));
     }
     for (unsigned i = 0; i < self->overview.pauses->len; i++) {
         const MskPause *pause = g_ptr_array_index(self->overview.pauses, i);
@@ -250,6 +306,29 @@ add_details(GString *out, const MskHostStatus *status, char **last_wait)
     *last_wait = g_steal_pointer(&advice.waits_for);
 }
 
+/* One line for each state. @rows: (nullable) */
+static void
+add_down(GString *out, const GPtrArray *rows)
+{
+    for (unsigned state = 0; rows != NULL && state < MSK_N_DOWN_STATES; state++) {
+        g_auto(MskNames) names = {0};
+        const char *reason = NULL;
+
+        for (unsigned i = 0; i < rows->len; i++) {
+            const MskDownInstance *row = g_ptr_array_index(rows, i);
+
+            if (row->state == state) {
+                msk_names_add(&names, "%s", row->uuid);
+                reason = msk_down_describe(row);
+            }
+        }
+        g_autofree char *text =
+            reason != NULL ? g_strconcat(msk_names_text(&names), ": ", reason, NULL) : NULL;
+
+        add_detail(out, "instance", text);
+    }
+}
+
 static void
 add_hosts(GString *out, const Picture *self)
 {
@@ -279,6 +358,7 @@ add_hosts(GString *out, const Picture *self)
         g_string_append_printf(out, "%-11s  %-15s  %s%s\n", msk_host_state_name(status->state),
                                since, count, status->host->reserved ? "  (reserved)" : "");
         add_details(out, status, &last_wait);
+        add_down(out, g_hash_table_lookup(self->down, status->host->uuid));
     }
 }
 

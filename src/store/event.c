@@ -28,7 +28,8 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
 
     [MSK_EVENT_CONFIRMED_OFF] = {"confirmed_off", "{user} confirmed that host {host} is off",
                                  NO_TASK, 0},
-    [MSK_EVENT_RELEASED] = {"released", "{user} released host {host} from the storm and rate gates",
+    [MSK_EVENT_RELEASED] = {"released",
+                            "{user} released host {host} from the storm, storage and rate gates",
                             NO_TASK, 0},
     [MSK_EVENT_PAUSED] = {"paused", "{user} paused the recovery of {scope} {until}", NO_TASK, 0},
     [MSK_EVENT_RESUMED] = {"resumed", "{user} resumed the recovery of {scope}", NO_TASK, 0},
@@ -78,6 +79,27 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                                  "Instance '{instance}' is running, but Nova shows it in error. "
                                  "Its state is reset",
                                  CONFIRM, 0},
+
+    [MSK_EVENT_WAITS_FOR_STORAGE] =
+        {"waits_for_storage", "Instance {instance} is not recovered until its storage works again",
+         NO_TASK, 0},
+    [MSK_EVENT_UNPAUSED] = {"unpaused", "Instance {instance} was resumed", START, 1},
+    [MSK_EVENT_LOST_WITH_HOST] = {"lost_with_host",
+                                  "Instance {instance} was running when host {host} {cause}",
+                                  NO_TASK, 0},
+    [MSK_EVENT_STORAGE_FAILED] = {"storage_failed",
+                                  "The storage of instance {instance} on host {host} has failed. "
+                                  "The instance is not restarted until the storage works again",
+                                  NO_TASK, 0},
+    [MSK_EVENT_STORAGE_RESTORED] = {"storage_restored",
+                                    "The storage of instance {instance} on host {host} works again",
+                                    NO_TASK, 0},
+    [MSK_EVENT_STALE_COPY] =
+        {"stale_copy",
+         "Instance {instance} ran on host {host} and on host {target} at the "
+         "same time. The copy on {host} was stopped; check the instance's file "
+         "systems, and set ON_BOOT=ignore for libvirt-guests on every host",
+         NO_TASK, 0},
 
     /* upstream */
     [MSK_EVENT_DISABLING] = {"disabling", "Disabling compute service on host: '{host}'", DISABLE,

@@ -52,6 +52,14 @@ typedef enum {
     MSK_EVENT_CONFIRMING,
     MSK_EVENT_ERROR_CLEARED,
     MSK_EVENT_CONFIRMED,
+    MSK_EVENT_WAITS_FOR_STORAGE,
+    MSK_EVENT_UNPAUSED,
+
+    /* Instances that wait for their own host or for their storage. */
+    MSK_EVENT_LOST_WITH_HOST,
+    MSK_EVENT_STORAGE_FAILED,
+    MSK_EVENT_STORAGE_RESTORED,
+    MSK_EVENT_STALE_COPY,
 
     /* The compute service of a host. */
     MSK_EVENT_DISABLING,

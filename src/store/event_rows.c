@@ -8,7 +8,6 @@
 
 #define SELECT                                                                                     \
     "SELECT id, happened_at, kind, notification_uuid, host_uuid, details FROM masakari_c_events "
-#define UUID_LENGTH 36
 
 /* ---- writing ----------------------------------------------------------------------------- */
 
@@ -46,7 +45,8 @@ msk_store_write_event(MskDb *db, const MskEvent *event, GError **error)
         return false;
     }
     /* A notification can name anything as its instance. */
-    if (instance != NULL && (strlen(instance) > UUID_LENGTH || !g_str_is_ascii(instance))) {
+    if (instance != NULL &&
+        (strlen(instance) > MSK_ROWS_UUID_LENGTH || !g_str_is_ascii(instance))) {
         instance = NULL;
     }
     return msk_db_run(db,

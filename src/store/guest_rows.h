@@ -13,16 +13,18 @@ typedef struct {
     uint64_t memory_mib;
     int64_t priority; /* the highest is started first */
     bool running;     /* it ran, or had just crashed */
-    bool autostart;   /* it is to run whenever its host does; the engine sees to that */
+    bool autostart;   /* remembered here by an earlier release, and not in its metadata yet */
     bool moved;       /* it was taken to another host since */
 } MskStoredGuest;
 
 void msk_stored_guest_free(MskStoredGuest *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskStoredGuest, msk_stored_guest_free)
 
-/** msk_store_guests_save: @guests: (element-type MskStoredGuest) replace what was known of @host;
- *  one that had autostart keeps it. Writes only what differs. Returns: DONE; IN_USE when the host
- *  is off. */
+/** msk_stored_guest_find: @guests: (element-type MskStoredGuest) Returns: (nullable) */
+const MskStoredGuest *msk_stored_guest_find(const GPtrArray *guests, const char *uuid);
+
+/** msk_store_guests_save: @guests: (element-type MskStoredGuest) replace what was known of @host.
+ *  Writes only what differs. Returns: DONE; IN_USE when the host is off. */
 MskStoreResult msk_store_guests_save(MskStore *self, const MskClaimRef *ref, const char *host,
                                      const GPtrArray *guests,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
@@ -45,13 +47,29 @@ MskStoreResult msk_store_host_set_off(MskStore *self, const MskClaimRef *ref, co
 MskStoreResult msk_store_host_is_off(MskStore *self, const char *host, bool *ret,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+typedef enum {
+    MSK_BOOT_SAME,
+    MSK_BOOT_DRIFTED, /* the same boot, but the stored time should be corrected */
+    MSK_BOOT_NEW,
+} MskBoot;
+
+/** msk_store_boot_compare: @uptime_s: of @host, just read. Returns: DONE. */
+MskStoreResult msk_store_boot_compare(MskStore *self, const char *host, int64_t uptime_s,
+                                      MskBoot *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_boot_save: from now on that boot is the same. Returns: DONE. */
+MskStoreResult msk_store_boot_save(MskStore *self, const MskClaimRef *ref, const char *host,
+                                   int64_t uptime_s, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 typedef struct {
     char *name;
+    char *uuid;         /* (nullable) as segment_uuid */
     char *segment_uuid; /* (nullable) NULL: it is no host any more, and guests of it are known */
-    bool protected;     /* it is in service, and in its segment are others */
-    bool failed;        /* it is on maintenance because it failed */
-    bool recovering;    /* it was reported as failed, and that is not decided yet */
-    bool off;           /* see msk_store_host_set_off() */
+    bool protected;     /* it is in service, in an enabled segment */
+    bool alone;         /* its segment has no other host */
+    bool on_maintenance;
+    bool failed;     /* it is on maintenance because it failed */
+    bool recovering; /* it was reported as failed, and that is not decided yet */
+    bool off;        /* see msk_store_host_set_off() */
 } MskGuestHost;
 
 void msk_guest_host_free(MskGuestHost *self);

@@ -178,6 +178,7 @@ msk_host_overview_clear(MskHostOverview *self)
     g_clear_pointer(&self->troubled, g_ptr_array_unref);
     g_clear_pointer(&self->waiting, g_ptr_array_unref);
     g_clear_pointer(&self->pauses, g_ptr_array_unref);
+    g_clear_pointer(&self->down, g_hash_table_unref);
     g_clear_pointer(&self->segment_sizes, g_hash_table_unref);
     self->n_hosts = 0;
 }
@@ -234,6 +235,7 @@ overview_work(MskDb *db, void *data, GError **error)
         (self->waiting = msk_rows_read(db, waiting, MSK_DB_NO_ARGS, msk_notifications_table.read,
                                        msk_notifications_table.free_row, error)) &&
         (self->pauses = msk_store_read_pauses(db, self->now_us, error)) &&
+        (self->down = msk_store_read_down_counts(db, error)) &&
         (!is_any_at_the_gates(self->troubled) || read_segment_sizes(db, self, error));
 
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;

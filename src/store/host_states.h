@@ -10,6 +10,7 @@
  */
 
 #include "store/claims.h"
+#include "store/down_instances.h"
 #include "store/event.h"
 #include "store/host_status.h"
 
@@ -64,6 +65,7 @@ typedef struct {
     /* MskNotification: those of hosts that are new or running, apart from each host's own. */
     GPtrArray *waiting;
     GPtrArray *pauses; /* MskPause */
+    GHashTable *down;  /* a host's uuid to its MskDownCount; see down_instances.h */
     /* Segment's uuid to its number of hosts. Empty unless a host is suspect or waits for proof. */
     GHashTable *segment_sizes;
     unsigned n_hosts;

@@ -24,7 +24,7 @@ typedef enum {
     MSK_N_HOST_STATES,    /* keep last */
 } MskHostState;
 
-/* Whether the storm and rate gates apply to the present failure. */
+/* Whether the storm, storage and rate gates apply to the present failure. */
 typedef enum {
     MSK_RELEASE_NONE,
     MSK_RELEASE_REQUIRED, /* the storm gate holds it until an operator decides */

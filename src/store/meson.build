@@ -6,8 +6,9 @@ migrations = []
 common_steps = ['0001-8f848eb45d03', '0002-8bdf5929c5a6', '0003-13adff5efb9a', '0004-taskflow',
                 '0005-claims', '0006-moves']
 foreach kind, own_steps : {
-  'sqlite': ['0007-guests', '0008-indexes', '0009-states', '0010-converted'],
-  'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted'],
+  'sqlite': ['0007-guests', '0008-indexes', '0009-states', '0010-converted', '0011-down-instances'],
+  'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted',
+              '0012-down-instances'],
 }
   steps = []
   foreach step : common_steps + own_steps
@@ -21,7 +22,8 @@ mariadb_driver = static_library('mariadb-driver', 'mariadb.c', 'mariadb_statemen
   include_directories: inc, c_args: '-DMSK_WITH_MARIADB', dependencies: [config_dep, mariadb])
 
 store_modules = ['claim_rows', 'claim_take', 'connection_pool', 'connection_string', 'database_url',
-  'db', 'engine_rows', 'event', 'event_rows', 'general_ci', 'group_commit', 'guest_rows', 'host',
+  'db', 'down_instances',
+  'engine_rows', 'event', 'event_rows', 'general_ci', 'group_commit', 'guest_rows', 'host',
   'host_rows', 'host_states', 'host_status', 'lease_watch', 'list_query', 'migrate', 'moves',
   'notification', 'notification_create', 'notification_end', 'notification_rows',
   'notification_status', 'pauses', 'progress', 'progress_rows', 'purge', 'queue_rows',
@@ -36,7 +38,8 @@ store = static_library('store', store_sources, migrations, include_directories: 
 store_dep = declare_dependency(link_with: [store, mariadb_driver],
   dependencies: [config_dep, sqlite])
 
-store_tests = ['claim_rows', 'database_url', 'db', 'engine_rows', 'event', 'general_ci',
+store_tests = ['claim_rows', 'database_url', 'db', 'down_instances', 'engine_rows', 'event',
+  'general_ci',
   'group_commit', 'growth', 'guest_rows', 'host', 'host_rows', 'host_states', 'lease_watch',
   'list_query', 'migrate', 'notification', 'notification_rows', 'pauses', 'progress',
   'progress_rows', 'purge', 'queue_rows', 'reserved_hosts', 'segment', 'segment_rows', 'sqlite',

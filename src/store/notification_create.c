@@ -4,6 +4,7 @@
 #include "store/store_private.h"
 
 #include "base/error.h"
+#include "base/vm_events.h"
 #include "store/notification_rows.h"
 
 #include <jansson.h>
@@ -175,14 +176,25 @@ since_us(const Create *create)
 /*
  * Whether notifications of host h are refused. That is so while it is on maintenance, unless the
  * engine has set that and the host can still lose instances: its recovery has failed, it has been
- * reported again, or only its nova-compute has died. Its value: the type of the new notification.
+ * reported again, or only its nova-compute has died. A host that has failed may also say that it
+ * has booted or has its storage back. Its values: the type of the new notification, and whether it
+ * says so.
  */
 #define CLOSED                                                                                     \
     "CASE WHEN h.on_maintenance = 1 AND NOT EXISTS (SELECT 1 FROM masakari_c_host_states r "       \
     "LEFT JOIN notifications f ON f.notification_uuid = r.notification_uuid WHERE r.host_uuid = "  \
     "h.uuid AND r.state NOT IN ('in_service', 'maintenance') AND (f.status = 'failed' OR "         \
-    "r.state IN ('suspect', 'fencing') OR (r.state = 'degraded' AND ? <> 'PROCESS'))) THEN 1 "     \
-    "ELSE 0 END"
+    "r.state IN ('suspect', 'fencing') OR (r.state = 'degraded' AND ? <> 'PROCESS') OR ? = 1)) "   \
+    "THEN 1 ELSE 0 END"
+
+static bool
+ends_a_wait(const Create *create)
+{
+    const char *event = json_string_value(json_object_get(create->payload, "vir_domain_event"));
+
+    return g_strcmp0(event, MSK_VM_EVENT_HOST_BOOTED) == 0 ||
+           g_strcmp0(event, MSK_VM_EVENT_STORAGE_RESTORED) == 0;
+}
 
 /* Reads the host, the clock and the possible duplicates in one query, to save round trips. */
 static MskStoreResult
@@ -197,11 +209,11 @@ check(MskDb *db, Create *create, MskNotification *ret, GError **error)
         "AND n.type = ? AND n.deleted = 0 "
         "WHERE h.name = ?%s AND h.deleted = 0",
         db->driver->now != NULL ? db->driver->now : "NULL", db->driver->collate);
-    g_autoptr(MskDbStatement) row =
-        msk_db_query(db, sql,
-                     MSK_DB_ARGS(MSK_DB_T(wanted->type), MSK_DB_T(since), MSK_DB_T(wanted->type),
-                                 MSK_DB_T(create->host_name)),
-                     error);
+    g_autoptr(MskDbStatement) row = msk_db_query(
+        db, sql,
+        MSK_DB_ARGS(MSK_DB_T(wanted->type), MSK_DB_I(ends_a_wait(create)), MSK_DB_T(since),
+                    MSK_DB_T(wanted->type), MSK_DB_T(create->host_name)),
+        error);
     int more = row != NULL ? msk_db_step(row, error) : -1;
 
     if (more <= 0) {
@@ -252,6 +264,24 @@ insert(MskDb *db, const Create *create, MskNotification *row, GError **error)
     }
     fill_in(create, row, db->driver->last_id(db), msk_db_parse_time(now));
     return MSK_STORE_DONE;
+}
+
+char *
+msk_store_add_instance_notification(MskDb *db, const MskHost *host, const char *payload,
+                                    int64_t generated_us, GError **error)
+{
+    g_autofree char *uuid = new_uuid(generated_us);
+    g_autoptr(MskNotification) wanted = g_new0(MskNotification, 1);
+    g_autoptr(MskNotification) row = g_new0(MskNotification, 1);
+
+    wanted->type = g_strdup("VM");
+    wanted->payload = g_strdup(payload);
+    wanted->generated_time_us = generated_us;
+    row->source_host_uuid = g_strdup(host->uuid);
+    row->failover_segment_uuid = g_strdup(host->failover_segment_id);
+    return insert(db, &(Create){.wanted = wanted, .uuid = uuid}, row, error) == MSK_STORE_DONE
+               ? g_steal_pointer(&uuid)
+               : NULL;
 }
 
 static MskStoreResult

@@ -31,7 +31,7 @@ static const struct {
      "uuid",
      "deleted_at < ?",
      "deleted_at, id",
-     {{"masakari_c_host_states", "host_uuid"}}},
+     {{"masakari_c_host_states", "host_uuid"}, {"masakari_c_down_instances", "host_uuid"}}},
     {"vmoves",
      "uuid",
      "deleted_at < ? OR NOT EXISTS (SELECT 1 FROM notifications n WHERE n.notification_uuid = "

@@ -13,6 +13,8 @@
 /* Times are stored cut to their second: what one marks happened at most this much later. */
 #define MSK_ROWS_SECOND_US (G_USEC_PER_SEC - 1)
 
+#define MSK_ROWS_UUID_LENGTH 36 /* of the columns that hold one */
+
 /** msk_rows_read: all rows of a SELECT. @read: makes a struct of one. Returns: (transfer full)
  *  (nullable) NULL with @error. */
 GPtrArray *msk_rows_read(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values,

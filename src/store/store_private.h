@@ -54,6 +54,12 @@ bool msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wan
 bool msk_store_write_event(MskDb *db, const MskEvent *event, GError **error);
 /** msk_store_read_pauses: Returns: (nullable) (element-type MskPause) those that are in force. */
 GPtrArray *msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error);
+/** msk_store_read_down_counts: Returns: (nullable) a host's uuid to its MskDownCount. */
+GHashTable *msk_store_read_down_counts(MskDb *db, GError **error);
+/** msk_store_add_instance_notification: one of the engine's own, which the API's checks are not
+ * for. Returns: (transfer full) (nullable) its uuid. */
+char *msk_store_add_instance_notification(MskDb *db, const MskHost *host, const char *payload,
+                                          int64_t generated_us, GError **error);
 /** msk_store_check_claim: @ref: (nullable) DONE while it is still its owner's, else LOST. */
 MskStoreResult msk_store_check_claim(MskDb *db, const MskClaimRef *ref, GError **error);
 /** msk_store_write_flow: msk_store_progress_save within a transaction, the claim checked. */

@@ -97,7 +97,6 @@ test_one_that_was_moved_is_known_there(void)
     MskStoredGuest *guest = add_guest(seen, "guest", 7);
 
     guest->autostart = true;
-    guest->running = false;
     ASSERT_DONE(msk_store_guests_save(fixture.store, NULL, "h1", seen, error));
     g_autoptr(GPtrArray) known = list(&fixture, "h1");
     const MskStoredGuest *stored = g_ptr_array_index(known, 0);
@@ -107,13 +106,15 @@ test_one_that_was_moved_is_known_there(void)
                     ==, MSK_STORE_IN_USE);
     /* A look while it was being defined. */
     guest->autostart = false;
+    guest->running = false;
     ASSERT_DONE(msk_store_guests_save(fixture.store, NULL, "h3", seen, error));
     ASSERT_DONE(msk_store_guest_moved(fixture.store, NULL, "h1", stored, "h3", false, error));
     g_autoptr(GPtrArray) begun = list(&fixture, "h3");
 
     g_assert_true(((MskStoredGuest *) g_ptr_array_index(begun, 0))->running);
-    /* Later ones do not know of its autostart, either. */
-    ASSERT_DONE(msk_store_guests_save(fixture.store, NULL, "h3", seen, error));
+    /* An outdated definition does not replace that of the running guest. */
+    guest->priority = 1;
+    ASSERT_DONE(msk_store_guest_moved(fixture.store, NULL, "h4", guest, "h3", false, error));
     g_autoptr(GPtrArray) old = list(&fixture, "h1");
     g_autoptr(GPtrArray) none = list(&fixture, "h2");
     g_autoptr(GPtrArray) new = list(&fixture, "h3");
@@ -122,7 +123,7 @@ test_one_that_was_moved_is_known_there(void)
     g_assert_true(((MskStoredGuest *) g_ptr_array_index(old, 0))->moved);
     g_assert_cmpuint(none->len, ==, 0);
     g_assert_cmpuint(new->len, ==, 1);
-    g_assert_true(moved->autostart && !moved->running && !moved->moved && moved->priority == 7);
+    g_assert_true(moved->autostart && moved->running && !moved->moved && moved->priority == 7);
     /* A host that was off, and has the guest now, runs again. */
     ASSERT_DONE(msk_store_guest_moved(fixture.store, NULL, "h1", stored, "h2", true, error));
     fixture_clear(&fixture);
@@ -165,7 +166,8 @@ test_hosts_are_protected_by_others_of_their_segment(void)
     g_assert_true(find_host(hosts, "h1")->protected);
     g_assert_false(find_host(hosts, "h2")->protected);
     g_assert_true(find_host(hosts, "h2")->off && !find_host(hosts, "h2")->failed);
-    g_assert_false(find_host(hosts, "h3")->protected);
+    g_assert_true(find_host(hosts, "h2")->on_maintenance);
+    g_assert_true(find_host(hosts, "h3")->alone && !find_host(hosts, "h1")->alone);
     g_assert_null(find_host(hosts, "gone")->segment_uuid);
     fixture_clear(&fixture);
 }
@@ -218,6 +220,30 @@ test_hosts_fail_by_their_state(void)
     fixture_clear(&fixture);
 }
 
+static MskBoot
+compare_boot(const Fixture *fixture, int64_t uptime_s)
+{
+    MskBoot boot = MSK_BOOT_SAME;
+
+    ASSERT_DONE(msk_store_boot_compare(fixture->store, "h1", uptime_s, &boot, error));
+    return boot;
+}
+
+static void
+test_a_boot_is_told_from_drift(void)
+{
+    Fixture fixture;
+
+    fixture_init(&fixture);
+    g_assert_cmpint(compare_boot(&fixture, 60), ==, MSK_BOOT_NEW);
+    g_assert_cmpint(compare_boot(&fixture, 86400), ==, MSK_BOOT_DRIFTED);
+    ASSERT_DONE(msk_store_boot_save(fixture.store, NULL, "h1", 86400, error));
+    g_assert_cmpint(compare_boot(&fixture, 86405), ==, MSK_BOOT_SAME);
+    g_assert_cmpint(compare_boot(&fixture, 86380), ==, MSK_BOOT_DRIFTED);
+    g_assert_cmpint(compare_boot(&fixture, 7200), ==, MSK_BOOT_NEW); /* however long ago */
+    fixture_clear(&fixture);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -231,5 +257,6 @@ main(int argc, char **argv)
     g_test_add_func("/guest_rows/an_engine_without_a_lease_writes_nothing",
                     test_an_engine_without_a_lease_writes_nothing);
     g_test_add_func("/guest_rows/hosts_fail_by_their_state", test_hosts_fail_by_their_state);
+    g_test_add_func("/guest_rows/a_boot_is_told_from_drift", test_a_boot_is_told_from_drift);
     return g_test_run();
 }

@@ -28,7 +28,7 @@ OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, mas
               " masakari_c_moves, masakari_c_reserved_hosts, masakari_c_guests,"
               " masakari_c_hosts_off, masakari_c_host_states, masakari_c_events,"
               " masakari_c_move_states, masakari_c_pauses, atomdetails, flowdetails, logbooks,"
-              " alembic_version")
+              " alembic_version, masakari_c_down_instances, masakari_c_host_boots")
 RECORDED = ROOT / "tests" / "data" / "schema-python.sql"
 
 

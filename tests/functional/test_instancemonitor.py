@@ -425,7 +425,7 @@ def test_the_first_start_of_all(host, autostart, events):
         assert it.events() == events
 
 
-def test_a_memory_of_another_boot_is_not_used(it, host):
+def test_what_ran_before_a_boot_is_reported_once(it, host):
     it.monitor.stop()
     host.kill_guest("vm")
     wait_until(lambda: is_down(host), 60, "libvirt to notice")
@@ -434,9 +434,10 @@ def test_a_memory_of_another_boot_is_not_used(it, host):
     memory.write_text(re.sub(r'"boot_id": "[^"]*"', '"boot_id": "another"', text),
                       encoding="utf-8")
     it.start_monitor()
-    it.wait_log("before the host's last boot")
+    it.wait_posts(1)
+    wait_until(lambda: "another" not in memory.read_text(encoding="utf-8"), 60, "the new state")
     settle()
-    assert it.events() == []
+    assert it.events() == ["HOST_BOOTED"]
 
 
 # -- the API away, with guests that die ----------------------------------------------------------

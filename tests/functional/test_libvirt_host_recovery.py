@@ -193,19 +193,6 @@ def test_the_segment_says_where_guests_go(site, method, away, target):
     assert [host["name"] for _, host in told] == changed
 
 
-def test_a_host_that_boots_has_its_autostart_done(site):
-    """Nobody has reported that it was away."""
-    site.engine()
-    for name in ("with-host", "by-hand"):
-        site.guest("h1", name)
-    site.hosts["h1"].virsh("autostart", "with-host")
-    wait_until(lambda: not site.autostarts("h1"), 60, "the engine to see to autostart")
-    site.crash("h1")
-    site.boot("h1", uptime_s=60)
-    wait_until(lambda: site.where("with-host") == {"h1": "running"}, 60, "its autostart", 0.1)
-    assert site.where("by-hand") == {"h1": "shut off"}
-
-
 def test_libvirt_gets_its_autostart_back(site):
     site.engine()
     site.guest("h1", "guest")

@@ -227,10 +227,18 @@ class Chain:
 
     def return_host(self, name: str) -> None:
         """Powers a recovered host on, and takes the operator's steps that return it to service."""
+        self.boot_host(name)
+        self.take_back(name)
+
+    def boot_host(self, name: str) -> None:
+        """Powers a host on, and starts its programs."""
         self.cluster.boot(name)
         self._prepare_host(name)
         self.hosts[name].start("nova-compute")
         self._start_monitors(name)
+
+    def take_back(self, name: str) -> None:
+        """The operator's steps for a host that has booted."""
         service = f"/os-services/{self.nova.services()[name]['id']}"
         # Nova refuses until nova-compute has cleaned up after the evacuations.
         wait_until(lambda: self.admin.call("PUT", service, {

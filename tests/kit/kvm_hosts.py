@@ -12,16 +12,19 @@
 While it is open, witnesses look for a guest that runs twice, from outside and in the guest, on its
 disk; leaving it fails then.
 """
+import contextlib
 import datetime
 import os
 import shutil
 import sqlite3
+import subprocess
 import threading
 
 from kit import guest
 from kit.fencing import Agents, plug, write_devices
 from kit.host import Host, short_directory, tail, wait_until
-from kit.services import Services
+from kit.relay import Relay
+from kit.services import Services, program
 from kit.witness import Witness
 
 ENDS = ("finished", "ignored", "failed")
@@ -49,6 +52,8 @@ class KvmHosts:
         self.disks = []
         self._fencing = fencing
         self._n_engines = 0
+        self._relays = contextlib.ExitStack()
+        self._relayed = []
         self._over = threading.Event()
         self._witness = threading.Thread(target=self._watch, daemon=True)
 
@@ -89,6 +94,7 @@ class KvmHosts:
     def close(self):
         """Ends everything."""
         self._over.set()
+        self._relays.close()
         self.services.stop()
         for host in self.hosts.values():
             host.close()
@@ -111,10 +117,14 @@ class KvmHosts:
             self.hosts[name].close()
         disk = self.dir / f"{name}-etc"
         disk.mkdir(exist_ok=True)
-        host = Host(name, dir=self.dir / name, binds=[self.dir / "shared", disk]).up()
+        state = self.dir / f"{name}-var"
+        state.mkdir(exist_ok=True)
+        host = Host(name, dir=self.dir / name, binds=[self.dir / "shared", disk, state]).up()
         self.hosts[name] = host
         host.run(["mkdir", "-p", "/etc/libvirt/qemu"])
         host.run(["mount", "--bind", disk, "/etc/libvirt/qemu"])
+        host.path("/run/boot_id").write_text(f"{guest.new_uuid()}\n", encoding="ascii")
+        host.run(["mount", "--bind", "/run/boot_id", "/proc/sys/kernel/random/boot_id"])
         if uptime_s is not None:
             stat = disk / "stat"
             ticks = uptime_s * os.sysconf("SC_CLK_TCK") * os.cpu_count()
@@ -128,17 +138,41 @@ class KvmHosts:
         host.libvirtd()
         return host
 
+    def monitor(self, name):
+        """Starts the instance monitor of a host. Its state survives a boot."""
+        if self.hosts[name] not in self._relayed:
+            self._relayed.append(self.hosts[name])
+            self._relays.enter_context(Relay(self.services.port, self.hosts[name]))
+        own = Services(self.dir / f"{name}-var", host=self.hosts[name])
+        own.monitor_options["api"]["endpoint"] = f"http://127.0.0.1:{self.services.port}/v1"
+        return own.monitor()
+
+    def wait_remembered(self, name, *uuids):
+        """Waits until the monitor of a host has these guests on its disk as running."""
+        path = self.dir / f"{name}-var" / "monitor-state" / "instancemonitor" / "running.json"
+        wait_until(lambda: path.exists() and all(uuid in path.read_text() for uuid in uuids), 60,
+                   f"the monitor of {name} to save its state", 0.05)
+
+    def migrate(self, name, source, target, *options):
+        """A live migration with virsh."""
+        self.hosts[source].virsh("migrate-setspeed", name, "10000")
+        subprocess.run(["virsh", "-c", self._uri(source), "migrate", "--live", *options, name,
+                        self._uri(target), "--unsafe", "--migrateuri",
+                        f"unix://{self.dir}/shared/{guest.new_uuid()[:8]}.sock"],
+                       check=True, timeout=120, capture_output=True)
+
     def crash(self, name):
         """Its power fails."""
         self.hosts[name].crash()
 
     def _watch(self):
-        """Looks for a guest that has a QEMU on two hosts."""
+        """Looks for a guest that has a QEMU on two hosts, apart from a migration's."""
         while not self._over.wait(0.05):
             seen = {}
             for host in list(self.hosts.values()):
                 for command in host.pids().values():
-                    if command.startswith("/usr/bin/qemu-system") and " -name guest=" in command:
+                    if (command.startswith("/usr/bin/qemu-system") and " -name guest=" in command
+                            and " -incoming " not in command):
                         name = command.partition(" -name guest=")[2].partition(",")[0]
                         seen.setdefault(name, set()).add(host.name)
             self.twice += [(name, hosts) for name, hosts in seen.items() if len(hosts) > 1]
@@ -159,14 +193,14 @@ class KvmHosts:
 
     # -- guests
 
-    def guest(self, host, name, start=True, shared=True, lock=False):
+    def guest(self, host, name, start=True, shared=True, lock=False, metadata=""):
         """Makes a guest and waits until an engine knows it; returns its uuid. All hosts see its
         disk, or only its own."""
         uuid = guest.new_uuid()
         disk = Witness((self.dir / "shared" if shared else self.dir / host) / f"{name}.img")
         self.disks.append(disk)
         self.hosts[host].start_guest(
-            guest.firmware(name, uuid=uuid, devices=[disk.device(lock)]))
+            guest.firmware(name, uuid=uuid, metadata=metadata, devices=[disk.device(lock)]))
         if not start:
             self.hosts[host].virsh("destroy", name)
         wait_until(lambda: guest_known(self.services, host, uuid) == int(start), 60,
@@ -199,6 +233,12 @@ class KvmHosts:
         """Starts an engine."""
         self._n_engines += 1
         return self.services.engine(log_name=f"engine{self._n_engines}", **kwargs)
+
+    def status(self, *args):
+        """What masakari-status prints."""
+        return subprocess.run([program("masakari-status"), "--config-file",
+                               self.services.config_file(), *args],
+                              capture_output=True, text=True, timeout=120, check=False).stdout
 
     def report(self, host, **payload):
         """Posts what a host monitor would; returns the notification's uuid."""

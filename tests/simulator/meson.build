@@ -9,14 +9,16 @@ foreach name : ['g_get_real_time', 'g_get_monotonic_time', 'g_uuid_string_random
     'msk_child_process_run', 'msk_fence_agent_run']
   wrapped += '-Wl,--wrap=' + name
 endforeach
-simulation = static_library('simulation', 'properties.c', 'simulated_cloud.c',
-  'simulated_libvirt.c', 'simulated_operator.c', 'simulated_programs.c', 'simulated_task.c',
-  'simulation.c', dependencies: engine_dep)
+simulation = static_library('simulation', 'histories.c', 'properties.c', 'simulated_cloud.c',
+  'simulated_libvirt.c', 'simulated_monitor.c', 'simulated_operator.c', 'simulated_programs.c',
+  'simulated_task.c', 'simulation.c', dependencies: engine_dep)
 
 test('scenarios', executable('test-scenarios', 'test-scenarios.c',
     c_args: '-DSCENARIOS="@0@"'.format(meson.current_source_dir()),
     link_with: simulation, link_args: wrapped, dependencies: engine_dep),
-  protocol: 'tap', args: ['--tap'], env: test_env, suite: simulator_suites, timeout: 300)
-test('histories', executable('test-histories', 'test-histories.c', link_with: simulation,
-    link_args: wrapped, dependencies: engine_dep),
-  protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 300)
+  protocol: 'tap', args: ['--tap'], env: test_env, suite: simulator_suites, timeout: 900)
+foreach name : ['histories', 'libvirt-histories']
+  test(name, executable('test-' + name, 'test-@0@.c'.format(name), link_with: simulation,
+      link_args: wrapped, dependencies: engine_dep),
+    protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+endforeach

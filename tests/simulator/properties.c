@@ -8,14 +8,23 @@
  *
  * 1. A server that runs where Nova shows it is left alone, unless a monitor said that its guest or
  *    its disk hangs, and it was not started since. One that its owner stopped is not started. No
- *    server ever runs twice.
+ *    server ever runs twice. None is stopped or started on a host where its storage has failed.
  */
 void
 check_request(const SimServer *server, const char *what)
 {
     bool is_healthy = server->wish == SIM_WISH_ON && sim_runs_where_shown(server) &&
                       !server->hangs && server->life != server->impaired_life;
+    bool is_restart = strcmp(what, "stop") == 0 || strcmp(what, "start") == 0;
 
+    if (is_restart && server->storage_failed_on == server->host && !server->host->off) {
+        sim_fail("request to %s %s, whose storage has failed", what, server->uuid);
+    }
+    /* One that is paused may be resumed. So may one that the engine has paused for that. */
+    if ((server->paused_by_storage && !is_restart) || strcmp(what, "unpause") == 0 ||
+        strcmp(what, "resume") == 0) {
+        return;
+    }
     if (is_healthy && strcmp(what, "start") != 0) {
         sim_fail("request to %s %s, which runs on %s", what, server->uuid, server->host->name);
     }
@@ -35,12 +44,13 @@ check_copies(const SimServer *server)
 /*
  * 2. A notification ends as finished only if the engine has seen, after its last request, that each
  *    server is as it should be. One that has died on its new host since is another notification's,
- *    as is one that had died before its host, if its monitor could still report it.
+ *    as is one that had died before its host, if its monitor could still report it. One that
+ *    its owner has stopped since is the owner's.
  */
 static bool
 is_of_another(const SimServer *server, const MskNotification *notification)
 {
-    return server->crashed_us > server->requested_us ||
+    return MAX(server->crashed_us, server->stopped_us) > server->requested_us ||
            (strcmp(notification->type, "COMPUTE_HOST") == 0 && server->copies == 0 &&
             server->reported_life == server->life);
 }

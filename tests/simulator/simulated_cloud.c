@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "simulated_monitor.h"
 #include "simulation.h"
 
 #define BEAT_US       (10 * SECOND) /* Nova's report_interval, and its service_down_time */
@@ -143,6 +144,7 @@ sim_is_right(const SimServer *server)
     switch (server->wish) {
     case SIM_WISH_ON:
         return sim_runs_where_shown(server) && server->task_state == NULL &&
+               !server->paused_by_storage && !server->had_io_errors &&
                (server->vm_state == MSK_VM_ACTIVE || server->vm_state == MSK_VM_RESIZED);
     case SIM_WISH_OFF:
         return !server->host->off && server->task_state == NULL &&
@@ -290,6 +292,8 @@ spawn(SimServer *server, SimHost *host)
     server->life++;
     server->booted_us = sim_now_us();
     server->hangs = false;
+    server->paused_by_storage = false;
+    server->had_io_errors = false;
     server->powered_itself_off = false;
     check_copies(server);
 }
@@ -564,13 +568,44 @@ change_service(SimHost *host, const MskServiceChange *change, GError **error)
     return true;
 }
 
-typedef enum { LOCK, UNLOCK, STOP, START, RESET, EVACUATE, CHANGE_SERVICE, ADD_TO_AGGREGATE } What;
+static bool
+set_paused(SimServer *server, bool paused, GError **error)
+{
+    if (server->task_state != NULL ||
+        server->vm_state != (paused ? MSK_VM_ACTIVE : MSK_VM_PAUSED)) {
+        return refuse(error, MSK_ERROR_CONFLICT, "not in its present state");
+    }
+    record(server, paused ? "pause" : "unpause", true, true);
+    if (server->copies == 0 && paused) {
+        last_action(server)->failed = true;
+        return true;
+    }
+    server->paused_by_storage =
+        server->paused_by_storage && (paused || server->storage_failed_on != NULL);
+    set_state(server, paused ? MSK_VM_PAUSED : MSK_VM_ACTIVE);
+    return true;
+}
+
+typedef enum {
+    LOCK,
+    UNLOCK,
+    STOP,
+    START,
+    PAUSE,
+    UNPAUSE,
+    RESET,
+    EVACUATE,
+    CHANGE_SERVICE,
+    ADD_TO_AGGREGATE
+} What;
 
 static const char *const names[] = {
     [LOCK] = "lock",
     [UNLOCK] = "unlock",
     [STOP] = "stop",
     [START] = "start",
+    [PAUSE] = "pause",
+    [UNPAUSE] = "unpause",
     [RESET] = "reset",
     [EVACUATE] = "evacuate",
     [CHANGE_SERVICE] = "change nova-compute of",
@@ -619,6 +654,10 @@ carry_out(const Request *request, GError **error)
         }
         record(server, names[request->what], true, true);
         return true;
+    case PAUSE:
+    case UNPAUSE:
+        g_assert(server != NULL);
+        return set_paused(server, request->what == PAUSE, error);
     case RESET:
         g_assert(server != NULL);
         server->job += server->evacuating ? 0 : 1;
@@ -1004,7 +1043,7 @@ is_running(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const char *uui
         call->status = 500;
         return end_read(fault, error) && refuse(error, UNAVAILABLE, "500");
     }
-    *ret = (server->copies & bit(host)) != 0;
+    *ret = (server->copies & bit(host)) != 0 && !server->paused_by_storage;
     return end_read(fault, error);
 }
 
@@ -1078,6 +1117,13 @@ start_server(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServ
 }
 
 static bool
+pause_server(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+             bool paused, GError **error)
+{
+    return change_server(call, paused ? PAUSE : UNPAUSE, ref->uuid, error);
+}
+
+static bool
 set_locked(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const char *uuid, bool locked,
            GError **error)
 {
@@ -1119,6 +1165,7 @@ sim_compute_new(void)
         .get_server = get_server,
         .stop_server = stop_server,
         .start_server = start_server,
+        .set_paused = pause_server,
         .free = free_compute,
         .is_cloud = true,
         .get_service = get_service,
@@ -1183,6 +1230,7 @@ sim_stop(SimServer *server)
     if (stop(server, NULL)) {
         sim_log("its owner stops %s", server->uuid);
         server->wish = SIM_WISH_OFF;
+        server->stopped_us = sim_now_us();
         record(server, "stop", true, false);
     }
 }
@@ -1398,6 +1446,7 @@ void
 sim_power_off(SimHost *host)
 {
     sim_log("%s dies", host->name);
+    sim_monitor_host_goes_down(host);
     host->off = true;
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         if ((cloud.servers[i].copies & bit(host)) != 0) {
@@ -1416,10 +1465,17 @@ sim_power_on(SimHost *host)
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
+        /* When it starts, nova-compute ends the snapshots and migrations that it finds. */
+        if (server->host == host && server->task_state != NULL &&
+            (server->migrating_to != NULL || g_str_has_prefix(server->task_state, "image_"))) {
+            server->task_state = NULL;
+            server->migrating_to = NULL;
+        }
         if (server->host == host && server->task_state == NULL && server->copies == 0) {
             begin_job(server, notice_death, (Job){0});
         }
     }
+    sim_monitor_host_booted(host);
 }
 
 /* ---- heartbeats -------------------------------------------------------------------------- */

@@ -49,15 +49,19 @@ typedef enum {
 typedef struct {
     char *uuid;
     SimWish wish;
-    unsigned copies;           /* a bit for each host where it runs */
-    unsigned life;             /* counts its starts */
-    int64_t booted_us;         /* of the last one, on sim_now_us() */
-    unsigned n_evacuations;    /* that ended on another host */
-    bool hangs;                /* its guest, or a disk */
-    bool powered_itself_off;   /* its guest did, and nobody has started it since */
-    const SimHost *crashed_on; /* (nullable) where its QEMU last died */
-    unsigned reported_life;    /* the life whose end a monitor has reported */
-    unsigned impaired_life;    /* the life of which a monitor said that the guest or a disk hangs */
+    unsigned copies;                  /* a bit for each host where it runs */
+    unsigned life;                    /* counts its starts */
+    int64_t booted_us;                /* of the last one, on sim_now_us() */
+    unsigned n_evacuations;           /* that ended on another host */
+    bool hangs;                       /* its guest, or a disk */
+    bool powered_itself_off;          /* its guest did, and nobody has started it since */
+    const SimHost *crashed_on;        /* (nullable) where its QEMU last died */
+    unsigned ran_on;                  /* a bit for each host that went down while it ran there */
+    const SimHost *storage_failed_on; /* (nullable) */
+    bool paused_by_storage;
+    bool had_io_errors;     /* its present guest */
+    unsigned reported_life; /* the life whose end a monitor has reported */
+    unsigned impaired_life; /* the life of which a monitor said that the guest or a disk hangs */
 
     /* Nova's record. */
     SimHost *host;
@@ -87,6 +91,7 @@ typedef struct {
 
     /* What the engine has seen of it, for the properties. */
     int64_t crashed_us;   /* when its QEMU last died; 0: never */
+    int64_t stopped_us;   /* when its owner last asked Nova to stop it; 0: never */
     int64_t requested_us; /* when it last requested a change; 0: never */
     char *requested_by;   /* (nullable) the id of that request */
     int64_t seen_us;      /* when Nova last showed it as it should be, and it was so */
@@ -94,6 +99,7 @@ typedef struct {
 
 typedef struct {
     bool is_libvirt;
+    bool has_monitors; /* that report the boot of their host */
     SimHost hosts[SIM_MAX_HOSTS];
     unsigned n_hosts;
     SimServer servers[SIM_MAX_SERVERS];

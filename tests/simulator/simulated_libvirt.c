@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "simulated_monitor.h"
 #include "simulation.h"
 
 #define AWAY_US     (3 * SECOND) /* until a host that is off is given up */
@@ -19,16 +20,13 @@ typedef struct {
     unsigned definition; /* the number of it; 0: it has none */
     MskVmState vm_state;
     MskStopReason stop_reason;
-    bool autostart;
+    MskAutostart autostart;
 } Domain;
 
 static Domain domains[SIM_MAX_SERVERS][SIM_MAX_HOSTS];
 /* What its owner has made of each server. */
 static struct {
     unsigned definition; /* the number of the newest one */
-    bool autostart;
-    const SimHost *host; /* where it ran last */
-    int64_t stopped_us;
 } owners[SIM_MAX_SERVERS];
 static struct {
     unsigned n_restarts; /* of its daemon */
@@ -77,9 +75,6 @@ update(SimServer *server)
     for (unsigned i = 0; !is_found && !has_newest(server, server->host) && i < cloud.n_hosts; i++) {
         server->host = has_newest(server, &cloud.hosts[i]) ? &cloud.hosts[i] : server->host;
     }
-    if (server->copies != 0) {
-        owners[index_of(server)].host = server->host;
-    }
     const Domain *domain = domain_of(server, server->host);
 
     server->vm_state = domain->definition != 0 ? domain->vm_state : MSK_VM_DELETED;
@@ -107,7 +102,6 @@ sim_libvirt_begin(void)
         Domain *domain = domain_of(server, server->host);
 
         owners[i].definition = 1;
-        owners[i].host = server->host;
         domain->definition = 1;
         domain->vm_state = server->vm_state;
     }
@@ -180,7 +174,10 @@ boot(SimServer *server, SimHost *host)
 {
     server->copies |= bit(host);
     server->life++;
+    server->booted_us = sim_now_us();
     server->hangs = false;
+    server->paused_by_storage = false;
+    server->had_io_errors = false;
     set_state(server, host, MSK_VM_ACTIVE, MSK_STOP_UNKNOWN);
     if (server->n_flaps > 0) {
         server->n_flaps--;
@@ -190,14 +187,11 @@ boot(SimServer *server, SimHost *host)
 
 /* ---- requests ---------------------------------------------------------------------------- */
 
-typedef enum { STOP, START, DEFINE, UNDEFINE, SET_AUTOSTART } What;
+typedef enum { STOP, START, RESUME, DEFINE, UNDEFINE, SET_AUTOSTART } What;
 
 static const char *const names[] = {
-    [STOP] = "stop",
-    [START] = "start",
-    [DEFINE] = "define",
-    [UNDEFINE] = "undefine",
-    [SET_AUTOSTART] = "set the autostart of",
+    [STOP] = "stop",     [START] = "start",       [RESUME] = "resume",
+    [DEFINE] = "define", [UNDEFINE] = "undefine", [SET_AUTOSTART] = "set the autostart of",
 };
 
 /* Something that changes a domain. */
@@ -205,9 +199,9 @@ typedef struct {
     What what;
     SimServer *server;
     SimHost *host;
-    unsigned definition; /* of DEFINE */
-    bool autostart;      /* of SET_AUTOSTART */
-    const char *id;      /* (nullable) of the call */
+    unsigned definition;    /* of DEFINE */
+    MskAutostart autostart; /* of SET_AUTOSTART */
+    const char *id;         /* (nullable) of the call */
 } Request;
 
 static bool
@@ -256,19 +250,6 @@ stop(const Request *request, GError **error)
     return true;
 }
 
-/* With autostart it is to run whenever its host boots, and another one takes the place of that. */
-static void
-respect_autostart(SimServer *server)
-{
-    size_t i = index_of(server);
-    const SimHost *host = owners[i].host;
-
-    if (server->wish == SIM_WISH_OFF && owners[i].autostart &&
-        (host->off || daemons[host - cloud.hosts].booted_us > owners[i].stopped_us)) {
-        server->wish = SIM_WISH_ON;
-    }
-}
-
 static bool
 start(const Request *request, GError **error)
 {
@@ -277,7 +258,6 @@ start(const Request *request, GError **error)
     if (domain_of(server, request->host)->vm_state != MSK_VM_STOPPED) {
         return refuse(error, MSK_ERROR_CONFLICT, "it runs");
     }
-    respect_autostart(server);
     note_request(request);
     check_definition(server, domain_of(server, request->host)->definition);
     if (request->host->full || server->size * MIB > HOST_MIB) {
@@ -346,6 +326,10 @@ carry_out(const Request *request, GError **error)
         return stop(request, error);
     case START:
         return start(request, error);
+    case RESUME:
+        note_request(request);
+        request->server->paused_by_storage = request->server->storage_failed_on != NULL;
+        return true;
     case DEFINE:
         return define(request);
     case UNDEFINE:
@@ -471,6 +455,13 @@ describe(MskCompute *driver, SimServer *server, const SimHost *host)
     self->host = g_strdup(host->name);
     self->vm_state = domain->vm_state;
     self->stop_reason = compare_with_failure((Driver *) driver, server, host);
+    if (server->paused_by_storage && (server->copies & bit(host)) != 0) {
+        self->vm_state = MSK_VM_ERROR;
+        self->power_state = MSK_POWER_PAUSED;
+    }
+    if (server->priority != NULL) {
+        g_hash_table_insert(self->metadata, g_strdup("HA_Priority"), g_strdup(server->priority));
+    }
     self->vcpus = server->size;
     self->memory_mib = server->size * MIB;
     g_hash_table_insert(self->metadata, g_strdup("HA_Enabled"),
@@ -535,7 +526,8 @@ list_guests(MskCompute *self, MskComputeCall *call, const char *name, GError **e
 
             guest->server = describe(self, &cloud.servers[i], host);
             guest->definition = g_strdup_printf("%u", domain->definition);
-            guest->autostart = domain->autostart;
+            guest->autostart = domain->autostart == MSK_AUTOSTART_ON;
+            guest->remembers_autostart = domain->autostart == MSK_AUTOSTART_REMEMBERED;
             g_ptr_array_add(answer, guest);
         }
     }
@@ -587,6 +579,14 @@ start_server(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServ
 }
 
 static bool
+set_paused(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+           bool paused, GError **error)
+{
+    g_assert(!paused);
+    return request(call, request_of(RESUME, ref), error);
+}
+
+static bool
 define_guest(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
              const char *definition, GError **error)
 {
@@ -605,7 +605,7 @@ undefine_guest(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskSe
 
 static bool
 set_autostart(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
-              bool autostart, GError **error)
+              MskAutostart autostart, GError **error)
 {
     Request wanted = request_of(SET_AUTOSTART, ref);
 
@@ -628,6 +628,7 @@ sim_libvirt_new(void)
         .get_server = get_server,
         .stop_server = stop_server,
         .start_server = start_server,
+        .set_paused = set_paused,
         .free = free_compute,
         .list_guests = list_guests,
         .get_node = get_node,
@@ -665,7 +666,6 @@ sim_guest_stop(SimServer *server)
     if (may_change(server) && server->vm_state != MSK_VM_STOPPED) {
         sim_log("its owner stops %s", server->uuid);
         server->wish = SIM_WISH_OFF;
-        owners[index_of(server)].stopped_us = sim_now_us();
         server->job++;
         set_state(server, server->host, MSK_VM_STOPPED, MSK_STOP_ORDERED);
     }
@@ -706,8 +706,6 @@ sim_guest_redefine(SimServer *server)
 
         sim_log("its owner defines %s anew", server->uuid);
         server->wish = SIM_WISH_OFF;
-        owners[i].autostart = false;
-        owners[i].stopped_us = sim_now_us();
         *domain_of(server, server->host) = (Domain){.definition = ++owners[i].definition};
         set_state(server, server->host, MSK_VM_STOPPED, MSK_STOP_UNKNOWN);
     }
@@ -735,8 +733,7 @@ sim_guest_leave(SimServer *server)
 void
 sim_guest_set_autostart(SimServer *server)
 {
-    owners[index_of(server)].autostart = true;
-    domain_of(server, server->host)->autostart = true;
+    domain_of(server, server->host)->autostart = MSK_AUTOSTART_ON;
 }
 
 static void
@@ -803,8 +800,9 @@ sim_libvirt_boot(SimHost *host)
         if (domain->definition != 0) {
             set_state(server, host, MSK_VM_STOPPED, MSK_STOP_UNKNOWN);
         }
-        if (domain->autostart) {
+        if (domain->autostart == MSK_AUTOSTART_ON) {
             boot(server, host);
         }
     }
+    sim_monitor_host_booted(host);
 }

@@ -462,12 +462,12 @@ sim_add_past_failure(const SimHost *host, int64_t age_us)
 }
 
 void
-sim_clear_maintenance(const char *host)
+sim_set_maintenance(const char *host, bool on_maintenance)
 {
     g_autoptr(MskHost) row = sim_host_row(host);
     g_autoptr(GError) error = NULL;
 
-    row->on_maintenance = false;
+    row->on_maintenance = on_maintenance;
     g_assert_cmpint(msk_store_host_update(store, row, MSK_HOST_ON_MAINTENANCE, &error), ==,
                     MSK_STORE_DONE);
 }
@@ -607,21 +607,27 @@ sim_report_server(SimServer *server, const SimHost *host, SimIncident incident, 
 }
 
 bool
-sim_report_shutdown(const SimServer *server)
+sim_report_event(const SimServer *server, const SimHost *host, const char *event,
+                 const char *detail)
 {
     if (store == NULL) { /* the history has not begun */
         return false;
     }
     SimMachine *caller = sim_enter(&site);
-    g_autofree char *uuid =
-        report(server->host, "VM",
-               g_strdup_printf("{\"event\": \"LIFECYCLE\", \"instance_uuid\": \"%s\", "
-                               "\"vir_domain_event\": \"STOPPED_SHUTDOWN\"}",
-                               server->uuid),
-               sim_now_us());
+    g_autofree char *uuid = report(host, "VM",
+                                   g_strdup_printf("{\"event\": \"%s\", \"instance_uuid\": \"%s\", "
+                                                   "\"vir_domain_event\": \"%s\"}",
+                                                   event, server->uuid, detail),
+                                   sim_now_us());
 
     (void) sim_enter(caller);
     return uuid != NULL;
+}
+
+bool
+sim_report_shutdown(const SimServer *server)
+{
+    return sim_report_event(server, server->host, "LIFECYCLE", "STOPPED_SHUTDOWN");
 }
 
 char *

@@ -89,6 +89,9 @@ char *sim_report_server(SimServer *server, const SimHost *host, SimIncident inci
                         int64_t happened_us);
 /** sim_report_shutdown: the orderly end of its QEMU process. Returns: whether it was accepted. */
 bool sim_report_shutdown(const SimServer *server);
+/** sim_report_event: any other event of a server. Returns: whether it was accepted. */
+bool sim_report_event(const SimServer *server, const SimHost *host, const char *event,
+                      const char *detail);
 char *sim_report_host(const SimHost *host, bool fenced, int64_t happened_us);
 char *sim_report_process(const SimHost *host, const char *name, int64_t happened_us);
 
@@ -101,8 +104,8 @@ MskHost *sim_host_row(const char *name);
 MskHostStatus *sim_host_status(const char *name);
 /** sim_add_past_failure: the host was evacuated so long ago. */
 void sim_add_past_failure(const SimHost *host, int64_t age_us);
-/** sim_clear_maintenance: as an operator does. */
-void sim_clear_maintenance(const char *host);
+/** sim_set_maintenance: as an operator does. */
+void sim_set_maintenance(const char *host, bool on_maintenance);
 
 /** sim_store, sim_config: for what runs beside the engines. */
 MskStore *sim_store(void);

@@ -9,40 +9,13 @@
  * --seed=<n> runs one of them and shows its log; --histories=<n> runs so many, from that one on.
  */
 
-#include <stdlib.h>
-#include <string.h>
-
+#include "histories.h"
+#include "simulated_monitor.h"
 #include "simulation.h"
 
 #define N_HISTORIES   40u
 #define MAX_CLOCK_US  (30 * SECOND) /* two of them differ by up to a minute */
 #define MAX_SETTLE_US (INT64_C(6) * 3600 * SECOND)
-
-static GRand *dice;
-
-static int64_t
-seconds(int most)
-{
-    return g_rand_int_range(dice, 0, most * 1000) * SECOND / 1000;
-}
-
-static bool
-chance(double of)
-{
-    return g_rand_double(dice) < of;
-}
-
-static SimServer *
-any_server(void)
-{
-    return &cloud.servers[g_rand_int_range(dice, 0, (int) cloud.n_servers)];
-}
-
-static SimHost *
-any_host(void)
-{
-    return &cloud.hosts[g_rand_int_range(dice, 0, (int) cloud.n_hosts)];
-}
 
 /* ---- reports ----------------------------------------------------------------------------- */
 
@@ -196,6 +169,69 @@ host_dies(G_GNUC_UNUSED void *data)
         host->doubted = true; /* it may be started again before it is evacuated */
         sim_power_off(host);
         report_soon(NULL, host, SIM_IS_DOWN);
+    }
+}
+
+/* Before a host monitor has reported it. */
+static void
+reboot(void *data)
+{
+    SimHost *host = data;
+    g_autoptr(MskHost) row = sim_host_row(host->name);
+
+    if (!host->off && !host->doubted && !host->compute_dead && !row->on_maintenance) {
+        forget_unreported(host);
+        sim_power_off(host);
+        sim_sleep(30 * SECOND + seconds(600));
+        if (host->off) {
+            sim_power_on(host);
+        }
+    }
+}
+
+static void
+host_reboots(G_GNUC_UNUSED void *data)
+{
+    if (cloud.has_monitors) {
+        reboot(any_server()->host);
+    }
+}
+
+static void
+site_loses_power(G_GNUC_UNUSED void *data)
+{
+    for (unsigned i = 0; cloud.has_monitors && i < cloud.n_hosts; i++) {
+        (void) msk_task_start("reboot", reboot, &cloud.hosts[i]);
+    }
+}
+
+static bool
+is_any_recovery_open(void)
+{
+    g_autoptr(GPtrArray) all = sim_notifications();
+
+    for (unsigned i = 0; i < all->len; i++) {
+        MskNotificationStatus status =
+            ((const MskNotification *) g_ptr_array_index(all, i))->status;
+
+        if (status != MSK_NOTIFICATION_FINISHED && status != MSK_NOTIFICATION_IGNORED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A recovery that has begun before goes on. */
+static void
+storage_fails(G_GNUC_UNUSED void *data)
+{
+    SimServer *server = any_server();
+
+    if (!is_any_recovery_open() && server->wish == SIM_WISH_ON && sim_is_right(server) &&
+        server->vm_state == MSK_VM_ACTIVE && server->storage_failed_on == NULL &&
+        sim_storage_fail(server, chance(0.5))) {
+        sim_sleep(10 * SECOND + seconds(250));
+        sim_storage_restore(server);
     }
 }
 
@@ -497,6 +533,11 @@ static void (*const deeds[])(void *data) = {
     operator_returns,
     operator_pauses,
     host_dies,
+    host_reboots,
+    host_reboots,
+    site_loses_power,
+    storage_fails,
+    storage_fails,
     server_crashes_around_operation,
     server_crashes_around_operation,
     server_crashes_around_operation,
@@ -528,6 +569,7 @@ set_up(void)
         }
     }
     cloud.migration_errs = chance(0.5);
+    cloud.has_monitors = chance(0.8);
     if (chance(0.3)) {
         SimHost *spare = sim_add_host("spare");
 
@@ -556,17 +598,14 @@ repair(void)
 }
 
 static void
-simulate(void *data)
+simulate(void)
 {
-    unsigned seed = GPOINTER_TO_UINT(data);
-
-    dice = g_rand_new_with_seed(seed);
     sim_set("host_failure.auto_return=true");
     sim_set("host_failure.auto_return_max_failures=99");
     set_up();
     (void) msk_task_start("operator", start_hosts, NULL);
     sim_sleep(seconds(60));
-    trouble.random = g_rand_new_with_seed(seed);
+    trouble.random = g_rand_new_with_seed(g_rand_int(dice));
     trouble.chance = chance(0.5) ? 0.0 : 0.02;
     for (int i = g_rand_int_range(dice, 1, 16); i > 0; i--) {
         (void) msk_task_start("deed", deeds[g_rand_int_range(dice, 0, G_N_ELEMENTS(deeds))], NULL);
@@ -581,30 +620,5 @@ simulate(void *data)
 int
 main(int argc, char **argv)
 {
-    unsigned n = 0;
-    unsigned first = 0;
-    unsigned n_broken = 0;
-
-    for (int i = 1; i < argc; i++) {
-        const char *equals = strchr(argv[i], '=');
-
-        if (g_str_has_prefix(argv[i], "--histories=")) {
-            n = (unsigned) strtoul(equals + 1, NULL, 10);
-        } else if (g_str_has_prefix(argv[i], "--seed=")) {
-            first = (unsigned) strtoul(equals + 1, NULL, 10);
-        }
-    }
-    bool alone = first > 0 && n == 0;
-
-    n = alone ? 1 : n > 0 ? n : N_HISTORIES;
-    first = MAX(first, 1);
-    sim_init();
-    for (unsigned seed = first; seed < first + n; seed++) {
-        if (!sim_run_alone(simulate, GUINT_TO_POINTER(seed), alone, NULL)) {
-            g_print("# history %u went wrong; alone: %s --seed=%u\n", seed, argv[0], seed);
-            n_broken++;
-        }
-    }
-    g_print("1..1\n%s 1 %u histories\n", n_broken == 0 ? "ok" : "not ok", n);
-    return n_broken == 0 ? 0 : 1;
+    return sim_run_histories(argc, argv, N_HISTORIES, simulate);
 }

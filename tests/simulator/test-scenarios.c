@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "simulated_libvirt.h"
+#include "simulated_monitor.h"
 #include "simulated_programs.h"
 
 #ifndef SCENARIOS
@@ -158,6 +159,8 @@ happen_to_host(SimHost *host, const char *what)
         sim_libvirt_boot(host);
     } else if (strcmp(what, "lives") == 0) {
         sim_power_on(host);
+    } else if (strcmp(what, "shuts-down") == 0) {
+        sim_host_shut_down(host);
     } else if (strcmp(what, "libvirtd-restarted") == 0) {
         sim_libvirt_restart(host);
     } else if (strcmp(what, "libvirtd-dies") == 0 || strcmp(what, "libvirtd-starts") == 0) {
@@ -177,8 +180,8 @@ happen_to_host(SimHost *host, const char *what)
     } else if (strcmp(what, "enabled") == 0) {
         host->disabled = false;
         host->forced_down = false;
-    } else if (strcmp(what, "cleared") == 0) {
-        sim_clear_maintenance(host->name);
+    } else if (strcmp(what, "cleared") == 0 || strcmp(what, "maintenance") == 0) {
+        sim_set_maintenance(host->name, strcmp(what, "maintenance") == 0);
     } else {
         return false;
     }
@@ -234,6 +237,36 @@ is_check(char **words)
     return g_str_has_prefix(words[2], "expect") || strcmp(words[2], "operator") == 0;
 }
 
+/* @words: pauses|errs|works <server>,... */
+static void
+happen_to_storage(char **words)
+{
+    g_auto(GStrv) names = g_strsplit(words[1], ",", -1);
+
+    for (char **name = names; *name != NULL; name++) {
+        if (strcmp(words[0], "works") == 0) {
+            sim_storage_restore(sim_find_server(*name));
+        } else {
+            g_assert_true(
+                sim_storage_fail(sim_find_server(*name), strcmp(words[0], "pauses") == 0));
+        }
+    }
+}
+
+/* @names: each has been started since the begin, and before the next one. */
+static void
+check_order(char **names)
+{
+    for (int64_t last_us = 0; *names != NULL; names++) {
+        const SimServer *server = sim_find_server(*names);
+
+        if (server->booted_us <= last_us) {
+            sim_fail("%s was not started after those before it", *names);
+        }
+        last_us = server->booted_us;
+    }
+}
+
 static void
 happen(void *data)
 {
@@ -247,6 +280,10 @@ happen(void *data)
         }
     } else if (strcmp(words[2], "expect-until") == 0) {
         keep_checking(words + 3);
+    } else if (strcmp(words[2], "expect-order") == 0) {
+        check_order(words + 3);
+    } else if (strcmp(words[2], "storage") == 0) {
+        happen_to_storage(words + 3);
     } else if (strcmp(words[2], "operator") == 0) {
         run_command(words + 3);
     } else if (strcmp(words[2], "policy") == 0) {
@@ -403,6 +440,8 @@ read_line(char **words)
         cloud.is_libvirt = true;
         cloud.call_us = SECOND / 1000;
         cloud.notice_us = 0;
+    } else if (strcmp(word, "monitors") == 0) {
+        cloud.has_monitors = true;
     } else if (strcmp(word, "auto-return") == 0) {
         sim_set("host_failure.auto_return=true");
         sim_set("host_failure.auto_return_after=60");
@@ -454,6 +493,9 @@ describe_server(const SimServer *server)
 
     if (server->vm_state == MSK_VM_DELETED) {
         return g_strdup("deleted");
+    }
+    if (server->copies != 0 && (server->paused_by_storage || server->had_io_errors)) {
+        return g_strdup_printf("%s@%s", server->paused_by_storage ? "stalled" : "errors", place);
     }
     bool is_dead = server->vm_state == MSK_VM_ACTIVE && server->copies == 0 && !server->host->off;
 
@@ -520,18 +562,22 @@ send_report(void)
     return sim_report_process(sim_find_host(words[1]), words[2], sim_now_us());
 }
 
+/* @notification_uuid: (nullable) */
 static MskNotificationStatus
 wait_for_end(const char *notification_uuid)
 {
     for (;;) {
-        g_autoptr(MskNotification) notification = sim_notification(notification_uuid);
+        g_autoptr(MskNotification) notification =
+            notification_uuid != NULL ? sim_notification(notification_uuid) : NULL;
+        MskNotificationStatus status =
+            notification != NULL ? notification->status : MSK_NOTIFICATION_FINISHED;
 
-        if (notification->status >= MSK_NOTIFICATION_FAILED && sim_now_us() >= plan.until_us &&
+        if (status >= MSK_NOTIFICATION_FAILED && sim_now_us() >= plan.until_us &&
             plan.n_checks == 0) {
-            return notification->status;
+            return status;
         }
         if (sim_now_us() > MAX_US) {
-            sim_fail("notification %s does not end", notification_uuid);
+            sim_fail("the scenario does not end");
         }
         sim_sleep(SECOND);
     }
@@ -571,7 +617,7 @@ simulate(void *data)
         start_engines();
     }
     sim_sleep(MAX(plan.report_us, SECOND / 1000));
-    g_autofree char *uuid = send_report();
+    g_autofree char *uuid = plan.report != NULL ? send_report() : NULL;
 
     if (plan.report_us == 0) {
         start_engines();
@@ -650,8 +696,8 @@ add_scenarios(const char *name, const char *text)
 int
 main(int argc, char **argv)
 {
-    static const char *const files[] = {"gates",         "hosts",     "instances",
-                                        "libvirt_hosts", "processes", "returns"};
+    static const char *const files[] = {"boots",     "storage",       "gates",     "hosts",
+                                        "instances", "libvirt_hosts", "processes", "returns"};
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {

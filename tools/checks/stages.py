@@ -99,7 +99,7 @@ def asan(stage: Stage) -> None:
     """unit tests and random histories, under ASan and UBSan"""
     build = build_asan(stage)
     stage.meson(build, ["--suite", "unit", "--no-suite", "simulator"], SANITIZER_ENV)
-    stage.meson(build, ["histories"], SANITIZER_ENV)
+    stage.meson(build, ["histories", "libvirt-histories"], SANITIZER_ENV)
 
 
 def functional(stage: Stage) -> None:

@@ -17,6 +17,9 @@ typedef struct {
     MskEventNotifier *events; /* (nullable) */
     MskOutageLog *outages;
     struct MskHostTable *hosts;
+    /* Makes the engine look for new notifications now. NULL for an operator's command. */
+    void (*wake)(void *wake_data);
+    void *wake_data;
     /* Set by backends.h. The flows never ask which one they have. */
     const struct MskInstanceBackend *instance_backend;
     const struct MskHostBackend *host_backend;

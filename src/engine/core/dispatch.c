@@ -7,7 +7,9 @@
 #include "engine/host/host_backend.h"
 #include "engine/host/host_recovery.h"
 #include "engine/host/process_recovery.h"
+#include "engine/instance/instance_notice.h"
 #include "engine/instance/instance_recovery.h"
+#include "engine/instance/instance_resume.h"
 #include "store/host_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
@@ -86,7 +88,7 @@ triage(MskRecovery *self)
 static bool
 hold(MskRecovery *self)
 {
-    bool of_instance = self->triage.kind == MSK_TRIAGE_RECOVER_INSTANCE;
+    bool of_instance = self->triage.instance_uuid != NULL;
     const char *kind = of_instance ? "instance" : "host";
     const char *uuid = of_instance ? self->triage.instance_uuid : self->host->uuid;
     g_autofree char *subject = g_strconcat(kind, " ", uuid, NULL);
@@ -119,7 +121,19 @@ recover(MskRecovery *self)
     }
     switch (self->triage.kind) {
     case MSK_TRIAGE_RECOVER_INSTANCE:
-        msk_recover_instance(self, self->context->instance_backend);
+        if (msk_check_storage(self)) {
+            msk_recover_instance(self, self->context->instance_backend);
+        }
+        return;
+    case MSK_TRIAGE_RESUME_INSTANCE:
+        if (msk_check_storage(self)) {
+            msk_resume_instance(self, self->context->instance_backend);
+        }
+        return;
+    case MSK_TRIAGE_NOTE_INSTANCE:
+        if (msk_host_note_report(self)) {
+            msk_note_instance(self);
+        }
         return;
     case MSK_TRIAGE_RECOVER_HOST:
         msk_recover_host(self);

@@ -8,6 +8,7 @@
 #include "engine/core/engine_metrics.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/host_return.h"
+#include "engine/host/restart_queue.h"
 #include "store/lease_watch.h"
 #include "store/notification_rows.h"
 
@@ -49,6 +50,7 @@ struct MskEngine {
     MskLeaseWatch *leases;  /* of the other engines */
     GPtrArray *dead_leases; /* (nullable) (element-type MskLease) */
     MskJobs *jobs;
+    bool has_down_instances;
 
     _Atomic int64_t lease_until_us;
     GMutex lock; /* guards the fields below */
@@ -426,6 +428,9 @@ watch_hosts(MskEngine *self)
         return false;
     }
     msk_watch_hosts(&self->context, self->jobs, &overview);
+    msk_restart_queue_start_jobs(self->jobs, &overview);
+    msk_engine_count_down(&overview);
+    self->has_down_instances = g_hash_table_size(overview.down) > 0;
     /* This reads every host, so it is done less often while none is troubled. */
     if (msk_metrics_are_on() &&
         (overview.troubled->len > 0 || self->counted_us == 0 ||
@@ -471,7 +476,14 @@ find_work(MskEngine *self)
                                           take_over,          claim_again, stop_cancelled,
                                           count_queue,        watch_hosts};
 
-    if (!release_strays(self) || !claim_new(self) || msk_now_us() - self->polled_us < POLL_US) {
+    if (!release_strays(self) || !claim_new(self)) {
+        return;
+    }
+    if (msk_now_us() - self->polled_us < POLL_US) {
+        /* The end of a recovery may be the turn of the next instances. */
+        if (self->has_down_instances && reap(self) == 0) {
+            (void) watch_hosts(self); /* a failure is logged */
+        }
         return;
     }
     self->polled_us = msk_now_us();
@@ -548,6 +560,12 @@ msk_engine_wake(MskEngine *self)
     msk_task_wake(&self->changed);
 }
 
+static void
+wake(void *data)
+{
+    msk_engine_wake(data);
+}
+
 void
 msk_engine_stop(MskEngine *self)
 {
@@ -592,6 +610,8 @@ msk_engine_new(const char *host, const char *locks_dir, const MskConfig *config,
         .events = events,
         .hosts = msk_host_table_new(store),
         .outages = msk_outage_log_new(),
+        .wake = wake,
+        .wake_data = self,
         .lease_until_us = &self->lease_until_us,
     };
     msk_backends_open(&self->context);

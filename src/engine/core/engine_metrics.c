@@ -17,6 +17,8 @@ enum {
     RETURNED,
     HOSTS,
     PAUSED,
+    DOWN,
+    STALE_COPIES,
     RUNNING,
     DEPTH,
     AGE,
@@ -71,6 +73,14 @@ const MskMetricFamily msk_engine_metrics[] = {
     [PAUSED] = {.name = "masakari_recovery_paused_seconds",
                 .type = MSK_METRIC_GAUGE,
                 .help = "Age of the oldest pause of host recoveries; 0 when there is none"},
+    [DOWN] = {.name = "masakari_instances_down",
+              .type = MSK_METRIC_GAUGE,
+              .help = "Instances that wait for their host to boot or for their storage, by state",
+              .labels = {"state"}},
+    [STALE_COPIES] =
+        {.name = "masakari_stale_copies_stopped_total",
+         .type = MSK_METRIC_COUNTER,
+         .help = "Instances that a returning host had started although they ran elsewhere"},
     [RUNNING] = {.name = "masakari_recoveries_running",
                  .type = MSK_METRIC_GAUGE,
                  .help = "Notifications that this engine is processing"},
@@ -150,6 +160,8 @@ msk_engine_count_event(const MskEvent *event)
         count_move("ignored", msk_event_get(event, "took_us"));
     } else if (event->kind == MSK_EVENT_MOVE_FAILED) {
         count_move("failed", msk_event_get(event, "took_us"));
+    } else if (event->kind == MSK_EVENT_STALE_COPY) {
+        msk_metric_add(&msk_engine_metrics[STALE_COPIES], 1, NULL, NULL);
     } else if (event->kind == MSK_EVENT_HOST_IN_SERVICE &&
                (g_strcmp0(from, msk_host_state_name(MSK_HOST_RETURNING)) == 0 ||
                 g_strcmp0(from, msk_host_state_name(MSK_HOST_DEGRADED)) == 0)) {
@@ -183,6 +195,24 @@ msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES], const MskHostOve
     }
     msk_metric_set(&msk_engine_metrics[PAUSED],
                    oldest != NULL ? seconds(overview->now_us - oldest->since_us) : 0, NULL, NULL);
+}
+
+void
+msk_engine_count_down(const MskHostOverview *overview)
+{
+    for (unsigned i = 0; msk_metrics_are_on() && i < MSK_N_DOWN_STATES; i++) {
+        GHashTableIter iter;
+        void *host = NULL;
+        unsigned n = 0;
+
+        g_hash_table_iter_init(&iter, overview->down);
+        while (g_hash_table_iter_next(&iter, NULL, &host)) {
+            n += ((const MskDownCount *) host)->counts[i];
+        }
+        msk_metric_set(&msk_engine_metrics[DOWN], n, msk_down_state_name((MskDownState) i), NULL);
+    }
+    /* An alert sees an increase only of a counter that was there before. */
+    msk_metric_add(&msk_engine_metrics[STALE_COPIES], 0, NULL, NULL);
 }
 
 void

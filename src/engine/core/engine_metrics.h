@@ -37,6 +37,9 @@ void msk_engine_count_gate(const char *was, const char *is);
 void msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES],
                             const MskHostOverview *overview);
 
+/** msk_engine_count_down: the instances that wait for their host or their storage. */
+void msk_engine_count_down(const MskHostOverview *overview);
+
 /** msk_engine_count_running: how many notifications this engine is processing. */
 void msk_engine_count_running(unsigned n);
 

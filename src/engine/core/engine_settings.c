@@ -206,6 +206,16 @@ static const MskOption host_options[] = {
      .help = "A host that failed more often within auto_return_window does not return to service "
              "automatically."},
     {.group = "host_failure",
+     .name = "restart_after_boot",
+     .type = MSK_OPTION_BOOL,
+     .initial = "true",
+     .own = true,
+     .is_mutable = true,
+     .help =
+         "Whether the instances that ran on a host are started again when it has booted, after "
+         "a crash, a power cut or a reboot. evacuate_all_instances selects them. With Nova this "
+         "needs masakari-instancemonitor on the host."},
+    {.group = "host_failure",
      .name = "dry_run",
      .is_mutable = true,
      .type = MSK_OPTION_BOOL,
@@ -350,6 +360,7 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
         .ignore_error_instances = msk_config_bool(config, group, "ignore_instances_in_error_state"),
         .join_aggregates = msk_config_bool(config, group, "add_reserved_host_to_aggregate"),
         .dry_run = msk_config_bool(config, group, "dry_run"),
+        .restart_after_boot = msk_config_bool(config, group, "restart_after_boot"),
         /* Interned, as recoveries keep copies of this struct. */
         .ha_key =
             g_intern_string(msk_config_string(config, group, "ha_enabled_instance_metadata_key")),

@@ -22,6 +22,7 @@ typedef struct {
     bool ignore_error_instances;
     bool join_aggregates; /* add_reserved_host_to_aggregate */
     bool dry_run;
+    bool restart_after_boot;
     const char *ha_key;         /* (static) (nullable) ha_enabled_instance_metadata_key */
     const char *disable_reason; /* (static) (nullable) service_disable_reason */
     bool auto_return;

@@ -148,6 +148,21 @@ test_what_is_said_about_the_host(void)
     }
 }
 
+/* The database cuts both times to whole seconds, and the host's last answer keeps its fraction. */
+static void
+test_a_proof_is_not_older_than_an_answer_in_its_second(void)
+{
+    char type[] = "COMPUTE_HOST";
+    char payload[] = "{\"event\": \"STOPPED\", \"host_status\": \"NORMAL\", \"fenced\": true}";
+    MskNotification notification = {.meta.created_at_us = 7 * G_USEC_PER_SEC,
+                                    .type = type,
+                                    .payload = payload,
+                                    .generated_time_us = 7 * G_USEC_PER_SEC};
+    g_auto(MskTriage) triage = msk_notification_triage(&notification, true, true);
+
+    g_assert_cmpint(triage.proof.when_us, ==, 8 * G_USEC_PER_SEC - 1);
+}
+
 static void
 test_message_of_a_disabled_segment(void)
 {
@@ -230,5 +245,7 @@ main(int argc, char **argv)
     g_test_add_func("/triage/is_of_instance", test_is_of_instance);
     g_test_add_func("/triage/started_since", test_started_since);
     g_test_add_func("/triage/host_report", test_what_is_said_about_the_host);
+    g_test_add_func("/triage/proof_in_the_same_second",
+                    test_a_proof_is_not_older_than_an_answer_in_its_second);
     return g_test_run();
 }

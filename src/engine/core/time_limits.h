@@ -43,6 +43,18 @@
 #define MSK_FIRST_RESTART_PAUSE_US   MSK_SECONDS(1)
 #define MSK_LONGEST_RESTART_PAUSE_US MSK_SECONDS(300)
 
+/* ---- instances that wait for their host or their storage ------------------------------------- */
+
+/* A monitor posts the notifications of one boot with shorter gaps than this. */
+#define MSK_GATHER_US MSK_SECONDS(1)
+/* Even with Neutron a start takes less. One that takes longer keeps no other instance waiting. */
+#define MSK_START_TURN_US MSK_SECONDS(30)
+/* After a storage outage, one instance of a host is restarted in this time. */
+#define MSK_RESTART_PACE_US MSK_SECONDS(5)
+/* An outage can last for days, and each check for instances that have left lists a host's servers.
+ */
+#define MSK_DEPARTURE_POLL_US MSK_SECONDS(60)
+
 /* ---- a host ---------------------------------------------------------------------------------- */
 
 /* An operator's command takes effect within the sum of these two. */
@@ -65,6 +77,9 @@
 #define MSK_FALSE_ALARM_POLL_US MSK_SECONDS(2)
 /* The inventory queries each plain KVM host every two seconds; this allows for one missed turn. */
 #define MSK_PROBE_AGE_US MSK_SECONDS(5)
+/* An instance that has left its host can have gone to one that fell silent this long ago: its
+ * source may have missed a turn of the inventory, and so may the target. */
+#define MSK_MIGRATION_GAP_US (2 * MSK_PROBE_AGE_US)
 
 /* No host boots and starts instances faster, so a host is checked this often while it is evacuated.
  */

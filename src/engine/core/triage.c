@@ -4,19 +4,48 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "base/vm_events.h"
+
 #include "compute/compute.h"
 
-/* The reports on an instance that are acted upon. */
+/* The event of the notifications that the engine stores itself; see store/down_instances.h. */
+#define OWN           "RECOVERY"
+#define AFTER_BOOT    "START_AFTER_HOST_BOOT"
+#define AFTER_CRASH   "RESTART_AFTER_CRASH"
+#define AFTER_ERRORS  "RESTART_AFTER_IO_ERRORS"
+#define RESUME_PAUSED "RESUME_AFTER_IO_ERRORS"
+
+#define RECOVER(what, instead)                                                                     \
+    {                                                                                              \
+        .kind = MSK_TRIAGE_RECOVER_INSTANCE, .incident = (what), .notice = (instead)               \
+    }
+#define NOTE(what, of_host)                                                                        \
+    {                                                                                              \
+        .kind = MSK_TRIAGE_NOTE_INSTANCE, .notice = (what), .host_report = (of_host)               \
+    }
+
+/* The notifications about an instance that are acted upon. */
 static const struct {
     const char *event;
     const char *vir_domain_event;
-    MskIncident incident;
+    MskTriage triage;
 } instance_events[] = {
-    {"LIFECYCLE", "STOPPED_FAILED", MSK_INCIDENT_DOWN},
-    {"LIFECYCLE", "STOPPED_CRASHED", MSK_INCIDENT_DOWN},
-    {"LIFECYCLE", "CRASHED_PANICKED", MSK_INCIDENT_DOWN},
-    {"QEMU_GUEST_AGENT_ERROR", "STOPPED_FAILED", MSK_INCIDENT_IMPAIRED},
-    {"IO_ERROR", "IO_ERROR_REPORT", MSK_INCIDENT_IMPAIRED},
+    {"LIFECYCLE", "STOPPED_FAILED", RECOVER(MSK_INCIDENT_DOWN, MSK_NOTICE_CRASHED)},
+    {"LIFECYCLE", "STOPPED_CRASHED", RECOVER(MSK_INCIDENT_DOWN, MSK_NOTICE_CRASHED)},
+    {"LIFECYCLE", "CRASHED_PANICKED", RECOVER(MSK_INCIDENT_DOWN, MSK_NOTICE_CRASHED)},
+    {"QEMU_GUEST_AGENT_ERROR", "STOPPED_FAILED", RECOVER(MSK_INCIDENT_IMPAIRED, MSK_NOTICE_NONE)},
+    {"IO_ERROR", MSK_VM_EVENT_HAD_IO_ERRORS,
+     RECOVER(MSK_INCIDENT_IMPAIRED, MSK_NOTICE_HAD_IO_ERRORS)},
+
+    {"LIFECYCLE", MSK_VM_EVENT_HOST_STOPPING, NOTE(MSK_NOTICE_HOST_STOPPING, MSK_REPORT_NONE)},
+    {"LIFECYCLE", MSK_VM_EVENT_HOST_BOOTED, NOTE(MSK_NOTICE_HOST_BOOTED, MSK_REPORT_BACK)},
+    {"IO_ERROR", MSK_VM_EVENT_STORAGE_FAILED, NOTE(MSK_NOTICE_STORAGE_FAILED, MSK_REPORT_NONE)},
+    {"IO_ERROR", MSK_VM_EVENT_STORAGE_RESTORED, NOTE(MSK_NOTICE_STORAGE_RESTORED, MSK_REPORT_NONE)},
+
+    {OWN, AFTER_BOOT, RECOVER(MSK_INCIDENT_HOST_BOOTED, MSK_NOTICE_HOST_BOOTED)},
+    {OWN, AFTER_CRASH, RECOVER(MSK_INCIDENT_DOWN, MSK_NOTICE_CRASHED)},
+    {OWN, AFTER_ERRORS, RECOVER(MSK_INCIDENT_IMPAIRED, MSK_NOTICE_NONE)},
+    {OWN, RESUME_PAUSED, {.kind = MSK_TRIAGE_RESUME_INSTANCE}},
 };
 
 #define NO_PROCESSES "Processes are not recovered with compute_driver libvirt."
@@ -28,7 +57,7 @@ static const struct {
 
 #define NOT_CONFIRMED                                                                              \
     "Nothing has confirmed that the host is off, so its instances stay there. Make sure that it "  \
-    "is powered off, then run: masakari-manage host confirm-off HOST"
+    "is powered off, then run 'masakari-manage host confirm-off' with its name."
 
 static MskTriage
 end(MskNotificationStatus status, const char *message, const char *reason)
@@ -71,9 +100,10 @@ triage_instance(const json_t *payload)
         if (instance_uuid == NULL) {
             return end(MSK_NOTIFICATION_IGNORED, NULL, "the payload names no instance_uuid");
         }
-        return (MskTriage){.kind = MSK_TRIAGE_RECOVER_INSTANCE,
-                           .instance_uuid = g_strdup(instance_uuid),
-                           .incident = instance_events[i].incident};
+        MskTriage triage = instance_events[i].triage;
+
+        triage.instance_uuid = g_strdup(instance_uuid);
+        return triage;
     }
     return end(MSK_NOTIFICATION_IGNORED, NULL, "its event asks for no recovery");
 }
@@ -88,6 +118,14 @@ triage_started_or_stopped(const char *event)
         return end(MSK_NOTIFICATION_ERROR, NO_PROCESSES, NO_PROCESSES);
     }
     return end(MSK_NOTIFICATION_IGNORED, NULL, "its event is neither STARTED nor STOPPED");
+}
+
+/* Upstream's columns keep whole seconds. A proof that was dated to the start of its second would
+ * lose against the host's last answer in that second, and no host boots within one. */
+static int64_t
+end_of_second(int64_t time_us)
+{
+    return time_us - time_us % G_USEC_PER_SEC + G_USEC_PER_SEC - 1;
 }
 
 static MskTriage
@@ -106,11 +144,11 @@ triage_host(const MskNotification *notification, const json_t *payload)
                      "host_status is not NORMAL");
         triage.host_report = is_stopped ? MSK_REPORT_UNCONFIRMED : MSK_REPORT_NONE;
     } else if (is_stopped) {
-        triage =
-            (MskTriage){.kind = MSK_TRIAGE_RECOVER_HOST,
-                        .host_report = MSK_REPORT_FAILED,
-                        .proof = msk_proof_from_payload(payload, notification->generated_time_us,
-                                                        notification->meta.created_at_us)};
+        triage = (MskTriage){
+            .kind = MSK_TRIAGE_RECOVER_HOST,
+            .host_report = MSK_REPORT_FAILED,
+            .proof = msk_proof_from_payload(payload, end_of_second(notification->generated_time_us),
+                                            end_of_second(notification->meta.created_at_us))};
     } else {
         triage = triage_started_or_stopped(event);
         triage.host_report = is_any_case(event, "STARTED") ? MSK_REPORT_BACK : MSK_REPORT_NONE;
@@ -165,6 +203,22 @@ msk_notification_triage(const MskNotification *notification, bool segment_enable
     }
     json_decref(payload);
     return triage;
+}
+
+char *
+msk_need_payload(MskDownNeed need, const char *instance_uuid)
+{
+    static const char *const names[] = {
+        [MSK_NEED_RESUME] = RESUME_PAUSED,
+        [MSK_NEED_RESTART_AFTER_CRASH] = AFTER_CRASH,
+        [MSK_NEED_RESTART_AFTER_ERRORS] = AFTER_ERRORS,
+        [MSK_NEED_START_AFTER_BOOT] = AFTER_BOOT,
+        [MSK_NEED_AUTOSTART] = AFTER_BOOT,
+    };
+    json_auto_t *payload = json_pack("{s:s, s:s, s:s}", "event", OWN, "instance_uuid",
+                                     instance_uuid, "vir_domain_event", names[need]);
+
+    return json_dumps(payload, 0);
 }
 
 void

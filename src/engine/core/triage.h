@@ -8,17 +8,21 @@
  */
 
 #include "fence/proof.h"
+#include "store/down_instances.h"
 #include "store/notification.h"
 #include "store/progress.h"
 
 /* What a report says about an instance. */
 typedef enum {
-    MSK_INCIDENT_DOWN,     /* its process died, or its guest crashed */
-    MSK_INCIDENT_IMPAIRED, /* it runs, but its guest agent or a disk fails */
+    MSK_INCIDENT_DOWN,        /* its process died, or its guest crashed */
+    MSK_INCIDENT_IMPAIRED,    /* it runs, but its guest agent or a disk fails */
+    MSK_INCIDENT_HOST_BOOTED, /* it ran before its host booted, and its turn has come */
 } MskIncident;
 
 typedef enum {
     MSK_TRIAGE_RECOVER_INSTANCE, /* with instance_uuid and incident */
+    MSK_TRIAGE_RESUME_INSTANCE,  /* with instance_uuid */
+    MSK_TRIAGE_NOTE_INSTANCE,    /* with instance_uuid and notice */
     MSK_TRIAGE_RECOVER_HOST,     /* with proof */
     MSK_TRIAGE_RECOVER_PROCESS,  /* of nova-compute */
     MSK_TRIAGE_END,              /* nothing to recover: with status, reason and perhaps message */
@@ -35,9 +39,10 @@ typedef enum {
 typedef struct {
     MskTriageKind kind;
     MskHostReport host_report;
-    char *instance_uuid;          /* of MSK_TRIAGE_RECOVER_INSTANCE */
-    MskIncident incident;         /* of MSK_TRIAGE_RECOVER_INSTANCE */
-    MskProof proof;               /* of MSK_TRIAGE_RECOVER_HOST; may be none */
+    char *instance_uuid;  /* (nullable) */
+    MskDownNotice notice; /* of a recovery: what is noted instead while the storage has failed */
+    MskIncident incident; /* of MSK_TRIAGE_RECOVER_INSTANCE */
+    MskProof proof;       /* of MSK_TRIAGE_RECOVER_HOST; may be none */
     MskNotificationStatus status; /* of MSK_TRIAGE_END */
     const char *message;          /* (static) (nullable) for the row, where users read it */
     const char *reason;           /* (static) of MSK_TRIAGE_END: for the operator's log */
@@ -53,6 +58,10 @@ typedef struct {
  */
 MskTriage msk_notification_triage(const MskNotification *notification, bool segment_enabled,
                                   bool has_services);
+
+/** msk_need_payload: Returns: (transfer full) that of the engine's own notification for an instance
+ *  whose turn has come. */
+char *msk_need_payload(MskDownNeed need, const char *instance_uuid);
 
 void msk_triage_clear(MskTriage *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskTriage, msk_triage_clear)

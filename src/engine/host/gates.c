@@ -112,6 +112,24 @@ check_rate(const MskGateFacts *facts)
                   view->n_ahead, limit);
 }
 
+/* An instance that is moved onto broken storage fails there, and Nova puts it in error. If only a
+ * few hosts have lost their storage, the fault is theirs, and moving away from it helps. */
+static MskGateAnswer
+check_storage(const MskGateFacts *facts)
+{
+    const MskHostView *view = facts->view;
+    unsigned n_others = MAX(view->segment.n_hosts, 1) - 1;
+
+    if (is_past_limits(view->status) || 2 * view->n_without_storage <= n_others ||
+        view->n_without_storage == 0) {
+        return quietly_open;
+    }
+    return answer(MSK_GATE_CLOSED, 0,
+                  "instances on %u of the %u other hosts of the failover segment have lost their "
+                  "storage, so none could be started there",
+                  view->n_without_storage, n_others);
+}
+
 /* ---- whether the host is off ------------------------------------------------------------- */
 
 static bool
@@ -252,6 +270,12 @@ const MskGate msk_gates[] = {
      .keeps_place = true,
      .advice = "If the network is at fault, run 'masakari-manage recovery pause' before the gate "
                "opens. If the host has really failed, run",
+     .command = "masakari-manage recovery release HOST"},
+    {.name = "storage",
+     .check = check_storage,
+     .life_poll_us = MSK_SECONDS(5),
+     .keeps_place = true,
+     .advice = "Repair the storage. If the instances of this host do not use it, run",
      .command = "masakari-manage recovery release HOST"},
     {.name = "rate",
      .check = check_rate,

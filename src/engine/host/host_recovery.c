@@ -316,7 +316,8 @@ end_alive(MskEvacuation *self)
         had_begun ? "it was started while it was recovered. The instances that are left there were "
                     "not evacuated, as they may be running."
                   : "it is alive, so nothing was evacuated.",
-        "The host is running. Check its instances, and start those that are off.");
+        "The host is running. If it has booted, the instances that ran there are started again; "
+        "'masakari-status hosts' shows those that still wait.");
     self->recovery->status = MSK_NOTIFICATION_FAILED;
 }
 

@@ -17,6 +17,7 @@ typedef struct {
     int64_t clock_us; /* by how much the database's clock is ahead of msk_now_us() */
     int64_t interval_us;
     MskHostSettings settings;
+    bool has_booted; /* instances wait for it, so its first sign of life is enough */
 } Watch;
 
 static void
@@ -166,11 +167,12 @@ check_host(const MskJob *job)
     int64_t now_us = msk_now_us() + self->clock_us;
     int64_t alive_us = life.alive_after_us + self->clock_us;
     bool lives = life.signs == MSK_SIGNS_STEADY;
+    bool has_answered = lives || (self->has_booted && life.signs != MSK_SIGNS_STOPPED);
     /* A host that has just been reported may still be shutting down. */
     int64_t failed_us = status->state == MSK_HOST_SUSPECT || status->state == MSK_HOST_FENCING
                             ? status->reported_us + MSK_PROOF_FRESH_US
                             : status->since_us;
-    bool is_back = lives && alive_us > MAX(failed_us, MAX(status->off_us, status->proof_us));
+    bool is_back = has_answered && alive_us > MAX(failed_us, MAX(status->off_us, status->proof_us));
     bool may_return = status->recovery_status != MSK_NOTIFICATION_ERROR &&
                       (status->host->segment == NULL || status->host->segment->enabled);
 
@@ -205,11 +207,15 @@ msk_watch_hosts(const MskRecoveryContext *context, MskJobs *jobs, const MskHostO
     for (unsigned i = 0; i < overview->troubled->len; i++) {
         const MskHostStatus *status = g_ptr_array_index(overview->troubled, i);
         g_autofree char *key = g_strconcat("return of ", status->host->uuid, NULL);
-        int64_t interval_us = interval_of(status, &settings);
+        const MskDownCount *down = g_hash_table_lookup(overview->down, status->host->uuid);
+        bool has_booted = down != NULL && down->counts[MSK_DOWN_WAITING] > 0 &&
+                          msk_host_state_is_failed(status->state) &&
+                          status->alive_us > status->off_us;
+        int64_t interval_us = has_booted ? MSK_FALSE_ALARM_POLL_US : interval_of(status, &settings);
 
         if (!is_recovering(status) && msk_jobs_is_due(jobs, key, interval_us)) {
             Watch watch = {msk_host_status_copy(status), overview->now_us - msk_now_us(),
-                           MAX(interval_us, MSK_GATE_POLL_US), settings};
+                           MAX(interval_us, MSK_GATE_POLL_US), settings, has_booted};
 
             msk_jobs_start(jobs, key, check_host, g_memdup2(&watch, sizeof watch), free_watch);
         }

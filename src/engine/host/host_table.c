@@ -181,6 +181,28 @@ count_ahead(const MskHostTable *self, const char *host_uuid, int64_t window_us, 
     }
 }
 
+static unsigned
+count_without_storage(const MskHostTable *self, const char *segment_uuid)
+{
+    GHashTableIter iter;
+    void *value = NULL;
+    unsigned n = 0;
+
+    g_hash_table_iter_init(&iter, self->overview.down);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        const MskDownCount *host = value;
+        bool counts = host->counts[MSK_DOWN_STORAGE_FAILED] > 0 &&
+                      g_strcmp0(host->segment_uuid, segment_uuid) == 0;
+
+        for (unsigned i = 0; counts && i < self->failures->len; i++) {
+            counts =
+                !g_str_equal(g_array_index(self->failures, Failure, i).host_uuid, host->host_uuid);
+        }
+        n += counts ? 1 : 0;
+    }
+    return n;
+}
+
 static MskHostView
 make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *settings)
 {
@@ -211,6 +233,7 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
                                   settings->storm_window_us, view.now_us);
     view.all =
         count_failures(self, NULL, settings->storm_percent, settings->storm_window_us, view.now_us);
+    view.n_without_storage = count_without_storage(self, segment);
     count_ahead(self, host->uuid, settings->storm_window_us, &view);
     return view;
 }

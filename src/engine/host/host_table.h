@@ -30,8 +30,9 @@ typedef struct {
     int64_t paused_until_us;
     MskFailureCount segment;
     MskFailureCount all;
-    unsigned n_ahead;     /* hosts whose evacuation began within the window, or comes first */
-    int64_t rate_free_us; /* when the oldest of these evacuations leaves the window; or 0 */
+    unsigned n_without_storage; /* other living hosts of the segment whose storage has failed */
+    unsigned n_ahead;           /* hosts whose evacuation began within the window, or comes first */
+    int64_t rate_free_us;       /* when the oldest of these evacuations leaves the window; or 0 */
 } MskHostView;
 
 void msk_host_view_clear(MskHostView *self);

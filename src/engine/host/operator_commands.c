@@ -218,8 +218,8 @@ msk_check_release(const MskHostStatus *status, GError **error)
 {
     if (status->state != MSK_HOST_SUSPECT) {
         return refuse(status, error,
-                      "is in state %s, and only a suspect host can be held by the storm and rate "
-                      "gates; 'masakari-status hosts' shows what it waits for",
+                      "is in state %s, and only a suspect host can be held by the storm, storage "
+                      "and rate gates; 'masakari-status hosts' shows what it waits for",
                       msk_host_state_name(status->state));
     }
     return status->release != MSK_RELEASE_GRANTED ||

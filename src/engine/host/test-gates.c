@@ -36,6 +36,8 @@ enum {
     NO_NOVA = 1 << 22,
     NO_SERVICE = 1 << 23,
     NO_HEARTBEAT_AGE = 1 << 24,
+    ONE_WITHOUT_STORAGE = 1 << 25, /* of the three other hosts */
+    TWO_WITHOUT_STORAGE = 1 << 26,
 };
 
 typedef struct {
@@ -79,6 +81,8 @@ describe_host(World *self, unsigned flags)
         .all = {7, 9, flags & CLOUD_STORM ? UNTIL_US : 0},
         .n_ahead = (flags & ONE_AHEAD ? 1U : 0U) + (flags & TWO_AHEAD ? 2U : 0U),
         .rate_free_us = UNTIL_US,
+        .n_without_storage =
+            (flags & ONE_WITHOUT_STORAGE ? 1U : 0U) + (flags & TWO_WITHOUT_STORAGE ? 2U : 0U),
     };
 }
 
@@ -161,6 +165,10 @@ static const struct {
     {SEGMENT_STORM | NEEDS_RELEASE | TWO_AHEAD | RELEASED, OFF, PASSES},
     {SEGMENT_STORM | TWO_AHEAD | IN_FENCING, OFF, PASSES},
     {SEGMENT_STORM, CONFIRMED, PASSES},
+
+    {ONE_WITHOUT_STORAGE, OFF, PASSES},
+    {TWO_WITHOUT_STORAGE, OFF, HELD("storage", "2 of the 3 other hosts")},
+    {TWO_WITHOUT_STORAGE | RELEASED, OFF, PASSES},
 
     {ONE_AHEAD, OFF, PASSES},
     {TWO_AHEAD, OFF, HELD_UNTIL("rate", "rate_limit is 2")},

@@ -8,6 +8,20 @@
 
 #define POLL_FRACTION 16 /* the end of an operation is noticed this part of its duration late */
 
+bool
+msk_attempt_begin(MskAttempt *self)
+{
+    static const MskRecoveryNames names = {
+        .book = "instance:recovery",
+        .flow = "instance_recovery_engine",
+        .tasks = {[MSK_TASK_STOP] = "StopInstanceTask",
+                  [MSK_TASK_START] = "StartInstanceTask",
+                  [MSK_TASK_CONFIRM] = "ConfirmInstanceActiveTask"},
+    };
+
+    return msk_recovery_begin(self->recovery, &names, MSK_FLOW_INSTANCE);
+}
+
 void
 msk_attempt_clear(MskAttempt *self)
 {
@@ -113,7 +127,9 @@ ignore(MskAttempt *self)
 static void
 fail(MskAttempt *self, MskRetry retry, const char *reason)
 {
-    self->recovery->try_again = retry == MSK_RETRY_UNTIL_EXPIRED;
+    /* After a power cut, storage and networks can come up long after a host. */
+    self->recovery->try_again =
+        retry == MSK_RETRY_UNTIL_EXPIRED || self->facts.incident == MSK_INCIDENT_HOST_BOOTED;
     (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_ERROR, true, reason,
                             g_strdup_printf("Recovery of instance '%s' failed: %s%s%s", self->uuid,
                                             reason, self->failure != NULL ? ": " : ".",
@@ -172,7 +188,8 @@ msk_attempt_read_record(MskAttempt *self)
     return *error == NULL;
 }
 
-/* A recovery that has begun goes on, so that it leaves no instance stopped. */
+/* A recovery that has begun goes on, so that it leaves no instance stopped. After a boot,
+ * host/restart_queue.c has selected the instances. */
 static bool
 is_enabled(const MskAttempt *self)
 {
@@ -180,6 +197,7 @@ is_enabled(const MskAttempt *self)
 
     return settings->process_all_instances || self->server == NULL || self->facts.restarting ||
            self->state.own_stop != MSK_OWN_STOP_NONE ||
+           self->facts.incident == MSK_INCIDENT_HOST_BOOTED ||
            (settings->ha_enabled_key != NULL &&
             msk_is_true(g_hash_table_lookup(self->server->metadata, settings->ha_enabled_key)));
 }
@@ -221,6 +239,25 @@ read_shutdown(MskAttempt *self, MskObserved observed)
     return msk_instance_was_shut_down(recovery, self->server->host, since_us, ret) &&
            (*ret || self->server->hypervisor == NULL ||
             msk_instance_was_shut_down(recovery, self->server->hypervisor, since_us, ret));
+}
+
+/* A late notification can come from a host that the instance has left. dispatch.c has checked only
+ * the storage of that host. Returns: false when the recovery has ended, or was stopped. */
+static bool
+check_storage_elsewhere(MskAttempt *self)
+{
+    bool is_lost = false;
+
+    if (!self->observation.is_elsewhere || self->server == NULL || self->server->host == NULL) {
+        return true;
+    }
+    if (!msk_instance_has_lost_storage(self->recovery, self->server->host, &is_lost)) {
+        return false;
+    }
+    if (is_lost) {
+        skip(self, "it is on another host now, and waits there for its storage");
+    }
+    return !is_lost;
 }
 
 /* Returns: false when the recovery has ended, or was stopped. */
@@ -293,7 +330,7 @@ msk_attempt_decide(MskAttempt *self)
         if (self->observation.error != NULL) {
             msk_attempt_note_failure(self, self->observation.error);
         }
-        if (!read_shutdown(self, observed)) {
+        if (!read_shutdown(self, observed) || !check_storage_elsewhere(self)) {
             return MSK_VERDICT_ENDED;
         }
         /* The time of a query does not count: a libvirtd that stalls notices nothing meanwhile. */

@@ -49,6 +49,8 @@ typedef struct {
     char *failure; /* (nullable) the last one, for the message of the notification */
 } MskAttempt;
 
+/** msk_attempt_begin: loads or makes the progress, as msk_recovery_begin(). */
+bool msk_attempt_begin(MskAttempt *self);
 void msk_attempt_clear(MskAttempt *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskAttempt, msk_attempt_clear)
 

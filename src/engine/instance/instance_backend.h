@@ -52,11 +52,23 @@ typedef struct {
     int64_t heartbeat_us; /* the last one of a nova-compute that did not answer; 0: it answered */
 } MskObservation;
 
+/* What an instance needs after its storage has failed. */
+typedef enum {
+    MSK_RESUME_DONE,       /* it runs */
+    MSK_RESUME_NOT_PAUSED, /* by the storage: it is off, has moved, or its owner has paused it */
+    MSK_RESUME_WAIT,
+    MSK_RESUME_PAUSE, /* Nova resumes only an instance that it has paused itself */
+    MSK_RESUME_UNPAUSE,
+} MskResumeStep;
+
 struct MskRecovery;
 
 typedef struct MskInstanceBackend {
     /** observe: Blocks. @details: (inout) its error is NULL. */
     MskObserved (*observe)(struct MskRecovery *recovery, const MskInstanceQuery *query,
                            MskObservation *details);
+    /** resume_step: Blocks. @server: its record, just read. @details: as above. */
+    MskResumeStep (*resume_step)(struct MskRecovery *recovery, const MskServer *server,
+                                 MskObservation *details);
     int64_t hypervisor_interval_us; /* the least time between two queries of the hypervisor */
 } MskInstanceBackend;

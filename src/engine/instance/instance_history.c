@@ -2,13 +2,14 @@
 #include "engine/instance/instance_history.h"
 
 #include "engine/core/time_limits.h"
+#include "store/down_instances.h"
 #include "store/host_rows.h"
 #include "store/notification_rows.h"
 #include "store/page.h"
 #include "store/progress_rows.h"
 
 #define LOOK_BACK_US      MSK_SECONDS(24 * 3600)
-#define MAX_NOTIFICATIONS 200
+#define MAX_NOTIFICATIONS 1000 /* a boot or an outage makes several for each instance */
 
 /* Returns: (transfer full) (nullable) (element-type MskNotification) the other notifications about
  * the instance, the newest first; NULL when the recovery was stopped. */
@@ -89,8 +90,10 @@ count_restarts(const MskNotification *present, const GPtrArray *others)
 
     for (unsigned i = 0; i < others->len; i++) {
         const MskNotification *other = g_ptr_array_index(others, i);
+        g_auto(MskTriage) triage = msk_notification_triage(other, true, true);
 
-        if (other->status != MSK_NOTIFICATION_FINISHED) {
+        if (other->status != MSK_NOTIFICATION_FINISHED ||
+            triage.kind != MSK_TRIAGE_RECOVER_INSTANCE) {
             continue;
         }
         if (next_us - other->meta.updated_at_us > MSK_CRASH_LOOP_US) {
@@ -134,6 +137,57 @@ msk_instance_was_shut_down(MskRecovery *recovery, const char *host, int64_t sinc
 
         *ret =
             *ret || (other->generated_time_us > since_us && msk_notification_tells_of_stop(other));
+    }
+    return others != NULL;
+}
+
+bool
+msk_instance_has_lost_storage(MskRecovery *recovery, const char *host, bool *ret)
+{
+    g_autoptr(MskHost) row = NULL;
+    g_autoptr(GPtrArray) down = NULL;
+
+    *ret = false;
+    MskStoreResult result = MSK_RECOVERY_STORE(recovery, msk_store_host_get_by_name, host, &row);
+
+    if (result != MSK_STORE_DONE || row == NULL) {
+        return result == MSK_STORE_NOT_FOUND;
+    }
+    if (MSK_RECOVERY_STORE(recovery, msk_store_down_list, row->uuid, &down) != MSK_STORE_DONE ||
+        down == NULL) {
+        return false;
+    }
+    const MskDownInstance *instance = msk_down_find(down, recovery->triage.instance_uuid);
+
+    *ret = instance != NULL && instance->state == MSK_DOWN_STORAGE_FAILED;
+    return true;
+}
+
+static bool
+undoes(MskDownNotice later, MskDownNotice notice)
+{
+    if (notice == MSK_NOTICE_STORAGE_FAILED) {
+        return later == MSK_NOTICE_STORAGE_RESTORED || later == MSK_NOTICE_HAD_IO_ERRORS;
+    }
+    return (notice == MSK_NOTICE_STORAGE_RESTORED && later == MSK_NOTICE_STORAGE_FAILED) ||
+           (notice == MSK_NOTICE_HOST_STOPPING && later == MSK_NOTICE_HOST_BOOTED);
+}
+
+/* A monitor posts the notifications of one instance in their order, so the ids have that order. */
+bool
+msk_instance_has_later_notice(MskRecovery *recovery, bool *ret)
+{
+    const MskNotification *present = recovery->claim->notification;
+    g_autoptr(GPtrArray) others = list_others(recovery, present->source_host_uuid,
+                                              present->generated_time_us - MSK_CLOCK_SKEW_US);
+
+    *ret = false;
+    for (unsigned i = 0; others != NULL && i < others->len; i++) {
+        const MskNotification *other = g_ptr_array_index(others, i);
+        g_auto(MskTriage) triage = msk_notification_triage(other, true, true);
+
+        *ret = *ret || (other->meta.id > present->meta.id &&
+                        undoes(triage.notice, recovery->triage.notice));
     }
     return others != NULL;
 }

@@ -22,3 +22,11 @@ bool msk_instance_history_read(MskRecovery *recovery, MskInstanceHistory *ret);
  *  instance after @since_us. */
 bool msk_instance_was_shut_down(MskRecovery *recovery, const char *host, int64_t since_us,
                                 bool *ret);
+
+/** msk_instance_has_lost_storage: @ret: (out) whether the monitor of @host has reported that the
+ *  instance's storage has failed, and not yet that it works again. */
+bool msk_instance_has_lost_storage(MskRecovery *recovery, const char *host, bool *ret);
+
+/** msk_instance_has_later_notice: notifications are worked on side by side, so one from a spool can
+ *  be overtaken. @ret: (out) whether a later one undoes the notice of @recovery. */
+bool msk_instance_has_later_notice(MskRecovery *recovery, bool *ret);

@@ -343,18 +343,11 @@ confirm_instance(MskAttempt *self)
 static bool
 begin(MskAttempt *self)
 {
-    static const MskRecoveryNames names = {
-        .book = "instance:recovery",
-        .flow = "instance_recovery_engine",
-        .tasks = {[MSK_TASK_STOP] = "StopInstanceTask",
-                  [MSK_TASK_START] = "StartInstanceTask",
-                  [MSK_TASK_CONFIRM] = "ConfirmInstanceActiveTask"},
-    };
     const MskClaim *claim = self->recovery->claim;
     MskInstanceState saved = claim->instance;
     MskInstanceHistory history = {0};
 
-    if (!msk_recovery_begin(self->recovery, &names, MSK_FLOW_INSTANCE)) {
+    if (!msk_attempt_begin(self)) {
         return false;
     }
     /* Whatever was done before, the recovery begins by observing the instance. */

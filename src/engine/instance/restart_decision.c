@@ -6,7 +6,7 @@ msk_restart_believed_before(const MskRestartFacts *facts, int64_t now_us)
 {
     int64_t age_us = ABS(now_us - facts->generated_us);
 
-    if (facts->superseded || facts->restarting) {
+    if (facts->superseded || facts->restarting || facts->incident == MSK_INCIDENT_HOST_BOOTED) {
         return 0;
     }
     /* The hypervisor can answer for a crash, so any doubt is left to it. */

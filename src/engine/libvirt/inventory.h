@@ -5,12 +5,11 @@
  * inventory: without OpenStack, the engine reads each host every two seconds.
  *
  *   in service   Its instances and their definitions are stored, so that another host can start
- *                them. The engine takes the place of libvirt's autostart, which would start
- *                instances that run elsewhere by now.
+ *                them. See also autostart.h, departures.h and host_boot.h.
  *   fenced       Once it answers again, the instances that were moved are undefined there, and
- *                those that were not are started.
- *   unprotected  On maintenance, in a disabled segment, or removed: libvirt gets its autostart
- *                back.
+ *                those that were not are queued for their start.
+ *   unprotected  On maintenance, in a disabled segment, or removed: its instances are forgotten,
+ * and libvirt gets its autostart back.
  *
  * Every engine does this: each step may be done twice.
  */

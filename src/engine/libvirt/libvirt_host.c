@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "engine/libvirt/departures.h"
 #include "engine/libvirt/inventory.h"
 #include "engine/libvirt/libvirt_move.h"
 #include "engine/libvirt/probes.h"
@@ -30,7 +31,7 @@ liveness(const MskRecoveryContext *context, const char *host, int64_t max_age_us
 static bool
 needs_memory(const MskStoredGuest *guest)
 {
-    return msk_guest_is_wanted(guest) && strstr(guest->definition, "<hugepages") == NULL;
+    return guest->running && strstr(guest->definition, "<hugepages") == NULL;
 }
 
 static GPtrArray *
@@ -91,8 +92,9 @@ isolate(MskEvacuation *evacuation, G_GNUC_UNUSED GError **error)
 {
     MskRecovery *recovery = evacuation->recovery;
 
-    return MSK_RECOVERY_STORE(recovery, msk_store_host_set_off, &recovery->ref, evacuation->host,
-                              true) == MSK_STORE_DONE
+    return msk_claim_departures(recovery) &&
+                   MSK_RECOVERY_STORE(recovery, msk_store_host_set_off, &recovery->ref,
+                                      evacuation->host, true) == MSK_STORE_DONE
                ? MSK_DONE
                : MSK_STOPPED;
 }

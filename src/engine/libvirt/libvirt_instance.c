@@ -1,15 +1,61 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/libvirt/libvirt_instance.h"
 
+#include "base/error.h"
 #include "engine/core/recovery.h"
 #include "engine/core/time_limits.h"
-#include "store/guest_rows.h"
+#include "engine/libvirt/guest_search.h"
 
 static MskObserved
 moved(MskObservation *details, const char *why)
 {
     details->why = why;
     return MSK_OBSERVED_MOVED;
+}
+
+/* After a power cut other hosts may stay off for long. One that is silent or fenced is waited for
+ * only if the instance was seen running there. */
+static MskObserved
+observe_after_boot(MskRecovery *recovery, MskObservation *details)
+{
+    MskStore *store = recovery->context->store;
+    const char *uuid = recovery->triage.instance_uuid;
+    g_autoptr(GPtrArray) hosts = NULL;
+
+    if (msk_store_guest_hosts_list(store, &hosts, &details->error) != MSK_STORE_DONE) {
+        return MSK_OBSERVED_UNKNOWN;
+    }
+    const MskGuestHost *own = msk_guest_host_find(hosts, recovery->host->name);
+
+    if (own == NULL) {
+        return moved(details, "its host was removed");
+    }
+    g_auto(MskGuestSearch) search = msk_guest_search(recovery->context->compute, hosts, own, uuid);
+
+    details->answered_us = msk_now_us();
+    if (search.runs_on != NULL) {
+        return moved(details, "it runs on another host");
+    }
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskGuestHost *silent = g_ptr_array_index(hosts, i);
+        g_autoptr(GPtrArray) known = NULL;
+
+        if (!silent->off && !g_ptr_array_find(search.silent, silent, NULL)) {
+            continue;
+        }
+        if (msk_store_guests_list(store, silent->name, &known, &details->error) != MSK_STORE_DONE) {
+            return MSK_OBSERVED_UNKNOWN;
+        }
+        const MskStoredGuest *there = msk_stored_guest_find(known, uuid);
+
+        if (there != NULL && there->running && !there->moved) {
+            g_set_error(&details->error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                        "instance %s was also seen running on host %s, which does not answer", uuid,
+                        silent->name);
+            return MSK_OBSERVED_UNKNOWN;
+        }
+    }
+    return MSK_OBSERVED_FAILED_OR_SHUT_DOWN;
 }
 
 static MskObserved
@@ -31,6 +77,9 @@ observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObserva
     }
     if (was_fenced) {
         return moved(details, "its host has failed since");
+    }
+    if (recovery->triage.incident == MSK_INCIDENT_HOST_BOOTED) {
+        return observe_after_boot(recovery, details);
     }
     /* libvirtd forgets the reason when it is restarted. */
     return reason == MSK_STOP_UNKNOWN && !query->stopped_by_recovery
@@ -66,7 +115,18 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     return MSK_OBSERVED_RUNNING;
 }
 
+static MskResumeStep
+resume_step(G_GNUC_UNUSED MskRecovery *recovery, const MskServer *server,
+            G_GNUC_UNUSED MskObservation *details)
+{
+    if (server->power_state == MSK_POWER_PAUSED) {
+        return MSK_RESUME_UNPAUSE;
+    }
+    return server->vm_state == MSK_VM_ACTIVE ? MSK_RESUME_DONE : MSK_RESUME_NOT_PAUSED;
+}
+
 const MskInstanceBackend msk_libvirt_instance_backend = {
     .observe = observe,
+    .resume_step = resume_step,
     .hypervisor_interval_us = MSK_SHORTEST_POLL_US,
 };

@@ -35,12 +35,6 @@ clear_place(Place *self)
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Place, clear_place)
 
-bool
-msk_guest_is_wanted(const MskStoredGuest *guest)
-{
-    return guest->running || guest->autostart;
-}
-
 static MskOutcome
 wait_a_moment(const Move *self)
 {
@@ -107,7 +101,7 @@ find_place(const Move *self)
     return place;
 }
 
-/* From now on the instance belongs to @host, with its autostart. If that host was fenced meanwhile,
+/* From now on the instance belongs to @host. If that host was fenced meanwhile,
  * the move goes on. */
 static MskOutcome
 succeed(Move *self, const MskTarget *host, const char *message)
@@ -203,7 +197,7 @@ is_lost_target(const Move *self, const MskTarget *host)
     for (unsigned i = 0; i < guests->len; i++) {
         const MskStoredGuest *guest = g_ptr_array_index(guests, i);
 
-        if (g_str_equal(guest->uuid, self->guest->uuid) && msk_guest_is_wanted(guest)) {
+        if (g_str_equal(guest->uuid, self->guest->uuid) && guest->running) {
             return false;
         }
     }
@@ -221,9 +215,8 @@ define_and_start(const Move *self, const MskTarget *host, GError **error)
 
     return msk_recovery_may_change(self->recovery, &call) &&
            msk_compute_define_guest(compute, &call, &ref, self->guest->definition, error) &&
-           (!msk_guest_is_wanted(self->guest) ||
-            (msk_recovery_may_change(self->recovery, &call) &&
-             msk_compute_start_server(compute, &call, &ref, error)));
+           (!self->guest->running || (msk_recovery_may_change(self->recovery, &call) &&
+                                      msk_compute_start_server(compute, &call, &ref, error)));
 }
 
 static MskOutcome
@@ -239,9 +232,8 @@ bring_up(Move *self, MskTarget *host, bool was_defined)
         return MSK_STOPPED;
     }
     if (define_and_start(self, host, &error)) { /* the next try finds it running */
-        return msk_guest_is_wanted(self->guest)
-                   ? MSK_DONE
-                   : succeed(self, host, "The instance was off, and still is");
+        return self->guest->running ? MSK_DONE
+                                    : succeed(self, host, "The instance was off, and still is");
     }
     if (error == NULL) {
         return MSK_STOPPED;
@@ -290,6 +282,10 @@ try_once(Move *self)
     }
     if (place.unknown != NULL) {
         return wait_a_moment(self);
+    }
+    /* A migration leaves an outdated definition on its source. */
+    if (!self->guest->running && place.defined != NULL) {
+        return succeed(self, place.defined, "The instance was off, and still is");
     }
     MskTarget *host = choose(self, &place);
 

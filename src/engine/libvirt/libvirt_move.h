@@ -11,8 +11,5 @@
 #include "engine/host/evacuation.h"
 #include "store/guest_rows.h"
 
-/** msk_guest_is_wanted: whether it is to run. With autostart its own host would start it, too. */
-bool msk_guest_is_wanted(const MskStoredGuest *guest);
-
 /** msk_libvirt_move: see MskHostBackend. MskInstance.record is an MskStoredGuest. */
 MskOutcome msk_libvirt_move(MskEvacuation *evacuation, MskMove *move);

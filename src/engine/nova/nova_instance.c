@@ -65,11 +65,12 @@ read_heartbeat(MskRecovery *recovery, const MskServer *server)
 
 /* A query for a nova-compute that is down occupies a worker of nova-api for a minute, also after
  * the engine has given it up. So the next one is sent only when the service has reported again,
- * and none while it is forced down. */
+ * and none while it is forced down, unless its host has been heard since its boot. */
 static bool
 is_compute_down(MskRecovery *recovery, const MskServer *server, const MskObservation *details)
 {
-    return g_strcmp0(server->host_status, "DOWN") == 0 ||
+    return (g_strcmp0(server->host_status, "DOWN") == 0 &&
+            recovery->triage.incident != MSK_INCIDENT_HOST_BOOTED) ||
            (details->heartbeat_us != 0 &&
             read_heartbeat(recovery, server) == details->heartbeat_us);
 }
@@ -283,7 +284,38 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
                                                                              : observed;
 }
 
+/* Nova does not notice when QEMU pauses an instance: its vm_state stays active. */
+static MskResumeStep
+resume_step(MskRecovery *recovery, const MskServer *server, MskObservation *details)
+{
+    if (server->task_state != NULL) {
+        return MSK_RESUME_WAIT;
+    }
+    if (server->vm_state == MSK_VM_PAUSED) {
+        g_autoptr(GPtrArray) actions = list_actions(recovery, details);
+
+        if (actions == NULL) {
+            return MSK_RESUME_WAIT;
+        }
+        return msk_is_last_stop_ours(actions, false) ? MSK_RESUME_UNPAUSE : MSK_RESUME_NOT_PAUSED;
+    }
+    if (server->vm_state != MSK_VM_ACTIVE || !is_on_notifying_host(recovery, server) ||
+        is_off_by_record(server)) {
+        return MSK_RESUME_NOT_PAUSED;
+    }
+    MskObserved observed = ask_hypervisor(recovery, server, details);
+
+    if (observed == MSK_OBSERVED_UNVERIFIED) {
+        return server->power_state == MSK_POWER_PAUSED ? MSK_RESUME_PAUSE : MSK_RESUME_DONE;
+    }
+    if (observed == MSK_OBSERVED_UNKNOWN) {
+        return MSK_RESUME_WAIT;
+    }
+    return observed == MSK_OBSERVED_RUNNING ? MSK_RESUME_DONE : MSK_RESUME_PAUSE;
+}
+
 const MskInstanceBackend msk_nova_instance_backend = {
     .observe = observe,
+    .resume_step = resume_step,
     .hypervisor_interval_us = MSK_SECONDS(1),
 };

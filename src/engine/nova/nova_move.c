@@ -170,6 +170,19 @@ read_migrations(Move *self)
 
 /* ---- how the server is to be ------------------------------------------------------------- */
 
+/* nova-compute records the stops of a host that shuts down or has booted as if guests had powered
+ * themselves off. */
+static bool
+was_lost_with_host(const Move *self)
+{
+    g_autoptr(GPtrArray) rows = NULL;
+
+    return MSK_RECOVERY_STORE(self->recovery, msk_store_down_list, self->recovery->host->uuid,
+                              &rows) == MSK_STORE_DONE &&
+           rows != NULL &&
+           msk_down_was_lost_with_host(msk_down_find(rows, self->row->instance_uuid));
+}
+
 /* Whether a server that is off, or being stopped, is to run all the same: the recovery of an
  * instance is stopping it to start it again, or its host has come back for a while without it. */
 static bool
@@ -201,7 +214,7 @@ is_wanted_on(Move *self)
     if (actions == NULL) {
         return false;
     }
-    return msk_server_is_being_stopped(self->record.server)
+    return msk_server_is_being_stopped(self->record.server) || was_lost_with_host(self)
                ? msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
                      MSK_WISH_STOPPED
                : msk_was_found_dead_since(

@@ -68,7 +68,7 @@ typedef struct {
     /** refused: (nullable) the API rejected the report, which is dropped. */
     void (*refused)(const MskReport *report, void *watch);
 
-    /** close: (nullable) called on SIGTERM; the monitor must report nothing new. */
+    /** close: (nullable) called on SIGTERM; the monitor must report nothing new afterwards. */
     void (*close)(void *watch);
     /** is_closed: (nullable) whether close has finished. Polled for at most two seconds. */
     bool (*is_closed)(void *watch);

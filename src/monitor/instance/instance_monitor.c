@@ -2,11 +2,14 @@
 #include "monitor/instance/instance_monitor.h"
 
 #include "base/error.h"
+#include "base/vm_events.h"
+#include "host/systemd_unit.h"
 #include "host/libvirt_watch.h"
 #include "host/qemu_process.h"
 #include "monitor/instance/domain_log.h"
 #include "monitor/instance/domain_watch.h"
 #include "monitor/instance/life_memory.h"
+#include "monitor/instance/storage_watch.h"
 
 #define LOG_NAME "masakari.monitor.instance"
 #include "base/log.h"
@@ -32,9 +35,11 @@ typedef struct {
     char *memory_path;
     MskQemuPlace place;
     MskLibvirtWatch *libvirt;
-    GHashTable *domains;    /* uuid to MskDomainWatch, owned */
-    int64_t forgot_mono_us; /* when the last entry was dropped: older lists may have it */
-    bool first_start;       /* no saved state, and no listing yet */
+    GHashTable *domains;      /* uuid to MskDomainWatch, owned */
+    int64_t forgot_mono_us;   /* when the last entry was dropped: older lists may have it */
+    MskStorageWatch *storage; /* NULL for --check */
+    bool is_host_stopping;    /* the saved state stays as it was when that began */
+    bool first_start;         /* no saved state, and no listing yet */
     unsigned save_source;
     unsigned sigterm_source;
 } InstanceMonitor;
@@ -82,7 +87,7 @@ on_save(void *data)
 static void
 save_soon(InstanceMonitor *self)
 {
-    if (self->save_source == 0 && self->check == NULL) {
+    if (self->save_source == 0 && self->check == NULL && !self->is_host_stopping) {
         /* Runs after this step's notification is spooled and before the API answers it. */
         self->save_source = g_idle_add_full(G_PRIORITY_DEFAULT, on_save, self, NULL);
     }
@@ -100,26 +105,35 @@ incident_of(const MskDomainWatch *domain, const MskEventNames *names)
                            domain->process.start_time, domain->since_us);
 }
 
-static void
-report(InstanceMonitor *self, const MskDomainWatch *domain, const MskEventNames *names)
+/* Returns: (transfer full) (nullable) NULL for --check, which only says so. */
+static MskReport *
+make_report(const InstanceMonitor *self, const char *uuid, const char *name,
+            const MskEventNames *names)
 {
-    json_t *payload;
-    MskReport *item;
-
     if (self->check != NULL) {
         msk_check_say(
             "Would report %s %s of %s (%s): it was running when the monitor last saved its state.",
-            names->event, names->vir_domain_event, domain->name, domain->uuid);
+            names->event, names->vir_domain_event, name, uuid);
+        return NULL;
+    }
+    log_info("instance %s (%s): %s %s", uuid, name, names->event, names->vir_domain_event);
+    return msk_monitor_new_report(self->monitor, "VM", uuid,
+                                  json_pack("{s:s, s:s, s:s}", "event", names->event,
+                                            "instance_uuid", uuid, "vir_domain_event",
+                                            names->vir_domain_event));
+}
+
+static void
+report(InstanceMonitor *self, const MskDomainWatch *domain, const MskEventNames *names)
+{
+    MskReport *item = make_report(self, domain->uuid, domain->name, names);
+
+    if (item == NULL) {
         return;
     }
-    payload = json_pack("{s:s, s:s, s:s}", "event", names->event, "instance_uuid", domain->uuid,
-                        "vir_domain_event", names->vir_domain_event);
-    item = msk_monitor_new_report(self->monitor, "VM", domain->uuid, payload);
     item->incident = incident_of(domain, names);
     item->vital = msk_event_is_vital(names->vir_domain_event);
     item->says_down = msk_event_says_down(names->vir_domain_event);
-    log_info("instance %s (%s): %s %s", domain->uuid, domain->name, names->event,
-             names->vir_domain_event);
     if (!msk_monitor_report(self->monitor, item)) {
         log_debug("instance %s: the notification is already spooled", domain->uuid);
     }
@@ -186,6 +200,61 @@ domain_of(InstanceMonitor *self, const char *uuid, const char *name)
     return domain;
 }
 
+/* ---- the host shuts down or has booted ------------------------------------------------------- */
+
+/* One that was being stopped, had crashed or had left was not taken down by its host. */
+static void
+report_if_running(const InstanceMonitor *self, const char *uuid, const char *name,
+                  const MskLife *life, const char *vir_domain_event)
+{
+    bool was_running = !life->stop_requested && !life->reported && !life->elsewhere &&
+                       (life->phase == MSK_LIFE_RUNNING || life->phase == MSK_LIFE_ENDED);
+    const MskEventNames names = {MSK_EVENT_LIFECYCLE, vir_domain_event};
+    MskReport *item = was_running ? make_report(self, uuid, name, &names) : NULL;
+
+    if (item != NULL) {
+        item->vital = true;
+        (void) msk_monitor_report(self->monitor, item); /* it has no incident, so it is new */
+    }
+}
+
+/* libvirt-guests and systemd stop instances just as their owners do. Only systemd knows why. */
+static void
+check_host_stopping(InstanceMonitor *self)
+{
+    GHashTableIter iter;
+    void *value = NULL;
+
+    if (self->check != NULL || self->is_host_stopping || !self->place.is_local ||
+        g_hash_table_size(self->domains) == 0 || !msk_systemd_is_shutting_down()) {
+        return;
+    }
+    g_hash_table_iter_init(&iter, self->domains);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        const MskDomainWatch *domain = value;
+
+        report_if_running(self, domain->uuid, domain->name, &domain->life,
+                          MSK_VM_EVENT_HOST_STOPPING);
+    }
+    g_clear_handle_id(&self->save_source, g_source_remove);
+    self->is_host_stopping = true;
+    save(self);
+}
+
+static void
+report_boot(InstanceMonitor *self, const char *text, size_t length)
+{
+    g_autoptr(GArray) records = msk_life_memory_from_text(text, length, NULL, NULL);
+
+    for (unsigned i = 0; records != NULL && i < records->len; i++) {
+        const MskLifeRecord *record = &g_array_index(records, MskLifeRecord, i);
+
+        report_if_running(self, record->uuid, record->name, &record->life,
+                          MSK_VM_EVENT_HOST_BOOTED);
+    }
+    save_soon(self);
+}
+
 /* ---- libvirt -----------------------------------------------------------------------------------
  */
 
@@ -215,6 +284,14 @@ on_event(const MskDomainEvent *event, void *data)
 
     log_debug("instance %s (%s): event %d, type %d, detail %d", event->uuid, event->name,
               (int) event->id, event->type, event->detail);
+    if (event->id == MSK_DOMAIN_EVENT_LIFECYCLE &&
+        (event->type == MSK_LIFECYCLE_SHUTDOWN ||
+         (event->type == MSK_LIFECYCLE_STOPPED && event->detail != MSK_STOPPED_FAILED))) {
+        check_host_stopping(self);
+    }
+    if (self->storage != NULL && !msk_storage_watch_event(self->storage, event)) {
+        return;
+    }
     domain->touched_mono_us = g_get_monotonic_time();
     msk_domain_watch_step(domain, &(MskLifeInput){.kind = MSK_LIFE_EVENT,
                                                   .id = event->id,
@@ -287,6 +364,9 @@ settle_listed(InstanceMonitor *self, const MskDomainStatus *status, int64_t aske
     domain = domain_of(self, status->uuid, status->name);
     if (domain->touched_mono_us > asked_mono_us) {
         return true; /* a newer event has superseded the listing */
+    }
+    if (status->paused_by_io_error && self->storage != NULL) {
+        msk_storage_watch_paused(self->storage, status->uuid);
     }
     if (status->active) {
         msk_domain_watch_listed_active(domain, status, self->first_start);
@@ -453,7 +533,8 @@ load_memory(InstanceMonitor *self)
     records = msk_life_memory_from_text(text, length, self->boot_id, &error);
     if (records == NULL) {
         if (g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
-            log_info("%s is not used: %s", self->memory_path, error->message);
+            log_info("the host has booted since %s was written", self->memory_path);
+            report_boot(self, text, length);
         } else {
             log_warning("the saved instance state in %s is damaged; instances that crashed while "
                         "the monitor was down may be missed: %s",
@@ -500,6 +581,8 @@ watch_new(MskMonitor *monitor, Check *for_check, const char *state_dir, const Ms
     self->domains = g_hash_table_new_full(g_str_hash, g_str_equal, NULL,
                                           (GDestroyNotify) msk_domain_watch_free);
     self->libvirt = msk_libvirt_watch_new(self->uri, &libvirt_callbacks, self);
+    self->storage =
+        monitor != NULL ? msk_storage_watch_new(monitor, self->uri, self->boot_id) : NULL;
     load_memory(self);
     if (self->place.is_local) {
         self->sigterm_source = g_timeout_add_seconds(SIGTERM_CHECK_S, on_sigterm_check, self);
@@ -517,8 +600,9 @@ start(MskMonitor *monitor, MskConfig *config, GError **error)
 static void
 close_watch(void *watch)
 {
-    const InstanceMonitor *self = watch;
+    InstanceMonitor *self = watch;
 
+    check_host_stopping(self);
     msk_libvirt_watch_close(self->libvirt);
 }
 
@@ -538,6 +622,7 @@ free_watch(void *watch)
     if (self->sigterm_source != 0) {
         (void) g_source_remove(self->sigterm_source); /* it never ends by itself */
     }
+    msk_storage_watch_free(self->storage);
     msk_libvirt_watch_free(self->libvirt);
     if (self->save_source != 0) {
         (void) g_source_remove(self->save_source); /* on_save clears it when it has run */

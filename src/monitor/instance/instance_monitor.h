@@ -6,9 +6,10 @@
  * libvirt's events and listings, pidfds and timers, and carries out the resulting actions.
  *
  *   <state_dir>/running.json  life_memory
+ *   <state_dir>/storage.json  storage_watch
  *
  * Threads: belongs to the thread that iterates the default GMainContext; blocking work is done by
- * two worker threads (libvirt, disk).
+ * worker threads (libvirt, disk, storage).
  * Source: upstream masakarimonitors/conf/{instance,libvirt}.py for the options.
  */
 

@@ -118,7 +118,7 @@ memory_from_json(json_t *memory, const char *boot_id, GError **error)
                     "unsupported version or invalid domain list");
         return NULL;
     }
-    if (!g_str_equal(their_boot_id, boot_id)) {
+    if (boot_id != NULL && !g_str_equal(their_boot_id, boot_id)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND,
                     "it was written before the host's last boot");
         return NULL;

@@ -11,8 +11,8 @@
  * "elsewhere" is written only when true: an older release rejects a file with that key, and would
  * lose its state after a downgrade.
  *
- * A file from another boot is ignored: what ran on a host that crashed is the host monitor's
- * business, and may run elsewhere by now.
+ * A file from another boot says what ran when the host went down. Those instances may run elsewhere
+ * by now, so the engine decides about them.
  * Pure; any thread.
  */
 
@@ -35,6 +35,7 @@ char *msk_life_memory_to_text(const GArray *records, const char *boot_id);
 /**
  * msk_life_memory_from_text:
  * @text: of a file; any bytes.
+ * @boot_id: (nullable) NULL for any boot.
  * @error: %MSK_ERROR_INVALID when it is not what msk_life_memory_to_text writes;
  *   %MSK_ERROR_NOT_FOUND when it is of another boot.
  *

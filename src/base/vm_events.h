@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* vm_events: the values of vir_domain_event that the instance monitor sends beyond upstream's, and
+ * that the API and the engine have to know. Python Masakari ignores them. */
+
+/* With the event LIFECYCLE. The instance was running when its host began to shut down, or was last
+ * on. */
+#define MSK_VM_EVENT_HOST_STOPPING "HOST_SHUTTING_DOWN"
+#define MSK_VM_EVENT_HOST_BOOTED   "HOST_BOOTED"
+
+/* With the event IO_ERROR. If the guest was given errors, upstream's IO_ERROR_REPORT takes the
+ * place of STORAGE_RESTORED. */
+#define MSK_VM_EVENT_STORAGE_FAILED   "STORAGE_FAILED"
+#define MSK_VM_EVENT_STORAGE_RESTORED "STORAGE_RESTORED"
+#define MSK_VM_EVENT_HAD_IO_ERRORS    "IO_ERROR_REPORT"

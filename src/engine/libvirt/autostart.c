@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/libvirt/autostart.h"
+
+#include "base/error.h"
+
+#define LOG_NAME "masakari.engine.guests"
+#include "base/log.h"
+
+static bool
+set(const MskHostReading *reading, const MskGuest *guest, MskAutostart autostart)
+{
+    static const char *const results[] = {
+        [MSK_AUTOSTART_OFF] = "its autostart was turned off, as it was migrated away",
+        [MSK_AUTOSTART_ON] = "libvirt has its autostart back",
+        [MSK_AUTOSTART_REMEMBERED] = "masakari-engine has taken over its autostart",
+    };
+    MskServerRef ref = {.uuid = guest->server->uuid, .host = reading->host->name};
+    MskComputeCall call = msk_job_call(reading->job);
+    g_autoptr(GError) error = NULL;
+
+    if (msk_compute_set_autostart(reading->context->compute, &call, &ref, autostart, &error)) {
+        log_info("Instance %s of host %s: %s", ref.uuid, ref.host, results[autostart]);
+        return true;
+    }
+    /* It was undefined meanwhile, or is transient, and so has no autostart. */
+    if (error->code == MSK_ERROR_NOT_FOUND || error->code == MSK_ERROR_CONFLICT) {
+        return true;
+    }
+    log_warning("%s", error->message);
+    return false;
+}
+
+static bool
+is_only_in_database(const MskHostReading *reading, const MskGuest *guest)
+{
+    const MskStoredGuest *known = msk_stored_guest_find(reading->known, guest->server->uuid);
+
+    return known != NULL && known->autostart && !known->moved && !guest->remembers_autostart;
+}
+
+bool
+msk_autostart_take(const MskHostReading *reading, const MskGuest *guest)
+{
+    return !(guest->autostart || is_only_in_database(reading, guest)) ||
+           set(reading, guest, MSK_AUTOSTART_REMEMBERED);
+}
+
+bool
+msk_autostart_give_back(const MskHostReading *reading, const MskGuest *guest)
+{
+    bool was_taken = guest->remembers_autostart || is_only_in_database(reading, guest);
+
+    return !was_taken || guest->server->vm_state == MSK_VM_STOPPED ||
+           set(reading, guest, MSK_AUTOSTART_ON);
+}
+
+void
+msk_autostart_end_departed(const MskHostReading *reading)
+{
+    for (unsigned i = 0; i < reading->guests->len; i++) {
+        const MskGuest *guest = g_ptr_array_index(reading->guests, i);
+
+        if (guest->autostart && guest->server->stop_reason == MSK_STOP_DEPARTED && !guest->saved) {
+            (void) set(reading, guest, MSK_AUTOSTART_OFF); /* or at the next reading */
+        }
+    }
+}

@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "monitor/instance/storage_watch.h"
+
+#include "base/task.h"
+#include "base/vm_events.h"
+#include "base/worker.h"
+#include "host/disk_probe.h"
+
+#define LOG_NAME "masakari.monitor.instance"
+#include "base/log.h"
+
+#define VERSION 1
+#define PROBE_S 2u
+/* A probe cannot see every fault, so the errors must also have ceased. If they come back within the
+ * longest time, the next wait is twice as long. */
+#define FIRST_QUIET_US   (INT64_C(10) * G_USEC_PER_SEC)
+#define LONGEST_QUIET_US (INT64_C(320) * G_USEC_PER_SEC)
+
+enum { ACTION_REPORT = 2 }; /* virDomainEventIOErrorAction: the guest gets the error */
+
+typedef enum { FAILED, PROBING, RESTORED } Phase;
+
+typedef struct {
+    Phase phase;
+    bool had_errors; /* its present guest */
+    unsigned sent;   /* a bit for each kind of event that was passed on in this outage */
+    int64_t last_us; /* of the last error, or of the end; on msk_now_us() */
+    int64_t quiet_us;
+    char *cause; /* (nullable) of the last probe, which is logged once */
+} Outage;
+
+struct MskStorageWatch {
+    MskMonitor *monitor;
+    char *uri;
+    char *boot_id;
+    char *path;
+    GHashTable *outages; /* uuid to Outage */
+    MskWorker *worker;
+    unsigned timer; /* runs while there are outages */
+};
+
+static void
+free_outage(void *data)
+{
+    Outage *self = data;
+
+    g_free(self->cause);
+    g_free(self);
+}
+
+static void
+save(const MskStorageWatch *self)
+{
+    json_t *open = json_object();
+    json_auto_t *all = json_pack("{s:i, s:s, s:o}", "version", VERSION, "boot_id", self->boot_id,
+                                 "had_errors", open);
+    GHashTableIter iter;
+    void *uuid = NULL;
+    void *value = NULL;
+
+    g_hash_table_iter_init(&iter, self->outages);
+    while (g_hash_table_iter_next(&iter, &uuid, &value)) {
+        const Outage *outage = value;
+
+        if (outage->phase != RESTORED) {
+            (void) json_object_set_new(open, uuid,
+                                       json_boolean(outage->had_errors)); /* needs memory */
+        }
+    }
+    msk_disk_put_in_turn(msk_monitor_disk(self->monitor), self->path,
+                         json_dumps(all, JSON_INDENT(1)));
+}
+
+static void
+report(const MskStorageWatch *self, const char *uuid, const char *name)
+{
+    MskReport *item =
+        msk_monitor_new_report(self->monitor, "VM", uuid,
+                               json_pack("{s:s, s:s, s:s}", "event", "IO_ERROR", "instance_uuid",
+                                         uuid, "vir_domain_event", name));
+
+    item->vital = true;
+    (void) msk_monitor_report(self->monitor, item); /* it has no incident, so it is new */
+}
+
+/* ---- probes ------------------------------------------------------------------------------ */
+
+typedef struct {
+    MskStorageWatch *watch; /* for the main loop only */
+    char *uri;
+    char *uuid;
+    GError *error;
+} Probe;
+
+static void
+free_probe(void *data)
+{
+    Probe *self = data;
+
+    g_free(self->uri);
+    g_free(self->uuid);
+    g_clear_error(&self->error);
+    g_free(self);
+}
+
+static void
+run_probe(void *data)
+{
+    Probe *self = data;
+
+    (void) msk_disk_probe(self->uri, self->uuid, &self->error); /* the error tells */
+}
+
+static void
+on_probed(void *data)
+{
+    Probe *probe = data;
+    MskStorageWatch *self = probe->watch;
+    Outage *outage = g_hash_table_lookup(self->outages, probe->uuid);
+
+    outage->phase = FAILED;
+    if (probe->error != NULL && g_strcmp0(outage->cause, probe->error->message) != 0) {
+        g_free(outage->cause);
+        outage->cause = g_strdup(probe->error->message);
+        log_warning("instance %s: its storage does not work yet: %s", probe->uuid, outage->cause);
+    }
+    if (probe->error == NULL && msk_now_us() - outage->last_us >= outage->quiet_us) {
+        log_info("instance %s: its storage works again", probe->uuid);
+        report(self, probe->uuid,
+               outage->had_errors ? MSK_VM_EVENT_HAD_IO_ERRORS : MSK_VM_EVENT_STORAGE_RESTORED);
+        outage->phase = RESTORED;
+        outage->last_us = msk_now_us();
+        save(self);
+    }
+    free_probe(probe);
+}
+
+static gboolean
+on_timer(void *data)
+{
+    MskStorageWatch *self = data;
+    GHashTableIter iter;
+    void *uuid = NULL;
+    void *value = NULL;
+
+    g_hash_table_iter_init(&iter, self->outages);
+    while (g_hash_table_iter_next(&iter, &uuid, &value)) {
+        Outage *outage = value;
+        int64_t age_us = msk_now_us() - outage->last_us;
+
+        if (outage->phase == FAILED && age_us >= outage->quiet_us) {
+            Probe probe = {self, g_strdup(self->uri), g_strdup(uuid), NULL};
+
+            outage->phase = PROBING;
+            msk_worker_push(self->worker, run_probe, on_probed, free_probe,
+                            g_memdup2(&probe, sizeof probe));
+        } else if (outage->phase == RESTORED && age_us >= LONGEST_QUIET_US) {
+            g_hash_table_iter_remove(&iter);
+        }
+    }
+    if (g_hash_table_size(self->outages) == 0) {
+        self->timer = 0;
+    }
+    return self->timer != 0 ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
+}
+
+/* ---- errors ------------------------------------------------------------------------------ */
+
+static Outage *
+begin_outage(MskStorageWatch *self, const char *uuid)
+{
+    const Outage *last = g_hash_table_lookup(self->outages, uuid);
+    Outage *outage = g_new0(Outage, 1);
+
+    outage->last_us = msk_now_us();
+    outage->quiet_us = last != NULL ? MIN(2 * last->quiet_us, LONGEST_QUIET_US) : FIRST_QUIET_US;
+    (void) g_hash_table_replace(self->outages, g_strdup(uuid), outage);
+    if (self->timer == 0) {
+        self->timer = g_timeout_add_seconds(PROBE_S, on_timer, self);
+    }
+    return outage;
+}
+
+static Outage *
+note_error(MskStorageWatch *self, const char *uuid)
+{
+    Outage *outage = g_hash_table_lookup(self->outages, uuid);
+
+    if (outage == NULL || outage->phase == RESTORED) {
+        outage = begin_outage(self, uuid);
+        log_warning("instance %s: a disk has failed. The instance is resumed or restarted when its "
+                    "storage works again",
+                    uuid);
+        report(self, uuid, MSK_VM_EVENT_STORAGE_FAILED);
+        save(self);
+    }
+    outage->last_us = msk_now_us();
+    return outage;
+}
+
+static void
+set_had_errors(const MskStorageWatch *self, Outage *outage, bool had_errors)
+{
+    if (outage->had_errors != had_errors) {
+        outage->had_errors = had_errors;
+        save(self);
+    }
+}
+
+bool
+msk_storage_watch_event(MskStorageWatch *self, const MskDomainEvent *event)
+{
+    if (event->id == MSK_DOMAIN_EVENT_LIFECYCLE && event->type == MSK_LIFECYCLE_STOPPED) {
+        Outage *outage = g_hash_table_lookup(self->outages, event->uuid);
+
+        if (outage != NULL) {
+            set_had_errors(self, outage, false); /* the next guest has seen none */
+        }
+    }
+    if (event->id != MSK_DOMAIN_EVENT_IO_ERROR && event->id != MSK_DOMAIN_EVENT_IO_ERROR_REASON) {
+        return true;
+    }
+    Outage *outage = note_error(self, event->uuid);
+    unsigned bit = 1u << event->id;
+    bool is_first = (outage->sent & bit) == 0;
+
+    if (event->id == MSK_DOMAIN_EVENT_IO_ERROR && event->type == ACTION_REPORT) {
+        set_had_errors(self, outage, true);
+        return false;
+    }
+    outage->sent |= bit;
+    return is_first;
+}
+
+void
+msk_storage_watch_paused(MskStorageWatch *self, const char *uuid)
+{
+    const Outage *outage = g_hash_table_lookup(self->outages, uuid);
+
+    if (outage == NULL) {
+        (void) note_error(self, uuid); /* it is kept in the table */
+    }
+}
+
+/* ---- start and stop ---------------------------------------------------------------------- */
+
+static void
+load(MskStorageWatch *self)
+{
+    json_error_t problem;
+    json_auto_t *all = json_load_file(self->path, 0, &problem);
+    bool is_same_boot =
+        g_strcmp0(json_string_value(json_object_get(all, "boot_id")), self->boot_id) == 0;
+    const char *uuid = NULL;
+    json_t *had_errors = NULL;
+
+    if (all == NULL && g_file_test(self->path, G_FILE_TEST_EXISTS)) {
+        log_warning(
+            "%s is damaged: %s. If 'masakari-status hosts' shows instances of this host that "
+            "wait for their storage, put the host on maintenance for a minute to end that",
+            self->path, problem.text);
+    }
+    json_object_foreach(json_object_get(all, "had_errors"), uuid, had_errors)
+    {
+        if (g_uuid_string_is_valid(uuid)) {
+            begin_outage(self, uuid)->had_errors = is_same_boot && json_is_true(had_errors);
+        }
+    }
+}
+
+MskStorageWatch *
+msk_storage_watch_new(MskMonitor *monitor, const char *uri, const char *boot_id)
+{
+    MskStorageWatch *self = g_new0(MskStorageWatch, 1);
+
+    self->monitor = monitor;
+    self->uri = g_strdup(uri);
+    self->boot_id = g_strdup(boot_id);
+    self->path = g_build_filename(msk_monitor_state_dir(monitor), "storage.json", NULL);
+    self->outages = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_outage);
+    self->worker = msk_worker_new("storage");
+    load(self);
+    return self;
+}
+
+void
+msk_storage_watch_free(MskStorageWatch *self)
+{
+    if (self == NULL) {
+        return;
+    }
+    if (self->timer != 0) {
+        (void) g_source_remove(self->timer); /* on_timer clears it when it ends */
+    }
+    msk_worker_free(self->worker);
+    g_hash_table_unref(self->outages);
+    g_free(self->path);
+    g_free(self->boot_id);
+    g_free(self->uri);
+    g_free(self);
+}

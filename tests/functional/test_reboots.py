@@ -1,0 +1,178 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Plain KVM hosts that crash and boot, shut down in good order, or lose power together. What was
+running runs again, exactly once, and what was off stays off."""
+import pytest
+
+from kit import guest
+from kit.host import wait_until
+from kit.kvm_hosts import KvmHosts, guest_known
+from kit.systemd import Systemd
+
+# Its stop never ends, so systemd stays in the middle of its shutdown.
+SLOW_UNIT = """\
+[Unit]
+DefaultDependencies=no
+Conflicts=shutdown.target
+Before=shutdown.target
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/true
+ExecStop=/bin/sleep 1000
+TimeoutStopSec=1000
+"""
+
+
+@pytest.fixture(name="site")
+def fixture_site():
+    """Two hosts with fence devices."""
+    with KvmHosts(("h1", "h2")) as made:
+        yield made
+
+
+def wait_place(site, name, place):
+    wait_until(lambda: site.where(name) == place, 90, f"{name} to be {place}", 0.1)
+
+
+def recoveries(site):
+    """The instances that the engine has begun to start after a boot, in that order."""
+    own = [one for one in site.rest.notifications() if one["payload"]["event"] == "RECOVERY"]
+    return [one["payload"]["instance_uuid"] for one in sorted(own, key=lambda one: one["id"])]
+
+
+def test_a_host_is_back_before_it_is_reported(site):
+    site.engine()
+    site.monitor("h1")
+    uuids = [site.guest("h1", name, metadata=guest.ha_metadata(HA_Priority=priority))
+             for name, priority in (("last", "1"), ("first", "9"))]
+    site.guest("h1", "off", start=False)
+    site.wait_remembered("h1", *uuids)
+    site.crash("h1")
+    site.boot("h1")
+    site.monitor("h1")
+    wait_place(site, "last", {"h1": "running"})
+    assert site.where("first") == {"h1": "running"}
+    assert site.where("off") == {"h1": "shut off"}
+    assert recoveries(site)[:2] == uuids[::-1]
+
+
+def test_the_site_loses_power_and_one_host_stays_off(site):
+    """No host has a monitor, and the engine comes back last."""
+    engine = site.engine()
+    site.guest("h1", "guest")
+    site.guest("h1", "retired", start=False)
+    site.hosts["h1"].virsh("autostart", "retired")
+    wait_until(lambda: not site.autostarts("h1"), 60, "the engine to take over the autostart")
+    engine.kill()
+    for name in site.names:
+        site.crash(name)
+    site.boot("h1", uptime_s=20)
+    site.engine()
+    wait_place(site, "guest", {"h1": "running"})
+    assert site.where("retired") == {"h1": "shut off"}
+
+
+@pytest.mark.parametrize("then", ["boots", "stays off"])
+def test_an_orderly_shutdown_is_not_the_owners_wish(site, then):
+    site.engine()
+    monitor = site.monitor("h1")
+    uuid = site.guest("h1", "guest")
+    site.wait_remembered("h1", uuid)
+    with Systemd(site.hosts["h1"]) as systemd:
+        systemd.unit("slow.service", SLOW_UNIT)
+        systemd.ctl("start", "slow")
+        systemd.unit("going-down.target", "[Unit]\nDefaultDependencies=no\nWants=shutdown.target\n")
+        systemd.ctl("start", "--no-block", "going-down.target")
+        site.hosts["h1"].virsh("destroy", "guest")
+        monitor.wait_log("STOPPED_DESTROYED")
+        wait_until(lambda: [one["status"] for one in site.rest.notifications()
+                            if one["payload"]["vir_domain_event"] == "HOST_SHUTTING_DOWN"]
+                   == ["finished"], 60, "the engine to note the shutdown")
+        site.guest("h1", "seen-later", start=False)  # so the inventory has seen the stop, too
+        wait_until(lambda: guest_known(site.services, "h1", uuid), 60, "the guest to be wanted")
+    site.crash("h1")
+    if then == "boots":
+        site.boot("h1")
+        site.monitor("h1")
+    else:
+        assert site.end(site.report("h1"))["status"] == "finished"
+    wait_place(site, "guest", {"h1" if then == "boots" else "h2": "running"})
+
+
+def test_a_transient_domain_survives_a_reboot(site):
+    site.engine()
+    site.guest("h1", "guest")
+    site.hosts["h1"].virsh("undefine", "guest")
+    site.crash("h1")
+    site.boot("h1", uptime_s=20)
+    wait_place(site, "guest", {"h1": "running"})
+
+
+@pytest.mark.parametrize("options", [(), ("--persistent", "--undefinesource")], ids=["plain", "all"])
+def test_the_target_dies_just_after_a_migration(site, options):
+    engine = site.engine()
+    site.guest("h1", "guest")
+    engine.kill()  # so no engine sees the guest on h2
+    site.migrate("guest", "h1", "h2", *options)
+    site.crash("h2")
+    report = site.report("h2")
+    site.engine()
+    assert site.end(report)["status"] == "finished"
+    assert site.where("guest") == {"h1": "running"}
+
+
+def test_a_drained_host_starts_nothing_at_its_boot(site):
+    site.engine()
+    uuid = site.guest("h1", "guest")
+    site.hosts["h1"].virsh("autostart", "guest")
+    wait_until(lambda: not site.autostarts("h1"), 60, "the engine to take over the autostart")
+    assert "autostart" in site.hosts["h1"].virsh(
+        "metadata", "guest", "https://masakari-c.org/xmlns/autostart/1.0", "--config")
+    site.migrate("guest", "h1", "h2", "--persistent")
+    wait_until(lambda: guest_known(site.services, "h1", uuid) == 0, 60, "the guest to have left")
+    site.change_host("h1", on_maintenance=True)
+    wait_until(lambda: guest_known(site.services, "h1", uuid) is None, 60, "h1 to be left alone")
+    site.crash("h1")
+    site.boot("h1")
+    assert site.where("guest") == {"h1": "shut off", "h2": "running"}
+
+
+def test_a_stale_copy_is_stopped(site):
+    """As libvirt-guests starts it. The guest has no disk, as it does run twice for a moment."""
+    engine = site.engine()
+    uuid = guest.new_uuid()
+    site.hosts["h1"].start_guest(guest.firmware("guest", uuid=uuid))
+    wait_until(lambda: guest_known(site.services, "h1", uuid), 60, "the guest to be known")
+    site.crash("h1")
+    assert site.end(site.report("h1"))["status"] == "finished"
+    assert not site.twice
+    engine.kill()
+    site.boot("h1").virsh("start", "guest")
+    engine = site.engine()
+    wait_place(site, "guest", {"h2": "running"})
+    engine.wait_log("ran on host h1 and on host h2 at the same time")
+    assert site.twice
+    site.twice.clear()
+
+
+def test_the_state_of_a_tpm_is_kept(site):
+    """All hosts have it in one shared directory."""
+    uuid = guest.new_uuid()
+    state = site.dir / "shared" / "swtpm" / uuid / "tpm2" / "tpm2-00.permall"
+    state.parent.mkdir(parents=True)
+    state.write_text("keys")
+    engine = site.engine()
+    xml = site.dir / "shared" / "guest.xml"
+    xml.write_text(guest.firmware("guest", uuid=uuid, devices=[
+        "<tpm model='tpm-tis'><backend type='emulator' version='2.0'/></tpm>"]))
+    site.hosts["h1"].virsh("define", str(xml))
+    wait_until(lambda: guest_known(site.services, "h1", uuid) == 0, 60, "the guest to be known")
+    site.crash("h1")
+    assert site.end(site.report("h1"))["status"] == "finished"
+    engine.kill()
+    host = site.boot("h1")
+    host.run(["mkdir", "-p", "/var/lib/libvirt/swtpm"])
+    host.run(["mount", "--bind", site.dir / "shared" / "swtpm", "/var/lib/libvirt/swtpm"])
+    site.engine()
+    wait_place(site, "guest", {"h2": "shut off"})
+    assert state.read_text() == "keys"

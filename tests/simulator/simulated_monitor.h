@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* simulated_monitor: what happens to the host and the storage of a server, and what the instance
+ * monitor of that host reports of it. For both kinds of cloud. */
+
+#include "simulated_cloud.h"
+
+/** sim_monitor_host_goes_down: it remembers which servers ran there. */
+void sim_monitor_host_goes_down(const SimHost *host);
+/** sim_monitor_host_booted: and reports them, if the cloud has monitors. */
+void sim_monitor_host_booted(const SimHost *host);
+
+/** sim_host_shut_down: in good order: it stops its servers first. Blocks for two minutes. */
+void sim_host_shut_down(SimHost *host);
+
+/** sim_storage_fail: @pauses: otherwise its guest is given errors.
+ *  Returns: false, and nothing has happened, if the API has refused the notification. */
+bool sim_storage_fail(SimServer *server, bool pauses);
+void sim_storage_restore(SimServer *server);
