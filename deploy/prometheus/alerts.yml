@@ -98,6 +98,33 @@ groups:
         annotations:
           summary: VMs could not be evacuated from a failed host
           description: Look at the VM moves of the last COMPUTE_HOST notification.
+      - alert: MasakariSegmentToleratesNoFailure
+        expr: min by (segment) (masakari_segment_tolerated_failures) < 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Segment {{ $labels.segment }} does not tolerate the failure of a host
+          description: >-
+            Some instances would find no other host. masakari-status instances --unprotected lists
+            them with the reason.
+      - alert: MasakariInstancesUnprotected
+        # Instances that you have excluded, or that their owners have not marked, are meant to stay.
+        expr: max by (reason) (masakari_instances_unprotected{reason!~"excluded|not_marked"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Instances would stay down if their host failed ({{ $labels.reason }})
+          description: >-
+            masakari-status instances --unprotected lists these {{ $value }}, and masakari-status
+            doctor has the remedy.
+      - alert: MasakariForecastOutdated
+        # An engine with [host_failure] forecast_interval = 0 shows 0.
+        expr: time() - max(masakari_forecast_time_seconds > 0) > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: No engine has updated the forecast for an hour
+          description: The engines' logs say what they cannot read from Nova or Placement.
       - alert: MasakariEngineLeaseNearItsEnd
         expr: masakari_engine_lease_end_seconds - time() < 5
         for: 30s

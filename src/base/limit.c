@@ -34,8 +34,46 @@ msk_limit_try(MskLimit *self)
 void
 msk_limit_leave(MskLimit *self)
 {
+    msk_limit_resize(self, 0, 1);
+}
+
+void
+msk_limit_resize(MskLimit *self, unsigned from, unsigned to)
+{
     g_mutex_lock(&self->lock);
-    self->n_free++;
+    int64_t balance = (int64_t) self->n_free - self->n_owed + to - from;
+
+    self->n_free = (unsigned) MAX(balance, 0);
+    self->n_owed = (unsigned) MAX(-balance, 0);
     g_mutex_unlock(&self->lock);
     msk_task_wake(&self->freed);
+}
+
+typedef struct {
+    void (*one)(void *data, unsigned i);
+    void *data;
+    unsigned n;
+    _Atomic unsigned next;
+} Each;
+
+static void
+work(void *data)
+{
+    Each *self = data;
+
+    for (unsigned i = self->next++; i < self->n; i = self->next++) {
+        self->one(self->data, i);
+    }
+}
+
+void
+msk_task_each(unsigned n, unsigned at_once, void (*one)(void *data, unsigned i), void *data)
+{
+    Each each = {.one = one, .data = data, .n = n};
+    g_autoptr(GPtrArray) tasks = g_ptr_array_new_with_free_func((GDestroyNotify) msk_task_join);
+
+    for (unsigned i = 1; i < MIN(n, at_once); i++) {
+        g_ptr_array_add(tasks, msk_task_start("each", work, &each));
+    }
+    work(&each);
 }

@@ -191,6 +191,20 @@ msk_metric_set(const MskMetricFamily *family, double value, const char *first, c
     g_mutex_unlock(&lock);
 }
 
+void
+msk_metric_forget(const MskMetricFamily *family)
+{
+    g_mutex_lock(&lock);
+    for (unsigned i = 0; all != NULL && i < all->len; i++) {
+        const Shown *shown = g_ptr_array_index(all, i);
+
+        if (shown->family == family) {
+            g_tree_remove_all(shown->series);
+        }
+    }
+    g_mutex_unlock(&lock);
+}
+
 static void
 put_in_bucket(const MskMetricFamily *family, Series *series, double value)
 {

@@ -66,6 +66,9 @@ void msk_metric_add(const MskMetricFamily *family, double value, const char *fir
 void msk_metric_set(const MskMetricFamily *family, double value, const char *first,
                     const char *second);
 
+/** msk_metric_forget: removes all series of a family with labels, whose objects may be gone. */
+void msk_metric_forget(const MskMetricFamily *family);
+
 /** msk_metric_observe: one value of a histogram; negative ones count as 0; labels as above. */
 void msk_metric_observe(const MskMetricFamily *family, double value, const char *first,
                         const char *second);

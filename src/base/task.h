@@ -48,6 +48,7 @@ typedef struct {
     GMutex lock; /* guards the following fields */
     GCond freed;
     unsigned n_free;
+    unsigned n_owed; /* slots in use that are not given out again */
     uint64_t n_came; /* calls of msk_limit_enter() */
     uint64_t n_entered;
 } MskLimit;
@@ -62,3 +63,9 @@ void msk_limit_enter(MskLimit *self);
 /** msk_limit_try: takes a slot if one is free and no thread is waiting. Returns: whether it did. */
 bool msk_limit_try(MskLimit *self);
 void msk_limit_leave(MskLimit *self);
+/** msk_limit_resize: changes the number of slots. Those that are in use stay so until they are
+ * left. */
+void msk_limit_resize(MskLimit *self, unsigned from, unsigned to);
+
+/** msk_task_each: calls @one(@data, i) for each i below @n, on up to @at_once threads. Blocks. */
+void msk_task_each(unsigned n, unsigned at_once, void (*one)(void *data, unsigned i), void *data);

@@ -74,3 +74,43 @@ msk_server_action_free(MskServerAction *self)
         g_free(self);
     }
 }
+
+MskServerGroup *
+msk_server_group_new(const char *name, MskGroupPolicy policy)
+{
+    MskServerGroup *self = g_new0(MskServerGroup, 1);
+
+    self->name = g_strdup(name);
+    self->policy = policy;
+    self->max_per_host = 1;
+    self->members = g_ptr_array_new_with_free_func(g_free);
+    return self;
+}
+
+void
+msk_server_group_free(MskServerGroup *self)
+{
+    g_free(self->name);
+    g_ptr_array_unref(self->members);
+    g_free(self);
+}
+
+MskHypervisor *
+msk_hypervisor_new(const char *host, const char *id)
+{
+    MskHypervisor *self = g_new0(MskHypervisor, 1);
+
+    self->host = g_strdup(host);
+    self->id = g_strdup(id);
+    self->taken = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    return self;
+}
+
+void
+msk_hypervisor_free(MskHypervisor *self)
+{
+    g_free(self->host);
+    g_free(self->id);
+    g_hash_table_unref(self->taken);
+    g_free(self);
+}

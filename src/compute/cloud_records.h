@@ -86,3 +86,46 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskAggregate, msk_aggregate_free)
 
 /** msk_aggregate_has_host: Returns: whether @host (case-sensitive) is a member. */
 bool msk_aggregate_has_host(const MskAggregate *self, const char *host);
+
+typedef enum {
+    MSK_GROUP_SOFT, /* a preference, which makes no evacuation fail */
+    MSK_GROUP_AFFINITY,
+    MSK_GROUP_ANTI_AFFINITY,
+} MskGroupPolicy;
+
+typedef struct {
+    char *name;
+    MskGroupPolicy policy;
+    unsigned max_per_host; /* of anti-affinity; at least 1 */
+    GPtrArray *members;    /* char *: uuids of servers */
+} MskServerGroup;
+
+/** msk_server_group_new: Returns: (transfer full) one without members. */
+MskServerGroup *msk_server_group_new(const char *name, MskGroupPolicy policy);
+void msk_server_group_free(MskServerGroup *self);
+
+/* What a server takes of its host, and what a host has left for others. */
+typedef enum {
+    MSK_AMOUNT_MEMORY_MIB,
+    MSK_AMOUNT_VCPUS,
+    MSK_AMOUNT_DEDICATED_CPUS,
+    MSK_AMOUNT_DISK_GIB,
+    MSK_N_AMOUNTS,
+} MskAmount;
+
+typedef struct {
+    int64_t of[MSK_N_AMOUNTS];
+} MskAmounts;
+
+/* A compute host as Placement has it. */
+typedef struct {
+    char *host;
+    char *id;
+    /* Set by msk_compute_read_room(). */
+    bool is_read;
+    MskAmounts free;   /* with what may be overcommitted */
+    GHashTable *taken; /* uuid of a server to its MskAmounts */
+} MskHypervisor;
+
+MskHypervisor *msk_hypervisor_new(const char *host, const char *id);
+void msk_hypervisor_free(MskHypervisor *self);

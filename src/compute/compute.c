@@ -396,6 +396,53 @@ msk_compute_list_aggregates(MskCompute *self, MskComputeCall *call, GError **err
     return end(&work, result != NULL, error) ? result : NULL;
 }
 
+GPtrArray *
+msk_compute_list_server_groups(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
+                               GError **error)
+{
+    Work work = {0};
+    GPtrArray *result = NULL;
+
+    if (!is_cloud(self, error)) {
+        return NULL;
+    }
+    if (begin(&work, self, call, "list_server_groups")) {
+        result = self->driver->list_server_groups(self, work.call, timeout_us, &work.reason);
+    }
+    return end(&work, result != NULL, error) ? result : NULL;
+}
+
+GPtrArray *
+msk_compute_list_hypervisors(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
+                             GError **error)
+{
+    Work work = {0};
+    GPtrArray *result = NULL;
+
+    if (!is_cloud(self, error)) {
+        return NULL;
+    }
+    if (begin(&work, self, call, "list_hypervisors")) {
+        result = self->driver->list_hypervisors(self, work.call, timeout_us, &work.reason);
+    }
+    return end(&work, result != NULL, error) ? result : NULL;
+}
+
+bool
+msk_compute_read_room(MskCompute *self, MskComputeCall *call, MskHypervisor *hypervisor,
+                      int64_t timeout_us, GError **error)
+{
+    Work work = {0};
+
+    if (!is_cloud(self, error)) {
+        return false;
+    }
+    return end(&work,
+               begin(&work, self, call, "read_room") &&
+                   self->driver->read_room(self, work.call, hypervisor, timeout_us, &work.reason),
+               error);
+}
+
 bool
 msk_compute_set_aggregate_host(MskCompute *self, MskComputeCall *call, int64_t aggregate_id,
                                const char *host, bool member, GError **error)

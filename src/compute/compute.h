@@ -108,6 +108,12 @@ typedef struct {
     bool (*reset_state)(MskCompute *self, MskComputeCall *call, const char *uuid,
                         MskVmState vm_state, GError **error);
     GPtrArray *(*list_aggregates)(MskCompute *self, MskComputeCall *call, GError **error);
+    GPtrArray *(*list_server_groups)(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
+                                     GError **error);
+    GPtrArray *(*list_hypervisors)(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
+                                   GError **error);
+    bool (*read_room)(MskCompute *self, MskComputeCall *call, MskHypervisor *hypervisor,
+                      int64_t timeout_us, GError **error);
     bool (*set_aggregate_host)(MskCompute *self, MskComputeCall *call, int64_t aggregate_id,
                                const char *host, bool member, GError **error);
 
@@ -229,6 +235,8 @@ bool msk_compute_set_service(MskCompute *self, MskComputeCall *call,
  * msk_compute_list_servers: the servers of all projects on @host, from all pages. An unknown host
  * has none. Nova's filter ignores case; servers of a host whose name differs in case are omitted.
  *
+ * @host: (nullable) NULL lists those of all hosts, as far as their cells answer.
+ *
  * Returns: (transfer full) (element-type MskServer)
  */
 GPtrArray *msk_compute_list_servers(MskCompute *self, MskComputeCall *call, const char *host,
@@ -302,6 +310,22 @@ bool msk_compute_reset_state(MskCompute *self, MskComputeCall *call, const char 
 
 /** msk_compute_list_aggregates: Returns: (transfer full) (element-type MskAggregate) */
 GPtrArray *msk_compute_list_aggregates(MskCompute *self, MskComputeCall *call, GError **error);
+
+/* For the next three, @timeout_us is 0 or a shorter limit for each request than the usual one. */
+
+/** msk_compute_list_server_groups: Returns: (transfer full) (element-type MskServerGroup) those of
+ *  all projects. */
+GPtrArray *msk_compute_list_server_groups(MskCompute *self, MskComputeCall *call,
+                                          int64_t timeout_us, GError **error);
+
+/** msk_compute_list_hypervisors: Returns: (transfer full) (element-type MskHypervisor) without
+ *  their room. */
+GPtrArray *msk_compute_list_hypervisors(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
+                                        GError **error);
+
+/** msk_compute_read_room: asks Placement what @hypervisor has left, and what its servers take. */
+bool msk_compute_read_room(MskCompute *self, MskComputeCall *call, MskHypervisor *hypervisor,
+                           int64_t timeout_us, GError **error);
 
 /**
  * msk_compute_set_aggregate_host: adds @host to an aggregate, or takes it out.

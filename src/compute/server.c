@@ -25,6 +25,9 @@ msk_server_free(MskServer *self)
     g_free(self->host_status);
     g_free(self->fault);
     g_free(self->launched_at);
+    g_free(self->project);
+    g_free(self->flavor);
+    g_free(self->pinned_zone);
     g_hash_table_unref(self->metadata);
     g_free(self);
 }
@@ -96,6 +99,9 @@ msk_server_copy(const MskServer *self)
     copy->host_status = g_strdup(self->host_status);
     copy->fault = g_strdup(self->fault);
     copy->launched_at = g_strdup(self->launched_at);
+    copy->project = g_strdup(self->project);
+    copy->flavor = g_strdup(self->flavor);
+    copy->pinned_zone = g_strdup(self->pinned_zone);
     copy->metadata = metadata;
     g_hash_table_iter_init(&iter, self->metadata);
     while (g_hash_table_iter_next(&iter, &key, &value)) {

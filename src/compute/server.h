@@ -44,6 +44,14 @@ typedef enum {
     MSK_POWER_SUSPENDED = 7,
 } MskPowerState;
 
+/* What a server's flavor asks of a host, besides memory, processors and disk. */
+typedef struct {
+    bool vtpm;
+    bool passthrough; /* a PCI device, a vGPU or an accelerator */
+    bool numa;        /* also pinned CPUs and huge pages */
+    bool filters;     /* traits, aggregates, capabilities or custom resources */
+} MskServerDemands;
+
 typedef struct {
     char *uuid;
     char *name;       /* (nullable) */
@@ -63,7 +71,12 @@ typedef struct {
     uint64_t disk_gib;
     bool has_image_disk;     /* its disk was made from an image, and is no volume */
     bool has_ephemeral_disk; /* its flavor gives it a further one, which is no volume either */
-    GHashTable *metadata;    /* char * to char *; such as "HA_Enabled" to "True" */
+    char *project;           /* (nullable) its id */
+    char *flavor;            /* (nullable) its name */
+    MskServerDemands demands;
+    bool is_pin_known;    /* the cloud tells whether it is bound to an availability zone, */
+    char *pinned_zone;    /* (nullable) and this is the one */
+    GHashTable *metadata; /* char * to char *; such as "HA_Enabled" to "True" */
 } MskServer;
 
 /* A server as the host has it defined, where no cloud knows of it. */

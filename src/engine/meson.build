@@ -17,13 +17,16 @@ engine = static_library('engine',
   'nova/compute_service.c', 'nova/evacuation_step.c', 'nova/heartbeats.c',
   'nova/instance_actions.c', 'nova/nova_host.c', 'nova/nova_instance.c', 'nova/nova_move.c',
   'nova/server_poller.c',
+  'host/forecast.c', 'host/instance_rules.c', 'host/move_turn.c', 'host/pace.c', 'host/reasons.c',
+  'host/shared_plan.c', 'host/survey.c', 'libvirt/definition.c', 'libvirt/libvirt_survey.c',
+  'nova/nova_survey.c',
   include_directories: inc, dependencies: engine_dependencies)
 engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependencies)
 
 foreach name : ['core/engine_lock', 'core/engine_metrics', 'core/engine_settings',
     'core/recovery_flow', 'core/triage', 'core/versioned_events', 'host/gates', 'host/planner',
     'host/transitions', 'instance/restart_decision', 'nova/evacuation_step', 'nova/heartbeats',
-    'nova/instance_actions']
+    'host/instance_rules', 'host/pace', 'libvirt/definition', 'nova/instance_actions']
   place = name.split('/')
   test(place[1], executable('test-' + place[1], place[0] / 'test-@0@.c'.format(place[1]),
       dependencies: engine_dep),

@@ -9,6 +9,9 @@
 #include "openstack/nova_link.h"
 
 #define MAX_PAGES 1000
+/* Pages of server groups have no link to the next one. A full one has max_limit, by default 1000.
+ */
+#define SHORTEST_FULL_PAGE 100u
 /* Dates have whole seconds, and Nova's own machines need not agree to the second either. */
 #define CLOCK_MARGIN_US INT64_C(5000000)
 /* Where no answer has a date, as behind uwsgi; with clocks that differ by more no token is good. */
@@ -150,24 +153,28 @@ get_server(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref, G
 typedef bool (*ParsePage)(const char *body, size_t length, GPtrArray *into, char **ret_marker,
                           GError **error);
 
-/* Adds what all pages of the list at @path have.
+/* Adds what all pages of a list have. @request: a GET for the first page.
  * @ret_cell_answered: (out) (nullable) whether the last page has entries; an empty one may be that
  * of a cell that did not answer. */
 static bool
-list_pages(MskCompute *compute, MskComputeCall *call, const char *what, const char *path,
-           unsigned minor, ParsePage parse, GPtrArray *into, bool *ret_cell_answered,
-           GError **error)
+list_pages(MskCompute *compute, MskComputeCall *call, MskNovaRequest request, ParsePage parse,
+           GPtrArray *into, bool *ret_cell_answered, GError **error)
 {
+    const char *path = request.path;
     g_autofree char *marker = NULL;
 
+    request.method = "GET";
     for (int page = 0; page < MAX_PAGES; page++) {
         g_autofree char *page_path =
-            marker == NULL ? g_strdup(path) : g_strdup_printf("%s&marker=%s", path, marker);
+            marker == NULL ? g_strdup(path)
+                           : g_strdup_printf("%s%cmarker=%s", path,
+                                             strchr(path, '?') != NULL ? '&' : '?', marker);
         g_auto(MskHttpAnswer) answer = {0};
         unsigned n_before = into->len;
 
         g_clear_pointer(&marker, g_free);
-        if (!get(compute, call, what, page_path, minor, &answer, error) ||
+        request.path = page_path;
+        if (!msk_nova_link_send(link_of(compute), call, &request, &answer, error) ||
             !parse(answer.body, answer.body_length, into, &marker, error)) {
             return false;
         }
@@ -179,7 +186,7 @@ list_pages(MskCompute *compute, MskComputeCall *call, const char *what, const ch
         }
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_INTERNAL,
-                "Could not %s: there are more than %d pages of them", what, MAX_PAGES);
+                "Could not %s: there are more than %d pages of them", request.what, MAX_PAGES);
     return false;
 }
 
@@ -243,17 +250,53 @@ add_servers_of_hypervisors(MskCompute *compute, MskComputeCall *call, const char
     return uuids != NULL;
 }
 
+/* The microversion that tells pinned zones reads each server's request spec too. A list must not
+ * fail for that, so after an internal error of Nova it is read without them. */
+static bool
+list_server_pages(MskCompute *compute, MskComputeCall *call, MskNovaRequest request,
+                  GPtrArray *into, bool *ret_cell_answered, GError **error)
+{
+    g_autoptr(GError) reason = NULL;
+    unsigned minor = 0;
+
+    if (!msk_nova_link_minor(link_of(compute), call, &minor, error)) {
+        return false;
+    }
+    request.minor = minor >= MSK_NOVA_PINNED_ZONE ? MSK_NOVA_PINNED_ZONE : MSK_NOVA_FLOOR;
+    if (list_pages(compute, call, request, msk_nova_parse_servers, into, ret_cell_answered,
+                   &reason)) {
+        return true;
+    }
+    if (request.minor == MSK_NOVA_FLOOR || call->status != 500) {
+        g_propagate_error(error, g_steal_pointer(&reason));
+        return false;
+    }
+    g_ptr_array_set_size(into, 0);
+    request.minor = MSK_NOVA_FLOOR;
+    return list_pages(compute, call, request, msk_nova_parse_servers, into, ret_cell_answered,
+                      error);
+}
+
 static GPtrArray *
 list_servers(MskCompute *compute, MskComputeCall *call, const char *host, GError **error)
 {
     g_autoptr(GPtrArray) servers = g_ptr_array_new_with_free_func((GDestroyNotify) msk_server_free);
+
+    if (host == NULL) {
+        const MskNovaRequest all = {.what = "list all servers",
+                                    .path = "/servers/detail?all_tenants=True"};
+
+        return list_server_pages(compute, call, all, servers, NULL, error)
+                   ? g_steal_pointer(&servers)
+                   : NULL;
+    }
     g_autofree char *what = g_strdup_printf("list the servers of host '%s'", host);
     g_autofree char *host_text = g_uri_escape_string(host, NULL, false);
     g_autofree char *path = g_strdup_printf("/servers/detail?all_tenants=True&host=%s", host_text);
     bool cell_answered = false;
 
-    if (!list_pages(compute, call, what, path, 0, msk_nova_parse_servers, servers, &cell_answered,
-                    error) ||
+    if (!list_server_pages(compute, call, (MskNovaRequest){.what = what, .path = path}, servers,
+                           &cell_answered, error) ||
         (!cell_answered && !add_servers_of_hypervisors(compute, call, host, servers, error))) {
         return NULL;
     }
@@ -312,8 +355,8 @@ list_migrations(MskCompute *compute, MskComputeCall *call, const char *source_ho
         return NULL;
     }
     minor = minor >= MSK_NOVA_MIGRATIONS ? MSK_NOVA_MIGRATIONS : MSK_NOVA_FLOOR;
-    if (!list_pages(compute, call, what, path, minor, msk_nova_parse_migrations, migrations,
-                    &cell_answered, error) ||
+    if (!list_pages(compute, call, (MskNovaRequest){.what = what, .path = path, .minor = minor},
+                    msk_nova_parse_migrations, migrations, &cell_answered, error) ||
         (!cell_answered && !check_cell_of(compute, call, source_host, error))) {
         return NULL;
     }
@@ -349,7 +392,10 @@ list_changed_evacuations(MskCompute *compute, MskComputeCall *call, int64_t sinc
     g_autofree char *path = g_strdup_printf("/os-migrations?migration_type=evacuation%s%s",
                                             by_time ? "&changes-since=" : "", by_time ? since : "");
 
-    if (!list_pages(compute, call, what, path, by_time ? MSK_NOVA_MIGRATIONS : MSK_NOVA_FLOOR,
+    if (!list_pages(compute, call,
+                    (MskNovaRequest){.what = what,
+                                     .path = path,
+                                     .minor = by_time ? MSK_NOVA_MIGRATIONS : MSK_NOVA_FLOOR},
                     msk_nova_parse_migrations, migrations, NULL, error)) {
         return NULL;
     }
@@ -428,6 +474,76 @@ list_aggregates(MskCompute *compute, MskComputeCall *call, GError **error)
     return get(compute, call, "list the aggregates", "/os-aggregates", 0, &answer, error)
                ? msk_nova_parse_aggregates(answer.body, answer.body_length, error)
                : NULL;
+}
+
+static GPtrArray *
+list_server_groups(MskCompute *compute, MskComputeCall *call, int64_t timeout_us, GError **error)
+{
+    g_autoptr(GPtrArray) groups =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_server_group_free);
+    unsigned minor = 0;
+
+    if (!msk_nova_link_minor(link_of(compute), call, &minor, error)) {
+        return NULL;
+    }
+    for (int page = 0; page < MAX_PAGES; page++) {
+        unsigned n_before = groups->len;
+        g_autofree char *path =
+            g_strdup_printf("/os-server-groups?all_projects=True&offset=%u", n_before);
+        const MskNovaRequest request = {
+            .what = "list the server groups",
+            .method = "GET",
+            .path = path,
+            .minor = minor >= MSK_NOVA_GROUP_RULES ? MSK_NOVA_GROUP_RULES : MSK_NOVA_FLOOR,
+            .timeout_us = timeout_us};
+        g_auto(MskHttpAnswer) answer = {0};
+
+        if (!msk_nova_link_send(link_of(compute), call, &request, &answer, error) ||
+            !msk_nova_parse_server_groups(answer.body, answer.body_length, groups, error)) {
+            return NULL;
+        }
+        if (groups->len - n_before < SHORTEST_FULL_PAGE) {
+            break;
+        }
+    }
+    return g_steal_pointer(&groups);
+}
+
+static GPtrArray *
+list_hypervisors(MskCompute *compute, MskComputeCall *call, int64_t timeout_us, GError **error)
+{
+    const MskNovaRequest request = {
+        .what = "list the hypervisors", .path = "/os-hypervisors/detail", .timeout_us = timeout_us};
+    g_autoptr(GPtrArray) all = g_ptr_array_new_with_free_func((GDestroyNotify) msk_hypervisor_free);
+
+    return list_pages(compute, call, request, msk_nova_parse_hypervisor_ids, all, NULL, error)
+               ? g_steal_pointer(&all)
+               : NULL;
+}
+
+static bool
+ask_placement(MskCompute *compute, const MskHypervisor *hypervisor, const char *subject,
+              int64_t timeout_us, MskHttpAnswer *ret, GError **error)
+{
+    g_autofree char *id = g_uri_escape_string(hypervisor->id, NULL, false);
+    g_autofree char *path = g_strdup_printf("/resource_providers/%s/%s", id, subject);
+
+    return msk_nova_link_ask_placement(link_of(compute), path, timeout_us, ret, error);
+}
+
+static bool
+read_room(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call, MskHypervisor *hypervisor,
+          int64_t timeout_us, GError **error)
+{
+    g_auto(MskHttpAnswer) total = {0};
+    g_auto(MskHttpAnswer) taken = {0};
+
+    hypervisor->is_read =
+        ask_placement(compute, hypervisor, "inventories", timeout_us, &total, error) &&
+        ask_placement(compute, hypervisor, "allocations", timeout_us, &taken, error) &&
+        msk_nova_parse_inventories(total.body, total.body_length, hypervisor, error) &&
+        msk_nova_parse_allocations(taken.body, taken.body_length, hypervisor, error);
+    return hypervisor->is_read;
 }
 
 /* ---- requests that change something --------------------------------------------------------- */
@@ -619,6 +735,9 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .set_locked = set_locked,
         .reset_state = reset_state,
         .list_aggregates = list_aggregates,
+        .list_server_groups = list_server_groups,
+        .list_hypervisors = list_hypervisors,
+        .read_room = read_room,
         .set_aggregate_host = set_aggregate_host,
     };
     MskNovaLink *link = msk_nova_link_new(config, error);

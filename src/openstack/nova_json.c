@@ -112,6 +112,45 @@ add_metadata(GHashTable *table, Json *metadata)
     }
 }
 
+static bool
+has_any_prefix(const char *key, const char *const *prefixes)
+{
+    for (; *prefixes != NULL; prefixes++) {
+        if (g_str_has_prefix(key, *prefixes)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Source: Nova's "Extra Specs" reference. The same can be asked for by properties of the image,
+ * which Nova does not show. */
+static MskServerDemands
+demands_of(Json *extra_specs)
+{
+    static const char *const passthrough[] = {"pci_passthrough:alias", "accel:device_profile",
+                                              "resources:VGPU", NULL};
+    static const char *const numa[] = {"hw:numa_", "hw:cpu_dedicated_mask", "resources:PCPU", NULL};
+    static const char *const filters[] = {"trait", "resources",
+                                          "capabilities:", "aggregate_instance_extra_specs:", NULL};
+    const char *cpu_policy = text_of(extra_specs, "hw:cpu_policy");
+    const char *page_size = text_of(extra_specs, "hw:mem_page_size");
+    MskServerDemands demands = {
+        .vtpm = text_of(extra_specs, "hw:tpm_version") != NULL,
+        .numa = page_size != NULL || (cpu_policy != NULL && strcmp(cpu_policy, "shared") != 0),
+    };
+    const char *key = NULL;
+    Json *value = NULL;
+
+    json_object_foreach(extra_specs, key, value)
+    {
+        demands.passthrough = demands.passthrough || has_any_prefix(key, passthrough);
+        demands.numa = demands.numa || has_any_prefix(key, numa);
+        demands.filters = demands.filters || has_any_prefix(key, filters);
+    }
+    return demands;
+}
+
 /* Returns: (transfer full) (nullable) NULL when @object is no server. */
 static MskServer *
 server_from(const Json *object)
@@ -140,6 +179,11 @@ server_from(const Json *object)
     self->disk_gib = count_of(flavor, "disk");
     self->has_image_disk = json_is_object(json_object_get(object, "image"));
     self->has_ephemeral_disk = count_of(flavor, "ephemeral") > 0;
+    self->project = g_strdup(text_of(object, "tenant_id"));
+    self->flavor = g_strdup(text_of(flavor, "original_name"));
+    self->demands = demands_of(json_object_get(flavor, "extra_specs"));
+    self->is_pin_known = json_object_get(object, "pinned_availability_zone") != NULL;
+    self->pinned_zone = g_strdup(text_of(object, "pinned_availability_zone"));
     add_metadata(self->metadata, json_object_get(object, "metadata"));
     return self;
 }
@@ -191,6 +235,10 @@ msk_nova_parse_servers(const char *body, size_t length, GPtrArray *into, char **
         }
         g_ptr_array_add(into, server);
         last_uuid = server->uuid;
+        if (json_object_get(object, "OS-EXT-STS:vm_state") == NULL &&
+            g_strcmp0(text_of(object, "status"), "UNKNOWN") == 0) {
+            continue; /* its cell does not answer, so it has no host here */
+        }
         if (json_object_get(object, "OS-EXT-SRV-ATTR:host") == NULL) {
             g_set_error(error, MSK_ERROR, MSK_ERROR_DENIED,
                         "Nova does not show the hosts of the servers; the account of "
@@ -412,6 +460,128 @@ msk_nova_parse_aggregates(const char *body, size_t length, GError **error)
         }
     }
     return g_steal_pointer(&all);
+}
+
+bool
+msk_nova_parse_hypervisor_ids(const char *body, size_t length, GPtrArray *into, char **ret_marker,
+                              GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "hypervisors", JSON_ARRAY, error);
+    const Json *hypervisors = json_object_get(root, "hypervisors");
+    const char *id = NULL;
+
+    if (root == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < json_array_size(hypervisors); i++) {
+        const Json *object = json_array_get(hypervisors, i);
+        const char *host = text_of(json_object_get(object, "service"), "host");
+
+        id = text_of(object, "id");
+        if (id != NULL && host != NULL) {
+            g_ptr_array_add(into, msk_hypervisor_new(host, id));
+        }
+    }
+    *ret_marker = next_marker(json_object_get(root, "hypervisors_links"), id);
+    return true;
+}
+
+static MskServerGroup *
+group_from(const Json *object)
+{
+    const char *policy =
+        json_object_get(object, "policy") != NULL
+            ? text_of(object, "policy")
+            : json_string_value(json_array_get(json_object_get(object, "policies"), 0));
+    const Json *limit = json_object_get(json_object_get(object, "rules"), "max_server_per_host");
+    const Json *members = json_object_get(object, "members");
+    const char *name = text_of(object, "name");
+    MskServerGroup *self =
+        msk_server_group_new(name != NULL ? name : "",
+                             g_strcmp0(policy, "affinity") == 0        ? MSK_GROUP_AFFINITY
+                             : g_strcmp0(policy, "anti-affinity") == 0 ? MSK_GROUP_ANTI_AFFINITY
+                                                                       : MSK_GROUP_SOFT);
+    int64_t max_per_host = json_integer_value(limit);
+
+    if (json_is_string(limit)) { /* Nova keeps it as the owner has sent it */
+        max_per_host = g_ascii_strtoll(json_string_value(limit), NULL, 10);
+    }
+    self->max_per_host = (unsigned) CLAMP(max_per_host, 1, G_MAXINT);
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const char *uuid = json_string_value(json_array_get(members, i));
+
+        if (uuid != NULL) {
+            g_ptr_array_add(self->members, g_strdup(uuid));
+        }
+    }
+    return self;
+}
+
+bool
+msk_nova_parse_server_groups(const char *body, size_t length, GPtrArray *into, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "server_groups", JSON_ARRAY, error);
+    const Json *groups = json_object_get(root, "server_groups");
+
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        g_ptr_array_add(into, group_from(json_array_get(groups, i)));
+    }
+    return root != NULL;
+}
+
+static const char *const resource_classes[MSK_N_AMOUNTS] = {
+    [MSK_AMOUNT_MEMORY_MIB] = "MEMORY_MB",
+    [MSK_AMOUNT_VCPUS] = "VCPU",
+    [MSK_AMOUNT_DEDICATED_CPUS] = "PCPU",
+    [MSK_AMOUNT_DISK_GIB] = "DISK_GB",
+};
+
+/* Placement's numbers have 32 bits, so no sum of them overflows. */
+static int64_t
+amount_of(const Json *object, const char *key)
+{
+    return (int64_t) MIN(count_of(object, key), G_MAXINT32);
+}
+
+bool
+msk_nova_parse_inventories(const char *body, size_t length, MskHypervisor *into, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "inventories", JSON_OBJECT, error);
+
+    for (unsigned i = 0; root != NULL && i < MSK_N_AMOUNTS; i++) {
+        const Json *one =
+            json_object_get(json_object_get(root, "inventories"), resource_classes[i]);
+        double ratio = json_number_value(json_object_get(one, "allocation_ratio"));
+
+        into->free.of[i] =
+            (int64_t) ((double) (amount_of(one, "total") - amount_of(one, "reserved")) *
+                       CLAMP(ratio, 0, G_MAXINT32));
+        if (one == NULL && i == MSK_AMOUNT_DISK_GIB) {
+            into->free.of[i] = G_MAXINT32; /* a sharing provider has the disks */
+        }
+    }
+    return root != NULL;
+}
+
+bool
+msk_nova_parse_allocations(const char *body, size_t length, MskHypervisor *into, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "allocations", JSON_OBJECT, error);
+    Json *allocations = json_object_get(root, "allocations");
+    const char *uuid = NULL;
+    Json *one = NULL;
+
+    json_object_foreach(allocations, uuid, one)
+    {
+        MskAmounts *taken = g_new0(MskAmounts, 1);
+
+        for (unsigned i = 0; i < MSK_N_AMOUNTS; i++) {
+            taken->of[i] = amount_of(json_object_get(one, "resources"), resource_classes[i]);
+            into->free.of[i] -= taken->of[i];
+        }
+        g_hash_table_insert(into->taken, g_strdup(uuid), taken);
+    }
+    return root != NULL;
 }
 
 char *

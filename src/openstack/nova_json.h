@@ -60,6 +60,24 @@ bool msk_nova_parse_live_migration(const char *body, size_t length, char **ret_t
 GPtrArray *msk_nova_parse_hypervisors(const char *body, size_t length, const char *host,
                                       GError **error);
 
+/** msk_nova_parse_hypervisor_ids: one page of {"hypervisors": [{"id", "service": {"host"}}]}.
+ *  @into: (element-type MskHypervisor). @ret_marker: as for servers. */
+bool msk_nova_parse_hypervisor_ids(const char *body, size_t length, GPtrArray *into,
+                                   char **ret_marker, GError **error);
+
+/** msk_nova_parse_server_groups: {"server_groups": [...]}. @into: (element-type MskServerGroup) */
+bool msk_nova_parse_server_groups(const char *body, size_t length, GPtrArray *into, GError **error);
+
+/** msk_nova_parse_inventories: Placement's {"inventories": {"VCPU": {"total", "reserved",
+ *  "allocation_ratio"}}}. Sets the room of @into to that of an empty host. */
+bool msk_nova_parse_inventories(const char *body, size_t length, MskHypervisor *into,
+                                GError **error);
+
+/** msk_nova_parse_allocations: Placement's {"allocations": {uuid: {"resources": {"VCPU"}}}}. Takes
+ *  them from the room of @into. */
+bool msk_nova_parse_allocations(const char *body, size_t length, MskHypervisor *into,
+                                GError **error);
+
 /** msk_nova_parse_aggregates: @body: {"aggregates": [...]}. Returns: (transfer full) (element-type
  *  MskAggregate) */
 GPtrArray *msk_nova_parse_aggregates(const char *body, size_t length, GError **error);

@@ -450,14 +450,16 @@ msk_nova_link_send(MskNovaLink *self, MskComputeCall *call, const MskNovaRequest
 }
 
 bool
-msk_nova_link_ask_placement(MskNovaLink *self, const char *path, MskHttpAnswer *ret, GError **error)
+msk_nova_link_ask_placement(MskNovaLink *self, const char *path, int64_t timeout_us,
+                            MskHttpAnswer *ret, GError **error)
 {
+    int64_t limit_us = timeout_us > 0 ? MIN(timeout_us, self->timeout_us) : self->timeout_us;
     const MskKeystoneFilter placement = {
         .type = "placement", .region = self->filter.region, .interfaces = self->interfaces};
     const MskKeystoneCall call = {.method = "GET",
                                   .service = &placement,
                                   .path = path,
-                                  .deadline_mono_us = g_get_monotonic_time() + self->timeout_us};
+                                  .deadline_mono_us = g_get_monotonic_time() + limit_us};
     g_auto(MskHttpAnswer) answer = {0};
 
     if (!msk_keystone_session_call(self->session, &call, &answer, error)) {

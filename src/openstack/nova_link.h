@@ -22,7 +22,9 @@ typedef struct MskNovaLink MskNovaLink;
 #define MSK_NOVA_FLOOR       53 /* the lowest that this needs */
 #define MSK_NOVA_ACTION_ENDS 58 /* an action has the time of its last update */
 #define MSK_NOVA_MIGRATIONS  59 /* migrations have uuids */
+#define MSK_NOVA_GROUP_RULES 64 /* an anti-affinity group tells its max_server_per_host */
 #define MSK_NOVA_DOWN_CELLS  69 /* Nova lists services whose cell is unreachable */
+#define MSK_NOVA_PINNED_ZONE 96 /* a server tells whether it is bound to its availability zone */
 
 /** msk_nova_link_add_options: those below [DEFAULT] and [nova]. */
 void msk_nova_link_add_options(MskConfigSchema *schema);
@@ -75,6 +77,6 @@ bool msk_nova_link_send(MskNovaLink *self, MskComputeCall *call, const MskNovaRe
                         MskHttpAnswer *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_nova_link_ask_placement: GETs @path of the Placement beside Nova, with the same account. Any
- *  status but 200 is an error. @ret: (out) (to be cleared) */
-bool msk_nova_link_ask_placement(MskNovaLink *self, const char *path, MskHttpAnswer *ret,
-                                 GError **error) G_GNUC_WARN_UNUSED_RESULT;
+ *  status but 200 is an error. @timeout_us: as of a request. @ret: (out) (to be cleared) */
+bool msk_nova_link_ask_placement(MskNovaLink *self, const char *path, int64_t timeout_us,
+                                 MskHttpAnswer *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -17,6 +17,7 @@
 #include "compute/cloud_records.h"
 #include "compute/server.h"
 #include "engine/core/engine_settings.h"
+#include "engine/host/survey.h"
 #include "cluster/cluster_state.h"
 #include "store/host.h"
 #include "store/store.h"
@@ -30,33 +31,12 @@ typedef struct {
     char *remedy; /* (nullable) */
 } MskFinding;
 
-/* What a server takes of its host, and what a host has left for others. */
-typedef enum {
-    MSK_AMOUNT_MEMORY_MIB,
-    MSK_AMOUNT_VCPUS,
-    MSK_AMOUNT_DEDICATED_CPUS,
-    MSK_AMOUNT_DISK_GIB,
-    MSK_N_AMOUNTS,
-} MskAmount;
-
-typedef struct {
-    int64_t of[MSK_N_AMOUNTS];
-} MskAmounts;
-
-/* A compute host, as Placement or libvirt has it. */
-typedef struct {
-    char *name;
-    char *id;          /* (nullable) Placement's */
-    MskAmounts free;   /* with what may be overcommitted */
-    GHashTable *taken; /* {uuid of a server: its MskAmounts} */
-} MskHypervisor;
-
 /* What was read; NULL is what could not be read, or was not looked for. */
 typedef struct {
     GPtrArray *segments;    /* MskSegment */
     GPtrArray *hosts;       /* MskHost */
     GPtrArray *services;    /* MskComputeService: nova-compute of each host */
-    GPtrArray *servers;     /* MskServer, of all hosts */
+    MskSurvey *survey;      /* all instances; with Nova, without the room, which is in: */
     GPtrArray *hypervisors; /* MskHypervisor */
     MskClusterState *cluster;
     bool nova_answers; /* even if only to refuse the list of services */
@@ -94,7 +74,7 @@ void msk_doctor_database(MskDoctorCheck *self);
 void msk_doctor_broker(MskDoctorCheck *self);
 void msk_doctor_keystone(MskDoctorCheck *self);
 void msk_doctor_nova(MskDoctorCheck *self);
-void msk_doctor_servers(MskDoctorCheck *self);
+void msk_doctor_survey(MskDoctorCheck *self);
 void msk_doctor_permissions(MskDoctorCheck *self);
 void msk_doctor_placement(MskDoctorCheck *self);
 void msk_doctor_cluster(MskDoctorCheck *self);
@@ -105,20 +85,14 @@ void msk_doctor_libvirt(MskDoctorCheck *self);
 /** msk_doctor_recoveries: those that are held or paused. Part of msk_doctor_database(). */
 void msk_doctor_recoveries(MskStore *store, GPtrArray *findings);
 
-/** msk_hypervisor_new: Returns: (transfer full) one without any room. */
-MskHypervisor *msk_hypervisor_new(const char *name);
-/** msk_hypervisor_free: for a GPtrArray. */
-void msk_hypervisor_free(void *data);
+#define MSK_DOCTOR_NOVA_REMEDY                                                                     \
+    "see that it runs, and that [DEFAULT] os_privileged_user_* has the role admin"
 
 /** msk_doctor_compare: what follows from the facts. Asks nobody. */
 void msk_doctor_compare(const MskDoctor *self, GPtrArray *findings);
 
-/* Parts of it. @services: {host name: MskComputeService} */
-void msk_doctor_compare_room(const MskDoctor *self, GHashTable *services, GPtrArray *findings);
-/** msk_doctor_is_on_host: Returns: whether it is there, and not deleted. */
-bool msk_doctor_is_on_host(const MskServer *server);
-/** msk_doctor_is_wanted: Returns: whether the engine evacuates it when its host dies. */
-bool msk_doctor_is_wanted(const MskDoctor *self, const MskServer *server);
+/** msk_doctor_compare_forecast: the part of it that needs the survey. */
+void msk_doctor_compare_forecast(const MskDoctor *self, GPtrArray *findings);
 
 /* A list of names for a finding, which stays short: "a, b, c and 12 more". */
 typedef struct {

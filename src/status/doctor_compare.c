@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* What follows from what the database and Nova say: names that differ, and servers that nobody
- * protects or that lose their data. */
+/* What follows from what the database and Nova say: names that differ, and segments and hosts whose
+ * recovery is turned off. */
 
 #include "status/doctor.h"
 
 #include "base/host_name.h"
-#include "base/number.h"
 
 #include <string.h>
 
@@ -143,121 +142,6 @@ look_at_segments(const MskDoctor *self, GPtrArray *findings)
     }
 }
 
-/* ---- servers ----------------------------------------------------------------------------- */
-
-bool
-msk_doctor_is_on_host(const MskServer *server)
-{
-    return server->host != NULL && server->vm_state != MSK_VM_DELETED;
-}
-
-bool
-msk_doctor_is_wanted(const MskDoctor *self, const MskServer *server)
-{
-    const MskEngineSettings *engine = self->engine;
-
-    return engine == NULL || engine->host.evacuate_all_instances ||
-           (engine->host.ha_key != NULL &&
-            msk_is_true(g_hash_table_lookup(server->metadata, engine->host.ha_key)));
-}
-
-static void
-add_server(MskNames *names, const MskServer *server)
-{
-    msk_names_add(names, "%s", server->name != NULL ? server->name : server->uuid);
-}
-
-static void
-look_for_unprotected(const MskDoctor *self, GPtrArray *findings)
-{
-    g_auto(MskNames) without_segment = {0};
-    g_auto(MskNames) unwanted = {0};
-    g_autoptr(GHashTable) in_segments = g_hash_table_new(g_str_hash, g_str_equal);
-    unsigned n = 0;
-
-    for (unsigned i = 0; i < self->facts.hosts->len; i++) {
-        g_hash_table_add(in_segments, ((MskHost *) self->facts.hosts->pdata[i])->name);
-    }
-    for (unsigned i = 0; i < self->facts.servers->len; i++) {
-        const MskServer *server = g_ptr_array_index(self->facts.servers, i);
-
-        if (!msk_doctor_is_on_host(server)) {
-            continue;
-        }
-        n++;
-        if (!g_hash_table_contains(in_segments, server->host)) {
-            msk_names_add(&without_segment, "%s on %s",
-                          server->name != NULL ? server->name : server->uuid, server->host);
-        } else if (!msk_doctor_is_wanted(self, server)) {
-            add_server(&unwanted, server);
-        }
-    }
-    if (without_segment.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "protection",
-                       "add the host: masakari-manage host add HOST --segment SEGMENT",
-                       "%u of %u servers are on a host in no segment: %s", without_segment.n, n,
-                       msk_names_text(&without_segment));
-    }
-    if (unwanted.n > 0) {
-        g_autofree char *key = shell_word(
-            self->engine->host.ha_key != NULL ? self->engine->host.ha_key : "HA_Enabled");
-        g_autofree char *remedy =
-            g_strdup_printf("openstack server set --property %s=True SERVER, or set [host_failure] "
-                            "evacuate_all_instances = true",
-                            key);
-
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "protection", remedy,
-                       "%u of %u servers stay on a host that dies, as they are not marked: %s",
-                       unwanted.n, n, msk_names_text(&unwanted));
-    }
-    if (n > 0 && without_segment.n + unwanted.n == 0) {
-        msk_doctor_add(findings, MSK_FINDING_OK, "protection", NULL,
-                       "all %u servers are evacuated when their host dies", n);
-    }
-}
-
-static void
-look_for_local_disks(const MskDoctor *self, GPtrArray *findings)
-{
-    g_auto(MskNames) local = {0};
-    g_auto(MskNames) ephemeral = {0};
-
-    for (unsigned i = 0; i < self->facts.servers->len; i++) {
-        const MskServer *server = g_ptr_array_index(self->facts.servers, i);
-
-        if (msk_doctor_is_on_host(server) && server->has_image_disk) {
-            add_server(&local, server);
-        } else if (msk_doctor_is_on_host(server) && server->has_ephemeral_disk) {
-            add_server(&ephemeral, server);
-        }
-    }
-    if (local.n + ephemeral.n == 0 || self->shared_storage) {
-        msk_doctor_add(findings, MSK_FINDING_OK, "disks", NULL,
-                       local.n + ephemeral.n == 0
-                           ? "every server has its disk on a volume"
-                           : "all hosts share the servers' disks, as you say");
-        return;
-    }
-    if (local.n > 0) {
-        msk_doctor_add(
-            findings, MSK_FINDING_WARNING, "disks",
-            "create such servers with a volume as their disk, or keep Nova's disks on storage "
-            "that all hosts share (Ceph, NFS), and say so here with --shared-storage",
-            "%u servers have a local disk: an evacuation builds them anew from their image, "
-            "and THEIR DATA IS LOST: %s",
-            local.n, msk_names_text(&local));
-    }
-    if (ephemeral.n > 0) {
-        msk_doctor_add(
-            findings, MSK_FINDING_WARNING, "disks",
-            "keep what matters on volumes, or keep Nova's disks on storage that all hosts share "
-            "(Ceph, NFS), and say so here with --shared-storage",
-            "%u servers boot from a volume, but their flavor has an ephemeral disk: an evacuation "
-            "gives them an empty one, and ITS DATA IS LOST: %s",
-            ephemeral.n, msk_names_text(&ephemeral));
-    }
-}
-
 void
 msk_doctor_compare(const MskDoctor *self, GPtrArray *findings)
 {
@@ -267,20 +151,12 @@ msk_doctor_compare(const MskDoctor *self, GPtrArray *findings)
         return; /* the database was told of */
     }
     look_at_segments(self, findings);
-    if (facts->services == NULL) {
-        return;
-    }
-    g_autoptr(GHashTable) services = index_services(facts->services);
+    if (facts->services != NULL) {
+        g_autoptr(GHashTable) services = index_services(facts->services);
 
-    if (self->is_cloud) {
         compare_names(self, services, findings);
     }
-    if (facts->servers == NULL) {
-        return;
+    if (facts->survey != NULL) {
+        msk_doctor_compare_forecast(self, findings);
     }
-    if (self->is_cloud) {
-        look_for_local_disks(self, findings);
-    }
-    look_for_unprotected(self, findings);
-    msk_doctor_compare_room(self, services, findings);
 }

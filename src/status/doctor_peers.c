@@ -19,9 +19,7 @@
 #include <jansson.h>
 #include <string.h>
 
-#define FORBIDDEN       403
-#define GATEWAY_TIMEOUT 504
-#define MAX_PAGES       1000
+#define FORBIDDEN 403
 
 /* ---- database ---------------------------------------------------------------------------- */
 
@@ -188,8 +186,6 @@ msk_doctor_keystone(MskDoctorCheck *self)
 
 /* ---- Nova -------------------------------------------------------------------------------- */
 
-#define NOVA_REMEDY "see that it runs, and that [DEFAULT] os_privileged_user_* has the role admin"
-
 static bool
 get(MskNovaLink *nova, MskComputeCall *call, const char *what, const char *path, MskHttpAnswer *ret,
     GError **error)
@@ -210,36 +206,6 @@ read_services(MskNovaLink *nova, MskComputeCall *call, GError **error)
                : NULL;
 }
 
-static void
-free_server(void *data)
-{
-    msk_server_free(data);
-}
-
-static GPtrArray *
-read_servers(MskNovaLink *nova, MskComputeCall *call, GError **error)
-{
-    g_autoptr(GPtrArray) servers = g_ptr_array_new_with_free_func(free_server);
-    g_autofree char *marker = NULL;
-
-    for (unsigned page = 0; page < MAX_PAGES; page++) {
-        g_autofree char *path =
-            g_strdup_printf("/servers/detail?all_tenants=True%s%s",
-                            marker != NULL ? "&marker=" : "", marker != NULL ? marker : "");
-        g_auto(MskHttpAnswer) answer = {0};
-
-        g_clear_pointer(&marker, g_free);
-        if (!get(nova, call, "list all servers", path, &answer, error) ||
-            !msk_nova_parse_servers(answer.body, answer.body_length, servers, &marker, error)) {
-            return NULL;
-        }
-        if (marker == NULL) {
-            break;
-        }
-    }
-    return g_steal_pointer(&servers);
-}
-
 void
 msk_doctor_nova(MskDoctorCheck *self)
 {
@@ -248,81 +214,18 @@ msk_doctor_nova(MskDoctorCheck *self)
     MskComputeCall call = {0};
 
     if (nova == NULL || (self->facts.services = read_services(nova, &call, &error)) == NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova", NOVA_REMEDY, "%s",
+        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova", MSK_DOCTOR_NOVA_REMEDY, "%s",
                        error->message);
     }
     self->facts.nova_answers = self->facts.services != NULL || call.status == FORBIDDEN;
 }
 
-void
-msk_doctor_servers(MskDoctorCheck *self)
-{
-    g_autoptr(GError) error = NULL;
-    g_autoptr(MskNovaLink) nova = msk_nova_link_new(self->doctor->config, &error);
-    MskComputeCall call = {0};
-
-    self->facts.servers = nova != NULL ? read_servers(nova, &call, &error) : NULL;
-    if (self->facts.servers != NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "Nova", NULL, "%u servers on %u hosts",
-                       self->facts.servers->len, self->doctor->facts.services->len);
-    } else if (call.status == 0 || call.status == GATEWAY_TIMEOUT) {
-        msk_doctor_add(
-            self->findings, MSK_FINDING_WARNING, "Nova",
-            "give it longer with --timeout, [nova] call_timeout, and in its load balancer",
-            "%s: %s", self->unfinished, error->message);
-    } else {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova", NOVA_REMEDY, "%s",
-                       error->message);
-    }
-}
-
 /* ---- libvirt ----------------------------------------------------------------------------- */
-
-/* Adds what runs on a host, and its room, to the facts, as Nova would tell them. */
-static bool
-read_libvirt_host(MskDoctorCheck *self, MskCompute *compute, const char *host, MskNames *saved,
-                  GError **error)
-{
-    g_autoptr(GPtrArray) guests = msk_compute_list_guests(compute, NULL, host, error);
-    MskHypervisor *hypervisor = msk_hypervisor_new(host);
-    MskComputeService *service = g_new0(MskComputeService, 1);
-    MskNode node = {0};
-    bool ok = guests != NULL && msk_compute_get_node(compute, NULL, host, &node, error);
-
-    hypervisor->free.of[MSK_AMOUNT_MEMORY_MIB] = (int64_t) node.free_mib;
-    hypervisor->free.of[MSK_AMOUNT_VCPUS] = G_MAXINT32; /* the engine does not count them either */
-    g_ptr_array_add(self->facts.hypervisors, hypervisor);
-    service->host = g_strdup(host);
-    service->up = ok;
-    service->enabled = true;
-    g_ptr_array_add(self->facts.services, service);
-    for (unsigned i = 0; ok && i < guests->len; i++) {
-        const MskGuest *guest = g_ptr_array_index(guests, i);
-        MskServer *server = NULL;
-
-        if (guest->saved) {
-            msk_names_add(saved, "%s on %s", guest->server->name, host);
-        } else if (guest->server->vm_state == MSK_VM_ACTIVE) {
-            server = msk_server_copy(guest->server);
-            g_free(server->host);
-            server->host = g_strdup(host);
-            g_ptr_array_add(self->facts.servers, server);
-        }
-    }
-    return ok;
-}
-
-static void
-free_service(void *data)
-{
-    msk_compute_service_free(data);
-}
 
 void
 msk_doctor_libvirt(MskDoctorCheck *self)
 {
     const GPtrArray *hosts = self->doctor->facts.hosts;
-    g_auto(MskNames) saved = {0};
     g_autoptr(GError) error = NULL;
     g_autoptr(MskCompute) compute = msk_compute_new(self->doctor->config, &error);
     unsigned n_good = 0;
@@ -332,9 +235,6 @@ msk_doctor_libvirt(MskDoctorCheck *self)
                        error->message);
         return;
     }
-    self->facts.services = g_ptr_array_new_with_free_func(free_service);
-    self->facts.servers = g_ptr_array_new_with_free_func(free_server);
-    self->facts.hypervisors = g_ptr_array_new_with_free_func(msk_hypervisor_free);
     for (unsigned i = 0; hosts != NULL && i < hosts->len; i++) {
         const MskHost *host = g_ptr_array_index(hosts, i);
         g_autoptr(GError) why = NULL;
@@ -343,7 +243,7 @@ msk_doctor_libvirt(MskDoctorCheck *self)
             msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "names",
                            "give it the name that [libvirt] host_uris has, or add it there", "%s",
                            why->message);
-        } else if (read_libvirt_host(self, compute, host->name, &saved, &why)) {
+        } else if (msk_compute_get_node(compute, NULL, host->name, &(MskNode){0}, &why)) {
             n_good++;
         } else if (!host->on_maintenance) {
             msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "libvirt",
@@ -354,10 +254,5 @@ msk_doctor_libvirt(MskDoctorCheck *self)
     if (n_good > 0) {
         msk_doctor_add(self->findings, MSK_FINDING_OK, "libvirt", NULL, "%u of %u hosts answer",
                        n_good, hosts->len);
-    }
-    if (saved.n > 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "protection", "virsh start NAME",
-                       "these have their memory saved on their host, so they are never moved: %s",
-                       msk_names_text(&saved));
     }
 }

@@ -17,8 +17,8 @@ enum { USAGE = 2, UNEXPECTED = 255 };
 enum { HELP_COLUMN = 24, HELP_WIDTH = 78 };
 
 static const MskStatusCommand *const commands[] = {
-    &msk_status_hosts, &msk_status_report,  &msk_status_doctor,
-    &msk_status_watch, &msk_status_upgrade,
+    &msk_status_hosts,  &msk_status_instances, &msk_status_what_if, &msk_status_report,
+    &msk_status_doctor, &msk_status_watch,     &msk_status_upgrade,
 };
 
 static int exit_status; /* of the command */
@@ -51,7 +51,7 @@ read_options(const MskStatusCommand *command, const char *const *arguments, GErr
                     cause->message);
         return NULL;
     }
-    if (copy[0] != NULL && copy[1] != NULL) {
+    if (!command->has_arguments && copy[0] != NULL && copy[1] != NULL) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s: unexpected argument '%s'; see --help",
                     command->name, copy[1]);
         return NULL;
@@ -123,12 +123,12 @@ format_usage(void)
             add_help(text, what, option->description);
         }
     }
-    g_string_append(text,
-                    "\nExit status:\n"
-                    "  0    success\n"
-                    "  1    doctor: there are warnings\n"
-                    "  2    something has to be changed, or the arguments cannot be used\n"
-                    "  255  the command failed, for example because the database is unreachable");
+    g_string_append(
+        text, "\nExit status:\n"
+              "  0    success\n"
+              "  1    doctor: there are warnings; what-if: not all instances would come back\n"
+              "  2    something has to be changed, or the arguments cannot be used\n"
+              "  255  the command failed, for example because the database is unreachable");
     return g_string_free(text, FALSE);
 }
 

@@ -137,7 +137,7 @@ take_facts(MskDoctorFacts *to, const MskDoctorFacts *from)
     TAKE(segments);
     TAKE(hosts);
     TAKE(services);
-    TAKE(servers);
+    TAKE(survey);
     TAKE(hypervisors);
     TAKE(cluster);
     to->nova_answers = to->nova_answers || from->nova_answers;
@@ -149,7 +149,7 @@ clear_facts(MskDoctorFacts *self)
     g_clear_pointer(&self->segments, g_ptr_array_unref);
     g_clear_pointer(&self->hosts, g_ptr_array_unref);
     g_clear_pointer(&self->services, g_ptr_array_unref);
-    g_clear_pointer(&self->servers, g_ptr_array_unref);
+    g_clear_pointer(&self->survey, msk_survey_free);
     g_clear_pointer(&self->hypervisors, g_ptr_array_unref);
     g_clear_pointer(&self->cluster, msk_cluster_state_free);
 }
@@ -217,13 +217,14 @@ examine(MskDoctor *doctor, GPtrArray *findings)
     };
     static const MskDoctorCheck lists[] = {
         {.subject = "Nova",
-         .run = msk_doctor_servers,
+         .run = msk_doctor_survey,
          .unfinished = "protection, disks and room are not checked: it answers, but has not listed "
                        "all servers"},
         {.subject = "room",
          .run = msk_doctor_placement,
          .unfinished = "not known: Nova and Placement have not told of all hosts"},
     };
+    static const MskDoctorCheck inventory = {.subject = "protection", .run = msk_doctor_survey};
     static const MskDoctorCheck permissions = {.subject = "permissions",
                                                .run = msk_doctor_permissions,
                                                .unfinished =
@@ -243,6 +244,9 @@ examine(MskDoctor *doctor, GPtrArray *findings)
     if (!doctor->is_cloud) { /* it needs the hosts' names */
         all_ended = run_checks(doctor, &libvirt, 1, findings) && all_ended;
         all_ended = run_checks(doctor, &kvm, 1, findings) && all_ended;
+    }
+    if (!doctor->is_cloud && doctor->facts.hosts != NULL) {
+        all_ended = run_checks(doctor, &inventory, 1, findings) && all_ended;
     }
     msk_doctor_compare(doctor, findings);
     return run_checks(doctor, &fencing, 1, findings) && all_ended;

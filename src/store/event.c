@@ -185,6 +185,10 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                                 NO_TASK, 0},
     [MSK_EVENT_MOVE_FAILED] = {"move_failed", "Instance {instance} was not recovered: {reason}",
                                NO_TASK, 0},
+    [MSK_EVENT_SLOWED_DOWN] = {"slowed_down",
+                               "Nova is slow, so only {count} instances of host {host} are "
+                               "evacuated at a time",
+                               NO_TASK, 0},
     [MSK_EVENT_SECOND_WAY] = {"second_way", "Trying the remaining instances again, {way}", EVACUATE,
                               0.7},
     [MSK_EVENT_EVACUATION_FAILED] = {"evacuation_failed", "{reason}", EVACUATE, 1},

@@ -173,3 +173,14 @@ msk_store_moves_list_unfinished(MskStore *self, const char *source_host, GPtrArr
         self, SELECT "t.source_host = ? AND t.status IN ('ongoing', 'failed') ORDER BY t.id",
         source_host, ret, error);
 }
+
+MskStoreResult
+msk_store_moves_list_open(MskStore *self, GPtrArray **ret, GError **error)
+{
+    return list_moves(self,
+                      SELECT
+                      "t.status IN ('pending', 'ongoing') AND t.notification_uuid IN (SELECT "
+                      "notification_uuid FROM notifications WHERE status = ? AND deleted = 0) "
+                      "ORDER BY t.id",
+                      "running", ret, error);
+}

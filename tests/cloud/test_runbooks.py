@@ -69,7 +69,8 @@ def test_a_host_is_confirmed_off_retried_and_taken_back(cloud):
             site.services.manage(*confirm, "--yes")
             report = wait_until(lambda: overview(site)["hosts"][DEAD]["notification"], 120,
                                 "the recovery to begin", 1)
-            assert "No valid host was found" in site.end(report, ("error", "failed"))["message"]
+            assert "no other host is in service" in site.end(report, ("error", "failed"))["message"]
+            assert nova.server(guest)["status"] == "ACTIVE"
 
             nova.enable(OTHER)
             retry, = commands("A recovery failed", uuid=report)

@@ -55,11 +55,12 @@ def test_each_vm_costs_five_calls_at_most(count, evacuation_s, spread_s, answer_
         nova.most_at_once.clear()
         assert site.end(site.report())["status"] == "finished"
         check_rescued(nova, guests)
-        of_the_host = nova.calls["services"] + nova.calls["service"] + nova.calls["migrations"]
+        of_the_host = sum(nova.calls[label] for label in (
+            "services", "service", "migrations", "server-groups", "hypervisors",
+            "resource_providers"))
         assert nova.nova_calls() - of_the_host <= 5 * count, nova.calls
         assert nova.calls["token"] <= 0.1 * count, nova.calls
-        # host_failure_recovery_threads is 3.
-        assert nova.most_at_once["evacuate"] <= 3
+        assert nova.most_at_once["evacuate"] <= 2 * 2  # for each of the other hosts
 
 
 @pytest.mark.threads
@@ -190,8 +191,7 @@ def test_a_vm_that_seems_to_be_left_behind_is_waited_for():
 def test_why_a_vm_was_not_moved_is_told():
     with ModelNova() as nova, site_with(nova) as site:
         guest = nova.boot("cmp1")
-        for name in ("cmp2", "cmp3"):
-            nova.hosts[name].enabled = False
+        nova.hosts["cmp1"].zone = "edge"  # this Nova does not tell that the instance is pinned
         site.engine()
         report = site.report()
         assert site.end(report, ("error", "failed"))["status"] in ("error", "failed")

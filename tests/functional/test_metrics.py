@@ -259,6 +259,10 @@ ALERT_SERIES = {
     "MasakariRecoveryFailed":
         {'masakari_notifications_total{type="VM",status="failed"}': "_x9 1x40"},
     "MasakariMovesFail": {'masakari_moves_total{status="failed"}': "_x9 1x40"},
+    "MasakariSegmentToleratesNoFailure":
+        {'masakari_segment_tolerated_failures{segment="rack"}': "0x50"},
+    "MasakariInstancesUnprotected": {'masakari_instances_unprotected{reason="vtpm"}': "2x50"},
+    "MasakariForecastOutdated": {"masakari_forecast_time_seconds": "1x50"},
     "MasakariEngineLeaseNearItsEnd": {"masakari_engine_lease_end_seconds": "60x50"},
     "MasakariEngineTakenForDead": {"masakari_engine_leases_lost_total": "0x9 1x40"},
     "MasakariComputeCallsFail":
@@ -272,12 +276,15 @@ ALERT_SERIES = {
                             "masakari_monitor_post_failures_total": "0+1x50"},
 }
 # The seconds between the samples of the alerts that wait for more than ten minutes.
-SLOW_ALERTS = {"MasakariHostNotRecovered": 30, "MasakariHostOutOfService": 2400}
+SLOW_ALERTS = {"MasakariHostNotRecovered": 30, "MasakariHostOutOfService": 2400,
+               "MasakariSegmentToleratesNoFailure": 120, "MasakariInstancesUnprotected": 120,
+               "MasakariForecastOutdated": 120}
 
 
-@pytest.mark.parametrize("step", [15, *SLOW_ALERTS.values()])
+@pytest.mark.parametrize("step", sorted({15, *SLOW_ALERTS.values()}))
 def test_each_alert_tells_of_its_failure_and_of_no_other(tmp_path, step):
     lives = {"masakari_engine_lease_end_seconds": "1000000x50",
+             'masakari_instances_unprotected{reason="excluded"}': "9x50",
              'masakari_hosts{state="in_service"}': "3x50"}
     cases = {"MasakariNoEngine": {}, "": lives,
              **{alert: {**lives, **series} for alert, series in ALERT_SERIES.items()

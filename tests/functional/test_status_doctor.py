@@ -71,8 +71,10 @@ def test_what_is_wrong_is_told_with_its_remedy():
     with ModelNova(hosts=("cmp1", "cmp2", "cmp3", "far", "gone")) as nova, \
             site_of(nova, "cmp1", "cmp2", "cmp3", "gone", fenced=("cmp1",),
                     cmp3={"agent": "fence_missing"}) as site:
+        nova.shrink_hosts()
         nova.hosts["cmp2"].name = "cmp2.example.org"  # renamed since it was added
         del nova.hosts["gone"]
+        nova.hosts["cmp2"].enabled = nova.hosts["far"].enabled = False
         for number in range(3):
             nova.boot("cmp1", f"big{number}", ram=3000, metadata={"HA_Enabled": "True"})
         nova.boot("far", "lonely\nserver")
@@ -86,10 +88,10 @@ def test_what_is_wrong_is_told_with_its_remedy():
     one(lines, "PROBLEM", "names", "host cmp2 is called cmp2.example.org by Nova",
         f"remedy: openstack segment host update --name cmp2.example.org {site.segment} ")
     one(lines, "PROBLEM", "names", "no nova-compute on a host gone")
-    one(lines, "WARNING", "protection", "1 of 5 servers are on a host in no segment",
+    one(lines, "WARNING", "protection", "1 of 5 instances stay", "its host is in no segment",
         "lonely server on far")
-    one(lines, "WARNING", "protection", "1 of 5 servers stay", "unmarked", "HA_Enabled=True")
-    one(lines, "WARNING", "room", "rack 1 has no room for 2 of 3 servers", "host cmp1",
+    one(lines, "WARNING", "protection", "1 of 5 instances stay", "unmarked", "HA_Enabled=True")
+    one(lines, "WARNING", "room", "rack 1 has no room for 2 of 3 instances", "host cmp1",
         "too little is free: memory;")
     one(lines, "PROBLEM", "fencing", "fence_missing", "cmp3")
     one(lines, "WARNING", "fencing", "no device for")
@@ -104,9 +106,9 @@ def test_all_are_counted_though_few_are_named():
             nova.boot("far" if number < 12 else "cmp1", has_image=True)
         site.services.options["host_failure"].update(evacuate_all_instances="false")
         _, lines = doctor(site.services)
-    one(lines, "WARNING", "disks", ": 31 servers have", "guest, " * 4 + "guest and 26 more;")
-    one(lines, "WARNING", "protection", ": 12 of 31 servers are on a host in no", " and 7 more;")
-    one(lines, "WARNING", "protection", ": 19 of 31 servers stay", " and 14 more;")
+    one(lines, "WARNING", "disks", ": 31 instances have", "guest, " * 4 + "guest and 26 more;")
+    one(lines, "WARNING", "protection", ": 12 of 31 instances stay", "no segment", " and 7 more;")
+    one(lines, "WARNING", "protection", ": 19 of 31 instances stay", " and 14 more;")
     one(lines, "OK", "names", "8 of 8 hosts")
 
 
@@ -222,9 +224,10 @@ def test_room_is_what_placement_would_find():
             one(doctor(site.services)[1], level, "room", *words)
             nova.delete(uuid)
 
+        nova.shrink_hosts()
         nova.boot("cmp2", ram=32, vcpus=6)
         room("OK", "largest host cmp1, 0.5 GiB", vcpus=10, ram=512)  # 4 CPUs, each for 4 vCPUs
-        room("WARNING", "no room for 1 of 1 servers", "its host cmp1", "is free: vCPUs;", vcpus=11)
+        room("WARNING", "no room for 1 of 1 instances", "host cmp1", "is free: vCPUs;", vcpus=11)
         room("WARNING", "is free: disk;", disk=100)
         room("WARNING", "is free: memory, vCPUs, disk;", ram=4096, vcpus=17, disk=100)
         nova.fault("resource_providers", "status")
@@ -233,20 +236,24 @@ def test_room_is_what_placement_would_find():
 
 @pytest.mark.parametrize("method, n_placed", [
     ("auto", 1), ("reserved_host", 2), ("auto_priority", 3), ("rh_priority", 3)])
-def test_only_the_newest_reserved_host_has_room(method, n_placed):
+def test_a_failed_host_gets_only_one_reserved_host(method, n_placed):
     with ModelNova(hosts=("cmp1", "cmp2", "old", "new")) as nova, Site(nova) as site:
         site.segment_of(method, "cmp1", "cmp2", reserved=("old", "new"))
+        nova.shrink_hosts()
         nova.hosts["old"].memory = nova.hosts["cmp1"].memory = 64000
+        nova.hosts["old"].enabled = nova.hosts["new"].enabled = False
         nova.hosts["new"].memory = 7000
         for _ in range(n_placed):
             nova.boot("cmp1", ram=3000)
         one(doctor(site.services)[1], "OK", "room")
         nova.boot("cmp1", ram=3000)
-        line = one(doctor(site.services)[1], "WARNING", "room", f"for 1 of {n_placed + 1} servers")
+        line = one(doctor(site.services)[1], "WARNING", "room", f"for 1 of {n_placed + 1} inst")
         if method == "reserved_host":
-            assert "on the reserved host new;" in line
-            nova.kill_host("new", ago_s=90)  # Nova lets it be enabled all the same
-            one(doctor(site.services)[1], "WARNING", "room", "no other host", "newest reserved")
+            assert "one reserved host takes them all" in line
+            nova.kill_host("new", ago_s=90)
+            one(doctor(site.services)[1], "OK", "room")
+            nova.kill_host("old", ago_s=90)
+            one(doctor(site.services)[1], "WARNING", "protection", "no reserved host that is up")
 
 
 def test_room_is_not_known_without_the_hypervisors():

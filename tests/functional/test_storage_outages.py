@@ -48,6 +48,8 @@ def test_a_paused_guest_is_resumed(site):
     assert "its storage has failed" in " ".join(site.status("hosts").split())
     host, = json.loads(site.status("hosts", "--json"))["hosts"]
     assert [one["state"] for one in host["down"]] == ["storage_failed"]
+    wait_until(lambda: "DOWN NOW: its storage has failed" in site.status("instances"), 60,
+               "the guest to be listed as down")
     monitor.stop()  # the next one knows of the outage
     site.monitor("h1").wait_log("disk.qcow2: its file system is full")
     assert site.where("guest") == {"h1": "paused"}

@@ -392,15 +392,55 @@ has_room(const SimHost *host)
     return can_work(host) && !host->disabled && !host->forced_down && !host->full;
 }
 
+static unsigned
+count_allocations(const SimHost *host)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *one = &cloud.servers[i];
+
+        n += one->vm_state != MSK_VM_DELETED && (one->host == host || one->claimed == host) ? 1 : 0;
+    }
+    return n;
+}
+
+/* The filters see where the members of a group are, and not where they are going. */
+static bool
+passes_filters(const SimServer *server, const SimHost *host)
+{
+    bool has_member = false;
+
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        has_member = has_member ||
+                     (cloud.servers[i].policy == server->policy && cloud.servers[i].host == host);
+    }
+    return has_room(host) && (host->slots == 0 || count_allocations(host) < host->slots) &&
+           (server->policy == MSK_GROUP_SOFT ||
+            has_member == (server->policy == MSK_GROUP_AFFINITY));
+}
+
+static void
+claim(SimServer *server, SimHost *target)
+{
+    for (unsigned i = 0; server->policy == MSK_GROUP_ANTI_AFFINITY && i < cloud.n_servers; i++) {
+        if (cloud.servers[i].policy == server->policy && cloud.servers[i].claimed == target) {
+            sim_fail("%s and %s have to be apart, and both go to %s", server->uuid,
+                     cloud.servers[i].uuid, target->name);
+        }
+    }
+    server->claimed = target;
+}
+
 /* The scheduler's choice. Returns: (nullable) */
 static SimHost *
 choose_host(const SimServer *server, SimHost *target)
 {
     if (target != NULL) {
-        return has_room(target) ? target : NULL;
+        return passes_filters(server, target) ? target : NULL;
     }
     for (unsigned i = 0; !server->no_valid_host && i < cloud.n_hosts; i++) {
-        if (&cloud.hosts[i] != server->host && has_room(&cloud.hosts[i])) {
+        if (&cloud.hosts[i] != server->host && passes_filters(server, &cloud.hosts[i])) {
             return &cloud.hosts[i];
         }
     }
@@ -434,10 +474,12 @@ evacuate_later(void *data)
         }
         return;
     }
+    claim(server, target);
     job->migration->dest_host = g_strdup(target->name);
     set_migration(job->migration, "pre-migrating");
     sim_sleep(cloud.evacuation_us / 2);
     server->evacuating = false;
+    server->claimed = NULL;
     if (server->vm_state == MSK_VM_DELETED) {
         set_migration(job->migration, "done");
         return;
@@ -772,6 +814,10 @@ describe(SimServer *server)
     self->vcpus = server->size;
     g_hash_table_insert(self->metadata, g_strdup("HA_Enabled"),
                         g_strdup(server->ha_enabled ? "True" : "False"));
+    self->demands.vtpm = server->has_vtpm;
+    if (server->is_excluded) {
+        g_hash_table_insert(self->metadata, g_strdup("HA_Exclude"), g_strdup("True"));
+    }
     if (server->priority != NULL) {
         g_hash_table_insert(self->metadata, g_strdup("HA_Priority"), g_strdup(server->priority));
     }
@@ -990,6 +1036,75 @@ list_changed_evacuations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComput
     return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
 }
 
+static GPtrArray *
+list_server_groups(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
+                   G_GNUC_UNUSED int64_t timeout_us, GError **error)
+{
+    g_autoptr(GPtrArray) answer =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_server_group_free);
+    SimFault fault;
+
+    if (!begin_read("list server groups", &fault, error)) {
+        return NULL;
+    }
+    for (MskGroupPolicy policy = MSK_GROUP_SOFT; policy <= MSK_GROUP_ANTI_AFFINITY; policy++) {
+        MskServerGroup *group = msk_server_group_new("group", policy);
+
+        for (unsigned i = 0; i < cloud.n_servers; i++) {
+            if (cloud.servers[i].policy == policy) {
+                g_ptr_array_add(group->members, g_strdup(cloud.servers[i].uuid));
+            }
+        }
+        g_ptr_array_add(answer, group);
+    }
+    return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
+}
+
+static GPtrArray *
+list_hypervisors(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
+                 G_GNUC_UNUSED int64_t timeout_us, GError **error)
+{
+    g_autoptr(GPtrArray) answer =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_hypervisor_free);
+    SimFault fault;
+
+    if (!begin_read("list hypervisors", &fault, error) ||
+        (cloud.cell_silent && !no_answer(error))) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        g_ptr_array_add(answer, msk_hypervisor_new(cloud.hosts[i].name, cloud.hosts[i].name));
+    }
+    return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
+}
+
+/* Each server takes one MiB. That a host is "full" is something that only the scheduler knows. */
+static bool
+read_room(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
+          MskHypervisor *hypervisor, G_GNUC_UNUSED int64_t timeout_us, GError **error)
+{
+    const SimHost *host = sim_find_host(hypervisor->id);
+    const MskAmounts slot = {.of[MSK_AMOUNT_MEMORY_MIB] = 1};
+    SimFault fault;
+
+    if (!begin_read("ask Placement", &fault, error)) {
+        return false;
+    }
+    hypervisor->free.of[MSK_AMOUNT_VCPUS] = G_MAXINT32;
+    hypervisor->free.of[MSK_AMOUNT_MEMORY_MIB] =
+        (int64_t) (host->slots > 0 ? host->slots : SIM_MAX_SERVERS) - count_allocations(host);
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+
+        if (server->host == host || server->claimed == host) {
+            g_hash_table_insert(hypervisor->taken, g_strdup(server->uuid),
+                                g_memdup2(&slot, sizeof slot));
+        }
+    }
+    hypervisor->is_read = end_read(fault, error);
+    return hypervisor->is_read;
+}
+
 static void
 free_action(void *action)
 {
@@ -1181,6 +1296,9 @@ sim_compute_new(void)
         .set_locked = set_locked,
         .reset_state = reset_state,
         .list_aggregates = list_aggregates,
+        .list_server_groups = list_server_groups,
+        .list_hypervisors = list_hypervisors,
+        .read_room = read_room,
         .set_aggregate_host = set_aggregate_host,
     };
     MskCompute *self = g_new0(MskCompute, 1);

@@ -24,6 +24,7 @@ typedef struct {
     bool compute_dead; /* only its nova-compute does not run */
     bool libvirtd_down;
     bool full;                /* takes no servers */
+    unsigned slots;           /* servers that Placement lets it have; 0: any number */
     bool stuck;               /* Nova refuses to change its service */
     int64_t beat_us;          /* when its nova-compute reported last, on sim_now_us() */
     int64_t restarted_us;     /* when it was started again after its death, the same */
@@ -72,8 +73,12 @@ typedef struct {
     bool locked_by_engine;
     GPtrArray *actions; /* MskServerAction, the last one first */
     bool ha_enabled;
-    char *priority;    /* (nullable) */
-    unsigned size;     /* in virtual processors */
+    char *priority;   /* (nullable) */
+    unsigned size;    /* in virtual processors */
+    bool is_excluded; /* by its metadata */
+    bool has_vtpm;
+    MskGroupPolicy policy; /* all servers with the same hard policy are one group */
+    SimHost *claimed;      /* (nullable) the target of its evacuation, once that is chosen */
     SimHost *shown_on; /* (nullable) it was evacuated, and Nova shows it at rest on this host yet */
 
     unsigned job; /* counts what was begun to be done to it */

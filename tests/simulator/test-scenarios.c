@@ -33,6 +33,7 @@ static struct {
     char **report;
     int64_t report_us;   /* when it is sent; 0: at the start, before any engine runs */
     unsigned n_failures; /* of the host, before */
+    unsigned slots;      /* of other1 to other3 */
     int64_t until_us;
     unsigned n_checks; /* that are still to be made */
     char **end;
@@ -343,12 +344,21 @@ set_server(SimServer *server, const char *word)
         server->ha_enabled = false;
     } else if (strcmp(word, "autostart") == 0) {
         sim_guest_set_autostart(server);
+    } else if (strcmp(word, "excluded") == 0) {
+        server->is_excluded = true;
+    } else if (strcmp(word, "vtpm") == 0) {
+        server->has_vtpm = true;
+    } else if (strcmp(word, "apart") == 0 || strcmp(word, "together") == 0) {
+        server->policy = strcmp(word, "apart") == 0 ? MSK_GROUP_ANTI_AFFINITY : MSK_GROUP_AFFINITY;
     } else if (strcmp(word, "busy") == 0) {
         server->task_state = "image_snapshot";
     } else if (strcmp(word, "off") == 0) {
         server->is_off = true;
         server->copies = 0;
         server->wish = SIM_WISH_OFF;
+    } else if (g_str_has_prefix(word, "on=")) {
+        server->host = sim_find_host(equals + 1);
+        server->copies = server->copies != 0 ? 1u << (server->host - cloud.hosts) : 0;
     } else if (g_str_has_prefix(word, "prio=")) {
         server->priority = g_strdup(equals + 1);
     } else {
@@ -458,6 +468,8 @@ read_line(char **words)
         add_program(words);
     } else if (strcmp(word, "fence-fails") == 0) {
         sim_add_fence_device(&cloud.hosts[0], number);
+    } else if (strcmp(word, "slots") == 0) {
+        plan.slots = number;
     } else if (strcmp(word, "silent") == 0) {
         cloud.n_silent = number;
     } else if (strcmp(word, "ignored-changes") == 0) {
@@ -604,7 +616,7 @@ simulate(void *data)
     for (unsigned i = 1; i <= 3; i++) {
         g_autofree char *name = g_strdup_printf("other%u", i);
 
-        (void) sim_add_host(name);
+        sim_add_host(name)->slots = plan.slots;
     }
     sim_begin(plan.method);
     for (unsigned i = plan.n_failures; i > 0; i--) {
@@ -696,8 +708,9 @@ add_scenarios(const char *name, const char *text)
 int
 main(int argc, char **argv)
 {
-    static const char *const files[] = {"boots",     "storage",       "gates",     "hosts",
-                                        "instances", "libvirt_hosts", "processes", "returns"};
+    static const char *const files[] = {"boots", "storage",   "gates",
+                                        "hosts", "instances", "libvirt_hosts",
+                                        "plans", "processes", "returns"};
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {

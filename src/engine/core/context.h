@@ -17,6 +17,7 @@ typedef struct {
     MskEventNotifier *events; /* (nullable) */
     MskOutageLog *outages;
     struct MskHostTable *hosts;
+    struct MskPlanCache *plans;
     /* Makes the engine look for new notifications now. NULL for an operator's command. */
     void (*wake)(void *wake_data);
     void *wake_data;

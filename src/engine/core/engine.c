@@ -6,6 +6,7 @@
 #include "engine/core/dispatch.h"
 #include "engine/core/engine_lock.h"
 #include "engine/core/engine_metrics.h"
+#include "engine/host/forecast.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/host_return.h"
 #include "engine/host/restart_queue.h"
@@ -431,6 +432,7 @@ watch_hosts(MskEngine *self)
     msk_restart_queue_start_jobs(self->jobs, &overview);
     msk_engine_count_down(&overview);
     self->has_down_instances = g_hash_table_size(overview.down) > 0;
+    msk_forecast_start_job(&self->context, self->jobs);
     /* This reads every host, so it is done less often while none is troubled. */
     if (msk_metrics_are_on() &&
         (overview.troubled->len > 0 || self->counted_us == 0 ||
@@ -609,6 +611,7 @@ msk_engine_new(const char *host, const char *locks_dir, const MskConfig *config,
         .settings = &self->settings,
         .events = events,
         .hosts = msk_host_table_new(store),
+        .plans = msk_plan_cache_new(),
         .outages = msk_outage_log_new(),
         .wake = wake,
         .wake_data = self,
@@ -635,6 +638,7 @@ msk_engine_free(MskEngine *self)
     msk_jobs_free(self->jobs);
     msk_backends_close(&self->context);
     msk_host_table_free(self->context.hosts);
+    msk_plan_cache_free(self->context.plans);
     msk_outage_log_free(self->context.outages);
     msk_compute_free(self->context.compute);
     msk_store_free(self->context.store);

@@ -19,6 +19,10 @@ enum {
     PAUSED,
     DOWN,
     STALE_COPIES,
+    TOLERATED,
+    UNPROTECTED,
+    UNCERTAIN,
+    FORECAST,
     RUNNING,
     DEPTH,
     AGE,
@@ -81,6 +85,23 @@ const MskMetricFamily msk_engine_metrics[] = {
         {.name = "masakari_stale_copies_stopped_total",
          .type = MSK_METRIC_COUNTER,
          .help = "Instances that a returning host had started although they ran elsewhere"},
+    [TOLERATED] = {.name = "masakari_segment_tolerated_failures",
+                   .type = MSK_METRIC_GAUGE,
+                   .help = "Hosts of a segment that may fail at once, so that other hosts still "
+                           "have a place for their instances",
+                   .labels = {"segment"}},
+    [UNPROTECTED] = {.name = "masakari_instances_unprotected",
+                     .type = MSK_METRIC_GAUGE,
+                     .help = "Instances that would stay down if their host failed, by reason",
+                     .labels = {"reason"}},
+    [UNCERTAIN] = {.name = "masakari_instances_uncertain",
+                   .type = MSK_METRIC_GAUGE,
+                   .help = "Instances that might stay down if their host failed, by reason",
+                   .labels = {"reason"}},
+    [FORECAST] = {.name = "masakari_forecast_time_seconds",
+                  .type = MSK_METRIC_GAUGE,
+                  .help =
+                      "When the forecast was last computed, since the epoch; 0 before the first"},
     [RUNNING] = {.name = "masakari_recoveries_running",
                  .type = MSK_METRIC_GAUGE,
                  .help = "Notifications that this engine is processing"},
@@ -195,6 +216,46 @@ msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES], const MskHostOve
     }
     msk_metric_set(&msk_engine_metrics[PAUSED],
                    oldest != NULL ? seconds(overview->now_us - oldest->since_us) : 0, NULL, NULL);
+}
+
+/* What the operator has chosen to leave on its host is one series, so that alerts can omit it. */
+static const char *
+label_of(MskReason reason)
+{
+    const MskReasonType *type = msk_reason_type(reason);
+
+    return type->cause == MSK_CAUSE_EXCLUSION ? "excluded" : type->name;
+}
+
+static void
+count_by_reason(const MskMetricFamily *family, const unsigned counts[MSK_N_REASONS])
+{
+    for (MskReason reason = MSK_REASON_NONE + 1; reason < MSK_N_REASONS; reason++) {
+        unsigned sum = 0;
+
+        for (MskReason other = MSK_REASON_NONE + 1; other < MSK_N_REASONS; other++) {
+            sum += g_str_equal(label_of(other), label_of(reason)) ? counts[other] : 0;
+        }
+        msk_metric_set(family, sum, label_of(reason), NULL);
+    }
+}
+
+void
+msk_engine_count_forecast(const unsigned stay[MSK_N_REASONS],
+                          const unsigned uncertain[MSK_N_REASONS])
+{
+    count_by_reason(&msk_engine_metrics[UNPROTECTED], stay);
+    count_by_reason(&msk_engine_metrics[UNCERTAIN], uncertain);
+    msk_metric_forget(&msk_engine_metrics[TOLERATED]);
+    msk_metric_set(&msk_engine_metrics[FORECAST], seconds(g_get_real_time()), NULL, NULL);
+}
+
+void
+msk_engine_count_tolerated(const char *segment, unsigned n_failures)
+{
+    g_autofree char *valid = g_utf8_make_valid(segment, -1);
+
+    msk_metric_set(&msk_engine_metrics[TOLERATED], n_failures, valid, NULL);
 }
 
 void

@@ -7,6 +7,7 @@
  */
 
 #include "base/metrics.h"
+#include "engine/host/reasons.h"
 #include "store/claims.h"
 #include "store/host_states.h"
 #include "store/notification.h"
@@ -39,6 +40,13 @@ void msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES],
 
 /** msk_engine_count_down: the instances that wait for their host or their storage. */
 void msk_engine_count_down(const MskHostOverview *overview);
+
+/** msk_engine_count_forecast: replaces the last forecast. @stay, @uncertain: instances, by reason.
+ */
+void msk_engine_count_forecast(const unsigned stay[MSK_N_REASONS],
+                               const unsigned uncertain[MSK_N_REASONS]);
+/** msk_engine_count_tolerated: adds a segment to that forecast. */
+void msk_engine_count_tolerated(const char *segment, unsigned n_failures);
 
 /** msk_engine_count_running: how many notifications this engine is processing. */
 void msk_engine_count_running(unsigned n);

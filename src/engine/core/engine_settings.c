@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/core/engine_settings.h"
 
+#include <string.h>
+
 #include "base/error.h"
 #include "base/number.h"
 
@@ -60,8 +62,10 @@ static const MskOption options[] = {
      .has_bounds = true,
      .min = 1,
      .max = 10000,
-     .help = "How many instances of a failed host are evacuated in parallel. 8 is faster if Nova's "
-             "services have spare CPU capacity."},
+     .help =
+         "How many instances of each failed host are evacuated at the same time. Leave it "
+         "unset: the number then follows the hosts that can take instances, up to "
+         "[host_failure] max_concurrent_evacuations, and falls back to 3 when Nova slows down."},
 };
 
 #define PERCENT(option, initially, text)                                                           \
@@ -75,6 +79,12 @@ static const MskOption options[] = {
         .group = "host_failure", .name = (option), .type = MSK_OPTION_INT, .initial = (initially), \
         .unit = "seconds", .has_bounds = true, .min = 0, .max = MAX_SECONDS, .own = true,          \
         .is_mutable = true, .help = (text)                                                         \
+    }
+
+#define OWN_LIST(option, initially, text)                                                          \
+    {                                                                                              \
+        .group = "host_failure", .name = (option), .type = MSK_OPTION_LIST,                        \
+        .initial = (initially), .own = true, .is_mutable = true, .help = (text)                    \
     }
 
 static const MskOption host_options[] = {
@@ -98,6 +108,60 @@ static const MskOption host_options[] = {
      .type = MSK_OPTION_BOOL,
      .initial = "false",
      .help = "Whether instances in state error stay on a failed host."},
+    OWN_LIST(
+        "exclude_metadata", "HA_Exclude:True",
+        "Instances with one of these metadata, as key:value, stay on a failed host. Values are "
+        "compared in any letter case, and all words for true, or for false, are the same. Add "
+        "HA_Enabled:False to exclude the instances that say so."),
+    OWN_LIST("exclude_projects", "",
+             "The IDs of projects whose instances stay on a failed host, whatever their metadata "
+             "say."),
+    OWN_LIST("exclude_flavors", "",
+             "The names of flavors whose instances stay on a failed host, whatever their metadata "
+             "say. * and ? are wildcards."),
+    {.group = "host_failure",
+     .name = "evacuate_local_disk_instances",
+     .is_mutable = true,
+     .type = MSK_OPTION_BOOL,
+     .initial = "true",
+     .own = true,
+     .help = "With Nova, whether instances with a root or ephemeral disk that is not a volume are "
+             "evacuated. Unless the hosts share those disks, Nova rebuilds such an instance from "
+             "its image, and its data is lost. With false it waits for its host's return."},
+    OWN_LIST("shared_storage_paths", "",
+             "Without OpenStack, the directories and files that all hosts of a segment see under "
+             "the same path, such as /srv/vms,/dev/mapper. An instance that needs a disk or ISO "
+             "image elsewhere stays on a failed host. If this is empty, every instance is tried, "
+             "and the forecast cannot tell local disks from shared ones."),
+    {.group = "host_failure",
+     .name = "max_priority",
+     .is_mutable = true,
+     .type = MSK_OPTION_INT,
+     .initial = "2147483647",
+     .has_bounds = true,
+     .min = 0,
+     .max = INT32_MAX,
+     .own = true,
+     .help = "The highest HA_Priority that an owner can give an instance. A higher one counts as "
+             "this."},
+    OWN_LIST("priority_projects", "", "The IDs of projects to which max_priority does not apply."),
+    {.group = "host_failure",
+     .name = "max_concurrent_evacuations",
+     .is_mutable = true,
+     .type = MSK_OPTION_INT,
+     .initial = "64",
+     .has_bounds = true,
+     .min = 1,
+     .max = 10000,
+     .own = true,
+     .help = "How many instances are evacuated at the same time at most, from all failed hosts and "
+             "by all engines together. It has no effect if [DEFAULT] host_failure_recovery_threads "
+             "is set."},
+    OWN_SECONDS(
+        "forecast_interval", "600",
+        "How often an engine that serves metrics computes the forecast for its gauges. With "
+        "Nova, each time lists all instances, and takes two requests to Placement for each "
+        "host. 0 turns these gauges off."),
     {.group = "host_failure",
      .name = "add_reserved_host_to_aggregate",
      .is_mutable = true,
@@ -276,7 +340,9 @@ load_host_settings(MskEngineSettings *self, const MskConfig *config)
     self->wait_period_after_evacuation_us = seconds(config, "wait_period_after_evacuation");
     self->wait_period_after_service_update_us = seconds(config, "wait_period_after_service_update");
     self->host_threads =
-        (unsigned) msk_config_int(config, "DEFAULT", "host_failure_recovery_threads");
+        msk_config_is_given(config, "DEFAULT", "host_failure_recovery_threads")
+            ? (unsigned) msk_config_int(config, "DEFAULT", "host_failure_recovery_threads")
+            : 0;
     self->process_disable_reason =
         g_strdup(msk_config_string(config, "process_failure", "service_disable_reason"));
 }
@@ -335,11 +401,44 @@ msk_engine_settings_host(MskEngineSettings *self, const char *segment_uuid, int6
     return host;
 }
 
+static const char *
+intern_list(const MskConfig *config, const char *name)
+{
+    g_autoptr(GString) text = g_string_new(NULL);
+
+    for (const char *const *entry = msk_config_list(config, "host_failure", name); *entry != NULL;
+         entry++) {
+        if (**entry != '\0') {
+            g_string_append_printf(text, "%s%s", text->len > 0 ? "," : "", *entry);
+        }
+    }
+    return g_intern_string(text->str);
+}
+
+static bool
+check_exclude_metadata(const MskConfig *config, GError **error)
+{
+    for (const char *const *entry = msk_config_list(config, "host_failure", "exclude_metadata");
+         *entry != NULL; entry++) {
+        const char *colon = strrchr(*entry, ':');
+
+        if (**entry != '\0' && (colon == NULL || colon == *entry || colon[1] == '\0')) {
+            g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                        "[host_failure] exclude_metadata: '%s' is not a key, a colon and a value, "
+                        "such as HA_Exclude:True",
+                        *entry);
+            return false;
+        }
+    }
+    return true;
+}
+
 bool
 msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config, GError **error)
 {
     static const char group[] = "host_failure";
-    GHashTable *segments = load_segments(config, error);
+    GHashTable *segments =
+        check_exclude_metadata(config, error) ? load_segments(config, error) : NULL;
 
     if (segments == NULL) {
         return false;
@@ -366,6 +465,15 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
             g_intern_string(msk_config_string(config, group, "ha_enabled_instance_metadata_key")),
         .disable_reason =
             g_intern_string(msk_config_string(config, group, "service_disable_reason")),
+        .exclude_metadata = intern_list(config, "exclude_metadata"),
+        .exclude_projects = intern_list(config, "exclude_projects"),
+        .exclude_flavors = intern_list(config, "exclude_flavors"),
+        .priority_projects = intern_list(config, "priority_projects"),
+        .shared_paths = intern_list(config, "shared_storage_paths"),
+        .evacuate_local_disks = msk_config_bool(config, group, "evacuate_local_disk_instances"),
+        .max_priority = msk_config_int(config, group, "max_priority"),
+        .max_evacuations = (unsigned) msk_config_int(config, group, "max_concurrent_evacuations"),
+        .forecast_interval_us = msk_config_int(config, group, "forecast_interval") * G_USEC_PER_SEC,
         .rate_limit = (unsigned) msk_config_int(config, group, "rate_limit"),
         .auto_return = msk_config_bool(config, group, "auto_return"),
         .return_after_us = msk_config_int(config, group, "auto_return_after") * G_USEC_PER_SEC,

@@ -25,6 +25,16 @@ typedef struct {
     bool restart_after_boot;
     const char *ha_key;         /* (static) (nullable) ha_enabled_instance_metadata_key */
     const char *disable_reason; /* (static) (nullable) service_disable_reason */
+    /* (static) Lists with a comma between their entries. */
+    const char *exclude_metadata; /* key:value */
+    const char *exclude_projects;
+    const char *exclude_flavors;
+    const char *priority_projects;
+    const char *shared_paths;
+    bool evacuate_local_disks;
+    int64_t max_priority;
+    unsigned max_evacuations; /* max_concurrent_evacuations */
+    int64_t forecast_interval_us;
     bool auto_return;
     int64_t return_after_us;
     int64_t return_window_us;
@@ -45,7 +55,7 @@ typedef struct {
 
     int64_t wait_period_after_evacuation_us;
     int64_t wait_period_after_service_update_us;
-    unsigned host_threads;        /* host_failure_recovery_threads */
+    unsigned host_threads;        /* host_failure_recovery_threads; 0: not given */
     char *process_disable_reason; /* [process_failure] service_disable_reason */
     GMutex lock;                  /* guards the fields that SIGHUP changes: */
     MskHostSettings host;

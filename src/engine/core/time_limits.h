@@ -88,6 +88,15 @@
  * evacuation over later than this after its last check passes the gates again. */
 #define MSK_TAKE_OVER_US MSK_SECONDS(45)
 
+/* Groups and room only improve a recovery, so it goes on without them after this time. */
+#define MSK_SURVEY_US MSK_SECONDS(15)
+/* Hosts that fail together pass their gates within this time, and share one plan. */
+#define MSK_SHARED_PLAN_US MSK_SECONDS(10)
+/* Nova accepts an evacuation within a second or two, unless it is overloaded. */
+#define MSK_SLOW_REQUEST_US MSK_SECONDS(10)
+/* Fewer evacuations at a time take this long to show an effect. */
+#define MSK_SLOW_DOWN_US MSK_SECONDS(10)
+
 /* Between two polls of an operation in Nova or libvirt. */
 #define MSK_MOVE_POLL_US INT64_C(500000)
 /* A server is read this often even if Nova's list of migrations shows no change. */

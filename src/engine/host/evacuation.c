@@ -21,6 +21,7 @@ msk_evacuation_init(MskEvacuation *self, MskRecovery *recovery)
                             .host = recovery->host->name,
                             .moves = g_array_new(FALSE, FALSE, sizeof(MskMove)),
                             .joined = g_ptr_array_new_with_free_func(g_free),
+                            .one_lists = MSK_LIMIT(1),
                             .one_checks = MSK_LIMIT(1)};
     load_settings(self);
 }
@@ -34,6 +35,8 @@ msk_evacuation_clear(MskEvacuation *self)
     g_clear_pointer(&self->moves, g_array_unref);
     g_clear_pointer(&self->joined, g_ptr_array_unref);
     g_clear_pointer(&self->targets, g_ptr_array_unref);
+    g_clear_pointer(&self->open_moves, g_ptr_array_unref);
+    g_clear_pointer(&self->plan, msk_shared_plan_unref);
 }
 
 static bool
@@ -162,6 +165,53 @@ msk_evacuation_wait_until_safe(MskEvacuation *self, int64_t *deadline_us)
     return outcome;
 }
 
+/* ---- how many moves are under way -------------------------------------------------------- */
+
+/* The lock is held. */
+static void
+resize_places(MskEvacuation *self)
+{
+    unsigned n_places = msk_pace_places(&self->pace);
+
+    if (n_places != self->n_places) {
+        msk_limit_resize(&self->places, self->n_places, n_places);
+        self->n_places = n_places;
+    }
+}
+
+void
+msk_evacuation_share_places(MskEvacuation *self)
+{
+    g_auto(MskHostView) view = {0};
+
+    if (!read_view(self, &view) || msk_recovery_is_stopped(self->recovery)) {
+        msk_host_view_clear(&view); /* its moves need a place in order to end */
+    }
+    g_mutex_lock(&self->lock);
+    self->pace.n_sources = view.n_evacuating_others + 1;
+    self->pace.rank = view.n_evacuating_earlier;
+    resize_places(self);
+    g_mutex_unlock(&self->lock);
+}
+
+void
+msk_evacuation_note_speed(MskEvacuation *self, bool is_slow)
+{
+    g_mutex_lock(&self->lock);
+    unsigned before = self->n_places;
+
+    msk_pace_note(&self->pace, is_slow, msk_now_us());
+    resize_places(self);
+    unsigned after = self->n_places;
+
+    g_mutex_unlock(&self->lock);
+    if (after < before) {
+        g_autofree char *count = g_strdup_printf("%u", after);
+
+        msk_recovery_event(self->recovery, MSK_EVENT_SLOWED_DOWN, MSK_DETAILS("count", count));
+    }
+}
+
 /* ---- results ----------------------------------------------------------------------------- */
 
 bool
@@ -180,6 +230,17 @@ msk_move_end(MskMoveRow *row, MskMoveStatus status, const char *message)
     row->message = g_strdup(message);
     row->end_us = g_get_real_time();
     return status == MSK_MOVE_FAILED ? MSK_RETRY_LATER : MSK_DONE;
+}
+
+MskOutcome
+msk_move_hold_back(MskMove *move)
+{
+    g_autofree char *reason = msk_verdict_text(&move->verdict);
+    g_autofree char *message = g_strconcat("The instance was left untouched: ", reason, NULL);
+
+    (void) msk_move_end(move->row, MSK_MOVE_FAILED, message); /* the reason decides */
+    return msk_reason_type(move->verdict.reason)->cause == MSK_CAUSE_CAPACITY ? MSK_RETRY_LATER
+                                                                              : MSK_NEVER;
 }
 
 MskOutcome

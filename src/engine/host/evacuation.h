@@ -10,7 +10,8 @@
 
 #include "engine/core/recovery.h"
 #include "engine/host/host_table.h"
-#include "engine/host/planner.h"
+#include "engine/host/pace.h"
+#include "engine/host/shared_plan.h"
 #include "store/moves.h"
 
 /* The built-in tasks of the flow. */
@@ -29,9 +30,10 @@ typedef enum {
 typedef struct {
     MskMoveRow *row;
     const MskInstance *instance; /* (nullable) NULL: an earlier try may have moved it */
-    MskTarget *target;           /* (nullable) the planner's choice */
-    bool is_overcommitted;       /* that target lacks the memory for it */
-    bool goes_first;             /* it is one of the first host_failure_recovery_threads */
+    MskVerdict verdict;          /* with an instance; it points into the round's plan */
+    MskTarget *target; /* (nullable) the planner's choice, among the evacuation's targets */
+    bool is_held;      /* the verdict keeps it from being tried in this round */
+    bool goes_first;   /* it is one of those that get a place at once */
     MskOutcome outcome;
 } MskMove;
 
@@ -42,13 +44,22 @@ typedef struct {
     GPtrArray *rows;          /* MskMoveRow: all of the notification, the oldest first */
 
     /* The present round. */
-    GPtrArray *instances; /* (nullable) MskInstance */
-    GArray *moves;        /* MskMove, in the order of their start */
-    const char *reserved; /* (nullable) the host that takes them all */
-    GPtrArray *joined;    /* char *: the aggregates that it has joined for this */
-    MskLimit places;      /* for moves that are under way */
-    GMutex lock;          /* of the targets, while moves run */
-    GPtrArray *targets;   /* (nullable) MskTarget */
+    GPtrArray *instances;   /* (nullable) MskInstance */
+    GArray *moves;          /* MskMove, in the order of their start */
+    const char *reserved;   /* (nullable) the host that takes them all */
+    GPtrArray *joined;      /* char *: the aggregates that it has joined for this */
+    unsigned first_new_row; /* those before it are of earlier rounds */
+    MskSharedPlan *plan;    /* (nullable) */
+    MskLimit places;        /* for moves that are under way */
+    GMutex lock;            /* of the next three, while moves run */
+    GPtrArray *targets;     /* (nullable) MskTarget: the other hosts of the segment */
+    MskPace pace;
+    unsigned n_places;
+
+    /* For moves that wait for their turn. */
+    MskLimit one_lists;    /* protects what follows */
+    GPtrArray *open_moves; /* (nullable) MskMoveRow, of all hosts */
+    int64_t listed_us;
 
     /* Whether the host is still off. Times are on msk_now_us(). */
     MskLimit one_checks;  /* protects what follows */
@@ -82,6 +93,16 @@ bool msk_evacuation_save(MskEvacuation *self, MskMoveRow *row);
 
 /** msk_move_end: @message: (nullable) may be the row's own. Returns: the outcome of @status. */
 MskOutcome msk_move_end(MskMoveRow *row, MskMoveStatus status, const char *message);
+
+/** msk_move_hold_back: fails a move that is held, with the planner's reason.
+ *  Returns: RETRY_LATER if another host would help, otherwise NEVER. */
+MskOutcome msk_move_hold_back(MskMove *move);
+
+/** msk_evacuation_share_places: follows the number of hosts that are being evacuated. */
+void msk_evacuation_share_places(MskEvacuation *self);
+
+/** msk_evacuation_note_speed: see msk_pace_note(). */
+void msk_evacuation_note_speed(MskEvacuation *self, bool is_slow);
 
 /**
  * msk_evacuation_fail: ends the recovery, with the text of an event as its message.

@@ -11,6 +11,7 @@
 #include "engine/core/jobs.h"
 #include "engine/host/evacuation.h"
 #include "engine/host/life.h"
+#include "engine/host/survey.h"
 
 typedef enum {
     MSK_RESTORE_DONE,
@@ -43,8 +44,9 @@ typedef struct MskHostBackend {
     /** instances: Returns: (transfer full) (nullable) (element-type MskInstance) those on @host. */
     GPtrArray *(*instances)(const MskRecoveryContext *context, MskComputeCall *call,
                             const char *host, GError **error);
-    /** describe_targets: fills in what it can find out. @targets: (element-type MskTarget) */
-    void (*describe_targets)(MskRecovery *recovery, GPtrArray *targets);
+    /** survey: fills in the backend's part of the hosts, as far as the scope asks for. What it can
+     *  do without is noted as a gap. */
+    bool (*survey)(const MskRecoveryContext *context, MskSurvey *survey, GError **error);
 
     /** isolate: from now on nothing is placed or started on the failed host.
      *  @error: with RETRY_LATER. */

@@ -203,6 +203,21 @@ count_without_storage(const MskHostTable *self, const char *segment_uuid)
     return n;
 }
 
+static void
+count_evacuating(const MskHostTable *self, const char *host_uuid, MskHostView *view)
+{
+    for (unsigned i = 0; i < self->overview.troubled->len; i++) {
+        const MskHostStatus *other = g_ptr_array_index(self->overview.troubled, i);
+        int order = strcmp(other->host->uuid, host_uuid);
+
+        if (order != 0 && other->state == MSK_HOST_EVACUATING && other->waits_for == NULL &&
+            other->recovery_status == MSK_NOTIFICATION_RUNNING) {
+            view->n_evacuating_others++;
+            view->n_evacuating_earlier += order < 0 ? 1 : 0;
+        }
+    }
+}
+
 static MskHostView
 make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *settings)
 {
@@ -235,6 +250,7 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
         count_failures(self, NULL, settings->storm_percent, settings->storm_window_us, view.now_us);
     view.n_without_storage = count_without_storage(self, segment);
     count_ahead(self, host->uuid, settings->storm_window_us, &view);
+    count_evacuating(self, host->uuid, &view);
     return view;
 }
 

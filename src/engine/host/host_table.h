@@ -33,6 +33,8 @@ typedef struct {
     unsigned n_without_storage; /* other living hosts of the segment whose storage has failed */
     unsigned n_ahead;           /* hosts whose evacuation began within the window, or comes first */
     int64_t rate_free_us;       /* when the oldest of these evacuations leaves the window; or 0 */
+    unsigned n_evacuating_others;  /* hosts whose instances are being moved now, */
+    unsigned n_evacuating_earlier; /* and those of them that come before this one */
 } MskHostView;
 
 void msk_host_view_clear(MskHostView *self);

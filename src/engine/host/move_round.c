@@ -2,8 +2,9 @@
 #include "engine/host/move_round.h"
 
 #include "engine/host/host_backend.h"
+#include "engine/host/move_turn.h"
 
-#define MAX_PLACES 256u /* each takes a thread or two */
+#define MAX_THREADS (2 * MSK_PACE_CEILING)
 
 static const MskHostBackend *
 backend_of(const MskEvacuation *self)
@@ -48,6 +49,21 @@ tell_count(const MskEvacuation *self, MskEventKind kind, unsigned count)
     g_autofree char *text = g_strdup_printf("%u", count);
 
     msk_recovery_event(self->recovery, kind, MSK_DETAILS("count", text));
+}
+
+static void
+tell_end(MskEvacuation *self, const MskMoveRow *row)
+{
+    MskEventKind kind = row->status == MSK_MOVE_SUCCEEDED ? MSK_EVENT_MOVE_SUCCEEDED
+                        : row->status == MSK_MOVE_IGNORED ? MSK_EVENT_MOVE_IGNORED
+                                                          : MSK_EVENT_MOVE_FAILED;
+    g_autofree char *took = row->start_us > 0
+                                ? g_strdup_printf("%" G_GINT64_FORMAT, row->end_us - row->start_us)
+                                : NULL;
+
+    msk_recovery_event(self->recovery, kind,
+                       MSK_DETAILS("instance", row->instance_uuid, "target", row->dest_host,
+                                   "reason", row->message, "took_us", took));
 }
 
 static bool
@@ -139,6 +155,21 @@ is_selected(Plan *self, const MskInstance *instance, MskWanted wanted)
     return instance->is_marked || settings->evacuate_all_instances;
 }
 
+/* It gets a row that has ended, once in each notification, so that users see why it stays. */
+static void
+leave_excluded(MskEvacuation *self, const MskInstance *instance, const MskMoveRow *last)
+{
+    g_autofree char *message = g_strconcat(
+        "The instance stays on its host: ", msk_reason_type(instance->obstacle)->text, NULL);
+
+    if (last == NULL || last->status != MSK_MOVE_IGNORED) {
+        MskMoveRow *row = add_row(self, instance->uuid, instance->name, MSK_WANTED_UNKNOWN);
+
+        (void) msk_move_end(row, MSK_MOVE_IGNORED, message); /* it is no move of this round */
+        tell_end(self, row);
+    }
+}
+
 static void
 plan_instance(Plan *self, const MskInstance *instance)
 {
@@ -147,7 +178,9 @@ plan_instance(Plan *self, const MskInstance *instance)
     bool is_unfinished = row != NULL && !msk_move_has_ended(row);
 
     (void) g_hash_table_remove(self->last, instance->uuid);
-    if (is_selected(self, instance, wanted) || is_unfinished) {
+    if (!is_unfinished && msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
+        leave_excluded(self->evacuation, instance, row);
+    } else if (is_selected(self, instance, wanted) || is_unfinished) {
         add_move(self->evacuation,
                  is_unfinished ? row
                                : add_row(self->evacuation, instance->uuid, instance->name, wanted),
@@ -195,6 +228,7 @@ msk_round_plan(MskEvacuation *self)
     Plan plan = {.evacuation = self, .last = last};
     unsigned n_earlier = self->rows->len;
 
+    self->first_new_row = n_earlier;
     msk_recovery_event(self->recovery, MSK_EVENT_PLANNING, NULL);
     if (!list_instances(self)) {
         return MSK_STOPPED;
@@ -223,47 +257,47 @@ msk_round_plan(MskEvacuation *self)
 MskOutcome
 msk_round_store(MskEvacuation *self)
 {
-    g_autofree MskMoveRow **rows = g_new(MskMoveRow *, self->moves->len + 1);
+    g_autoptr(GPtrArray) rows = g_ptr_array_new();
 
     for (unsigned i = 0; i < self->moves->len; i++) {
-        rows[i] = move_at(self, i)->row;
+        g_ptr_array_add(rows, move_at(self, i)->row);
     }
-    return self->moves->len == 0 ||
+    for (unsigned i = self->first_new_row; i < self->rows->len; i++) {
+        MskMoveRow *row = g_ptr_array_index(self->rows, i);
+
+        if (row->status == MSK_MOVE_IGNORED) { /* an excluded instance */
+            g_ptr_array_add(rows, row);
+        }
+    }
+    return rows->len == 0 ||
                    MSK_RECOVERY_STORE(self->recovery, msk_store_moves_save, &self->recovery->ref,
-                                      self->host, rows, self->moves->len) == MSK_STORE_DONE
+                                      self->host, (MskMoveRow **) rows->pdata,
+                                      rows->len) == MSK_STORE_DONE
                ? MSK_DONE
                : MSK_STOPPED;
 }
 
 /* ---- where the instances go -------------------------------------------------------------- */
 
-MskOutcome
-msk_round_read_targets(MskEvacuation *self)
+static void
+list_targets(MskEvacuation *self, const MskSurvey *hosts)
 {
     const MskHost *failed = self->recovery->host;
-    g_autoptr(GPtrArray) statuses = NULL;
 
-    if (MSK_RECOVERY_STORE(self->recovery, msk_store_host_statuses, failed->failover_segment_id,
-                           &statuses) != MSK_STORE_DONE) {
-        return MSK_STOPPED;
-    }
     g_clear_pointer(&self->targets, g_ptr_array_unref);
     self->targets = g_ptr_array_new_with_free_func((GDestroyNotify) msk_target_free);
-    for (unsigned i = 0; i < statuses->len; i++) {
-        const MskHostStatus *status = g_ptr_array_index(statuses, i);
+    for (unsigned i = 0; i < hosts->cloud.hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(hosts->cloud.hosts, i);
 
-        if (!g_str_equal(status->host->uuid, failed->uuid)) {
-            MskTarget target = {.uuid = g_strdup(status->host->uuid),
-                                .name = g_strdup(status->host->name),
-                                .is_reserved = status->host->reserved,
-                                .is_in_service = status->state == MSK_HOST_IN_SERVICE,
-                                .must_answer = !status->host->on_maintenance};
+        if (g_str_equal(host->segment_uuid, failed->failover_segment_id) &&
+            !g_str_equal(host->uuid, failed->uuid)) {
+            MskTarget target = {.uuid = g_strdup(host->uuid),
+                                .name = g_strdup(host->name),
+                                .must_answer = host->must_answer};
 
             g_ptr_array_add(self->targets, g_memdup2(&target, sizeof target));
         }
     }
-    backend_of(self)->describe_targets(self->recovery, self->targets);
-    return MSK_DONE;
 }
 
 /* All memory is allotted before anything starts, so that no instance takes it from one of higher
@@ -271,39 +305,98 @@ msk_round_read_targets(MskEvacuation *self)
 static void
 allot_memory(MskEvacuation *self)
 {
+    const GArray *verdicts = self->plan->verdicts;
+
     for (unsigned i = 0; i < self->targets->len; i++) {
         MskTarget *target = g_ptr_array_index(self->targets, i);
+        const MskTarget *planned = g_hash_table_lookup(self->plan->survey->by_name, target->name);
 
-        target->is_usable = target->is_reachable && target->is_in_service &&
-                            (self->reserved != NULL ? g_str_equal(target->name, self->reserved)
-                                                    : !target->is_reserved);
-    }
-    for (unsigned i = 0; i < self->moves->len; i++) {
-        MskMove *move = move_at(self, i);
+        if (planned == NULL) {
+            continue;
+        }
+        target->is_usable = planned->is_usable;
+        target->free = planned->free;
+        for (unsigned k = 0; k < verdicts->len; k++) {
+            const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, k);
 
-        if (move->instance != NULL) {
-            move->target = msk_plan_allot(self->targets, move->instance, NULL);
-            move->is_overcommitted = move->target != NULL && move->target->free_mib < 0;
+            if (verdict->target == planned) {
+                target->free.of[MSK_AMOUNT_MEMORY_MIB] -=
+                    verdict->instance->needs.of[MSK_AMOUNT_MEMORY_MIB];
+            }
+        }
+        for (unsigned k = 0; k < self->moves->len; k++) {
+            MskMove *move = move_at(self, k);
+
+            move->target = move->verdict.target == planned ? target : move->target;
         }
     }
 }
 
-/* ---- the moves --------------------------------------------------------------------------- */
-
-static void
-tell_end(MskEvacuation *self, const MskMoveRow *row)
+/* Whether the room that @verdict lacks may be that of a more important instance of another host,
+ * which could still be at the gates. */
+static bool
+must_yield(const MskSharedPlan *plan, const MskVerdict *verdict)
 {
-    MskEventKind kind = row->status == MSK_MOVE_SUCCEEDED ? MSK_EVENT_MOVE_SUCCEEDED
-                        : row->status == MSK_MOVE_IGNORED ? MSK_EVENT_MOVE_IGNORED
-                                                          : MSK_EVENT_MOVE_FAILED;
-    g_autofree char *took = row->start_us > 0
-                                ? g_strdup_printf("%" G_GINT64_FORMAT, row->end_us - row->start_us)
-                                : NULL;
+    for (unsigned i = 0; verdict->reason == MSK_REASON_NO_ROOM && i < plan->verdicts->len; i++) {
+        const MskVerdict *other = &g_array_index(plan->verdicts, MskVerdict, i);
 
-    msk_recovery_event(self->recovery, kind,
-                       MSK_DETAILS("instance", row->instance_uuid, "target", row->dest_host,
-                                   "reason", row->message, "took_us", took));
+        if (other->source != verdict->source && other->target != NULL &&
+            msk_plan_outranks(other->instance, verdict->instance)) {
+            return true;
+        }
+    }
+    return false;
 }
+
+/* An instance that the plan does not have is tried. A request that may have been sent is followed
+ * to its end, whatever the plan says now. */
+static void
+take_verdict(const MskEvacuation *self, MskMove *move)
+{
+    const MskInstance *instance = move->instance;
+    const MskVerdict *planned = g_hash_table_lookup(self->plan->by_uuid, instance->uuid);
+
+    move->verdict =
+        (MskVerdict){.instance = instance, .fate = MSK_FATE_STAYS, .reason = instance->obstacle};
+    if (planned != NULL && g_str_equal(planned->source->name, self->host)) {
+        move->verdict = *planned;
+    }
+    if (must_yield(self->plan, &move->verdict)) {
+        move->verdict.fate = MSK_FATE_STAYS;
+    }
+    MskCause cause = msk_reason_type(move->verdict.reason)->cause;
+
+    move->is_held = move->verdict.fate == MSK_FATE_STAYS &&
+                    (cause == MSK_CAUSE_INSTANCE || cause == MSK_CAUSE_CAPACITY) &&
+                    move->row->status == MSK_MOVE_PENDING && !instance->is_leaving;
+}
+
+static MskOutcome
+consult_planner(MskEvacuation *self)
+{
+    MskRecovery *recovery = self->recovery;
+    g_autoptr(MskSurvey) hosts = msk_survey_new(MSK_SURVEY_RECOVERY);
+
+    if (MSK_RECOVERY_RETRY(recovery, msk_survey_load_hosts, hosts, recovery->context) !=
+        MSK_STORE_DONE) {
+        return MSK_STOPPED;
+    }
+    list_targets(self, hosts);
+    g_clear_pointer(&self->plan, msk_shared_plan_unref);
+    self->plan =
+        msk_shared_plan_get(recovery, g_steal_pointer(&hosts), self->instances, self->reserved);
+    for (unsigned i = 0; i < self->moves->len; i++) {
+        if (move_at(self, i)->instance != NULL) {
+            take_verdict(self, move_at(self, i));
+        }
+    }
+    if (!backend_of(self)->chooses_targets) {
+        allot_memory(self);
+    }
+    return MSK_DONE;
+}
+
+/* ---- the moves --------------------------------------------------------------------------- */
 
 static void
 run_move(MskEvacuation *self, MskMove *move)
@@ -311,10 +404,14 @@ run_move(MskEvacuation *self, MskMove *move)
     MskMoveRow *row = move->row;
 
     if (row->status == MSK_MOVE_PENDING) {
-        if (msk_evacuation_check(self) == MSK_HOST_ALIVE) {
-            move->outcome = MSK_HOST_ALIVE;
+        move->outcome = msk_evacuation_check(self) == MSK_HOST_ALIVE
+                            ? MSK_HOST_ALIVE
+                            : msk_move_wait_for_turn(self, move);
+        if (move->outcome != MSK_DONE) {
             return;
         }
+    }
+    if (row->status == MSK_MOVE_PENDING && !move->is_held) {
         msk_recovery_event(self->recovery, MSK_EVENT_MOVE_STARTED,
                            MSK_DETAILS("instance", row->instance_uuid));
     }
@@ -324,10 +421,17 @@ run_move(MskEvacuation *self, MskMove *move)
     }
 }
 
+static bool
+is_overcommitted(const MskMove *move)
+{
+    return move->verdict.reason == MSK_REASON_NO_ROOM && !move->is_held &&
+           move->row->status == MSK_MOVE_PENDING;
+}
+
 static void
 run_if_it_fits(void *data, unsigned i)
 {
-    if (!move_at(data, i)->is_overcommitted) {
+    if (!is_overcommitted(move_at(data, i))) {
         run_move(data, move_at(data, i));
     }
 }
@@ -335,7 +439,7 @@ run_if_it_fits(void *data, unsigned i)
 static void
 run_if_overcommitted(void *data, unsigned i)
 {
-    if (move_at(data, i)->is_overcommitted) {
+    if (is_overcommitted(move_at(data, i))) {
         run_move(data, move_at(data, i));
     }
 }
@@ -344,6 +448,7 @@ static void
 watch_host(void *data)
 {
     (void) msk_evacuation_check(data); /* each move asks for itself */
+    msk_evacuation_share_places(data);
 }
 
 /* The worst outcome counts, but one move that can be retried is enough for another attempt. */
@@ -363,24 +468,34 @@ sum_up(const MskEvacuation *self)
     return MSK_DONE;
 }
 
+/* Returns: the number of threads. A member of a group holds one while it waits for its turn. */
+static unsigned
+set_pace(MskEvacuation *self)
+{
+    self->pace = (MskPace){.fixed = self->recovery->context->settings->host_threads,
+                           .limit = self->settings.max_evacuations,
+                           .n_targets = msk_shared_plan_count_targets(self->plan, self->host)};
+    msk_evacuation_share_places(self);
+
+    unsigned n_threads = msk_pace_most(&self->pace) * backend_of(self)->threads_per_place;
+
+    for (unsigned i = 0; i < self->moves->len; i++) {
+        MskMove *move = move_at(self, i);
+
+        move->goes_first = i < self->n_places;
+        n_threads += move->instance != NULL && move->verdict.instance->group != NULL ? 1 : 0;
+    }
+    return MIN(n_threads, MAX_THREADS);
+}
+
 MskOutcome
 msk_round_run(MskEvacuation *self)
 {
-    const MskHostBackend *backend = backend_of(self);
-    unsigned n_places = MIN(self->recovery->context->settings->host_threads, MAX_PLACES);
-
-    if (!backend->chooses_targets) {
-        if (msk_round_read_targets(self) != MSK_DONE) {
-            return MSK_STOPPED;
-        }
-        allot_memory(self);
+    if (consult_planner(self) != MSK_DONE) {
+        return MSK_STOPPED;
     }
-    self->places.n_free = n_places;
-    for (unsigned i = 0; i < MIN(n_places, self->moves->len); i++) {
-        move_at(self, i)->goes_first = true;
-    }
-    msk_recovery_each(self->recovery, self->moves->len, n_places * backend->threads_per_place,
-                      run_if_it_fits, watch_host, self);
+    msk_recovery_each(self->recovery, self->moves->len, set_pace(self), run_if_it_fits, watch_host,
+                      self);
     /* These compete for what is left, so they go one at a time, by priority. */
     msk_recovery_each(self->recovery, self->moves->len, 1, run_if_overcommitted, watch_host, self);
 

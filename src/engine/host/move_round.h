@@ -18,9 +18,6 @@ MskOutcome msk_round_plan(MskEvacuation *self);
 /** msk_round_store: Returns: DONE, STOPPED. */
 MskOutcome msk_round_store(MskEvacuation *self);
 
-/** msk_round_read_targets: the other hosts of the segment. Returns: DONE, STOPPED. */
-MskOutcome msk_round_read_targets(MskEvacuation *self);
-
 /** msk_round_run: Returns: DONE when no instance is left; NEVER when none that is left can be moved
  *  at all; RETRY_LATER, HOST_ALIVE, STOPPED. */
 MskOutcome msk_round_run(MskEvacuation *self);

@@ -5,20 +5,25 @@
 
 #include "base/number.h"
 
-#define PRIORITY_KEY "HA_Priority"
-
 void
 msk_instance_free(MskInstance *self)
 {
     self->free_record(self->record);
+    g_free(self->bad_metadata);
+    g_free(self->apart);
     g_free(self);
 }
 
 void
 msk_target_free(MskTarget *self)
 {
-    g_free(self->uuid);
     g_free(self->name);
+    g_free(self->uuid);
+    g_free(self->segment_uuid);
+    g_free(self->segment_name);
+    g_free(self->attributes);
+    g_free(self->zone);
+    g_clear_pointer(&self->instances, g_ptr_array_unref);
     g_free(self);
 }
 
@@ -31,34 +36,370 @@ msk_server_is_marked(const MskServer *server, const char *key)
 int64_t
 msk_server_priority(const MskServer *server)
 {
-    const char *text = g_hash_table_lookup(server->metadata, PRIORITY_KEY);
+    const char *text = g_hash_table_lookup(server->metadata, MSK_PRIORITY_KEY);
     int64_t priority = 0;
 
     return text != NULL && msk_parse_int64(text, INT32_MIN, INT32_MAX, &priority) ? priority : 0;
 }
 
+/* ---- the order --------------------------------------------------------------------------- */
+
+bool
+msk_plan_outranks(const MskInstance *one, const MskInstance *other)
+{
+    return one->is_marked != other->is_marked ? one->is_marked : one->priority > other->priority;
+}
+
+/* @a, @b: point to pointers to instances, as a verdict does. */
 static int
 compare_instances(const void *a, const void *b)
 {
-    const MskInstance *left = *(MskInstance *const *) a;
-    const MskInstance *right = *(MskInstance *const *) b;
+    const MskInstance *left = *(const MskInstance *const *) a;
+    const MskInstance *right = *(const MskInstance *const *) b;
 
-    if (left->is_marked != right->is_marked) {
-        return left->is_marked ? -1 : 1;
-    }
-    if (left->priority != right->priority) {
-        return left->priority > right->priority ? -1 : 1;
+    if (msk_plan_outranks(left, right) || msk_plan_outranks(right, left)) {
+        return msk_plan_outranks(left, right) ? -1 : 1;
     }
     if (left->size != right->size) {
         return left->size < right->size ? -1 : 1;
     }
     return strcmp(left->uuid, right->uuid);
 }
+G_STATIC_ASSERT(offsetof(MskVerdict, instance) == 0);
 
 void
 msk_plan_sort(GPtrArray *instances)
 {
     g_ptr_array_sort(instances, compare_instances);
+}
+
+/* ---- one instance ------------------------------------------------------------------------ */
+
+/* A host that has not failed, with what the plan has left of its room. */
+typedef struct {
+    const MskTarget *host;
+    bool is_room_known;
+    bool is_taken; /* a reserved host, by one failed host */
+    MskAmounts free;
+} Slot;
+
+typedef struct {
+    const MskCloud *cloud;
+    GArray *slots;        /* Slot */
+    GArray *verdicts;     /* MskVerdict */
+    GHashTable *arrivals; /* MskGroup to a GPtrArray of the targets that the plan gives members */
+} Plan;
+
+/* Where one instance may go. */
+typedef struct {
+    const MskVerdict *verdict;
+    const Slot *reserved; /* (nullable) only there */
+    const char *zone;     /* (nullable) */
+} Search;
+
+/* How far a host gets through the checks. */
+typedef enum { CLOSED, OTHER_ZONE, AGAINST_GROUP, TOO_FULL, FITS } Fit;
+
+static unsigned
+count_on(const GPtrArray *hosts, const MskTarget *host)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; hosts != NULL && i < hosts->len; i++) {
+        n += g_ptr_array_index(hosts, i) == host ? 1 : 0;
+    }
+    return n;
+}
+
+/* Nova counts the instance itself too, so an affinity group never leaves a failed host. */
+static bool
+group_allows(const Plan *self, const MskGroup *group, const MskTarget *host)
+{
+    unsigned n =
+        count_on(group->hosts, host) + count_on(g_hash_table_lookup(self->arrivals, group), host);
+
+    return group->policy == MSK_GROUP_AFFINITY ? n > 0 : n < group->max_per_host;
+}
+
+/* Returns: a bit for each amount. */
+static unsigned
+find_lacks(const Slot *slot, const MskAmounts *needs)
+{
+    unsigned lacks = 0;
+
+    for (unsigned i = 0; slot->is_room_known && i < MSK_N_AMOUNTS; i++) {
+        lacks |= needs->of[i] > 0 && needs->of[i] > slot->free.of[i] ? 1U << i : 0;
+    }
+    return lacks;
+}
+
+static bool
+is_open(const Plan *self, const Search *search, const Slot *slot)
+{
+    if (search->reserved != NULL) {
+        return slot == search->reserved;
+    }
+    return slot->host->is_usable &&
+           (self->cloud->has_scheduler ||
+            g_strcmp0(slot->host->segment_uuid, search->verdict->source->segment_uuid) == 0);
+}
+
+static Fit
+check_fit(const Plan *self, const Search *search, const Slot *slot)
+{
+    const MskInstance *instance = search->verdict->instance;
+    const MskTarget *host = slot->host;
+
+    if (!is_open(self, search, slot)) {
+        return CLOSED;
+    }
+    if (search->zone != NULL && host->zone != NULL && strcmp(host->zone, search->zone) != 0 &&
+        !(search->reserved != NULL && host->joins_any_zone)) {
+        return OTHER_ZONE;
+    }
+    if (instance->group != NULL && !group_allows(self, instance->group, host)) {
+        return AGAINST_GROUP;
+    }
+    return find_lacks(slot, &instance->needs) == 0 ? FITS : TOO_FULL;
+}
+
+static bool
+is_better(const Slot *one, const Slot *other)
+{
+    return one->is_room_known != other->is_room_known
+               ? one->is_room_known
+               : one->free.of[MSK_AMOUNT_MEMORY_MIB] > other->free.of[MSK_AMOUNT_MEMORY_MIB];
+}
+
+/* Returns: (nullable) */
+static Slot *
+choose(const Plan *self, const Search *search)
+{
+    Slot *best = NULL;
+
+    for (unsigned i = 0; i < self->slots->len; i++) {
+        Slot *slot = &g_array_index(self->slots, Slot, i);
+
+        if ((best == NULL || is_better(slot, best)) && check_fit(self, search, slot) == FITS) {
+            best = slot;
+        }
+    }
+    return best;
+}
+
+/* The reason is the check that the most suitable host has failed. */
+static void
+explain(const Plan *self, const Search *search, MskVerdict *verdict)
+{
+    const MskInstance *instance = verdict->instance;
+    Fit best = CLOSED;
+    unsigned lacks = UINT_MAX;
+
+    for (unsigned i = 0; i < self->slots->len; i++) {
+        const Slot *slot = &g_array_index(self->slots, Slot, i);
+        Fit fit = check_fit(self, search, slot);
+
+        best = MAX(best, fit);
+        lacks &= fit == TOO_FULL ? find_lacks(slot, &instance->needs) : UINT_MAX;
+    }
+    if (best == TOO_FULL) {
+        verdict->reason = MSK_REASON_NO_ROOM;
+        verdict->lacks = lacks;
+        verdict->fate = instance->is_exact ? MSK_FATE_STAYS : MSK_FATE_UNCERTAIN;
+    } else if (best == AGAINST_GROUP) {
+        verdict->reason = instance->group->policy == MSK_GROUP_AFFINITY ? MSK_REASON_AFFINITY
+                                                                        : MSK_REASON_ANTI_AFFINITY;
+    } else if (best == OTHER_ZONE) {
+        verdict->reason = MSK_REASON_ZONE;
+    }
+}
+
+static void
+take(Plan *self, const MskInstance *instance, Slot *slot)
+{
+    /* Nova has refused this one before, for a reason that the planner does not see. It is tried
+     * again, but must not keep others out for ever. */
+    for (unsigned i = 0; instance->error != MSK_IN_ERROR_BY_MOVE && i < MSK_N_AMOUNTS; i++) {
+        slot->free.of[i] -= instance->needs.of[i];
+    }
+    if (instance->group == NULL) {
+        return;
+    }
+    GPtrArray *hosts = g_hash_table_lookup(self->arrivals, instance->group);
+
+    if (hosts == NULL) {
+        hosts = g_ptr_array_new();
+        g_hash_table_insert(self->arrivals, (void *) (uintptr_t) instance->group, hosts);
+    }
+    g_ptr_array_add(hosts, (void *) (uintptr_t) slot->host);
+}
+
+/* @reserved: (nullable). Returns: whether the instance has got a target. */
+static bool
+place(Plan *self, MskVerdict *verdict, const Slot *reserved)
+{
+    const MskInstance *instance = verdict->instance;
+    Search search = {verdict, reserved,
+                     instance->is_pin_known ? instance->zone : verdict->source->zone};
+    Slot *slot = choose(self, &search);
+    MskReason doubt = instance->doubt != MSK_REASON_NONE ? instance->doubt : verdict->source->doubt;
+
+    if (slot == NULL && search.zone != NULL && !instance->is_pin_known) {
+        search.zone = NULL;
+        slot = choose(self, &search);
+        doubt = MSK_REASON_MAYBE_ZONE;
+    }
+    if (slot == NULL) {
+        explain(self, &search, verdict);
+        return false;
+    }
+    take(self, instance, slot);
+    verdict->target = slot->host;
+    verdict->reason =
+        doubt != MSK_REASON_NONE || slot->is_room_known ? doubt : MSK_REASON_ROOM_UNKNOWN;
+    verdict->fate = verdict->reason == MSK_REASON_NONE ? MSK_FATE_RECOVERED : MSK_FATE_UNCERTAIN;
+    verdict->lacks = 0;
+    return true;
+}
+
+/* ---- all instances ----------------------------------------------------------------------- */
+
+static bool
+is_waiting(const MskVerdict *verdict)
+{
+    return verdict->target == NULL &&
+           (msk_reason_type(verdict->reason)->cause == MSK_CAUSE_CAPACITY);
+}
+
+static void
+use_any_host(Plan *self, unsigned way)
+{
+    for (unsigned i = 0; i < self->verdicts->len; i++) {
+        MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
+
+        if (verdict->source->ways[way] == MSK_WAY_ANY_HOST && is_waiting(verdict)) {
+            (void) place(self, verdict, NULL); /* the verdict says how it went */
+        }
+    }
+}
+
+GPtrArray *
+msk_plan_reserved(const MskCloud *cloud, const MskTarget *source)
+{
+    GPtrArray *hosts = g_ptr_array_new();
+    int n_in_zone = 0;
+
+    for (unsigned i = 0; i < cloud->hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(cloud->hosts, i);
+
+        if (host->is_reserved && host->is_in_service && host->is_reachable && host != source &&
+            g_strcmp0(host->segment_uuid, source->segment_uuid) == 0) {
+            bool is_in_zone = host->zone == NULL || g_strcmp0(host->zone, source->zone) == 0;
+
+            g_ptr_array_insert(hosts, is_in_zone ? n_in_zone++ : -1, host);
+        }
+    }
+    return hosts;
+}
+
+/* Returns: (nullable) */
+static Slot *
+find_slot(const Plan *self, const MskTarget *host)
+{
+    for (unsigned i = 0; i < self->slots->len; i++) {
+        if (g_array_index(self->slots, Slot, i).host == host) {
+            return &g_array_index(self->slots, Slot, i);
+        }
+    }
+    return NULL;
+}
+
+/* A failed host keeps the first reserved host that takes any of its instances, and gets no other.
+ */
+static void
+use_reserved_host(Plan *self, const MskTarget *source)
+{
+    g_autoptr(GPtrArray) hosts = msk_plan_reserved(self->cloud, source);
+
+    for (unsigned k = 0; k < hosts->len; k++) {
+        Slot *slot = find_slot(self, g_ptr_array_index(hosts, k));
+
+        if (slot == NULL || slot->is_taken) {
+            continue;
+        }
+        for (unsigned i = 0; i < self->verdicts->len; i++) {
+            MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
+
+            if (verdict->source == source && is_waiting(verdict) && place(self, verdict, slot)) {
+                slot->is_taken = true;
+            }
+        }
+        if (slot->is_taken) {
+            return;
+        }
+    }
+}
+
+static MskVerdict
+first_verdict(const MskTarget *source, const MskInstance *instance)
+{
+    MskVerdict verdict = {.instance = instance, .source = source, .fate = MSK_FATE_STAYS};
+
+    /* An instance that is meant to stay needs no segment, and no fence device. */
+    if (source->obstacle != MSK_REASON_NONE &&
+        msk_reason_type(instance->obstacle)->cause != MSK_CAUSE_EXCLUSION) {
+        verdict.reason = source->obstacle;
+    } else if (instance->obstacle != MSK_REASON_NONE) {
+        verdict.reason = instance->obstacle;
+    } else if (instance->is_leaving) {
+        verdict.fate = MSK_FATE_RECOVERED;
+    } else {
+        verdict.reason = source->ways[0] == MSK_WAY_RESERVED && source->ways[1] == MSK_WAY_NONE
+                             ? MSK_REASON_NO_RESERVED_HOST
+                             : MSK_REASON_NO_HOST;
+    }
+    return verdict;
+}
+
+GArray *
+msk_plan(const MskCloud *cloud, const GPtrArray *failed)
+{
+    g_autoptr(GHashTable) is_failed = g_hash_table_new(NULL, NULL);
+    g_autoptr(GHashTable) arrivals =
+        g_hash_table_new_full(NULL, NULL, NULL, (GDestroyNotify) g_ptr_array_unref);
+    g_autoptr(GArray) slots = g_array_sized_new(FALSE, FALSE, sizeof(Slot), cloud->hosts->len);
+    Plan self = {cloud, slots, g_array_new(FALSE, FALSE, sizeof(MskVerdict)), arrivals};
+
+    for (unsigned i = 0; i < failed->len; i++) {
+        MskTarget *source = g_ptr_array_index(failed, i);
+
+        g_hash_table_add(is_failed, source);
+        for (unsigned k = 0; source->instances != NULL && k < source->instances->len; k++) {
+            MskVerdict verdict = first_verdict(source, g_ptr_array_index(source->instances, k));
+
+            g_array_append_val(self.verdicts, verdict);
+        }
+    }
+    for (unsigned i = 0; i < cloud->hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(cloud->hosts, i);
+        Slot slot = {.host = host, .is_room_known = host->is_room_known, .free = host->free};
+
+        if (!g_hash_table_contains(is_failed, host)) {
+            g_array_append_val(slots, slot);
+        }
+    }
+    g_array_sort(self.verdicts, compare_instances);
+    for (unsigned way = 0; way < 2; way++) {
+        for (unsigned i = 0; i < failed->len; i++) {
+            const MskTarget *source = g_ptr_array_index(failed, i);
+
+            if (source->ways[way] == MSK_WAY_RESERVED) {
+                use_reserved_host(&self, source);
+            }
+        }
+        use_any_host(&self, way);
+    }
+    return self.verdicts;
 }
 
 MskTarget *
@@ -69,13 +410,66 @@ msk_plan_allot(GPtrArray *targets, const MskInstance *instance, GPtrArray *refus
     for (unsigned i = 0; i < targets->len; i++) {
         MskTarget *target = g_ptr_array_index(targets, i);
 
-        if (target->is_usable && (best == NULL || target->free_mib > best->free_mib) &&
+        if (target->is_usable &&
+            (best == NULL ||
+             target->free.of[MSK_AMOUNT_MEMORY_MIB] > best->free.of[MSK_AMOUNT_MEMORY_MIB]) &&
             (refused == NULL || !g_ptr_array_find(refused, target, NULL))) {
             best = target;
         }
     }
     if (best != NULL) {
-        best->free_mib -= (int64_t) instance->memory_mib;
+        best->free.of[MSK_AMOUNT_MEMORY_MIB] -= instance->needs.of[MSK_AMOUNT_MEMORY_MIB];
     }
     return best;
+}
+
+/* ---- for people -------------------------------------------------------------------------- */
+
+const char *
+msk_fate_name(MskFate fate)
+{
+    static const char *const names[] = {[MSK_FATE_RECOVERED] = "recovered",
+                                        [MSK_FATE_UNCERTAIN] = "uncertain",
+                                        [MSK_FATE_STAYS] = "stays"};
+
+    return names[fate];
+}
+
+char *
+msk_amounts_text(unsigned amounts)
+{
+    static const char *const names[MSK_N_AMOUNTS] = {
+        [MSK_AMOUNT_MEMORY_MIB] = "memory",
+        [MSK_AMOUNT_VCPUS] = "vCPUs",
+        [MSK_AMOUNT_DEDICATED_CPUS] = "dedicated CPUs",
+        [MSK_AMOUNT_DISK_GIB] = "disk",
+    };
+    GString *text = g_string_new(NULL);
+
+    for (unsigned i = 0; i < MSK_N_AMOUNTS; i++) {
+        if ((amounts & (1U << i)) != 0) {
+            g_string_append_printf(text, "%s%s", text->len > 0 ? ", " : "", names[i]);
+        }
+    }
+    return g_string_free(text, FALSE);
+}
+
+char *
+msk_verdict_text(const MskVerdict *self)
+{
+    GString *text = g_string_new(msk_reason_type(self->reason)->text);
+
+    if (self->reason == MSK_REASON_AFFINITY || self->reason == MSK_REASON_ANTI_AFFINITY) {
+        g_string_append_printf(text, " (group '%s')", self->instance->group->name);
+    } else if (self->reason == MSK_REASON_ZONE) {
+        g_string_append_printf(text, " (zone '%s')", self->instance->zone);
+    } else if (self->lacks != 0) {
+        g_autofree char *lacks = msk_amounts_text(self->lacks);
+
+        g_string_append_printf(text, " (too little free: %s)", lacks);
+    }
+    if (self->reason == MSK_REASON_NO_ROOM && self->fate == MSK_FATE_UNCERTAIN) {
+        g_string_append(text, "; that is an estimate, so it is tried last");
+    }
+    return g_string_free(text, FALSE);
 }

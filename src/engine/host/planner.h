@@ -2,11 +2,20 @@
 #pragma once
 
 /*
- * planner: which instances of a failed host are moved, in which order, and where they go if the
- * backend has no scheduler. Pure.
+ * planner: what becomes of each instance when some hosts have failed. The recovery,
+ * masakari-status and the gauges all call msk_plan(), so a forecast is what the engine would
+ * decide.
+ *
+ * The instances of all failed hosts are put into one order, and each gets the host with the most
+ * free memory among those that its zone and its group allow. With Nova the scheduler chooses the
+ * target, and the planner only forecasts that there is one.
+ *
+ * Pure. survey.h collects the input.
  */
 
+#include "compute/cloud_records.h"
 #include "compute/server.h"
+#include "engine/host/reasons.h"
 
 typedef enum {
     MSK_NOT_IN_ERROR,
@@ -14,53 +23,133 @@ typedef enum {
     MSK_IN_ERROR_BY_MOVE, /* the last thing done to it was an evacuation */
 } MskInstanceError;
 
-/* An instance on a failed host, the same for both backends. The strings belong to @record. */
+/* A disk that an evacuation replaces, unless the hosts share it. */
+typedef enum { MSK_DISK_KEPT, MSK_DISK_FROM_IMAGE, MSK_DISK_EPHEMERAL } MskDiskLoss;
+
+/* Instances that have to be together, or apart. */
+typedef struct {
+    char *name;
+    MskGroupPolicy policy;
+    unsigned max_per_host;
+    GPtrArray *members; /* char *: their uuids */
+    GPtrArray *hosts;   /* MskTarget: one entry for each member */
+} MskGroup;
+
+/* An instance, the same for both backends. Its constant strings belong to @record. */
 typedef struct {
     const char *uuid;
     const char *name; /* (nullable) */
     bool is_marked;   /* its metadata ask for its recovery */
     int64_t priority;
-    uint64_t size;       /* small instances are moved first */
-    uint64_t memory_mib; /* that it takes on its new host; 0 if it stays off */
+    uint64_t size;     /* small instances are moved first */
+    bool should_run;   /* otherwise it is moved, and stays off */
+    bool is_restarted; /* on its host, after a crash */
     MskInstanceError error;
+    MskDiskLoss disk_loss;
+    char *bad_metadata; /* (nullable) the keys whose values cannot be read, and are ignored */
+
+    MskReason obstacle;    /* it is never moved */
+    MskReason doubt;       /* its move may fail, whatever the room */
+    bool is_leaving;       /* it is on its way to another host, or is being deleted */
+    MskAmounts needs;      /* on its new host */
+    bool is_exact;         /* it is certain to be refused where these are not free */
+    bool is_pin_known;     /* otherwise it may be bound to the zone of its host */
+    const char *zone;      /* (nullable) that it is bound to */
+    char *apart;           /* (nullable) the anti-affinity group that its metadata name */
+    const MskGroup *group; /* (nullable) set by the survey, which owns it */
+
     void *record; /* the backend's own */
     GDestroyNotify free_record;
 } MskInstance;
 
 void msk_instance_free(MskInstance *self);
 
-/* Another host of the segment. */
+typedef enum { MSK_WAY_NONE, MSK_WAY_ANY_HOST, MSK_WAY_RESERVED } MskWay;
+
+/* A host: the source of its own instances, and a target for others. */
 typedef struct {
-    char *uuid;
     char *name;
+    char *uuid;         /* (nullable) NULL: it is in no segment */
+    char *segment_uuid; /* (nullable) */
+    char *segment_name; /* (nullable) */
+    char *attributes;   /* (nullable) its control_attributes */
     bool is_reserved;
     bool is_in_service;
-    bool must_answer; /* it is not known to be off, so it may be running any instance */
-    bool is_usable;   /* it takes instances in this round */
+    bool is_suspected;  /* it was reported as failed, and its recovery has not ended */
+    bool is_failed;     /* its instances are waiting for a new host, or are assumed to be */
+    bool must_answer;   /* it is not known to be off, so it may be running any instance */
+    MskWay ways[2];     /* of its recovery; the second is for the instances that the first leaves */
+    MskReason obstacle; /* to its recovery */
+    MskReason doubt;
+
     /* From the backend: */
+    GPtrArray *instances; /* (nullable) MskInstance; NULL: not listed */
+    char *zone;           /* (nullable) */
+    bool joins_any_zone;  /* a reserved host that is added to the aggregates of the failed one */
     bool is_reachable;
-    bool in_same_zone; /* as the failed host */
-    int64_t free_mib;  /* less what was allotted; can be negative */
+    bool is_usable; /* it takes instances without being taken out of the reserve */
+    bool is_room_known;
+    MskAmounts free; /* can be negative */
 } MskTarget;
 
 void msk_target_free(MskTarget *self);
 
-/** msk_server_is_marked: @key: (nullable) [host_failure] ha_enabled_instance_metadata_key */
-bool msk_server_is_marked(const MskServer *server, const char *key);
-/** msk_server_priority: its metadata HA_Priority, or 0. */
-int64_t msk_server_priority(const MskServer *server);
+typedef struct {
+    GPtrArray *hosts;   /* MskTarget, the newest first */
+    bool has_scheduler; /* which chooses among all hosts, whatever their segments */
+} MskCloud;
+
+typedef enum { MSK_FATE_RECOVERED, MSK_FATE_UNCERTAIN, MSK_FATE_STAYS } MskFate;
+
+/* What becomes of one instance. It points into the MskCloud. */
+typedef struct {
+    const MskInstance *instance;
+    const MskTarget *source;
+    const MskTarget *target; /* (nullable) */
+    MskFate fate;            /* the engine tries to move it unless it STAYS */
+    MskReason reason;        /* unless it is RECOVERED */
+    unsigned lacks;          /* with NO_ROOM: a bit for each MskAmount that no host has enough of */
+} MskVerdict;
+
+/** msk_plan: @failed: (element-type MskTarget) hosts of @cloud.
+ *  Returns: (transfer full) (element-type MskVerdict) for their instances, in the order of moves.
+ */
+GArray *msk_plan(const MskCloud *cloud, const GPtrArray *failed);
+
+/** msk_plan_reserved: Returns: (transfer container) (element-type MskTarget) the reserved hosts for
+ *  @source, in the order in which they are tried: those of its zone first, then the newest. */
+GPtrArray *msk_plan_reserved(const MskCloud *cloud, const MskTarget *source);
 
 /** msk_plan_sort: @instances: (element-type MskInstance) marked ones first, then by priority, then
  *  the small ones. */
 void msk_plan_sort(GPtrArray *instances);
 
+/** msk_plan_outranks: whether @one comes first by its mark or its priority. */
+bool msk_plan_outranks(const MskInstance *one, const MskInstance *other);
+
 /**
- * msk_plan_allot: takes the memory of @instance from the usable target that has the most, which
- * spreads the instances. It does so even if that is too little: free memory is an estimate, and the
- * host may be able to start the instance all the same.
+ * msk_plan_allot: for an instance that has no place in the plan, or that its target has refused.
+ * Takes its memory from the usable host that has the most, even if that is too little: without
+ * Nova free memory is an estimate, and the host may be able to start the instance all the same.
  * @targets: (element-type MskTarget)
  * @refused: (nullable) (element-type MskTarget) left out.
  *
  * Returns: (nullable) that target.
  */
 MskTarget *msk_plan_allot(GPtrArray *targets, const MskInstance *instance, GPtrArray *refused);
+
+/** msk_fate_name: Returns: (static) for scripts. */
+const char *msk_fate_name(MskFate fate);
+/** msk_amounts_text: @amounts: bits, as MskVerdict.lacks. Returns: (transfer full) "memory, disk"
+ */
+char *msk_amounts_text(unsigned amounts);
+/** msk_verdict_text: Returns: (transfer full) its reason, for people. It can hold the name of a
+ *  group, which is its owner's text. */
+char *msk_verdict_text(const MskVerdict *self);
+
+/** msk_server_is_marked: @key: (nullable) [host_failure] ha_enabled_instance_metadata_key */
+bool msk_server_is_marked(const MskServer *server, const char *key);
+/** msk_server_priority: its metadata HA_Priority, or 0. */
+int64_t msk_server_priority(const MskServer *server);
+
+#define MSK_PRIORITY_KEY "HA_Priority"

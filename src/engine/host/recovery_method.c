@@ -140,46 +140,52 @@ try_reserved_host(Moving *self, const MskTarget *host)
     return false;
 }
 
-/* First the one that this notification has taken before, then those in the failed host's zone.
- * Within each rank the newest comes first, as upstream. Returns: -1 for no candidate. */
-static int
-rank_of(const MskTarget *host, const char *taken_uuid)
+/* First the one that this notification has taken before. If Nova does not tell the zones, every
+ * reserved host is as good as another. Returns: (transfer container) (element-type MskTarget) */
+static GPtrArray *
+list_candidates(MskRecovery *recovery, MskSurvey *survey, const char *taken_uuid)
 {
-    if (!host->is_in_service) {
-        return -1;
+    MskTarget *source = msk_survey_add_host(survey, recovery->host, MSK_HOST_EVACUATING);
+    g_autoptr(GError) error = NULL;
+
+    source->is_failed = true;
+    survey->call = msk_recovery_read(recovery);
+    if (!msk_survey_read(survey, recovery->context, &error)) {
+        msk_recovery_failed(recovery, error);
     }
-    if (g_strcmp0(host->uuid, taken_uuid) == 0) {
-        return 0;
+    GPtrArray *hosts = msk_plan_reserved(&survey->cloud, source);
+
+    for (unsigned i = 0; taken_uuid != NULL && i < survey->cloud.hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
+
+        if (host->is_in_service && g_str_equal(host->uuid, taken_uuid)) {
+            (void) g_ptr_array_remove(hosts, host); /* it may be reserved again */
+            g_ptr_array_insert(hosts, 0, host);
+        }
     }
-    if (!host->is_reserved || !host->is_reachable) {
-        return -1;
-    }
-    return host->in_same_zone ? 1 : 2;
+    return hosts;
 }
 
 static void
 use_reserved_hosts(Moving *self)
 {
     MskRecovery *recovery = self->recovery;
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_HOSTS);
     g_autofree char *taken = NULL;
     unsigned n_rounds = self->n_rounds;
 
     if (MSK_RECOVERY_STORE(recovery, msk_store_reserved_find, recovery->ref.notification_uuid,
                            &taken) == MSK_STORE_FAILED ||
-        msk_round_read_targets(self->evacuation) != MSK_DONE) {
+        MSK_RECOVERY_RETRY(recovery, msk_survey_load_hosts, survey, recovery->context) !=
+            MSK_STORE_DONE) {
         return;
     }
-    g_autoptr(GPtrArray) hosts = g_ptr_array_ref(self->evacuation->targets);
+    g_autoptr(GPtrArray) hosts = list_candidates(recovery, survey, taken);
 
-    for (int rank = 0; rank <= 2; rank++) {
-        for (unsigned i = 0; i < hosts->len; i++) {
-            const MskTarget *host = g_ptr_array_index(hosts, i);
-
-            if (rank_of(host, taken) == rank &&
-                (try_reserved_host(self, host) || self->outcome != MSK_RETRY_LATER ||
-                 msk_recovery_is_stopped(recovery))) {
-                return;
-            }
+    for (unsigned i = 0; i < hosts->len; i++) {
+        if (try_reserved_host(self, g_ptr_array_index(hosts, i)) ||
+            self->outcome != MSK_RETRY_LATER || msk_recovery_is_stopped(recovery)) {
+            return;
         }
     }
     if (self->n_rounds == n_rounds) {

@@ -12,8 +12,6 @@
 
 #include "engine/host/evacuation.h"
 
-typedef enum { MSK_WAY_NONE, MSK_WAY_ANY_HOST, MSK_WAY_RESERVED } MskWay;
-
 typedef struct {
     const char *name;
     MskWay first;

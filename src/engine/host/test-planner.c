@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/planner.h"
 
+#include "engine/host/forecast.h"
+
 static void
 test_the_order_of_instances(void)
 {
@@ -62,16 +64,16 @@ test_instances_are_spread(void)
 {
     /* Each row follows the one before. */
     static const struct {
-        uint64_t memory_mib;
+        int64_t memory_mib;
         size_t target;
         int64_t left_mib;
     } rows[] = {{600, 2, 400}, {0, 1, 800}, {600, 1, 200}, {600, 2, -200}, {600, 1, -400}};
-    MskTarget hosts[] = {{.free_mib = 9000},
-                         {.is_usable = true, .free_mib = 800},
-                         {.is_usable = true, .free_mib = 1000}};
+    MskTarget hosts[] = {{.free.of = {9000}},
+                         {.is_usable = true, .free.of = {800}},
+                         {.is_usable = true, .free.of = {1000}}};
     g_autoptr(GPtrArray) targets = g_ptr_array_new();
     g_autoptr(GPtrArray) refused = g_ptr_array_new();
-    const MskInstance small = {.memory_mib = 1};
+    const MskInstance small = {.needs.of = {1}};
 
     g_assert_null(msk_plan_allot(targets, &small, NULL));
     for (size_t i = 0; i < G_N_ELEMENTS(hosts); i++) {
@@ -79,17 +81,229 @@ test_instances_are_spread(void)
     }
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
         const MskTarget *target =
-            msk_plan_allot(targets, &(MskInstance){.memory_mib = rows[i].memory_mib}, NULL);
+            msk_plan_allot(targets, &(MskInstance){.needs.of = {rows[i].memory_mib}}, NULL);
 
         g_test_message("row %zu", i);
         g_assert_true(target == &hosts[rows[i].target]);
-        g_assert_cmpint(hosts[rows[i].target].free_mib, ==, rows[i].left_mib);
+        g_assert_cmpint(hosts[rows[i].target].free.of[MSK_AMOUNT_MEMORY_MIB], ==, rows[i].left_mib);
     }
     g_ptr_array_add(refused, &hosts[2]);
     g_assert_true(msk_plan_allot(targets, &small, refused) == &hosts[1]);
     g_ptr_array_add(refused, &hosts[1]);
     g_assert_null(msk_plan_allot(targets, &small, refused));
-    g_assert_cmpint(hosts[0].free_mib, ==, 9000);
+    g_assert_cmpint(hosts[0].free.of[MSK_AMOUNT_MEMORY_MIB], ==, 9000);
+}
+
+/* ---- plans ------------------------------------------------------------------------------- */
+
+static MskTarget *
+add_host(MskSurvey *survey, const char *name, int64_t free_mib)
+{
+    MskTarget *host = msk_survey_host(survey, name);
+
+    host->segment_uuid = g_strdup("rack");
+    host->segment_name = g_strdup("rack");
+    host->obstacle = MSK_REASON_NONE;
+    host->ways[0] = MSK_WAY_ANY_HOST;
+    host->is_in_service = host->must_answer = host->is_reachable = host->is_usable = true;
+    host->is_room_known = true;
+    host->free.of[MSK_AMOUNT_MEMORY_MIB] = free_mib;
+    host->instances = g_ptr_array_new_with_free_func(g_free);
+    return host;
+}
+
+static MskTarget *
+add_failed(MskSurvey *survey, const char *name)
+{
+    MskTarget *host = add_host(survey, name, 1000);
+
+    host->is_failed = true;
+    return host;
+}
+
+static MskTarget *
+add_reserved(MskSurvey *survey, const char *name, int64_t free_mib)
+{
+    MskTarget *host = add_host(survey, name, free_mib);
+
+    host->is_reserved = true;
+    host->is_usable = false;
+    return host;
+}
+
+static MskInstance *
+add_instance(MskTarget *host, const char *uuid, int64_t memory_mib, int64_t priority)
+{
+    MskInstance *instance = g_new0(MskInstance, 1);
+
+    *instance = (MskInstance){
+        .uuid = uuid, .priority = priority, .needs.of = {memory_mib}, .is_exact = true};
+    g_ptr_array_add(host->instances, instance);
+    return instance;
+}
+
+/* @expected: each instance in order, with ">target", and "?reason" if it is uncertain or "!reason"
+ * if it stays. */
+static void
+assert_plan(const MskSurvey *survey, const char *expected)
+{
+    g_autoptr(GArray) verdicts = msk_survey_plan(survey);
+    g_autoptr(GString) text = g_string_new(NULL);
+
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        const MskVerdict *one = &g_array_index(verdicts, MskVerdict, i);
+
+        g_string_append_printf(text, "%s%s", i > 0 ? " " : "", one->instance->uuid);
+        if (one->target != NULL) {
+            g_string_append_printf(text, ">%s", one->target->name);
+        }
+        if (one->fate != MSK_FATE_RECOVERED) {
+            g_string_append_printf(text, "%c%s", one->fate == MSK_FATE_STAYS ? '!' : '?',
+                                   msk_reason_type(one->reason)->name);
+        }
+    }
+    g_assert_cmpstr(text->str, ==, expected);
+}
+
+static void
+test_priority_holds_across_hosts(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskTarget *first = add_failed(survey, "f1");
+    MskInstance *low = add_instance(first, "low", 60, 0);
+    MskInstance *high = add_instance(add_failed(survey, "f2"), "high", 60, 1);
+    MskTarget *target = add_host(survey, "t", 100);
+
+    (void) add_instance(first, "tiny", 40, -1);
+    assert_plan(survey, "high>t low!no_room tiny>t");
+    assert_plan(survey, "high>t low!no_room tiny>t"); /* a plan changes nothing */
+    low->is_exact = false;
+    assert_plan(survey, "high>t low?no_room tiny>t");
+    high->error = MSK_IN_ERROR_BY_MOVE;
+    assert_plan(survey, "high>t low>t tiny>t");
+    high->is_leaving = true;
+    target->is_room_known = false;
+    assert_plan(survey, "high low>t?room_unknown tiny>t?room_unknown");
+}
+
+static void
+test_only_a_scheduler_leaves_the_segment(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+
+    (void) add_instance(add_failed(survey, "f"), "a", 1, 0);
+    g_clear_pointer(&add_host(survey, "far", 100)->segment_uuid, g_free);
+    assert_plan(survey, "a!no_host");
+    survey->cloud.has_scheduler = true;
+    assert_plan(survey, "a>far");
+}
+
+static void
+test_zones(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskTarget *failed = add_failed(survey, "f");
+    MskTarget *near = add_host(survey, "near", 10);
+    MskInstance *instance = add_instance(failed, "a", 10, 0);
+
+    failed->zone = g_strdup("z1");
+    near->zone = g_strdup("z1");
+    add_host(survey, "far", 100)->zone = g_strdup("z2");
+    assert_plan(survey, "a>near");
+    instance->needs.of[MSK_AMOUNT_MEMORY_MIB] = 11;
+    assert_plan(survey, "a>far?zone");
+    instance->is_pin_known = true;
+    assert_plan(survey, "a>far");
+    instance->zone = "z1";
+    assert_plan(survey, "a!no_room");
+    near->is_usable = false;
+    assert_plan(survey, "a!zone");
+}
+
+static void
+test_groups(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskGroup *group = msk_survey_add_group(survey, "g", MSK_GROUP_ANTI_AFFINITY, 1);
+    MskTarget *first = add_failed(survey, "f1");
+    MskTarget *second = add_failed(survey, "f2");
+    MskTarget *large = add_host(survey, "large", 100);
+
+    (void) add_host(survey, "small", 10);
+    msk_group_add(group, "a", add_instance(first, "a", 1, 0), first);
+    msk_group_add(group, "b", add_instance(second, "b", 1, 0), second);
+    assert_plan(survey, "a>large b>small");
+    group->policy = MSK_GROUP_AFFINITY;
+    assert_plan(survey, "a!affinity b!affinity");
+    msk_group_add(group, "c", NULL, large);
+    assert_plan(survey, "a>large b>large");
+    group->policy = MSK_GROUP_ANTI_AFFINITY;
+    assert_plan(survey, "a>small b!anti_affinity");
+    group->max_per_host = 2;
+    assert_plan(survey, "a>large b>small");
+}
+
+static void
+test_reserved_hosts(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskTarget *first = add_failed(survey, "f1");
+    MskTarget *second = add_failed(survey, "f2");
+
+    (void) add_reserved(survey, "tiny", 1);
+    (void) add_reserved(survey, "spare", 25);
+    (void) add_host(survey, "any", 10);
+    (void) add_instance(first, "a", 10, 0);
+    (void) add_instance(first, "b", 10, 0);
+    (void) add_instance(second, "c", 2, 0);
+    assert_plan(survey, "a>any b!no_room c!no_room");
+    first->ways[1] = second->ways[1] = MSK_WAY_RESERVED;
+    assert_plan(survey, "a>any b>spare c!no_room");
+    first->ways[0] = second->ways[0] = MSK_WAY_RESERVED;
+    first->ways[1] = second->ways[1] = MSK_WAY_ANY_HOST;
+    assert_plan(survey, "a>spare b>spare c>any");
+}
+
+static void
+test_an_exclusion_comes_before_the_hosts_obstacle(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskTarget *failed = add_failed(survey, "f");
+
+    (void) add_host(survey, "t", 10);
+    add_instance(failed, "a", 10, 0)->obstacle = MSK_REASON_EXCLUDED_PROJECT;
+    add_instance(failed, "b", 10, 0)->obstacle = MSK_REASON_VTPM;
+    add_instance(failed, "c", 10, 0)->doubt = MSK_REASON_NUMA;
+    assert_plan(survey, "a!excluded b!vtpm c>t?numa");
+    failed->obstacle = MSK_REASON_NO_SEGMENT;
+    assert_plan(survey, "a!excluded b!no_segment c!no_segment");
+}
+
+static void
+test_tolerated_failures(void)
+{
+    static const char *const names[] = {"a", "b", "c", "d", "e", "f"};
+    static const struct {
+        int64_t free_mib;
+        unsigned n_tolerated;
+    } rows[] = {{9, 0}, {10, 3}, {20, 4}, {49, 4}, {50, 5}};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+
+        for (size_t k = 0; k < G_N_ELEMENTS(names); k++) {
+            MskTarget *host = add_host(survey, names[k], rows[i].free_mib);
+
+            (void) add_instance(host, names[k], 10, 0);
+            add_instance(host, "stays", 0, 0)->obstacle = MSK_REASON_VTPM;
+        }
+        g_autoptr(GArray) verdicts = msk_forecast_each_host(&survey->cloud);
+        g_autoptr(GPtrArray) segments = msk_forecast_segments(&survey->cloud, verdicts);
+
+        g_assert_cmpuint(verdicts->len, ==, 2 * G_N_ELEMENTS(names));
+        g_assert_cmpuint(((const MskSegmentForecast *) segments->pdata[0])->n_tolerated, ==,
+                         rows[i].n_tolerated);
+    }
 }
 
 int
@@ -99,5 +313,12 @@ main(int argc, char **argv)
     g_test_add_func("/planner/order", test_the_order_of_instances);
     g_test_add_func("/planner/metadata", test_what_the_metadata_say);
     g_test_add_func("/planner/spread", test_instances_are_spread);
+    g_test_add_func("/planner/priority", test_priority_holds_across_hosts);
+    g_test_add_func("/planner/segments", test_only_a_scheduler_leaves_the_segment);
+    g_test_add_func("/planner/zones", test_zones);
+    g_test_add_func("/planner/groups", test_groups);
+    g_test_add_func("/planner/reserved", test_reserved_hosts);
+    g_test_add_func("/planner/obstacles", test_an_exclusion_comes_before_the_hosts_obstacle);
+    g_test_add_func("/planner/tolerated", test_tolerated_failures);
     return g_test_run();
 }

@@ -13,11 +13,13 @@ typedef struct {
     MskEvacuation *evacuation;
     MskRecovery *recovery;
     MskMoveRow *row;
+    MskMove *move;
     const MskInstance *instance;
     const MskStoredGuest *guest;
     MskTarget *allotted;         /* (nullable) whose memory it has taken */
     GPtrArray *refused;          /* MskTarget: hosts that cannot have it */
     const MskTarget *turned_off; /* (nullable) a host that had it, and was fenced */
+    MskOutcome failure;          /* what a failed move counts as */
     int64_t deadline_us;
 } Move;
 
@@ -129,20 +131,58 @@ succeed(Move *self, const MskTarget *host, const char *message)
 static MskTarget *
 allot(Move *self, MskTarget *host)
 {
-    int64_t needed_mib = (int64_t) self->instance->memory_mib;
+    int64_t needed_mib = self->instance->needs.of[MSK_AMOUNT_MEMORY_MIB];
 
     g_mutex_lock(&self->evacuation->lock);
     if (self->allotted != NULL) {
-        self->allotted->free_mib += needed_mib;
+        self->allotted->free.of[MSK_AMOUNT_MEMORY_MIB] += needed_mib;
     }
     if (host != NULL) {
-        host->free_mib -= needed_mib;
+        host->free.of[MSK_AMOUNT_MEMORY_MIB] -= needed_mib;
     } else {
         host = msk_plan_allot(self->evacuation->targets, self->instance, self->refused);
     }
     self->allotted = host;
     g_mutex_unlock(&self->evacuation->lock);
     return host;
+}
+
+static bool
+has_member(const GPtrArray *guests, const MskGroup *group, const char *own_uuid)
+{
+    for (unsigned i = 0; i < guests->len; i++) {
+        const MskStoredGuest *guest = g_ptr_array_index(guests, i);
+
+        if (!guest->moved && guest->running && !g_str_equal(guest->uuid, own_uuid) &&
+            g_ptr_array_find_with_equal_func(group->members, guest->uuid, g_str_equal, NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Other members of its group may have gone elsewhere than was planned, so the inventory decides. */
+static MskOutcome
+avoid_members(Move *self)
+{
+    const MskGroup *group = self->move->verdict.instance->group;
+    const GPtrArray *hosts = self->evacuation->targets;
+
+    for (unsigned i = 0; group != NULL && i < hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(hosts, i);
+        g_autoptr(GPtrArray) guests = NULL;
+
+        if (MSK_RECOVERY_STORE(self->recovery, msk_store_guests_list, host->name, &guests) !=
+            MSK_STORE_DONE) {
+            return MSK_STOPPED;
+        }
+        if (g_strcmp0(host->name, self->row->dest_host) != 0 &&
+            has_member(guests, group, self->guest->uuid)) {
+            g_ptr_array_add(self->refused, host);
+            set_text(&self->row->message, msk_reason_type(MSK_REASON_ANTI_AFFINITY)->text);
+        }
+    }
+    return MSK_DONE;
 }
 
 /* A start that an earlier try has requested may still take effect, so that host comes first. Then
@@ -287,6 +327,10 @@ try_once(Move *self)
     if (!self->guest->running && place.defined != NULL) {
         return succeed(self, place.defined, "The instance was off, and still is");
     }
+    if (self->move->is_held) {
+        self->failure = msk_move_hold_back(self->move);
+        return MSK_DONE;
+    }
     MskTarget *host = choose(self, &place);
 
     if (host != NULL) {
@@ -317,10 +361,14 @@ msk_libvirt_move(MskEvacuation *evacuation, MskMove *move)
         return end_departed(move->row);
     }
     g_autoptr(GPtrArray) refused = g_ptr_array_new();
+
+    msk_limit_enter(&evacuation->places);
     Move self = {
         .evacuation = evacuation,
         .recovery = evacuation->recovery,
         .row = move->row,
+        .move = move,
+        .failure = MSK_RETRY_LATER,
         .instance = move->instance,
         .guest = move->instance->record,
         .allotted = move->target,
@@ -328,10 +376,11 @@ msk_libvirt_move(MskEvacuation *evacuation, MskMove *move)
         .deadline_us =
             msk_now_us() + evacuation->recovery->context->settings->wait_period_after_evacuation_us,
     };
-    MskOutcome outcome = MSK_DONE;
+    MskOutcome outcome = avoid_members(&self);
 
     while (outcome == MSK_DONE && !msk_move_has_ended(move->row)) {
         outcome = try_once(&self);
     }
-    return move->row->status == MSK_MOVE_FAILED ? MSK_RETRY_LATER : outcome;
+    msk_limit_leave(&evacuation->places);
+    return move->row->status == MSK_MOVE_FAILED ? self.failure : outcome;
 }

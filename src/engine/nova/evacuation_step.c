@@ -16,6 +16,12 @@ msk_server_is_being_stopped(const MskServer *server)
 }
 
 bool
+msk_server_is_being_deleted(const MskServer *server)
+{
+    return has_task(server, "deleting") || has_task(server, "soft-deleting");
+}
+
+bool
 msk_server_is_off(const MskServer *server)
 {
     return msk_server_is_being_stopped(server) ||
@@ -172,7 +178,7 @@ msk_evacuation_next(const MskEvacuationFacts *facts, char **ret_reason)
         *ret_reason = g_strdup("The instance was deleted.");
         return MSK_STEP_IGNORE;
     }
-    if (has_task(server, "deleting") || has_task(server, "soft-deleting")) {
+    if (msk_server_is_being_deleted(server)) {
         *ret_reason = g_strdup("The instance is being deleted by its owner.");
         return MSK_STEP_IGNORE;
     }

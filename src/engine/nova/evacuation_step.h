@@ -59,6 +59,7 @@ MskEvacuationStep msk_evacuation_next(const MskEvacuationFacts *facts, char **re
 /** msk_server_is_off: whether it is stopped, or being stopped. */
 bool msk_server_is_off(const MskServer *server);
 bool msk_server_is_being_stopped(const MskServer *server);
+bool msk_server_is_being_deleted(const MskServer *server);
 /** msk_server_is_being_rebuilt: an evacuation looks like this, and so does its owner's rebuild. */
 bool msk_server_is_being_rebuilt(const MskServer *server);
 

@@ -23,7 +23,7 @@ typedef struct {
     MskMoveRow *row;
     MskEvacuationFacts facts;
     MskOutcome outcome; /* once the move has ended */
-    bool has_place;     /* it counts against host_failure_recovery_threads */
+    bool has_place;     /* it counts against the limit of pace.h */
     bool has_ended;     /* Nova has told that the evacuation has, since the last wait */
 
     /* Times are on msk_now_us(). */
@@ -32,6 +32,7 @@ typedef struct {
     int64_t fresh_us;      /* requests may rest on the record until then */
     int64_t changed_us;    /* a record that was read before this is out of date */
     int64_t remembered_us; /* the read_us of the record from which row->wanted is */
+    int64_t accepted_us;
     int64_t deadline_us;
 } Move;
 
@@ -296,6 +297,7 @@ on_sent(Move *self, MskEvacuationStep step)
     self->migrations = MIGRATIONS_OUTDATED; /* a reset hides an evacuation that has just begun */
     if (step == MSK_STEP_EVACUATE) {
         self->facts.phase = MSK_EVACUATION_ACCEPTED;
+        self->accepted_us = msk_now_us();
         self->has_ended = false; /* that was an earlier one */
         self->deadline_us =
             msk_now_us() + self->recovery->context->settings->wait_period_after_evacuation_us;
@@ -354,7 +356,14 @@ request(Move *self, MskEvacuationStep step)
         return MSK_DONE; /* it has waited, and reads the server again */
     }
     call.until_us = MIN(call.until_us, self->fresh_us);
-    if (!send(self, step, &call, &error)) {
+    int64_t sent_us = msk_now_us();
+    bool is_sent = send(self, step, &call, &error);
+
+    if (msk_now_us() - sent_us > MSK_SLOW_REQUEST_US ||
+        (!is_sent && error->code == MSK_ERROR_UNAVAILABLE)) {
+        msk_evacuation_note_speed(self->evacuation, true);
+    }
+    if (!is_sent) {
         return on_refused(self, step, &call, error);
     }
     on_sent(self, step);
@@ -362,6 +371,20 @@ request(Move *self, MskEvacuationStep step)
 }
 
 /* ---- the steps --------------------------------------------------------------------------- */
+
+/* An evacuation is slow once half of its time is gone: more of them at once would make them fail.
+ */
+static void
+note_speed(Move *self)
+{
+    bool is_slow = msk_now_us() - self->accepted_us >
+                   self->recovery->context->settings->wait_period_after_evacuation_us / 2;
+
+    if (self->accepted_us != 0 && (is_slow || self->has_ended)) {
+        self->accepted_us = 0;
+        msk_evacuation_note_speed(self->evacuation, is_slow);
+    }
+}
 
 /* Waits until Nova may have done what the record shows it to do. The place is free once the
  * evacuation has ended, whatever came of it. */
@@ -389,6 +412,7 @@ wait_for_nova(Move *self)
     self->has_place = self->has_place || msk_limit_try(&self->evacuation->places);
     self->has_ended = msk_server_poller_wait(msk_nova_state(self->recovery->context)->poller,
                                              self->recovery, &wait);
+    note_speed(self);
     if (self->has_ended) {
         self->migrations = MIGRATIONS_OUTDATED;
         self->facts.has_settled = false;
@@ -592,6 +616,9 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
                  .row = move->row,
                  .facts = {.source_host = evacuation->host}};
 
+    if (move->is_held) {
+        return msk_move_hold_back(move);
+    }
     if (move->instance != NULL) {
         self.record = *(const MskNovaRecord *) move->instance->record;
         self.record.server = msk_server_copy(self.record.server);

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/forecast.h"
+
+#include "engine/core/engine_metrics.h"
+
+#define LOG_NAME "masakari.engine.manager"
+#include "base/log.h"
+
+GArray *
+msk_forecast_each_host(const MskCloud *cloud)
+{
+    GArray *all = g_array_new(FALSE, FALSE, sizeof(MskVerdict));
+    g_autoptr(GPtrArray) failed = g_ptr_array_new();
+
+    g_ptr_array_set_size(failed, 1);
+    for (unsigned i = 0; i < cloud->hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(cloud->hosts, i);
+
+        if (host->instances != NULL && host->instances->len > 0) {
+            failed->pdata[0] = host;
+
+            g_autoptr(GArray) verdicts = msk_plan(cloud, failed);
+
+            g_array_append_vals(all, verdicts->data, verdicts->len);
+        }
+    }
+    return all;
+}
+
+/* ---- segments ---------------------------------------------------------------------------- */
+
+bool
+msk_verdict_lacks_host(const MskVerdict *self)
+{
+    return msk_reason_type(self->reason)->cause == MSK_CAUSE_CAPACITY;
+}
+
+/* A failure costs a segment both the load of the host and its free room. */
+static int64_t
+size_of(const MskTarget *host)
+{
+    int64_t memory_mib = MAX(host->free.of[MSK_AMOUNT_MEMORY_MIB], 0);
+
+    for (unsigned i = 0; host->instances != NULL && i < host->instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(host->instances, i);
+
+        memory_mib += instance->needs.of[MSK_AMOUNT_MEMORY_MIB];
+    }
+    return memory_mib;
+}
+
+/* Among equal hosts, those with more instances are harder to replace. */
+static int
+largest_first(const void *a, const void *b)
+{
+    const MskTarget *left = *(const MskTarget *const *) a;
+    const MskTarget *right = *(const MskTarget *const *) b;
+    int64_t difference = size_of(right) - size_of(left);
+
+    if (difference == 0) {
+        difference = left->free.of[MSK_AMOUNT_MEMORY_MIB] - right->free.of[MSK_AMOUNT_MEMORY_MIB];
+    }
+    return (difference > 0) - (difference < 0);
+}
+
+static bool
+tolerates(const MskCloud *cloud, const GPtrArray *hosts, unsigned n)
+{
+    g_autoptr(GPtrArray) failed = g_ptr_array_sized_new(n);
+
+    for (unsigned i = 0; i < n; i++) {
+        g_ptr_array_add(failed, g_ptr_array_index(hosts, i));
+    }
+    g_autoptr(GArray) verdicts = msk_plan(cloud, failed);
+
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        if (msk_verdict_lacks_host(&g_array_index(verdicts, MskVerdict, i))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Bisects. One failure is known to be tolerated. */
+static unsigned
+count_tolerated(const MskCloud *cloud, const GPtrArray *hosts)
+{
+    unsigned good = 1;
+    unsigned bad = hosts->len + 1;
+
+    while (bad - good > 1) {
+        unsigned n = good + (bad - good) / 2;
+
+        if (tolerates(cloud, hosts, n)) {
+            good = n;
+        } else {
+            bad = n;
+        }
+    }
+    return good;
+}
+
+static void
+free_segment(void *data)
+{
+    MskSegmentForecast *self = data;
+
+    g_ptr_array_unref(self->hosts);
+    g_free(self);
+}
+
+GPtrArray *
+msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts)
+{
+    GPtrArray *segments = g_ptr_array_new_with_free_func(free_segment);
+    g_autoptr(GHashTable) by_uuid = g_hash_table_new(g_str_hash, g_str_equal);
+    g_autoptr(GHashTable) short_of_hosts = g_hash_table_new(g_str_hash, g_str_equal);
+
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
+
+        if (msk_verdict_lacks_host(verdict) || verdict->reason == MSK_REASON_NO_FENCE_DEVICE) {
+            g_hash_table_add(short_of_hosts, verdict->source->segment_uuid);
+        }
+    }
+    for (unsigned i = 0; i < cloud->hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(cloud->hosts, i);
+
+        if (host->segment_uuid == NULL || host->obstacle == MSK_REASON_SEGMENT_DISABLED ||
+            !host->must_answer || host->is_reserved) {
+            continue;
+        }
+        MskSegmentForecast *segment = g_hash_table_lookup(by_uuid, host->segment_uuid);
+
+        if (segment == NULL) {
+            segment = g_new0(MskSegmentForecast, 1);
+            *segment = (MskSegmentForecast){host->segment_name, g_ptr_array_new(), 0};
+            g_hash_table_insert(by_uuid, host->segment_uuid, segment);
+            g_ptr_array_add(segments, segment);
+        }
+        g_ptr_array_add(segment->hosts, host);
+    }
+    for (unsigned i = 0; i < segments->len; i++) {
+        MskSegmentForecast *segment = g_ptr_array_index(segments, i);
+        const MskTarget *any = g_ptr_array_index(segment->hosts, 0);
+
+        g_ptr_array_sort(segment->hosts, largest_first);
+        if (!g_hash_table_contains(short_of_hosts, any->segment_uuid)) {
+            segment->n_tolerated = count_tolerated(cloud, segment->hosts);
+        }
+    }
+    return segments;
+}
+
+/* ---- the gauges -------------------------------------------------------------------------- */
+
+static void
+set_gauges(const MskCloud *cloud)
+{
+    g_autoptr(GArray) verdicts = msk_forecast_each_host(cloud);
+    g_autoptr(GPtrArray) segments = msk_forecast_segments(cloud, verdicts);
+    unsigned stay[MSK_N_REASONS] = {0};
+    unsigned uncertain[MSK_N_REASONS] = {0};
+
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
+
+        stay[verdict->reason] += verdict->fate == MSK_FATE_STAYS ? 1 : 0;
+        uncertain[verdict->reason] += verdict->fate == MSK_FATE_UNCERTAIN ? 1 : 0;
+    }
+    msk_engine_count_forecast(stay, uncertain);
+    for (unsigned i = 0; i < segments->len; i++) {
+        const MskSegmentForecast *segment = g_ptr_array_index(segments, i);
+
+        msk_engine_count_tolerated(segment->name, segment->n_tolerated);
+    }
+}
+
+/* With a gap the gauges could say that all is well when it is not, so they keep their values and
+ * grow old. A plain KVM host that does not answer is no gap of that kind: it takes no instances. */
+static void
+run_job(const MskJob *job)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    g_autoptr(GError) error = NULL;
+
+    if (msk_survey_load_hosts(survey, job->context, &error) != MSK_STORE_DONE ||
+        !msk_survey_read(survey, job->context, &error)) {
+        log_warning("The gauges of the forecast are not updated: %s", error->message);
+    } else if (survey->cloud.has_scheduler && survey->gaps->len > 0) {
+        log_warning("The gauges of the forecast are not updated, as it does not know %s",
+                    (const char *) g_ptr_array_index(survey->gaps, 0));
+    } else {
+        set_gauges(&survey->cloud);
+    }
+}
+
+void
+msk_forecast_start_job(const MskRecoveryContext *context, MskJobs *jobs)
+{
+    int64_t interval_us = msk_engine_settings_host(context->settings, NULL, 0).forecast_interval_us;
+
+    if (interval_us > 0 && msk_metrics_are_on() && msk_jobs_is_due(jobs, "forecast", interval_us)) {
+        msk_jobs_start(jobs, "forecast", run_job, NULL, NULL);
+    }
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* forecast: the planner's answers about a whole cloud, for masakari-status and the gauges. */
+
+#include "engine/core/jobs.h"
+#include "engine/host/survey.h"
+
+/** msk_forecast_each_host: what becomes of each instance if its own host alone fails. Pure.
+ *  Returns: (transfer full) (element-type MskVerdict) host by host. */
+GArray *msk_forecast_each_host(const MskCloud *cloud);
+
+typedef struct {
+    const char *name;
+    GPtrArray *hosts;     /* MskTarget: those that can fail, the largest first */
+    unsigned n_tolerated; /* failures after which the other hosts have a place for all instances */
+} MskSegmentForecast;
+
+/**
+ * msk_forecast_segments: how many hosts of each enabled segment may fail at once. Each single host
+ * is tried, and of several the largest. Instances that stay whatever the room do not count. Pure.
+ * @verdicts: of msk_forecast_each_host().
+ *
+ * Returns: (transfer full) (element-type MskSegmentForecast) it points into @cloud.
+ */
+GPtrArray *msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts);
+
+/** msk_verdict_lacks_host: whether the instance stays, or may stay, for want of a suitable host. */
+bool msk_verdict_lacks_host(const MskVerdict *self);
+
+/** msk_forecast_start_job: updates the gauges when that is due. */
+void msk_forecast_start_job(const MskRecoveryContext *context, MskJobs *jobs);

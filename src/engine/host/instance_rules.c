@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/instance_rules.h"
+
+#include <string.h>
+
+#include "base/number.h"
+
+MskInstanceRules
+msk_instance_rules(MskEngineSettings *settings)
+{
+    MskHostSettings host = msk_engine_settings_host(settings, NULL, 0);
+
+    return (MskInstanceRules){
+        .host = host,
+        .restarts_all = settings->process_all_instances,
+        .restart_key = settings->ha_enabled_key,
+        .exclude_metadata = g_strsplit(host.exclude_metadata, ",", -1),
+        .exclude_projects = g_strsplit(host.exclude_projects, ",", -1),
+        .exclude_flavors = g_strsplit(host.exclude_flavors, ",", -1),
+        .priority_projects = g_strsplit(host.priority_projects, ",", -1),
+        .shared_paths = g_strsplit(host.shared_paths, ",", -1),
+    };
+}
+
+void
+msk_instance_rules_clear(MskInstanceRules *self)
+{
+    g_strfreev(self->exclude_metadata);
+    g_strfreev(self->exclude_projects);
+    g_strfreev(self->exclude_flavors);
+    g_strfreev(self->priority_projects);
+    g_strfreev(self->shared_paths);
+}
+
+/* Only the key is kept. It is the operator's text, while the value is the owner's. */
+static void
+note_unreadable(MskInstance *instance, const char *key)
+{
+    g_autofree char *before = instance->bad_metadata;
+    g_auto(GStrv) keys = g_strsplit(before != NULL ? before : "", ", ", -1);
+
+    instance->bad_metadata = g_strv_contains((const char *const *) keys, key) ? g_strdup(before)
+                             : before != NULL ? g_strconcat(before, ", ", key, NULL)
+                                              : g_strdup(key);
+}
+
+static void
+check_metadata(const MskInstanceRules *self, const MskServer *server, MskInstance *instance)
+{
+    const char *priority = g_hash_table_lookup(server->metadata, MSK_PRIORITY_KEY);
+    const char *mark =
+        self->host.ha_key != NULL ? g_hash_table_lookup(server->metadata, self->host.ha_key) : NULL;
+    int64_t number = 0;
+    bool truth = false;
+
+    if (mark != NULL && !msk_parse_bool(mark, &truth)) {
+        note_unreadable(instance, self->host.ha_key);
+    }
+    if (priority != NULL && !msk_parse_int64(priority, INT32_MIN, INT32_MAX, &number)) {
+        note_unreadable(instance, MSK_PRIORITY_KEY);
+    }
+}
+
+/* @rule: key:value, where the key can have colons of its own. */
+static bool
+matches_metadata(const char *rule, const MskServer *server, MskInstance *instance)
+{
+    const char *wanted = strrchr(rule, ':') + 1;
+    g_autofree char *key = g_strndup(rule, (size_t) (wanted - 1 - rule));
+    const char *value = g_hash_table_lookup(server->metadata, key);
+    bool wanted_truth = false;
+    bool truth = false;
+
+    if (value == NULL || !msk_parse_bool(wanted, &wanted_truth)) {
+        return value != NULL && g_ascii_strcasecmp(value, wanted) == 0;
+    }
+    if (!msk_parse_bool(value, &truth)) {
+        note_unreadable(instance, key);
+        return false;
+    }
+    return truth == wanted_truth;
+}
+
+/* @text: (nullable) */
+static bool
+is_listed(char *const *list, const char *text)
+{
+    return text != NULL && g_strv_contains((const char *const *) list, text);
+}
+
+static MskReason
+find_exclusion(const MskInstanceRules *self, const MskServer *server, MskInstance *instance)
+{
+    if (is_listed(self->exclude_projects, server->project)) {
+        return MSK_REASON_EXCLUDED_PROJECT;
+    }
+    for (char **pattern = self->exclude_flavors; server->flavor != NULL && *pattern != NULL;
+         pattern++) {
+        if (g_pattern_match_simple(*pattern, server->flavor)) {
+            return MSK_REASON_EXCLUDED_FLAVOR;
+        }
+    }
+    for (char **rule = self->exclude_metadata; *rule != NULL; rule++) {
+        if (matches_metadata(*rule, server, instance)) {
+            return MSK_REASON_EXCLUDED_METADATA;
+        }
+    }
+    return instance->disk_loss != MSK_DISK_KEPT && !self->host.evacuate_local_disks
+               ? MSK_REASON_LEFT_WITH_DISK
+               : MSK_REASON_NONE;
+}
+
+void
+msk_instance_rules_apply(const MskInstanceRules *self, const MskServer *server,
+                         MskInstance *instance)
+{
+    check_metadata(self, server, instance);
+    instance->is_marked = msk_server_is_marked(server, self->host.ha_key);
+    instance->is_restarted = self->restarts_all || msk_server_is_marked(server, self->restart_key);
+    instance->priority = msk_server_priority(server);
+    if (!is_listed(self->priority_projects, server->project)) {
+        instance->priority = MIN(instance->priority, self->host.max_priority);
+    }
+    MskReason exclusion = find_exclusion(self, server, instance);
+
+    if (exclusion != MSK_REASON_NONE) {
+        instance->obstacle = exclusion;
+    } else if (!instance->is_marked && !self->host.evacuate_all_instances) {
+        instance->obstacle = MSK_REASON_NOT_MARKED;
+    } else if (instance->error == MSK_IN_ERROR && self->host.ignore_error_instances) {
+        instance->obstacle = MSK_REASON_IN_ERROR;
+    }
+}
+
+bool
+msk_instance_rules_is_shared(const MskInstanceRules *self, const char *path)
+{
+    g_autofree char *file = g_canonicalize_filename(path, "/");
+
+    for (char **entry = self->shared_paths; *entry != NULL; entry++) {
+        g_autofree char *shared = g_canonicalize_filename(*entry, "/");
+        size_t length = strlen(shared);
+
+        if (g_str_has_prefix(file, shared) &&
+            (length == 1 || file[length] == '/' || file[length] == '\0')) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* instance_rules: what the operator's options and the owner's metadata make of an instance. Pure.
+ */
+
+#include "engine/core/engine_settings.h"
+#include "engine/host/planner.h"
+
+/* Without Nova, instances that have the same value here are kept on different hosts. */
+#define MSK_APART_KEY "HA_AntiAffinity"
+
+typedef struct {
+    MskHostSettings host;
+    bool restarts_all;       /* [instance_failure] process_all_instances */
+    const char *restart_key; /* (nullable) its ha_enabled_instance_metadata_key */
+    GStrv exclude_metadata;
+    GStrv exclude_projects;
+    GStrv exclude_flavors;
+    GStrv priority_projects;
+    GStrv shared_paths;
+} MskInstanceRules;
+
+/** msk_instance_rules: @settings: outlive the result. */
+MskInstanceRules msk_instance_rules(MskEngineSettings *settings);
+void msk_instance_rules_clear(MskInstanceRules *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskInstanceRules, msk_instance_rules_clear)
+
+/**
+ * msk_instance_rules_apply: sets the mark, the priority and the obstacle of @instance. Metadata
+ * that cannot be read are named in it, and otherwise count as absent.
+ * @server: its metadata, project and flavor.
+ * @instance: (inout) with its error, its disk_loss, and the backend's own obstacle, which an
+ *   exclusion replaces.
+ */
+void msk_instance_rules_apply(const MskInstanceRules *self, const MskServer *server,
+                              MskInstance *instance);
+
+/** msk_instance_rules_is_shared: whether @path is in, or below, [host_failure]
+ *  shared_storage_paths. */
+bool msk_instance_rules_is_shared(const MskInstanceRules *self, const char *path);

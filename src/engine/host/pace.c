@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/pace.h"
+
+#include "engine/core/time_limits.h"
+
+/* nova-compute builds ten instances at a time, but they compete for its disks. */
+#define PLACES_PER_TARGET 2u
+
+static unsigned
+share(const MskPace *self, unsigned n_sources, unsigned rank)
+{
+    unsigned wanted = MAX(PLACES_PER_TARGET * self->n_targets, MSK_PACE_FLOOR * n_sources);
+    unsigned total = MIN(wanted, self->limit);
+    unsigned places =
+        self->fixed > 0 ? self->fixed : total / n_sources + (rank < total % n_sources ? 1 : 0);
+
+    return MIN(places, MSK_PACE_CEILING);
+}
+
+unsigned
+msk_pace_places(const MskPace *self)
+{
+    unsigned places = share(self, MAX(self->n_sources, 1), self->rank);
+
+    return self->window > 0 ? MIN(places, self->window) : places;
+}
+
+unsigned
+msk_pace_most(const MskPace *self)
+{
+    return share(self, 1, 0);
+}
+
+void
+msk_pace_note(MskPace *self, bool is_slow, int64_t now_us)
+{
+    if (self->fixed > 0) {
+        return;
+    }
+    if (!is_slow) {
+        self->window += self->window > 0 ? 1 : 0;
+    } else if (self->window == 0 || now_us - self->slowed_us >= MSK_SLOW_DOWN_US) {
+        self->window = MAX(msk_pace_places(self) / 2, MSK_PACE_FLOOR);
+        self->slowed_us = now_us;
+    }
+}

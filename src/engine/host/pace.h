@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * pace: how many instances of one failed host are moved at the same time. Pure.
+ *
+ * The cloud has two places for each host that can take instances, and the hosts that are being
+ * evacuated share them. All engines see the same hosts in the database, so their shares add up to
+ * one limit. A host halves its share when Nova slows down, and gets a place back with each
+ * evacuation that ends in good time.
+ */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Upstream's default. Backing off ends here, so no recovery is slower than with that. */
+#define MSK_PACE_FLOOR 3u
+/* Each takes a thread or two. */
+#define MSK_PACE_CEILING 256u
+
+typedef struct {
+    unsigned fixed;     /* host_failure_recovery_threads, which overrides the rest; or 0 */
+    unsigned limit;     /* max_concurrent_evacuations */
+    unsigned n_targets; /* hosts that can take instances */
+    unsigned n_sources; /* hosts that are being evacuated, with this one */
+    unsigned rank;      /* of this one among them, from 0 */
+    unsigned window;    /* what backing off leaves; 0: it has not backed off */
+    int64_t slowed_us;
+} MskPace;
+
+/** msk_pace_places: Returns: 0 only while more hosts are being evacuated than the limit allows. */
+unsigned msk_pace_places(const MskPace *self);
+
+/** msk_pace_most: Returns: the most that msk_pace_places() can come to with these targets. */
+unsigned msk_pace_most(const MskPace *self);
+
+/** msk_pace_note: @is_slow: how a request or an evacuation has gone. */
+void msk_pace_note(MskPace *self, bool is_slow, int64_t now_us);

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/reasons.h"
+
+#include <glib.h>
+
+static const MskReasonType types[MSK_N_REASONS] = {
+    [MSK_REASON_NONE] = {"none", MSK_CAUSE_NONE, "", NULL},
+    [MSK_REASON_EXCLUDED_METADATA] = {"excluded", MSK_CAUSE_EXCLUSION,
+                                      "excluded by its metadata ([host_failure] exclude_metadata)",
+                                      NULL},
+    [MSK_REASON_EXCLUDED_PROJECT] = {"excluded", MSK_CAUSE_EXCLUSION,
+                                     "excluded by its project ([host_failure] exclude_projects)",
+                                     NULL},
+    [MSK_REASON_EXCLUDED_FLAVOR] = {"excluded", MSK_CAUSE_EXCLUSION,
+                                    "excluded by its flavor ([host_failure] exclude_flavors)",
+                                    NULL},
+    [MSK_REASON_LEFT_WITH_DISK] = {"local_disk", MSK_CAUSE_EXCLUSION,
+                                   "it has a local disk, and waits for its host ([host_failure] "
+                                   "evacuate_local_disk_instances)",
+                                   NULL},
+    [MSK_REASON_NOT_MARKED] = {"not_marked", MSK_CAUSE_SETUP, "it is not marked for recovery",
+                               "give it the metadata HA_Enabled=True, or set [host_failure] "
+                               "evacuate_all_instances = true"},
+    [MSK_REASON_IN_ERROR] = {"in_error", MSK_CAUSE_SETUP,
+                             "it is in ERROR ([host_failure] ignore_instances_in_error_state)",
+                             "repair or delete it"},
+    [MSK_REASON_NO_SEGMENT] = {"no_segment", MSK_CAUSE_SETUP, "its host is in no segment",
+                               "add the host: masakari-manage host add HOST --segment SEGMENT"},
+    [MSK_REASON_SEGMENT_DISABLED] = {"segment_disabled", MSK_CAUSE_SETUP,
+                                     "the segment of its host is disabled", "enable the segment"},
+    [MSK_REASON_MAINTENANCE] =
+        {"maintenance", MSK_CAUSE_SETUP, "its host is on maintenance",
+         "migrate it, or take the host back: masakari-manage host return HOST"},
+    [MSK_REASON_NO_FENCE_DEVICE] =
+        {"no_fence_device", MSK_CAUSE_SETUP,
+         "its host has no fence device, so the recovery waits for masakari-manage host confirm-off",
+         "give the host a fence device in Pacemaker or in [fencing] devices_file"},
+    [MSK_REASON_FENCING_UNKNOWN] =
+        {"no_fence_device", MSK_CAUSE_UNKNOWN,
+         "the engine has no fence device for its host, and Pacemaker cannot be queried from here",
+         NULL},
+    [MSK_REASON_VTPM] = {"vtpm", MSK_CAUSE_INSTANCE, "Nova evacuates no instance with a vTPM",
+                         "resize it to a flavor without hw:tpm_version, or exclude it"},
+    [MSK_REASON_LOCAL_DISK] = {"local_disk", MSK_CAUSE_INSTANCE,
+                               "it has a disk outside [host_failure] shared_storage_paths",
+                               "move the disk to shared storage, or exclude the instance"},
+    [MSK_REASON_LOCAL_ISO] =
+        {"local_iso", MSK_CAUSE_INSTANCE,
+         "it needs an ISO image outside [host_failure] shared_storage_paths",
+         "eject the image, move it to shared storage, or give its source startupPolicy='optional'"},
+    [MSK_REASON_MAYBE_LOCAL_ISO] =
+        {"local_iso", MSK_CAUSE_INSTANCE,
+         "it needs an ISO image that is not beside its disks, and other hosts may lack it",
+         "eject the image, give its source startupPolicy='optional', or list what the hosts share "
+         "in [host_failure] shared_storage_paths"},
+    [MSK_REASON_NOT_RECORDED] =
+        {"not_recorded", MSK_CAUSE_INSTANCE,
+         "the engine has not stored its definition: it is new, its memory is saved on its host, or "
+         "no engine is running",
+         "start the instance and masakari-engine"},
+    [MSK_REASON_PASSTHROUGH] =
+        {"passthrough", MSK_CAUSE_INSTANCE,
+         "it has a passthrough device, and starts only on a host that has such a device free",
+         "keep a spare device on another host, or exclude the instance"},
+    [MSK_REASON_NUMA] =
+        {"numa", MSK_CAUSE_UNKNOWN,
+         "it needs NUMA nodes, pinned CPUs or huge pages, which the forecast does not place", NULL},
+    [MSK_REASON_FILTERS] =
+        {"scheduler_filters", MSK_CAUSE_UNKNOWN,
+         "its flavor asks for traits, aggregates or resources that only Nova's scheduler checks",
+         NULL},
+    [MSK_REASON_AFFINITY] = {"affinity", MSK_CAUSE_INSTANCE,
+                             "its affinity group ties it to the failed host",
+                             "create it in a group with the policy soft-affinity, or exclude it"},
+    [MSK_REASON_NO_HOST] = {"no_host", MSK_CAUSE_CAPACITY,
+                            "no other host is in service and takes instances",
+                            "add or enable a host"},
+    [MSK_REASON_NO_RESERVED_HOST] =
+        {"no_host", MSK_CAUSE_CAPACITY, "its segment has no reserved host that is up",
+         "add a reserved host, or choose the recovery method rh_priority"},
+    [MSK_REASON_ZONE] = {"zone", MSK_CAUSE_CAPACITY,
+                         "it is pinned to an availability zone without another host",
+                         "add a host to the zone"},
+    [MSK_REASON_MAYBE_ZONE] =
+        {"zone", MSK_CAUSE_CAPACITY,
+         "no other host of its availability zone can take it, and this Nova does not tell whether "
+         "it may leave the zone",
+         "add a host to the zone"},
+    [MSK_REASON_ANTI_AFFINITY] =
+        {"anti_affinity", MSK_CAUSE_CAPACITY,
+         "every other host has a member of its anti-affinity group",
+         "add a host, so that there is one more than the group has members"},
+    [MSK_REASON_NO_ROOM] = {"no_room", MSK_CAUSE_CAPACITY, "no host has room for it",
+                            "add a host, or move instances elsewhere"},
+    [MSK_REASON_ROOM_UNKNOWN] = {"room_unknown", MSK_CAUSE_UNKNOWN,
+                                 "the room on the other hosts is not known", NULL},
+};
+
+const MskReasonType *
+msk_reason_type(MskReason reason)
+{
+    g_assert((unsigned) reason < MSK_N_REASONS);
+    return &types[reason];
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* reasons: why an instance would not come back when its host fails, or might not. Pure. */
+
+#include <stdbool.h>
+
+typedef enum {
+    MSK_REASON_NONE,
+
+    /* The operator's or the owner's choice. */
+    MSK_REASON_EXCLUDED_METADATA,
+    MSK_REASON_EXCLUDED_PROJECT,
+    MSK_REASON_EXCLUDED_FLAVOR,
+    MSK_REASON_LEFT_WITH_DISK,
+    MSK_REASON_NOT_MARKED,
+    MSK_REASON_IN_ERROR,
+
+    /* Its host is not recovered. */
+    MSK_REASON_NO_SEGMENT,
+    MSK_REASON_SEGMENT_DISABLED,
+    MSK_REASON_MAINTENANCE,
+    MSK_REASON_NO_FENCE_DEVICE,
+    MSK_REASON_FENCING_UNKNOWN,
+
+    /* The instance itself. */
+    MSK_REASON_VTPM,
+    MSK_REASON_LOCAL_DISK,
+    MSK_REASON_LOCAL_ISO,
+    MSK_REASON_MAYBE_LOCAL_ISO,
+    MSK_REASON_NOT_RECORDED,
+    MSK_REASON_PASSTHROUGH,
+    MSK_REASON_NUMA,
+    MSK_REASON_FILTERS,
+    MSK_REASON_AFFINITY,
+
+    /* The other hosts. */
+    MSK_REASON_NO_HOST,
+    MSK_REASON_NO_RESERVED_HOST,
+    MSK_REASON_ZONE,
+    MSK_REASON_MAYBE_ZONE,
+    MSK_REASON_ANTI_AFFINITY,
+    MSK_REASON_NO_ROOM,
+    MSK_REASON_ROOM_UNKNOWN,
+    MSK_N_REASONS, /* keep last */
+} MskReason;
+
+typedef enum {
+    MSK_CAUSE_NONE,
+    MSK_CAUSE_EXCLUSION, /* it is meant to stay, so nothing is wrong */
+    MSK_CAUSE_SETUP,     /* the configuration leaves it out */
+    MSK_CAUSE_INSTANCE,  /* it is tied to its host, however many others there are */
+    MSK_CAUSE_CAPACITY,  /* another host would help */
+    MSK_CAUSE_UNKNOWN,   /* the planner cannot know */
+} MskCause;
+
+typedef struct {
+    const char *name; /* for scripts and metrics; several reasons may share one */
+    MskCause cause;
+    const char *text;
+    const char *remedy; /* (nullable) */
+} MskReasonType;
+
+const MskReasonType *msk_reason_type(MskReason reason);

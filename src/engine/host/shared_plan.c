@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/shared_plan.h"
+
+#include "engine/core/time_limits.h"
+
+#define LOG_NAME "masakari.engine.manager"
+#include "base/log.h"
+
+struct MskPlanCache {
+    MskLimit one_plans;  /* protects what follows */
+    MskSharedPlan *last; /* (nullable) */
+    int64_t made_us;
+    GHashTable *users; /* names of the hosts that have had a round with it */
+};
+
+static void
+clear_plan(void *data)
+{
+    MskSharedPlan *self = data;
+
+    g_hash_table_unref(self->by_uuid);
+    g_array_unref(self->verdicts);
+    msk_survey_free(self->survey);
+}
+
+void
+msk_shared_plan_unref(MskSharedPlan *self)
+{
+    g_atomic_rc_box_release_full(self, clear_plan);
+}
+
+MskPlanCache *
+msk_plan_cache_new(void)
+{
+    MskPlanCache *self = g_new0(MskPlanCache, 1);
+
+    self->one_plans = (MskLimit) MSK_LIMIT(1);
+    self->users = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+    return self;
+}
+
+void
+msk_plan_cache_free(MskPlanCache *self)
+{
+    g_clear_pointer(&self->last, msk_shared_plan_unref);
+    g_hash_table_unref(self->users);
+    g_free(self);
+}
+
+/* A round has one way. Hosts whose instances go to a reserved host first compete with no other. */
+static void
+choose_sources(MskSurvey *survey, const MskTarget *own, const char *reserved)
+{
+    for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
+
+        host->is_suspected = host->is_suspected || host->is_failed;
+        host->is_failed =
+            host == own || (host->is_failed && reserved == NULL &&
+                            host->ways[0] == MSK_WAY_ANY_HOST && host->obstacle == MSK_REASON_NONE);
+        if (host->is_failed) {
+            host->obstacle = MSK_REASON_NONE;
+            host->ways[0] = MSK_WAY_ANY_HOST;
+            host->ways[1] = MSK_WAY_NONE;
+        }
+    }
+}
+
+static void
+use_only(MskSurvey *survey, const char *reserved)
+{
+    for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
+
+        host->is_usable = host->is_reachable && g_str_equal(host->name, reserved);
+    }
+}
+
+/* @survey: (transfer full) */
+static MskSharedPlan *
+make_plan(MskRecovery *recovery, MskSurvey *survey, const char *reserved)
+{
+    MskSharedPlan *self = g_atomic_rc_box_new0(MskSharedPlan);
+    g_autoptr(GError) error = NULL;
+
+    survey->call = msk_recovery_read(recovery);
+    survey->until_us = msk_now_us() + MSK_SURVEY_US;
+    if (!msk_survey_read(survey, recovery->context, &error)) {
+        msk_survey_add_gap(survey, "the other hosts", error);
+    }
+    if (reserved != NULL) {
+        use_only(survey, reserved);
+    }
+    for (unsigned i = 0; i < survey->gaps->len; i++) {
+        log_warning("Notification %s: the evacuation is planned without knowing %s",
+                    recovery->ref.notification_uuid, (const char *) survey->gaps->pdata[i]);
+    }
+    survey->call.request_id = NULL; /* the plan may outlive the recovery */
+    self->survey = survey;
+    self->verdicts =
+        error == NULL ? msk_survey_plan(survey) : g_array_new(FALSE, FALSE, sizeof(MskVerdict));
+    self->by_uuid = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+    for (unsigned i = 0; i < self->verdicts->len; i++) {
+        MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
+
+        g_hash_table_insert(self->by_uuid, g_strdup(verdict->instance->uuid), verdict);
+        self->is_tight = self->is_tight || verdict->reason == MSK_REASON_NO_ROOM;
+    }
+    return self;
+}
+
+static bool
+can_share(const MskPlanCache *self, const MskSurvey *hosts, const char *own)
+{
+    g_autoptr(GPtrArray) failed = msk_survey_failed(hosts);
+
+    if (self->last == NULL || self->last->verdicts->len == 0 ||
+        msk_now_us() - self->made_us > MSK_SHARED_PLAN_US ||
+        g_hash_table_contains(self->users, own)) {
+        return false;
+    }
+    for (unsigned i = 0; i < failed->len; i++) {
+        const MskTarget *host = g_ptr_array_index(failed, i);
+        const MskTarget *planned = g_hash_table_lookup(self->last->survey->by_name, host->name);
+
+        if (planned == NULL || !planned->is_failed) {
+            return false;
+        }
+    }
+    return true;
+}
+
+MskSharedPlan *
+msk_shared_plan_get(MskRecovery *recovery, MskSurvey *hosts, GPtrArray *instances,
+                    const char *reserved)
+{
+    MskPlanCache *cache = recovery->context->plans;
+    MskTarget *own = msk_survey_add_host(hosts, recovery->host, MSK_HOST_EVACUATING);
+
+    own->instances = g_ptr_array_ref(instances);
+    choose_sources(hosts, own, reserved);
+    if (reserved != NULL) {
+        return make_plan(recovery, hosts, reserved);
+    }
+    msk_limit_enter(&cache->one_plans);
+    if (can_share(cache, hosts, recovery->host->name)) {
+        msk_survey_free(hosts);
+    } else {
+        g_clear_pointer(&cache->last, msk_shared_plan_unref);
+        cache->last = make_plan(recovery, hosts, NULL);
+        cache->made_us = msk_now_us();
+        g_hash_table_remove_all(cache->users);
+    }
+    g_hash_table_add(cache->users, g_strdup(recovery->host->name));
+    MskSharedPlan *plan = g_atomic_rc_box_acquire(cache->last);
+
+    msk_limit_leave(&cache->one_plans);
+    return plan;
+}
+
+/* Most instances stay in their zone, so the hosts of other zones count only if it has none. */
+unsigned
+msk_shared_plan_count_targets(const MskSharedPlan *self, const char *source)
+{
+    const MskCloud *cloud = &self->survey->cloud;
+    const MskTarget *own = g_hash_table_lookup(self->survey->by_name, source);
+    unsigned n_in_zone = 0;
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < cloud->hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(cloud->hosts, i);
+
+        if (host->is_usable && !host->is_failed &&
+            (!host->is_room_known || host->free.of[MSK_AMOUNT_MEMORY_MIB] > 0) &&
+            (cloud->has_scheduler || g_strcmp0(host->segment_uuid, own->segment_uuid) == 0)) {
+            n++;
+            n_in_zone += g_strcmp0(host->zone, own->zone) == 0 ? 1 : 0;
+        }
+    }
+    return n_in_zone > 0 ? n_in_zone : n;
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * shared_plan: the planner's verdicts for one round of moves.
+ *
+ * The plan covers all failed hosts, also those at the gates and those of other engines, so that no
+ * instance takes the room of one with a higher priority. The recoveries of one engine that begin
+ * together share it; otherwise each would list the instances of all others.
+ *
+ * Threads: any. A plan does not change.
+ */
+
+#include "engine/core/recovery.h"
+#include "engine/host/survey.h"
+
+typedef struct MskSharedPlan {
+    MskSurvey *survey;
+    GArray *verdicts;    /* MskVerdict; none if the backend did not answer */
+    GHashTable *by_uuid; /* of an instance, to its MskVerdict */
+    bool is_tight;       /* there is not room for all */
+} MskSharedPlan;
+
+void msk_shared_plan_unref(MskSharedPlan *self);
+
+/* An engine's last plan. */
+typedef struct MskPlanCache MskPlanCache;
+
+MskPlanCache *msk_plan_cache_new(void);
+void msk_plan_cache_free(MskPlanCache *self);
+
+/**
+ * msk_shared_plan_get: Blocks.
+ * @hosts: (transfer full) a survey with the hosts of the database, just loaded.
+ * @instances: (element-type MskInstance) of the recovery's host, just listed.
+ * @reserved: (nullable) the only target. No other host competes for it.
+ *
+ * Returns: (transfer full)
+ */
+MskSharedPlan *msk_shared_plan_get(MskRecovery *recovery, MskSurvey *hosts, GPtrArray *instances,
+                                   const char *reserved);
+
+/** msk_shared_plan_count_targets: how many hosts can take the instances of @source. */
+unsigned msk_shared_plan_count_targets(const MskSharedPlan *self, const char *source);

@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/survey.h"
+
+#include "base/host_name.h"
+#include "cluster/cib_devices.h"
+#include "cluster/crm_mon.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/recovery_method.h"
+#include "fence/fence_file.h"
+
+static void
+free_group(void *data)
+{
+    MskGroup *self = data;
+
+    g_free(self->name);
+    g_ptr_array_unref(self->members);
+    g_ptr_array_unref(self->hosts);
+    g_free(self);
+}
+
+MskSurvey *
+msk_survey_new(MskSurveyScope scope)
+{
+    MskSurvey *self = g_new0(MskSurvey, 1);
+
+    self->scope = scope;
+    self->cloud.hosts = g_ptr_array_new_with_free_func((GDestroyNotify) msk_target_free);
+    self->by_name = g_hash_table_new(g_str_hash, g_str_equal);
+    self->groups = g_ptr_array_new_with_free_func(free_group);
+    self->gaps = g_ptr_array_new_with_free_func(g_free);
+    return self;
+}
+
+void
+msk_survey_free(MskSurvey *self)
+{
+    g_hash_table_unref(self->by_name);
+    g_ptr_array_unref(self->cloud.hosts);
+    g_ptr_array_unref(self->groups);
+    g_ptr_array_unref(self->gaps);
+    g_free(self);
+}
+
+MskGroup *
+msk_survey_add_group(MskSurvey *self, const char *name, MskGroupPolicy policy,
+                     unsigned max_per_host)
+{
+    MskGroup *group = g_new0(MskGroup, 1);
+
+    *group = (MskGroup){g_strdup(name), policy, max_per_host,
+                        g_ptr_array_new_with_free_func(g_free), g_ptr_array_new()};
+    g_ptr_array_add(self->groups, group);
+    return group;
+}
+
+void
+msk_group_add(MskGroup *self, const char *uuid, MskInstance *instance, MskTarget *host)
+{
+    g_ptr_array_add(self->members, g_strdup(uuid));
+    g_ptr_array_add(self->hosts, host);
+    if (instance != NULL) {
+        instance->group = self;
+    }
+}
+
+void
+msk_survey_add_gap(MskSurvey *self, const char *what, const GError *error)
+{
+    g_ptr_array_add(self->gaps, g_strdup_printf("%s: %s", what, error->message));
+}
+
+/* ---- hosts ------------------------------------------------------------------------------- */
+
+MskTarget *
+msk_survey_host(MskSurvey *self, const char *name)
+{
+    MskTarget *host = g_hash_table_lookup(self->by_name, name);
+
+    if (host == NULL) {
+        host = g_new0(MskTarget, 1);
+        host->name = g_strdup(name);
+        host->obstacle = MSK_REASON_NO_SEGMENT;
+        g_ptr_array_add(self->cloud.hosts, host);
+        g_hash_table_insert(self->by_name, host->name, host);
+    }
+    return host;
+}
+
+MskTarget *
+msk_survey_add_host(MskSurvey *self, const MskHost *host, MskHostState state)
+{
+    const MskRecoveryMethod *method = msk_recovery_method(host);
+    MskTarget *target = msk_survey_host(self, host->name);
+
+    if (target->uuid != NULL) {
+        return target; /* the API allows no second host of that name */
+    }
+    target->uuid = g_strdup(host->uuid);
+    target->segment_uuid = g_strdup(host->failover_segment_id);
+    target->segment_name = g_strdup(host->segment != NULL ? host->segment->name : "");
+    target->attributes = g_strdup(host->control_attributes);
+    target->is_reserved = host->reserved;
+    target->is_in_service = state == MSK_HOST_IN_SERVICE;
+    target->is_suspected = msk_host_state_is_failed(state) && state != MSK_HOST_DOWN;
+    target->must_answer = !host->on_maintenance;
+    target->ways[0] = method->first;
+    target->ways[1] = method->second;
+    target->obstacle = host->segment != NULL && !host->segment->enabled
+                           ? MSK_REASON_SEGMENT_DISABLED
+                       : state == MSK_HOST_MAINTENANCE ? MSK_REASON_MAINTENANCE
+                                                       : MSK_REASON_NONE;
+    return target;
+}
+
+/* Room is kept for a host that is still at the gates, but not for one that is held there for good.
+ */
+static bool
+has_waiting_instances(const MskHostStatus *status, int64_t now_us, int64_t hold_timeout_us)
+{
+    if (status->state == MSK_HOST_SUSPECT || status->state == MSK_HOST_FENCING) {
+        return now_us - status->reported_us < hold_timeout_us;
+    }
+    return status->state == MSK_HOST_EVACUATING &&
+           (status->recovery_status != MSK_NOTIFICATION_FAILED || status->retry_us != 0);
+}
+
+MskStoreResult
+msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context, GError **error)
+{
+    int64_t hold_timeout_us = msk_engine_settings_host(context->settings, NULL, 0).hold_timeout_us;
+    g_autoptr(GHashTable) reported = g_hash_table_new(g_str_hash, g_str_equal);
+    g_auto(MskHostOverview) overview = {0};
+    g_autoptr(GPtrArray) statuses = NULL;
+
+    if (msk_store_host_overview(context->store, &overview, error) != MSK_STORE_DONE ||
+        msk_store_host_statuses(context->store, NULL, &statuses, error) != MSK_STORE_DONE) {
+        return MSK_STORE_FAILED;
+    }
+    for (unsigned i = 0; i < overview.waiting->len; i++) { /* no engine has begun with these yet */
+        const MskNotification *one = g_ptr_array_index(overview.waiting, i);
+        g_auto(MskTriage) triage = msk_notification_triage(one, true, false);
+
+        if (triage.kind == MSK_TRIAGE_RECOVER_HOST) {
+            g_hash_table_add(reported, one->source_host_uuid);
+        }
+    }
+    for (unsigned i = 0; i < statuses->len; i++) {
+        const MskHostStatus *status = g_ptr_array_index(statuses, i);
+        MskTarget *host = msk_survey_add_host(self, status->host, status->state);
+
+        host->is_failed = has_waiting_instances(status, overview.now_us, hold_timeout_us) ||
+                          (host->is_in_service && g_hash_table_contains(reported, host->uuid));
+    }
+    return MSK_STORE_DONE;
+}
+
+GPtrArray *
+msk_survey_failed(const MskSurvey *self)
+{
+    GPtrArray *failed = g_ptr_array_new();
+
+    for (unsigned i = 0; i < self->cloud.hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(self->cloud.hosts, i);
+
+        if (host->is_failed) {
+            g_ptr_array_add(failed, host);
+        }
+    }
+    return failed;
+}
+
+GArray *
+msk_survey_plan(const MskSurvey *self)
+{
+    g_autoptr(GPtrArray) failed = msk_survey_failed(self);
+
+    return msk_plan(&self->cloud, failed);
+}
+
+/* ---- fence devices ----------------------------------------------------------------------- */
+
+static GPtrArray *
+list_host_names(const void *survey, G_GNUC_UNUSED GError **error)
+{
+    const GPtrArray *hosts = ((const MskSurvey *) survey)->cloud.hosts;
+    GPtrArray *names = g_ptr_array_new();
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        g_ptr_array_add(names, ((MskTarget *) g_ptr_array_index(hosts, i))->name);
+    }
+    return names;
+}
+
+/* @hosts: (element-type MskTarget) for which the engine has no device. */
+static void
+look_for_pacemakers_devices(const MskSurvey *self, const GPtrArray *hosts)
+{
+    MskClusterState *cluster = msk_crm_mon_run(false, NULL);
+    g_autoptr(MskCib) cib = cluster != NULL && cluster->can_fence ? msk_cib_read(NULL) : NULL;
+    g_autoptr(GPtrArray) names = list_host_names(self, NULL);
+    g_autoptr(GPtrArray) nodes = g_ptr_array_new();
+
+    for (unsigned i = 0; cluster != NULL && i < cluster->hosts->len; i++) {
+        g_ptr_array_add(nodes, ((MskClusterHost *) g_ptr_array_index(cluster->hosts, i))->name);
+    }
+    for (unsigned i = 0; i < hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(hosts, i);
+        const char *node = msk_host_name_translate(host->name, names, nodes);
+
+        if (cluster == NULL || (cluster->can_fence && cib == NULL)) {
+            host->doubt = MSK_REASON_FENCING_UNKNOWN;
+        } else if (cib == NULL || node == NULL || !msk_cib_fencing_of(cib, node).has_device) {
+            host->obstacle = MSK_REASON_NO_FENCE_DEVICE;
+        }
+    }
+    g_clear_pointer(&cluster, msk_cluster_state_free);
+}
+
+/* A file or a section that cannot be read gives a host no device; the doctor says why. */
+static void
+look_for_fence_devices(const MskSurvey *self, const char *path)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskFenceFile) file = path != NULL ? msk_fence_file_in_force(path, &error) : NULL;
+    g_autoptr(GPtrArray) without = g_ptr_array_new();
+
+    for (unsigned i = 0; i < self->cloud.hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(self->cloud.hosts, i);
+        const MskFenceHost wanted = {host->name, host->attributes, list_host_names, self};
+        MskFencePlan *devices = NULL;
+
+        if (host->obstacle == MSK_REASON_NONE && host->must_answer &&
+            (!msk_fence_file_find(file, &wanted, &devices, NULL) || devices == NULL)) {
+            g_ptr_array_add(without, host);
+        }
+        msk_fence_plan_free(devices);
+    }
+    if (without->len > 0) {
+        look_for_pacemakers_devices(self, without);
+    }
+}
+
+bool
+msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **error)
+{
+    const MskHostBackend *backend = context->host_backend;
+
+    self->cloud.has_scheduler = backend->chooses_targets;
+    /* Where silence proves nothing, only a fence device opens the gates. */
+    if (self->scope >= MSK_SURVEY_FAILED && backend->heartbeat_us == 0) {
+        look_for_fence_devices(self, context->settings->fence_file);
+    }
+    return backend->survey(context, self, error);
+}

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * survey: collects what the planner needs: the hosts from the database, then their instances, room,
+ * zones and groups from the backend. It changes nothing.
+ *
+ * Threads: one fills it in; afterwards any may read it.
+ */
+
+#include "engine/core/context.h"
+#include "engine/host/planner.h"
+#include "store/host_status.h"
+
+/* How many hosts are queried at the same time. */
+#define MSK_SURVEY_THREADS 16u
+
+typedef enum {
+    MSK_SURVEY_HOSTS,    /* no instances and no room: only which hosts are up, and their zones */
+    MSK_SURVEY_RECOVERY, /* the instances of the failed hosts, and only as much room as they need */
+    MSK_SURVEY_FAILED,   /* the instances of the failed hosts, and all room */
+    MSK_SURVEY_ALL,      /* all instances, and all room */
+} MskSurveyScope;
+
+typedef struct {
+    MskSurveyScope scope;
+    bool skips_placement; /* the caller reads that itself; see nova_survey.h */
+    int64_t until_us;     /* 0, or when groups and room are given up, on msk_now_us() */
+    MskComputeCall call;  /* of the queries without which the survey fails */
+
+    MskCloud cloud;
+    GHashTable *by_name; /* name to MskTarget */
+    GPtrArray *groups;   /* MskGroup */
+    GPtrArray *gaps;     /* char *: what could not be read, for people */
+} MskSurvey;
+
+/** msk_survey_new: Returns: (transfer full) one without hosts. */
+MskSurvey *msk_survey_new(MskSurveyScope scope);
+void msk_survey_free(MskSurvey *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskSurvey, msk_survey_free)
+
+/** msk_survey_add_host: @host: with its segment. Returns: (owned by @self) */
+MskTarget *msk_survey_add_host(MskSurvey *self, const MskHost *host, MskHostState state);
+
+/** msk_survey_load_hosts: adds those of all segments. Hosts whose instances are waiting for a new
+ *  one count as failed. Returns: DONE, FAILED. */
+MskStoreResult msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context,
+                                     GError **error);
+
+/** msk_survey_read: queries the backend. Instances that a host has already are kept. Blocks. */
+bool msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **error);
+
+/** msk_survey_failed: Returns: (transfer container) (element-type MskTarget) */
+GPtrArray *msk_survey_failed(const MskSurvey *self);
+
+/** msk_survey_plan: Returns: (transfer full) msk_plan() for the hosts that count as failed. */
+GArray *msk_survey_plan(const MskSurvey *self);
+
+/* ---- for backends ---------------------------------------------------------------------------- */
+
+/** msk_survey_host: Returns: (owned by @self) that host; an unknown one is added, in no segment. */
+MskTarget *msk_survey_host(MskSurvey *self, const char *name);
+
+/** msk_survey_add_group: Returns: (owned by @self) one without members. */
+MskGroup *msk_survey_add_group(MskSurvey *self, const char *name, MskGroupPolicy policy,
+                               unsigned max_per_host);
+/** msk_group_add: @instance: (nullable) NULL for a member that is not listed. */
+void msk_group_add(MskGroup *self, const char *uuid, MskInstance *instance, MskTarget *host);
+
+/** msk_survey_add_gap: notes that @what is not known, and why. */
+void msk_survey_add_gap(MskSurvey *self, const char *what, const GError *error);

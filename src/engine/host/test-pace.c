@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/pace.h"
+
+#include "engine/core/time_limits.h"
+
+static void
+test_the_shares_of_all_hosts_add_up(void)
+{
+    static const struct {
+        unsigned fixed;
+        unsigned n_targets;
+        unsigned n_sources;
+        unsigned total;
+    } rows[] = {{0, 0, 1, 3},     {0, 10, 1, 20},    {0, 10, 3, 20},
+                {0, 1, 4, 12},    {0, 900, 1, 64},   {0, 900, 7, 64},
+                {0, 900, 99, 64}, {5, 900, 20, 100}, {9999, 1, 1, 256}};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        MskPace pace = {.fixed = rows[i].fixed,
+                        .limit = 64,
+                        .n_targets = rows[i].n_targets,
+                        .n_sources = rows[i].n_sources};
+        unsigned total = 0;
+
+        for (; pace.rank < pace.n_sources; pace.rank++) {
+            g_assert_cmpuint(msk_pace_places(&pace), <=, msk_pace_most(&pace));
+            total += msk_pace_places(&pace);
+        }
+        g_assert_cmpuint(total, ==, rows[i].total);
+    }
+}
+
+static void
+test_it_backs_off_and_recovers(void)
+{
+    /* Each row follows the one before. */
+    static const struct {
+        int second;
+        bool is_slow;
+        unsigned places;
+    } rows[] = {{0, false, 20}, {1, true, 10}, {2, true, 10},  {11, true, 5},
+                {21, true, 3},  {31, true, 3}, {32, false, 4}, {32, false, 5}};
+    MskPace pace = {.limit = 64, .n_targets = 10, .n_sources = 1};
+    MskPace fixed = {.fixed = 8, .limit = 64, .n_targets = 10, .n_sources = 1};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        msk_pace_note(&pace, rows[i].is_slow, MSK_SECONDS(rows[i].second));
+        msk_pace_note(&fixed, rows[i].is_slow, MSK_SECONDS(rows[i].second));
+        g_assert_cmpuint(msk_pace_places(&pace), ==, rows[i].places);
+        g_assert_cmpuint(msk_pace_places(&fixed), ==, 8);
+    }
+    for (int i = 0; i < 100; i++) {
+        msk_pace_note(&pace, false, MSK_SECONDS(40));
+    }
+    g_assert_cmpuint(msk_pace_places(&pace), ==, 20);
+}
+
+int
+main(int argc, char **argv)
+{
+    g_test_init(&argc, &argv, NULL);
+    g_test_add_func("/pace/shares", test_the_shares_of_all_hosts_add_up);
+    g_test_add_func("/pace/backs-off", test_it_backs_off_and_recovers);
+    return g_test_run();
+}

@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/libvirt/libvirt_survey.h"
+
+#include <string.h>
+
+#include "engine/host/instance_rules.h"
+#include "engine/libvirt/definition.h"
+#include "engine/libvirt/inventory.h"
+#include "store/guest_rows.h"
+
+/* ---- instances --------------------------------------------------------------------------- */
+
+static bool
+are_shared(const MskInstanceRules *rules, const GPtrArray *paths)
+{
+    for (unsigned i = 0; i < paths->len; i++) {
+        if (!msk_instance_rules_is_shared(rules, g_ptr_array_index(paths, i))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool
+are_images_beside_disks(const MskDefinition *definition)
+{
+    for (unsigned i = 0; i < definition->images->len; i++) {
+        g_autofree char *directory = g_path_get_dirname(g_ptr_array_index(definition->images, i));
+        bool is_beside = false;
+
+        for (unsigned k = 0; k < definition->disks->len && !is_beside; k++) {
+            g_autofree char *other = g_path_get_dirname(g_ptr_array_index(definition->disks, k));
+
+            is_beside = strcmp(directory, other) == 0;
+        }
+        if (!is_beside) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* libvirt cannot be asked whether another host sees a file, without defining the domain there. */
+static void
+judge_devices(const MskInstanceRules *rules, const MskDefinition *definition, MskInstance *instance)
+{
+    bool knows_storage = rules->shared_paths[0] != NULL;
+
+    if (knows_storage && !are_shared(rules, definition->disks)) {
+        instance->obstacle = MSK_REASON_LOCAL_DISK;
+    } else if (knows_storage && !are_shared(rules, definition->images)) {
+        instance->obstacle = MSK_REASON_LOCAL_ISO;
+    } else if (!knows_storage && !are_images_beside_disks(definition)) {
+        instance->doubt = MSK_REASON_MAYBE_LOCAL_ISO;
+    } else if (instance->should_run && definition->has_passthrough) {
+        instance->doubt = MSK_REASON_PASSTHROUGH;
+    } else if (instance->should_run && (definition->has_huge_pages || definition->has_pinning)) {
+        instance->doubt = MSK_REASON_NUMA;
+    }
+}
+
+/* The stored mark and priority are of the running domain, whose definition may not have them. */
+static void
+add_stored_metadata(const MskInstanceRules *rules, const MskStoredGuest *guest, MskServer *server)
+{
+    bool is_marked = guest->priority >= MSK_GUEST_MARKED / 2;
+    int64_t priority = guest->priority - (is_marked ? MSK_GUEST_MARKED : 0);
+
+    if (is_marked && rules->host.ha_key != NULL) {
+        g_hash_table_replace(server->metadata, g_strdup(rules->host.ha_key), g_strdup("True"));
+    }
+    if (priority != 0) {
+        g_hash_table_replace(server->metadata, g_strdup(MSK_PRIORITY_KEY),
+                             g_strdup_printf("%" G_GINT64_FORMAT, priority));
+    }
+}
+
+/* @guest: (transfer full) */
+static MskInstance *
+new_instance(const MskInstanceRules *rules, MskStoredGuest *guest)
+{
+    g_autoptr(MskServer) server = msk_server_new(guest->uuid);
+    g_auto(MskDefinition) definition = msk_definition_parse(guest->definition, server->metadata);
+    char *apart = g_hash_table_lookup(server->metadata, MSK_APART_KEY);
+    MskInstance instance = {
+        .uuid = guest->uuid,
+        .name = guest->name,
+        .size = guest->memory_mib,
+        .should_run = guest->running,
+        .record = guest,
+        .free_record = (GDestroyNotify) msk_stored_guest_free,
+    };
+
+    /* Huge pages are not part of a host's free memory. QEMU refuses to start where they are
+     * missing, and the next host is tried then. */
+    if (instance.should_run && !definition.has_huge_pages) {
+        instance.needs.of[MSK_AMOUNT_MEMORY_MIB] = (int64_t) guest->memory_mib;
+    }
+    if (apart != NULL && *g_strstrip(apart) == '\0') {
+        instance.bad_metadata = g_strdup(MSK_APART_KEY);
+    } else if (instance.should_run) {
+        instance.apart = g_strdup(apart);
+    }
+    judge_devices(rules, &definition, &instance);
+    add_stored_metadata(rules, guest, server);
+    msk_instance_rules_apply(rules, server, &instance);
+    return g_memdup2(&instance, sizeof instance);
+}
+
+GPtrArray *
+msk_libvirt_instances(const MskRecoveryContext *context, G_GNUC_UNUSED MskComputeCall *call,
+                      const char *host, GError **error)
+{
+    g_auto(MskInstanceRules) rules = msk_instance_rules(context->settings);
+    g_autoptr(GPtrArray) guests = NULL;
+
+    if (msk_store_guests_list(context->store, host, &guests, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    GPtrArray *instances = g_ptr_array_new_with_free_func((GDestroyNotify) msk_instance_free);
+
+    for (unsigned i = guests->len; i > 0; i--) {
+        if (!((const MskStoredGuest *) g_ptr_array_index(guests, i - 1))->moved) {
+            g_ptr_array_add(instances,
+                            new_instance(&rules, g_ptr_array_steal_index(guests, i - 1)));
+        }
+    }
+    return instances;
+}
+
+static bool
+has_instance(const MskTarget *host, const char *uuid)
+{
+    for (unsigned i = 0; i < host->instances->len; i++) {
+        if (strcmp(((const MskInstance *) g_ptr_array_index(host->instances, i))->uuid, uuid) ==
+            0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A recovery knows only the inventory, so a forecast has to name what is not in it.
+ * @guests: (element-type MskGuest) */
+static void
+add_unrecorded(const MskInstanceRules *rules, MskTarget *host, const GPtrArray *guests)
+{
+    for (unsigned i = 0; i < guests->len; i++) {
+        const MskGuest *guest = g_ptr_array_index(guests, i);
+        const MskServer *server = guest->server;
+
+        if (has_instance(host, server->uuid)) {
+            continue;
+        }
+        MskStoredGuest *record = g_new0(MskStoredGuest, 1);
+
+        *record = (MskStoredGuest){.uuid = g_strdup(server->uuid),
+                                   .name = g_strdup(server->name),
+                                   .definition = g_strdup(guest->definition),
+                                   .running = server->vm_state != MSK_VM_STOPPED};
+        MskInstance *instance = new_instance(rules, record);
+
+        if (instance->obstacle == MSK_REASON_NONE) {
+            instance->obstacle = MSK_REASON_NOT_RECORDED;
+        }
+        g_ptr_array_add(host->instances, instance);
+    }
+}
+
+/* The same name in two segments does no harm, as no instance leaves its segment. */
+static void
+find_groups(MskSurvey *survey, const GPtrArray *hosts)
+{
+    g_autoptr(GHashTable) groups = g_hash_table_new(g_str_hash, g_str_equal);
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(hosts, i);
+
+        for (unsigned k = 0; k < host->instances->len; k++) {
+            MskInstance *instance = g_ptr_array_index(host->instances, k);
+
+            if (instance->apart == NULL) {
+                continue;
+            }
+            MskGroup *group = g_hash_table_lookup(groups, instance->apart);
+
+            if (group == NULL) {
+                group = msk_survey_add_group(survey, instance->apart, MSK_GROUP_ANTI_AFFINITY, 1);
+                g_hash_table_insert(groups, group->name, group);
+            }
+            msk_group_add(group, instance->uuid, instance, host);
+        }
+    }
+}
+
+/* ---- hosts ------------------------------------------------------------------------------- */
+
+typedef struct {
+    const MskRecoveryContext *context;
+    const MskSurvey *survey;
+    const MskInstanceRules *rules;
+    const GPtrArray *hosts;
+    GError **errors; /* one for each host */
+} Queries;
+
+static void
+query_host(void *data, unsigned i)
+{
+    const Queries *self = data;
+    MskCompute *compute = self->context->compute;
+    MskTarget *host = g_ptr_array_index(self->hosts, i);
+    MskComputeCall call = {.request_id = self->survey->call.request_id};
+    MskNode node = {0};
+
+    if (host->is_suspected || !host->is_in_service ||
+        !msk_compute_get_node(compute, &call, host->name, &node, &self->errors[i])) {
+        return;
+    }
+    host->is_reachable = true;
+    host->is_usable = !host->is_reserved;
+    host->is_room_known = true;
+    host->free.of[MSK_AMOUNT_MEMORY_MIB] = (int64_t) node.free_mib;
+    if (self->survey->scope == MSK_SURVEY_ALL ||
+        (self->survey->scope == MSK_SURVEY_FAILED && host->is_failed)) {
+        g_autoptr(GPtrArray) guests =
+            msk_compute_list_guests(compute, &call, host->name, &self->errors[i]);
+
+        if (guests != NULL) {
+            add_unrecorded(self->rules, host, guests);
+        }
+    }
+}
+
+/* Returns: (transfer container) the hosts of the segments that the survey is about. */
+static GPtrArray *
+choose_hosts(const MskSurvey *survey)
+{
+    g_autoptr(GPtrArray) failed = msk_survey_failed(survey);
+    g_autoptr(GHashTable) segments = g_hash_table_new(g_str_hash, g_str_equal);
+    GPtrArray *hosts = g_ptr_array_new();
+
+    for (unsigned i = 0; i < failed->len; i++) {
+        char *uuid = ((const MskTarget *) g_ptr_array_index(failed, i))->segment_uuid;
+
+        if (uuid != NULL) {
+            g_hash_table_add(segments, uuid);
+        }
+    }
+    for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
+
+        if (host->segment_uuid != NULL && (survey->scope == MSK_SURVEY_ALL ||
+                                           g_hash_table_contains(segments, host->segment_uuid))) {
+            g_ptr_array_add(hosts, host);
+        }
+    }
+    return hosts;
+}
+
+bool
+msk_libvirt_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **error)
+{
+    g_auto(MskInstanceRules) rules = msk_instance_rules(context->settings);
+    g_autoptr(GPtrArray) hosts = choose_hosts(survey);
+    g_autofree GError **errors = g_new0(GError *, hosts->len + 1);
+    Queries queries = {context, survey, &rules, hosts, errors};
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(hosts, i);
+
+        if (host->instances == NULL &&
+            (host->instances = msk_libvirt_instances(context, NULL, host->name, error)) == NULL) {
+            return false;
+        }
+    }
+    msk_task_each(hosts->len, MSK_SURVEY_THREADS, query_host, &queries);
+    for (unsigned i = 0; i < hosts->len; i++) {
+        if (errors[i] != NULL) {
+            msk_survey_add_gap(survey, "the room on a host", errors[i]);
+            g_error_free(errors[i]);
+        }
+    }
+    find_groups(survey, hosts);
+    return true;
+}

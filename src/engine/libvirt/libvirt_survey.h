@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* libvirt_survey: the inventory and the free memory of plain KVM hosts, in the planner's terms. The
+ * record of an instance is its MskStoredGuest. */
+
+#include "engine/host/survey.h"
+
+/* See MskHostBackend. */
+GPtrArray *msk_libvirt_instances(const MskRecoveryContext *context, MskComputeCall *call,
+                                 const char *host, GError **error);
+bool msk_libvirt_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **error);

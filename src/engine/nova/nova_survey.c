@@ -1,0 +1,473 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/nova_survey.h"
+
+#include "base/error.h"
+#include "engine/host/instance_rules.h"
+#include "engine/nova/evacuation_step.h"
+#include "engine/nova/nova_move.h"
+
+#define DEFAULT_ZONE "nova" /* of hosts that no aggregate gives one */
+#define FIRST_HOSTS  32u    /* whose room a recovery reads before it plans for the first time */
+
+/* ---- instances --------------------------------------------------------------------------- */
+
+/* Returns: true if that is not known: better evacuated than forgotten. */
+static bool
+was_evacuated_last(MskCompute *compute, const MskComputeCall *listing, const MskServer *server)
+{
+    MskComputeCall call = {.request_id = listing->request_id};
+    g_autoptr(GPtrArray) actions = msk_compute_list_actions(compute, &call, server->uuid, NULL);
+
+    for (unsigned i = 0; actions != NULL && i < actions->len; i++) {
+        const char *name = ((const MskServerAction *) g_ptr_array_index(actions, i))->name;
+
+        if (g_strcmp0(name, "lock") != 0 && g_strcmp0(name, "unlock") != 0) {
+            return g_strcmp0(name, "evacuate") == 0;
+        }
+    }
+    return true;
+}
+
+static MskReason
+doubt_of(const MskServerDemands *demands)
+{
+    return demands->passthrough ? MSK_REASON_PASSTHROUGH
+           : demands->numa      ? MSK_REASON_NUMA
+           : demands->filters   ? MSK_REASON_FILTERS
+                                : MSK_REASON_NONE;
+}
+
+/* Its needs are those of its flavor, until Placement has told the true ones.
+ * @record: (transfer full) */
+static MskInstance *
+new_instance(const MskInstanceRules *rules, MskNovaRecord *record, bool by_move)
+{
+    const MskServer *server = record->server;
+    int64_t memory_mib = (int64_t) MIN(server->memory_mib, G_MAXINT32);
+    MskInstance instance = {
+        .uuid = server->uuid,
+        .name = server->name,
+        .size = (uint64_t) server->vcpus * 1024 + server->memory_mib,
+        .should_run =
+            by_move || msk_server_wanted(server, MSK_WANTED_UNKNOWN) == MSK_WANTED_RUNNING,
+        .error = by_move                            ? MSK_IN_ERROR_BY_MOVE
+                 : server->vm_state == MSK_VM_ERROR ? MSK_IN_ERROR
+                                                    : MSK_NOT_IN_ERROR,
+        .disk_loss = server->has_image_disk       ? MSK_DISK_FROM_IMAGE
+                     : server->has_ephemeral_disk ? MSK_DISK_EPHEMERAL
+                                                  : MSK_DISK_KEPT,
+        .obstacle = server->demands.vtpm ? MSK_REASON_VTPM : MSK_REASON_NONE,
+        .doubt = doubt_of(&server->demands),
+        .is_leaving = record->is_evacuating || msk_server_is_being_deleted(server),
+        .needs.of = {[MSK_AMOUNT_MEMORY_MIB] = memory_mib, [MSK_AMOUNT_VCPUS] = server->vcpus},
+        .is_pin_known = server->is_pin_known,
+        .zone = server->pinned_zone,
+        .record = record,
+        .free_record = (GDestroyNotify) msk_nova_record_free,
+    };
+
+    msk_instance_rules_apply(rules, server, &instance);
+    return g_memdup2(&instance, sizeof instance);
+}
+
+static GPtrArray *
+new_instances(void)
+{
+    return g_ptr_array_new_with_free_func((GDestroyNotify) msk_instance_free);
+}
+
+GPtrArray *
+msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call, const char *host,
+                   GError **error)
+{
+    g_auto(MskInstanceRules) rules = msk_instance_rules(context->settings);
+    /* The migrations first: one that ends meanwhile has its server elsewhere then. */
+    g_autoptr(GPtrArray) migrations =
+        msk_compute_list_migrations(context->compute, call, host, error);
+    int64_t read_us = msk_now_us();
+    g_autoptr(GPtrArray) servers =
+        migrations != NULL ? msk_compute_list_servers(context->compute, call, host, error) : NULL;
+
+    if (servers == NULL) {
+        return NULL;
+    }
+    GPtrArray *instances = new_instances();
+
+    for (unsigned i = 0; i < servers->len; i++) {
+        const MskServer *server = g_ptr_array_index(servers, i);
+        bool by_move =
+            server->vm_state == MSK_VM_ERROR && was_evacuated_last(context->compute, call, server);
+
+        g_ptr_array_add(
+            instances,
+            new_instance(&rules, msk_nova_record_new(server, migrations, read_us), by_move));
+    }
+    return instances;
+}
+
+static bool
+list_all_instances(const MskRecoveryContext *context, MskSurvey *survey, GError **error)
+{
+    g_auto(MskInstanceRules) rules = msk_instance_rules(context->settings);
+    g_autoptr(GPtrArray) servers =
+        msk_compute_list_servers(context->compute, &survey->call, NULL, error);
+
+    for (unsigned i = servers != NULL ? servers->len : 0; i > 0; i--) {
+        const MskServer *server = g_ptr_array_index(servers, i - 1);
+
+        if (server->host != NULL && server->vm_state != MSK_VM_DELETED) {
+            MskTarget *host = msk_survey_host(survey, server->host);
+            MskNovaRecord *record = g_new0(MskNovaRecord, 1);
+
+            record->server = g_ptr_array_steal_index_fast(servers, i - 1);
+            host->instances = host->instances != NULL ? host->instances : new_instances();
+            g_ptr_array_add(host->instances, new_instance(&rules, record, false));
+        }
+    }
+    return servers != NULL;
+}
+
+/* One query for each of several objects, side by side. */
+typedef struct {
+    const MskRecoveryContext *context;
+    MskCompute *compute;
+    const char *request_id; /* (nullable) */
+    int64_t until_us;       /* 0: none */
+    GPtrArray *objects;
+    GMutex lock;
+    GError *error; /* (nullable) the first one */
+} Queries;
+
+/* @error: (transfer full) (nullable) Returns: whether no query has failed so far. */
+static bool
+note_result(Queries *self, GError *error)
+{
+    g_mutex_lock(&self->lock);
+    if (self->error == NULL) {
+        self->error = g_steal_pointer(&error);
+    }
+    bool is_good = self->error == NULL;
+
+    g_mutex_unlock(&self->lock);
+    g_clear_error(&error);
+    return is_good;
+}
+
+static bool
+run_queries(Queries *self, void (*query)(void *data, unsigned i), GError **error)
+{
+    g_mutex_init(&self->lock);
+    msk_task_each(self->objects->len, MSK_SURVEY_THREADS, query, self);
+    g_mutex_clear(&self->lock);
+    if (self->error != NULL) {
+        g_propagate_error(error, g_steal_pointer(&self->error));
+        return false;
+    }
+    return true;
+}
+
+static void
+query_instances(void *data, unsigned i)
+{
+    Queries *self = data;
+    MskTarget *host = g_ptr_array_index(self->objects, i);
+    MskComputeCall call = {.request_id = self->request_id};
+    GError *error = NULL;
+
+    if (host->instances == NULL && note_result(self, NULL)) {
+        host->instances = msk_nova_instances(self->context, &call, host->name, &error);
+        (void) note_result(self, error); /* the next query asks */
+    }
+}
+
+/* A recovery has listed its own host, and goes on without the others. */
+static bool
+list_failed_instances(const MskRecoveryContext *context, MskSurvey *survey, GError **error)
+{
+    g_autoptr(GPtrArray) failed = msk_survey_failed(survey);
+    Queries queries = {
+        .context = context, .request_id = survey->call.request_id, .objects = failed};
+    g_autoptr(GError) reason = NULL;
+
+    if (run_queries(&queries, query_instances, &reason)) {
+        return true;
+    }
+    if (survey->scope != MSK_SURVEY_RECOVERY) {
+        g_propagate_error(error, g_steal_pointer(&reason));
+        return false;
+    }
+    msk_survey_add_gap(survey, "the instances of another failed host", reason);
+    return true;
+}
+
+/* ---- hosts ------------------------------------------------------------------------------- */
+
+/* Nova leaves out the services of a cell that does not answer, so a recovery tries a reserved host
+ * that is not listed. */
+static bool
+read_services(const MskRecoveryContext *context, MskSurvey *survey, GError **error)
+{
+    bool joins = msk_engine_settings_host(context->settings, NULL, 0).join_aggregates;
+    g_autoptr(GPtrArray) services =
+        msk_compute_list_services(context->compute, &survey->call, MSK_NOVA_COMPUTE, error);
+
+    for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
+        ((MskTarget *) g_ptr_array_index(survey->cloud.hosts, i))->is_reachable =
+            survey->scope <= MSK_SURVEY_RECOVERY;
+    }
+    for (unsigned i = 0; services != NULL && i < services->len; i++) {
+        const MskComputeService *service = g_ptr_array_index(services, i);
+        MskTarget *host = msk_survey_host(survey, service->host);
+
+        g_free(host->zone);
+        host->zone = g_strdup(service->zone);
+        host->joins_any_zone = joins && g_strcmp0(service->zone, DEFAULT_ZONE) == 0;
+        host->is_reachable = service->up;
+        host->is_usable = service->up && service->enabled && !host->is_suspected;
+    }
+    return services != NULL;
+}
+
+/* Returns: the time limit of the next request; 0 for the usual one. */
+static int64_t
+time_left(int64_t until_us)
+{
+    return until_us != 0 ? MAX(until_us - msk_now_us(), 1) : 0;
+}
+
+/* ---- server groups ----------------------------------------------------------------------- */
+
+typedef struct {
+    MskInstance *instance;
+    MskTarget *host;
+} Listed;
+
+/* Returns: (transfer full) uuid to Listed. */
+static GHashTable *
+index_instances(const MskSurvey *survey)
+{
+    GHashTable *listed = g_hash_table_new_full(g_str_hash, g_str_equal, NULL, g_free);
+
+    for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
+
+        for (unsigned k = 0; host->instances != NULL && k < host->instances->len; k++) {
+            Listed one = {g_ptr_array_index(host->instances, k), host};
+            const MskNovaRecord *record = one.instance->record;
+
+            g_hash_table_insert(listed, record->server->uuid, g_memdup2(&one, sizeof one));
+        }
+    }
+    return listed;
+}
+
+static bool
+has_listed_member(const MskServerGroup *group, GHashTable *listed)
+{
+    for (unsigned i = 0; i < group->members->len; i++) {
+        if (g_hash_table_contains(listed, g_ptr_array_index(group->members, i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* One that is not on a failed host. */
+static void
+add_other_member(MskCompute *compute, MskSurvey *survey, MskGroup *group, const char *uuid)
+{
+    MskComputeCall call = {.request_id = survey->call.request_id};
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskServer) server =
+        msk_compute_get_server(compute, &call, &(MskServerRef){.uuid = uuid}, &error);
+
+    if (server != NULL && server->host != NULL && server->vm_state != MSK_VM_DELETED) {
+        msk_group_add(group, uuid, NULL, msk_survey_host(survey, server->host));
+    } else if (server == NULL && error->code != MSK_ERROR_NOT_FOUND) {
+        msk_survey_add_gap(survey, "the host of a member of a server group", error);
+    }
+}
+
+static void
+read_groups(MskCompute *compute, MskSurvey *survey)
+{
+    MskComputeCall call = {.request_id = survey->call.request_id};
+    g_autoptr(GHashTable) listed = index_instances(survey);
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) groups =
+        msk_compute_list_server_groups(compute, &call, time_left(survey->until_us), &error);
+
+    if (groups == NULL) {
+        msk_survey_add_gap(survey, "the server groups", error);
+        return;
+    }
+    for (unsigned i = 0; i < groups->len; i++) {
+        const MskServerGroup *found = g_ptr_array_index(groups, i);
+
+        if (found->policy == MSK_GROUP_SOFT || !has_listed_member(found, listed)) {
+            continue;
+        }
+        MskGroup *group =
+            msk_survey_add_group(survey, found->name, found->policy, found->max_per_host);
+
+        for (unsigned k = 0; k < found->members->len; k++) {
+            const char *uuid = g_ptr_array_index(found->members, k);
+            const Listed *member = g_hash_table_lookup(listed, uuid);
+
+            if (member != NULL) {
+                msk_group_add(group, uuid, member->instance, member->host);
+            } else if (survey->scope != MSK_SURVEY_ALL &&
+                       (survey->until_us == 0 || msk_now_us() < survey->until_us)) {
+                add_other_member(compute, survey, group, uuid);
+            }
+        }
+    }
+}
+
+/* ---- room -------------------------------------------------------------------------------- */
+
+static void
+query_room(void *data, unsigned i)
+{
+    Queries *self = data;
+    MskComputeCall call = {.request_id = self->request_id};
+    GError *error = NULL;
+
+    if (note_result(self, NULL) &&
+        !msk_compute_read_room(self->compute, &call, g_ptr_array_index(self->objects, i),
+                               time_left(self->until_us), &error)) {
+        (void) note_result(self, error); /* the next query asks */
+    }
+}
+
+GPtrArray *
+msk_nova_read_placement(MskCompute *compute, GError **error)
+{
+    g_autoptr(GPtrArray) all = msk_compute_list_hypervisors(compute, NULL, 0, error);
+    Queries queries = {.compute = compute, .objects = all};
+
+    return all != NULL && run_queries(&queries, query_room, error) ? g_steal_pointer(&all) : NULL;
+}
+
+/* An instance that has room on another host is on its way there, and counts only once. */
+static void
+add_allocations(const MskHypervisor *hypervisor, const MskTarget *host, GHashTable *listed)
+{
+    GHashTableIter iter;
+    void *uuid = NULL;
+    void *taken = NULL;
+
+    g_hash_table_iter_init(&iter, hypervisor->taken);
+    while (g_hash_table_iter_next(&iter, &uuid, &taken)) {
+        const Listed *one = g_hash_table_lookup(listed, uuid);
+
+        if (one != NULL && one->host == host) {
+            one->instance->needs = *(const MskAmounts *) taken;
+            one->instance->is_exact = true;
+        } else if (one != NULL && one->host->is_failed && !host->is_failed) {
+            one->instance->is_leaving = true;
+        }
+    }
+}
+
+void
+msk_nova_add_placement(MskSurvey *survey, const GPtrArray *hypervisors)
+{
+    g_autoptr(GHashTable) listed = index_instances(survey);
+
+    for (unsigned i = 0; i < hypervisors->len; i++) {
+        const MskHypervisor *hypervisor = g_ptr_array_index(hypervisors, i);
+        MskTarget *host = g_hash_table_lookup(survey->by_name, hypervisor->host);
+
+        if (host != NULL && hypervisor->is_read && !host->is_room_known) {
+            host->is_room_known = true;
+            host->free = hypervisor->free;
+            add_allocations(hypervisor, host, listed);
+        }
+    }
+}
+
+static bool
+relies_on_unknown_room(const MskSurvey *survey)
+{
+    g_autoptr(GArray) verdicts = msk_survey_plan(survey);
+
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        const MskTarget *target = g_array_index(verdicts, MskVerdict, i).target;
+
+        if (target != NULL && !target->is_room_known) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns: (transfer container) the unread hypervisors of all failed hosts, and of @n others. */
+static GPtrArray *
+choose_unread(const MskSurvey *survey, const GPtrArray *hypervisors, unsigned n)
+{
+    GPtrArray *chosen = g_ptr_array_new();
+    unsigned n_others = 0;
+
+    for (unsigned i = 0; i < hypervisors->len; i++) {
+        MskHypervisor *hypervisor = g_ptr_array_index(hypervisors, i);
+        const MskTarget *host = g_hash_table_lookup(survey->by_name, hypervisor->host);
+
+        if (host == NULL || host->is_room_known || hypervisor->is_read) {
+            continue;
+        }
+        if (host->instances != NULL || ((host->is_usable || host->is_reserved) && n_others++ < n)) {
+            g_ptr_array_add(chosen, hypervisor);
+        }
+    }
+    return chosen;
+}
+
+/* Each host takes two requests. So a recovery reads more and more hosts, until their room is enough
+ * or all are read. */
+static bool
+read_room(MskCompute *compute, MskSurvey *survey, GError **error)
+{
+    MskComputeCall call = {.request_id = survey->call.request_id};
+    g_autoptr(GPtrArray) all =
+        msk_compute_list_hypervisors(compute, &call, time_left(survey->until_us), error);
+    unsigned n = survey->scope == MSK_SURVEY_RECOVERY ? FIRST_HOSTS : UINT_MAX;
+
+    while (all != NULL) {
+        g_autoptr(GPtrArray) next = choose_unread(survey, all, n);
+        Queries queries = {.compute = compute,
+                           .request_id = call.request_id,
+                           .until_us = survey->until_us,
+                           .objects = next};
+        bool is_read = run_queries(&queries, query_room, error);
+
+        msk_nova_add_placement(survey, next);
+        if (!is_read || next->len < n || !relies_on_unknown_room(survey)) {
+            return is_read;
+        }
+        n *= 2;
+    }
+    return false;
+}
+
+bool
+msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **error)
+{
+    g_autoptr(GError) reason = NULL;
+
+    if (!read_services(context, survey, error)) {
+        return false;
+    }
+    if (survey->scope == MSK_SURVEY_HOSTS) {
+        return true;
+    }
+    if (survey->scope == MSK_SURVEY_ALL ? !list_all_instances(context, survey, error)
+                                        : !list_failed_instances(context, survey, error)) {
+        return false;
+    }
+    read_groups(context->compute, survey);
+    if (!survey->skips_placement && !read_room(context->compute, survey, &reason)) {
+        msk_survey_add_gap(survey, "the room on the hosts", reason);
+    }
+    return true;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* nova_survey: Nova's servers, services, server groups and Placement, in the planner's terms. */
+
+#include "engine/host/survey.h"
+
+/* See MskHostBackend. */
+GPtrArray *msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call,
+                              const char *host, GError **error);
+bool msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **error);
+
+/* For a survey that skips Placement, so that the two long readings can run side by side. */
+
+/** msk_nova_read_placement: Returns: (transfer full) (nullable) (element-type MskHypervisor) all of
+ *  them, with their room. */
+GPtrArray *msk_nova_read_placement(MskCompute *compute, GError **error);
+void msk_nova_add_placement(MskSurvey *survey, const GPtrArray *hypervisors);

@@ -1,0 +1,133 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The forecast against a real Nova and Placement: ask, kill the host, compare. Then Nova is asked
+to evacuate what the engine has left untouched, to show that it does refuse each of them."""
+import contextlib
+import uuid as uuids
+from collections.abc import Iterator
+
+import pytest
+
+from kit.forecast import fates, what_if
+from kit.host import KitError, wait_until
+from kit.nova_guests import forget
+from kit.openstack_stubs import IMAGE_ID
+from kit.recovery_site import cloud_site
+
+DOOMED, SPARE = "forecast-doomed", "forecast-spare"
+ZONE = "forecast"
+MIB = 512  # of each instance
+
+
+def boot(nova, name, host, group=None, metadata=None):
+    """Begins to create an instance that is pinned to the zone; returns its id."""
+    return nova.call("POST", "/servers", {
+        "server": {"name": name, "flavorRef": ZONE, "imageRef": IMAGE_ID, "networks": "none",
+                   "availability_zone": f"{ZONE}:{host}", "metadata": metadata or {}},
+        "os:scheduler_hints": {"group": group} if group else {}})["server"]["id"]
+
+
+def wait_for(nova, server, status):
+    wait_until(lambda: nova.server(server)["status"] == status, 300, f"{server} to be {status}", 1)
+
+
+@contextlib.contextmanager
+def zone_of_two_hosts(nova) -> Iterator[dict[str, str]]:
+    """The other hosts are disabled meanwhile. Yields a dictionary for the instances, by name, which
+    are removed afterwards together with the two hosts."""
+    others = [name for name, one in nova.services().items() if one["status"] == "enabled"]
+    made: dict[str, str] = {}
+    nova.call("POST", "/flavors", {"flavor": {
+        "id": ZONE, "name": ZONE, "ram": MIB, "vcpus": 1, "disk": 1}})
+    zone = nova.call("POST", "/os-aggregates", {"aggregate": {
+        "name": ZONE, "availability_zone": ZONE}})["aggregate"]["id"]
+    try:
+        for host in DOOMED, SPARE:
+            nova.add_host(host)
+            nova.call("POST", f"/os-aggregates/{zone}/action", {"add_host": {"host": host}})
+        for host in others:
+            nova.enable(host, False)
+        yield made
+    finally:
+        for host in others:
+            nova.enable(host)
+        forget(nova, *made.values())
+        for host in DOOMED, SPARE:
+            with contextlib.suppress(KitError):  # the test has killed one of them
+                nova.kill_host(host)
+            nova.call("DELETE", f"/os-services/{nova.services()[host]['id']}")
+        nova.call("DELETE", f"/os-aggregates/{zone}")
+        nova.call("DELETE", f"/flavors/{ZONE}")
+
+
+def leave_room(nova, host, memory_mib):
+    """Another consumer in Placement takes all of a host's memory but this. Returns its id."""
+    consumer = str(uuids.uuid4())
+    nova.database.sql(f"""
+        INSERT INTO allocations (resource_provider_id, consumer_id, resource_class_id, used)
+        SELECT p.id, '{consumer}', i.resource_class_id,
+               (i.total - i.reserved) * i.allocation_ratio - {memory_mib} - SUM(a.used)
+        FROM resource_providers p JOIN inventories i ON i.resource_provider_id = p.id
+        JOIN resource_classes c ON c.id = i.resource_class_id AND c.name = 'MEMORY_MB'
+        JOIN allocations a ON a.resource_provider_id = p.id AND a.resource_class_id = c.id
+        WHERE p.name = '{host}';
+        INSERT INTO consumers (uuid, project_id, user_id, generation)
+        SELECT '{consumer}', project_id, user_id, 1 FROM consumers LIMIT 1""", "placement")
+    return consumer
+
+
+def test_the_forecast_comes_true(cloud):
+    nova = cloud.nova
+    with zone_of_two_hosts(nova) as made, cloud_site(
+            cloud, process_unfinished_notifications_interval=3600) as site:
+        together, apart = (nova.call("POST", "/os-server-groups", {"server_group": {
+            "name": policy, "policies": [policy]}})["server_group"]["id"]
+            for policy in ("affinity", "anti-affinity"))
+        first = {"HA_Priority": "9"}  # so that there is room for them, and another reason counts
+        made["etcd1"] = boot(nova, "etcd1", SPARE, apart)
+        made["etcd2"] = boot(nova, "etcd2", DOOMED, apart, first)
+        made["tied"] = boot(nova, "tied", DOOMED, together, first)
+        made["win"] = boot(nova, "win", DOOMED, metadata=first)
+        made["amphora"] = boot(nova, "amphora", DOOMED, metadata={"HA_Exclude": "True", **first})
+        made["db"] = boot(nova, "db", DOOMED, metadata={"HA_Priority": "1"})
+        made["web"] = boot(nova, "web", DOOMED)
+        for server in made.values():
+            wait_for(nova, server, "ACTIVE")
+        # Nova's fake driver has no vTPM to offer.
+        nova.database.sql(
+            "UPDATE instance_extra SET flavor = JSON_SET(flavor,"
+            """ '$.cur."nova_object.data".extra_specs', JSON_OBJECT('hw:tpm_version', '2.0'))"""
+            f" WHERE instance_uuid = '{made['win']}'", "nova")
+        made["filler"] = leave_room(nova, SPARE, MIB)
+        site.segment_of("auto", DOOMED, SPARE)
+
+        _, verdicts = what_if(site.services, DOOMED)
+        assert fates(verdicts) == {
+            "db": ("recovered", None), "web": ("stays", "no_room"), "win": ("stays", "vtpm"),
+            "tied": ("stays", "affinity"), "etcd2": ("stays", "anti_affinity"),
+            "amphora": ("stays", "excluded")}
+
+        def assert_refused(name):
+            nova.act(made[name], "evacuate", {})
+            wait_for(nova, made[name], "ERROR")
+            assert "No valid host" in nova.server(made[name])["fault"]["message"]
+
+        nova.kill_host(DOOMED)
+        site.engine()
+        site.services.manage("host", "confirm-off", DOOMED, "--yes")
+        report = wait_until(site.rest.notifications, 120, "the notification")[0]
+        site.end(report["notification_uuid"])
+        for name, verdict in verdicts.items():
+            seen = nova.server(made[name])
+            assert (seen["status"], seen["OS-EXT-SRV-ATTR:host"]) == (
+                "ACTIVE", verdict["target"] or DOOMED), name
+            assert nova.evacuations(made[name], DOOMED) == (["done"] if name == "db" else []), name
+
+        assert_refused("web")
+        forget(nova, made.pop("db"))  # which makes room
+        assert_refused("tied")
+        assert_refused("etcd2")
+        with pytest.raises(KitError, match="vTPM"):
+            nova.act(made["win"], "evacuate", {})
+        nova.act(made["amphora"], "evacuate", {})
+        wait_until(lambda: nova.evacuations(made["amphora"], DOOMED) == ["done"], 300,
+                   "Nova to use that room", 1)
