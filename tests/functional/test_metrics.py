@@ -255,6 +255,9 @@ ALERT_SERIES = {
     "MasakariHostNotRecovered": {'masakari_hosts{state="suspect"}': "1x20 0x30",
                                  'masakari_hosts{state="fencing"}': "0x20 1x30"},
     "MasakariHostOutOfService": {'masakari_hosts{state="down"}': "1x50"},
+    "MasakariStorageFailed": {'masakari_instances_down{state="storage_failed"}': "0x9 1x40"},
+    "MasakariInstancesWait": {'masakari_instances_down{state="waiting"}': "1x50"},
+    "MasakariInstanceRanTwice": {"masakari_stale_copies_stopped_total": "0x9 1x40"},
     "MasakariRecoveryPaused": {"masakari_recovery_paused_seconds": "14000+15x50"},
     "MasakariRecoveryFailed":
         {'masakari_notifications_total{type="VM",status="failed"}': "_x9 1x40"},
@@ -278,7 +281,7 @@ ALERT_SERIES = {
 # The seconds between the samples of the alerts that wait for more than ten minutes.
 SLOW_ALERTS = {"MasakariHostNotRecovered": 30, "MasakariHostOutOfService": 2400,
                "MasakariSegmentToleratesNoFailure": 120, "MasakariInstancesUnprotected": 120,
-               "MasakariForecastOutdated": 120}
+               "MasakariForecastOutdated": 120, "MasakariInstancesWait": 30}
 
 
 @pytest.mark.parametrize("step", sorted({15, *SLOW_ALERTS.values()}))

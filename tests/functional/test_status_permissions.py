@@ -67,7 +67,7 @@ def test_an_account_that_may_do_everything(nova, findings):
     nova.boot("cmp1")
     lines = findings()
     one(lines, "OK", "permissions", "Nova allows 13 of the 13 calls")
-    one(lines, "OK", "permissions", "not tried", "stop, start, lock", "has the role admin")
+    one(lines, "OK", "permissions", "not tried", "stop, start, pause", "has the role admin")
     assert len(lines) == 2
 
 
