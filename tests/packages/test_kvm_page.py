@@ -19,12 +19,13 @@ from kit.debian import Debian, IMAGES
 from kit.host import KitError, short_directory, wait_until
 from kit.packages import Machine, build
 from kit.pages import shell_blocks
-from kit.witness import Witness
+from kit.witness import NovaWitness, Witness
 
 pytestmark = [pytest.mark.xdist_group("packages"), pytest.mark.timeout(3600), pytest.mark.full]
 PAGE = "install/libvirt.md"
 NAMES = ("h1", "h2", "h3")
 STORAGE = "/srv/kvm"
+MONITORS_CONF = "/etc/masakarimonitors/masakarimonitors.conf"
 LIMIT_S = 400
 NOT_IN_IMAGE = ["libvirt-daemon-lock", "libvirt-daemon-plugin-lockd", "fence-agents-ipmilan"]
 
@@ -90,6 +91,29 @@ class Hosts:
         self.site[name].forget()
         self.site[name].power_on()
 
+    def shut_down(self, name, command):
+        self.machines[name].try_run(command)  # which may end the shell too
+        self.site[name].wait_off(LIMIT_S)
+        self.off.add(name)
+
+    def set_monitor_option(self, line):
+        for name in NAMES:
+            self.type(name, f"printf '[host]\\n{line}\\n' >>{MONITORS_CONF}\n"
+                            "systemctl restart masakari-hostmonitor")
+
+    def wait_restart(self, name, writer):
+        """Returns the host on which an instance writes again."""
+        self.disks[name].wait_writer(but=writer, timeout=LIMIT_S, interval=0.2)
+        host, = self.where(name)
+        return host
+
+    def take_back(self, name):
+        self.wait(lambda: self.states()[name] == "down", "the end of the evacuation")
+        self.boot(name)
+        self.site[name].wait(LIMIT_S)
+        self.wait(lambda: self.type(name, f"masakari-manage host return {name}; echo done"),
+                  f"{name} to return")
+
     def live(self):
         return [name for name in NAMES if name not in self.off]
 
@@ -99,6 +123,7 @@ class Hosts:
     def start(self, host, name):
         """Starts an instance whose guest writes on a shared disk."""
         disk = self.disks[name] = Witness(self.storage / f"{name}.img")
+        disk.path.write_bytes(NovaWitness.image())  # that guest obeys the power button
         disk.path.chmod(0o666)
         device = disk.device(lock=True).replace(str(self.storage), STORAGE)
         self.site[host].write(f"/srv/{name}.xml", guest.firmware(name, devices=[device]))
@@ -204,17 +229,11 @@ def test_a_host_dies_with_its_api_its_engine_and_its_database(hosts):
     hosts.start(victim, "db")
     writer = hosts.disks["db"].writer()
     hosts.crash(victim)
-    hosts.disks["db"].wait_writer(but=writer, timeout=LIMIT_S, interval=0.2)
-    hosts.wait(lambda: hosts.states()[victim] == "down", "the end of the evacuation")
-    new_host, = hosts.where("db")
-    assert any(f"is now on host {new_host}" in hosts.type(name, "journalctl -u masakari-engine")
-               for name in hosts.live())
-
-    hosts.boot(victim)
-    hosts.site[victim].wait(LIMIT_S)
-    hosts.wait(lambda: hosts.type(new_host, f"masakari-manage host return {victim}; echo done"),
-               f"{victim} to return")
+    new_host = hosts.wait_restart("db", writer)
+    hosts.take_back(victim)
     assert hosts.where("db") == [new_host]
+    assert any(f"is now on host {new_host}" in hosts.type(name, "journalctl -u masakari-engine")
+               for name in NAMES if name != victim)
 
 
 def test_a_host_is_drained_and_rebooted(hosts):
@@ -223,14 +242,21 @@ def test_a_host_is_drained_and_rebooted(hosts):
     drain, reboot, finish = shell_blocks(PAGE, "Drain")
     hosts.type("h3", drain)
     assert hosts.where("mail") == ["h2"]
-    hosts.machines["h3"].try_run(reboot)  # which may end the shell too
-    hosts.site["h3"].wait_off(LIMIT_S)
+    hosts.shut_down("h3", reboot)
     hosts.boot("h3")
     hosts.site["h3"].wait(LIMIT_S)
     hosts.type("h3", finish)
     hosts.wait_ready()
     assert hosts.where("mail") == ["h2"] and hosts.disks["mail"].writer() == writer
     assert hosts.fenced() == set()
+
+
+def test_a_host_is_rebooted_with_its_instances(hosts):
+    writer = hosts.disks["mail"].writer()
+    hosts.shut_down("h2", "systemctl reboot")
+    hosts.boot("h2")
+    hosts.site["h2"].wait(LIMIT_S)
+    assert hosts.wait_restart("mail", writer) == "h2"
 
 
 def power_cut(hosts, back):
@@ -252,27 +278,32 @@ def test_a_power_cut_after_which_a_host_is_slow(hosts):
         "h1", "journalctl --boot -u masakari-hostmonitor"), "the grace period of h2")
     hosts.boot("h2")
     hosts.site["h2"].wait(LIMIT_S)
-    for name, writer in writers.items():
-        hosts.disks[name].wait_writer(but=writer, timeout=LIMIT_S, interval=0.2)
-    assert {name: hosts.where(name) for name in hosts.disks} == homes
+    assert {name: [hosts.wait_restart(name, writer)] for name, writer in writers.items()} == homes
     assert hosts.fenced() == set()
 
 
+def test_a_host_is_shut_down_and_stays_off(hosts):
+    """Its monitor has to say why the instances stop before the API on that host stops too."""
+    hosts.set_monitor_option("absence_wait = 20")
+    writer = hosts.disks["mail"].writer()
+    hosts.shut_down("h2", "systemctl poweroff")
+    assert hosts.wait_restart("mail", writer) != "h2"
+    hosts.take_back("h2")
+
+
 def test_a_power_cut_after_which_a_host_stays_dead(hosts):
-    for name in NAMES:
-        hosts.type(name, "printf '[host]\\nstartup_grace = 30\\n'"
-                         " >>/etc/masakarimonitors/masakarimonitors.conf")
-    assert hosts.where("mail") == ["h2"]
+    hosts.set_monitor_option("startup_grace = 30")
+    hosts.start("h2", "news")
     writers = power_cut(hosts, ["h1", "h3"])
-    command = shell_blocks(PAGE, "After a power cut")[0]
     hosts.wait(lambda: "mariadb.service is not running" in hosts.type(
         "h1", "masakari-status doctor --only host || true"), "doctor to name the database")
-    for name in hosts.live():
-        hosts.wait(lambda name=name: "Recovered position" in hosts.type(
-            name, "journalctl --boot -u mariadb"), "the position of the database")
-    hosts.type("h1", command)
+    positions = {name: hosts.wait(lambda name=name: hosts.type(
+        name, "journalctl --boot -u mariadb | grep 'Recovered position'"), "Galera's position")
+        for name in hosts.live()}
+    newest = max(positions, key=lambda name: int(positions[name].rpartition(":")[2]))
+    hosts.type(newest, shell_blocks(PAGE, "After a power cut")[0])
     for name, writer in writers.items():
-        hosts.disks[name].wait_writer(but=writer, timeout=LIMIT_S, interval=0.2)
-        assert len(hosts.where(name)) == 1
-    hosts.site["h3"].wait(LIMIT_S)
-    assert "Synced" in hosts.type("h3", "mariadb -e \"SHOW STATUS LIKE 'wsrep_local_state_c%'\"")
+        hosts.wait_restart(name, writer)
+    for name in hosts.live():
+        hosts.wait(lambda name=name: "Synced" in hosts.type(
+            name, "mariadb -e \"SHOW STATUS LIKE 'wsrep_local_state_comment'\""), "Galera")

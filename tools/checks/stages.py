@@ -198,8 +198,8 @@ def packages(stage: Stage) -> None:
 
 
 def packages_full(stage: Stage) -> None:
-    """the same for all releases of Debian, and RPMs"""
-    stage.pytest(stage.root / "build", ["tests/packages"], workers=0)
+    """the same for all releases of Debian, RPMs, and three KVM hosts set up from the manual"""
+    stage.pytest(build_plain(stage), ["tests/packages"], workers=0)
 
 
 def image(stage: Stage) -> None:
