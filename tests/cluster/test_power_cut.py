@@ -62,15 +62,14 @@ def test_a_slow_host_joins_unharmed_and_is_watched_from_then_on(release):
 
 @pytest.mark.parametrize("release", [FULL, PACEMAKER_3])
 def test_a_remote_node_that_never_boots(release):
-    with monitoring(release, ["h1"], remotes=["r1"], options=EAGER) as it:
+    """Without Pacemaker's fencing, which does not wait for a remote node."""
+    with monitoring(release, ["h1"], remotes=["r1"], fencing=False, options=EAGER) as it:
         power_cut(it, ["h1"])
-        it.cluster.power.stays_on = True
         it.start_monitors()
         it.wait_log("h1", WAITING, timeout=300)
         stays(it)
-        assert fencings(it) == []
         end_grace(it, ["h1"])
-        wait_until(lambda: "r1 STOPPED NORMAL fenced" in it.reports(), 300, "the report")
+        it.wait_reports("r1 STOPPED NORMAL", timeout=300)
 
 
 @pytest.mark.full
