@@ -107,9 +107,12 @@ def test_the_hosts_together():
         one(lines, "OK", "redundancy", "an engine survives")
         assert status == 0, lines
 
+        site.guest("h2", "unmarked")
+        services.options["host_failure"] = {"evacuate_all_instances": "false"}
+        _, lines = doctor(services)
+        assert "openstack" not in one(lines, "WARNING", "protection", "unmarked")
         site.change_host("h1", on_maintenance=True)
         site.change_segment(enabled=False)
-        services.options["host_failure"] = {"evacuate_all_instances": "false"}
         _, lines = doctor(services)
         one(lines, "WARNING", "segments", "masakari-manage host maintenance HOST off")
         one(lines, "WARNING", "segments", "curl -X PUT")
