@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* masakari-status doctor: whether this deployment is ready for a host to die. */
+/* masakari-status doctor: whether this deployment is ready for a host failure. */
 
 #include "base/error.h"
 #include "base/log.h"
@@ -32,7 +32,7 @@ static const GOptionEntry options[] = {
      "or those and the setup of this KVM host without OpenStack (host)",
      "cluster|host"},
     {"shared-storage", 0, 0, G_OPTION_ARG_NONE, &shared_storage,
-     "all hosts share the disks of servers (Ceph, NFS), so an evacuation keeps them", NULL},
+     "all hosts share the instances' disks (Ceph, NFS), so an evacuation keeps them", NULL},
     {"timeout", 0, 0, G_OPTION_ARG_INT, &timeout_s, "how long each check may take (30)", "SECONDS"},
     {"json", 0, 0, G_OPTION_ARG_NONE, &as_json, "print the findings as JSON", NULL},
     G_OPTION_ENTRY_NULL,
@@ -189,7 +189,7 @@ run_checks(MskDoctor *doctor, const MskDoctorCheck *kinds, size_t n, GPtrArray *
                            doctor->timeout_s);
         } else {
             msk_doctor_add(findings, MSK_FINDING_PROBLEM, kinds[i].subject,
-                           "see whether it hangs; --timeout gives it longer",
+                           "check whether the service hangs, or allow more time with --timeout",
                            "no answer within %u s", doctor->timeout_s);
         }
         checks[i] = NULL;
@@ -222,7 +222,7 @@ examine(MskDoctor *doctor, GPtrArray *findings)
                        "all servers"},
         {.subject = "room",
          .run = msk_doctor_placement,
-         .unfinished = "not known: Nova and Placement have not told of all hosts"},
+         .unfinished = "not known: Nova and Placement have not listed all hosts"},
     };
     static const MskDoctorCheck inventory = {.subject = "protection", .run = msk_doctor_survey};
     static const MskDoctorCheck permissions = {.subject = "permissions",
@@ -273,7 +273,7 @@ examine_host(MskDoctor *doctor, GPtrArray *findings)
 
 /* ---- output ------------------------------------------------------------------------------ */
 
-/* What users typed is on one line, and gives a terminal no orders. */
+/* What users typed is on one line, and contains no terminal escape sequences. */
 static char *
 one_line(const char *text)
 {
@@ -329,7 +329,8 @@ load_settings(MskDoctor *doctor, MskEngineSettings *settings, GPtrArray *finding
 
     if (!msk_engine_settings_load(doctor->config, settings, &error)) {
         msk_doctor_add(findings, MSK_FINDING_PROBLEM, "configuration",
-                       "correct it: masakari-engine does not start with it", "%s", error->message);
+                       "correct that option; masakari-engine does not start until you do", "%s",
+                       error->message);
         return;
     }
     doctor->engine = settings;
@@ -399,7 +400,7 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_st
 const MskStatusCommand msk_status_doctor = {
     .name = "doctor",
     .usage = "doctor [OPTION...]",
-    .help = "say whether this deployment is ready for a host to die, one line a finding; exit "
+    .help = "check whether this deployment is ready for a host failure, one line per finding; exit "
             "status 1: there are warnings, 2: there are problems",
     .options = options,
     .run = run,
