@@ -245,7 +245,8 @@ refuse(MskApiCall *call)
 static void
 answer_unavailable(MskApiCall *call, const GError *error)
 {
-    log_error("a token cannot be validated: %s", error->message);
+    log_error("a token cannot be validated, so its request is refused; check Keystone: %s",
+              error->message);
     if (call->settings->auth->delays_decision) {
         refuse(call);
         return;

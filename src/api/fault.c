@@ -101,7 +101,8 @@ msk_fault_error(MskApiCall *call, const GError *error)
     for (size_t i = 0; i < G_N_ELEMENTS(errors); i++) {
         if (errors[i].code == code) {
             if (code == MSK_ERROR_INTERNAL) {
-                log_error("%s %s: %s", call->http->method, call->http->target, error->message);
+                log_error("%s %s failed with status %u: %s", call->http->method, call->http->target,
+                          errors[i].status, error->message);
             } else {
                 log_warning("%s %s failed with status %u: %s", call->http->method,
                             call->http->target, errors[i].status, error->message);

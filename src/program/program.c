@@ -255,7 +255,9 @@ on_drain_timeout(gpointer data)
 {
     MskProgram *self = data;
 
-    log_warning("work did not finish within graceful_shutdown_timeout; stopping now");
+    log_warning(
+        "work did not finish within graceful_shutdown_timeout; stopping now. Requests in progress "
+        "are cut off, and recoveries go on after the next start or on another engine");
     msk_program_quit(self, NULL);
     return G_SOURCE_REMOVE;
 }

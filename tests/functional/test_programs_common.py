@@ -376,7 +376,8 @@ def test_draining_is_bounded(home):
         status, out, err = probe.end()
     assert (status, out) == (EX_OK, "draining: yes\nstopped: yes\n")
     assert [message for level, _, message in messages(err) if level == "WARNING"] == [
-        "work did not finish within graceful_shutdown_timeout; stopping now"]
+        "work did not finish within graceful_shutdown_timeout; stopping now. Requests in progress "
+        "are cut off, and recoveries go on after the next start or on another engine"]
 
 
 def test_a_failed_start(home):

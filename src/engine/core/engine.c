@@ -190,7 +190,8 @@ keep_lease(MskEngine *self)
         return true;
     }
     if (self->uuid == NULL && !take_identity(self, &error)) {
-        log_error("This engine cannot register, trying again: %s", error->message);
+        log_error("This engine cannot take its lock, so it recovers nothing; trying again: %s",
+                  error->message);
         drop_identity(self);
         return false;
     }

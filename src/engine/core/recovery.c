@@ -456,7 +456,8 @@ msk_recovery_failed(MskRecovery *self, const GError *error)
     }
     g_mutex_unlock(&self->lock);
     if (new) {
-        log_warning("Notification %s: %s", uuid_of(self), error->message);
+        log_warning("Notification %s: a step of its recovery has failed: %s", uuid_of(self),
+                    error->message);
     }
 }
 

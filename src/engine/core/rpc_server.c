@@ -50,7 +50,8 @@ get_details(const MskRpcServer *self, const char *uuid, json_t **ret_failure)
 static json_t *
 refuse(json_t *failure, json_t **ret_failure)
 {
-    log_warning("Refused an RPC request: %s",
+    log_warning("Refused an RPC request, and its sender gets the error. No recovery is lost, as "
+                "engines also read the database. The cause: %s",
                 json_string_value(json_object_get(failure, "message")));
     *ret_failure = failure;
     return NULL;

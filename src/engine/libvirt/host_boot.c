@@ -51,7 +51,8 @@ define_again(const MskHostReading *reading, const MskStoredGuest *known, bool *r
                                                            known->definition, &error)) {
         return true;
     }
-    log_warning("%s", error->message);
+    log_warning("Instance %s cannot be defined again on host %s, so it stays off: %s", ref.uuid,
+                ref.host, error->message);
     return error->code != MSK_ERROR_UNAVAILABLE; /* otherwise its recovery fails, and names it */
 }
 
@@ -160,7 +161,9 @@ undefine_if_moved(const MskHostReading *reading, const MskGuest *guest, const Ms
                  ref.uuid);
         return true;
     }
-    log_warning("%s", error->message);
+    log_warning(
+        "Instance %s lives elsewhere and cannot be undefined on host %s; do not start it there: %s",
+        ref.uuid, ref.host, error->message);
     return error->code != MSK_ERROR_UNAVAILABLE && error->code != MSK_ERROR_CONFLICT;
 }
 

@@ -341,7 +341,8 @@ msk_monitor_free(MskMonitor *self)
     }
     msk_notifier_free(self->notifier);
     if (self->disk != NULL && !msk_disk_flush(self->disk, DISK_FLUSH_MS) && self->has_state_dir) {
-        log_warning("some state could not be written to disk and is lost");
+        log_warning("undelivered notifications or the last known states could not be written to "
+                    "disk, and are lost; check that [DEFAULT] state_path is writable and has room");
     }
     msk_spool_free(self->spool);
     msk_disk_free(self->disk);

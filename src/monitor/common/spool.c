@@ -11,6 +11,7 @@
 
 /* Spool files are far smaller than this. */
 #define MAX_FILE_BYTES ((size_t) 64 * 1024)
+#define SPOOL_REMEDY   "Make the API reachable, and recover that one by hand"
 
 struct MskSpool {
     char *dir;
@@ -51,7 +52,9 @@ quarantine(const MskSpool *self, const char *name, const char *reason)
             reason, to, g_strerror(errno));
         return;
     }
-    log_warning("%s is not a valid spool file (%s); moved to %s", from, reason, to);
+    log_warning("%s is not a valid spool file (%s); moved to %s. The notification in it is not "
+                "sent: check the instances of this host",
+                from, reason, to);
 }
 
 /* "<20 digits>.json". The temporary file of an interrupted write has a further suffix. */
@@ -106,7 +109,8 @@ load_file(MskSpool *self, const char *name)
         return;
     }
     if (!g_file_get_contents(path, &text, &length, &error)) {
-        log_warning("cannot read the spool file %s: %s", path, error->message);
+        log_warning("cannot read the spool file %s, so the notification in it is not sent: %s",
+                    path, error->message);
         return;
     }
     report = msk_report_from_text(text, length, &error);
@@ -186,13 +190,14 @@ make_room(MskSpool *self, const MskReport *report, size_t size_bytes)
             victim = find_to_give_up(self, true);
         }
         if (victim == NULL) {
-            log_error("the spool is full (%u notifications): notification %s for %s is LOST",
+            log_error("%u notifications wait for masakari-api, and the spool holds no more: the "
+                      "new notification %s for %s is LOST. " SPOOL_REMEDY,
                       self->entries.length, report->payload, report->subject);
             return false;
         }
-        log_error(
-            "the spool is full (%u notifications): notification %s for %s is LOST to make room",
-            self->entries.length, victim->report->payload, victim->report->subject);
+        log_error("%u notifications wait for masakari-api, and the spool holds no more: the old "
+                  "notification %s for %s is LOST to make room. " SPOOL_REMEDY,
+                  self->entries.length, victim->report->payload, victim->report->subject);
         msk_spool_remove(self, victim);
     }
     return true;

@@ -194,7 +194,8 @@ load(GuestMonitor *self)
         text == NULL ? NULL : msk_life_memory_from_text(text, length, self->boot_id, &error);
 
     if (records == NULL && !g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
-        log_warning("cannot load the saved agent state from %s; starting without it: %s",
+        log_warning("cannot load the saved agent state from %s; a guest that hangs now is not "
+                    "reported until its agent has answered once: %s",
                     self->memory_path, error->message);
     }
     for (unsigned i = 0; records != NULL && i < records->len; i++) {

@@ -293,7 +293,9 @@ note_corosync(Cluster *self)
     const char *problem = self->corosync != NULL ? msk_corosync_problem(self->corosync) : "";
 
     if (*problem != '\0' && !self->is_corosync_silent) {
-        log_warning("cannot coordinate with the other monitors: %s", problem);
+        log_warning("cannot coordinate with the other monitors; failures are still reported, "
+                    "possibly twice: %s",
+                    problem);
     }
     self->is_corosync_silent = *problem != '\0';
 }
@@ -425,8 +427,10 @@ request_fencing(const PowerQuery *question, bool turns_off)
                                  : "died together with the cluster's designated controller");
     if (!msk_pacemaker_fence(question->host, turns_off, (unsigned) waited_s + FENCING_TOLERANCE_S,
                              &error)) {
-        log_warning("Pacemaker was asked to fence host %s, and has not confirmed it: %s",
-                    question->host, error->message);
+        log_warning("Pacemaker was asked to fence host %s, and has not confirmed it: %s. The host "
+                    "may still run, so its instances stay where they are. Check its fence device, "
+                    "or power it off and run: masakari-manage host confirm-off %s",
+                    question->host, error->message, question->host);
     }
 }
 

@@ -535,8 +535,9 @@ load_memories(const char *path)
 
     if ((text == NULL && !g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) ||
         (text != NULL && !msk_host_memory_from_text(memories, text, length, &error))) {
-        log_warning("cannot load the saved host state from %s; starting without it: %s", path,
-                    error->message);
+        log_warning("cannot load the saved host state from %s; a host that is down may be reported "
+                    "again: %s",
+                    path, error->message);
     }
     return memories;
 }

@@ -52,9 +52,10 @@ log_differences(MskSegmentNames *self)
         const char *name = msk_segment_names_of(self, host);
 
         if (name != host) {
-            log_warning("host %s of the cluster has the name %s in its failover segment; it is "
-                        "reported under that one",
-                        host, name);
+            log_warning(
+                "host %s of the cluster has the name %s in its failover segment; its failure is "
+                "reported as that of %s. Nothing needs to be done if they are the same machine",
+                host, name, name);
         } else {
             log_warning("host %s of the cluster is in no failover segment, or its name is "
                         "ambiguous without a domain: its failure would not be recovered. Add it to "

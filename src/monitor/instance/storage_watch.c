@@ -255,10 +255,11 @@ load(MskStorageWatch *self)
     json_t *had_errors = NULL;
 
     if (all == NULL && g_file_test(self->path, G_FILE_TEST_EXISTS)) {
-        log_warning(
-            "%s is damaged: %s. If 'masakari-status hosts' shows instances of this host that "
-            "wait for their storage, put the host on maintenance for a minute to end that",
-            self->path, problem.text);
+        log_warning("%s is damaged and is ignored: %s. It listed the instances whose disks had "
+                    "failed, so they are not resumed by themselves. If 'masakari-status hosts' "
+                    "shows any, resume them when their storage works, and clear the list with "
+                    "'masakari-manage host maintenance HOST on' and, a minute later, 'off'",
+                    self->path, problem.text);
     }
     json_object_foreach(json_object_get(all, "had_errors"), uuid, had_errors)
     {

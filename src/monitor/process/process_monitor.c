@@ -313,7 +313,8 @@ static void
 log_failure(Job *self)
 {
     if (self->error != NULL) {
-        log_error("%s: %s", self->entry->name, self->error->message);
+        log_error("a command for process %s has failed; check its entry in the process list: %s",
+                  self->entry->name, self->error->message);
         g_clear_error(&self->error);
     }
 }
@@ -403,7 +404,9 @@ load(ProcessMonitor *self)
     bool is_this_boot = lines[0] != NULL && g_str_equal(lines[0], self->boot_id);
 
     if (text == NULL && !g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
-        log_warning("cannot load the saved process state; starting without it: %s", error->message);
+        log_warning("cannot load the saved process state; a process that ended while no monitor "
+                    "ran is treated as one that has not started yet: %s",
+                    error->message);
     }
     for (size_t i = 0; lines[0] != NULL && lines[i] != NULL; i++) {
         bool is_reported = g_str_has_prefix(lines[i], REPORTED);
