@@ -400,7 +400,8 @@ msk_store_boot_save(MskStore *self, const MskClaimRef *ref, const char *host, in
     "('new', 'running'))"
 #define IS_OFF          "EXISTS (SELECT 1 FROM masakari_c_hosts_off f WHERE f.host = h.name)"
 #define FLAG(condition) ", CASE WHEN " condition " THEN 1 ELSE 0 END"
-#define FLAGS           FLAG(IS_PROTECTED) FLAG(HAS_FAILED) FLAG(IS_RECOVERING) FLAG(IS_OFF) FLAG(IS_ALONE)
+#define STATE_FLAGS     FLAG(IS_PROTECTED) FLAG(HAS_FAILED) FLAG(IS_RECOVERING) FLAG(IS_OFF)
+#define FLAGS           STATE_FLAGS FLAG(IS_ALONE)
 #define HOSTS                                                                                      \
     "SELECT h.name, h.failover_segment_id" FLAGS ", h.on_maintenance, h.uuid FROM hosts h JOIN "   \
     "failover_segments s ON s.uuid = h.failover_segment_id LEFT JOIN masakari_c_host_states r ON " \
