@@ -397,8 +397,8 @@ msk_compute_list_aggregates(MskCompute *self, MskComputeCall *call, GError **err
 }
 
 GPtrArray *
-msk_compute_list_server_groups(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
-                               GError **error)
+msk_compute_list_server_groups(MskCompute *self, MskComputeCall *call, const char *const *uuids,
+                               int64_t timeout_us, GError **error)
 {
     Work work = {0};
     GPtrArray *result = NULL;
@@ -407,7 +407,7 @@ msk_compute_list_server_groups(MskCompute *self, MskComputeCall *call, int64_t t
         return NULL;
     }
     if (begin(&work, self, call, "list_server_groups")) {
-        result = self->driver->list_server_groups(self, work.call, timeout_us, &work.reason);
+        result = self->driver->list_server_groups(self, work.call, uuids, timeout_us, &work.reason);
     }
     return end(&work, result != NULL, error) ? result : NULL;
 }

@@ -108,8 +108,8 @@ typedef struct {
     bool (*reset_state)(MskCompute *self, MskComputeCall *call, const char *uuid,
                         MskVmState vm_state, GError **error);
     GPtrArray *(*list_aggregates)(MskCompute *self, MskComputeCall *call, GError **error);
-    GPtrArray *(*list_server_groups)(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
-                                     GError **error);
+    GPtrArray *(*list_server_groups)(MskCompute *self, MskComputeCall *call,
+                                     const char *const *uuids, int64_t timeout_us, GError **error);
     GPtrArray *(*list_hypervisors)(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
                                    GError **error);
     bool (*read_room)(MskCompute *self, MskComputeCall *call, MskHypervisor *hypervisor,
@@ -313,10 +313,11 @@ GPtrArray *msk_compute_list_aggregates(MskCompute *self, MskComputeCall *call, G
 
 /* For the next three, @timeout_us is 0 or a shorter limit for each request than the usual one. */
 
-/** msk_compute_list_server_groups: Returns: (transfer full) (element-type MskServerGroup) those of
- *  all projects. */
+/** msk_compute_list_server_groups: @uuids: of servers, ended by NULL. Returns: (transfer full)
+ *  (element-type MskServerGroup) their groups, and perhaps others. */
 GPtrArray *msk_compute_list_server_groups(MskCompute *self, MskComputeCall *call,
-                                          int64_t timeout_us, GError **error);
+                                          const char *const *uuids, int64_t timeout_us,
+                                          GError **error);
 
 /** msk_compute_list_hypervisors: Returns: (transfer full) (element-type MskHypervisor) without
  *  their room. */

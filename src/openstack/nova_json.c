@@ -529,6 +529,26 @@ msk_nova_parse_server_groups(const char *body, size_t length, GPtrArray *into, G
     return root != NULL;
 }
 
+MskServerGroup *
+msk_nova_parse_server_group(const char *body, size_t length, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "server_group", JSON_OBJECT, error);
+
+    return root != NULL ? group_from(json_object_get(root, "server_group")) : NULL;
+}
+
+bool
+msk_nova_parse_own_group(const char *body, size_t length, char **ret_id, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "server", JSON_OBJECT, error);
+    const Json *groups = json_object_get(json_object_get(root, "server"), "server_groups");
+
+    if (root != NULL) {
+        *ret_id = g_strdup(json_string_value(json_array_get(groups, 0)));
+    }
+    return root != NULL;
+}
+
 static const char *const resource_classes[MSK_N_AMOUNTS] = {
     [MSK_AMOUNT_MEMORY_MIB] = "MEMORY_MB",
     [MSK_AMOUNT_VCPUS] = "VCPU",

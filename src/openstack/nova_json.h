@@ -68,6 +68,13 @@ bool msk_nova_parse_hypervisor_ids(const char *body, size_t length, GPtrArray *i
 /** msk_nova_parse_server_groups: {"server_groups": [...]}. @into: (element-type MskServerGroup) */
 bool msk_nova_parse_server_groups(const char *body, size_t length, GPtrArray *into, GError **error);
 
+/** msk_nova_parse_server_group: {"server_group": {...}}. Returns: (transfer full) (nullable) */
+MskServerGroup *msk_nova_parse_server_group(const char *body, size_t length, GError **error);
+
+/** msk_nova_parse_own_group: {"server": {"server_groups": [id]}}.
+ *  @ret_id: (out) (transfer full) (nullable) NULL when it is in no group. */
+bool msk_nova_parse_own_group(const char *body, size_t length, char **ret_id, GError **error);
+
 /** msk_nova_parse_inventories: Placement's {"inventories": {"VCPU": {"total", "reserved",
  *  "allocation_ratio"}}}. Sets the room of @into to that of an empty host. */
 bool msk_nova_parse_inventories(const char *body, size_t length, MskHypervisor *into,

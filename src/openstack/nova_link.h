@@ -24,6 +24,7 @@ typedef struct MskNovaLink MskNovaLink;
 #define MSK_NOVA_MIGRATIONS  59 /* migrations have uuids */
 #define MSK_NOVA_GROUP_RULES 64 /* an anti-affinity group tells its max_server_per_host */
 #define MSK_NOVA_DOWN_CELLS  69 /* Nova lists services whose cell is unreachable */
+#define MSK_NOVA_OWN_GROUP   71 /* a server tells its group */
 #define MSK_NOVA_PINNED_ZONE 96 /* a server tells whether it is bound to its availability zone */
 
 /** msk_nova_link_add_options: those below [DEFAULT] and [nova]. */

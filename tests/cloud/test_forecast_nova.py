@@ -75,6 +75,22 @@ def leave_room(nova, host, memory_mib):
     return consumer
 
 
+@contextlib.contextmanager
+def many_groups(nova, like):
+    """So many empty server groups that those of a host are looked up through its instances."""
+    nova.database.sql(f"""
+        INSERT INTO instance_groups (user_id, project_id, uuid, name)
+        SELECT user_id, project_id, UUID(), 'many' FROM instance_groups, seq_1_to_100
+        WHERE uuid = '{like}';
+        INSERT INTO instance_group_policy (policy, group_id)
+        SELECT 'affinity', id FROM instance_groups WHERE name = 'many'""", "nova_api")
+    yield
+    nova.database.sql("""
+        DELETE p FROM instance_group_policy p JOIN instance_groups g ON g.id = p.group_id
+        WHERE g.name = 'many';
+        DELETE FROM instance_groups WHERE name = 'many'""", "nova_api")
+
+
 def test_the_forecast_comes_true(cloud):
     nova = cloud.nova
     with zone_of_two_hosts(nova) as made, cloud_site(
@@ -105,6 +121,8 @@ def test_the_forecast_comes_true(cloud):
             "db": ("recovered", None), "web": ("stays", "no_room"), "win": ("stays", "vtpm"),
             "tied": ("stays", "affinity"), "etcd2": ("stays", "anti_affinity"),
             "amphora": ("stays", "excluded")}
+        with many_groups(nova, like=together):
+            assert what_if(site.services, DOOMED)[1] == verdicts
 
         def assert_refused(name):
             nova.act(made[name], "evacuate", {})

@@ -152,16 +152,34 @@ def test_a_recovery_goes_on_without_placement_and_groups():
         assert nova.servers[uuid].host != "cmp1"
 
 
-def test_a_recovery_reads_only_as_much_room_as_it_needs():
+def test_a_recovery_in_a_large_cloud_reads_only_the_room_that_it_needs():
     hosts = [f"cmp{number}" for number in range(1, 121)]
     with ModelNova(hosts) as nova, Site(nova) as site:
         site.segment_of("auto", "cmp1")
         nova.shrink_hosts()
         nova.hosts["cmp1"].memory = nova.hosts["cmp60"].memory = 9000
         uuid = nova.boot("cmp1", ram=8000)
-        fail(site, "cmp1")
+        site.engine()
+        wait_until(lambda: nova.calls["hypervisors"], 60, "the hypervisors to be listed beforehand")
+        nova.kill_host("cmp1", ago_s=90)
+        site.finish(site.report())
         assert nova.servers[uuid].host == "cmp60"
         assert 2 * 60 <= nova.calls["resource_providers"] < 2 * len(hosts)
+
+
+@pytest.mark.threads
+@pytest.mark.parametrize(("minor", "n_requests"), [(93, 2), (70, 4)])
+def test_among_many_groups_only_those_of_the_host_are_read(minor, n_requests):
+    with ModelNova() as nova, Site(nova) as site:
+        nova.minor = minor
+        site.segment_of("auto", "cmp1", "cmp2")
+        for _ in range(350):
+            nova.group("anti-affinity")
+        nova.group("affinity", nova.boot("cmp1", "app"), nova.boot("cmp1", "cache"))
+        nova.boot("cmp1", "web")
+        assert fates(what_if(site.services, "cmp1")[1]) == {
+            "web": BACK, "app": ("stays", "affinity"), "cache": ("stays", "affinity")}
+        assert nova.calls["server-groups"] == n_requests
 
 
 def test_metadata_that_cannot_be_read_are_named_and_stay_text():

@@ -1038,7 +1038,8 @@ list_changed_evacuations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComput
 
 static GPtrArray *
 list_server_groups(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
-                   G_GNUC_UNUSED int64_t timeout_us, GError **error)
+                   G_GNUC_UNUSED const char *const *uuids, G_GNUC_UNUSED int64_t timeout_us,
+                   GError **error)
 {
     g_autoptr(GPtrArray) answer =
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_server_group_free);

@@ -90,6 +90,8 @@
 
 /* Groups and room only improve a recovery, so it goes on without them after this time. */
 #define MSK_SURVEY_US MSK_SECONDS(15)
+/* Hosts are rarely added, and one whose room is not known only counts as having enough. */
+#define MSK_HYPERVISORS_AGE_US MSK_SECONDS(3600)
 /* Hosts that fail together pass their gates within this time, and share one plan. */
 #define MSK_SHARED_PLAN_US MSK_SECONDS(10)
 /* Nova accepts an evacuation within a second or two, unless it is overloaded. */

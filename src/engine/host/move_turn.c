@@ -19,7 +19,7 @@ goes_before(const MskSharedPlan *plan, const MskMoveRow *other, bool is_older,
     const MskVerdict *verdict = g_hash_table_lookup(plan->by_uuid, other->instance_uuid);
     bool is_mate = are_mates(instance, other->instance_uuid);
 
-    if (is_mate && other->status == MSK_MOVE_ONGOING) {
+    if (is_mate && (other->status == MSK_MOVE_ONGOING || other->start_us > 0)) {
         return true;
     }
     if (verdict == NULL || verdict->target == NULL) {
@@ -33,14 +33,14 @@ goes_before(const MskSharedPlan *plan, const MskMoveRow *other, bool is_older,
 
 /* All waiting moves of a host share one query. @ret_n_open: (out) moves that have not ended. */
 static bool
-must_wait(MskEvacuation *self, const MskMove *move, unsigned *ret_n_open)
+must_wait(MskEvacuation *self, const MskMove *move, int64_t max_age_us, unsigned *ret_n_open)
 {
     GPtrArray *rows = NULL;
     bool is_older = true;
     bool waits = false;
 
     msk_limit_enter(&self->one_lists);
-    if ((self->open_moves == NULL || msk_now_us() - self->listed_us >= MSK_MOVE_POLL_US / 2) &&
+    if ((self->open_moves == NULL || msk_now_us() - self->listed_us >= max_age_us) &&
         MSK_RECOVERY_STORE(self->recovery, msk_store_moves_list_open, &rows) == MSK_STORE_DONE) {
         g_clear_pointer(&self->open_moves, g_ptr_array_unref);
         self->open_moves = rows;
@@ -60,6 +60,33 @@ must_wait(MskEvacuation *self, const MskMove *move, unsigned *ret_n_open)
     return waits;
 }
 
+/* A pending move with a start time has the turn of its group. */
+static bool
+mark_turn(MskEvacuation *self, MskMoveRow *row, bool has_turn)
+{
+    if (has_turn == (row->start_us > 0)) {
+        return true;
+    }
+    row->start_us = has_turn ? g_get_real_time() : 0;
+    return msk_evacuation_save(self, row);
+}
+
+/* The move of a member with a higher priority can be stored at any moment. Each side writes before
+ * it reads, so at least one of the two sees the other. */
+static bool
+take_turn(MskEvacuation *self, const MskMove *move, unsigned *ret_n_open)
+{
+    bool is_free = !must_wait(self, move, MSK_MOVE_POLL_US / 2, ret_n_open);
+
+    if (is_free && move->verdict.instance->group != NULL) {
+        is_free = mark_turn(self, move->row, true) && !must_wait(self, move, 0, ret_n_open);
+    }
+    if (!is_free) {
+        (void) mark_turn(self, move->row, false); /* the caller sees a stopped recovery */
+    }
+    return is_free;
+}
+
 /* The other recovery may be paused. So the wait ends when no move has ended for much longer than an
  * evacuation may take. */
 MskOutcome
@@ -75,7 +102,7 @@ msk_move_wait_for_turn(MskEvacuation *evacuation, const MskMove *move)
         (move->verdict.instance->group == NULL && !evacuation->plan->is_tight)) {
         return MSK_DONE;
     }
-    while (must_wait(evacuation, move, &n_open) && msk_now_us() < until_us) {
+    while (!take_turn(evacuation, move, &n_open) && msk_now_us() < until_us) {
         MskOutcome outcome = msk_recovery_pause(evacuation->recovery, MSK_MOVE_POLL_US)
                                  ? msk_evacuation_wait_until_safe(evacuation, &until_us)
                                  : MSK_STOPPED;

@@ -150,7 +150,7 @@ allot(Move *self, MskTarget *host)
 static bool
 has_member(const GPtrArray *guests, const MskGroup *group, const char *own_uuid)
 {
-    for (unsigned i = 0; i < guests->len; i++) {
+    for (unsigned i = 0; guests != NULL && i < guests->len; i++) {
         const MskStoredGuest *guest = g_ptr_array_index(guests, i);
 
         if (!guest->moved && guest->running && !g_str_equal(guest->uuid, own_uuid) &&

@@ -157,6 +157,16 @@ msk_heartbeats_refresh(MskHeartbeats *self, MskCompute *compute, int64_t max_age
     return has_answered;
 }
 
+unsigned
+msk_heartbeats_count(MskHeartbeats *self)
+{
+    g_mutex_lock(&self->lock);
+    unsigned n = g_hash_table_size(self->services);
+
+    g_mutex_unlock(&self->lock);
+    return n;
+}
+
 void
 msk_heartbeats_expect(MskHeartbeats *self, const char *host)
 {

@@ -34,6 +34,9 @@ void msk_heartbeats_add(MskHeartbeats *self, const GPtrArray *services, int64_t 
  *  @max_age_us. Blocks. A failure is logged once. Returns: whether Nova has answered. */
 bool msk_heartbeats_refresh(MskHeartbeats *self, MskCompute *compute, int64_t max_age_us);
 
+/** msk_heartbeats_count: how many compute services Nova has listed so far. */
+unsigned msk_heartbeats_count(MskHeartbeats *self);
+
 /** msk_heartbeats_expect: a request is about to be sent that changes the service of @host, which
  *  looks like a heartbeat. */
 void msk_heartbeats_expect(MskHeartbeats *self, const char *host);

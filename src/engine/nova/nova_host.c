@@ -12,6 +12,7 @@ open_state(MskCompute *compute)
 {
     MskNovaState *self = g_new0(MskNovaState, 1);
 
+    g_mutex_init(&self->lock);
     self->heartbeats = msk_heartbeats_new();
     self->poller = msk_server_poller_new(compute);
     return self;
@@ -24,6 +25,8 @@ close_state(void *data)
 
     msk_heartbeats_free(self->heartbeats);
     msk_server_poller_free(self->poller);
+    g_clear_pointer(&self->hypervisors, g_ptr_array_unref);
+    g_mutex_clear(&self->lock);
     g_free(self);
 }
 
@@ -47,6 +50,7 @@ start_jobs(const MskRecoveryContext *context, MskJobs *jobs)
                                                             : MSK_CHECK_NOVA_US)) {
         msk_jobs_start(jobs, "Nova", check_nova, NULL, NULL);
     }
+    msk_nova_remember_hypervisors(context, jobs);
 }
 
 static MskLife

@@ -11,6 +11,9 @@ typedef struct {
     MskHeartbeats *heartbeats;
     MskServerPoller *poller;
     _Atomic bool is_failing; /* the last periodic check of Nova has failed */
+    GMutex lock;             /* of what follows */
+    GPtrArray
+        *hypervisors; /* (nullable) MskHypervisor, unread: in a large cloud, see nova_survey.h */
 } MskNovaState;
 
 static inline MskNovaState *

@@ -2,12 +2,15 @@
 #include "engine/nova/nova_survey.h"
 
 #include "base/error.h"
+#include "engine/core/time_limits.h"
 #include "engine/host/instance_rules.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/nova_move.h"
+#include "engine/nova/nova_state.h"
 
 #define DEFAULT_ZONE "nova" /* of hosts that no aggregate gives one */
 #define FIRST_HOSTS  32u    /* whose room a recovery reads before it plans for the first time */
+#define MANY_HOSTS   100u
 
 /* ---- instances --------------------------------------------------------------------------- */
 
@@ -294,8 +297,9 @@ read_groups(MskCompute *compute, MskSurvey *survey)
     MskComputeCall call = {.request_id = survey->call.request_id};
     g_autoptr(GHashTable) listed = index_instances(survey);
     g_autoptr(GError) error = NULL;
+    g_autofree const char **uuids = (const char **) g_hash_table_get_keys_as_array(listed, NULL);
     g_autoptr(GPtrArray) groups =
-        msk_compute_list_server_groups(compute, &call, time_left(survey->until_us), &error);
+        msk_compute_list_server_groups(compute, &call, uuids, time_left(survey->until_us), &error);
 
     if (groups == NULL) {
         msk_survey_add_gap(survey, "the server groups", error);
@@ -423,16 +427,61 @@ choose_unread(const MskSurvey *survey, const GPtrArray *hypervisors, unsigned n)
     return chosen;
 }
 
+static void
+store_hypervisors(const MskJob *job)
+{
+    MskNovaState *state = msk_nova_state(job->context);
+    /* Without them a recovery asks for itself, and logs the failure. */
+    GPtrArray *all = msk_compute_list_hypervisors(job->context->compute, NULL, 0, NULL);
+
+    g_mutex_lock(&state->lock);
+    g_clear_pointer(&state->hypervisors, g_ptr_array_unref);
+    state->hypervisors = all;
+    g_mutex_unlock(&state->lock);
+}
+
+void
+msk_nova_remember_hypervisors(const MskRecoveryContext *context, MskJobs *jobs)
+{
+    if (msk_heartbeats_count(msk_nova_state(context)->heartbeats) > MANY_HOSTS &&
+        msk_jobs_is_due(jobs, "hypervisors", MSK_HYPERVISORS_AGE_US)) {
+        msk_jobs_start(jobs, "hypervisors", store_hypervisors, NULL, NULL);
+    }
+}
+
+/* Returns: (transfer full) (nullable) (element-type MskHypervisor) */
+static GPtrArray *
+recall_hypervisors(MskNovaState *state)
+{
+    GPtrArray *copy = NULL;
+
+    g_mutex_lock(&state->lock);
+    if (state->hypervisors != NULL) {
+        copy = g_ptr_array_new_with_free_func((GDestroyNotify) msk_hypervisor_free);
+        for (unsigned i = 0; i < state->hypervisors->len; i++) {
+            const MskHypervisor *one = g_ptr_array_index(state->hypervisors, i);
+
+            g_ptr_array_add(copy, msk_hypervisor_new(one->host, one->id));
+        }
+    }
+    g_mutex_unlock(&state->lock);
+    return copy;
+}
+
 /* Each host takes two requests. So a recovery reads more and more hosts, until their room is enough
  * or all are read. */
 static bool
-read_room(MskCompute *compute, MskSurvey *survey, GError **error)
+read_room(const MskRecoveryContext *context, MskSurvey *survey, GError **error)
 {
+    MskCompute *compute = context->compute;
     MskComputeCall call = {.request_id = survey->call.request_id};
-    g_autoptr(GPtrArray) all =
-        msk_compute_list_hypervisors(compute, &call, time_left(survey->until_us), error);
-    unsigned n = survey->scope == MSK_SURVEY_RECOVERY ? FIRST_HOSTS : UINT_MAX;
+    bool is_recovery = survey->scope == MSK_SURVEY_RECOVERY;
+    g_autoptr(GPtrArray) all = is_recovery ? recall_hypervisors(msk_nova_state(context)) : NULL;
+    unsigned n = is_recovery ? FIRST_HOSTS : UINT_MAX;
 
+    if (all == NULL) {
+        all = msk_compute_list_hypervisors(compute, &call, time_left(survey->until_us), error);
+    }
     while (all != NULL) {
         g_autoptr(GPtrArray) next = choose_unread(survey, all, n);
         Queries queries = {.compute = compute,
@@ -466,7 +515,7 @@ msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **e
         return false;
     }
     read_groups(context->compute, survey);
-    if (!survey->skips_placement && !read_room(context->compute, survey, &reason)) {
+    if (!survey->skips_placement && !read_room(context, survey, &reason)) {
         msk_survey_add_gap(survey, "the room on the hosts", reason);
     }
     return true;

@@ -3,12 +3,17 @@
 
 /* nova_survey: Nova's servers, services, server groups and Placement, in the planner's terms. */
 
+#include "engine/core/jobs.h"
 #include "engine/host/survey.h"
 
 /* See MskHostBackend. */
 GPtrArray *msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call,
                               const char *host, GError **error);
 bool msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **error);
+
+/** msk_nova_remember_hypervisors: Nova takes many seconds to list those of a large cloud, and a
+ *  recovery needs only their ids. So a job reads them beforehand, when that is due. */
+void msk_nova_remember_hypervisors(const MskRecoveryContext *context, MskJobs *jobs);
 
 /* For a survey that skips Placement, so that the two long readings can run side by side. */
 
