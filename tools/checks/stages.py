@@ -237,7 +237,7 @@ STAGES = {
     "role": Plan(role, 3600),
     "role-full": Plan(role_full, 7200),
     "packages": Plan(packages, 2400),
-    "packages-full": Plan(packages_full, 5400),
+    "packages-full": Plan(packages_full, 7200),
     "image": Plan(image, 2400),
     "image-full": Plan(image_full, 5400),
 }
