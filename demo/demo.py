@@ -19,7 +19,7 @@ import acts
 import guest_image
 import host_acts
 from kit.host import BUILD, ROOT, Host, KitError, began, tail
-from kit.services import Services, program
+from kit.services import Services
 from hosts import Hosts
 from screen import Screen
 
@@ -135,9 +135,7 @@ def play_one_host(screen, image):
 def write_page(site, since_s):
     """Writes the recoveries of acts 4 and 5 as an HTML report."""
     page = site.cluster.dir / PAGE.name
-    site.cluster.switch.run([program("masakari-status"), "--config-file",
-                             site.services.config_file(), "report", "--since",
-                             f"{since_s:.0f}s", "--output", page])
+    site.status("report", "--since", f"{since_s:.0f}s", "--output", page)
     shutil.copy(page, PAGE)
 
 

@@ -12,7 +12,7 @@ from kit.host import wait_until
 from logs import Logs
 
 REPORTED = ("hostmonitor-*", re.compile(r"host (\S+) is reported as STOPPED"))
-HELD = ("masakari-engine", re.compile(r"Recovery of host \S+ is held: gate 'fencing': (.*)"))
+HELD = ("masakari-engine", re.compile(r"Recovery of host \S+ is held: gate 'fencing'"))
 STARTED = ("masakari-engine", re.compile(r"Instance \S+ is now on host (\S+)"))
 SETTLED = ("masakari-engine", re.compile(r"Host (\S+) runs again"))
 HELD_S = 8  # how long the second host is watched: the engine retries the fencing meanwhile
@@ -80,6 +80,7 @@ def dead_host(screen, site):
     """Cuts the power of the guest's host; returns the verdict."""
     host = site.home()
     screen.title(f"Act 4: {host}, on which {VM} runs, loses its power")
+    screen.command(f"masakari-status what-if {host}", site.status("what-if", host))
     story = Story(screen, site, host)
     site.cluster.crash(host)
     story.tell(story.began, f"the power of {host} is cut")
@@ -110,7 +111,9 @@ def cut_host(screen, site):
     story.tell(story.began, f"{host} is cut off. {VM} still runs there, unseen by the others")
     story.wait_report()
     line = story.wait("masakari-engine to decide", lambda: story.logs.first(HELD))
-    story.tell(line.at, f"masakari-engine does not move {VM}: {line.match[1]}")
+    story.tell(line.at, f"masakari-engine does not move {VM}, as fencing has failed")
+    screen.command("masakari-status hosts", story.wait(
+        "the state of the hosts", lambda: "waits for" in (said := site.status("hosts")) and said))
     homes, wrote = set(), len(site.words(host))
     with screen.waiting(f"waiting {HELD_S} s, to see that {VM} is not moved"):
         while time.time() < line.at + HELD_S:

@@ -18,7 +18,7 @@ from kit.fencing import write_devices
 from kit.host import wait_until
 from kit.host_monitoring import HostMonitoring
 from kit.kvm_hosts import guest_known
-from kit.services import Rest, Services
+from kit.services import Rest, Services, program
 
 NAMES = ("h1", "h2", "h3")
 VM = "web"
@@ -74,7 +74,8 @@ class Hosts(HostMonitoring):
         options["libvirt"] = {"call_timeout": 3, "host_uris": ",".join(
             f"{name}:qemu+tcp://{cluster.address(name)}/system" for name in NAMES)}
         # Two of three hosts fail within minutes. The storm limit would hold the second recovery.
-        options["host_failure"] = {"storm_percent": 0, "storm_segment_percent": 0}
+        options["host_failure"] = {"storm_percent": 0, "storm_segment_percent": 0,
+                                   "shared_storage_paths": cluster.dir}
         options["fencing"] = {
             "agents_dir": cluster.dir,
             "devices_file": write_devices(cluster.dir / "fencing.conf", {
@@ -117,6 +118,11 @@ class Hosts(HostMonitoring):
         uuid = next(host["uuid"] for host in self.services.rest.get(hosts)["hosts"]
                     if host["name"] == name)
         self.services.rest.put(f"{hosts}/{uuid}", {"host": {"on_maintenance": False}})
+
+    def status(self, *arguments: object) -> str:
+        """What masakari-status prints on the machine of the engine."""
+        return self.cluster.switch.run([program("masakari-status"), "--config-file",
+                                        self.services.config_file(), *arguments]).stdout
 
     # -- the guest
 

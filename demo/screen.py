@@ -7,6 +7,7 @@ drawing falls back to ASCII where the output cannot show more.
 import contextlib
 import math
 import os
+import re
 import sys
 import textwrap
 import threading
@@ -103,6 +104,14 @@ class Screen:
         first = f"  {clock} {self.paint('cyan', f'{after_s:5.1f} s')}  "
         lines = textwrap.wrap(text, 80 - 20)
         self.line(first + f"\n{'':20}".join(lines))
+
+    def command(self, typed: str, output: str) -> None:
+        """A command and what it has printed. Long lines continue below their last column."""
+        self.line(f"  {self.paint('bold', f'$ {typed}')}")
+        for text in output.rstrip().splitlines():
+            column = max((gap.end() for gap in re.finditer("  +", text[:40])), default=0)
+            self.line(textwrap.fill(text, 80, initial_indent=" " * 4,
+                                    subsequent_indent=" " * (4 + column), break_on_hyphens=False))
 
     def check(self, passed, text):
         """One line of the verdict."""

@@ -92,8 +92,18 @@ def test_the_demo_passes(nothing_left):
         assert output.count(f"\n  {moment} ") == 3, moment
     assert "\033" not in output
     assert max(map(len, output.splitlines()[:-2])) <= 80
+    check_status(output)
     check_consoles(output)
     check_page()
+
+
+def check_status(output):
+    """The forecast comes before the power cut, and the held recovery is shown with its remedy."""
+    forecast = output.partition("$ masakari-status what-if h1")[2].partition("h1 is cut")[0]
+    assert re.search(r"web +h1 +running +yes", forecast), forecast
+    hosts = output.partition("$ masakari-status hosts")[2].partition("can be fenced again")[0]
+    held = re.search(r"(h\d) +kvm +fencing", hosts)
+    assert held and f"masakari-manage host confirm-off {held[1]}" in hosts, hosts
 
 
 def check_consoles(output):
