@@ -277,6 +277,83 @@ test_where_the_version_is_told(void)
     }
 }
 
+static void
+test_demands(void)
+{
+    static const struct {
+        const char *key, *value;
+        MskServerDemands demands;
+    } rows[] = {
+        {"hw:cpu_policy", "shared", {0}},
+        {"hw:tpm_model", "tpm-crb", {0}},
+        {"hw:tpm_version", "2.0", {.vtpm = true}},
+        {"hw:cpu_policy", "dedicated", {.numa = true}},
+        {"hw:mem_page_size", "large", {.numa = true}},
+        {"pci_passthrough:alias", "gpu:1", {.passthrough = true}},
+        {"trait:CUSTOM_FAST", "required", {.filters = true}},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_autofree char *body = g_strdup_printf(
+            "{\"server\": {\"id\": \"u1\", \"flavor\": {\"extra_specs\": {\"%s\": \"%s\"}}}}",
+            rows[i].key, rows[i].value);
+        g_autoptr(MskServer) server = msk_nova_parse_server(body, strlen(body), NULL);
+
+        g_test_message("%s", body);
+        g_assert_cmpmem(&server->demands, sizeof server->demands, &rows[i].demands,
+                        sizeof rows[i].demands);
+    }
+}
+
+static void
+test_server_groups(void)
+{
+    static const char body[] =
+        "{\"server_groups\": [{\"policies\": [\"affinity\"], \"members\": [\"u1\", 7]},"
+        " {\"policy\": \"anti-affinity\", \"rules\": {\"max_server_per_host\": 3}},"
+        " {\"policy\": \"anti-affinity\", \"rules\": {\"max_server_per_host\": \"2\"}},"
+        " {\"policy\": \"soft-affinity\", \"rules\": {\"max_server_per_host\": -1}}]}";
+    static const struct {
+        MskGroupPolicy policy;
+        unsigned max_per_host;
+        unsigned n_members;
+    } rows[] = {{MSK_GROUP_AFFINITY, 1, 1},
+                {MSK_GROUP_ANTI_AFFINITY, 3, 0},
+                {MSK_GROUP_ANTI_AFFINITY, 2, 0},
+                {MSK_GROUP_SOFT, 1, 0}};
+    g_autoptr(GPtrArray) groups =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_server_group_free);
+
+    g_assert_true(msk_nova_parse_server_groups(body, strlen(body), groups, NULL));
+    g_assert_cmpuint(groups->len, ==, G_N_ELEMENTS(rows));
+    for (unsigned i = 0; i < G_N_ELEMENTS(rows); i++) {
+        const MskServerGroup *group = g_ptr_array_index(groups, i);
+
+        g_assert_cmpint(group->policy, ==, rows[i].policy);
+        g_assert_cmpuint(group->max_per_host, ==, rows[i].max_per_host);
+        g_assert_cmpuint(group->members->len, ==, rows[i].n_members);
+    }
+}
+
+/* A host without a disk inventory gets its disks from a sharing provider. */
+static void
+test_room(void)
+{
+    static const char total[] = "{\"inventories\": {\"MEMORY_MB\": {\"total\": 1100, \"reserved\": "
+                                "100, \"allocation_ratio\": 1.5}}}";
+    static const char taken[] =
+        "{\"allocations\": {\"u1\": {\"resources\": {\"MEMORY_MB\": 400, \"DISK_GB\": 9}}}}";
+    MskHypervisor *host = msk_hypervisor_new("cmp1", "1");
+
+    g_assert_true(msk_nova_parse_inventories(total, strlen(total), host, NULL));
+    g_assert_true(msk_nova_parse_allocations(taken, strlen(taken), host, NULL));
+    g_assert_cmpint(host->free.of[MSK_AMOUNT_MEMORY_MIB], ==, 1100);
+    g_assert_cmpint(host->free.of[MSK_AMOUNT_DEDICATED_CPUS], ==, 0);
+    g_assert_cmpint(host->free.of[MSK_AMOUNT_DISK_GIB], >, 1000000);
+    g_assert_true(g_hash_table_contains(host->taken, "u1"));
+    msk_hypervisor_free(host);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -293,5 +370,8 @@ main(int argc, char **argv)
     g_test_add_func("/nova_json/item_not_found", test_item_not_found);
     g_test_add_func("/nova_json/bodies", test_bodies);
     g_test_add_func("/nova_json/where_the_version_is_told", test_where_the_version_is_told);
+    g_test_add_func("/nova_json/demands", test_demands);
+    g_test_add_func("/nova_json/server_groups", test_server_groups);
+    g_test_add_func("/nova_json/room", test_room);
     return g_test_run();
 }

@@ -29,6 +29,26 @@ read_pages(const char *body, size_t size)
     }
 }
 
+static void
+read_room_and_groups(const char *body, size_t size)
+{
+    g_autoptr(GPtrArray) groups =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_server_group_free);
+    g_autoptr(GPtrArray) hosts =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_hypervisor_free);
+    g_autofree char *marker = NULL;
+
+    g_ptr_array_add(hosts, msk_hypervisor_new("cmp1", "1"));
+    /* Any result is fine. */
+    (void) msk_nova_parse_hypervisor_ids(body, size, hosts, &marker, NULL);
+    (void) msk_nova_parse_inventories(body, size, hosts->pdata[0], NULL);
+    (void) msk_nova_parse_allocations(body, size, hosts->pdata[0], NULL);
+    (void) msk_nova_parse_server_groups(body, size, groups, NULL);
+    for (unsigned i = 0; i < groups->len; i++) {
+        g_assert_cmpuint(((const MskServerGroup *) groups->pdata[i])->max_per_host, >, 0);
+    }
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -41,6 +61,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     (void) msk_nova_parse_version(body, size, &minor, NULL); /* either is fine */
     read_pages(body, size);
+    read_room_and_groups(body, size);
     g_assert_true(g_utf8_validate(fault, -1, NULL));
     g_assert_cmpuint(strlen(fault), >, 0);
     return 0;

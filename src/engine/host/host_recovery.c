@@ -276,15 +276,29 @@ finish(MskRecovery *recovery, bool reverted, const char *reason)
     (void) msk_recovery_end(recovery, MSK_NOTIFICATION_FINISHED, reverted, reason, NULL);
 }
 
+static bool
+has_excluded(const MskEvacuation *self)
+{
+    for (unsigned i = 0; self->instances != NULL && i < self->instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(self->instances, i);
+
+        if (msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 end_evacuated(MskEvacuation *self)
 {
     bool has_moves = self->rows->len > 0;
     bool evacuates =
         has_task(self, MSK_HOST_TASK_PREPARE) && has_task(self, MSK_HOST_TASK_EVACUATE);
-    const char *reason = !evacuates  ? "the flow evacuates nothing"
-                         : has_moves ? "every instance was evacuated"
-                                     : "no instance had to be evacuated";
+    const char *reason = !evacuates           ? "the flow evacuates nothing"
+                         : has_excluded(self) ? "only excluded instances are left on it"
+                         : has_moves          ? "every instance was evacuated"
+                                              : "no instance had to be evacuated";
 
     if (msk_host_input(self->recovery, MSK_INPUT_EVACUATED, reason)) {
         finish(self->recovery, evacuates && !has_moves && self->recovery->next_hook == 0, reason);
