@@ -77,6 +77,7 @@ def test_each_reason_with_nova():
 
         ended, = fail(site, "cmp1")
         assert_came_true(nova, verdicts)
+        assert "every other host has a member" in ended["message"]  # there a retry can help
         moves = site.moves(ended["notification_uuid"])
         for name, verdict in verdicts.items():
             move = moves[verdict["uuid"]]

@@ -217,10 +217,13 @@ fail(const Moving *self)
                                    "No reserved_hosts available for evacuation.",
                                    "Add a reserved host to the segment.");
     }
+    /* The reason is that of the first instance for which another attempt can help, if any. */
     for (unsigned i = 0; i < evacuation->moves->len && why == NULL; i++) {
-        const MskMoveRow *row = g_array_index(evacuation->moves, MskMove, i).row;
+        const MskMove *move = &g_array_index(evacuation->moves, MskMove, i);
 
-        why = row->status == MSK_MOVE_FAILED ? row->message : NULL;
+        why = move->row->status == MSK_MOVE_FAILED && move->outcome == self->outcome
+                  ? move->row->message
+                  : NULL;
     }
     g_autofree char *uuids = msk_round_list(evacuation, MSK_MOVE_FAILED, MSK_MOVE_FAILED);
     g_autofree char *reason =
