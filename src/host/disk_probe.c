@@ -30,11 +30,19 @@ fail(GError **error, const char *path, const char *cause)
 
 /* ---- by this process --------------------------------------------------------------------- */
 
+/* The service has these directories of its own (PrivateDevices, PrivateTmp). */
+static bool
+is_private(const char *path)
+{
+    return g_str_has_prefix(path, "/dev/") || g_str_has_prefix(path, "/tmp/") ||
+           g_str_has_prefix(path, "/var/tmp/");
+}
+
 /* Permissions and the sandbox of the service hide a disk, but say nothing about it. */
 static bool
 is_hidden(const char *path, int code)
 {
-    return code == EACCES || code == EPERM || (code == ENOENT && g_str_has_prefix(path, "/dev/"));
+    return code == EACCES || code == EPERM || (code == ENOENT && is_private(path));
 }
 
 static bool
@@ -90,7 +98,7 @@ msk_disk_probe_path(const char *path, bool is_raw, bool *ret_was_read, GError **
     bool can_grow =
         stat(path, &status) == 0
             ? S_ISREG(status.st_mode) && (!is_raw || status.st_blocks * STAT_BLOCK < status.st_size)
-            : !g_str_has_prefix(path, "/dev/");
+            : !is_private(path);
 
     return !can_grow || check_room(path, error);
 }

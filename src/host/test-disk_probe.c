@@ -13,8 +13,8 @@ test_paths(void)
     g_autoptr(GError) error = NULL;
     bool was_read = true;
 
-    g_assert_false(msk_disk_probe_path(path, true, &was_read, &error));
-    g_assert_nonnull(strstr(error->message, path));
+    g_assert_false(msk_disk_probe_path("/not/mounted/disk.img", true, &was_read, &error));
+    g_assert_nonnull(strstr(error->message, "/not/mounted/disk.img"));
     g_assert_false(was_read);
     g_assert_false(msk_disk_probe_path(directory, true, &was_read, NULL)); /* cannot be read */
 
@@ -22,7 +22,8 @@ test_paths(void)
     g_assert_true(msk_disk_probe_path(path, true, &was_read, NULL));
     g_assert_true(was_read);
 
-    /* The service has a /dev of its own. */
+    /* The service has a /dev and a /var/tmp of its own. */
+    g_assert_true(msk_disk_probe_path("/var/tmp/not/here.img", true, &was_read, NULL));
     g_assert_true(msk_disk_probe_path("/dev/mapper/not-here", true, &was_read, NULL));
     g_assert_false(was_read);
     g_assert_cmpint(g_unlink(path), ==, 0);

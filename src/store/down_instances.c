@@ -8,8 +8,9 @@
 
 #define SELECT                                                                                     \
     "SELECT d.instance_uuid, d.host_uuid, d.state, d.need, d.since, d.failed_at, d.reason, "       \
-    "d.notification_uuid, n.status FROM masakari_c_down_instances d LEFT JOIN notifications n ON " \
-    "n.notification_uuid = d.notification_uuid"
+    "d.notification_uuid, n.status, c.retry_at FROM masakari_c_down_instances d LEFT JOIN "        \
+    "notifications n ON n.notification_uuid = d.notification_uuid LEFT JOIN masakari_c_claims c "  \
+    "ON c.notification_uuid = n.notification_uuid"
 #define IS_UNCHANGED " WHERE host_uuid = ? AND instance_uuid = ? AND state = ? AND since = ?"
 
 static const char *const state_names[] = {
@@ -39,6 +40,8 @@ static const struct {
     [MSK_NOTICE_STORAGE_FAILED] = {MSK_DOWN_STORAGE_FAILED, MSK_NEED_RESUME, false, false},
     [MSK_NOTICE_STORAGE_RESTORED] = {MSK_DOWN_WAITING, MSK_NEED_RESUME, true, false},
     [MSK_NOTICE_HAD_IO_ERRORS] = {MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_ERRORS, true, true},
+    [MSK_NOTICE_HAD_IO_ERRORS_BEFORE] = {MSK_DOWN_STORAGE_FAILED, MSK_NEED_RESTART_AFTER_ERRORS,
+                                         false, true},
     [MSK_NOTICE_CRASHED] = {MSK_DOWN_STORAGE_FAILED, MSK_NEED_RESTART_AFTER_CRASH, false, true},
 };
 
@@ -105,6 +108,9 @@ read_row(MskDbStatement *row)
 
     self->recovery_status =
         status != NULL ? msk_rows_read_status(status) : MSK_NOTIFICATION_FINISHED;
+    self->is_retried =
+        self->recovery_status == MSK_NOTIFICATION_ERROR ||
+        (self->recovery_status == MSK_NOTIFICATION_FAILED && msk_db_int(row, 9) != 0);
     self->uuid = msk_db_dup(row, 0);
     self->host_uuid = msk_db_dup(row, 1);
     self->state = (MskDownState) MSK_ROWS_INDEX(state_names, msk_db_text(row, 2));

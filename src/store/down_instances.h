@@ -43,8 +43,9 @@ typedef enum {
     MSK_NOTICE_AUTOSTART_DUE,
     MSK_NOTICE_STORAGE_FAILED,
     MSK_NOTICE_STORAGE_RESTORED,
-    /* These two change only an instance whose storage has failed. */
-    MSK_NOTICE_HAD_IO_ERRORS, /* and its storage works again */
+    /* These change only an instance whose storage has failed. */
+    MSK_NOTICE_HAD_IO_ERRORS,        /* and its storage works again */
+    MSK_NOTICE_HAD_IO_ERRORS_BEFORE, /* the same, but it has failed again since */
     MSK_NOTICE_CRASHED,
 } MskDownNotice;
 
@@ -58,6 +59,7 @@ typedef struct {
     char *reason;                          /* (nullable) why it still waits, for people */
     char *notification_uuid;               /* (nullable) of recovering */
     MskNotificationStatus recovery_status; /* of that notification; finished without one */
+    bool is_retried;                       /* that notification has failed, and is tried again */
 } MskDownInstance;
 
 void msk_down_instance_free(MskDownInstance *self);

@@ -157,14 +157,18 @@ find_expired(MskDb *db, void *data, GError **error)
 
     g_clear_pointer(&expire->uuids, g_ptr_array_unref);
     /* A notification that arrived late, from a spool, does not expire in the middle of its
-     * recovery. */
+     * recovery. Nor does that of an instance that has waited long for its host or storage. */
     expire->uuids = msk_rows_read_texts(
         db,
         "SELECT notification_uuid FROM notifications n WHERE status IN ('new', 'running', "
         "'error') AND generated_time < ? AND deleted = 0 AND NOT EXISTS (SELECT 1 FROM "
         "masakari_c_claims c WHERE c.notification_uuid = n.notification_uuid AND "
-        "c.state <> 'ended' AND c.claimed_at >= ?) ORDER BY id LIMIT ?",
-        MSK_DB_ARGS(MSK_DB_T(before), MSK_DB_I(before_us), MSK_DB_I(EXPIRE_BATCH)), error);
+        "c.state <> 'ended' AND c.claimed_at >= ?) AND NOT EXISTS (SELECT 1 FROM "
+        "masakari_c_down_instances d WHERE d.host_uuid = n.source_host_uuid AND "
+        "d.notification_uuid = n.notification_uuid AND d.since >= ?) ORDER BY id LIMIT ?",
+        MSK_DB_ARGS(MSK_DB_T(before), MSK_DB_I(before_us), MSK_DB_I(before_us),
+                    MSK_DB_I(EXPIRE_BATCH)),
+        error);
     return expire->uuids != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 

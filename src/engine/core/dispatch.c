@@ -44,13 +44,23 @@ find_host(MskRecovery *self)
     return result == MSK_STORE_DONE;
 }
 
+/* Returns: since the epoch. */
+static int64_t
+expiry_time(const MskRecovery *self)
+{
+    const MskNotification *notification = self->claim->notification;
+
+    return self->context->settings->expiry_age_us + (self->triage.is_about_wait
+                                                         ? notification->meta.created_at_us
+                                                         : notification->generated_time_us);
+}
+
 /* A notification may have waited for an engine for days. By then it tells nothing. */
 static bool
 is_expired(const MskRecovery *self)
 {
     return self->claim->attempt == 1 && !self->claim->taken_over &&
-           g_get_real_time() - self->claim->notification->generated_time_us >
-               self->context->settings->expiry_age_us;
+           g_get_real_time() > expiry_time(self);
 }
 
 static void
@@ -156,8 +166,7 @@ next_try(const MskRecovery *self)
     int64_t attempt = self->claim->attempt;
     int64_t now_us = g_get_real_time();
     int64_t pause_us = FIRST_AGAIN_US << MIN(MAX(attempt, 2) - 2, 8);
-    int64_t last_us =
-        self->claim->notification->generated_time_us + self->context->settings->expiry_age_us;
+    int64_t last_us = expiry_time(self);
     int64_t next_us = now_us + MIN(pause_us, MAX_AGAIN_US);
 
     return self->try_again && self->status == MSK_NOTIFICATION_FAILED && next_us < last_us ? next_us

@@ -103,6 +103,8 @@ triage_instance(const json_t *payload)
         MskTriage triage = instance_events[i].triage;
 
         triage.instance_uuid = g_strdup(instance_uuid);
+        triage.is_about_wait = triage.kind == MSK_TRIAGE_NOTE_INSTANCE || is(event, OWN) ||
+                               triage.notice == MSK_NOTICE_HAD_IO_ERRORS;
         return triage;
     }
     return end(MSK_NOTIFICATION_IGNORED, NULL, "its event asks for no recovery");

@@ -41,6 +41,7 @@ typedef struct {
     MskHostReport host_report;
     char *instance_uuid;  /* (nullable) */
     MskDownNotice notice; /* of a recovery: what is noted instead while the storage has failed */
+    bool is_about_wait;   /* it begins or ends a wait for a host or a storage, which has no limit */
     MskIncident incident; /* of MSK_TRIAGE_RECOVER_INSTANCE */
     MskProof proof;       /* of MSK_TRIAGE_RECOVER_HOST; may be none */
     MskNotificationStatus status; /* of MSK_TRIAGE_END */

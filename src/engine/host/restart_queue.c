@@ -19,7 +19,7 @@
 typedef struct {
     char *host_uuid;
     int64_t clock_us;       /* by how much the database's clock is ahead of msk_now_us() */
-    bool checks_departures; /* all its instances wait for a boot or for their storage */
+    bool checks_departures; /* instead of serving the instances */
 } Subject;
 
 typedef struct {
@@ -80,12 +80,11 @@ is_restart(const MskDownInstance *row)
     return row->need == MSK_NEED_RESTART_AFTER_CRASH || row->need == MSK_NEED_RESTART_AFTER_ERRORS;
 }
 
-/* One whose notification has failed is left to that, which names it and is retried. */
+/* One whose notification has failed for good is left to that, which names it. */
 static bool
 has_ended(const Queue *self, const MskDownInstance *row)
 {
-    return row->state == MSK_DOWN_RECOVERING && !is_being_worked_on(row) &&
-           row->recovery_status != MSK_NOTIFICATION_ERROR &&
+    return row->state == MSK_DOWN_RECOVERING && !is_being_worked_on(row) && !row->is_retried &&
            (!is_restart(row) || age_of(self, row) >= MSK_RESTART_PACE_US);
 }
 
@@ -399,13 +398,15 @@ run_job(const MskJob *job)
     remove_ended(&self);
     const MskDownInstance *newest = find_newest_waiting(&self);
 
-    if (newest != NULL) {
-        /* Each instance has its own notification, and priorities need them all. */
-        if (age_of(&self, newest) >= MSK_GATHER_US) {
-            serve_waiting(&self, newest);
+    if (subject->checks_departures) {
+        /* Otherwise serve_waiting() checks them, when the host is ready. */
+        if ((newest == NULL || self.status->state == MSK_HOST_DOWN) &&
+            list_instances(&self, NULL)) {
+            remove_unwanted(&self);
         }
-    } else if (subject->checks_departures && list_instances(&self, NULL)) {
-        remove_unwanted(&self);
+    } else if (newest != NULL && age_of(&self, newest) >= MSK_GATHER_US) {
+        /* Each instance has its own notification, and priorities need them all. */
+        serve_waiting(&self, newest);
     }
 }
 
@@ -418,6 +419,20 @@ free_subject(void *data)
     g_free(self);
 }
 
+static void
+start_job(MskJobs *jobs, const MskHostOverview *overview, const char *host_uuid,
+          bool checks_departures)
+{
+    g_autofree char *key =
+        g_strconcat(checks_departures ? "departures from " : "restarts on ", host_uuid, NULL);
+
+    if (msk_jobs_is_due(jobs, key, checks_departures ? MSK_DEPARTURE_POLL_US : 0)) {
+        Subject subject = {g_strdup(host_uuid), overview->now_us - msk_now_us(), checks_departures};
+
+        msk_jobs_start(jobs, key, run_job, g_memdup2(&subject, sizeof subject), free_subject);
+    }
+}
+
 void
 msk_restart_queue_start_jobs(MskJobs *jobs, const MskHostOverview *overview)
 {
@@ -427,13 +442,10 @@ msk_restart_queue_start_jobs(MskJobs *jobs, const MskHostOverview *overview)
     g_hash_table_iter_init(&iter, overview->down);
     while (g_hash_table_iter_next(&iter, NULL, &value)) {
         const MskDownCount *host = value;
-        bool is_idle = host->counts[MSK_DOWN_WAITING] + host->counts[MSK_DOWN_RECOVERING] == 0;
-        g_autofree char *key = g_strconcat("restarts on ", host->host_uuid, NULL);
 
-        if (msk_jobs_is_due(jobs, key, is_idle ? MSK_DEPARTURE_POLL_US : 0)) {
-            Subject subject = {g_strdup(host->host_uuid), overview->now_us - msk_now_us(), is_idle};
-
-            msk_jobs_start(jobs, key, run_job, g_memdup2(&subject, sizeof subject), free_subject);
+        if (host->counts[MSK_DOWN_WAITING] + host->counts[MSK_DOWN_RECOVERING] > 0) {
+            start_job(jobs, overview, host->host_uuid, false);
         }
+        start_job(jobs, overview, host->host_uuid, true);
     }
 }

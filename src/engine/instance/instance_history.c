@@ -169,7 +169,8 @@ undoes(MskDownNotice later, MskDownNotice notice)
     if (notice == MSK_NOTICE_STORAGE_FAILED) {
         return later == MSK_NOTICE_STORAGE_RESTORED || later == MSK_NOTICE_HAD_IO_ERRORS;
     }
-    return (notice == MSK_NOTICE_STORAGE_RESTORED && later == MSK_NOTICE_STORAGE_FAILED) ||
+    return ((notice == MSK_NOTICE_STORAGE_RESTORED || notice == MSK_NOTICE_HAD_IO_ERRORS) &&
+            later == MSK_NOTICE_STORAGE_FAILED) ||
            (notice == MSK_NOTICE_HOST_STOPPING && later == MSK_NOTICE_HOST_BOOTED);
 }
 

@@ -14,6 +14,7 @@ static const struct {
     [MSK_NOTICE_STORAGE_FAILED] = {MSK_EVENT_STORAGE_FAILED, NULL},
     [MSK_NOTICE_STORAGE_RESTORED] = {MSK_EVENT_STORAGE_RESTORED, NULL},
     [MSK_NOTICE_HAD_IO_ERRORS] = {MSK_EVENT_STORAGE_RESTORED, NULL},
+    [MSK_NOTICE_HAD_IO_ERRORS_BEFORE] = {MSK_EVENT_WAITS_FOR_STORAGE, NULL},
     [MSK_NOTICE_CRASHED] = {MSK_EVENT_WAITS_FOR_STORAGE, NULL},
 };
 
@@ -76,6 +77,15 @@ msk_check_storage(MskRecovery *recovery)
 
     if (row == NULL || row->state != MSK_DOWN_STORAGE_FAILED) {
         return true;
+    }
+    bool has_failed_again = false;
+
+    if (recovery->triage.notice == MSK_NOTICE_HAD_IO_ERRORS &&
+        !msk_instance_has_later_notice(recovery, &has_failed_again)) {
+        return false;
+    }
+    if (has_failed_again) {
+        recovery->triage.notice = MSK_NOTICE_HAD_IO_ERRORS_BEFORE;
     }
     MskStoreResult result =
         recovery->triage.notice != MSK_NOTICE_NONE ? store_notice(recovery) : MSK_STORE_DONE;

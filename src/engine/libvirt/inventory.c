@@ -14,7 +14,8 @@
 /* ---- in service -------------------------------------------------------------------------- */
 
 /* An instance that has crashed is started again; only its owner turns it off. While its host shuts
- * down, an orderly stop is not the owner's. @down: (nullable) */
+ * down, an orderly stop is not the owner's; a row whose storage had failed before keeps that state.
+ * @down: (nullable) */
 static bool
 is_wanted(const MskGuest *guest, const MskDownInstance *down)
 {
@@ -22,7 +23,8 @@ is_wanted(const MskGuest *guest, const MskDownInstance *down)
 
     return server->vm_state != MSK_VM_STOPPED || server->stop_reason == MSK_STOP_FAILURE ||
            (msk_down_was_lost_with_host(down) &&
-            (down->state == MSK_DOWN_HOST_STOPPING || server->stop_reason == MSK_STOP_UNKNOWN));
+            (down->state == MSK_DOWN_HOST_STOPPING || down->state == MSK_DOWN_STORAGE_FAILED ||
+             server->stop_reason == MSK_STOP_UNKNOWN));
 }
 
 static MskStoredGuest *

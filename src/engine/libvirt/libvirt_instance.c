@@ -13,6 +13,24 @@ moved(MskObservation *details, const char *why)
     return MSK_OBSERVED_MOVED;
 }
 
+/* Sets @error if the instance was last seen running on @host, which cannot be asked. */
+static void
+check_record(MskStore *store, const MskGuestHost *host, const char *uuid, GError **error)
+{
+    g_autoptr(GPtrArray) known = NULL;
+
+    if (msk_store_guests_list(store, host->name, &known, error) != MSK_STORE_DONE) {
+        return;
+    }
+    const MskStoredGuest *there = msk_stored_guest_find(known, uuid);
+
+    if (there != NULL && there->running && !there->moved) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                    "instance %s was also seen running on host %s, which does not answer", uuid,
+                    host->name);
+    }
+}
+
 /* After a power cut other hosts may stay off for long. One that is silent or fenced is waited for
  * only if the instance was seen running there. */
 static MskObserved
@@ -30,30 +48,28 @@ observe_after_boot(MskRecovery *recovery, MskObservation *details)
     if (own == NULL) {
         return moved(details, "its host was removed");
     }
+    /* Before the search: an evacuation may start the instance and record that in between. */
+    g_autoptr(GError) obstacle = NULL;
+
+    for (unsigned i = 0; obstacle == NULL && i < hosts->len; i++) {
+        const MskGuestHost *host = g_ptr_array_index(hosts, i);
+
+        if (host->off) {
+            check_record(store, host, uuid, &obstacle);
+        }
+    }
     g_auto(MskGuestSearch) search = msk_guest_search(recovery->context->compute, hosts, own, uuid);
 
     details->answered_us = msk_now_us();
     if (search.runs_on != NULL) {
         return moved(details, "it runs on another host");
     }
-    for (unsigned i = 0; i < hosts->len; i++) {
-        const MskGuestHost *silent = g_ptr_array_index(hosts, i);
-        g_autoptr(GPtrArray) known = NULL;
-
-        if (!silent->off && !g_ptr_array_find(search.silent, silent, NULL)) {
-            continue;
-        }
-        if (msk_store_guests_list(store, silent->name, &known, &details->error) != MSK_STORE_DONE) {
-            return MSK_OBSERVED_UNKNOWN;
-        }
-        const MskStoredGuest *there = msk_stored_guest_find(known, uuid);
-
-        if (there != NULL && there->running && !there->moved) {
-            g_set_error(&details->error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                        "instance %s was also seen running on host %s, which does not answer", uuid,
-                        silent->name);
-            return MSK_OBSERVED_UNKNOWN;
-        }
+    for (unsigned i = 0; obstacle == NULL && i < search.silent->len; i++) {
+        check_record(store, g_ptr_array_index(search.silent, i), uuid, &obstacle);
+    }
+    if (obstacle != NULL) {
+        g_propagate_error(&details->error, g_steal_pointer(&obstacle));
+        return MSK_OBSERVED_UNKNOWN;
     }
     return MSK_OBSERVED_FAILED_OR_SHUT_DOWN;
 }
