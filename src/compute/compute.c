@@ -90,7 +90,7 @@ typedef struct {
 
 /* Waits for a free slot. Returns: false, with the reason set, when the deadline has passed. */
 static bool
-begin(Work *work, MskCompute *self, MskComputeCall *call, const char *name)
+begin_within(Work *work, MskLimit *limit, MskComputeCall *call, const char *name)
 {
     *work = (Work){.name = name, .call = call};
     if (call == NULL) {
@@ -98,7 +98,7 @@ begin(Work *work, MskCompute *self, MskComputeCall *call, const char *name)
     } else {
         *call = (MskComputeCall){.request_id = call->request_id, .until_us = call->until_us};
     }
-    work->limit = work->call->until_us != 0 ? &self->changes : &self->reads;
+    work->limit = limit;
     msk_limit_enter(work->limit);
     work->began_us = msk_now_us();
     if (work->call->until_us == 0 || work->began_us < work->call->until_us) {
@@ -109,6 +109,13 @@ begin(Work *work, MskCompute *self, MskComputeCall *call, const char *name)
         "The request %s was not sent: its deadline passed while it waited for other requests",
         name);
     return false;
+}
+
+static bool
+begin(Work *work, MskCompute *self, MskComputeCall *call, const char *name)
+{
+    return begin_within(work, call != NULL && call->until_us != 0 ? &self->changes : &self->reads,
+                        call, name);
 }
 
 /* Returns: @done; propagates the error if that is false. */
@@ -438,7 +445,7 @@ msk_compute_read_room(MskCompute *self, MskComputeCall *call, MskHypervisor *hyp
         return false;
     }
     return end(&work,
-               begin(&work, self, call, "read_room") &&
+               begin_within(&work, &self->placement, call, "read_room") &&
                    self->driver->read_room(self, work.call, hypervisor, timeout_us, &work.reason),
                error);
 }

@@ -135,13 +135,15 @@ typedef struct {
 struct MskCompute {
     const MskComputeDriver *driver; /* (static) */
     MskLimit reads;
-    MskLimit changes; /* separate, so that a change does not queue while its query goes stale */
+    MskLimit changes;   /* separate, so that a change does not queue while its query goes stale */
+    MskLimit placement; /* separate, so that a Placement that hangs delays no call to Nova */
 };
 
 #define MSK_COMPUTE(of)                                                                            \
     ((MskCompute){.driver = (of),                                                                  \
                   .reads = MSK_LIMIT(MSK_COMPUTE_MAX_CALLS),                                       \
-                  .changes = MSK_LIMIT(MSK_COMPUTE_MAX_CALLS)})
+                  .changes = MSK_LIMIT(MSK_COMPUTE_MAX_CALLS),                                     \
+                  .placement = MSK_LIMIT(MSK_COMPUTE_MAX_CALLS)})
 
 /** The metrics of the calls below. */
 extern const MskMetricFamily msk_compute_metrics[];

@@ -60,6 +60,7 @@ typedef struct {
     MskLimit one_lists;    /* protects what follows */
     GPtrArray *open_moves; /* (nullable) MskMoveRow, of all hosts */
     int64_t listed_us;
+    bool has_waited_in_vain; /* for a higher priority; later moves do not wait for that again */
 
     /* Whether the host is still off. Times are on msk_now_us(). */
     MskLimit one_checks;  /* protects what follows */

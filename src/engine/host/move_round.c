@@ -339,8 +339,13 @@ must_yield(const MskSharedPlan *plan, const MskVerdict *verdict)
 {
     for (unsigned i = 0; verdict->reason == MSK_REASON_NO_ROOM && i < plan->verdicts->len; i++) {
         const MskVerdict *other = &g_array_index(plan->verdicts, MskVerdict, i);
+        bool competes =
+            other->target != NULL && !other->instance->keeps_failing &&
+            other->instance->needs.of[MSK_AMOUNT_MEMORY_MIB] > 0 &&
+            (plan->survey->cloud.has_scheduler ||
+             g_strcmp0(other->source->segment_uuid, verdict->source->segment_uuid) == 0);
 
-        if (other->source != verdict->source && other->target != NULL &&
+        if (other->source != verdict->source && competes &&
             msk_plan_outranks(other->instance, verdict->instance)) {
             return true;
         }
@@ -416,6 +421,10 @@ run_move(MskEvacuation *self, MskMove *move)
                            MSK_DETAILS("instance", row->instance_uuid));
     }
     move->outcome = backend_of(self)->move(self, move);
+    if (msk_move_has_ended(row) && !move->is_held) {
+        msk_plan_cache_note_move(self->recovery->context->plans, row->instance_uuid,
+                                 row->status == MSK_MOVE_FAILED);
+    }
     if (msk_move_has_ended(row) && msk_evacuation_save(self, row)) {
         tell_end(self, row);
     }

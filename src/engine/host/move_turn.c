@@ -13,10 +13,10 @@ are_mates(const MskInstance *instance, const char *uuid)
 /* Priority, then the order in which the moves were stored, is one order for all engines. So no two
  * moves wait for each other. */
 static bool
-goes_before(const MskSharedPlan *plan, const MskMoveRow *other, bool is_older,
+goes_before(const MskEvacuation *self, const MskMoveRow *other, bool is_older,
             const MskInstance *instance)
 {
-    const MskVerdict *verdict = g_hash_table_lookup(plan->by_uuid, other->instance_uuid);
+    const MskVerdict *verdict = g_hash_table_lookup(self->plan->by_uuid, other->instance_uuid);
     bool is_mate = are_mates(instance, other->instance_uuid);
 
     if (is_mate && (other->status == MSK_MOVE_ONGOING || other->start_us > 0)) {
@@ -26,7 +26,7 @@ goes_before(const MskSharedPlan *plan, const MskMoveRow *other, bool is_older,
         return false;
     }
     if (msk_plan_outranks(verdict->instance, instance)) {
-        return is_mate || plan->is_tight;
+        return is_mate || (self->plan->is_tight && !self->has_waited_in_vain);
     }
     return is_mate && is_older && !msk_plan_outranks(instance, verdict->instance);
 }
@@ -53,7 +53,7 @@ must_wait(MskEvacuation *self, const MskMove *move, int64_t max_age_us, unsigned
         if (g_str_equal(other->instance_uuid, move->row->instance_uuid)) {
             is_older = false;
         } else {
-            waits = goes_before(self->plan, other, is_older, move->verdict.instance);
+            waits = goes_before(self, other, is_older, move->verdict.instance);
         }
     }
     msk_limit_leave(&self->one_lists);
@@ -112,6 +112,11 @@ msk_move_wait_for_turn(MskEvacuation *evacuation, const MskMove *move)
         }
         until_us = n_open < n_before ? msk_now_us() + patience_us : until_us;
         n_before = n_open;
+    }
+    if (msk_now_us() >= until_us) {
+        msk_limit_enter(&evacuation->one_lists);
+        evacuation->has_waited_in_vain = true;
+        msk_limit_leave(&evacuation->one_lists);
     }
     return msk_recovery_is_stopped(evacuation->recovery) ? MSK_STOPPED : MSK_DONE;
 }

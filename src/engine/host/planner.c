@@ -50,7 +50,7 @@ msk_plan_outranks(const MskInstance *one, const MskInstance *other)
     return one->is_marked != other->is_marked ? one->is_marked : one->priority > other->priority;
 }
 
-/* @a, @b: point to pointers to instances, as a verdict does. */
+/* @a, @b: point to pointers to instances. */
 static int
 compare_instances(const void *a, const void *b)
 {
@@ -65,7 +65,21 @@ compare_instances(const void *a, const void *b)
     }
     return strcmp(left->uuid, right->uuid);
 }
-G_STATIC_ASSERT(offsetof(MskVerdict, instance) == 0);
+
+/* A host that is at the gates keeps room only against instances of a lower priority. */
+static int
+compare_verdicts(const void *a, const void *b)
+{
+    const MskVerdict *left = a;
+    const MskVerdict *right = b;
+
+    if (left->source->is_at_gates != right->source->is_at_gates &&
+        !msk_plan_outranks(left->instance, right->instance) &&
+        !msk_plan_outranks(right->instance, left->instance)) {
+        return left->source->is_at_gates ? 1 : -1;
+    }
+    return compare_instances(&left->instance, &right->instance);
+}
 
 void
 msk_plan_sort(GPtrArray *instances)
@@ -118,7 +132,8 @@ group_allows(const Plan *self, const MskGroup *group, const MskTarget *host)
     unsigned n =
         count_on(group->hosts, host) + count_on(g_hash_table_lookup(self->arrivals, group), host);
 
-    return group->policy == MSK_GROUP_AFFINITY ? n > 0 : n < group->max_per_host;
+    return group->policy == MSK_GROUP_AFFINITY ? n > 0 || group->is_incomplete
+                                               : n < group->max_per_host;
 }
 
 /* Returns: a bit for each amount. */
@@ -217,12 +232,14 @@ explain(const Plan *self, const Search *search, MskVerdict *verdict)
 static void
 take(Plan *self, const MskInstance *instance, Slot *slot)
 {
-    /* Nova has refused this one before, for a reason that the planner does not see. It is tried
-     * again, but must not keep others out for ever. */
-    for (unsigned i = 0; instance->error != MSK_IN_ERROR_BY_MOVE && i < MSK_N_AMOUNTS; i++) {
+    /* It is tried again, but must not keep others out for ever. */
+    bool was_refused = instance->error == MSK_IN_ERROR_BY_MOVE || instance->keeps_failing;
+
+    for (unsigned i = 0; !was_refused && i < MSK_N_AMOUNTS; i++) {
         slot->free.of[i] -= instance->needs.of[i];
     }
-    if (instance->group == NULL) {
+    /* Without a scheduler, only the plan keeps the members of a group apart. */
+    if (instance->group == NULL || (was_refused && self->cloud->has_scheduler)) {
         return;
     }
     GPtrArray *hosts = g_hash_table_lookup(self->arrivals, instance->group);
@@ -388,7 +405,7 @@ msk_plan(const MskCloud *cloud, const GPtrArray *failed)
             g_array_append_val(slots, slot);
         }
     }
-    g_array_sort(self.verdicts, compare_instances);
+    g_array_sort(self.verdicts, compare_verdicts);
     for (unsigned way = 0; way < 2; way++) {
         for (unsigned i = 0; i < failed->len; i++) {
             const MskTarget *source = g_ptr_array_index(failed, i);

@@ -31,6 +31,7 @@ typedef struct {
     char *name;
     MskGroupPolicy policy;
     unsigned max_per_host;
+    bool is_incomplete; /* the host of a member could not be found out */
     GPtrArray *members; /* char *: their uuids */
     GPtrArray *hosts;   /* MskTarget: one entry for each member */
 } MskGroup;
@@ -51,6 +52,7 @@ typedef struct {
     MskReason obstacle;    /* it is never moved */
     MskReason doubt;       /* its move may fail, whatever the room */
     bool is_leaving;       /* it is on its way to another host, or is being deleted */
+    bool keeps_failing;    /* its moves do, for a reason that the planner does not see */
     MskAmounts needs;      /* on its new host */
     bool is_exact;         /* it is certain to be refused where these are not free */
     bool is_pin_known;     /* otherwise it may be bound to the zone of its host */
@@ -77,6 +79,7 @@ typedef struct {
     bool is_in_service;
     bool is_suspected;  /* it was reported as failed, and its recovery has not ended */
     bool is_failed;     /* its instances are waiting for a new host, or are assumed to be */
+    bool is_at_gates;   /* its evacuation has not begun, and may never begin */
     bool must_answer;   /* it is not known to be off, so it may be running any instance */
     MskWay ways[2];     /* of its recovery; the second is for the instances that the first leaves */
     MskReason obstacle; /* to its recovery */

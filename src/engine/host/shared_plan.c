@@ -6,9 +6,13 @@
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
 
+#define MAX_FAILURES 2u /* one may have been an accident */
+
 struct MskPlanCache {
-    MskLimit one_plans;  /* protects what follows */
-    MskSharedPlan *last; /* (nullable) */
+    GMutex lock;          /* protects the failures */
+    GHashTable *failures; /* uuid of an instance to the number of its failed moves in a row */
+    MskLimit one_plans;   /* protects what follows */
+    MskSharedPlan *last;  /* (nullable) */
     int64_t made_us;
     GHashTable *users; /* names of the hosts that have had a round with it */
 };
@@ -34,6 +38,8 @@ msk_plan_cache_new(void)
 {
     MskPlanCache *self = g_new0(MskPlanCache, 1);
 
+    g_mutex_init(&self->lock);
+    self->failures = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     self->one_plans = (MskLimit) MSK_LIMIT(1);
     self->users = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     return self;
@@ -44,7 +50,46 @@ msk_plan_cache_free(MskPlanCache *self)
 {
     g_clear_pointer(&self->last, msk_shared_plan_unref);
     g_hash_table_unref(self->users);
+    g_hash_table_unref(self->failures);
+    g_mutex_clear(&self->lock);
     g_free(self);
+}
+
+static unsigned
+count_failures(const MskPlanCache *self, const char *uuid)
+{
+    return GPOINTER_TO_UINT(g_hash_table_lookup(self->failures, uuid));
+}
+
+void
+msk_plan_cache_note_move(MskPlanCache *self, const char *uuid, bool has_failed)
+{
+    g_mutex_lock(&self->lock);
+    if (has_failed) {
+        g_hash_table_insert(self->failures, g_strdup(uuid),
+                            GUINT_TO_POINTER(count_failures(self, uuid) + 1));
+    } else {
+        g_hash_table_remove(self->failures, uuid);
+    }
+    g_mutex_unlock(&self->lock);
+}
+
+static void
+mark_failing(MskPlanCache *self, const MskSurvey *survey)
+{
+    g_autoptr(GPtrArray) failed = msk_survey_failed(survey);
+
+    g_mutex_lock(&self->lock);
+    for (unsigned i = 0; i < failed->len; i++) {
+        const GPtrArray *instances = ((const MskTarget *) g_ptr_array_index(failed, i))->instances;
+
+        for (unsigned k = 0; instances != NULL && k < instances->len; k++) {
+            MskInstance *instance = g_ptr_array_index(instances, k);
+
+            instance->keeps_failing = count_failures(self, instance->uuid) >= MAX_FAILURES;
+        }
+    }
+    g_mutex_unlock(&self->lock);
 }
 
 /* A round has one way. Hosts whose instances go to a reserved host first compete with no other. */
@@ -88,6 +133,7 @@ make_plan(MskRecovery *recovery, MskSurvey *survey, const char *reserved)
     if (!msk_survey_read(survey, recovery->context, &error)) {
         msk_survey_add_gap(survey, "the other hosts", error);
     }
+    mark_failing(recovery->context->plans, survey);
     if (reserved != NULL) {
         use_only(survey, reserved);
     }

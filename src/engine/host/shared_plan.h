@@ -40,5 +40,9 @@ void msk_plan_cache_free(MskPlanCache *self);
 MskSharedPlan *msk_shared_plan_get(MskRecovery *recovery, MskSurvey *hosts, GPtrArray *instances,
                                    const char *reserved);
 
+/** msk_plan_cache_note_move: a move that was tried has ended. An instance whose moves keep failing
+ *  gets no room reserved in later plans. */
+void msk_plan_cache_note_move(MskPlanCache *self, const char *uuid, bool has_failed);
+
 /** msk_shared_plan_count_targets: how many hosts can take the instances of @source. */
 unsigned msk_shared_plan_count_targets(const MskSharedPlan *self, const char *source);

@@ -48,8 +48,11 @@ msk_survey_add_group(MskSurvey *self, const char *name, MskGroupPolicy policy,
 {
     MskGroup *group = g_new0(MskGroup, 1);
 
-    *group = (MskGroup){g_strdup(name), policy, max_per_host,
-                        g_ptr_array_new_with_free_func(g_free), g_ptr_array_new()};
+    *group = (MskGroup){.name = g_strdup(name),
+                        .policy = policy,
+                        .max_per_host = max_per_host,
+                        .members = g_ptr_array_new_with_free_func(g_free),
+                        .hosts = g_ptr_array_new()};
     g_ptr_array_add(self->groups, group);
     return group;
 }
@@ -103,6 +106,7 @@ msk_survey_add_host(MskSurvey *self, const MskHost *host, MskHostState state)
     target->is_reserved = host->reserved;
     target->is_in_service = state == MSK_HOST_IN_SERVICE;
     target->is_suspected = msk_host_state_is_failed(state) && state != MSK_HOST_DOWN;
+    target->is_at_gates = state != MSK_HOST_EVACUATING && target->is_suspected;
     target->must_answer = !host->on_maintenance;
     target->ways[0] = method->first;
     target->ways[1] = method->second;
@@ -118,7 +122,8 @@ msk_survey_add_host(MskSurvey *self, const MskHost *host, MskHostState state)
 static bool
 has_waiting_instances(const MskHostStatus *status, int64_t now_us, int64_t hold_timeout_us)
 {
-    if (status->state == MSK_HOST_SUSPECT || status->state == MSK_HOST_FENCING) {
+    if (status->state == MSK_HOST_SUSPECT || status->state == MSK_HOST_FENCING ||
+        (status->state == MSK_HOST_EVACUATING && status->waits_for != NULL)) {
         return now_us - status->reported_us < hold_timeout_us;
     }
     return status->state == MSK_HOST_EVACUATING &&

@@ -179,11 +179,30 @@ test_priority_holds_across_hosts(void)
     assert_plan(survey, "high>t low!no_room tiny>t"); /* a plan changes nothing */
     low->is_exact = false;
     assert_plan(survey, "high>t low?no_room tiny>t");
+    high->keeps_failing = true;
+    assert_plan(survey, "high>t low>t tiny>t");
+    high->keeps_failing = false;
     high->error = MSK_IN_ERROR_BY_MOVE;
     assert_plan(survey, "high>t low>t tiny>t");
     high->is_leaving = true;
     target->is_room_known = false;
     assert_plan(survey, "high low>t?room_unknown tiny>t?room_unknown");
+}
+
+static void
+test_a_host_at_the_gates_yields_to_equals(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskTarget *held = add_failed(survey, "f1");
+    MskInstance *first = add_instance(held, "a", 60, 0);
+
+    (void) add_instance(add_failed(survey, "f2"), "b", 60, 0);
+    (void) add_host(survey, "t", 100);
+    assert_plan(survey, "a>t b!no_room");
+    held->is_at_gates = true;
+    assert_plan(survey, "b>t a!no_room");
+    first->priority = 1;
+    assert_plan(survey, "a>t b!no_room");
 }
 
 static void
@@ -314,6 +333,7 @@ main(int argc, char **argv)
     g_test_add_func("/planner/metadata", test_what_the_metadata_say);
     g_test_add_func("/planner/spread", test_instances_are_spread);
     g_test_add_func("/planner/priority", test_priority_holds_across_hosts);
+    g_test_add_func("/planner/gates", test_a_host_at_the_gates_yields_to_equals);
     g_test_add_func("/planner/segments", test_only_a_scheduler_leaves_the_segment);
     g_test_add_func("/planner/zones", test_zones);
     g_test_add_func("/planner/groups", test_groups);

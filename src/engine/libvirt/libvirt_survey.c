@@ -267,10 +267,19 @@ msk_libvirt_survey(const MskRecoveryContext *context, MskSurvey *survey, GError 
 
     for (unsigned i = 0; i < hosts->len; i++) {
         MskTarget *host = g_ptr_array_index(hosts, i);
+        g_autoptr(GError) reason = NULL;
 
-        if (host->instances == NULL &&
-            (host->instances = msk_libvirt_instances(context, NULL, host->name, error)) == NULL) {
+        if (host->instances == NULL) {
+            host->instances = msk_libvirt_instances(context, NULL, host->name, &reason);
+        }
+        if (host->instances == NULL && survey->scope > MSK_SURVEY_RECOVERY) {
+            g_propagate_error(error, g_steal_pointer(&reason));
             return false;
+        }
+        if (host->instances ==
+            NULL) { /* a recovery goes on, and still needs the host as a target */
+            msk_survey_add_gap(survey, "the instances of a host", reason);
+            host->instances = g_ptr_array_new();
         }
     }
     msk_task_each(hosts->len, MSK_SURVEY_THREADS, query_host, &queries);

@@ -287,6 +287,7 @@ add_other_member(MskCompute *compute, MskSurvey *survey, MskGroup *group, const 
     if (server != NULL && server->host != NULL && server->vm_state != MSK_VM_DELETED) {
         msk_group_add(group, uuid, NULL, msk_survey_host(survey, server->host));
     } else if (server == NULL && error->code != MSK_ERROR_NOT_FOUND) {
+        group->is_incomplete = true;
         msk_survey_add_gap(survey, "the host of a member of a server group", error);
     }
 }
@@ -320,8 +321,9 @@ read_groups(MskCompute *compute, MskSurvey *survey)
 
             if (member != NULL) {
                 msk_group_add(group, uuid, member->instance, member->host);
-            } else if (survey->scope != MSK_SURVEY_ALL &&
-                       (survey->until_us == 0 || msk_now_us() < survey->until_us)) {
+            } else if (survey->until_us != 0 && msk_now_us() >= survey->until_us) {
+                group->is_incomplete = true;
+            } else if (survey->scope != MSK_SURVEY_ALL) {
                 add_other_member(compute, survey, group, uuid);
             }
         }
