@@ -108,7 +108,8 @@ def test_a_transient_domain_survives_a_reboot(site):
     wait_place(site, "guest", {"h1": "running"})
 
 
-@pytest.mark.parametrize("options", [(), ("--persistent", "--undefinesource")], ids=["plain", "all"])
+@pytest.mark.parametrize("options", [(), ("--persistent", "--undefinesource")],
+                         ids=["plain", "all"])
 def test_the_target_dies_just_after_a_migration(site, options):
     engine = site.engine()
     site.guest("h1", "guest")
