@@ -19,7 +19,6 @@ import shutil
 import sqlite3
 import subprocess
 import threading
-import time
 
 from kit import guest
 from kit.fencing import Agents, plug, write_devices
@@ -243,9 +242,6 @@ class KvmHosts:
 
     def report(self, host, **payload):
         """Posts what a host monitor would; returns the notification's uuid."""
-        if payload.get("fenced"):
-            # The API keeps whole seconds, and a proof must be later than the host's last answer.
-            time.sleep(1 - time.time() % 1)
         now = datetime.datetime.now(datetime.timezone.utc).replace(tzinfo=None)
         answer = self.rest.post("/notifications", {"notification": {
             "type": "COMPUTE_HOST", "hostname": host, "generated_time": now.isoformat(),
