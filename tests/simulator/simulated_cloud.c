@@ -1549,8 +1549,9 @@ migrate_later(void *data)
 void
 sim_migrate(SimServer *server, SimHost *target)
 {
+    /* See "What it leaves out" in README.md for the I/O errors. */
     if (!may_change(server) || !sim_runs_where_shown(server) || server->host == target ||
-        !has_room(target)) {
+        !has_room(target) || server->paused_by_storage || server->had_io_errors) {
         return;
     }
     sim_log("%s begins to be migrated to %s", server->uuid, target->name);
