@@ -68,8 +68,8 @@ msk_down_describe(const MskDownInstance *self)
 {
     static const char *const texts[] = {
         [MSK_DOWN_HOST_STOPPING] = "its host is shutting down; it is started when the host is back",
-        [MSK_DOWN_STORAGE_FAILED] = "its storage has failed; it is resumed or restarted when the "
-                                    "storage works again",
+        [MSK_DOWN_STORAGE_FAILED] = ("its storage has failed; it is resumed or restarted when the "
+                                     "storage works again"),
         [MSK_DOWN_WAITING] = "it waits for its turn",
         [MSK_DOWN_RECOVERING] = "it is being recovered",
     };

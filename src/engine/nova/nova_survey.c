@@ -298,9 +298,9 @@ read_groups(MskCompute *compute, MskSurvey *survey)
     MskComputeCall call = {.request_id = survey->call.request_id};
     g_autoptr(GHashTable) listed = index_instances(survey);
     g_autoptr(GError) error = NULL;
-    g_autofree const char **uuids = (const char **) g_hash_table_get_keys_as_array(listed, NULL);
-    g_autoptr(GPtrArray) groups =
-        msk_compute_list_server_groups(compute, &call, uuids, time_left(survey->until_us), &error);
+    g_autofree void **uuids = g_hash_table_get_keys_as_array(listed, NULL);
+    g_autoptr(GPtrArray) groups = msk_compute_list_server_groups(
+        compute, &call, (const char *const *) uuids, time_left(survey->until_us), &error);
 
     if (groups == NULL) {
         msk_survey_add_gap(survey, "the server groups", error);
