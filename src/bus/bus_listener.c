@@ -252,7 +252,7 @@ take_message(MskBusListener *self, const char *body, size_t length)
     if (body == NULL) {
         log_warning("Dropping an RPC message: it is larger than %u bytes or has an unsupported "
                     "compression; [oslo_messaging_rabbit] kombu_compression of the sender must be "
-                    "gzip or zlib",
+                    "unset, gzip or zlib",
                     MSK_AMQP_MAX_BODY);
         return;
     }

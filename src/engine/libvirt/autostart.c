@@ -26,7 +26,8 @@ set(const MskHostReading *reading, const MskGuest *guest, MskAutostart autostart
     if (error->code == MSK_ERROR_NOT_FOUND || error->code == MSK_ERROR_CONFLICT) {
         return true;
     }
-    log_warning("The autostart of instance %s on host %s cannot be changed; trying again: %s",
+    log_warning("The autostart of instance %s on host %s cannot be changed, so a boot of the host "
+                "may start it although it runs elsewhere; trying again: %s",
                 ref.uuid, ref.host, error->message);
     return false;
 }

@@ -51,8 +51,9 @@ define_again(const MskHostReading *reading, const MskStoredGuest *known, bool *r
                                                            known->definition, &error)) {
         return true;
     }
-    log_warning("Instance %s cannot be defined again on host %s, so it stays off: %s", ref.uuid,
-                ref.host, error->message);
+    log_warning("Instance %s was transient and ended with the boot of host %s. It cannot be "
+                "defined again, so it stays off until you create it: %s",
+                ref.uuid, ref.host, error->message);
     return error->code != MSK_ERROR_UNAVAILABLE; /* otherwise its recovery fails, and names it */
 }
 

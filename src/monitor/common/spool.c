@@ -47,9 +47,9 @@ quarantine(const MskSpool *self, const char *name, const char *reason)
     g_autofree char *to = g_build_filename(dir, name, NULL);
 
     if (g_mkdir_with_parents(dir, 0700) < 0 || g_rename(from, to) < 0) {
-        log_warning(
-            "%s is not a valid spool file (%s) and cannot be moved to %s: %s; it is ignored", from,
-            reason, to, g_strerror(errno));
+        log_warning("%s is not a valid spool file (%s) and cannot be moved to %s: %s. The "
+                    "notification in it is not sent: check the instances of this host",
+                    from, reason, to, g_strerror(errno));
         return;
     }
     log_warning("%s is not a valid spool file (%s); moved to %s. The notification in it is not "

@@ -134,7 +134,8 @@ static void
 log_changes(Network *network)
 {
     if (network->problem != NULL && !network->was_unknown) {
-        log_warning("%s. Hosts are reported only where the other networks suffice",
+        log_warning("%s. Hosts are reported only where the other networks suffice: if matrix.yaml "
+                    "asks for a recovery whatever the state of this one",
                     network->problem);
     } else if (network->problem == NULL && network->was_unknown) {
         log_info("the Consul cluster of the network '%s' is available again", network->name);

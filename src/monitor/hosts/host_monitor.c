@@ -399,7 +399,8 @@ note_quorum(HostMonitor *self, const MskClusterState *state)
         log_info("the cluster has quorum: its %u hosts are watched", state->hosts->len);
     } else if (quorum == QUORUM_WITHHELD) {
         log_warning("the cluster has no quorum until all its hosts have joined (wait_for_all), so "
-                    "nothing is reported. If a host stays dead, power it off and run: %s",
+                    "nothing is reported. 'masakari-status doctor --only cluster' names the "
+                    "missing hosts. If a host stays dead, power it off and run: %s",
                     MSK_COROSYNC_END_WAITING);
     } else {
         log_warning("this part of the cluster has no quorum; nothing is reported until it has");

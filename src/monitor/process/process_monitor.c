@@ -571,7 +571,8 @@ on_ended(int fd, GIOCondition condition, void *data)
     (void) condition;
     self->pidfd_source = 0;
     detach(self);
-    log_warning("%s has ended: process %d", self->entry->name, self->id.pid);
+    log_warning("%s has ended: process %d is gone. Unless it runs again, the monitor restarts it",
+                self->entry->name, self->id.pid);
     /* If a command is running, its completion searches for the process. */
     if (!self->is_busy && !self->monitor->is_closing && !look_for(self)) {
         lose(self);
@@ -645,8 +646,9 @@ note_missing(Process *self)
 {
     if (self->phase == UNSEEN && self->is_started && !self->is_told) {
         self->is_told = true;
-        log_warning("%s: there is no such process yet. It is not restarted before it was seen; "
-                    "process_name has to be a part of its line in 'ps -ef', or its program",
+        log_warning("%s: there is no such process yet. The monitor restarts only a process that it "
+                    "has seen running. Start it, or correct process_name, which must be the path "
+                    "of its program or a part of its line in 'ps -ef'",
                     self->entry->name);
     }
 }
