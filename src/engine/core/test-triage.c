@@ -154,13 +154,13 @@ test_a_proof_is_not_older_than_an_answer_in_its_second(void)
 {
     char type[] = "COMPUTE_HOST";
     char payload[] = "{\"event\": \"STOPPED\", \"host_status\": \"NORMAL\", \"fenced\": true}";
-    MskNotification notification = {.meta.created_at_us = 7 * G_USEC_PER_SEC,
+    MskNotification notification = {.meta.created_at_us = INT64_C(7) * G_USEC_PER_SEC,
                                     .type = type,
                                     .payload = payload,
-                                    .generated_time_us = 7 * G_USEC_PER_SEC};
+                                    .generated_time_us = INT64_C(7) * G_USEC_PER_SEC};
     g_auto(MskTriage) triage = msk_notification_triage(&notification, true, true);
 
-    g_assert_cmpint(triage.proof.when_us, ==, 8 * G_USEC_PER_SEC - 1);
+    g_assert_cmpint(triage.proof.when_us, ==, INT64_C(8) * G_USEC_PER_SEC - 1);
 }
 
 static void

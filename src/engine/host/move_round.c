@@ -337,7 +337,10 @@ allot_memory(MskEvacuation *self)
 static bool
 must_yield(const MskSharedPlan *plan, const MskVerdict *verdict)
 {
-    for (unsigned i = 0; verdict->reason == MSK_REASON_NO_ROOM && i < plan->verdicts->len; i++) {
+    if (verdict->reason != MSK_REASON_NO_ROOM || verdict->source == NULL) {
+        return false;
+    }
+    for (unsigned i = 0; i < plan->verdicts->len; i++) {
         const MskVerdict *other = &g_array_index(plan->verdicts, MskVerdict, i);
         bool competes =
             other->target != NULL && !other->instance->keeps_failing &&
