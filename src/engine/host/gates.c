@@ -232,6 +232,16 @@ check_fencing(const MskGateFacts *facts)
     return (MskGateAnswer){.position = MSK_GATE_NEEDS_FENCING};
 }
 
+/* A monitor reports a boot before nova-compute has sent its first heartbeat. */
+static bool
+has_just_come_back(const MskGateFacts *facts)
+{
+    const MskHostStatus *status = facts->view->status;
+
+    return status->alive_us > status->reported_us &&
+           facts->view->now_us - status->alive_us < facts->settings->heartbeat_age_us;
+}
+
 static MskGateAnswer
 check_heartbeat(const MskGateFacts *facts)
 {
@@ -243,6 +253,9 @@ check_heartbeat(const MskGateFacts *facts)
     }
     if (facts->settings->heartbeat_age_us == 0 && life->verdict != MSK_LIFE_UNREACHABLE) {
         return answer(MSK_GATE_OPEN, 0, "[host_failure] heartbeat_age = 0 turns it off");
+    }
+    if (life->verdict == MSK_LIFE_DEAD && has_just_come_back(facts)) {
+        return watch_longer(facts);
     }
     if (life->verdict == MSK_LIFE_DEAD) {
         return answer(MSK_GATE_OPEN, 0, "host '%s' is dead: %s", host_of(facts), life->reason);

@@ -38,6 +38,8 @@ enum {
     NO_HEARTBEAT_AGE = 1 << 24,
     ONE_WITHOUT_STORAGE = 1 << 25, /* of the three other hosts */
     TWO_WITHOUT_STORAGE = 1 << 26,
+    JUST_BACK = 1 << 27, /* says a monitor */
+    BACK_LONG_AGO = 1 << 28,
 };
 
 typedef struct {
@@ -69,6 +71,9 @@ describe_host(World *self, unsigned flags)
     self->host = (MskHost){.name = name};
     self->status = (MskHostStatus){
         .host = &self->host, .state = flags & IN_FENCING ? MSK_HOST_FENCING : MSK_HOST_SUSPECT};
+    if (flags & (JUST_BACK | BACK_LONG_AGO)) {
+        self->status.alive_us = NOW_US - MSK_SECONDS(flags & JUST_BACK ? 5 : 61);
+    }
     if (flags & (WAS_HELD | RELEASED)) {
         self->status.release = flags & RELEASED ? MSK_RELEASE_GRANTED : MSK_RELEASE_REQUIRED;
     }
@@ -200,6 +205,8 @@ static const struct {
     {LIBVIRT | DEVICES | FENCING_FAILED | FALLS_BACK | DEAD, NONE, HELD("fencing", "refused")},
 
     {DEAD, NONE, PASSES},
+    {DEAD | JUST_BACK, NONE, HELD("heartbeat", "watched for signs of life")},
+    {DEAD | BACK_LONG_AGO, NONE, PASSES},
     {0, NONE, HELD("heartbeat", "not known to be dead")},
     {SILENT, NONE, HELD("heartbeat", "not known to be dead")},
     {NO_SERVICE, NONE, HELD("heartbeat", "not known to be dead")},
