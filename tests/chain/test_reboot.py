@@ -10,9 +10,26 @@ from kit.chain_instance import RUNNING, Instance
 from kit.host import wait_until
 
 
+def host_notifications(chain):
+    return [each for each in chain.masakari.rest.notifications()
+            if each["type"] == "COMPUTE_HOST" and each["payload"]["event"] == "STOPPED"]
+
+
+def cancel_failed_recovery(chain, n_earlier):
+    """Its retry would come in the middle of another test."""
+    def failed():
+        return [each["notification_uuid"] for each in host_notifications(chain)[n_earlier:]
+                if each["status"] == "error"]
+
+    wait_until(failed, LIMIT_S, "the recovery of the host to fail", 0.5)
+    for uuid in failed():
+        chain.masakari.manage("recovery", "cancel", uuid)
+
+
 def test_an_instance_that_stayed_is_started_when_its_host_returns(chain):
-    """No other host has room, so its evacuation fails and Nova puts it in error."""
+    """No other host takes instances, so the engine leaves it on its dead host."""
     others = [f"/os-services/{chain.nova.services()[name]['id']}" for name in ("cmp1", "cmp2")]
+    n_earlier = len(host_notifications(chain))
     with Instance(chain, "stays", "cmp3") as instance, Instance(chain, "off", "cmp3") as off:
         off.request("os-stop")
         off.wait_idle("stopped")
@@ -22,7 +39,7 @@ def test_an_instance_that_stayed_is_started_when_its_host_returns(chain):
         chain.power_cut("cmp3")
         try:
             try:
-                instance.wait_idle("error")
+                cancel_failed_recovery(chain, n_earlier)
             finally:
                 chain.boot_host("cmp3")
             instance.disk.wait_writer(but=writer, timeout=LIMIT_S)
