@@ -333,7 +333,7 @@ def test_compressed_requests(broker, services, compression):
             def is_said():
                 """A cast that is there before the engine's queue is lost."""
                 client.cast({}, "process_notification", notification=missing)
-                return "must be gzip or zlib" in log_of(engine)
+                return "must be unset, gzip or zlib" in log_of(engine)
 
             wait_until(is_said, LONG, "a warning", 0.5)
     finally:
