@@ -794,7 +794,7 @@ set_autostart_note(virDomainPtr domain, bool is_there)
                                 MSK_LIBVIRT_AUTOSTART_URI, VIR_DOMAIN_AFFECT_CONFIG) == 0;
 }
 
-/* In an order that loses nothing if the second call fails. */
+/* The new setting is made first, so that the autostart is not lost if the second call fails. */
 static bool
 set_autostart(virDomainPtr domain, MskAutostart autostart)
 {

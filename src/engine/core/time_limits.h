@@ -84,8 +84,8 @@
 /* No host boots and starts instances faster, so a host is checked this often while it is evacuated.
  */
 #define MSK_STILL_OFF_US MSK_SECONDS(20)
-/* That interval, and the time in which an engine notices that another has died. Whoever takes an
- * evacuation over later than this after its last check passes the gates again. */
+/* That interval, plus the time that an engine needs to notice the death of another. If the last
+ * check of an evacuation is older, the engine that takes it over checks the gates again. */
 #define MSK_TAKE_OVER_US MSK_SECONDS(45)
 
 /* Groups and room only improve a recovery, so it goes on without them after this time. */

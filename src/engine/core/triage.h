@@ -76,8 +76,8 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskTriage, msk_triage_clear)
  */
 MskNotificationStatus msk_notification_end_status(MskNotificationStatus outcome, int64_t attempt);
 
-/** msk_notification_time: Returns: when what it tells of has happened. A monitor whose clock is
- *  ahead cannot make that later than its arrival. */
+/** msk_notification_time: Returns: the time of the reported event. It is never later than the
+ *  arrival of the notification, even if the monitor's clock is ahead. */
 int64_t msk_notification_time(const MskNotification *self);
 
 /** msk_notification_is_of_instance: whether @self is a report on the instance. */

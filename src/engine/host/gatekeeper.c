@@ -172,8 +172,8 @@ store_hold(MskHostChange *change, void *data)
     return true;
 }
 
-/* The progress tells of a hold once. The host's status follows its reason, with some delay: in a
- * storm the reason of each host changes with every other one. */
+/* A hold is recorded as an event once. The reason in the host's status is updated at a limited
+ * rate, because in a storm every further failure changes the reason of all held hosts. */
 static bool
 note_hold(Keeper *self, const MskGate *gate, const MskGateAnswer *answer)
 {

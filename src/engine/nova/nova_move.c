@@ -473,8 +473,8 @@ fail_migrating(Move *self)
     return end(self, MSK_MOVE_FAILED, why);
 }
 
-/* An evacuation that ended after its time was over, or whose engine has died, may be noticed hours
- * later: then the server may be in use. */
+/* If an evacuation has timed out, or its engine has died, its end may be noticed hours later. By
+ * then the server may be in use. */
 static MskOutcome
 stop_unless_started(Move *self)
 {
