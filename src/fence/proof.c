@@ -81,10 +81,16 @@ msk_proof_is_fresh(const MskProof *self, int64_t now_us)
 }
 
 bool
+msk_proof_stays_off(const MskProof *self)
+{
+    return kinds[self->kind].stays_off;
+}
+
+bool
 msk_proof_holds(const MskProof *self, int64_t last_alive_us, int64_t now_us)
 {
     return is_dated_plausibly(self, now_us) && self->when_us > last_alive_us &&
-           (kinds[self->kind].stays_off || msk_proof_is_fresh(self, now_us));
+           (msk_proof_stays_off(self) || msk_proof_is_fresh(self, now_us));
 }
 
 void

@@ -66,6 +66,9 @@ char *msk_proof_describe(const MskProof *self);
  */
 bool msk_proof_holds(const MskProof *self, int64_t last_alive_us, int64_t now_us);
 
+/** msk_proof_stays_off: whether the host does not boot by itself after such a proof. */
+bool msk_proof_stays_off(const MskProof *self);
+
 /**
  * msk_proof_is_fresh: whether the host cannot have booted since the proof. A proof that holds but
  * is not fresh relies on the host having been watched for signs of life. A caller that has not

@@ -189,6 +189,14 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                                "Nova is slow, so only {count} instances of host {host} are "
                                "evacuated at a time",
                                NO_TASK, 0},
+    [MSK_EVENT_TARGET_FAILED] = {"target_failed",
+                                 "Instance '{instance}' waits, because Nova could still send it to "
+                                 "host '{target}', which was reported as failed",
+                                 NO_TASK, 0},
+    [MSK_EVENT_EVACUATION_LOST] = {"evacuation_lost",
+                                   "The evacuation of instance '{instance}' to host '{target}' "
+                                   "cannot end, because {reason}. It is requested again",
+                                   EVACUATE, 0},
     [MSK_EVENT_SECOND_WAY] = {"second_way", "Trying the remaining instances again, {way}", EVACUATE,
                               0.7},
     [MSK_EVENT_EVACUATION_FAILED] = {"evacuation_failed", "{reason}", EVACUATE, 1},

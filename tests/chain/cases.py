@@ -13,13 +13,11 @@ import typing
 from kit.chain import BIGGER_FLAVOR_ID, LIMIT_S
 from kit.chain_instance import OFF, RUNNING, Instance, Outcome
 from kit.host import wait_until
-from kit.timeline import Notification
 
 SERVICES = ("libvirtd", "nova-compute")
 # When QEMU dies at the moment "starting", Nova waits for it for ever. A reboot holds the lock of
-# the instance meanwhile, and an evacuated instance still belongs to the dead host. No request to
-# Nova helps then: nova-compute has to be restarted, and the evacuation requested again.
-STUCK_FOR_GOOD = ("soft_reboot", "hard_reboot", "evacuation")
+# the instance meanwhile, so no request to Nova helps: nova-compute has to be restarted.
+STUCK_FOR_GOOD = ("soft_reboot", "hard_reboot")
 REFUSAL_S = 30
 POWER_SYNC_S = 660  # Nova's sync_power_state_interval, and a minute
 STUCK_TASK_S = 240  # the engine gives a task of Nova some minutes before it takes it for stuck
@@ -58,12 +56,6 @@ def action(name: str, values: dict | None = None,
            as_admin: bool = False) -> typing.Callable[[Instance, Faults], object]:
     """A request to Nova."""
     return lambda instance, _: instance.request(name, values, as_admin)
-
-
-def stop(instance: Instance) -> None:
-    """The owner stops it."""
-    instance.request("os-stop")
-    instance.wait_idle("stopped")
 
 
 def complete_stop(instance: Instance) -> None:
@@ -109,26 +101,11 @@ def power_off_once_running(instance: Instance) -> None:
     instance.power_off_from_inside()
 
 
-def evacuate_by_hand_if_lost(instance: Instance) -> None:
-    """Nova loses an evacuation whose target's nova-compute dies. The engine does not repeat it, so
-    the operator does what the notification of the host says."""
-    def last() -> Notification:
-        return list(instance.chain.timeline.notifications(instance.first_host).values())[-1]
-
-    def is_lost() -> bool:
-        return f"openstack server evacuate {instance.id}" in (last().message or "")
-
-    wait_until(lambda: last().status == "finished" or is_lost(), LIMIT_S, "the evacuation", 1)
-    if is_lost():
-        instance.request("os-resetState", {"state": "error"}, True)
-        instance.request("evacuate", {}, True)
-        wait_until(lambda: last().status == "finished", LIMIT_S, "the engine's next attempt", 1)
-
-
 HARD_REBOOT = action("reboot", {"type": "HARD"})
 OPERATIONS = {
     "recovery": Operation(crash_and_recover, ("starting", "finishing", "after")),
-    "start": Operation(action("os-start"), ("starting", "finishing", "after"), prepare=stop),
+    "start": Operation(action("os-start"), ("starting", "finishing", "after"),
+                       prepare=Instance.stop),
     "stop": Operation(action("os-stop"), ("before", "stopping"), stopping_task="powering-off",
                       follow_up=complete_stop, outcome=OFF),
     "stop_and_start": Operation(action("os-stop"), ("before",), follow_up=start_again),
@@ -326,8 +303,6 @@ class Case(typing.NamedTuple):
         if operation.prepare is not None:
             operation.prepare(instance)
         MOMENTS[self.moment](instance, operation, faults)
-        if (self.operation, self.service) == ("evacuation", "nova-compute"):
-            evacuate_by_hand_if_lost(instance)
         if operation.follow_up is not None:
             operation.follow_up(instance)
         return operation.outcome

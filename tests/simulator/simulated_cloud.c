@@ -387,9 +387,16 @@ start_later(void *data)
 /* ---- evacuations ------------------------------------------------------------------------- */
 
 static bool
+is_up(const SimHost *host)
+{
+    return !host->forced_down && sim_now_us() - host->beat_us <= DOWN_US;
+}
+
+/* As Nova sees it: a host is up for a minute after its death. */
+static bool
 has_room(const SimHost *host)
 {
-    return can_work(host) && !host->disabled && !host->forced_down && !host->full;
+    return is_up(host) && !host->disabled && !host->full;
 }
 
 static unsigned
@@ -424,7 +431,8 @@ static void
 claim(SimServer *server, SimHost *target)
 {
     for (unsigned i = 0; server->policy == MSK_GROUP_ANTI_AFFINITY && i < cloud.n_servers; i++) {
-        if (cloud.servers[i].policy == server->policy && cloud.servers[i].claimed == target) {
+        if (&cloud.servers[i] != server && cloud.servers[i].policy == server->policy &&
+            cloud.servers[i].claimed == target) {
             sim_fail("%s and %s have to be apart, and both go to %s", server->uuid,
                      cloud.servers[i].uuid, target->name);
         }
@@ -457,6 +465,81 @@ set_migration(MskMigration *migration, const char *status)
 }
 
 static void
+fail_evacuation(const Job *job)
+{
+    SimServer *server = job->server;
+
+    set_migration(job->migration, "error");
+    server->evacuating = false;
+    server->claimed = NULL;
+    if (server->vm_state != MSK_VM_DELETED) {
+        set_state(server, MSK_VM_ERROR);
+    }
+}
+
+/* The request waits in RabbitMQ for as long as the target is dead. Returns: whether it goes on. */
+static bool
+wait_for_target(const Job *job, const SimHost *target)
+{
+    SimServer *server = job->server;
+
+    while (!can_work(target) || target->n_beats_to_boot > 0) {
+        server->is_evacuation_lost = is_replaced(job) ? server->is_evacuation_lost : target->off;
+        sim_sleep(SECOND);
+    }
+    if (is_replaced(job) && server->vm_state != MSK_VM_DELETED) {
+        set_migration(job->migration, "failed");
+        return false;
+    }
+    server->is_evacuation_lost = false;
+    return true;
+}
+
+/* nova-compute waits for ever to see the process run. */
+static void
+fail_launch(SimServer *server, SimHost *target)
+{
+    int64_t died_us = sim_now_us();
+    g_autofree char *uuid = NULL;
+
+    sim_log("the new QEMU process of %s dies on %s", server->uuid, target->name);
+    server->n_failed_launches--;
+    server->is_evacuation_lost = true;
+    server->left_on |= bit(target);
+    while ((uuid = sim_report_server(server, target, SIM_IS_DOWN, died_us)) == NULL &&
+           server->is_evacuation_lost) {
+        sim_sleep(5 * SECOND);
+    }
+}
+
+/* Returns: whether the target has launched the server. */
+static bool
+rebuild_on(const Job *job, SimHost *target)
+{
+    SimServer *server = job->server;
+    unsigned n_deaths = target->n_deaths;
+
+    g_free(job->migration->dest_host);
+    job->migration->dest_host = g_strdup(target->name);
+    set_migration(job->migration, "pre-migrating");
+    if ((server->left_on & bit(target)) != 0) {
+        fail_evacuation(job); /* "Instance already exists" */
+        return false;
+    }
+    sim_sleep(cloud.evacuation_us / 2);
+    if (target->n_deaths != n_deaths) {
+        sim_log("the evacuation of %s has died with %s", server->uuid, target->name);
+        server->is_evacuation_lost = true;
+        return false;
+    }
+    if (server->n_failed_launches > 0) {
+        fail_launch(server, target);
+        return false;
+    }
+    return true;
+}
+
+static void
 evacuate_later(void *data)
 {
     g_autofree Job *job = data;
@@ -467,17 +550,13 @@ evacuate_later(void *data)
     SimHost *target = choose_host(server, job->target);
 
     if (target == NULL || server->vm_state == MSK_VM_DELETED) {
-        set_migration(job->migration, "error");
-        server->evacuating = false;
-        if (server->vm_state != MSK_VM_DELETED) {
-            set_state(server, MSK_VM_ERROR);
-        }
+        fail_evacuation(job);
         return;
     }
     claim(server, target);
-    job->migration->dest_host = g_strdup(target->name);
-    set_migration(job->migration, "pre-migrating");
-    sim_sleep(cloud.evacuation_us / 2);
+    if (!wait_for_target(job, target) || !rebuild_on(job, target)) {
+        return;
+    }
     server->evacuating = false;
     server->claimed = NULL;
     if (server->vm_state == MSK_VM_DELETED) {
@@ -506,16 +585,18 @@ evacuate(SimServer *server, SimHost *target)
 {
     MskMigration *migration = g_new0(MskMigration, 1);
 
-    if (server->evacuating) {
+    if (server->evacuating && !server->is_evacuation_lost) {
         sim_fail("%s is evacuated a second time while its evacuation is under way", server->uuid);
     }
     *migration = (MskMigration){.id = (int64_t) cloud.migrations->len + 1,
                                 .instance_uuid = g_strdup(server->uuid),
                                 .source_host = g_strdup(server->host->name),
+                                .dest_host = target != NULL ? g_strdup(target->name) : NULL,
                                 .created_us = nova_now_us()};
     set_migration(migration, "accepted");
     g_ptr_array_insert(cloud.migrations, 0, migration);
     server->evacuating = true;
+    server->is_evacuation_lost = false;
     server->task_state = "rebuilding";
     check_copies(server);
     begin_job(server, evacuate_later, (Job){.target = target, .migration = migration});
@@ -528,12 +609,6 @@ refuse(GError **error, MskErrorCode code, const char *why)
 {
     g_set_error_literal(error, MSK_ERROR, (int) code, why);
     return false;
-}
-
-static bool
-is_up(const SimHost *host)
-{
-    return !host->forced_down && sim_now_us() - host->beat_us <= DOWN_US;
 }
 
 static bool
@@ -1551,7 +1626,8 @@ sim_migrate(SimServer *server, SimHost *target)
 {
     /* See "What it leaves out" in README.md for the I/O errors. */
     if (!may_change(server) || !sim_runs_where_shown(server) || server->host == target ||
-        !has_room(target) || server->paused_by_storage || server->had_io_errors) {
+        !has_room(target) || !can_work(target) || server->paused_by_storage ||
+        server->had_io_errors) {
         return;
     }
     sim_log("%s begins to be migrated to %s", server->uuid, target->name);
@@ -1568,6 +1644,7 @@ sim_power_off(SimHost *host)
     sim_log("%s dies", host->name);
     sim_monitor_host_goes_down(host);
     host->off = true;
+    host->n_deaths++;
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         if ((cloud.servers[i].copies & bit(host)) != 0) {
             cloud.servers[i].copies &= ~bit(host);

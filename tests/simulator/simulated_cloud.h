@@ -20,7 +20,8 @@
 
 typedef struct {
     char *name;
-    bool off;          /* without power */
+    bool off; /* without power */
+    unsigned n_deaths;
     bool compute_dead; /* only its nova-compute does not run */
     bool libvirtd_down;
     bool full;                /* takes no servers */
@@ -83,8 +84,10 @@ typedef struct {
 
     unsigned job; /* counts what was begun to be done to it */
     bool evacuating;
-    bool has_stuck_start;  /* nova-compute still waits to see a QEMU process run that has died */
-    SimHost *migrating_to; /* (nullable) */
+    bool is_evacuation_lost; /* Nova still shows it, and it cannot start the server any more */
+    unsigned left_on;        /* a bit for each host that has its domain from such an evacuation */
+    bool has_stuck_start;    /* nova-compute still waits to see a QEMU process run that has died */
+    SimHost *migrating_to;   /* (nullable) */
 
     /* What goes wrong with it. */
     bool no_valid_host; /* the scheduler finds none */
@@ -92,7 +95,8 @@ typedef struct {
     unsigned n_refused_starts;
     bool ignores_stops;
     bool ignores_starts;
-    unsigned n_flaps; /* so many starts are followed by a crash */
+    unsigned n_flaps;           /* so many starts are followed by a crash */
+    unsigned n_failed_launches; /* so many evacuations lose their QEMU process at once */
 
     /* What the engine has seen of it, for the properties. */
     int64_t crashed_us;   /* when its QEMU last died; 0: never */

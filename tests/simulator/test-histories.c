@@ -567,6 +567,7 @@ set_up(void)
         if (chance(0.2)) {
             sim_stop(server);
         }
+        server->n_failed_launches = chance(0.15) ? 1 : 0;
     }
     cloud.migration_errs = chance(0.5);
     cloud.has_monitors = chance(0.8);

@@ -326,13 +326,16 @@ set_server(SimServer *server, const char *word)
     } numbers[] = {{"size=", &server->size},
                    {"flaps=", &server->n_flaps},
                    {"refuses-stops=", &server->n_refused_stops},
-                   {"refuses-starts=", &server->n_refused_starts}};
+                   {"refuses-starts=", &server->n_refused_starts},
+                   {"failed-launches=", &server->n_failed_launches}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(flags); i++) {
         if (strcmp(word, flags[i].word) == 0) {
             *flags[i].flag = true;
             return true;
         }
+    }
+    for (size_t i = 0; i < G_N_ELEMENTS(numbers); i++) {
         if (g_str_has_prefix(word, numbers[i].word)) {
             *numbers[i].number = number;
             return true;
@@ -708,9 +711,9 @@ add_scenarios(const char *name, const char *text)
 int
 main(int argc, char **argv)
 {
-    static const char *const files[] = {"boots", "storage",   "gates",
-                                        "hosts", "instances", "libvirt_hosts",
-                                        "plans", "processes", "returns"};
+    static const char *const files[] = {
+        "lost_evacuations", "boots",         "storage", "gates",     "hosts",
+        "instances",        "libvirt_hosts", "plans",   "processes", "returns"};
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {

@@ -251,16 +251,31 @@ msk_notification_is_of_instance(const MskNotification *self, const char *instanc
     return same;
 }
 
+static bool
+is_lifecycle_event(const MskNotification *self, const char *const *details)
+{
+    json_auto_t *payload = json_loads(self->payload, 0, NULL);
+    const char *detail = text_of(payload, "vir_domain_event");
+
+    return is(text_of(payload, "event"), "LIFECYCLE") && detail != NULL &&
+           g_strv_contains(details, detail);
+}
+
 bool
 msk_notification_tells_of_stop(const MskNotification *self)
 {
-    json_t *payload = json_loads(self->payload, 0, NULL);
-    const char *detail = text_of(payload, "vir_domain_event");
-    bool stop = is(text_of(payload, "event"), "LIFECYCLE") &&
-                (is(detail, "STOPPED_DESTROYED") || is(detail, "STOPPED_SHUTDOWN"));
+    static const char *const details[] = {"STOPPED_DESTROYED", "STOPPED_SHUTDOWN", NULL};
 
-    json_decref(payload);
-    return stop;
+    return is_lifecycle_event(self, details);
+}
+
+bool
+msk_notification_tells_of_death(const MskNotification *self)
+{
+    static const char *const details[] = {"STOPPED_FAILED", "STOPPED_CRASHED",
+                                          MSK_VM_EVENT_HOST_BOOTED, NULL};
+
+    return is_lifecycle_event(self, details);
 }
 
 bool

@@ -86,6 +86,10 @@ bool msk_notification_is_of_instance(const MskNotification *self, const char *in
 /** msk_notification_tells_of_stop: whether @self says that somebody stopped an instance. */
 bool msk_notification_tells_of_stop(const MskNotification *self);
 
+/** msk_notification_tells_of_death: whether @self says that a QEMU process has died, alone or with
+ *  its host. A guest that has panicked can still have one. */
+bool msk_notification_tells_of_death(const MskNotification *self);
+
 /**
  * msk_flow_started_instance_since:
  * @flow: the progress of another recovery of the same instance.

@@ -268,3 +268,22 @@ msk_host_table_view(MskHostTable *self, const MskHost *host, const MskHostSettin
     msk_limit_leave(&self->one_reads);
     return result;
 }
+
+MskStoreResult
+msk_host_table_list_failed(MskHostTable *self, int64_t max_age_us, GPtrArray **ret, GError **error)
+{
+    msk_limit_enter(&self->one_reads);
+    MskStoreResult result = refresh(self, error);
+
+    *ret = result == MSK_STORE_DONE ? g_ptr_array_new_with_free_func(g_free) : NULL;
+    for (unsigned i = 0; *ret != NULL && i < self->overview.troubled->len; i++) {
+        const MskHostStatus *status = g_ptr_array_index(self->overview.troubled, i);
+
+        if (msk_host_state_is_failed(status->state) &&
+            self->overview.now_us - status->reported_us < max_age_us) {
+            g_ptr_array_add(*ret, g_strdup(status->host->name));
+        }
+    }
+    msk_limit_leave(&self->one_reads);
+    return result;
+}

@@ -50,3 +50,8 @@ void msk_host_table_expire(MskHostTable *self);
 MskStoreResult msk_host_table_view(MskHostTable *self, const MskHost *host,
                                    const MskHostSettings *settings, MskHostView *ret,
                                    GError **error);
+
+/** msk_host_table_list_failed: @ret: (out) (element-type char *) the names of the hosts that are
+ *  taken for dead, and were reported within @max_age_us. Returns: DONE, FAILED. */
+MskStoreResult msk_host_table_list_failed(MskHostTable *self, int64_t max_age_us, GPtrArray **ret,
+                                          GError **error);

@@ -14,7 +14,7 @@
 /* Returns: (transfer full) (nullable) (element-type MskNotification) the other notifications about
  * the instance, the newest first; NULL when the recovery was stopped. */
 static GPtrArray *
-list_others(MskRecovery *recovery, const char *host_uuid, int64_t since_us)
+list_of_instance(MskRecovery *recovery, const char *host_uuid, const char *uuid, int64_t since_us)
 {
     MskNotificationFilter filter = {
         .source_host_uuid = host_uuid, .type = "VM", .generated_since_us = since_us};
@@ -31,11 +31,17 @@ list_others(MskRecovery *recovery, const char *host_uuid, int64_t since_us)
         const MskNotification *one = g_ptr_array_index(all, i - 1);
 
         if (g_strcmp0(one->uuid, recovery->claim->notification->uuid) == 0 ||
-            !msk_notification_is_of_instance(one, recovery->triage.instance_uuid)) {
+            !msk_notification_is_of_instance(one, uuid)) {
             g_ptr_array_remove_index(all, i - 1);
         }
     }
     return all;
+}
+
+static GPtrArray *
+list_others(MskRecovery *recovery, const char *host_uuid, int64_t since_us)
+{
+    return list_of_instance(recovery, host_uuid, recovery->triage.instance_uuid, since_us);
 }
 
 static bool
@@ -139,6 +145,30 @@ msk_instance_was_shut_down(MskRecovery *recovery, const char *host, int64_t sinc
             *ret || (other->generated_time_us > since_us && msk_notification_tells_of_stop(other));
     }
     return others != NULL;
+}
+
+bool
+msk_instance_find_death(MskRecovery *recovery, const char *host, const char *uuid, int64_t since_us,
+                        int64_t *ret_us)
+{
+    g_autoptr(MskHost) row = NULL;
+
+    *ret_us = 0;
+    MskStoreResult result = MSK_RECOVERY_STORE(recovery, msk_store_host_get_by_name, host, &row);
+
+    if (result != MSK_STORE_DONE || row == NULL) {
+        return result == MSK_STORE_NOT_FOUND;
+    }
+    g_autoptr(GPtrArray) all = list_of_instance(recovery, row->uuid, uuid, since_us);
+
+    for (unsigned i = 0; all != NULL && i < all->len; i++) {
+        const MskNotification *one = g_ptr_array_index(all, i);
+
+        if (msk_notification_tells_of_death(one)) {
+            *ret_us = one->meta.created_at_us; /* the last one is the oldest */
+        }
+    }
+    return all != NULL;
 }
 
 bool

@@ -23,6 +23,11 @@ bool msk_instance_history_read(MskRecovery *recovery, MskInstanceHistory *ret);
 bool msk_instance_was_shut_down(MskRecovery *recovery, const char *host, int64_t since_us,
                                 bool *ret);
 
+/** msk_instance_find_death: @ret_us: (out) when the monitor of @host reported that the QEMU process
+ *  of instance @uuid had died after @since_us, alone or with its host; 0 if it has not. */
+bool msk_instance_find_death(MskRecovery *recovery, const char *host, const char *uuid,
+                             int64_t since_us, int64_t *ret_us);
+
 /** msk_instance_has_lost_storage: @ret: (out) whether the monitor of @host has reported that the
  *  instance's storage has failed, and not yet that it works again. */
 bool msk_instance_has_lost_storage(MskRecovery *recovery, const char *host, bool *ret);

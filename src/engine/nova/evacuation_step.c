@@ -133,6 +133,9 @@ decide_accepted(const MskEvacuationFacts *facts, char **ret_reason)
     if (server->task_state == NULL && !facts->migrations_known) {
         return MSK_STEP_READ_MIGRATIONS; /* it may just be about to appear elsewhere */
     }
+    if (facts->is_slow && !facts->is_late && !facts->migrations_known) {
+        return MSK_STEP_READ_MIGRATIONS; /* it may be lost */
+    }
     if (server->task_state == NULL && !facts->is_evacuating) {
         *ret_reason =
             g_strdup("The evacuation has ended, and the instance is still on its old host.");

@@ -10,7 +10,8 @@
  * stopped afterwards, because Nova starts it.
  *
  * Nova accepts a second evacuation of a server that is being evacuated, which breaks the server.
- * So Nova's list of migrations is read before each evacuation, and then the server.
+ * So Nova's list of migrations is read before each evacuation, and then the server. It is read
+ * again while an evacuation is slow, which may be one of lost_evacuation.h.
  *
  * Source: upstream masakari/engine/drivers/taskflow/host_failure.py (EvacuateInstancesTask).
  */
@@ -31,7 +32,8 @@ typedef struct {
     MskEvacuationPhase phase;
     const char *refusal;   /* (nullable) Nova's answer to the last request, if that has failed */
     bool migrations_known; /* they were read before the server, and it was not changed since */
-    bool is_evacuating;    /* one of its migrations has not ended */
+    bool is_evacuating;    /* one of its migrations has not ended, and is not lost */
+    bool is_slow;          /* half of its time is gone */
     bool is_late;          /* its deadline has passed */
     bool has_settled;      /* a running rebuild has had time to end or show up */
     bool cannot_lock;      /* Nova refuses that: it is evacuated without a lock */

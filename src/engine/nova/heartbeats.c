@@ -21,6 +21,7 @@ typedef struct {
     bool up;
     int64_t up_since_us; /* as far as it was seen */
     bool forced_down;
+    bool enabled;
     bool expected;       /* the next change is our own */
     bool dead;           /* it was known to be dead, and has not reported since */
     int64_t beat_us;     /* when its last report was seen; 0: never */
@@ -104,6 +105,7 @@ add(MskHeartbeats *self, const MskComputeService *seen, int64_t asked_us)
     service->up_since_us = service->up ? service->up_since_us : asked_us;
     service->up = seen->up;
     service->forced_down = seen->forced_down;
+    service->enabled = seen->enabled;
 }
 
 void
@@ -165,6 +167,17 @@ msk_heartbeats_count(MskHeartbeats *self)
 
     g_mutex_unlock(&self->lock);
     return n;
+}
+
+bool
+msk_heartbeats_takes_servers(MskHeartbeats *self, const char *host)
+{
+    g_mutex_lock(&self->lock);
+    const Service *service = g_hash_table_lookup(self->services, host);
+    bool takes_servers = service != NULL && service->up && service->enabled;
+
+    g_mutex_unlock(&self->lock);
+    return takes_servers;
 }
 
 void

@@ -37,6 +37,9 @@ bool msk_heartbeats_refresh(MskHeartbeats *self, MskCompute *compute, int64_t ma
 /** msk_heartbeats_count: how many compute services Nova has listed so far. */
 unsigned msk_heartbeats_count(MskHeartbeats *self);
 
+/** msk_heartbeats_takes_servers: whether the scheduler can choose @host, by the last list. */
+bool msk_heartbeats_takes_servers(MskHeartbeats *self, const char *host);
+
 /** msk_heartbeats_expect: a request is about to be sent that changes the service of @host, which
  *  looks like a heartbeat. */
 void msk_heartbeats_expect(MskHeartbeats *self, const char *host);

@@ -5,6 +5,7 @@
 #include "engine/core/time_limits.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/instance_actions.h"
+#include "engine/nova/lost_evacuation.h"
 #include "engine/nova/nova_state.h"
 
 #define UNLOCK_TRIES 3u
@@ -25,6 +26,8 @@ typedef struct {
     MskOutcome outcome; /* once the move has ended */
     bool has_place;     /* it counts against the limit of pace.h */
     bool has_ended;     /* Nova has told that the evacuation has, since the last wait */
+    bool is_timed;      /* its speed is still to be noted */
+    const char *target; /* (nullable) of the next request; NULL leaves it to the scheduler */
 
     /* Times are on msk_now_us(). */
     MskNovaRecord record;
@@ -32,7 +35,6 @@ typedef struct {
     int64_t fresh_us;      /* requests may rest on the record until then */
     int64_t changed_us;    /* a record that was read before this is out of date */
     int64_t remembered_us; /* the read_us of the record from which row->wanted is */
-    int64_t accepted_us;
     int64_t deadline_us;
 } Move;
 
@@ -150,6 +152,58 @@ read_server(Move *self)
     return MSK_STOPPED;
 }
 
+static void
+start_clock(Move *self)
+{
+    self->deadline_us =
+        msk_now_us() + self->recovery->context->settings->wait_period_after_evacuation_us;
+}
+
+static void
+begin_again(Move *self, const MskMigration *lost, MskLoss loss, const char *target)
+{
+    msk_recovery_event(self->recovery, MSK_EVENT_EVACUATION_LOST,
+                       MSK_DETAILS("instance", lost->instance_uuid, "target", target, "reason",
+                                   msk_loss_text(loss)));
+    self->record.last_ended_id = lost->id;
+    self->facts.phase = MSK_EVACUATION_NOT_REQUESTED;
+    self->facts.has_settled = true;
+    start_clock(self);
+}
+
+/* The server is not being evacuated if all its open evacuations are lost. That is asked anew each
+ * time, as a target that was off can have booted. */
+static void
+discount_lost(Move *self, const GPtrArray *migrations)
+{
+    const MskMigration *newest = NULL;
+    g_autofree char *target = NULL;
+    MskLoss loss = MSK_LOSS_NONE;
+
+    for (unsigned i = migrations->len; i > 0; i--) {
+        const MskMigration *one = g_ptr_array_index(migrations, i - 1);
+
+        if (one->state != MSK_MIGRATION_UNDER_WAY ||
+            g_strcmp0(one->instance_uuid, self->row->instance_uuid) != 0) {
+            continue;
+        }
+        g_clear_pointer(&target, g_free);
+        loss = msk_evacuation_find_loss(self->recovery, one, newest == NULL, &target);
+        if (loss == MSK_LOSS_NONE) {
+            return;
+        }
+        if (loss == MSK_LOSS_QEMU_DIED && self->evacuation->reserved == NULL) {
+            self->target =
+                msk_evacuation_other_target(self->evacuation->plan->survey, migrations, one);
+        }
+        newest = one;
+    }
+    self->record.is_evacuating = false;
+    if (newest != NULL && newest->id > self->record.last_ended_id) {
+        begin_again(self, newest, loss, target);
+    }
+}
+
 /* Afterwards the server is read again: if its evacuation ended meanwhile, it is on its new host. */
 static MskOutcome
 read_migrations(Move *self)
@@ -166,6 +220,7 @@ read_migrations(Move *self)
     }
     self->migrations = MIGRATIONS_JUST_READ;
     take_migrations(&self->record, self->row->instance_uuid, migrations);
+    discount_lost(self, migrations);
     return MSK_DONE;
 }
 
@@ -276,7 +331,7 @@ send(const Move *self, MskEvacuationStep step, MskComputeCall *call, GError **er
         return msk_compute_set_locked(compute, call, uuid, true, error);
     }
     if (step == MSK_STEP_EVACUATE) {
-        return msk_compute_evacuate(compute, call, uuid, self->evacuation->reserved, error);
+        return msk_compute_evacuate(compute, call, uuid, self->target, error);
     }
     if (step == MSK_STEP_STOP) {
         return msk_compute_stop_server(compute, call, &(MskServerRef){.uuid = uuid}, error);
@@ -297,10 +352,9 @@ on_sent(Move *self, MskEvacuationStep step)
     self->migrations = MIGRATIONS_OUTDATED; /* a reset hides an evacuation that has just begun */
     if (step == MSK_STEP_EVACUATE) {
         self->facts.phase = MSK_EVACUATION_ACCEPTED;
-        self->accepted_us = msk_now_us();
+        self->is_timed = true;
         self->has_ended = false; /* that was an earlier one */
-        self->deadline_us =
-            msk_now_us() + self->recovery->context->settings->wait_period_after_evacuation_us;
+        start_clock(self);
     }
 }
 
@@ -372,17 +426,20 @@ request(Move *self, MskEvacuationStep step)
 
 /* ---- the steps --------------------------------------------------------------------------- */
 
-/* An evacuation is slow once half of its time is gone: more of them at once would make them fail.
- */
+static bool
+is_slow(const Move *self)
+{
+    return self->deadline_us - msk_now_us() <
+           self->recovery->context->settings->wait_period_after_evacuation_us / 2;
+}
+
+/* More evacuations at once would make slow ones fail. */
 static void
 note_speed(Move *self)
 {
-    bool is_slow = msk_now_us() - self->accepted_us >
-                   self->recovery->context->settings->wait_period_after_evacuation_us / 2;
-
-    if (self->accepted_us != 0 && (is_slow || self->has_ended)) {
-        self->accepted_us = 0;
-        msk_evacuation_note_speed(self->evacuation, is_slow);
+    if (self->is_timed && (is_slow(self) || self->has_ended)) {
+        self->is_timed = false;
+        msk_evacuation_note_speed(self->evacuation, is_slow(self));
     }
 }
 
@@ -442,6 +499,39 @@ enter_place(Move *self)
     self->deadline_us += msk_now_us() - began_us;
     self->row->start_us = self->row->start_us > 0 ? g_get_real_time() : 0;
     return msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : MSK_DONE;
+}
+
+/* @host: see msk_evacuation_find_dead_end(). Afterwards the record may be too old. */
+static MskOutcome
+wait_until_avoided(Move *self, const char *host)
+{
+    int64_t began_us = msk_now_us();
+    g_autofree char *dead_end = NULL;
+
+    msk_recovery_event(self->recovery, MSK_EVENT_TARGET_FAILED,
+                       MSK_DETAILS("instance", self->row->instance_uuid, "target", host));
+    do {
+        g_free(dead_end);
+        dead_end = pause_for(self, MSK_GATE_POLL_US) == MSK_DONE
+                       ? msk_evacuation_find_dead_end(self->recovery)
+                       : NULL;
+    } while (dead_end != NULL);
+    self->deadline_us += msk_now_us() - began_us;
+    return pause_for(self, 0);
+}
+
+static MskOutcome
+request_evacuation(Move *self)
+{
+    g_autofree char *dead_end =
+        self->target == NULL ? msk_evacuation_find_dead_end(self->recovery) : NULL;
+
+    if (dead_end != NULL) {
+        return wait_until_avoided(self, dead_end);
+    }
+    MskOutcome outcome = request(self, MSK_STEP_EVACUATE);
+
+    return self->facts.phase == MSK_EVACUATION_ACCEPTED ? wait_for_nova(self) : outcome;
 }
 
 static MskOutcome
@@ -508,7 +598,6 @@ do_step(Move *self)
     g_autofree char *reason = NULL;
     MskEvacuationStep step = msk_evacuation_next(&self->facts, &reason);
     bool is_accepted = self->facts.phase == MSK_EVACUATION_ACCEPTED;
-    MskOutcome outcome = MSK_DONE;
 
     if ((step == MSK_STEP_RESET || step == MSK_STEP_EVACUATE) && !self->has_place) {
         return enter_place(self);
@@ -530,8 +619,7 @@ do_step(Move *self)
     case MSK_STEP_FAIL_MIGRATING:
         return fail_migrating(self);
     case MSK_STEP_EVACUATE:
-        outcome = request(self, step);
-        return self->facts.phase == MSK_EVACUATION_ACCEPTED ? wait_for_nova(self) : outcome;
+        return request_evacuation(self);
     case MSK_STEP_STOP:
         return is_accepted ? request(self, step) : stop_unless_started(self);
     case MSK_STEP_LOCK:
@@ -561,6 +649,7 @@ act_on_record(Move *self)
     do {
         facts->wanted = self->row->wanted;
         facts->refusal = self->row->message;
+        facts->is_slow = is_slow(self);
         facts->is_late = msk_now_us() > self->deadline_us;
         outcome = do_step(self);
     } while (outcome == MSK_DONE && !msk_move_has_ended(self->row) && is_fresh(self));
@@ -578,8 +667,7 @@ evacuate(Move *self, bool goes_first)
         outcome = pause_for(self, MSK_EVACUATION_SETTLE_US);
     }
     self->has_place = goes_first && msk_limit_try(&self->evacuation->places);
-    self->deadline_us =
-        msk_now_us() + self->recovery->context->settings->wait_period_after_evacuation_us;
+    start_clock(self);
     while (outcome == MSK_DONE && !msk_move_has_ended(self->row)) {
         outcome = is_fresh(self) ? MSK_DONE : read_server(self);
         outcome = outcome == MSK_DONE ? act_on_record(self) : outcome;
@@ -614,7 +702,8 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
     Move self = {.evacuation = evacuation,
                  .recovery = evacuation->recovery,
                  .row = move->row,
-                 .facts = {.source_host = evacuation->host}};
+                 .facts = {.source_host = evacuation->host},
+                 .target = evacuation->reserved};
 
     if (move->is_held) {
         return msk_move_hold_back(move);

@@ -470,6 +470,26 @@ recall_hypervisors(MskNovaState *state)
     return copy;
 }
 
+bool
+msk_nova_has_allocation(const MskRecoveryContext *context, MskComputeCall *call, const char *host,
+                        const char *uuid, GError **error)
+{
+    g_autoptr(GPtrArray) all = recall_hypervisors(msk_nova_state(context));
+
+    if (all == NULL) {
+        all = msk_compute_list_hypervisors(context->compute, call, 0, error);
+    }
+    for (unsigned i = 0; all != NULL && i < all->len; i++) {
+        MskHypervisor *one = g_ptr_array_index(all, i);
+
+        if (g_strcmp0(one->host, host) == 0) {
+            return msk_compute_read_room(context->compute, call, one, 0, error) &&
+                   g_hash_table_contains(one->taken, uuid);
+        }
+    }
+    return false;
+}
+
 /* Each host takes two requests. So a recovery reads more and more hosts, until their room is enough
  * or all are read. */
 static bool

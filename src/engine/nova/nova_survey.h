@@ -15,6 +15,11 @@ bool msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GErro
  *  recovery needs only their ids. So a job reads them beforehand, when that is due. */
 void msk_nova_remember_hypervisors(const MskRecoveryContext *context, MskJobs *jobs);
 
+/** msk_nova_has_allocation: whether Placement holds room on @host for the instance.
+ *  @error: set if that is not known. */
+bool msk_nova_has_allocation(const MskRecoveryContext *context, MskComputeCall *call,
+                             const char *host, const char *uuid, GError **error);
+
 /* For a survey that skips Placement, so that the two long readings can run side by side. */
 
 /** msk_nova_read_placement: Returns: (transfer full) (nullable) (element-type MskHypervisor) all of
