@@ -2,14 +2,13 @@
 """The forecast against a real Nova and Placement: ask, kill the host, compare. Then Nova is asked
 to evacuate what the engine has left untouched, to show that it does refuse each of them."""
 import contextlib
-import uuid as uuids
 from collections.abc import Iterator
 
 import pytest
 
 from kit.forecast import fates, what_if
 from kit.host import KitError, wait_until
-from kit.nova_guests import forget
+from kit.nova_guests import forget, leave_room
 from kit.openstack_stubs import IMAGE_ID
 from kit.recovery_site import cloud_site
 
@@ -57,22 +56,6 @@ def zone_of_two_hosts(nova) -> Iterator[dict[str, str]]:
             nova.call("DELETE", f"/os-services/{nova.services()[host]['id']}")
         nova.call("DELETE", f"/os-aggregates/{zone}")
         nova.call("DELETE", f"/flavors/{ZONE}")
-
-
-def leave_room(nova, host, memory_mib):
-    """Another consumer in Placement takes all of a host's memory but this. Returns its id."""
-    consumer = str(uuids.uuid4())
-    nova.database.sql(f"""
-        INSERT INTO allocations (resource_provider_id, consumer_id, resource_class_id, used)
-        SELECT p.id, '{consumer}', i.resource_class_id,
-               (i.total - i.reserved) * i.allocation_ratio - {memory_mib} - SUM(a.used)
-        FROM resource_providers p JOIN inventories i ON i.resource_provider_id = p.id
-        JOIN resource_classes c ON c.id = i.resource_class_id AND c.name = 'MEMORY_MB'
-        JOIN allocations a ON a.resource_provider_id = p.id AND a.resource_class_id = c.id
-        WHERE p.name = '{host}';
-        INSERT INTO consumers (uuid, project_id, user_id, generation)
-        SELECT '{consumer}', project_id, user_id, 1 FROM consumers LIMIT 1""", "placement")
-    return consumer
 
 
 @contextlib.contextmanager

@@ -8,20 +8,6 @@ from kit.host import wait_until
 from kit.kvm_hosts import KvmHosts, guest_known
 from kit.systemd import Systemd
 
-# Its stop never ends, so systemd stays in the middle of its shutdown.
-SLOW_UNIT = """\
-[Unit]
-DefaultDependencies=no
-Conflicts=shutdown.target
-Before=shutdown.target
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=/bin/true
-ExecStop=/bin/sleep 1000
-TimeoutStopSec=1000
-"""
-
 
 @pytest.fixture(name="site")
 def fixture_site():
@@ -79,10 +65,7 @@ def test_an_orderly_shutdown_is_not_the_owners_wish(site, then):
     uuid = site.guest("h1", "guest")
     site.wait_remembered("h1", uuid)
     with Systemd(site.hosts["h1"]) as systemd:
-        systemd.unit("slow.service", SLOW_UNIT)
-        systemd.ctl("start", "slow")
-        systemd.unit("going-down.target", "[Unit]\nDefaultDependencies=no\nWants=shutdown.target\n")
-        systemd.ctl("start", "--no-block", "going-down.target")
+        systemd.begin_shutdown()
         site.hosts["h1"].virsh("destroy", "guest")
         monitor.wait_log("STOPPED_DESTROYED")
         wait_until(lambda: [one["status"] for one in site.rest.notifications()

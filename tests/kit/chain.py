@@ -13,10 +13,11 @@ The control plane is Debian's MariaDB, RabbitMQ, Keystone, Placement, Glance and
 masakari-api and masakari-engine. Each of the three hosts has Corosync, Pacemaker with a fence
 device, masakari-hostmonitor, and the programs of compute_host.py. The instances have no network,
 and their disks are in one directory that all hosts share. masakari-c has its default options.
-Needs root.
+cmp1 has the quorum alone, so that both other hosts can fail. Needs root.
 """
 import concurrent.futures
 import contextlib
+import json
 import os
 import pathlib
 import shutil
@@ -28,8 +29,9 @@ import typing
 from kit.cloud import Cloud
 from kit.compute_host import ComputeHost, ControlPlane
 from kit.daemon import Daemon
+from kit.forecast import run_status
 from kit.glance import Glance
-from kit.host import KEEP, short_directory, wait_until
+from kit.host import KEEP, Process, short_directory, wait_until
 from kit.host_monitoring import HostMonitoring
 from kit.keystone import PASSWORD, REGION
 from kit.nova import Nova
@@ -108,7 +110,7 @@ class Chain:
 
     admin: NovaRest
     owner: NovaRest
-    engine_log: pathlib.Path
+    engine: Process
     image: str
     reports: Reports
     segment: str
@@ -121,7 +123,7 @@ class Chain:
         self.nova = self.cloud.nova = LibvirtNova(self.cloud, self.glance, self.storage)
         self.masakari = Services(self.dir / "masakari", name="control")
         self.timeline = Timeline(self.cloud.mariadb)
-        self.monitoring = HostMonitoring(HOSTS, binds=[self.dir])
+        self.monitoring = HostMonitoring(HOSTS, binds=[self.dir], votes={HOSTS[0]: len(HOSTS)})
         self.monitoring.options = {}
         self.monitoring.api_options = {
             "auth_type": "password", "auth_url": self.cloud.keystone.base, "username": "masakari",
@@ -129,7 +131,8 @@ class Chain:
             "project_domain_id": "default", "region": REGION}
         self.cluster = self.monitoring.cluster
         ports = [self.cloud.rabbitmq.port, self.cloud.keystone.port, self.glance.port,
-                 self.nova.placement_port, self.nova.stubs_port, self.masakari.port]
+                 self.nova.placement_port, self.nova.stubs_port, self.masakari.port,
+                 self.nova.port, self.cloud.mariadb.port]  # the last two for an engine on a host
         control = ControlPlane(self.nova.compute_config, self.storage, ports,
                                self.monitoring.api_options)
         self.hosts = {name: ComputeHost(name, self.dir / name, self.cluster, control, self.timeline)
@@ -192,7 +195,7 @@ class Chain:
         del self.masakari.options["DEFAULT"]["debug"]
         self.masakari.db_sync()
         self.masakari.api()
-        self.engine_log = self.masakari.engine().log
+        self.engine = self.masakari.engine()
 
     def _add_project(self) -> None:
         self.cloud.keystone.user("admin", PROJECT, "admin")
@@ -225,17 +228,71 @@ class Chain:
         self.cluster.crash(name)
         return at
 
+    def cut_control_plane(self) -> None:
+        """Every service outside the hosts dies at once."""
+        self.timeline.close()
+        self.masakari.stop()
+        self.nova.close()
+        for service in (self.cloud.keystone, self.cloud.rabbitmq, self.cloud.mariadb):
+            service.kill()
+
+    def boot_control_plane(self) -> None:
+        """After cut_control_plane(). The engine starts before what it needs of the cloud."""
+        self.cloud.mariadb.start()
+        self.timeline.start()
+        self.engine = self.masakari.engine()
+        self.cloud.rabbitmq.start()
+        self.cloud.keystone.start()
+        self.masakari.api()
+        self.nova.launch()
+        self.nova.wait_ready()
+
+    def state_of(self, name: str) -> str:
+        """A host's state, as masakari-status shows it."""
+        hosts = json.loads(run_status(self.masakari, "hosts", "--json").stdout)["hosts"]
+        return next(host["state"] for host in hosts if host["name"] == name)
+
+    def wait_state(self, name: str, *states: str) -> None:
+        """Waits until a host is in one of these states."""
+        wait_until(lambda: self.state_of(name) in states, LIMIT_S, f"{name} to be {states}", 0.5)
+
+    @contextlib.contextmanager
+    def disabled(self, *names: str) -> typing.Iterator[None]:
+        """The scheduler does not choose these hosts inside this block."""
+        for name in names:
+            self.nova.enable(name, False)
+        try:
+            yield
+        finally:
+            for name in names:
+                self.nova.enable(name)
+
     def return_host(self, name: str) -> None:
         """Powers a recovered host on, and takes the operator's steps that return it to service."""
         self.boot_host(name)
         self.take_back(name)
 
-    def boot_host(self, name: str) -> None:
+    def boot_host(self, name: str, nova_compute: bool = True) -> None:
         """Powers a host on, and starts its programs."""
         self.cluster.boot(name)
         self._prepare_host(name)
-        self.hosts[name].start("nova-compute")
+        if nova_compute:
+            self.hosts[name].start("nova-compute")
         self._start_monitors(name)
+
+    def crash_and_boot(self, name: str) -> float:
+        """A host loses power, is missed, and is back before anything is done about it: Pacemaker
+        does not fence meanwhile. Returns the time of the power cut."""
+        command = ["crm_attribute", "--name", "stonith-enabled", "--update"]
+        self.cluster[HOSTS[0]].run([*command, "false"])
+        try:
+            cut = self.power_cut(name)
+            wait_until(lambda: 'online="false"' in self.cluster.crm_mon(), LIMIT_S,
+                       f"Pacemaker to miss {name}", 0.5)
+            self.boot_host(name)
+        finally:
+            self.cluster[HOSTS[0]].run([*command, "true"])
+        return cut
 
     def take_back(self, name: str) -> None:
         """The operator's steps for a host that has booted."""

@@ -45,17 +45,20 @@ class Instance:
     id: str
     disk: NovaWitness
 
-    def __init__(self, chain: Chain, name: str, host: str) -> None:
+    def __init__(self, chain: Chain, name: str, host: str, group: str | None = None,
+                 **metadata: str) -> None:
         self.chain = chain
         self.name = name
         self.first_host = host
+        self._hints = {"group": group} if group else {}
+        self._metadata = {"HA_Enabled": "True", **metadata}
         self._began = time.time()
 
     def __enter__(self) -> "Instance":
         self.id = self.chain.admin.post("/servers", {"server": {
             "name": self.name, "flavorRef": FLAVOR_ID, "imageRef": self.chain.image,
             "networks": "none", "host": self.first_host,
-            "metadata": {"HA_Enabled": "True"}}})["server"]["id"]
+            "metadata": self._metadata}, "os:scheduler_hints": self._hints})["server"]["id"]
         self.disk = NovaWitness(self.chain.storage / self.id / "disk")
         try:
             self.wait_running()
@@ -98,13 +101,18 @@ class Instance:
     def history(self) -> str:
         """Its timeline, and the lines of the engine's log about it."""
         words = [self.id, *self.chain.timeline.notifications(self.id)]
-        log = [line for line in whole_lines(self.chain.engine_log).splitlines()
+        log = [line for line in whole_lines(self.chain.engine.log).splitlines()
                if any(word in line for word in words)]
         return "\n".join([f"--- instance {self.name} ({self.id})",
                           self.chain.timeline.text((self.id, *HOSTS), self._began),
                           "--- masakari-engine", *log, ""])
 
     # -- requests and faults
+
+    def stop(self) -> None:
+        """Its owner stops it."""
+        self.request("os-stop")
+        self.wait_idle("stopped")
 
     def request(self, action: str, values: dict | None = None, as_admin: bool = False) -> float:
         """Requests an action as the owner, and repeats that while Nova answers that the instance is
@@ -163,6 +171,23 @@ class Instance:
     def wait_running(self) -> None:
         """Waits until it runs exactly once, its guest counts, and no recovery is under way."""
         self.settle(RUNNING, quiet_s=0)
+
+    def wait_restarted(self, writer: object) -> str:
+        """Waits until another guest than `writer` counts on its disk, and returns its host."""
+        self.disk.wait_writer(but=writer, timeout=LIMIT_S, interval=0.1)
+        self.wait_running()
+        return self.record.host
+
+    def wait_migration(self, status: str) -> None:
+        """Waits until its last evacuation has this status."""
+        wait_until(lambda: self.chain.nova.evacuations(self.id, self.first_host)[-1:] == [status],
+                   LIMIT_S, f"the evacuation of {self.name} to be {status}", 0.5)
+
+    def wait_notified(self, event: str) -> None:
+        """Waits until the engine is done with a notification of this event."""
+        wait_until(lambda: any(each.event == event and each.status in DONE
+                               for each in self.notifications()),
+                   LIMIT_S, f"the notification {event} of {self.name}", 0.2)
 
     def check_one_writer(self) -> None:
         """Raises if its guest has ever found another's write on the disk."""

@@ -222,10 +222,12 @@ def remote_daemon(debian=None):
 class Cluster:
     """See above. `binds` are directories that all hosts share. `properties` take the place of
     PROPERTIES. `devices` are {id: parameters of fence_dummy, or with "agent" of another one}, and
-    `levels` the devices of each fencing level of all hosts, such as ["bmc", "pdu1,pdu2"]."""
+    `levels` the devices of each fencing level of all hosts, such as ["bmc", "pdu1,pdu2"]. `votes`
+    are {host: its votes in the quorum}, where that is not 1."""
 
     def __init__(self, names=("h1", "h2", "h3"), pacemaker=True, fencing=True, token_ms=3000,
-                 binds=(), remotes=(), debian=None, properties=None, devices=None, levels=()):
+                 binds=(), remotes=(), debian=None, properties=None, devices=None, levels=(),
+                 votes=None):
         self.names = list(names)
         self.remotes = list(remotes)
         self.dir = None  # that of the switch, which all hosts share
@@ -239,6 +241,7 @@ class Cluster:
         self._devices = devices if devices is not None else {"power": {
             "pcmk_host_list": " ".join([*names, *remotes]), "pcmk_host_check": "static-list"}}
         self._levels = levels
+        self._votes = votes or {}
         self._binds = list(binds)
         self._debian = debian
         if debian is not None:
@@ -290,6 +293,7 @@ class Cluster:
 
     def _write_files(self):
         nodes = "".join(f"  node {{\n    name: {name}\n    nodeid: {number}\n"
+                        f"    quorum_votes: {self._votes.get(name, 1)}\n"
                         f"    ring0_addr: {self.address(name)}\n  }}\n"
                         for number, name in enumerate(self.names, 1))
         resources = "".join(REMOTE.format(name=name, address=self.address(name))

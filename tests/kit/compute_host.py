@@ -87,6 +87,17 @@ class ComputeHost:
         self.programs[program].kill()
         self._timeline.note(self.name, f"{program} was killed on {self.name}")
 
+    @contextlib.contextmanager
+    def frozen(self, program: str) -> typing.Iterator[None]:
+        """One of these programs makes no progress inside this block."""
+        process = self.programs[program]
+        process.hang()
+        try:
+            yield
+        finally:
+            if process.alive():
+                process.signal(signal.SIGCONT)
+
     def qemus(self, instance: str) -> list[int]:
         """The QEMU processes of an instance, by the ids that they have inside this host. Its own
         /proc is much shorter than the machine's, and many tests poll it."""

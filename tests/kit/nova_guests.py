@@ -81,3 +81,20 @@ def forget(nova, *guests):
     statements += [f"DELETE FROM `{schema}`.`{table}` WHERE `{column}` IN ({names})"
                    for schema, table, column, _ in _tables(nova.database)]
     nova.database.sql(";\n".join(statements))
+
+
+def leave_room(nova, host, memory_mib):
+    """Another consumer in Placement takes all of a host's memory but this. Returns its id, for
+    forget()."""
+    consumer = str(uuid.uuid4())
+    nova.database.sql(f"""
+        INSERT INTO allocations (resource_provider_id, consumer_id, resource_class_id, used)
+        SELECT p.id, '{consumer}', i.resource_class_id,
+               (i.total - i.reserved) * i.allocation_ratio - {memory_mib} - IFNULL(SUM(a.used), 0)
+        FROM resource_providers p JOIN inventories i ON i.resource_provider_id = p.id
+        JOIN resource_classes c ON c.id = i.resource_class_id AND c.name = 'MEMORY_MB'
+        LEFT JOIN allocations a ON a.resource_provider_id = p.id AND a.resource_class_id = c.id
+        WHERE p.name = '{host}';
+        INSERT INTO consumers (uuid, project_id, user_id, generation)
+        SELECT '{consumer}', project_id, user_id, 1 FROM consumers LIMIT 1""", "placement")
+    return consumer

@@ -40,6 +40,19 @@ NotifyAccess=main
 ExecStart=/usr/bin/dbus-daemon --config-file={config} --address=systemd: --nofork --nopidfile \
 --systemd-activation
 """
+# Its stop never ends, so systemd stays in the middle of its shutdown.
+SLOW_UNIT = """\
+[Unit]
+DefaultDependencies=no
+Conflicts=shutdown.target
+Before=shutdown.target
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/true
+ExecStop=/bin/sleep 1000
+TimeoutStopSec=1000
+"""
 # Its control groups are below one of its own, and go with it.
 BOOT = """\
 #!/bin/sh
@@ -115,6 +128,13 @@ class Systemd:
         (self.units / name).write_text(text, encoding="utf-8")
         if reload:
             self.ctl("daemon-reload")
+
+    def begin_shutdown(self) -> None:
+        """From now on systemd says that its host is stopping."""
+        self.unit("slow.service", SLOW_UNIT)
+        self.ctl("start", "slow")
+        self.unit("going-down.target", "[Unit]\nDefaultDependencies=no\nWants=shutdown.target\n")
+        self.ctl("start", "--no-block", "going-down.target")
 
     def run(self, argv, check=True):
         """Runs a command among the processes of systemd."""

@@ -97,16 +97,18 @@ class Timeline:
         self._connections: dict[str, libvirt.virConnect] = {}
         self._closed = threading.Event()
         self._polls = 0
-        self._poller = threading.Thread(target=self._poll, daemon=True)
+        self._poller: threading.Thread | None = None
 
     def start(self) -> None:
-        """Starts to poll the databases."""
+        """Starts to poll the databases, also after close()."""
+        self._closed.clear()
+        self._poller = threading.Thread(target=self._poll, daemon=True)
         self._poller.start()
 
     def close(self) -> None:
         """Stops polling."""
         self._closed.set()
-        if self._poller.is_alive():
+        if self._poller is not None:
             self._poller.join()
 
     def catch_up(self) -> None:
