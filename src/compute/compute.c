@@ -450,6 +450,21 @@ msk_compute_read_room(MskCompute *self, MskComputeCall *call, MskHypervisor *hyp
                error);
 }
 
+GPtrArray *
+msk_compute_list_allocated(MskCompute *self, MskComputeCall *call, const char *uuid, GError **error)
+{
+    Work work = {0};
+
+    if (!is_cloud(self, error)) {
+        return NULL;
+    }
+    GPtrArray *ids = begin_within(&work, &self->placement, call, "list_allocated")
+                         ? self->driver->list_allocated(self, work.call, uuid, &work.reason)
+                         : NULL;
+
+    return end(&work, ids != NULL, error) ? ids : NULL;
+}
+
 bool
 msk_compute_set_aggregate_host(MskCompute *self, MskComputeCall *call, int64_t aggregate_id,
                                const char *host, bool member, GError **error)

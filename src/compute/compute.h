@@ -114,6 +114,8 @@ typedef struct {
                                    GError **error);
     bool (*read_room)(MskCompute *self, MskComputeCall *call, MskHypervisor *hypervisor,
                       int64_t timeout_us, GError **error);
+    GPtrArray *(*list_allocated)(MskCompute *self, MskComputeCall *call, const char *uuid,
+                                 GError **error);
     bool (*set_aggregate_host)(MskCompute *self, MskComputeCall *call, int64_t aggregate_id,
                                const char *host, bool member, GError **error);
 
@@ -329,6 +331,11 @@ GPtrArray *msk_compute_list_hypervisors(MskCompute *self, MskComputeCall *call, 
 /** msk_compute_read_room: asks Placement what @hypervisor has left, and what its servers take. */
 bool msk_compute_read_room(MskCompute *self, MskComputeCall *call, MskHypervisor *hypervisor,
                            int64_t timeout_us, GError **error);
+
+/** msk_compute_list_allocated: asks Placement where it holds memory for a server.
+ *  Returns: (transfer full) (element-type char *) the ids of these hypervisors. */
+GPtrArray *msk_compute_list_allocated(MskCompute *self, MskComputeCall *call, const char *uuid,
+                                      GError **error);
 
 /**
  * msk_compute_set_aggregate_host: adds @host to an aggregate, or takes it out.

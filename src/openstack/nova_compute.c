@@ -648,6 +648,19 @@ read_room(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call, MskHypervisor
     return hypervisor->is_read;
 }
 
+static GPtrArray *
+list_allocated(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call, const char *uuid,
+               GError **error)
+{
+    g_autofree char *id = g_uri_escape_string(uuid, NULL, false);
+    g_autofree char *path = g_strconcat("/allocations/", id, NULL);
+    g_auto(MskHttpAnswer) answer = {0};
+
+    return msk_nova_link_ask_placement(link_of(compute), path, 0, &answer, error)
+               ? msk_nova_parse_providers(answer.body, answer.body_length, error)
+               : NULL;
+}
+
 /* ---- requests that change something --------------------------------------------------------- */
 
 static bool
@@ -840,6 +853,7 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .list_server_groups = list_server_groups,
         .list_hypervisors = list_hypervisors,
         .read_room = read_room,
+        .list_allocated = list_allocated,
         .set_aggregate_host = set_aggregate_host,
     };
     MskNovaLink *link = msk_nova_link_new(config, error);

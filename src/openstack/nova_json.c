@@ -604,6 +604,24 @@ msk_nova_parse_allocations(const char *body, size_t length, MskHypervisor *into,
     return root != NULL;
 }
 
+GPtrArray *
+msk_nova_parse_providers(const char *body, size_t length, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "allocations", JSON_OBJECT, error);
+    GPtrArray *ids = root != NULL ? g_ptr_array_new_with_free_func(g_free) : NULL;
+    const char *id = NULL;
+    Json *one = NULL;
+
+    json_object_foreach(json_object_get(root, "allocations"), id, one)
+    {
+        if (amount_of(json_object_get(one, "resources"), resource_classes[MSK_AMOUNT_MEMORY_MIB]) >
+            0) {
+            g_ptr_array_add(ids, g_strdup(id));
+        }
+    }
+    return ids;
+}
+
 char *
 msk_nova_fault_text(const char *body, size_t length)
 {

@@ -85,6 +85,10 @@ bool msk_nova_parse_inventories(const char *body, size_t length, MskHypervisor *
 bool msk_nova_parse_allocations(const char *body, size_t length, MskHypervisor *into,
                                 GError **error);
 
+/** msk_nova_parse_providers: the same for one consumer, with the ids of providers as keys.
+ *  Returns: (transfer full) (element-type char *) those that give it memory: its hypervisors. */
+GPtrArray *msk_nova_parse_providers(const char *body, size_t length, GError **error);
+
 /** msk_nova_parse_aggregates: @body: {"aggregates": [...]}. Returns: (transfer full) (element-type
  *  MskAggregate) */
 GPtrArray *msk_nova_parse_aggregates(const char *body, size_t length, GError **error);

@@ -194,8 +194,8 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                                  "host '{target}', which was reported as failed",
                                  NO_TASK, 0},
     [MSK_EVENT_EVACUATION_LOST] = {"evacuation_lost",
-                                   "The evacuation of instance '{instance}' to host '{target}' "
-                                   "cannot end, because {reason}. It is requested again",
+                                   "Requesting the evacuation of instance '{instance}' again. The "
+                                   "one to host '{target}' cannot end, because {reason}",
                                    EVACUATE, 0},
     [MSK_EVENT_SECOND_WAY] = {"second_way", "Trying the remaining instances again, {way}", EVACUATE,
                               0.7},

@@ -71,6 +71,7 @@ def test_the_target_of_an_evacuation_dies(chain, moment):
                 if moment == "rebuilding":
                     chain.power_cut("cmp3")
                     wait_until(lambda: target.qemus(instance.id), LIMIT_S, "the new QEMU", 0.03)
+                    stack.enter_context(target.frozen("nova-compute"))
                 else:
                     stack.enter_context(target.frozen("nova-compute"))
                     chain.power_cut("cmp3")
@@ -79,9 +80,12 @@ def test_the_target_of_an_evacuation_dies(chain, moment):
                 chain.power_cut("cmp2")
             chain.wait_state("cmp2", "suspect")
             chain.masakari.manage("recovery", "release", "cmp2")
-            chain.engine.wait_log(f"instance '{instance.id}' to host 'cmp2' cannot end")
+            chain.engine.wait_log(instance.id, "The one to host 'cmp2' cannot end")
             instance.wait_running()
             assert instance.record.host == "cmp1"
-            writer = instance.disk.writer()
-        instance.settle(RUNNING)
-        assert instance.disk.writer() == writer
+            writer, qemus = instance.disk.writer(), instance.qemus()
+        if moment == "rebuilding":
+            instance.settle(RUNNING)
+        else:  # cmp2 has taken the old request now
+            instance.wait_record("in error", lambda now: now.vm_state == "error")
+        assert (instance.disk.writer(), instance.qemus()) == (writer, qemus)

@@ -44,6 +44,7 @@ from kit.witness import NovaWitness
 HOSTS = ("cmp1", "cmp2", "cmp3")
 PROJECT = "demo"
 BIGGER_FLAVOR_ID = "2"
+OPEN_EVACUATION = ("accepted", "pre-migrating", "done")
 LIMIT_S = 240  # for any one step; a busy machine must be able to keep it
 
 
@@ -296,12 +297,18 @@ class Chain:
 
     def take_back(self, name: str) -> None:
         """The operator's steps for a host that has booted."""
-        service = f"/os-services/{self.nova.services()[name]['id']}"
-        # Nova refuses until nova-compute has cleaned up after the evacuations.
-        wait_until(lambda: self.admin.call("PUT", service, {
-            "forced_down": False, "status": "enabled"})[0] == 200,
-            LIMIT_S, f"Nova to accept that {name} is up", 1)
         self.wait_nova_compute(name)
+        # Each start of nova-compute completes one evacuation of an instance.
+        while any(each["status"] in OPEN_EVACUATION for each in self.admin.get(
+                f"/os-migrations?migration_type=evacuation&source_compute={name}")["migrations"]):
+            self.hosts[name].kill("nova-compute")
+            self.hosts[name].start("nova-compute")
+            self.wait_nova_compute(name)
+        self.nova.force_down(name, False)
+        # If it is enabled while it is down, Placement keeps it disabled for up to a minute.
+        wait_until(lambda: self.nova.services()[name]["state"] == "up", LIMIT_S,
+                   f"the first heartbeat of {name}", 0.5)
+        self.nova.enable(name)
         hosts = f"/segments/{self.segment}/hosts"
         uuid, = [host["uuid"] for host in self.masakari.rest.get(hosts)["hosts"]
                  if host["name"] == name]

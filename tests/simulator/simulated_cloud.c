@@ -565,6 +565,7 @@ evacuate_later(void *data)
     }
     sim_log("%s is evacuated from %s to %s", server->uuid, server->host->name, target->name);
     server->shown_on = cloud.rest_us > 0 ? server->host : NULL;
+    server->allocated_on |= bit(server->host);
     server->host = target;
     server->n_evacuations++;
     if (before == MSK_VM_STOPPED) {
@@ -595,6 +596,7 @@ evacuate(SimServer *server, SimHost *target)
                                 .created_us = nova_now_us()};
     set_migration(migration, "accepted");
     g_ptr_array_insert(cloud.migrations, 0, migration);
+    server->allocated_on |= server->claimed != NULL ? bit(server->claimed) : 0;
     server->evacuating = true;
     server->is_evacuation_lost = false;
     server->task_state = "rebuilding";
@@ -1181,6 +1183,28 @@ read_room(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
     return hypervisor->is_read;
 }
 
+static GPtrArray *
+list_allocated(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call, const char *uuid,
+               GError **error)
+{
+    const SimServer *server = sim_find_server(uuid);
+    g_autoptr(GPtrArray) answer = g_ptr_array_new_with_free_func(g_free);
+    SimFault fault;
+
+    if (!begin_read("ask Placement for a server", &fault, error)) {
+        return NULL;
+    }
+    for (unsigned i = 0; server != NULL && i < cloud.n_hosts; i++) {
+        const SimHost *host = &cloud.hosts[i];
+
+        if (server->host == host || server->claimed == host ||
+            (server->allocated_on & bit(host)) != 0) {
+            g_ptr_array_add(answer, g_strdup(host->name));
+        }
+    }
+    return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
+}
+
 static void
 free_action(void *action)
 {
@@ -1375,6 +1399,7 @@ sim_compute_new(void)
         .list_server_groups = list_server_groups,
         .list_hypervisors = list_hypervisors,
         .read_room = read_room,
+        .list_allocated = list_allocated,
         .set_aggregate_host = set_aggregate_host,
     };
     MskCompute *self = g_new0(MskCompute, 1);
@@ -1662,6 +1687,7 @@ sim_power_on(SimHost *host)
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
+        server->allocated_on &= ~bit(host);
         /* When it starts, nova-compute ends the snapshots and migrations that it finds. */
         if (server->host == host && server->task_state != NULL &&
             (server->migrating_to != NULL || g_str_has_prefix(server->task_state, "image_"))) {

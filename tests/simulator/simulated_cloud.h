@@ -86,6 +86,7 @@ typedef struct {
     bool evacuating;
     bool is_evacuation_lost; /* Nova still shows it, and it cannot start the server any more */
     unsigned left_on;        /* a bit for each host that has its domain from such an evacuation */
+    unsigned allocated_on;   /* a bit for each host where Placement keeps an old allocation */
     bool has_stuck_start;    /* nova-compute still waits to see a QEMU process run that has died */
     SimHost *migrating_to;   /* (nullable) */
 

@@ -246,7 +246,10 @@ check_evacuated(const MskRecoveryContext *context, const char *host, GError **er
 
         if (migration->state == MSK_MIGRATION_UNDER_WAY) {
             g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                        "instance %s is still being evacuated from it", migration->instance_uuid);
+                        "Nova shows instance %s as still being evacuated from it. If that instance "
+                        "runs on another host already, restart nova-compute on this one once more: "
+                        "each start completes one evacuation of an instance",
+                        migration->instance_uuid);
             return false;
         }
     }

@@ -34,35 +34,38 @@ stays_off(const MskHostStatus *status)
 }
 
 /* A migration names the scheduler's choice only once that host has taken the request. Until then
- * only Placement knows it. A host that had failed earlier was not chosen, but can still have the
- * allocation from the time when the server ran there.
- * Returns: (transfer full) (nullable) the target, if it is a host that has failed. */
+ * only Placement knows it. It also keeps the allocations on hosts that the server was evacuated
+ * from earlier, so all must be off, and one must have failed since the request. Returns: (transfer
+ * full) (nullable) that one. */
 static char *
 find_failed_target(MskRecovery *recovery, const MskMigration *migration)
 {
-    g_auto(MskHostOverview) all = {0};
+    MskComputeCall call = msk_recovery_read(recovery);
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) hosts =
+        msk_nova_allocated_hosts(recovery->context, &call, migration->instance_uuid, &error);
+    const char *target = NULL;
 
-    if (MSK_RECOVERY_STORE(recovery, msk_store_host_overview, &all) != MSK_STORE_DONE) {
+    if (hosts == NULL) {
+        msk_recovery_failed(recovery, error);
         return NULL;
     }
-    for (unsigned i = 0; all.troubled != NULL && i < all.troubled->len; i++) {
-        const MskHostStatus *other = g_ptr_array_index(all.troubled, i);
-        MskComputeCall call = msk_recovery_read(recovery);
-        g_autoptr(GError) error = NULL;
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const char *name = g_ptr_array_index(hosts, i);
 
-        if (g_str_equal(other->host->uuid, recovery->host->uuid) || !stays_off(other) ||
-            other->evacuating_us + MSK_SYNCED_SKEW_US < migration->created_us) {
+        if (g_str_equal(name, migration->source_host)) {
             continue;
         }
-        if (msk_nova_has_allocation(recovery->context, &call, other->host->name,
-                                    migration->instance_uuid, &error)) {
-            return g_strdup(other->host->name);
+        g_autoptr(MskHostStatus) status = read_status(recovery, name);
+
+        if (status == NULL || !stays_off(status)) {
+            return NULL;
         }
-        if (error != NULL) {
-            msk_recovery_failed(recovery, error);
+        if (status->evacuating_us + MSK_SYNCED_SKEW_US >= migration->created_us) {
+            target = name;
         }
     }
-    return NULL;
+    return g_strdup(target);
 }
 
 /* If nova-compute has seen the process run, it ends the evacuation as soon as it reaches the
@@ -85,14 +88,12 @@ has_lost_its_process(MskRecovery *recovery, const MskMigration *migration)
 }
 
 MskLoss
-msk_evacuation_find_loss(MskRecovery *recovery, const MskMigration *migration, bool is_first,
-                         char **ret_target)
+msk_evacuation_find_loss(MskRecovery *recovery, const MskMigration *migration, char **ret_target)
 {
     *ret_target = g_strdup(migration->dest_host);
     if (migration->dest_host == NULL) {
-        /* Of two evacuations, Placement does not say whose allocation it has. */
-        *ret_target = is_first ? find_failed_target(recovery, migration) : NULL;
-        return *ret_target != NULL ? MSK_LOSS_TARGET_OFF : MSK_LOSS_NONE;
+        *ret_target = find_failed_target(recovery, migration);
+        return *ret_target != NULL ? MSK_LOSS_NOT_TAKEN : MSK_LOSS_NONE;
     }
     g_autoptr(MskHostStatus) target = read_status(recovery, migration->dest_host);
 
@@ -100,10 +101,10 @@ msk_evacuation_find_loss(MskRecovery *recovery, const MskMigration *migration, b
         return MSK_LOSS_NONE;
     }
     if (g_str_equal(migration->status, "accepted")) {
-        return stays_off(target) ? MSK_LOSS_TARGET_OFF : MSK_LOSS_NONE;
+        return stays_off(target) ? MSK_LOSS_NOT_TAKEN : MSK_LOSS_NONE;
     }
     if (target->evacuating_us > migration->updated_us) {
-        return MSK_LOSS_TARGET_OFF;
+        return MSK_LOSS_TARGET_DIED;
     }
     return has_lost_its_process(recovery, migration) ? MSK_LOSS_QEMU_DIED : MSK_LOSS_NONE;
 }
@@ -134,9 +135,18 @@ msk_evacuation_find_dead_end(MskRecovery *recovery)
 const char *
 msk_loss_text(MskLoss self)
 {
-    return self == MSK_LOSS_TARGET_OFF
-               ? "that host has failed"
-               : "its QEMU process died there, and nova-compute keeps waiting for it";
+    static const char *const texts[] = {
+        [MSK_LOSS_NONE] = "",
+        [MSK_LOSS_NOT_TAKEN] =
+            "that host is powered off. When it is powered on, Nova will show the instance in ERROR "
+            "although it runs; correct that with 'openstack server set --state active'",
+        [MSK_LOSS_TARGET_DIED] = "that host has failed",
+        [MSK_LOSS_QEMU_DIED] =
+            "its QEMU process died there. Restart nova-compute on that host, and "
+            "remove the stopped domain there with 'virsh undefine'",
+    };
+
+    return texts[self];
 }
 
 static bool

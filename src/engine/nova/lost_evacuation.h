@@ -21,24 +21,24 @@
 
 typedef enum {
     MSK_LOSS_NONE,
-    MSK_LOSS_TARGET_OFF,
+    MSK_LOSS_NOT_TAKEN, /* the request waits in RabbitMQ for a host that is powered off */
+    MSK_LOSS_TARGET_DIED,
     MSK_LOSS_QEMU_DIED, /* its domain is left on the target, which therefore refuses it again */
 } MskLoss;
 
 /**
  * msk_evacuation_find_loss:
- * @migration: one that is under way.
- * @is_first: no earlier evacuation of the server is.
+ * @migration: one that has been under way for long enough that the scheduler has chosen.
  * @ret_target: (out) (transfer full) (nullable) its target, if that is known.
  */
 MskLoss msk_evacuation_find_loss(MskRecovery *recovery, const MskMigration *migration,
-                                 bool is_first, char **ret_target);
+                                 char **ret_target);
 
 /** msk_evacuation_find_dead_end: Returns: (transfer full) (nullable) a host that was reported as
  *  failed, and that the scheduler can still choose. An evacuation to it would be lost. */
 char *msk_evacuation_find_dead_end(MskRecovery *recovery);
 
-/** msk_loss_text: Returns: (static) the cause, for people. */
+/** msk_loss_text: Returns: (static) the cause, and what Nova leaves to clean up, for people. */
 const char *msk_loss_text(MskLoss self);
 
 /**

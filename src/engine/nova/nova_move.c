@@ -159,6 +159,13 @@ start_clock(Move *self)
         msk_now_us() + self->recovery->context->settings->wait_period_after_evacuation_us;
 }
 
+static bool
+is_slow(const Move *self)
+{
+    return self->deadline_us - msk_now_us() <
+           self->recovery->context->settings->wait_period_after_evacuation_us / 2;
+}
+
 static void
 begin_again(Move *self, const MskMigration *lost, MskLoss loss, const char *target)
 {
@@ -188,7 +195,9 @@ discount_lost(Move *self, const GPtrArray *migrations)
             continue;
         }
         g_clear_pointer(&target, g_free);
-        loss = msk_evacuation_find_loss(self->recovery, one, newest == NULL, &target);
+        loss = is_slow(self) || one->id <= self->record.last_ended_id
+                   ? msk_evacuation_find_loss(self->recovery, one, &target)
+                   : MSK_LOSS_NONE;
         if (loss == MSK_LOSS_NONE) {
             return;
         }
@@ -425,13 +434,6 @@ request(Move *self, MskEvacuationStep step)
 }
 
 /* ---- the steps --------------------------------------------------------------------------- */
-
-static bool
-is_slow(const Move *self)
-{
-    return self->deadline_us - msk_now_us() <
-           self->recovery->context->settings->wait_period_after_evacuation_us / 2;
-}
 
 /* More evacuations at once would make slow ones fail. */
 static void

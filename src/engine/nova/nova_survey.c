@@ -470,24 +470,36 @@ recall_hypervisors(MskNovaState *state)
     return copy;
 }
 
-bool
-msk_nova_has_allocation(const MskRecoveryContext *context, MskComputeCall *call, const char *host,
-                        const char *uuid, GError **error)
+static const char *
+host_of_hypervisor(const GPtrArray *hypervisors, const char *id)
+{
+    for (unsigned i = 0; i < hypervisors->len; i++) {
+        const MskHypervisor *one = g_ptr_array_index(hypervisors, i);
+
+        if (g_strcmp0(one->id, id) == 0) {
+            return one->host;
+        }
+    }
+    return "";
+}
+
+GPtrArray *
+msk_nova_allocated_hosts(const MskRecoveryContext *context, MskComputeCall *call, const char *uuid,
+                         GError **error)
 {
     g_autoptr(GPtrArray) all = recall_hypervisors(msk_nova_state(context));
 
     if (all == NULL) {
         all = msk_compute_list_hypervisors(context->compute, call, 0, error);
     }
-    for (unsigned i = 0; all != NULL && i < all->len; i++) {
-        MskHypervisor *one = g_ptr_array_index(all, i);
+    g_autoptr(GPtrArray) ids =
+        all != NULL ? msk_compute_list_allocated(context->compute, call, uuid, error) : NULL;
+    GPtrArray *hosts = ids != NULL ? g_ptr_array_new_with_free_func(g_free) : NULL;
 
-        if (g_strcmp0(one->host, host) == 0) {
-            return msk_compute_read_room(context->compute, call, one, 0, error) &&
-                   g_hash_table_contains(one->taken, uuid);
-        }
+    for (unsigned i = 0; ids != NULL && i < ids->len; i++) {
+        g_ptr_array_add(hosts, g_strdup(host_of_hypervisor(all, g_ptr_array_index(ids, i))));
     }
-    return false;
+    return hosts;
 }
 
 /* Each host takes two requests. So a recovery reads more and more hosts, until their room is enough

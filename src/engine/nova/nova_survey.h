@@ -15,10 +15,10 @@ bool msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GErro
  *  recovery needs only their ids. So a job reads them beforehand, when that is due. */
 void msk_nova_remember_hypervisors(const MskRecoveryContext *context, MskJobs *jobs);
 
-/** msk_nova_has_allocation: whether Placement holds room on @host for the instance.
- *  @error: set if that is not known. */
-bool msk_nova_has_allocation(const MskRecoveryContext *context, MskComputeCall *call,
-                             const char *host, const char *uuid, GError **error);
+/** msk_nova_allocated_hosts: Returns: (transfer full) (nullable) (element-type char *) the hosts on
+ *  which Placement holds room for an instance; "" for one that is not known. */
+GPtrArray *msk_nova_allocated_hosts(const MskRecoveryContext *context, MskComputeCall *call,
+                                    const char *uuid, GError **error);
 
 /* For a survey that skips Placement, so that the two long readings can run side by side. */
 
