@@ -13,7 +13,7 @@ from kit.host import wait_until
 from kit.host_monitoring import HostMonitoring
 from kit.kvm_hosts import guest_known
 from kit.services import program
-from kit.watchdog_host import BOOT_S, WATCHDOG_S, WatchdogCluster
+from kit.watchdog_host import BOOT_S, WATCHDOG_S, WATCHED_S, WatchdogCluster
 from kit.witness import Witness
 from test_hostmonitor import stays
 
@@ -44,6 +44,7 @@ def test_a_host_with_a_dead_bmc_resets_itself_and_its_guest_runs_elsewhere():
         wait_until(lambda: guest_known(it.engines, "h3", uuid), BOOT_S, "the engine to know it", 1)
         wait_until(lambda: not list(machine.dir.glob("libvirt/autostart/*")), BOOT_S,
                    "the engine to take over the autostart", 1)
+        time.sleep(WATCHED_S)
         assert not machine.resets()
         began = time.time()
         cluster.cut("h3")
@@ -86,6 +87,7 @@ def test_a_shared_disk(victim, hosts):
                           '<rsc_location id="not-h1" rsc="sbd" node="h1" score="-INFINITY"/>')
         assert "OK      watchdog: sbd runs on this host" in doctor(cluster.machines[victim])
         it.start_monitors(["h1"])
+        time.sleep(WATCHED_S)
         cluster.cut(victim)
         it.wait_reports(f"{victim} STOPPED NORMAL fenced", timeout=BOOT_S)
         assert it.proofs() == ["watchdog"]

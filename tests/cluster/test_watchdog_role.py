@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The role's tasks for the watchdog, with real Ansible and Pacemaker 3.0.
 
-No sbd may run outside a QEMU machine, so systemctl is a script here, and the compute hosts are no
-nodes of the cluster. test_watchdog.py has the real sbd.
+No sbd may run outside a QEMU machine. The last case has one, with the real systemd and sbd. In the
+others systemctl is a script, and the compute host is no node of the cluster.
 """
 import json
+import shutil
+import time
 import xml.etree.ElementTree as ElementTree
 
 import pytest
@@ -12,6 +14,9 @@ import pytest
 from kit.cluster import Cluster
 from kit.debian import Debian
 from kit.host import ROOT, environment
+from kit.host_monitoring import HostMonitoring
+from kit.watchdog_host import BOOT_S, WATCHED_S
+from kit.watchdog_systemd import SystemdWatchdogCluster
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(3600), pytest.mark.xdist_group("watchdog role")]
 
@@ -26,10 +31,11 @@ esac""",
     "crm_mon": """/usr/sbin/crm_mon "$@" |
 sed 's|<nodes>|&\\n<node name="cmp1" online="true" pending="false"/>\\n|'""",
 }
+TASKS = [{"include_role": {"name": "os_masakari", "tasks_from": name}}
+         for name in ("masakari_check_watchdog", "masakari_watchdog", "masakari_watchdog_once")]
 PLAY = [{"hosts": "cmp1", "gather_facts": False, "tasks": [
-    {"set_fact": {"ansible_facts": {"nodename": "cmp1", "service_mgr": "systemd"}}},
-    *({"include_role": {"name": "os_masakari", "tasks_from": name}} for name in (
-        "masakari_check_watchdog", "masakari_watchdog", "masakari_watchdog_once"))]}]
+    {"set_fact": {"ansible_facts": {"nodename": "cmp1", "service_mgr": "systemd"}}}, *TASKS]}]
+TOKEN_MS = 10000  # for an emulated machine
 
 
 @pytest.fixture(name="member", scope="module")
@@ -106,3 +112,46 @@ def test_it_is_turned_on_and_changed(member):
     assert levels == [("1", "fence-cmp1"), ("2", "sbd")]
     assert member.path("/run/systemctl.log").read_text().endswith("start pacemaker_remote\n")
     assert "SBD_DEVICE=/dev/sdx\n" in member.path("/etc/default/sbd").read_text()
+
+
+def play_inside(machine, name):
+    """Runs the tasks in a QEMU machine, for itself; returns Ansible's output."""
+    shutil.copytree(ROOT / "deploy" / "os_masakari", machine.dir / "roles" / "os_masakari",
+                    dirs_exist_ok=True)
+    files = {
+        "play.json": [{"hosts": name, "gather_subset": ["!all", "virtual"], "tasks": TASKS}],
+        "hosts.json": {"masakari_monitor": {"hosts": {"h1": {}, "h2": {}, name: {
+            "masakari_watchdog": True, "masakari_fence_device": {"agent": "fence_dummy"}}}}},
+        "extra.json": {
+            "ansible_python_interpreter": "/usr/bin/python3", "masakari_cluster_mode": "cluster",
+            "masakari_cluster_token_ms": TOKEN_MS, "masakari_watchdog_timeout": 25,
+            "_masakari_corosync_options": "/etc/default/corosync", "_masakari_live_member": name}}
+    for file, content in files.items():
+        (machine.dir / file).write_text(json.dumps(content), encoding="ascii")
+    return machine.run("apt-get -q update; LC_ALL=C.UTF-8 HOME=/root ANSIBLE_PIPELINING=1"
+                       " ansible-playbook -c local -i hosts.json -e @extra.json play.json",
+                       timeout=3 * BOOT_S)
+
+
+def test_a_host_that_the_role_has_set_up_resets_itself_and_is_reported():
+    debian = Debian("trixie").make()
+    with HostMonitoring(options={"stonith_wait": 300}, debian=debian,
+                        cluster=SystemdWatchdogCluster(
+                            machines=["h3"], debian=debian, token_ms=TOKEN_MS,
+                            devices={"fence-h3": {"pcmk_host_list": "h3", "broken": 1}})) as it:
+        machine = it.cluster.machines["h3"]
+        it.start_monitors(["h1", "h2"])
+        said = play_inside(machine, "h3")
+        joined = time.time()
+        assert "failed=0" in said, said
+        assert machine.run("systemctl is-active sbd") == "active\n"
+        assert configuration(it.cluster["h1"])[1] == [("1", "fence-h3"), ("2", "watchdog")]
+        said = play_inside(machine, "h3")
+        assert "changed=0" in said and "failed=0" in said, said
+        time.sleep(max(0.0, joined + WATCHED_S - time.time()))
+        assert not machine.resets() and not it.reports()
+
+        it.cluster.cut("h3")
+        it.wait_reports("h3 STOPPED NORMAL fenced", timeout=BOOT_S)
+        assert it.proofs() == ["watchdog"]
+        assert machine.resets()[0] < it.posts()[0]["t"]

@@ -33,6 +33,7 @@ KERNEL_PACKAGE = "linux-image-amd64"
 MODULES = ("virtio_pci", "virtio_net", "virtio_blk", "9pnet_virtio", "9p", "overlay", "i6300esb")
 WATCHDOG_S = 15  # long enough for a machine that is short of CPU time
 BOOT_S = 600
+WATCHED_S = 65  # a host monitor trusts the watchdog of a host that it has seen online for a minute
 
 INIT = """\
 #!/bin/busybox sh
@@ -50,8 +51,9 @@ mkdir /new/dev/shm /new/dev/pts
 mount -t devpts pts /new/dev/pts
 mount -t tmpfs shm /new/dev/shm
 mount -t tmpfs run /new/run
+mkdir -p /new$shared
 mount -t 9p -o trans=virtio,msize=512000 shared /new$shared
-exec chroot /new /bin/sh $shared/$host/start
+exec switch_root /new /bin/sh $shared/$host/start
 """
 SBD_SETTINGS = """\
 SBD_DEVICE={disk}
@@ -64,8 +66,8 @@ SBD_TIMEOUT_ACTION=flush,reboot
 SBD_SYNC_RESOURCE_STARTUP=yes
 SBD_MOVE_TO_ROOT_CGROUP=no
 """
-# What systemd would do, in its order. Then it runs the scripts that Machine.run() writes.
-START = """\
+# How each machine begins. Anywhere but in QEMU it goes no further.
+BEGIN = """\
 export PATH=/usr/sbin:/usr/bin HOME=/root PCMK_logfacility=none
 cd {dir}
 grep -q QEMU /sys/class/dmi/id/sys_vendor && test -c /dev/watchdog || exec sleep infinity
@@ -74,6 +76,16 @@ hostname {name}
 ip link set lo up
 ip address add {address}/24 dev eth0
 ip link set eth0 up
+"""
+# Runs the scripts that Machine.run() writes.
+SERVE = """\
+echo ready >>boots
+while sleep 1; do
+    [ ! -e command ] || { mv command /run/command; sh /run/command >out 2>&1; mv out answer; }
+done
+"""
+# What systemd would do, in its order.
+START = """\
 busybox syslogd -O "$PWD/syslog"
 install sbd /usr/sbin/sbd
 cp sbd.default /etc/default/sbd
@@ -91,11 +103,6 @@ fence_watchdog -o metadata >/dev/null
 if [ -n "$SBD_DEVICE" ] && ! sbd -d "$SBD_DEVICE" dump; then
     sbd -d "$SBD_DEVICE" -1 "$SBD_WATCHDOG_TIMEOUT" -4 $((2 * SBD_WATCHDOG_TIMEOUT)) create
 fi
-{cluster}
-echo ready >>boots
-while sleep 1; do
-    [ ! -e command ] || {{ mv command /run/command; sh /run/command >out 2>&1; mv out answer; }}
-done
 """
 MEMBER = """\
 mkdir -p /run/corosync
@@ -186,13 +193,13 @@ class Machine:
         return [event["timestamp"]["seconds"] + event["timestamp"]["microseconds"] / 1e6
                 for event in events if event.get("event") == "RESET"]
 
-    def run(self, script: str) -> str:
+    def run(self, script: str, timeout: float = BOOT_S) -> str:
         """Runs a shell script in it; returns the output."""
         answer = self.dir / "answer"
         answer.unlink(missing_ok=True)
         (self.dir / "command.new").write_text(script, encoding="utf-8")
         (self.dir / "command.new").rename(self.dir / "command")
-        wait_until(answer.exists, BOOT_S, f"the end of '{script}'", 0.1)
+        wait_until(answer.exists, timeout, f"the end of '{script}'", 0.1)
         return answer.read_text(encoding="utf-8")
 
 
@@ -207,6 +214,7 @@ class WatchdogCluster(Cluster):
         self._machine_names = machines
         self._disk = disk
         self._libvirt = libvirt
+        self._root = pathlib.Path("/")
 
     def boot(self, name: str, wait: bool = True) -> Host:
         if name not in self._machine_names:
@@ -232,6 +240,9 @@ class WatchdogCluster(Cluster):
             raise KitError(f"{error}; its console:\n{tail(machine.dir / 'console', 30)}") from None
         return host
 
+    def _begin(self, name: str) -> str:
+        return BEGIN.format(dir=self.machines[name].dir, name=name, address=self.address(name))
+
     def _write_machine_files(self, name: str, files: pathlib.Path) -> None:
         directory = self.machines[name].dir
         shutil.copyfile(files / "sbd", directory / "sbd")
@@ -245,8 +256,8 @@ class WatchdogCluster(Cluster):
                 "qemu.conf": QEMU_CONF,
                 "sbd.default": SBD_SETTINGS.format(disk="/dev/vda" if self._disk else "",
                                                    timeout=WATCHDOG_S),
-                "start": START.format(dir=directory, name=name, address=self.address(name),
-                                      cluster=REMOTE if name in self.remotes else MEMBER)}.items():
+                "start": self._begin(name) + START + (REMOTE if name in self.remotes else MEMBER)
+                + SERVE}.items():
             (directory / file).write_text(text, encoding="ascii")
         with open(self.dir / "sbd.img", "ab") as disk:
             disk.truncate(4 << 20)
@@ -260,8 +271,8 @@ class WatchdogCluster(Cluster):
                 "-serial", f"file:{directory}/console",
                 "-device", "i6300esb", "-action", "watchdog=reset", *(disk if self._disk else []),
                 "-nic", f"tap,ifname=tap0,script=no,model=virtio,mac=02:00:00:00:01:{number:02x}",
-                "-virtfs", "local,path=/,mount_tag=root,security_model=none,readonly=on,"
-                "multidevs=remap",
+                "-virtfs", f"local,path={self._root},mount_tag=root,security_model=none,"
+                "readonly=on,multidevs=remap",
                 "-virtfs", f"local,path={self.dir},mount_tag=shared,security_model=none",
                 "-kernel", str(files / "vmlinuz"), "-initrd", str(directory / "initramfs"),
                 "-append", f"{guest.LINUX_OPTIONS} mitigations=off tsc=reliable "

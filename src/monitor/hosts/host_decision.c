@@ -47,6 +47,7 @@ memory_of(GHashTable *memories, const char *host)
     if (memory == NULL) {
         memory = g_new0(MskHostMemory, 1);
         memory->was_unwatched = true;
+        memory->is_outside = true;
         (void) g_hash_table_insert(memories, g_steal_pointer(&key), memory); /* it was not there */
     }
     return memory;
@@ -58,18 +59,24 @@ msk_host_note_reported(GHashTable *memories, const char *host, MskReportedState 
 {
     MskHostMemory *memory = memory_of(memories, host);
 
+    /* Monitors repeat their reports for one that joins, as that of the host itself does when the
+     * host is back. Its next failure must not count as reported. */
+    if (memory->told != told) {
+        memory->told_mono_us = mono_us;
+    }
     memory->told = told;
     memory->is_settled = false;
     g_clear_pointer(&memory->refused_name, g_free);
-    memory->told_mono_us = mono_us;
 }
 
-/* Meanwhile the host may have booted, or have left the cluster and stopped its sbd. */
+/* Meanwhile the host may have booted, have left the cluster and stopped its sbd, or have joined so
+ * recently that its sbd is not armed yet. */
 static void
 lose_track(MskHostMemory *memory)
 {
     memory->was_unwatched = true;
     memory->is_sbd_armed = false;
+    memory->is_outside = true;
 }
 
 void
@@ -155,8 +162,9 @@ proof_of(const MskHostMemory *memory, const MskClusterHost *host, int64_t now_us
         return (MskProof){0};
     }
     /* A watchdog's proof comes long after the cluster has lost the host, so no lag is allowed for.
-     */
-    if (host->fencing.kind == MSK_PROOF_WATCHDOG) {
+     * Beside a BMC it is not known which of the two has fenced. */
+    if (host->fencing.kind == MSK_PROOF_WATCHDOG ||
+        (host->relies_on_sbd && host->fencing.kind == MSK_PROOF_UNSPECIFIED)) {
         alive_us = MAX(alive_us, memory->alive_us + MEMBERSHIP_LAG_US);
     }
     if (is_credible && msk_proof_holds(&host->fencing, alive_us, now_us)) {
@@ -179,7 +187,8 @@ note_condition(MskHostMemory *memory, MskNodeCondition condition, int64_t mono_u
 
     memory->n_flaps = is_flap ? MIN(memory->n_flaps + 1, MAX_FLAPS) : 0;
     if (memory->condition == MSK_NODE_UP &&
-        (memory->told == MSK_REPORTED_UP || memory->since_mono_us > memory->told_mono_us)) {
+        (memory->told == MSK_REPORTED_UP || memory->since_mono_us > memory->told_mono_us ||
+         mono_us - memory->told_mono_us > SETTLE_US)) {
         memory->told = MSK_REPORTED_UP; /* the last notification was about an earlier failure */
         memory->told_mono_us = 0;       /* and it was seen to be up since */
     }

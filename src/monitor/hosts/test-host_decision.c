@@ -17,6 +17,7 @@ enum { START_S = 100000, END_S = 1000 };
  *   boot=ID              the driver does not know that; this machine has that boot ID
  *   fenced=N             its last fencing was in second N, and has turned it off
  *   reboot, sbd, human   or has rebooted it, has relied on its watchdog, was an operator's word
+ *   mixed                it is not known which of its devices has fenced it
  *   inert                its watchdog never fires
  *   member               Corosync has it
  *   lost                 the cluster has no quorum
@@ -68,11 +69,18 @@ static const struct {
     {"it was turned off twelve minutes before, and still is",
      "0: down device fenced=-720, 31: down device fenced=-720 off", "30 gone, 31 dead!"},
     {"the fencing is dated in the future", "0: up, 10: down device fenced=100", "40 gone"},
-    {"its watchdog has reset it", "0: up, 10: down device sbd, 20: down device sbd fenced=20",
-     "20 dead!"},
+    {"its watchdog has reset it", "0: up, 110: down device sbd, 120: down device sbd fenced=120",
+     "120 dead!"},
+    {"it may have joined just before the monitor started",
+     "0: up, 10: down device sbd, 20: down device sbd fenced=20", "40 gone"},
+    {"its BMC or its watchdog has fenced it, and it is still a member",
+     "0: up, 110: unknown member device sbd mixed, 120: unknown member device sbd mixed fenced=120",
+     ""},
+    {"its BMC or its watchdog has fenced it",
+     "0: up, 110: down device sbd mixed, 112: down device sbd mixed fenced=112", "112 dead!"},
     {"its watchdog has reset it while the cluster chose a DC",
-     "0: up, 10: down lost device sbd, 15: down device sbd, 25: down left device sbd fenced=25",
-     "25 dead!"},
+     "0: up, 110: down lost device sbd, 115: down device sbd, 125: down left device sbd fenced=125",
+     "125 dead!"},
     {"it was lost before its sbd can have seen the cluster",
      "0: down left device sbd, 10: up, 40: down device sbd, 70: down device sbd fenced=70",
      "70 gone"},
@@ -80,11 +88,11 @@ static const struct {
      "0: down left device sbd, 10: up, 130: down device sbd, 150: down device sbd fenced=150",
      "150 dead!"},
     {"it is a remote node without a disk",
-     "0: up, 10: down device sbd inert, 20: down device sbd inert fenced=20", "40 gone"},
+     "0: up, 110: down device sbd inert, 120: down device sbd inert fenced=120", "140 gone"},
     {"its sbd was stopped with the cluster",
-     "0: up, 10: down left device sbd, 20: down left device sbd fenced=20", "310 gone"},
+     "0: up, 110: down left device sbd, 120: down left device sbd fenced=120", "410 gone"},
     {"it has not joined since the whole cluster was restarted",
-     "0: up, 10: silent, 20: down device sbd, 30: down device sbd fenced=30", "50 gone"},
+     "0: up, 110: silent, 120: down device sbd, 130: down device sbd fenced=130", "150 gone"},
     {"it is not fenced again after a slow reboot",
      "0: up, 10: down device, 50: down device forgotten reboot fenced=50", "40 gone, 50 dead!"},
     {"an operator confirms what was reported without proof",
@@ -168,6 +176,12 @@ static const struct {
     {"the first one dies", "0: up, 10: down trust place=1, 13: down trust", "13 dead"},
     {"a turn begins with the proof",
      "0: up, 10: down device place=1, 100: down device fenced=100 place=1", "50 gone, 110 dead!"},
+    {"the report is repeated as it returns, and it dies before its return is reported",
+     "0: up, 10: down device fenced=10, 15: up fenced=10, 16: up fenced=10 told=2, "
+     "18: down device fenced=10, 19: down device fenced=19",
+     "10 dead!, 19 dead!"},
+    {"a new monitor learns of the old failure, and it dies before its return is reported",
+     "0: up samples, 1: up samples told=2, 15: down device fenced=15", "15 dead!"},
     {"it is told before it is seen", "0: up, 10: up told=2, 12: down trust, 300: up", "300 up"},
     {"its return is told before it is seen",
      "0: up, 10: down device fenced=10 place=1, 11: down device fenced=10 place=1 told=2, "
@@ -245,6 +259,7 @@ state_of(const Step *step, int64_t now_us)
     if (fenced != NULL) {
         MskProofKind kind = has(step->words, "reboot")  ? MSK_PROOF_REBOOTED
                             : has(step->words, "human") ? MSK_PROOF_CONFIRMED
+                            : has(step->words, "mixed") ? MSK_PROOF_UNSPECIFIED
                             : host->relies_on_sbd       ? MSK_PROOF_WATCHDOG
                                                         : MSK_PROOF_POWERED_OFF;
 
