@@ -172,8 +172,8 @@ groups:
         annotations:
           summary: "{{ $value }} fence devices failed their check on {{ $labels.instance }}"
           description: >-
-            Their hosts may not be evacuated after a failure. The engine's log and
-            masakari-status doctor name the devices.
+            Their hosts may not be evacuated after a failure. The log of that engine or host
+            monitor names the devices.
       - alert: MasakariFenceFileInvalid
         expr: masakari_fence_file_invalid > 0
         for: 2m

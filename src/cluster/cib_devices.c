@@ -484,12 +484,34 @@ count_agent(MskCibFencing *fencing, const char *agent, const char *off_action)
     fencing->reboot_proves = combine(fencing->reboot_proves, of_reboot);
 }
 
-static void
-count_device(MskCibFencing *fencing, const Resource *device, const char *key)
+/* Returns: whether the device stops the host. */
+static bool
+count_device(MskCibFencing *fencing, const Resource *device)
 {
-    if (may_fence(device, key) && !g_str_equal(device->agent, WATCHDOG_AGENT)) {
+    if (msk_fence_agent_proves(device->agent) == MSK_PROOF_NONE) {
+        return false;
+    }
+    if (!g_str_equal(device->agent, WATCHDOG_AGENT)) {
         count_agent(fencing, device->agent, parameter(device, "pcmk_off_action"));
     }
+    return true;
+}
+
+static void
+count_level(MskCibFencing *fencing, const MskCib *self, const Level *level, const char *key)
+{
+    bool has_device = false;
+    bool stops_host = false;
+
+    for (size_t i = 0; level->devices[i] != NULL; i++) {
+        const Resource *device = g_hash_table_lookup(self->by_id, level->devices[i]);
+
+        if (may_fence(device, key)) {
+            has_device = true;
+            stops_host = count_device(fencing, device) || stops_host;
+        }
+    }
+    fencing->may_leave_running |= has_device && !stops_host;
 }
 
 MskCibFencing
@@ -501,15 +523,18 @@ msk_cib_fencing_of(const MskCib *self, const char *host)
     bool may_use_watchdog = levels->len == 0;
 
     for (unsigned i = 0; levels->len == 0 && i < self->resources->len; i++) {
-        count_device(&fencing, g_ptr_array_index(self->resources, i), key);
+        const Resource *device = g_ptr_array_index(self->resources, i);
+
+        if (may_fence(device, key) && !count_device(&fencing, device)) {
+            fencing.may_leave_running = true;
+        }
     }
     for (unsigned i = 0; i < levels->len; i++) {
         const Level *level = g_ptr_array_index(levels, i);
 
-        for (size_t j = 0; level->devices[j] != NULL; j++) {
-            count_device(&fencing, g_hash_table_lookup(self->by_id, level->devices[j]), key);
-            may_use_watchdog |= g_str_equal(level->devices[j], "watchdog"); /* a reserved id */
-        }
+        count_level(&fencing, self, level, key);
+        /* That id is reserved. */
+        may_use_watchdog |= g_strv_contains((const char *const *) level->devices, "watchdog");
     }
     if (may_use_watchdog && has_watchdog(self, key)) {
         count_agent(&fencing, WATCHDOG_AGENT, NULL);

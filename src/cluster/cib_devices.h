@@ -45,13 +45,15 @@ bool msk_cib_fences_at_startup(const MskCib *self);
 int64_t msk_cib_watchdog_timeout_ms(const MskCib *self);
 
 typedef struct {
-    bool has_device;    /* Pacemaker may be able to fence the host */
+    bool has_device;    /* Pacemaker may be able to stop the host */
     bool has_only_bmc;  /* and only through devices that lose their power together with it */
     bool relies_on_sbd; /* a fencing may succeed only because sbd is assumed to run on the host */
     /* Pacemaker may assume, without a message on a disk, that the host has reset itself. That is
      * wrong for a remote node: sbd 1.5 waits there for a pacemakerd that does not exist, and feeds
      * the watchdog meanwhile. */
     bool assumes_reset;
+    /* A fencing can succeed with devices alone that leave the host running, such as fence_scsi. */
+    bool may_leave_running;
     /* What a successful "off" and "reboot" prove. The history does not say which device was used,
      * so this is MSK_PROOF_UNSPECIFIED when the host's devices differ. */
     MskProofKind off_proves;

@@ -24,7 +24,7 @@ static const struct {
     const char *options;
     const char *resources;
     const char *levels;
-    const char *fencing; /* what "off" proves, and "bmc" or "sbd" */
+    const char *fencing; /* what "off" proves, and "bmc", "sbd" or "running" */
     const char *plan;    /* "LEVEL AGENT OPTIONS" of each device that can be queried */
 } rows[] = {
     {"none", "", "", "", "none", ""},
@@ -86,6 +86,12 @@ static const struct {
     {"the name goes before a pattern", "", BMC PDUS,
      LEVEL("target-pattern='h'", "1", "bmc") LEVEL("target='h3'", "1", "a"), "powered_off",
      "1 fence_apc plug=1 "},
+    {"its disks", "", DEVICE("fence_scsi", H3), "", "none running", ""},
+    {"its disks, then the BMC", "", DEVICE("fence_scsi", H3) BMC,
+     LEVEL("target='h3'", "1", "d") LEVEL("target='h3'", "2", "bmc"), "powered_off bmc running",
+     "2 fence_ipmilan ip=b plug=h3 "},
+    {"its disks and the BMC", "", DEVICE("fence_scsi", H3) BMC, LEVEL("target='h3'", "1", "d,bmc"),
+     "powered_off bmc", "1 fence_ipmilan ip=b plug=h3 "},
     {"a crash dump, then the BMC", "", DEVICE("fence_kdump", H3) BMC,
      LEVEL("target='h3'", "1", "d") LEVEL("target='h3'", "2", "bmc"), "unspecified bmc",
      "2 fence_ipmilan ip=b plug=h3 "},
@@ -115,9 +121,9 @@ test_devices(void)
         g_autoptr(MskFencePlan) plan = msk_cib_power_plan(cib, "h3");
         g_autoptr(GString) devices = g_string_new(NULL);
         MskCibFencing fencing = msk_cib_fencing_of(cib, "h3");
-        g_autofree char *words =
-            g_strconcat(msk_proof_kind_name(fencing.off_proves), fencing.has_only_bmc ? " bmc" : "",
-                        fencing.relies_on_sbd ? " sbd" : "", NULL);
+        g_autofree char *words = g_strconcat(
+            msk_proof_kind_name(fencing.off_proves), fencing.has_only_bmc ? " bmc" : "",
+            fencing.relies_on_sbd ? " sbd" : "", fencing.may_leave_running ? " running" : "", NULL);
 
         g_test_message("%s", rows[i].name);
         for (unsigned j = 0; j < plan->devices->len; j++) {

@@ -44,19 +44,32 @@ header_value(const char *dump, const char *name)
     const char *line = strstr(dump, name);
     const char *colon = line != NULL ? strchr(line, ':') : NULL;
 
-    return colon != NULL ? g_ascii_strtoll(colon + 1, NULL, 10) : 0;
+    return colon != NULL ? CLAMP(g_ascii_strtoll(colon + 1, NULL, 10), 0, G_MAXINT32) : 0;
 }
 
+/* The disk with the least margin counts; one that cannot be read has none. */
 static void
-read_disk(MskWatchdogSetup *self, const char *disks)
+read_disks(MskWatchdogSetup *self, const char *disks)
 {
-    g_autofree char *first = g_strndup(disks, strcspn(disks, ";"));
-    const char *const arguments[] = {"-d", first, "dump", NULL};
-    g_autoptr(GString) dump = msk_pacemaker_command("sbd", arguments, NULL);
+    g_auto(GStrv) each = g_strsplit(disks, ";", 0);
 
-    self->has_disk = true;
-    self->timeout_s = dump != NULL ? header_value(dump->str, "Timeout (watchdog)") : 0;
-    self->msgwait_s = dump != NULL ? header_value(dump->str, "Timeout (msgwait)") : 0;
+    for (size_t i = 0; each[i] != NULL && !(self->has_disk && self->msgwait_s == 0); i++) {
+        const char *const arguments[] = {"-d", g_strstrip(each[i]), "dump", NULL};
+
+        if (*each[i] == '\0') {
+            continue;
+        }
+        g_autoptr(GString) dump = msk_pacemaker_command("sbd", arguments, NULL);
+        int64_t timeout_s = dump != NULL ? header_value(dump->str, "Timeout (watchdog)") : 0;
+        int64_t msgwait_s = dump != NULL ? header_value(dump->str, "Timeout (msgwait)") : 0;
+
+        if (!self->has_disk || msgwait_s == 0 ||
+            msgwait_s - 2 * timeout_s < self->msgwait_s - 2 * self->timeout_s) {
+            self->timeout_s = timeout_s;
+            self->msgwait_s = msgwait_s;
+        }
+        self->has_disk = true;
+    }
 }
 
 static void
@@ -104,9 +117,7 @@ msk_watchdog_setup_read(void)
 
     self.device = g_strdup(*device != '\0' ? device : DEFAULT_DEVICE);
     self.timeout_s = *timeout != '\0' ? g_ascii_strtoll(timeout, NULL, 10) : DEFAULT_TIMEOUT_S;
-    if (*disks != '\0') {
-        read_disk(&self, disks);
-    }
+    read_disks(&self, disks);
     self.timeout_s = CLAMP(self.timeout_s, 0, G_MAXINT32);
     look_at_device(&self);
     self.is_running = is_sbd_running();

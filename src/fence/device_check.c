@@ -55,38 +55,6 @@ msk_fence_checker_add_options(MskConfigSchema *schema)
     msk_config_schema_add(schema, options, G_N_ELEMENTS(options));
 }
 
-/* ---- one device -------------------------------------------------------------------------- */
-
-char *
-msk_fence_device_check(const MskFenceDevice *device, const char *host, const char *agents_dir,
-                       int cancel_fd)
-{
-    MskFenceAgentRun run = {.directory = agents_dir,
-                            .device = device,
-                            .verb = MSK_FENCE_VERB_STATUS,
-                            .cancel_fd = cancel_fd};
-    g_autofree char *said = NULL;
-    MskFenceResult result = msk_fence_agent_run(&run, &said);
-
-    if (result == MSK_FENCE_ERROR) {
-        g_autofree char *metadata = NULL;
-
-        run.verb = MSK_FENCE_VERB_METADATA;
-        if (msk_fence_agent_run(&run, &metadata) == MSK_FENCE_NO_STATUS) {
-            return NULL; /* the monitor action of fence_kdump would check this machine, not the host
-                          */
-        }
-    }
-    if (result == MSK_FENCE_DONE || result == MSK_FENCE_IS_OFF) {
-        return NULL;
-    }
-    g_autofree char *name = msk_fence_device_name(device);
-
-    return g_strdup_printf("%s, a fence device of host %s, %s%s%s", name, host,
-                           result == MSK_FENCE_TIMEOUT ? "does not answer" : "fails",
-                           *said != '\0' ? ": " : "", said);
-}
-
 /* ---- the checker ------------------------------------------------------------------------- */
 
 struct MskFenceChecker {

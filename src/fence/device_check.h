@@ -13,18 +13,7 @@
 
 #include "base/metrics.h"
 #include "config/config.h"
-#include "fence/fence_plan.h"
 #include "store/store.h"
-
-/**
- * msk_fence_device_check: runs the agent's status action. An agent without one passes if it runs.
- * Blocks.
- * @cancel_fd: as in MskFenceAgentRun.
- *
- * Returns: (transfer full) (nullable) what is wrong, without secrets; NULL if the device works.
- */
-char *msk_fence_device_check(const MskFenceDevice *device, const char *host, const char *agents_dir,
-                             int cancel_fd);
 
 extern const MskMetricFamily msk_fence_metrics[];
 extern const size_t msk_n_fence_metrics;

@@ -25,7 +25,21 @@ MskProofKind
 msk_fence_agent_proves(const char *agent)
 {
     static const char *const of_sbd[] = {"fence_sbd", "external/sbd", "fence_watchdog", NULL};
+    static const char *const leave_it_running[] = {"fence_aws_vpc_net",
+                                                   "fence_brocade",
+                                                   "fence_cisco_mds",
+                                                   "fence_compute",
+                                                   "fence_evacuate",
+                                                   "fence_heuristics_ping",
+                                                   "fence_ifmib",
+                                                   "fence_mpath",
+                                                   "fence_sanbox2",
+                                                   "fence_scsi",
+                                                   NULL};
 
+    if (g_strv_contains(leave_it_running, agent)) {
+        return MSK_PROOF_NONE;
+    }
     return g_str_equal(agent, "fence_kdump") ? MSK_PROOF_CRASH_DUMP
            : g_strv_contains(of_sbd, agent)  ? MSK_PROOF_WATCHDOG
                                              : MSK_PROOF_POWERED_OFF;
@@ -116,4 +130,33 @@ msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_output)
         *ret_output = msk_fence_plan_mask(run->device, output->str, output->len);
     }
     return result_of(run, end, status, output->str);
+}
+
+char *
+msk_fence_device_check(const MskFenceDevice *device, const char *host, const char *agents_dir,
+                       int cancel_fd)
+{
+    MskFenceAgentRun run = {.directory = agents_dir,
+                            .device = device,
+                            .verb = MSK_FENCE_VERB_STATUS,
+                            .cancel_fd = cancel_fd};
+    g_autofree char *said = NULL;
+    MskFenceResult result = msk_fence_agent_run(&run, &said);
+
+    if (result == MSK_FENCE_ERROR) {
+        g_autofree char *metadata = NULL;
+
+        run.verb = MSK_FENCE_VERB_METADATA;
+        if (msk_fence_agent_run(&run, &metadata) == MSK_FENCE_NO_STATUS) {
+            return NULL; /* fence_kdump's monitor action would check this machine instead */
+        }
+    }
+    if (result == MSK_FENCE_DONE || result == MSK_FENCE_IS_OFF) {
+        return NULL;
+    }
+    g_autofree char *name = msk_fence_device_name(device);
+
+    return g_strdup_printf("%s, a fence device of host %s, %s%s%s", name, host,
+                           result == MSK_FENCE_TIMEOUT ? "does not answer" : "fails",
+                           *said != '\0' ? ": " : "", said);
 }

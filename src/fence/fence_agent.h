@@ -35,7 +35,8 @@ const char *msk_fence_verb_name(MskFenceVerb verb);
  *
  * Returns: %MSK_PROOF_CRASH_DUMP for fence_kdump, which only waits for a message of the crash
  *   kernel. %MSK_PROOF_WATCHDOG for the agents of sbd, whose status is "off" as soon as a message
- * is written, before the host has read it. Else %MSK_PROOF_POWERED_OFF.
+ *   is written, before the host has read it. %MSK_PROOF_NONE for agents such as fence_scsi, which
+ *   take a disk or a port away, and leave the instances running. Else %MSK_PROOF_POWERED_OFF.
  */
 MskProofKind msk_fence_agent_proves(const char *agent);
 
@@ -56,3 +57,13 @@ typedef struct {
  * @ret_output: (out) (transfer full) the masked end of what it wrote, or why it could not be run.
  */
 MskFenceResult msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_output);
+
+/**
+ * msk_fence_device_check: runs the agent's status action. An agent without one passes if it runs.
+ * Blocks.
+ * @cancel_fd: as in MskFenceAgentRun.
+ *
+ * Returns: (transfer full) (nullable) what is wrong, without secrets; NULL if the device works.
+ */
+char *msk_fence_device_check(const MskFenceDevice *device, const char *host, const char *agents_dir,
+                             int cancel_fd);

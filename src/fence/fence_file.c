@@ -170,7 +170,8 @@ read_option(const MskFenceFile *self, char *text, unsigned line, GError **error)
     if (length >= 2 && (*value == '"' || *value == '\'') && value[length - 1] == *value) {
         value[length - 1] = '\0';
         value++;
-    } else if (strstr(value, " # ") != NULL || strstr(value, "\t#") != NULL) {
+    } else if (strstr(value, msk_fence_option_is_secret(text) ? " # " : " #") != NULL ||
+               strstr(value, "\t#") != NULL) {
         return refuse(self, line, error,
                       "a comment follows the value; put the comment on a line of its own, or quote "
                       "the value if the # is part of it");

@@ -183,20 +183,18 @@ switch_off(Fencing *self, unsigned index, bool is_retry)
            await_power_off(self, index);
 }
 
-/* Returns: what the device has proven. */
-static MskProofKind
-fence_with_device(Fencing *self, unsigned index, bool is_retry)
+/* @kind: what the device's success proves. */
+static bool
+fence_with_device(Fencing *self, unsigned index, MskProofKind kind, bool is_retry)
 {
-    MskProofKind kind = msk_fence_agent_proves(device_at(self, index)->agent);
-
     if (kind == MSK_PROOF_POWERED_OFF) {
-        return switch_off(self, index, is_retry) ? kind : MSK_PROOF_NONE;
+        return switch_off(self, index, is_retry);
     }
     /* The "off" of fence_sbd succeeds at once if an earlier run has left its message on the disk,
      * although the host may not have read it yet. Its "reboot" always waits for msgwait. */
     MskFenceVerb verb = kind == MSK_PROOF_WATCHDOG ? MSK_FENCE_VERB_REBOOT : MSK_FENCE_VERB_OFF;
 
-    return !is_retry && run_agent(self, index, verb) == MSK_FENCE_DONE ? kind : MSK_PROOF_NONE;
+    return (!is_retry || kind == MSK_PROOF_NONE) && run_agent(self, index, verb) == MSK_FENCE_DONE;
 }
 
 static MskProof
@@ -212,12 +210,25 @@ proof_of_level(const Fencing *self, unsigned first, MskProofKind kind)
 static MskProofKind
 fence_with_level(Fencing *self, unsigned first, bool is_retry)
 {
-    MskProofKind weakest = MSK_PROOF_POWERED_OFF;
+    MskProofKind weakest = MSK_PROOF_NONE;
 
-    for (unsigned i = first; i < end_of_level(self, first) && weakest != MSK_PROOF_NONE; i++) {
-        MskProofKind kind = fence_with_device(self, i, is_retry);
+    for (unsigned i = first; i < end_of_level(self, first); i++) {
+        MskProofKind kind = msk_fence_agent_proves(device_at(self, i)->agent);
 
-        weakest = kind != MSK_PROOF_POWERED_OFF ? kind : weakest;
+        if (!fence_with_device(self, i, kind, is_retry)) {
+            return MSK_PROOF_NONE;
+        }
+        if (kind != MSK_PROOF_NONE &&
+            (kind != MSK_PROOF_POWERED_OFF || weakest == MSK_PROOF_NONE)) {
+            weakest = kind;
+        }
+    }
+    if (weakest == MSK_PROOF_NONE) {
+        g_free(self->failure);
+        self->failure =
+            g_strdup_printf("%s of fencing level %u leaves the host running; add a "
+                            "device that turns it off",
+                            device_at(self, first)->agent, device_at(self, first)->level);
     }
     return weakest;
 }
@@ -310,6 +321,11 @@ msk_fence_query_power(const MskFenceRequest *request, MskProof *ret_proof, char 
             power = of_level;
             g_free(*ret_reason);
             *ret_reason = g_strdup(self.is_stopped ? "the query was cancelled" : self.failure);
+        }
+        /* An outlet that says otherwise is another host's, or not this host's only one. */
+        if (of_level == MSK_FENCE_POWER_ON &&
+            msk_fence_agent_is_bmc(device_at(&self, first)->agent)) {
+            break;
         }
     }
     return power;

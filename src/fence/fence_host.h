@@ -47,7 +47,8 @@ typedef struct {
 bool msk_fence_host(const MskFenceRequest *request, MskProof *ret, GError **error);
 
 /**
- * msk_fence_query_power: switches nothing. The host is off when all devices of one level say so.
+ * msk_fence_query_power: switches nothing. The host is off when all devices of one level say so,
+ * unless its BMC, on an earlier level, says that it is on.
  * @ret_proof: (out) a new proof if the host is off, else none.
  * @ret_reason: (out) (transfer full) what the devices said, for a message.
  */

@@ -77,8 +77,8 @@ is_word(const char *text)
     return *text != '\0' && text[strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789_-")] == '\0';
 }
 
-static bool
-is_secret(const char *name)
+bool
+msk_fence_option_is_secret(const char *name)
 {
     static const char *const parts[] = {"pass", "secret", "key", "token", "community", "priv"};
 
@@ -167,7 +167,7 @@ add_input(MskFenceDevice *self, const char *name, const char *value, GError **er
         return refuse(error, "the options of one device are limited to %d bytes",
                       MSK_FENCE_MAX_INPUT);
     }
-    if (is_secret(name) && *value != '\0') {
+    if (msk_fence_option_is_secret(name) && *value != '\0') {
         g_ptr_array_add(self->secrets, g_strdup(value));
     }
     g_autofree char *before = self->input;

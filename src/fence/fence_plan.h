@@ -79,6 +79,9 @@ MskFencePlan *msk_fence_plan_from_attributes(const char *text, GError **error);
  * there is one: "fence_apc 10.0.0.1". */
 char *msk_fence_device_name(const MskFenceDevice *self);
 
+/** msk_fence_option_is_secret: whether the value of this option must not be shown. */
+bool msk_fence_option_is_secret(const char *name);
+
 /** msk_fence_plan_mask: Returns: (transfer full) @text, of the device's agent, as one line of valid
  *  UTF-8 that may be logged: secrets are "***", control characters blanks. */
 char *msk_fence_plan_mask(const MskFenceDevice *device, const char *text, size_t length);

@@ -18,7 +18,8 @@ static const char script[] = "#!/bin/sh\n"
                              "end=$(echo $ends | cut -c1-$n | tail -c2)\n"
                              "[ $end != h ] || exec sleep 600\n"
                              "exit $end\n";
-static const char *const agents[] = {"fence_a", "fence_kdump", "fence_sbd"};
+static const char *const agents[] = {"fence_a", "fence_kdump", "fence_sbd", "fence_scsi",
+                                     "fence_ipmilan"};
 
 typedef struct {
     const char *name;
@@ -47,6 +48,10 @@ static const Row fencings[] = {
     {"sbd has waited", "sbd x 1 0", "x:reboot ", "watchdog"},
     {"sbd was interrupted, and its status would be off", "sbd x 1 h2", "x:reboot ",
      "did not answer"},
+    {"a host that has only lost its disks runs on", "scsi x 1 0", "x:off x:off ",
+     "leaves the host running"},
+    {"its disks, then its power", "scsi x 1 0,a y 2 02", "x:off y:off y:status ", "powered_off"},
+    {"its disks and its power", "a y 1 02,scsi x 1 0", "y:off y:status x:off ", "powered_off"},
     {"an unknown agent without a status", "a x 1 01 bare", "x:off x:status x:status ",
      "not known to be off"},
 };
@@ -55,6 +60,9 @@ static const Row queries[] = {
     {"off", "a x 1 2", "x:status ", "off"},
     {"one of two outlets is on", "a x 1 2,a y 1 0", "x:status y:status ", "on"},
     {"a dead BMC, and an outlet that is off", "a x 1 1,a y 2 2", "x:status y:status ", "off"},
+    {"the BMC says on, and an outlet off", "ipmilan x 1 0,a y 2 2", "x:status ", "on"},
+    {"an outlet says on, and the BMC off", "a x 1 0,ipmilan y 2 2", "x:status y:status ", "off"},
+    {"its key is not on the disks", "scsi x 1 2", "", "unknown"},
     {"sbd", "sbd x 1 2", "", "unknown"},
     {"kdump beside a BMC", "kdump x 1 1,a y 1 2", "y:status ", "off"},
     {"an agent without a status beside a BMC", "a x 1 1 bare,a y 1 2", "x:status y:status ", "off"},

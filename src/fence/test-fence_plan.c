@@ -112,6 +112,7 @@ static const struct {
     {"[h1]\nagent = fence_a\ngeheim\n", "f:3: expected a [host] section"},
     {"[h1]\nagent = fence_a\nIP Geheim = geheim\n", "an option has a name"},
     {"[h2]\nip = 1\n", "section [h2]: agent is missing"},
+    {"[h1]\nagent = fence_a\nplug = 7 #old\n", "f:3: a comment follows the value"},
     {"[h1]\nagent = fence_a\nip = geheim # bmc\n", "f:3: a comment follows the value"},
     {"[h1]\n\xff", "f:2: "},
     {"[h1]\nagent = fence_a\n[h1]\nplug = geheim\n",

@@ -5,7 +5,7 @@ monitor = static_library('monitor', 'common/api_access.c', 'common/api_access_op
   'common/spool.c', 'guest/guest_monitor.c', 'hosts/cluster_driver.c', 'hosts/consul_driver.c',
   'hosts/health_matrix.c', 'hosts/host_decision.c', 'hosts/host_memory.c', 'hosts/host_monitor.c',
   'hosts/host_options.c', 'hosts/kubernetes_driver.c', 'hosts/monitor_notes.c',
-  'hosts/segment_names.c',
+  'hosts/device_round.c', 'hosts/segment_names.c',
   'instance/domain_log.c', 'instance/domain_watch.c', 'instance/event_filter.c',
   'instance/instance_life.c', 'instance/instance_monitor.c', 'instance/instance_options.c',
   'instance/life_memory.c', 'instance/storage_watch.c', 'process/listed_command.c',

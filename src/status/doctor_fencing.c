@@ -10,7 +10,6 @@
 #include "cluster/crm_mon.h"
 #include "cluster/pacemaker_command.h"
 #include "cluster/watchdog_setup.h"
-#include "fence/device_check.h"
 #include "fence/fence_agent.h"
 #include "fence/fence_file.h"
 #include "status/doctor.h"
@@ -249,6 +248,28 @@ check_remote_nodes(MskDoctorCheck *self, const MskCib *cib)
 }
 
 static void
+check_isolating_devices(MskDoctorCheck *self, const MskCib *cib)
+{
+    const MskClusterState *cluster = self->doctor->facts.cluster;
+    g_auto(MskNames) hosts = {0};
+
+    for (unsigned i = 0; i < cluster->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
+
+        if (msk_cib_fencing_of(cib, host->name).may_leave_running) {
+            msk_names_add(&hosts, "%s", host->name);
+        }
+    }
+    if (hosts.n > 0) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
+                       "put a device that turns the host off into the same fencing level",
+                       "Pacemaker can fence %s with a device that leaves the instances running, "
+                       "such as fence_scsi, so its fencing is no proof",
+                       msk_names_text(&hosts));
+    }
+}
+
+static void
 check_watchdog_if_used(MskDoctorCheck *self, const MskCib *cib)
 {
     const MskClusterState *cluster = self->doctor->facts.cluster;
@@ -317,6 +338,7 @@ msk_doctor_cluster_fencing(MskDoctorCheck *self)
                        "Pacemaker has a device for each of its %u hosts", cluster->hosts->len);
     }
     warn_of_lone_bmcs(self, &lone_bmcs);
+    check_isolating_devices(self, cib);
     check_watchdog_if_used(self, cib);
     check_cold_start(self, cib);
 }
@@ -391,12 +413,14 @@ static bool
 has_independent_level(const MskFencePlan *plan)
 {
     unsigned dependent_levels = 0;
-    unsigned levels = 0;
+    unsigned levels = 0; /* that stop the host */
 
     for (unsigned i = 0; i < plan->devices->len; i++) {
         const MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
 
-        levels |= 1U << device->level;
+        if (msk_fence_agent_proves(device->agent) != MSK_PROOF_NONE) {
+            levels |= 1U << device->level;
+        }
         if (msk_fence_agent_is_bmc(device->agent) ||
             msk_fence_agent_proves(device->agent) == MSK_PROOF_CRASH_DUMP) {
             dependent_levels |= 1U << device->level;
@@ -506,6 +530,7 @@ check_coverage(MskDoctorCheck *self, const GPtrArray *all)
     }
     warn_of_lone_bmcs(self, &lone_bmcs);
     if (pacemaker.cib != NULL) {
+        check_isolating_devices(self, pacemaker.cib);
         check_watchdog_if_used(self, pacemaker.cib);
         check_cold_start(self, pacemaker.cib);
     }

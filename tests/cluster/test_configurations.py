@@ -8,9 +8,11 @@ import pytest
 from kit.debian import Debian
 from kit.host import wait_until
 from kit.host_monitoring import HostMonitoring
+from kit.services import Rest
 from test_hostmonitor import stays
 
 FENCED = "h3 STOPPED NORMAL fenced"
+METRICS_PORT = 9868
 ALL = {"pcmk_host_list": "h1 h2 h3"}
 # The first run makes an image of Debian 13 and builds the monitor there.
 PACEMAKER_3 = pytest.param("trixie", marks=[pytest.mark.full, pytest.mark.timeout(3600)])
@@ -109,6 +111,20 @@ def test_a_host_with_two_outlets_is_off_only_when_both_are(release, devices, lev
         power.off_outlets.add("h3.b")
         it.wait_reports("h3 STOPPED UNKNOWN", FENCED)
         assert fencings(it) == []
+
+
+def test_a_broken_device_is_found_without_switching_anything():
+    with monitoring(None, devices={"bmc": {"pcmk_host_list": "h3", "broken": 1}, "pdu": ALL},
+                    options={"fence_check_interval": 1, "monitoring_interval": 1}) as it:
+        it.metrics_port = METRICS_PORT
+        it.start_monitors(["h1"])
+        it.wait_log("h1", "a fence device of host h3, fails: no answer")
+        metrics = Rest(METRICS_PORT, it.cluster["h1"], prefix="")
+        wait_until(lambda: all(
+            f'masakari_fence_devices{{result="{result}"}} {count}\n'.encode()
+            in metrics.call("GET", "/metrics")[2] for result, count in (("ok", 3), ("failed", 1))),
+            60, "the gauges", 0.2)
+        assert fencings(it) == [] and it.reports() == []
 
 
 @pytest.mark.parametrize("release", [FULL, PACEMAKER_3])

@@ -190,7 +190,9 @@ def test_consul_with_a_matrix(it, agents):
     matrix.write_text("sequence: [manage, storage]\nmatrix:\n- health: [down, down]\n"
                       "  action: [recovery]\n", encoding="ascii")
     it.options["consul"]["matrix_config_file"] = matrix
-    start(it)
+    monitor = start(it)
+    matrix.write_text("sequence: [storage]\nsequence: [manage]\n", encoding="ascii")
+    monitor.wait_log("ERROR", "matrix.yaml:2", "stays in force")
     see(agents["storage"], "h3", FAILED)
     see(agents["storage"], "h2", FAILED)
     see(agents["manage"], "h2", FAILED)

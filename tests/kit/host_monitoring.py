@@ -35,6 +35,7 @@ class HostMonitoring:
                          else program("masakari-hostmonitor"))
         self.options = {"monitoring_interval": 5, **(options or {})}
         self.api_options = {"auth_type": "none", "endpoint": f"http://{NETWORK}.1:{PORT}/v1"}
+        self.metrics_port = None
         self.monitors = {}
         self._api = None
 
@@ -157,7 +158,8 @@ class HostMonitoring:
             host.run(["chown", f"{USER}:{USER}", STATE])
         write_config(host.path(CONFIG), {
             "DEFAULT": {"hostname": host.name, "state_path": STATE, "debug": "true"},
-            "api": self.api_options, "host": self.options})
+            "api": self.api_options, "host": self.options,
+            "metrics": {"hostmonitor_port": self.metrics_port} if self.metrics_port else {}})
         host.path(CONFIG).chmod(0o644)
 
     def log(self, name):

@@ -51,14 +51,34 @@ is_report_fresh(const Keeper *self)
 }
 
 static MskProof
+latest_proof(const Keeper *self)
+{
+    MskProof stored = msk_host_proof(self->view.status);
+
+    return self->proof.when_us > stored.when_us ? self->proof : stored;
+}
+
+static int64_t
+last_alive_us(const Keeper *self)
+{
+    return MAX(self->view.status->alive_us, to_database_time(self, self->life.alive_after_us));
+}
+
+static MskProof
 proof_that_holds(const Keeper *self)
 {
-    const MskHostStatus *status = self->view.status;
-    MskProof stored = msk_host_proof(status);
-    const MskProof *latest = self->proof.when_us > stored.when_us ? &self->proof : &stored;
-    int64_t alive_us = MAX(status->alive_us, to_database_time(self, self->life.alive_after_us));
+    MskProof latest = latest_proof(self);
 
-    return msk_proof_holds(latest, alive_us, self->view.now_us) ? *latest : (MskProof){0};
+    return msk_proof_holds(&latest, last_alive_us(self), self->view.now_us) ? latest
+                                                                            : (MskProof){0};
+}
+
+static bool
+may_be_dumping(const Keeper *self)
+{
+    MskProof latest = latest_proof(self);
+
+    return latest.kind == MSK_PROOF_CRASH_DUMP && latest.when_us > last_alive_us(self);
 }
 
 static bool
@@ -106,6 +126,7 @@ facts_of(const Keeper *self)
         .settings = settings_of(self),
         .view = &self->view,
         .proof = proof_that_holds(self),
+        .may_be_dumping = may_be_dumping(self),
         .heartbeat_us = self->backend->heartbeat_us,
         .life = self->life,
         .is_report_fresh = is_report_fresh(self),

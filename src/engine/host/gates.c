@@ -188,11 +188,13 @@ check_without_devices(const MskGateFacts *facts)
 }
 
 /* A proof that is not fresh is renewed by fencing again. Not an operator's, whose devices do not
- * work, and not that of a crash dump, which would be cut short. */
+ * work, and not that of a crash dump, which would be cut short, if heartbeats can decide instead.
+ */
 static bool
-is_renewable(const MskProof *proof)
+is_renewable(const MskGateFacts *facts)
 {
-    return proof->kind != MSK_PROOF_CONFIRMED && proof->kind != MSK_PROOF_CRASH_DUMP;
+    return facts->proof.kind != MSK_PROOF_CONFIRMED &&
+           !(facts->may_be_dumping && facts->heartbeat_us > 0);
 }
 
 static MskGateAnswer
@@ -206,7 +208,7 @@ check_fencing(const MskGateFacts *facts)
     if (facts->devices == MSK_DEVICES_UNREAD) {
         return (MskGateAnswer){.position = MSK_GATE_NEEDS_DEVICES};
     }
-    if (facts->devices == MSK_DEVICES_NONE || !is_renewable(&facts->proof)) {
+    if (facts->devices == MSK_DEVICES_NONE || !is_renewable(facts)) {
         return check_without_devices(facts);
     }
     if (facts->fencing_failure != NULL && facts->falls_back && has_heartbeats) {

@@ -24,6 +24,7 @@ typedef struct {
     const MskHostSettings *settings;
     const MskHostView *view; /* has a status */
     MskProof proof;          /* one that holds, or none */
+    bool may_be_dumping;     /* the last proof is of a crash dump, and no sign of life followed */
     int64_t heartbeat_us;    /* see MskHostBackend */
     MskLife life;
     bool is_report_fresh; /* the host cannot have been started again since */

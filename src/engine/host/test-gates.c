@@ -40,6 +40,7 @@ enum {
     TWO_WITHOUT_STORAGE = 1 << 26,
     JUST_BACK = 1 << 27, /* says a monitor */
     BACK_LONG_AGO = 1 << 28,
+    DUMPING = 1 << 29,
 };
 
 typedef struct {
@@ -107,6 +108,7 @@ world_init(World *self, unsigned flags, MskProofKind proof)
     self->facts = (MskGateFacts){
         .settings = &self->settings,
         .view = &self->view,
+        .may_be_dumping = (flags & DUMPING) != 0,
         .proof = msk_proof_make(proof, "bmc", NOW_US - MSK_SECONDS(flags & STALE_PROOF ? 60 : 1)),
         .heartbeat_us = flags & LIBVIRT ? 0 : MSK_NOVA_HEARTBEAT_US,
         .life = {.verdict = verdict_of(flags),
@@ -186,7 +188,9 @@ static const struct {
     {DEVICES | DEAD, NONE, NEEDS(FENCING)},
     {DEVICES | DEAD | STALE_PROOF, OFF, NEEDS(FENCING)},
     {DEVICES | DEAD | STALE_PROOF, CONFIRMED, PASSES},
-    {DEVICES | DEAD | STALE_PROOF, MSK_PROOF_CRASH_DUMP, PASSES},
+    {DEVICES | DEAD | DUMPING, NONE, PASSES},
+    {DEVICES | DUMPING, NONE, HELD("heartbeat", "not known to be dead")},
+    {LIBVIRT | DEVICES | DUMPING, NONE, NEEDS(FENCING)},
     {DEVICES | STALE_REPORT, NONE, HELD("fencing", "watched for signs of life")},
     {DEVICES | STALE_REPORT | SILENT, NONE, NEEDS(FENCING)},
     {DEVICES | NO_NOVA, NONE, HELD("fencing", "could not be evacuated")},
@@ -263,7 +267,7 @@ test_nothing_passes_without_evidence(void)
             n_passed++;
             g_assert_cmphex(flags & (LIBVIRT | NO_NOVA | UNREAD), ==, 0);
             g_assert_true(world.facts.life.verdict == MSK_LIFE_DEAD || (flags & NO_HEARTBEAT_AGE));
-            g_assert_true(!(flags & DEVICES) || (flags & FALLS_BACK));
+            g_assert_true(!(flags & DEVICES) || (flags & (FALLS_BACK | DUMPING)));
         }
     }
     g_assert_cmpuint(n_passed, >, 100);

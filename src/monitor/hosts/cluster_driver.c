@@ -16,6 +16,7 @@
 #include "cluster/crm_mon.h"
 #include "cluster/pacemaker_fence.h"
 #include "cluster/pacemaker_watch.h"
+#include "monitor/hosts/device_round.h"
 #include "monitor/hosts/monitor_notes.h"
 
 #include <unistd.h>
@@ -36,6 +37,7 @@ typedef struct {
     MskCorosync *corosync; /* NULL on a node of pacemaker_remote */
     MskWorker *asker;      /* runs crm_mon */
     GHashTable *power;     /* a fence device's name to the MskWorker that queries it */
+    MskDeviceRound *devices;
     const char *own_name;
     MskMonitorNotes *notes; /* NULL for --check */
     char *node;             /* (nullable) this host for Pacemaker, if there are remote nodes */
@@ -63,6 +65,9 @@ has_pacemaker(void)
 static MskProofKind
 kind_of_fencing(MskProofKind in_history, const MskCibFencing *fencing)
 {
+    if (fencing->may_leave_running && in_history != MSK_PROOF_CONFIRMED) {
+        return MSK_PROOF_NONE;
+    }
     MskProofKind kind = in_history == MSK_PROOF_POWERED_OFF ? fencing->off_proves
                         : in_history == MSK_PROOF_REBOOTED  ? fencing->reboot_proves
                                                             : in_history;
@@ -327,6 +332,7 @@ on_looked(void *data)
         note_corosync(self);
         self->in_maintenance = look->state->in_maintenance;
         exchange_notes(self, look->state);
+        msk_device_round_poll(self->devices, look->state, cluster_place(self) <= 0);
     }
     self->callbacks->state(g_steal_pointer(&look->state), look->error, self->data);
     look_free(look);
@@ -551,6 +557,7 @@ cluster_free(void *driver)
     }
     msk_worker_free(self->asker);
     g_hash_table_unref(self->power);
+    msk_device_round_free(self->devices);
     msk_monitor_notes_free(self->notes);
     g_free(self->node);
     g_free(self->note);
@@ -580,6 +587,8 @@ cluster_start(const MskConfig *config, const MskHostDriverCallbacks *callbacks, 
     self->asker = msk_worker_new("cluster");
     self->power =
         g_hash_table_new_full(g_str_hash, g_str_equal, g_free, (GDestroyNotify) msk_worker_free);
+    self->devices =
+        msk_device_round_new(AGENTS_DIR, msk_config_int(config, "host", "fence_check_interval"));
     self->power_timeout_s = number(config, "ipmi_timeout", 1, 600);
     self->power_retries = number(config, "ipmi_retry_max", 0, 100);
     self->power_pause_s = number(config, "ipmi_retry_interval", 1, 600);

@@ -54,6 +54,8 @@ struct Consul {
     void *data;
     MskHttpClient *http;
     MskHealthMatrix matrix;
+    const char *matrix_path; /* (nullable) the configuration's */
+    char *matrix_error;      /* (nullable) as it was logged */
     Network networks[MSK_MAX_NETWORKS];
     unsigned n_open; /* unanswered requests of the current poll */
 };
@@ -264,11 +266,32 @@ ask_agent(Network *network, const char *path, MskHttpDone done)
     (void) msk_http_client_send_async(network->consul->http, &request, done, network);
 }
 
+/* A mistake is logged when it is made, and not only when the monitor fails to start with it. */
+static void
+check_matrix_file(Consul *self)
+{
+    g_autoptr(GError) error = NULL;
+    MskHealthMatrix matrix;
+
+    if (self->matrix_path == NULL || *self->matrix_path == '\0') {
+        return;
+    }
+    if (!msk_health_matrix_load(self->matrix_path, &matrix, &error) &&
+        g_strcmp0(error->message, self->matrix_error) != 0) {
+        log_error("%s. The version that the monitor has started with stays in force; it will not "
+                  "start with this one",
+                  error->message);
+    }
+    g_free(self->matrix_error);
+    self->matrix_error = error != NULL ? g_strdup(error->message) : NULL;
+}
+
 static void
 consul_look(void *driver)
 {
     Consul *self = driver;
 
+    check_matrix_file(self);
     for (unsigned i = 0; i < self->matrix.n_networks; i++) {
         ask_agent(&self->networks[i], "/agent/members", on_members);
         ask_agent(&self->networks[i], "/status/leader", on_leader);
@@ -418,6 +441,7 @@ consul_free(void *driver)
     Consul *self = driver;
 
     msk_http_client_free(self->http);
+    g_free(self->matrix_error);
     for (unsigned i = 0; i < MSK_MAX_NETWORKS; i++) {
         json_decref(self->networks[i].members);
         g_clear_pointer(&self->networks[i].by_name, g_hash_table_unref);
@@ -447,6 +471,7 @@ consul_start(const MskConfig *config, const MskHostDriverCallbacks *callbacks, v
     self->callbacks = callbacks;
     self->data = data;
     self->matrix = matrix;
+    self->matrix_path = msk_config_string(config, "consul", "matrix_config_file");
     self->http = msk_http_client_new(&(MskHttpClientOptions){
         .user_agent = "masakari-hostmonitor masakari-c/" MSK_VERSION,
         .connect_timeout_ms = TIMEOUT_MS,

@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "cluster/corosync.h"
 #include "host/pidfd.h"
+#include "monitor/hosts/device_round.h"
 #include "monitor/hosts/host_decision.h"
 #include "monitor/hosts/host_driver.h"
 #include "monitor/hosts/host_memory.h"
@@ -714,6 +715,8 @@ const MskMonitorKind msk_host_monitor_kind = {
     .retry_group = "host",
     .retry_max = "api_retry_max",
     .retry_interval = "api_retry_interval",
+    .metrics = &msk_device_round_metric,
+    .n_metrics = 1,
     .start = host_monitor_start,
     .still_down = still_down,
     .settled = on_settled,

@@ -109,6 +109,18 @@ static const MskOption options[] = {
              "then is fenced and reported as failed. Pacemaker needs startup-fencing=false, or it "
              "fences the host at once."},
     {.group = "host",
+     .name = "fence_check_interval",
+     .type = MSK_OPTION_INT,
+     .initial = "3600",
+     .unit = "seconds",
+     .has_bounds = true,
+     .min = 0,
+     .max = 604800,
+     .own = true,
+     .help = "How often the first monitor of a cluster queries the power status from Pacemaker's "
+             "fence devices, to find a wrong password or a dead device before its host fails. "
+             "Nothing is switched. 0 turns the check off."},
+    {.group = "host",
      .name = "request_fencing",
      .type = MSK_OPTION_BOOL,
      .initial = "true",
