@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -66,6 +67,37 @@ check_room(const char *path, GError **error)
            fail(error, path, "its file system is full");
 }
 
+bool
+msk_mounts_are_read_only(const char *mountinfo, dev_t device)
+{
+    g_autofree char *number = g_strdup_printf("%u:%u", major(device), minor(device));
+    g_auto(GStrv) lines = g_strsplit(mountinfo, "\n", 0);
+
+    for (size_t i = 0; lines[i] != NULL; i++) {
+        g_auto(GStrv) fields = g_strsplit(lines[i], " ", 0);
+        unsigned n = g_strv_length(fields);
+
+        if (n > 3 && g_str_equal(fields[2], number)) {
+            g_auto(GStrv) options = g_strsplit(fields[n - 1], ",", 0);
+
+            return g_strv_contains((const char *const *) options, "ro") ||
+                   g_strv_contains((const char *const *) options, "emergency_ro");
+        }
+    }
+    return false;
+}
+
+/* statvfs() cannot tell: in the sandbox of the service every mount is read-only. */
+static bool
+check_writable(const char *path, dev_t device, GError **error)
+{
+    g_autofree char *mounts = NULL;
+
+    return !g_file_get_contents("/proc/self/mountinfo", &mounts, NULL, NULL) ||
+           !msk_mounts_are_read_only(mounts, device) ||
+           fail(error, path, "its file system is read-only");
+}
+
 /* Past the page cache, which would answer for a storage that does not. Returns: 0, or errno. */
 static int
 read_first_block(const char *path)
@@ -95,12 +127,13 @@ msk_disk_probe_path(const char *path, bool is_raw, bool *ret_was_read, GError **
     if (code != 0 && !is_hidden(path, code)) {
         return fail(error, path, g_strerror(code));
     }
-    bool can_grow =
-        stat(path, &status) == 0
-            ? S_ISREG(status.st_mode) && (!is_raw || status.st_blocks * STAT_BLOCK < status.st_size)
-            : !is_private(path);
+    if (stat(path, &status) < 0) {
+        return is_private(path) || check_room(path, error);
+    }
+    bool can_grow = !is_raw || status.st_blocks * STAT_BLOCK < status.st_size;
 
-    return !can_grow || check_room(path, error);
+    return !S_ISREG(status.st_mode) ||
+           (check_writable(path, status.st_dev, error) && (!can_grow || check_room(path, error)));
 }
 
 /* ---- by libvirtd ------------------------------------------------------------------------- */

@@ -15,6 +15,7 @@
 
 #include <glib.h>
 #include <stdbool.h>
+#include <sys/types.h>
 
 /** msk_disk_probe: a domain that does not exist passes. @error: names the disk and the cause. */
 bool msk_disk_probe(const char *uri, const char *uuid, GError **error);
@@ -22,3 +23,7 @@ bool msk_disk_probe(const char *uri, const char *uuid, GError **error);
 /** msk_disk_probe_path: what this process can check by itself. @is_raw: so the file cannot grow
  *  unless it is sparse. @ret_was_read: (out) false if it may not read the disk. */
 bool msk_disk_probe_path(const char *path, bool is_raw, bool *ret_was_read, GError **error);
+
+/** msk_mounts_are_read_only: whether the file system on @device is, and not only one mount of it.
+ *  @mountinfo: as /proc/self/mountinfo has it. Pure. */
+bool msk_mounts_are_read_only(const char *mountinfo, dev_t device);

@@ -3,6 +3,7 @@
 
 #include <glib/gstdio.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 
 static void
 test_paths(void)
@@ -30,10 +31,25 @@ test_paths(void)
     g_assert_cmpint(g_rmdir(directory), ==, 0);
 }
 
+static void
+test_read_only(void)
+{
+    static const char mounts[] =
+        "20 1 8:1 / / ro,relatime shared:1 - ext4 /dev/sda1 rw,errors=remount-ro\n"
+        "21 20 8:17 / /a rw,relatime - ext4 /dev/sdb1 ro,errors=remount-ro\n"
+        "22 20 8:33 / /b rw,relatime - ext4 /dev/sdc1 rw,emergency_ro\n";
+
+    g_assert_false(msk_mounts_are_read_only(mounts, makedev(8, 1))); /* only in the sandbox */
+    g_assert_true(msk_mounts_are_read_only(mounts, makedev(8, 17)));
+    g_assert_true(msk_mounts_are_read_only(mounts, makedev(8, 33)));
+    g_assert_false(msk_mounts_are_read_only(mounts, makedev(8, 2)));
+}
+
 int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/disk_probe/paths", test_paths);
+    g_test_add_func("/disk_probe/read_only", test_read_only);
     return g_test_run();
 }

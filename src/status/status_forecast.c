@@ -125,6 +125,9 @@ add_notes(Forecast *self)
     if (self->survey->cloud.has_scheduler) {
         add_note(self, "Nova's scheduler chooses the hosts. The forecast does not see its cells, "
                        "its custom filters, or what images and ports ask for.");
+        add_note(self,
+                 "The forecast assumes that each host can be fenced. 'masakari-status doctor' "
+                 "checks that, for Pacemaker with '--only cluster'.");
     } else if (*settings.shared_paths == '\0') {
         add_note(self, "The forecast assumes that all hosts see all disks. To have that checked, "
                        "set [host_failure] shared_storage_paths.");

@@ -45,12 +45,13 @@ check_copies(const SimServer *server)
  * 2. A notification ends as finished only if the engine has seen, after its last request, that each
  *    server is as it should be. One that has died on its new host since is another notification's,
  *    as is one that had died before its host, if its monitor could still report it. One that
- *    its owner has stopped since is the owner's.
+ *    its owner has stopped since is the owner's. A resume answers only for the pause.
  */
 static bool
 is_of_another(const SimServer *server, const MskNotification *notification)
 {
-    return MAX(server->crashed_us, server->stopped_us) > server->requested_us ||
+    return (strstr(notification->payload, "RESUME_") != NULL && !server->paused_by_storage) ||
+           MAX(server->crashed_us, server->stopped_us) > server->requested_us ||
            (strcmp(notification->type, "COMPUTE_HOST") == 0 && server->copies == 0 &&
             server->reported_life == server->life);
 }

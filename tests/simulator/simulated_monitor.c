@@ -74,8 +74,8 @@ sim_storage_fail(SimServer *server, bool pauses)
     }
     sim_log("the storage of %s fails", server->uuid);
     server->storage_failed_on = server->host;
-    server->paused_by_storage = pauses;
-    server->had_io_errors = !pauses;
+    server->paused_by_storage = server->paused_by_storage || pauses;
+    server->had_io_errors = server->had_io_errors || !pauses;
     server->hangs = server->hangs || !pauses;
     return true;
 }

@@ -197,14 +197,6 @@ host_reboots(G_GNUC_UNUSED void *data)
     }
 }
 
-static void
-site_loses_power(G_GNUC_UNUSED void *data)
-{
-    for (unsigned i = 0; cloud.has_monitors && i < cloud.n_hosts; i++) {
-        (void) msk_task_start("reboot", reboot, &cloud.hosts[i]);
-    }
-}
-
 static bool
 is_any_recovery_open(void)
 {
@@ -219,6 +211,31 @@ is_any_recovery_open(void)
         }
     }
     return false;
+}
+
+static void
+host_is_rebooted(G_GNUC_UNUSED void *data)
+{
+    SimHost *host = any_server()->host;
+    g_autoptr(MskHost) row = sim_host_row(host->name);
+
+    if (cloud.has_monitors && !host->off && !host->doubted && !host->compute_dead &&
+        !row->on_maintenance && !is_any_recovery_open()) {
+        forget_unreported(host);
+        sim_host_shut_down(host);
+        sim_sleep(30 * SECOND + seconds(600));
+        if (host->off) {
+            sim_power_on(host);
+        }
+    }
+}
+
+static void
+site_loses_power(G_GNUC_UNUSED void *data)
+{
+    for (unsigned i = 0; cloud.has_monitors && i < cloud.n_hosts; i++) {
+        (void) msk_task_start("reboot", reboot, &cloud.hosts[i]);
+    }
 }
 
 /* A recovery that has begun before goes on. */
@@ -535,6 +552,7 @@ static void (*const deeds[])(void *data) = {
     host_dies,
     host_reboots,
     host_reboots,
+    host_is_rebooted,
     site_loses_power,
     storage_fails,
     storage_fails,
@@ -568,6 +586,10 @@ set_up(void)
             sim_stop(server);
         }
         server->n_failed_launches = chance(0.15) ? 1 : 0;
+        server->priority = g_strdup_printf("%d", g_rand_int_range(dice, 0, 3));
+        if (i == 1 && server->host != cloud.servers[0].host) {
+            server->policy = cloud.servers[0].policy = MSK_GROUP_ANTI_AFFINITY;
+        }
     }
     cloud.migration_errs = chance(0.5);
     cloud.has_monitors = chance(0.8);

@@ -270,10 +270,22 @@ explain(const Queue *self, const MskDownInstance *newest, const char *reason)
 
 /* ---- whose turn it is -------------------------------------------------------------------- */
 
+/* A guest that was given errors may have been paused as well, and has to go on even if the options
+ * do not let it be restarted. */
+static MskDownNeed
+need_of(const Queue *self, const MskDownInstance *row)
+{
+    const MskInstance *instance = find_instance(self, row->uuid);
+
+    return row->need == MSK_NEED_RESTART_AFTER_ERRORS && instance != NULL && !instance->is_restarted
+               ? MSK_NEED_RESUME
+               : row->need;
+}
+
 static bool
 release(const Queue *self, const MskDownInstance *row)
 {
-    g_autofree char *payload = msk_need_payload(row->need, row->uuid);
+    g_autofree char *payload = msk_need_payload(need_of(self, row), row->uuid);
     bool done = msk_store_down_release(self->context->store, &self->job->lease, row, payload,
                                        NULL) == MSK_STORE_DONE;
 

@@ -127,11 +127,28 @@ check_boot(const MskHostReading *self)
 
 /* ---- not protected ----------------------------------------------------------------------- */
 
+/* During a drain an instance is still followed to its target, which may die before it is read.
+ * Returns: (transfer container) those of @self's known instances that have not left or stopped. */
+static GPtrArray *
+list_undrained(const MskHostReading *self)
+{
+    GPtrArray *left = g_ptr_array_new();
+
+    for (unsigned i = 0; self->host->on_maintenance && i < self->known->len; i++) {
+        MskStoredGuest *known = g_ptr_array_index(self->known, i);
+        const MskGuest *guest = msk_reading_find(self, known->uuid);
+
+        if (guest != NULL && guest->server->vm_state != MSK_VM_STOPPED) {
+            known->autostart = false; /* libvirt has it back */
+            g_ptr_array_add(left, known);
+        }
+    }
+    return left;
+}
+
 static void
 let_go(const MskHostReading *self)
 {
-    g_autoptr(GPtrArray) none = g_ptr_array_new();
-
     if (self->host->on_maintenance) {
         msk_autostart_end_departed(self);
     }
@@ -143,12 +160,13 @@ let_go(const MskHostReading *self)
             return;
         }
     }
+    g_autoptr(GPtrArray) left = list_undrained(self);
+
     if (msk_follow_departures(self) &&
-        msk_store_guests_save(self->context->store, &self->job->lease, self->host->name, none,
-                              NULL) == MSK_STORE_DONE) {
-        log_info("Host %s is not protected any more: its running instances have their autostart "
-                 "back",
-                 self->host->name);
+        msk_store_guests_save(self->context->store, &self->job->lease, self->host->name, left,
+                              NULL) == MSK_STORE_DONE &&
+        left->len == 0) {
+        log_info("Host %s has no protected instance any more", self->host->name);
     }
 }
 
