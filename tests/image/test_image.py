@@ -168,6 +168,9 @@ def test_the_image_has_the_version_and_the_tools(host, store):
         crm_mon --version >/dev/null
         for agent in ipmilan redfish; do fence_$agent -o metadata >/dev/null; done"""])
     assert said.split() == ["42424", "masakari-status", version]
+    podman.run(Kolla.image, ["sh", "-ec", """
+        cmp /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/certs/ca-certificates.crt
+        cmp /etc/ssl/certs/ca-bundle.crt /etc/ssl/certs/ca-certificates.crt"""])
     assert podman.labels(containers.image())["org.opencontainers.image.version"] == version
     kolla = yaml.safe_load((ROOT / "deploy/kolla-ansible/masakari-c.yml").read_text("utf-8"))
     assert kolla["masakari_c_image"].endswith(f"/masakari-c-kolla:{version}")
