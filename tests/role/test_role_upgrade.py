@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The role upgrades two control hosts from the previous release while notifications arrive."""
+"""The role upgrades two control hosts from the previous release while notifications arrive. A first
+run is refused after it has installed the new programs."""
 import shutil
 
 import pytest
@@ -40,6 +41,11 @@ def test_no_notification_is_lost(deployed):
     with Crashes(deployed.control, "compute1", deployed.token(),
                  f"https://{VIP}:15868/v1") as crashes:
         crashes.wait_for(3)
+        api = active(deployed.control, "masakari-api")
+        refused = deployed.play(*limit, ok=False, masakari_masakari_conf_overrides={
+            "host_failure": {"heartbeat_age": "long"}})
+        assert "stays as it is" in refused.text
+        assert active(deployed.control, "masakari-api") == api
         play = deployed.play(*limit)
         crashes.finish()
     assert "changed: [infra1 -> infra2] => (item=infra2)" in play.changes()

@@ -15,7 +15,7 @@
     contains: X-Program *= *masakari-c
   register: _masakari_our_units
   when: _masakari_here | length > 0
-  listen:
+  listen: &any_change
     - venv changed
     - cert installed
     - masakari programs changed
@@ -27,6 +27,12 @@
     - masakari-instancemonitor unit changed
     - masakari-introspectiveinstancemonitor unit changed
     - masakari-processmonitor unit changed
+
+- name: Find out whether new programs are not ready to start
+  ansible.builtin.stat:
+    path: "{{ _masakari_restart_due }}"
+  register: _masakari_not_ready
+  listen: *any_change
 
 - name: Restart masakari-api
   ansible.builtin.systemd_service:

@@ -130,6 +130,7 @@
   ansible.builtin.include_role:
     name: openstack.osa.service_setup
     apply:
+      environment: "{{ _masakari_without_proxy }}"
       tags:
         - common-service
         - masakari-config
@@ -189,6 +190,17 @@
   tags:
     - masakari-config
     - masakari-cluster
+
+# New programs would not start with a configuration that they refuse, or a database that is not converted. So only a run that
+# gets this far restarts them, also if an earlier run has installed them.
+- name: Let the services start the new programs
+  ansible.builtin.file:
+    path: "{{ _masakari_restart_due }}"
+    state: absent
+  when: _masakari_here | length > 0
+  notify: masakari programs changed
+  tags:
+    - always
 
 # What has changed is restarted before the rest is started, so that nothing starts twice.
 - name: Restart the services that have changed

@@ -137,7 +137,14 @@
         owner: root
         group: root
       when: _masakari_tree is not changed or not ansible_check_mode
-      notify: masakari programs changed
+      register: _masakari_unpacked
+
+    - name: Note that the services still run the old programs  # noqa: no-handler
+      ansible.builtin.copy:
+        content: ""
+        dest: "{{ _masakari_restart_due }}"
+        mode: "0644"
+      when: _masakari_unpacked is changed
 
     - name: List the packages that the programs need
       ansible.builtin.command:

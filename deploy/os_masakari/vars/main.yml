@@ -32,7 +32,9 @@ _masakari_restartable: >-
   {%- for name in _masakari_here if masakari_services[name]['service_name'] ~ '.service' in units -%}
   {%-   set _ = names.append(name) -%}
   {%- endfor -%}
-  {{ names }}
+  {{ [] if _masakari_not_ready.stat.exists | default(false) else names }}
+# It exists from when new programs are installed until they may be started.
+_masakari_restart_due: /run/masakari-c-restart-due
 
 # The units that came with the programs of this host.
 _masakari_root_units: >-

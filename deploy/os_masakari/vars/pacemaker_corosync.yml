@@ -10,9 +10,11 @@
 masakari_stonith_devices: >-
   {%- set devices = [] -%}
   {%- for host in groups['masakari_monitor'] | default([])
-        if hostvars[host].masakari_fence_device.agent is defined and masakari_cluster_mode | default('cluster') in ['cluster', 'remote'] -%}
+        if hostvars[host].masakari_fence_device | default({}) and masakari_cluster_mode | default('cluster') in ['cluster', 'remote'] -%}
   {%-   set node = hostvars[host].ansible_facts.nodename | default(host) -%}
-  {%-   set _ = devices.append({'name': 'fence-' ~ node, 'agent': hostvars[host].masakari_fence_device.agent,
+  {%-   set agent = hostvars[host].masakari_fence_device.agent
+          | mandatory('masakari_fence_device of ' ~ host ~ ' names no agent. Add one, such as agent: fence_ipmilan.') -%}
+  {%-   set _ = devices.append({'name': 'fence-' ~ node, 'agent': agent,
           'params': {'pcmk_host_list': node, 'pcmk_host_check': 'static-list'}}) -%}
   {%- endfor -%}
   {%- set watched = [] -%}
