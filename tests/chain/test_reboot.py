@@ -73,7 +73,7 @@ def test_a_host_boots_while_its_instance_is_on_its_way(chain):
                 finally:
                     chain.boot_host("cmp3")
                 instance.wait_notified("HOST_BOOTED")
-                chain.wait_nova_compute("cmp3")
+                chain.wait_heartbeat("cmp3")
             assert instance.wait_restarted(writer) == "cmp2"
         finally:
             chain.take_back("cmp3")

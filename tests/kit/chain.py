@@ -297,17 +297,15 @@ class Chain:
 
     def take_back(self, name: str) -> None:
         """The operator's steps for a host that has booted."""
-        self.wait_nova_compute(name)
+        self.wait_heartbeat(name)
         # Each start of nova-compute completes one evacuation of an instance.
         while any(each["status"] in OPEN_EVACUATION for each in self.admin.get(
                 f"/os-migrations?migration_type=evacuation&source_compute={name}")["migrations"]):
             self.hosts[name].kill("nova-compute")
             self.hosts[name].start("nova-compute")
-            self.wait_nova_compute(name)
+            self.wait_heartbeat(name)
+        # If it were enabled while it is down, Placement would keep it disabled for a minute.
         self.nova.force_down(name, False)
-        # If it is enabled while it is down, Placement keeps it disabled for up to a minute.
-        wait_until(lambda: self.nova.services()[name]["state"] == "up", LIMIT_S,
-                   f"the first heartbeat of {name}", 0.5)
         self.nova.enable(name)
         hosts = f"/segments/{self.segment}/hosts"
         uuid, = [host["uuid"] for host in self.masakari.rest.get(hosts)["hosts"]
@@ -323,6 +321,12 @@ class Chain:
         for name in HOSTS:
             self.wait_nova_compute(name)
         self.wait_in_service(*HOSTS)
+
+    def wait_heartbeat(self, name: str) -> None:
+        """Waits for the next one of a nova-compute, also while that is forced down."""
+        last = self.nova.services()[name]["updated_at"]
+        wait_until(lambda: self.nova.services()[name]["updated_at"] != last, LIMIT_S,
+                   f"a heartbeat of {name}", 0.5)
 
     def wait_nova_compute(self, name: str) -> None:
         """Waits until a nova-compute that was just started answers a call. Its heartbeat does not
