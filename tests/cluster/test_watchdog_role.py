@@ -24,6 +24,7 @@ TOOLS = {
     "systemctl": """case "$1" in
 is-active) [ -e /run/sbd.pid ];;
 is-enabled) [ -e /run/enabled ] && echo enabled || { echo disabled; false; };;
+daemon-reload) ;;
 show) printf 'LoadState=loaded\\nActiveState=inactive\\n';;
 *) echo "$*" >>/run/systemctl.log; touch /run/enabled; [ "$1" != start ] || touch /run/sbd.pid;;
 esac""",
@@ -129,7 +130,8 @@ def play_inside(machine, name):
     for file, content in files.items():
         (machine.dir / file).write_text(json.dumps(content), encoding="ascii")
     return machine.run("apt-get -q update; LC_ALL=C.UTF-8 HOME=/root ANSIBLE_PIPELINING=1"
-                       " ansible-playbook -c local -i hosts.json -e @extra.json play.json",
+                       " ansible-playbook -c local -i hosts.json -e @extra.json play.json"
+                       " || systemctl status sbd",
                        timeout=3 * BOOT_S)
 
 

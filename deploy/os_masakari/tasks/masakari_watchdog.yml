@@ -58,10 +58,12 @@
         group: root
         mode: "0644"
 
+    # Debian's package enables the unit without telling systemd, which would then start the cluster without sbd.
     - name: Start sbd with the cluster
       ansible.builtin.systemd_service:
         name: "{{ _masakari_sbd_unit }}"
         enabled: true
+        daemon_reload: true
       when: not ansible_check_mode
 
     # By the files, and not by what this run has changed, so that a run that was interrupted is completed by the next one.
