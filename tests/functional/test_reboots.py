@@ -6,6 +6,7 @@ import pytest
 from kit import guest
 from kit.host import wait_until
 from kit.kvm_hosts import KvmHosts, guest_known
+from kit.recovery_site import NO_STORMS
 from kit.systemd import Systemd
 
 
@@ -105,6 +106,26 @@ def test_the_target_dies_just_after_a_migration(site, options):
     assert site.where("guest") == {"h1": "running"}
 
 
+def test_two_hosts_die_with_members_of_one_group():
+    """Only one host is left, so the member with the lower priority stays down."""
+    with KvmHosts() as site:
+        site.services.options["host_failure"] = NO_STORMS
+        engine = site.engine()
+        for host, name, priority in (("h1", "low", "1"), ("h2", "high", "9")):
+            site.guest(host, name, metadata=guest.ha_metadata(HA_Priority=priority,
+                                                              HA_AntiAffinity="etcd"))
+        site.services.manage("recovery", "pause")  # until both are reported
+        for host in ("h1", "h2"):
+            site.crash(host)
+        low, high = site.report("h1"), site.report("h2")
+        engine.wait_log("is suspect", count=2)
+        site.services.manage("recovery", "resume")
+        assert site.end(high)["status"] == "finished"
+        site.end(low)
+        assert (site.where("high"), site.where("low")) == ({"h3": "running"}, {})
+        assert "group 'etcd'" in site.moves(low)["low"]["message"]
+
+
 def test_a_drained_host_starts_nothing_at_its_boot(site):
     site.engine()
     uuid = site.guest("h1", "guest")
@@ -139,16 +160,21 @@ def test_a_stale_copy_is_stopped(site):
     site.twice.clear()
 
 
-def test_the_state_of_a_tpm_is_kept(site):
-    """All hosts have it in one shared directory."""
+def test_the_state_of_a_tpm_and_uefi_variables_are_kept(site):
+    """All hosts have them in one shared directory."""
     uuid = guest.new_uuid()
     state = site.dir / "shared" / "swtpm" / uuid / "tpm2" / "tpm2-00.permall"
     state.parent.mkdir(parents=True)
     state.write_text("keys")
+    variables = site.dir / "shared" / "vars.fd"
+    variables.write_text("boot order")
+    uefi = (f"<loader readonly='yes' type='pflash'>{site.dir}/shared/code.fd</loader>"
+            f"<nvram>{variables}</nvram>")
     engine = site.engine()
     xml = site.dir / "shared" / "guest.xml"
     xml.write_text(guest.firmware("guest", uuid=uuid, devices=[
-        "<tpm model='tpm-tis'><backend type='emulator' version='2.0'/></tpm>"]))
+        "<tpm model='tpm-tis'><backend type='emulator' version='2.0'/></tpm>"]
+                                  ).replace("</os>", f"{uefi}</os>"))
     site.hosts["h1"].virsh("define", str(xml))
     wait_until(lambda: guest_known(site.services, "h1", uuid) == 0, 60, "the guest to be known")
     site.crash("h1")
@@ -159,4 +185,4 @@ def test_the_state_of_a_tpm_is_kept(site):
     host.run(["mount", "--bind", site.dir / "shared" / "swtpm", "/var/lib/libvirt/swtpm"])
     site.engine()
     wait_place(site, "guest", {"h2": "shut off"})
-    assert state.read_text() == "keys"
+    assert (state.read_text(), variables.read_text()) == ("keys", "boot order")
