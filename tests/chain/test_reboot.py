@@ -63,6 +63,8 @@ def test_a_host_is_back_before_it_is_fenced(chain):
 
 @pytest.mark.full
 def test_a_host_boots_while_its_instance_is_on_its_way(chain):
+    """Whether the evacuation ends before nova-compute has started is Nova's race. The instance
+    runs once either way."""
     with Instance(chain, "on-its-way", "cmp3") as instance, chain.disabled("cmp1"):
         writer = instance.disk.writer()
         try:
@@ -73,8 +75,7 @@ def test_a_host_boots_while_its_instance_is_on_its_way(chain):
                 finally:
                     chain.boot_host("cmp3")
                 instance.wait_notified("HOST_BOOTED")
-                chain.wait_heartbeat("cmp3")
-            assert instance.wait_restarted(writer) == "cmp2"
+            instance.wait_restarted(writer)
         finally:
             chain.take_back("cmp3")
         instance.settle(RUNNING)

@@ -155,5 +155,5 @@ def test_a_host_that_the_role_has_set_up_resets_itself_and_is_reported():
 
         it.cluster.cut("h3")
         it.wait_reports("h3 STOPPED NORMAL fenced", timeout=BOOT_S)
-        assert it.proofs() == ["watchdog"]
+        assert it.proofs() == ["unspecified"]  # Pacemaker does not say which level has worked
         assert machine.resets()[0] < it.posts()[0]["t"]
