@@ -35,8 +35,9 @@ stays_off(const MskHostStatus *status)
 
 /* A migration names the scheduler's choice only once that host has taken the request. Until then
  * only Placement knows it. It also keeps the allocations on hosts that the server was evacuated
- * from earlier, so all must be off, and one must have failed since the request. Returns: (transfer
- * full) (nullable) that one. */
+ * from earlier, so all must be off, and one must have failed since the request.
+ *
+ * Returns: (transfer full) (nullable) that one. */
 static char *
 find_failed_target(MskRecovery *recovery, const MskMigration *migration)
 {
