@@ -171,7 +171,7 @@ dist: ## the release as BUILD/masakari-c-VERSION.tar.xz: the same commit, the sa
 
 image: ## the container images, with buildah or podman; takes BASE, IMAGE and IMAGE_PACKAGES
 ifeq ($(IMAGE_PACKAGES),)
-	@deploy/container/build "$$($(MAKE) --silent dist)"
+	@deploy/container/build "$$($(MAKE) --silent --no-print-directory dist)"
 else
 	@deploy/container/build "$(IMAGE_PACKAGES)"/masakari-c-*.deb
 endif
