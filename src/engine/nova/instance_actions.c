@@ -99,11 +99,16 @@ msk_last_start_us(const GPtrArray *actions)
     return last != NULL ? time_of(last) : 0;
 }
 
+static const MskServerAction *
+find_last_operation(const GPtrArray *actions)
+{
+    return find_last(actions, STARTS | REBUILDS | EVACUATES | MOVES | SNAPSHOTS);
+}
+
 int64_t
 msk_last_start_or_move_us(const GPtrArray *actions)
 {
-    const MskServerAction *last =
-        find_last(actions, STARTS | REBUILDS | EVACUATES | MOVES | SNAPSHOTS);
+    const MskServerAction *last = find_last_operation(actions);
 
     return last != NULL ? time_of(last) : 0;
 }
@@ -111,10 +116,17 @@ msk_last_start_or_move_us(const GPtrArray *actions)
 int64_t
 msk_last_operation_us(const GPtrArray *actions)
 {
-    const MskServerAction *last =
-        find_last(actions, STARTS | REBUILDS | EVACUATES | MOVES | SNAPSHOTS);
+    const MskServerAction *last = find_last_operation(actions);
 
     return last != NULL ? last->start_us : 0;
+}
+
+bool
+msk_is_last_operation_evacuation(const GPtrArray *actions)
+{
+    const MskServerAction *last = find_last_operation(actions);
+
+    return last != NULL && effect_of(last) == EVACUATES;
 }
 
 bool

@@ -33,6 +33,9 @@ int64_t msk_last_start_or_move_us(const GPtrArray *actions);
 /** msk_last_operation_us: Returns: when the last of those operations was requested, or 0. */
 int64_t msk_last_operation_us(const GPtrArray *actions);
 
+/** msk_is_last_operation_evacuation: whether that operation is an evacuation. */
+bool msk_is_last_operation_evacuation(const GPtrArray *actions);
+
 /** msk_was_started_since: whether a user has started it since then, and not stopped it again. An
  *  evacuation does not count. */
 bool msk_was_started_since(const GPtrArray *actions, int64_t since_us);

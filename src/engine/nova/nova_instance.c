@@ -186,6 +186,9 @@ is_stuck_without_qemu(const MskRecovery *recovery, const MskServer *server,
     if (server->vm_state == MSK_VM_ERROR && msk_has_last_request_failed(actions)) {
         return true; /* two operations have collided, and both have failed */
     }
+    if (msk_is_last_operation_evacuation(actions)) {
+        return false; /* its process may run on the target, and Nova would ask the source */
+    }
     if (g_str_equal(task, "rebuild_spawning") || g_str_equal(task, "image_pending_upload")) {
         /* These two note the power state when they begin. */
         return began_before_crash && server->power_state != MSK_POWER_OFF;

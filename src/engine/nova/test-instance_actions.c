@@ -174,6 +174,18 @@ test_a_start_that_is_newer_than_the_record(void)
     g_assert_false(msk_is_last_stop_ours(actions, false));
 }
 
+static void
+test_an_evacuation_is_told_from_a_rebuild(void)
+{
+    g_autoptr(GPtrArray) evacuated = actions_of((const Action[]){
+        DID(ENGINE, "lock", 30), DID(ENGINE, "evacuate", 20), DID(OWNER, "rebuild", 10), {0}});
+    g_autoptr(GPtrArray) rebuilt =
+        actions_of((const Action[]){DID(OWNER, "rebuild", 20), DID(ENGINE, "evacuate", 10), {0}});
+
+    g_assert_true(msk_is_last_operation_evacuation(evacuated));
+    g_assert_false(msk_is_last_operation_evacuation(rebuilt));
+}
+
 int
 main(int argc, char **argv)
 {
@@ -184,5 +196,7 @@ main(int argc, char **argv)
     g_test_add_func("/instance_actions/what_happened_since", test_what_happened_since);
     g_test_add_func("/instance_actions/a_start_that_is_newer_than_the_record",
                     test_a_start_that_is_newer_than_the_record);
+    g_test_add_func("/instance_actions/an_evacuation_is_told_from_a_rebuild",
+                    test_an_evacuation_is_told_from_a_rebuild);
     return g_test_run();
 }
