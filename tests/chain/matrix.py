@@ -233,6 +233,8 @@ class Matrix:
                 if self._closed:
                     return
                 batch = Batch(self._chain, group)
+                if batch.cuts_power:  # it would take the instances of earlier cases along
+                    concurrent.futures.wait([self.results[case] for case in set(cases) - waiting])
                 for case in group:
                     self._pool.submit(self._run_case, batch, case)
                     waiting.remove(case)
