@@ -65,25 +65,15 @@ static MskConfig *
 load_config(const MskProgram *self, GError **error)
 {
     g_autoptr(GArray) places = config_places(self);
-    g_autoptr(GPtrArray) files = g_ptr_array_new_with_free_func(g_free);
+    g_auto(GStrv) files = msk_program_list_files(places, error);
     MskConfigSources sources = {
+        .files = (const char *const *) files,
         .overrides = (const char *const *) self->args.overrides,
         .use_environment = true,
     };
-    g_autoptr(MskConfig) config = NULL;
+    g_autoptr(MskConfig) config =
+        files != NULL ? msk_config_load(self->schema, &sources, error) : NULL;
 
-    for (unsigned i = 0; i < places->len; i++) {
-        const MskConfigPlace *place = &g_array_index(places, MskConfigPlace, i);
-
-        if (!place->is_dir) {
-            g_ptr_array_add(files, g_strdup(place->path));
-        } else if (!msk_config_add_dir(files, place->path, error)) {
-            return NULL;
-        }
-    }
-    g_ptr_array_add(files, NULL);
-    sources.files = (const char *const *) files->pdata;
-    config = msk_config_load(self->schema, &sources, error);
     if (config == NULL || !msk_log_check_levels(config, error)) {
         return NULL;
     }

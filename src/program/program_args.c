@@ -2,6 +2,7 @@
 #include "program/program_args.h"
 
 #include "base/error.h"
+#include "config/config.h"
 
 typedef struct {
     MskProgramArgs args;
@@ -317,9 +318,10 @@ GArray *
 msk_program_places(const MskProgramArgs *args, const char *project, const char *name)
 {
     GArray *places = new_places();
+    unsigned n_given = args != NULL ? args->config->len : 0;
     bool is_given[] = {false, false}; /* files, directories */
 
-    for (unsigned i = 0; i < args->config->len; i++) {
+    for (unsigned i = 0; i < n_given; i++) {
         is_given[g_array_index(args->config, MskConfigPlace, i).is_dir] = true;
     }
     for (int is_dir = 0; is_dir <= 1; is_dir++) {
@@ -332,10 +334,28 @@ msk_program_places(const MskProgramArgs *args, const char *project, const char *
             }
         }
     }
-    for (unsigned i = 0; i < args->config->len; i++) {
+    for (unsigned i = 0; i < n_given; i++) {
         const MskConfigPlace *given = &g_array_index(args->config, MskConfigPlace, i);
 
         add_place(places, given->path, given->is_dir);
     }
     return places;
+}
+
+char **
+msk_program_list_files(const GArray *places, GError **error)
+{
+    g_autoptr(GPtrArray) files = g_ptr_array_new_with_free_func(g_free);
+
+    for (unsigned i = 0; i < places->len; i++) {
+        const MskConfigPlace *place = &g_array_index(places, MskConfigPlace, i);
+
+        if (!place->is_dir) {
+            g_ptr_array_add(files, g_strdup(place->path));
+        } else if (!msk_config_add_dir(files, place->path, error)) {
+            return NULL;
+        }
+    }
+    g_ptr_array_add(files, NULL);
+    return (char **) g_ptr_array_free(g_steal_pointer(&files), FALSE);
 }

@@ -54,10 +54,15 @@ char *msk_program_args_help(const char *name, const char *summary, const char *u
  * msk_program_places: the configuration files and directories, in increasing precedence: the
  * default files (unless --config-file is given), the default directories (unless --config-dir is
  * given), then those in @args, in their order.
+ * @args: (nullable) NULL for a program that is started without any.
  *
  * Returns: (transfer full) of MskConfigPlace.
  */
 GArray *msk_program_places(const MskProgramArgs *args, const char *project, const char *name);
+
+/** msk_program_list_files: Returns: (transfer full) (nullable) the paths of the files among
+ * @places, and of those in its directories. @error: as msk_config_add_dir(). */
+char **msk_program_list_files(const GArray *places, GError **error);
 
 /**
  * msk_program_find_files:

@@ -213,6 +213,7 @@ examine(MskDoctor *doctor, GPtrArray *findings)
         {.subject = "broker", .run = msk_doctor_broker},
         {.subject = "Keystone", .run = msk_doctor_keystone},
         {.subject = "quorum", .run = msk_doctor_cluster},
+        {.subject = "host monitor", .run = msk_doctor_host_monitor},
         {.subject = "Nova", .run = msk_doctor_nova},
     };
     static const MskDoctorCheck lists[] = {

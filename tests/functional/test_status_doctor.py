@@ -357,3 +357,20 @@ def test_hosts_without_openstack():
     one(lines, "OK", "libvirt", "2 of 3 hosts answer")
     one(lines, "PROBLEM", "libvirt", "host h3", "remedy: see that its libvirtd runs")
     one(lines, "PROBLEM", "fencing", "no device for", "h1")
+
+
+def test_a_health_matrix_that_has_become_invalid(tmp_path, monkeypatch):
+    matrix = tmp_path / "matrix.yaml"
+    matrix.write_text("sequence: [manage]\nmatrix:\n  - health: [down]\n    action: [recovery]\n")
+    (tmp_path / "masakarimonitors.conf").write_text(
+        f"[host]\nmonitoring_driver = consul\n[consul]\nmatrix_config_file = {matrix}\n")
+    with ModelNova(hosts=("cmp1",)) as nova, site_of(nova, "cmp1") as site:
+        monkeypatch.setenv("OS_MASAKARI_CONFIG_DIR", str(tmp_path))
+        one(doctor(site.services)[1], "OK", "host monitor", f"{matrix} is valid")
+
+        matrix.write_text(matrix.read_text() + "    health: [up]\n")
+        one(doctor(site.services)[1], "PROBLEM", "host monitor", f"{matrix}:5: ",
+            "remedy: correct that file")
+
+        (tmp_path / "masakarimonitors.conf").write_text("[host]\nmonitoring_driver = konsul\n")
+        one(doctor(site.services)[1], "PROBLEM", "host monitor", "masakarimonitors.conf:2: ")
