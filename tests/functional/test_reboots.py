@@ -43,6 +43,22 @@ def test_a_host_is_back_before_it_is_reported(site):
     assert recoveries(site)[:2] == uuids[::-1]
 
 
+def test_an_unmarked_instance_stays_off_and_is_named(site):
+    site.services.options["host_failure"] = {"evacuate_all_instances": "false"}
+    engine = site.engine()
+    site.monitor("h1")
+    marked = site.guest("h1", "marked", metadata=guest.ha_metadata(HA_Enabled="True"))
+    unmarked = guest.new_uuid()
+    site.hosts["h1"].start_guest(guest.firmware("unmarked", uuid=unmarked))
+    site.wait_remembered("h1", marked, unmarked)
+    site.crash("h1")
+    site.boot("h1")
+    site.monitor("h1")
+    wait_place(site, "marked", {"h1": "running"})
+    engine.wait_log(unmarked, "it is not marked")
+    assert site.where("unmarked") == {"h1": "shut off"}
+
+
 def test_the_site_loses_power_and_one_host_stays_off(site):
     """No host has a monitor, and the engine comes back last."""
     engine = site.engine()

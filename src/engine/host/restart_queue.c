@@ -100,22 +100,19 @@ why_unprotected(const MskHostStatus *status)
                : NULL;
 }
 
-/* Returns: (static) (nullable) @instance: (nullable) */
+#define NOT_MARKED "it is not marked, and [host_failure] evacuate_all_instances is false"
+
+/* Returns: (static) (nullable) why the options leave it off after a boot. */
 static const char *
-why_not_selected(const Queue *self, const MskDownInstance *row, const MskInstance *instance)
+why_not_started(const Queue *self, const MskInstance *instance)
 {
-    if (row->need != MSK_NEED_START_AFTER_BOOT || instance == NULL) {
-        return NULL;
-    }
     if (!self->settings.restart_after_boot) {
         return "[host_failure] restart_after_boot is false";
     }
     if (self->settings.dry_run) {
         return "[host_failure] dry_run is set";
     }
-    return instance->is_marked || self->settings.evacuate_all_instances
-               ? NULL
-               : "it is not marked, and [host_failure] evacuate_all_instances is false";
+    return instance->is_marked || self->settings.evacuate_all_instances ? NULL : NOT_MARKED;
 }
 
 static const MskInstance *
@@ -131,21 +128,30 @@ find_instance(const Queue *self, const char *uuid)
     return NULL;
 }
 
-/* Whether an instance that the backend does not list has left the host. */
-static bool
-is_gone(const Queue *self, const MskDownInstance *row)
+typedef enum { UNLISTED_GONE, UNLISTED_NOT_MARKED, UNLISTED_OTHER } Unlisted;
+
+/* Plain KVM hosts list only what would be evacuated, so one that is missing there is asked for. */
+static Unlisted
+look_for_unlisted(const Queue *self, const MskDownInstance *row)
 {
     MskServerRef ref = {.uuid = row->uuid, .host = self->status->host->name};
     g_autoptr(GError) error = NULL;
 
     if (self->status->state == MSK_HOST_DOWN) {
-        return true;
+        return UNLISTED_GONE;
     }
     g_autoptr(MskServer) server =
         msk_compute_get_server(self->context->compute, NULL, &ref, &error);
 
-    return server != NULL ? g_strcmp0(server->host, ref.host) != 0
-                          : g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND);
+    if (server == NULL) {
+        return g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND) ? UNLISTED_GONE
+                                                                      : UNLISTED_OTHER;
+    }
+    if (g_strcmp0(server->host, ref.host) != 0) {
+        return UNLISTED_GONE;
+    }
+    return msk_server_is_marked(server, self->settings.ha_key) ? UNLISTED_OTHER
+                                                               : UNLISTED_NOT_MARKED;
 }
 
 static void
@@ -167,20 +173,36 @@ remove_ended(Queue *self)
     }
 }
 
+/* @ret_why: (out) (static) (nullable) why it stays down, if it is still on the host. */
+static bool
+is_unwanted(const Queue *self, const MskDownInstance *row, const char **ret_why)
+{
+    const MskInstance *instance = find_instance(self, row->uuid);
+    bool waits_for_start = row->state == MSK_DOWN_WAITING && row->need == MSK_NEED_START_AFTER_BOOT;
+
+    if (instance != NULL) {
+        *ret_why = waits_for_start ? why_not_started(self, instance) : NULL;
+        return *ret_why != NULL;
+    }
+    if (row->need < MSK_NEED_START_AFTER_BOOT) { /* a storage outage concerns all instances */
+        return look_for_unlisted(self, row) == UNLISTED_GONE;
+    }
+    if (waits_for_start && !self->settings.evacuate_all_instances &&
+        look_for_unlisted(self, row) == UNLISTED_NOT_MARKED) {
+        *ret_why = NOT_MARKED;
+    }
+    return true;
+}
+
 /* Those that were evacuated, migrated or deleted, and those that the options leave off. */
 static void
 remove_unwanted(Queue *self)
 {
     for (unsigned i = self->rows->len; i > 0; i--) {
         const MskDownInstance *row = g_ptr_array_index(self->rows, i - 1);
-        const MskInstance *instance = find_instance(self, row->uuid);
-        const char *why =
-            row->state == MSK_DOWN_WAITING ? why_not_selected(self, row, instance) : NULL;
-        /* Plain KVM hosts list only what would be evacuated, and storage concerns all instances. */
-        bool has_left =
-            instance == NULL && (row->need >= MSK_NEED_START_AFTER_BOOT || is_gone(self, row));
+        const char *why = NULL;
 
-        if (row->state != MSK_DOWN_RECOVERING && (has_left || why != NULL)) {
+        if (row->state != MSK_DOWN_RECOVERING && is_unwanted(self, row, &why)) {
             remove_row(self, row, why);
             g_ptr_array_remove_index(self->rows, i - 1);
         }
