@@ -641,6 +641,15 @@ sim_report_host(const SimHost *host, bool fenced, int64_t happened_us)
 }
 
 char *
+sim_report_host_missed(const SimHost *host)
+{
+    return report(host, "COMPUTE_HOST",
+                  g_strdup("{\"event\": \"STOPPED\", \"host_status\": \"UNKNOWN\", "
+                           "\"cluster_status\": \"OFFLINE\"}"),
+                  sim_now_us());
+}
+
+char *
 sim_report_process(const SimHost *host, const char *name, int64_t happened_us)
 {
     return report(host, "PROCESS",

@@ -93,6 +93,7 @@ bool sim_report_shutdown(const SimServer *server);
 bool sim_report_event(const SimServer *server, const SimHost *host, const char *event,
                       const char *detail);
 char *sim_report_host(const SimHost *host, bool fenced, int64_t happened_us);
+char *sim_report_host_missed(const SimHost *host); /* its cluster has not fenced it */
 char *sim_report_process(const SimHost *host, const char *name, int64_t happened_us);
 
 /** sim_notification: Returns: (transfer full) */

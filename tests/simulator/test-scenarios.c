@@ -170,6 +170,8 @@ happen_to_host(SimHost *host, const char *what)
         host->full = strcmp(what, "fills") == 0;
     } else if (strcmp(what, "reported") == 0) {
         g_free(sim_report_host(host, false, sim_now_us()));
+    } else if (strcmp(what, "missed") == 0) {
+        g_free(sim_report_host_missed(host));
     } else if (strcmp(what, "fails") == 0) {
         sim_power_off(host);
         report_until_accepted(host);

@@ -157,6 +157,21 @@ return_automatically(const MskJob *job, int64_t now_us)
 
 /* ---- one check --------------------------------------------------------------------------- */
 
+/* Returns: the time until which a sign of life can be from before the host's failure. */
+static int64_t
+signs_count_after_us(const MskHostStatus *status)
+{
+    int64_t failed_us = status->since_us;
+
+    if (status->state == MSK_HOST_SUSPECT || status->state == MSK_HOST_FENCING) {
+        /* It may still be shutting down, unless a monitor has seen it come back. */
+        bool is_seen_back = status->alive_us > status->reported_us;
+
+        failed_us = status->reported_us + (is_seen_back ? 0 : MSK_PROOF_FRESH_US);
+    }
+    return MAX(failed_us, MAX(status->off_us, status->proof_us));
+}
+
 static void
 check_host(const MskJob *job)
 {
@@ -168,11 +183,7 @@ check_host(const MskJob *job)
     int64_t alive_us = life.alive_after_us + self->clock_us;
     bool lives = life.signs == MSK_SIGNS_STEADY;
     bool has_answered = lives || (self->has_booted && life.signs != MSK_SIGNS_STOPPED);
-    /* A host that has just been reported may still be shutting down. */
-    int64_t failed_us = status->state == MSK_HOST_SUSPECT || status->state == MSK_HOST_FENCING
-                            ? status->reported_us + MSK_PROOF_FRESH_US
-                            : status->since_us;
-    bool is_back = has_answered && alive_us > MAX(failed_us, MAX(status->off_us, status->proof_us));
+    bool is_back = has_answered && alive_us > signs_count_after_us(status);
     bool may_return = status->recovery_status != MSK_NOTIFICATION_ERROR &&
                       (status->host->segment == NULL || status->host->segment->enabled);
 
