@@ -46,7 +46,7 @@ quick: ## build, lint what changed, unit tests, simulator, contract tests (about
 	@$(PACKAGES) build test lint docs
 	@$(CHECKS) quick
 
-check: ## what CI runs: every kind of test; ends with "N passed, N failed, N skipped" (root, 40 min)
+check: ## what CI runs: every kind of test; ends with "N passed, N failed, N skipped" (root, 30 min)
 	@$(PROGRAMS) --check
 	@$(PACKAGES) $(CHECK_SETS)
 	@$(CHECKS) check
