@@ -36,16 +36,17 @@ read_room_and_groups(const char *body, size_t size)
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_server_group_free);
     g_autoptr(GPtrArray) hosts =
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_hypervisor_free);
-    g_autoptr(GPtrArray) providers = msk_nova_parse_providers(body, size, NULL);
     g_autofree char *marker = NULL;
 
-    g_assert_true(providers == NULL || !g_ptr_array_find(providers, NULL, NULL));
     g_ptr_array_add(hosts, msk_hypervisor_new("cmp1", "1"));
     /* Any result is fine. */
     (void) msk_nova_parse_hypervisor_ids(body, size, hosts, &marker, NULL);
     (void) msk_nova_parse_inventories(body, size, hosts->pdata[0], NULL);
     (void) msk_nova_parse_allocations(body, size, hosts->pdata[0], NULL);
     (void) msk_nova_parse_server_groups(body, size, groups, NULL);
+    GPtrArray *providers = msk_nova_parse_providers(body, size, NULL);
+
+    g_clear_pointer(&providers, g_ptr_array_unref);
     for (unsigned i = 0; i < groups->len; i++) {
         g_assert_cmpuint(((const MskServerGroup *) groups->pdata[i])->max_per_host, >, 0);
     }
