@@ -187,9 +187,9 @@ check_without_devices(const MskGateFacts *facts)
                   host_of(facts));
 }
 
-/* A proof that is not fresh is renewed by fencing again. Not an operator's, whose devices do not
- * work, and not that of a crash dump, which would be cut short, if heartbeats can decide instead.
- */
+/* An old proof is renewed by fencing again, with two exceptions. If an operator has confirmed that
+ * the host is off, its devices do not work. And fencing would cut a crash dump short, so Nova's
+ * heartbeats decide for a host that may be writing one. */
 static bool
 is_renewable(const MskGateFacts *facts)
 {
