@@ -23,10 +23,7 @@ enum {
 enum { DEVICES, FILE_INVALID };
 
 const MskMetricFamily msk_fence_metrics[] = {
-    [DEVICES] = {.name = "masakari_fence_devices",
-                 .type = MSK_METRIC_GAUGE,
-                 .help = "Fence devices by the result of their last check, ok or failed",
-                 .labels = {"result"}},
+    [DEVICES] = MSK_FENCE_DEVICES_METRIC,
     [FILE_INVALID] =
         {.name = "masakari_fence_file_invalid",
          .type = MSK_METRIC_GAUGE,

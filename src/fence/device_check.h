@@ -15,6 +15,15 @@
 #include "config/config.h"
 #include "store/store.h"
 
+/* The host monitor has this metric too, for Pacemaker's devices. One alert rule covers both. */
+#define MSK_FENCE_DEVICES_METRIC                                                                   \
+    {                                                                                              \
+        .name = "masakari_fence_devices", .type = MSK_METRIC_GAUGE,                                \
+        .help = "Fence devices by the result of their last check, ok or failed", .labels = {       \
+            "result"                                                                               \
+        }                                                                                          \
+    }
+
 extern const MskMetricFamily msk_fence_metrics[];
 extern const size_t msk_n_fence_metrics;
 

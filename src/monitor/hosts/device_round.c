@@ -3,6 +3,7 @@
 
 #include "base/worker.h"
 #include "cluster/cib_devices.h"
+#include "fence/device_check.h"
 #include "fence/fence_agent.h"
 
 #define LOG_NAME "masakari.monitor.hosts"
@@ -11,11 +12,7 @@
 /* A monitor that starts may have failures to report, and many BMCs allow only one session. */
 #define FIRST_ROUND_S 300
 
-const MskMetricFamily msk_device_round_metric = {
-    .name = "masakari_fence_devices",
-    .type = MSK_METRIC_GAUGE,
-    .help = "Fence devices by the result of their last check, ok or failed",
-    .labels = {"result"}};
+const MskMetricFamily msk_device_round_metric = MSK_FENCE_DEVICES_METRIC;
 
 struct MskDeviceRound {
     const char *agents_dir;
