@@ -25,7 +25,7 @@ def main():
         adds = f'"{added[1]}"' if added else "NULL"
         rows.append(f'    {{"{path.stem}", {revision},\n{c_string(sql)},\n     {adds}}},\n')
     pathlib.Path(output).write_text(
-        '/* SPDX-License-Identifier: Apache-2.0 */\n#include "store/migrations.h"\n\n'
+        '/* SPDX-License-Identifier: Apache-2.0 */\n#include "store/db/migrations.h"\n\n'
         f"const MskMigration msk_{kind}_migrations[] = {{\n" + "".join(rows) +
         "    {NULL, NULL, NULL, NULL},\n};\n")
 

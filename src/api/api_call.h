@@ -13,13 +13,13 @@
 #include "api/cors.h"
 #include "api/json_body.h"
 #include "api/query.h"
-#include "compute/compute.h"
 #include "bus/bus_sender.h"
 #include "bus/event_notifier.h"
-#include "net/http_server.h"
 #include "bus/wakeup.h"
+#include "compute/compute.h"
 #include "config/policy.h"
-#include "store/store.h"
+#include "net/http_server.h"
+#include "store/db/store.h"
 
 #define MSK_API_V1             "/v1"
 #define MSK_API_MAX_IDS        2

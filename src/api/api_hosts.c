@@ -12,9 +12,9 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/number.h"
-#include "store/host_rows.h"
-#include "store/page.h"
-#include "store/segment_rows.h"
+#include "store/tables/host_rows.h"
+#include "store/tables/page.h"
+#include "store/tables/segment_rows.h"
 
 #include <string.h>
 

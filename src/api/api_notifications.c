@@ -11,9 +11,9 @@
 #include "api/uuid_like.h"
 #include "api/views.h"
 #include "base/datetime.h"
-#include "store/notification_rows.h"
-#include "store/page.h"
-#include "store/progress_rows.h"
+#include "store/tables/notification_rows.h"
+#include "store/tables/page.h"
+#include "store/tables/progress_rows.h"
 
 #include <string.h>
 

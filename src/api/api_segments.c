@@ -8,8 +8,8 @@
 #include "api/list_page.h"
 #include "api/uuid_like.h"
 #include "api/views.h"
-#include "store/page.h"
-#include "store/segment_rows.h"
+#include "store/tables/page.h"
+#include "store/tables/segment_rows.h"
 
 #include <string.h>
 

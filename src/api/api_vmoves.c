@@ -7,9 +7,9 @@
 #include "api/list_page.h"
 #include "api/uuid_like.h"
 #include "api/views.h"
-#include "store/notification_rows.h"
-#include "store/page.h"
-#include "store/vmove_rows.h"
+#include "store/tables/notification_rows.h"
+#include "store/tables/page.h"
+#include "store/tables/vmove_rows.h"
 
 #include <string.h>
 

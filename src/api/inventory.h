@@ -13,8 +13,8 @@
  */
 
 #include "api/api_events.h"
-#include "store/host_rows.h"
-#include "store/segment_rows.h"
+#include "store/tables/host_rows.h"
+#include "store/tables/segment_rows.h"
 
 typedef struct {
     MskStore *store;

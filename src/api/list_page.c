@@ -5,7 +5,7 @@
 #include "api/field.h"
 #include "base/number.h"
 #include "config/config_file.h"
-#include "store/page.h"
+#include "store/tables/page.h"
 
 #include <string.h>
 

@@ -14,7 +14,7 @@
  */
 
 #include "api/api_call.h"
-#include "store/page.h"
+#include "store/tables/page.h"
 
 typedef struct {
     int64_t limit;

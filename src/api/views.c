@@ -2,10 +2,10 @@
 #include "api/views.h"
 
 #include "base/datetime.h"
-#include "store/host.h"
-#include "store/notification.h"
-#include "store/progress.h"
-#include "store/vmove.h"
+#include "store/tables/host.h"
+#include "store/tables/notification.h"
+#include "store/tables/progress.h"
+#include "store/tables/vmove.h"
 
 static void
 set_text(json_t *view, const char *name, const char *text)

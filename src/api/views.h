@@ -22,7 +22,7 @@
  */
 
 #include "api/json_body.h"
-#include "store/notification.h"
+#include "store/tables/notification.h"
 
 /** msk_view_segment: @record: a MskSegment. */
 json_t *msk_view_segment(const void *record);

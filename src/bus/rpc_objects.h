@@ -16,8 +16,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "store/host.h"
-#include "store/notification.h"
+#include "store/tables/host.h"
+#include "store/tables/notification.h"
 
 /** msk_wire_notification: Notification 1.1 with the fields of 1.2. @flows: (nullable) (element-type
  * MskFlowProgress) with them the object has recovery_workflow_details. */

@@ -6,17 +6,17 @@
  *   config ─▶ store, cloud ─▶ engine ─▶ main loop ─▶ drain
  */
 
+#include "bus/event_notifier.h"
+#include "engine/core/engine_metrics.h"
+#include "engine/core/engine_service.h"
+#include "fence/device_check.h"
+#include "fence/fence_file.h"
 #include "program/compute_new.h"
 #include "program/metrics_endpoint.h"
 #include "program/options.h"
 #include "program/program.h"
 #include "program/service_options.h"
-#include "engine/core/engine_service.h"
-#include "engine/core/engine_metrics.h"
-#include "bus/event_notifier.h"
-#include "fence/device_check.h"
-#include "fence/fence_file.h"
-#include "store/store_options.h"
+#include "store/db/store_options.h"
 
 typedef struct {
     MskEventNotifier *events;

@@ -8,7 +8,7 @@
 #include "base/task.h"
 #include "fence/fence_agent.h"
 #include "fence/fence_file.h"
-#include "store/host_rows.h"
+#include "store/tables/host_rows.h"
 
 #define LOG_NAME "masakari.engine.fencing"
 #include "base/log.h"

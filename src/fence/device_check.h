@@ -13,7 +13,7 @@
 
 #include "base/metrics.h"
 #include "config/config.h"
-#include "store/store.h"
+#include "store/db/store.h"
 
 /* The host monitor has this metric too, for Pacemaker's devices. One alert rule covers both. */
 #define MSK_FENCE_DEVICES_METRIC                                                                   \

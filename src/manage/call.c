@@ -4,8 +4,8 @@
 #include "base/error.h"
 #include "base/number.h"
 #include "config/log_mask.h"
-#include "store/event_rows.h"
-#include "store/store_options.h"
+#include "store/db/store_options.h"
+#include "store/records/event_rows.h"
 
 #include <stdarg.h>
 #include <stdio.h>

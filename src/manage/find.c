@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "base/host_name.h"
-#include "store/host_states.h"
+#include "store/records/host_states.h"
 
 #define MAX_LISTED 10 /* segment names in a message */
 

@@ -9,7 +9,7 @@
  */
 
 #include "manage/call.h"
-#include "store/host_status.h"
+#include "store/records/host_status.h"
 
 /** msk_manage_find_host: by the rule of base/host_name.h.
  *  Returns: (nullable) (transfer full) with its segment. */

@@ -8,8 +8,8 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "program/service_options.h"
-#include "store/purge.h"
-#include "store/store_options.h"
+#include "store/db/store_options.h"
+#include "store/records/purge.h"
 
 #include <inttypes.h>
 

@@ -12,8 +12,8 @@
 #include "manage/find.h"
 #include "program/operator_context.h"
 #include "program/service_options.h"
-#include "store/host_states.h"
-#include "store/pauses.h"
+#include "store/records/host_states.h"
+#include "store/records/pauses.h"
 
 static void
 say_progress(const char *line)

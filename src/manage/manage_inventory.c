@@ -11,7 +11,7 @@
 #include "base/error.h"
 #include "manage/find.h"
 #include "program/compute_new.h"
-#include "store/notification_rows.h"
+#include "store/tables/notification_rows.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #include "manage/commands.h"
 
 #include "base/error.h"
-#include "store/claims.h"
+#include "store/records/claims.h"
 
 typedef MskStoreResult (*ChangeNotification)(MskStore *store, const char *uuid, GError **error);
 

@@ -5,14 +5,14 @@
 #include "api/authtoken_options.h"
 #include "api/middleware_options.h"
 #include "compute/compute.h"
-#include "program/metrics_options.h"
-#include "program/service_options.h"
-#include "engine/core/engine_settings.h"
-#include "fence/device_check.h"
 #include "config/accepted.h"
 #include "config/policy.h"
+#include "engine/core/engine_settings.h"
+#include "fence/device_check.h"
 #include "openstack/nova_link.h"
-#include "store/store_options.h"
+#include "program/metrics_options.h"
+#include "program/service_options.h"
+#include "store/db/store_options.h"
 
 static const MskOption metrics_ports[] = {
     MSK_METRICS_PORT_OPTION("api_port", "masakari-api"),

@@ -7,7 +7,7 @@
  */
 
 #include "config/config.h"
-#include "store/store.h"
+#include "store/db/store.h"
 
 /** msk_service_add_state_options: [DEFAULT] state_path, and the message bus. */
 void msk_service_add_state_options(MskConfigSchema *schema);

@@ -14,13 +14,13 @@
  * writes to its own findings and facts only, and reads those of others once they have ended.
  */
 
+#include "cluster/cluster_state.h"
 #include "compute/cloud_records.h"
 #include "compute/server.h"
 #include "engine/core/engine_settings.h"
 #include "engine/host/survey.h"
-#include "cluster/cluster_state.h"
-#include "store/host.h"
-#include "store/store.h"
+#include "store/db/store.h"
+#include "store/tables/host.h"
 
 typedef enum { MSK_FINDING_OK, MSK_FINDING_WARNING, MSK_FINDING_PROBLEM } MskFindingLevel;
 

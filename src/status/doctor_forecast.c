@@ -8,7 +8,7 @@
 #include "program/compute_new.h"
 #include "program/operator_context.h"
 #include "status/doctor.h"
-#include "store/store_options.h"
+#include "store/db/store_options.h"
 
 #define MIB_PER_GIB     1024.0
 #define GATEWAY_TIMEOUT 504

@@ -6,8 +6,8 @@
 
 #include "engine/host/gates.h"
 #include "status/host_advice.h"
-#include "store/host_states.h"
-#include "store/pauses.h"
+#include "store/records/host_states.h"
+#include "store/records/pauses.h"
 
 #define MAX_HELD 10 /* hosts that get a finding of their own */
 

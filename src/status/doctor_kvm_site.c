@@ -6,10 +6,10 @@
 #include "base/host_name.h"
 #include "host/configured_hosts.h"
 #include "status/doctor_kvm.h"
-#include "store/database_url.h"
-#include "store/guest_rows.h"
-#include "store/server_nodes.h"
-#include "store/store_options.h"
+#include "store/db/database_url.h"
+#include "store/db/server_nodes.h"
+#include "store/db/store_options.h"
+#include "store/records/guest_rows.h"
 
 #include <string.h>
 

@@ -11,10 +11,10 @@
 #include "openstack/nova_link.h"
 #include "program/compute_new.h"
 #include "status/doctor.h"
-#include "store/claims.h"
-#include "store/host_rows.h"
-#include "store/segment_rows.h"
-#include "store/store_options.h"
+#include "store/db/store_options.h"
+#include "store/records/claims.h"
+#include "store/tables/host_rows.h"
+#include "store/tables/segment_rows.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 
 /* host_advice: what a host that is out of service waits for, and what would help. Pure. */
 
-#include "store/host_status.h"
+#include "store/records/host_status.h"
 
 typedef struct {
     char *waits_for;     /* (nullable) human-readable */

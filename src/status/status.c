@@ -9,7 +9,7 @@
 #include "base/wrap.h"
 #include "program/options.h"
 #include "status/status_commands.h"
-#include "store/store_options.h"
+#include "store/db/store_options.h"
 
 #include <string.h>
 

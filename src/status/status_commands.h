@@ -4,7 +4,7 @@
 /* status_commands: the commands of masakari-status, each with its options. */
 
 #include "program/program.h"
-#include "store/store.h"
+#include "store/db/store.h"
 
 typedef struct {
     const char *name;

@@ -14,7 +14,7 @@
 #include "program/operator_context.h"
 #include "status/status_commands.h"
 #include "status/timeline.h"
-#include "store/down_instances.h"
+#include "store/records/down_instances.h"
 
 #define WIDTH          100
 #define MAX_CELL_WIDTH 40 /* a longer name pushes only its own row to the right */

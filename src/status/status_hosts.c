@@ -16,8 +16,8 @@
 #include "status/host_advice.h"
 #include "status/status_commands.h"
 #include "status/timeline.h"
-#include "store/host_states.h"
-#include "store/pauses.h"
+#include "store/records/host_states.h"
+#include "store/records/pauses.h"
 
 #define MAX_LISTED  20  /* healthy hosts; more of them are summed up */
 #define MAX_QUERIED 100 /* hosts whose instances are listed: each takes two requests to Nova */

@@ -6,8 +6,8 @@
 #include "base/error.h"
 #include "status/report_page.h"
 #include "status/status_commands.h"
-#include "store/notification_rows.h"
-#include "store/page.h"
+#include "store/tables/notification_rows.h"
+#include "store/tables/page.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -11,9 +11,9 @@
 #include "base/log.h"
 #include "status/status_commands.h"
 #include "status/timeline.h"
-#include "store/event_rows.h"
-#include "store/notification_rows.h"
-#include "store/page.h"
+#include "store/records/event_rows.h"
+#include "store/tables/notification_rows.h"
+#include "store/tables/page.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -6,10 +6,10 @@
 
 #include "engine/core/triage.h"
 #include "status/host_advice.h"
-#include "store/event_rows.h"
-#include "store/host_states.h"
-#include "store/progress_rows.h"
-#include "store/vmove_rows.h"
+#include "store/records/event_rows.h"
+#include "store/records/host_states.h"
+#include "store/tables/progress_rows.h"
+#include "store/tables/vmove_rows.h"
 
 #define EVACUATE_TASK "EvacuateInstancesTask"
 #define MAX_CAUSE     300 /* characters of a message in a remedy */

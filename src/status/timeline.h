@@ -13,8 +13,8 @@
  * it for display.
  */
 
-#include "store/notification.h"
-#include "store/store.h"
+#include "store/db/store.h"
+#include "store/tables/notification.h"
 
 typedef enum {
     MSK_SPAN_DONE,

@@ -12,40 +12,42 @@ foreach kind, own_steps : {
 }
   steps = []
   foreach step : common_steps + own_steps
-    steps += files('migrations/@0@/@1@.sql'.format(kind, step))
+    steps += files('db/migrations/@0@/@1@.sql'.format(kind, step))
   endforeach
   migrations += custom_target(kind + '-migrations', input: steps, output: kind + '_migrations.c',
     command: [find_program('../../tools/embed-sql.py'), kind, '@OUTPUT@', '@INPUT@'])
 endforeach
 
-mariadb_driver = static_library('mariadb-driver', 'mariadb.c', 'mariadb_statement.c',
+mariadb_driver = static_library('mariadb-driver', 'db/mariadb.c', 'db/mariadb_statement.c',
   include_directories: inc, c_args: '-DMSK_WITH_MARIADB', dependencies: [config_dep, mariadb])
 
-store_modules = ['claim_rows', 'claim_take', 'connection_pool', 'connection_string', 'database_url',
-  'db', 'down_instances',
-  'engine_rows', 'event', 'event_rows', 'general_ci', 'group_commit', 'guest_rows', 'host',
-  'host_rows', 'host_states', 'host_status', 'lease_watch', 'list_query', 'migrate', 'moves',
-  'notification', 'notification_create', 'notification_end', 'notification_rows',
-  'notification_status', 'pauses', 'progress', 'progress_rows', 'purge', 'queue_rows',
-  'reserved_hosts', 'rows', 'segment', 'segment_rows', 'sqlite', 'store', 'store_options',
-  'server_nodes', 'upgrade', 'vmove', 'vmove_rows']
-store_sources = []
-foreach name : store_modules
-  store_sources += files(name + '.c')
-endforeach
-store = static_library('store', store_sources, migrations, include_directories: inc,
-  dependencies: [config_dep, sqlite, mariadb])
+store = static_library('store',
+  'db/connection_pool.c', 'db/connection_string.c', 'db/database_url.c', 'db/db.c',
+  'db/general_ci.c', 'db/group_commit.c', 'db/migrate.c', 'db/server_nodes.c', 'db/sqlite.c',
+  'db/store.c', 'db/store_options.c', 'records/claim_rows.c', 'records/claim_take.c',
+  'records/down_instances.c', 'records/engine_rows.c', 'records/event.c', 'records/event_rows.c',
+  'records/guest_rows.c', 'records/host_states.c', 'records/host_status.c', 'records/lease_watch.c',
+  'records/moves.c', 'records/notification_end.c', 'records/pauses.c', 'records/purge.c',
+  'records/reserved_hosts.c', 'records/upgrade.c', 'tables/host.c', 'tables/host_rows.c',
+  'tables/list_query.c', 'tables/notification.c', 'tables/notification_create.c',
+  'tables/notification_rows.c', 'tables/notification_status.c', 'tables/progress.c',
+  'tables/progress_rows.c', 'tables/queue_rows.c', 'tables/rows.c', 'tables/segment.c',
+  'tables/segment_rows.c', 'tables/vmove.c', 'tables/vmove_rows.c',
+  migrations, include_directories: inc, dependencies: [config_dep, sqlite, mariadb])
 store_dep = declare_dependency(link_with: [store, mariadb_driver],
   dependencies: [config_dep, sqlite])
 
-store_tests = ['claim_rows', 'database_url', 'db', 'down_instances', 'engine_rows', 'event',
-  'general_ci',
-  'group_commit', 'growth', 'guest_rows', 'host', 'host_rows', 'host_states', 'lease_watch',
-  'list_query', 'migrate', 'notification', 'notification_rows', 'pauses', 'progress',
-  'progress_rows', 'purge', 'queue_rows', 'reserved_hosts', 'segment', 'segment_rows', 'sqlite',
-  'store', 'store_lost_answer', 'store_options', 'store_torture', 'upgrade', 'vmove', 'vmove_rows']
-
-foreach name : store_tests
-  test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: store_dep),
+foreach name : [
+    'db/database_url', 'db/db', 'db/general_ci', 'db/group_commit', 'db/migrate', 'db/sqlite',
+    'db/store', 'db/store_lost_answer', 'db/store_options', 'db/store_torture',
+    'records/claim_rows', 'records/down_instances', 'records/engine_rows', 'records/event',
+    'records/growth', 'records/guest_rows', 'records/host_states', 'records/lease_watch',
+    'records/pauses', 'records/purge', 'records/reserved_hosts', 'records/upgrade', 'tables/host',
+    'tables/host_rows', 'tables/list_query', 'tables/notification', 'tables/notification_rows',
+    'tables/progress', 'tables/progress_rows', 'tables/queue_rows', 'tables/segment',
+    'tables/segment_rows', 'tables/vmove', 'tables/vmove_rows']
+  place = name.split('/')
+  test(place[1], executable('test-' + place[1], place[0] / 'test-@0@.c'.format(place[1]),
+      dependencies: store_dep),
     protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'store'])
 endforeach

@@ -10,12 +10,12 @@
  */
 
 #include "base/error.h"
-#include "store/claims.h"
-#include "store/host_rows.h"
-#include "store/host_states.h"
-#include "store/notification_rows.h"
-#include "store/segment_rows.h"
-#include "store/store_private.h"
+#include "store/db/store_private.h"
+#include "store/records/claims.h"
+#include "store/records/host_states.h"
+#include "store/tables/host_rows.h"
+#include "store/tables/notification_rows.h"
+#include "store/tables/segment_rows.h"
 
 #include <glib/gstdio.h>
 #include <string.h>

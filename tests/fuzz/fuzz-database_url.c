@@ -5,7 +5,7 @@
 
 #include "fuzz.h"
 
-#include "store/database_url.h"
+#include "store/db/database_url.h"
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -6,7 +6,7 @@
 #include "engine/host/operator_commands.h"
 #include "simulated_libvirt.h"
 #include "simulation.h"
-#include "store/pauses.h"
+#include "store/records/pauses.h"
 
 #define USER "operator"
 

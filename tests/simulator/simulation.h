@@ -13,9 +13,9 @@
 
 #include "simulated_cloud.h"
 #include "config/config.h"
-#include "store/host_status.h"
-#include "store/notification.h"
-#include "store/store.h"
+#include "store/db/store.h"
+#include "store/records/host_status.h"
+#include "store/tables/notification.h"
 
 /* ---- processes ------------------------------------------------------------------------------- */
 

@@ -20,11 +20,11 @@
 
 #include "base/error.h"
 #include "base/number.h"
-#include "store/claims.h"
-#include "store/host_rows.h"
-#include "store/notification_rows.h"
-#include "store/segment_rows.h"
-#include "store/store.h"
+#include "store/db/store.h"
+#include "store/records/claims.h"
+#include "store/tables/host_rows.h"
+#include "store/tables/notification_rows.h"
+#include "store/tables/segment_rows.h"
 
 #include <stdio.h>
 

@@ -9,8 +9,8 @@
  *                      "virtual_host": s|null, "query": {k: s}}
  *     either          {"error": s}
  */
-#include "store/database_url.h"
 #include "bus/transport_url.h"
+#include "store/db/database_url.h"
 
 #include <glib.h>
 #include <jansson.h>

@@ -38,7 +38,7 @@ def own_include(rules, folder, target):
     """What is wrong with #include "target" in a file of folder, or None."""
     other = target.split('/')[0]
     if '/' not in target or other not in rules.level:
-        return f'"{target}" does not begin with a folder of src/: write it as "store/host.h"'
+        return f'"{target}" does not begin with a folder of src/: write it as "store/tables/host.h"'
     if other != folder and rules.level[other] >= rules.level[folder]:
         return (f'{folder}/ may not include "{target}": tools/layers.txt puts {other}/ '
                 f'{"beside" if rules.level[other] == rules.level[folder] else "above"} it')

@@ -8,7 +8,7 @@
 #include "compute/compute.h"
 #include "engine/core/engine_settings.h"
 #include "engine/core/outage_log.h"
-#include "store/store.h"
+#include "store/db/store.h"
 
 typedef struct {
     MskStore *store;

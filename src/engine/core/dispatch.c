@@ -10,7 +10,7 @@
 #include "engine/instance/instance_notice.h"
 #include "engine/instance/instance_recovery.h"
 #include "engine/instance/instance_resume.h"
-#include "store/host_rows.h"
+#include "store/tables/host_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

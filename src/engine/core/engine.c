@@ -10,8 +10,8 @@
 #include "engine/host/host_backend.h"
 #include "engine/host/host_return.h"
 #include "engine/host/restart_queue.h"
-#include "store/lease_watch.h"
-#include "store/notification_rows.h"
+#include "store/records/lease_watch.h"
+#include "store/tables/notification_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

@@ -15,10 +15,10 @@
  * Source: upstream masakari/engine/manager.py.
  */
 
+#include "bus/event_notifier.h"
 #include "compute/compute.h"
 #include "engine/core/engine_settings.h"
-#include "bus/event_notifier.h"
-#include "store/store.h"
+#include "store/db/store.h"
 
 typedef struct MskEngine MskEngine;
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/core/engine_metrics.h"
 
-#include "store/claims.h"
-#include "store/notification_rows.h"
-#include "store/pauses.h"
+#include "store/records/claims.h"
+#include "store/records/pauses.h"
+#include "store/tables/notification_rows.h"
 
 enum {
     NOTIFICATIONS,

@@ -8,12 +8,12 @@
 
 #include "base/metrics.h"
 #include "engine/host/reasons.h"
-#include "store/claims.h"
-#include "store/host_states.h"
-#include "store/notification.h"
-#include "store/notification_rows.h"
-#include "store/notification_status.h"
-#include "store/store.h"
+#include "store/db/store.h"
+#include "store/records/claims.h"
+#include "store/records/host_states.h"
+#include "store/tables/notification.h"
+#include "store/tables/notification_rows.h"
+#include "store/tables/notification_status.h"
 
 extern const MskMetricFamily msk_engine_metrics[];
 extern const size_t msk_n_engine_metrics;

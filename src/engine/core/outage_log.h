@@ -6,7 +6,7 @@
  * notice it. Any thread.
  */
 
-#include "store/store.h"
+#include "store/db/store.h"
 
 typedef struct MskOutageLog MskOutageLog;
 

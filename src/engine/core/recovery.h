@@ -19,8 +19,8 @@
 
 #include "engine/core/context.h"
 #include "engine/core/triage.h"
-#include "store/claims.h"
-#include "store/host.h"
+#include "store/records/claims.h"
+#include "store/tables/host.h"
 
 typedef enum {
     MSK_GO_ON,

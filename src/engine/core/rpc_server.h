@@ -16,7 +16,7 @@
  */
 
 #include "bus/bus_settings.h"
-#include "store/store.h"
+#include "store/db/store.h"
 
 typedef struct MskRpcServer MskRpcServer;
 

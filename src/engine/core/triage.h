@@ -8,9 +8,9 @@
  */
 
 #include "fence/proof.h"
-#include "store/down_instances.h"
-#include "store/notification.h"
-#include "store/progress.h"
+#include "store/records/down_instances.h"
+#include "store/tables/notification.h"
+#include "store/tables/progress.h"
 
 /* What a report says about an instance. */
 typedef enum {

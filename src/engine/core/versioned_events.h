@@ -15,9 +15,9 @@
 
 #include "bus/event_notifier.h"
 #include "engine/core/triage.h"
-#include "store/claims.h"
-#include "store/host.h"
-#include "store/store.h"
+#include "store/db/store.h"
+#include "store/records/claims.h"
+#include "store/tables/host.h"
 
 /** msk_engine_notifies: whether events are emitted for @triage. */
 bool msk_engine_notifies(const MskTriage *triage);

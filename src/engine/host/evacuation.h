@@ -12,7 +12,7 @@
 #include "engine/host/host_table.h"
 #include "engine/host/pace.h"
 #include "engine/host/shared_plan.h"
-#include "store/moves.h"
+#include "store/records/moves.h"
 
 /* The built-in tasks of the flow. */
 enum { MSK_HOST_TASK_DISABLE, MSK_HOST_TASK_PREPARE, MSK_HOST_TASK_EVACUATE };

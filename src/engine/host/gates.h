@@ -12,7 +12,7 @@
 #include "engine/host/host_table.h"
 #include "engine/host/life.h"
 #include "fence/proof.h"
-#include "store/pauses.h"
+#include "store/records/pauses.h"
 
 typedef enum {
     MSK_DEVICES_UNREAD, /* reading them is slow in a large cloud, so a gate has to ask for it */

@@ -7,7 +7,7 @@
 #include "engine/core/time_limits.h"
 #include "fence/fence_file.h"
 #include "fence/fence_host.h"
-#include "store/host_rows.h"
+#include "store/tables/host_rows.h"
 
 #define LOG_NAME "masakari.engine.fencing"
 #include "base/log.h"

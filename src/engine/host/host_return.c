@@ -4,7 +4,7 @@
 #include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/transitions.h"
-#include "store/event_rows.h"
+#include "store/records/event_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

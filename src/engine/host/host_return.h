@@ -16,7 +16,7 @@
  */
 
 #include "engine/core/jobs.h"
-#include "store/host_states.h"
+#include "store/records/host_states.h"
 
 /* MskHostStatus.waits_for of a host that is being taken back. */
 #define MSK_WAITS_FOR_RETURN "return"

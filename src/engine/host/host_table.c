@@ -7,7 +7,7 @@
 #include "engine/core/time_limits.h"
 #include "engine/core/triage.h"
 #include "engine/host/gates.h"
-#include "store/pauses.h"
+#include "store/records/pauses.h"
 
 /* A host that is taken for dead. The strings belong to the overview. */
 typedef struct {

@@ -10,7 +10,7 @@
  */
 
 #include "engine/core/engine_settings.h"
-#include "store/host_states.h"
+#include "store/records/host_states.h"
 
 typedef struct MskHostTable MskHostTable;
 

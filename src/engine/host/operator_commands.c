@@ -7,7 +7,7 @@
 #include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/transitions.h"
-#include "store/notification_rows.h"
+#include "store/tables/notification_rows.h"
 
 typedef struct {
     const MskOperator *who;

@@ -12,7 +12,7 @@
  */
 
 #include "engine/core/context.h"
-#include "store/host_status.h"
+#include "store/records/host_status.h"
 
 typedef struct {
     const MskRecoveryContext *context;

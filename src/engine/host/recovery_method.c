@@ -4,8 +4,8 @@
 #include "engine/core/versioned_events.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/move_round.h"
-#include "store/host_rows.h"
-#include "store/reserved_hosts.h"
+#include "store/records/reserved_hosts.h"
+#include "store/tables/host_rows.h"
 
 static const MskRecoveryMethod methods[] = {
     {"auto", MSK_WAY_ANY_HOST, MSK_WAY_NONE}, /* also for an unknown name */

@@ -8,7 +8,7 @@
 #include "engine/core/triage.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/planner.h"
-#include "store/guest_rows.h"
+#include "store/records/guest_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

@@ -7,12 +7,12 @@
  *   in_service ─▶ suspect ─▶ fencing ─▶ evacuating ─▶ down ─▶ returning ─▶ in_service
  *
  * An operator who sets or clears on_maintenance puts a host on maintenance or in service from any
- * state; see store/host_states.c.
+ * state; see store/records/host_states.c.
  */
 
 #include "engine/core/context.h"
 #include "fence/proof.h"
-#include "store/host_states.h"
+#include "store/records/host_states.h"
 
 typedef enum {
     MSK_INPUT_REPORTED,     /* a notification says that the host has failed */

@@ -2,11 +2,11 @@
 #include "engine/instance/instance_history.h"
 
 #include "engine/core/time_limits.h"
-#include "store/down_instances.h"
-#include "store/host_rows.h"
-#include "store/notification_rows.h"
-#include "store/page.h"
-#include "store/progress_rows.h"
+#include "store/records/down_instances.h"
+#include "store/tables/host_rows.h"
+#include "store/tables/notification_rows.h"
+#include "store/tables/page.h"
+#include "store/tables/progress_rows.h"
 
 #define LOOK_BACK_US      MSK_SECONDS(24 * 3600)
 #define MAX_NOTIFICATIONS 1000 /* a boot or an outage makes several for each instance */

@@ -2,7 +2,7 @@
 #include "engine/instance/instance_notice.h"
 
 #include "engine/instance/instance_history.h"
-#include "store/event_rows.h"
+#include "store/records/event_rows.h"
 
 static const struct {
     MskEventKind event;

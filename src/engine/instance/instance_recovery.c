@@ -5,7 +5,7 @@
 #include "engine/core/hooks.h"
 #include "engine/instance/attempt.h"
 #include "engine/instance/instance_history.h"
-#include "store/claims.h"
+#include "store/records/claims.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

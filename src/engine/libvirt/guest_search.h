@@ -5,7 +5,7 @@
  * out. Blocks. */
 
 #include "compute/compute.h"
-#include "store/guest_rows.h"
+#include "store/records/guest_rows.h"
 
 typedef struct {
     const MskGuestHost *runs_on; /* (nullable) has a QEMU process of it */

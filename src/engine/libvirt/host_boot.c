@@ -4,8 +4,8 @@
 #include "base/error.h"
 #include "engine/core/engine_metrics.h"
 #include "engine/libvirt/guest_search.h"
-#include "store/down_instances.h"
-#include "store/event_rows.h"
+#include "store/records/down_instances.h"
+#include "store/records/event_rows.h"
 
 #define LOG_NAME "masakari.engine.guests"
 #include "base/log.h"

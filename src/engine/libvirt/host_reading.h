@@ -5,7 +5,7 @@
  * inventory.c share it. */
 
 #include "engine/core/jobs.h"
-#include "store/guest_rows.h"
+#include "store/records/guest_rows.h"
 
 typedef struct {
     const MskJob *job;

@@ -6,7 +6,7 @@
 #include "engine/libvirt/departures.h"
 #include "engine/libvirt/host_boot.h"
 #include "engine/libvirt/probes.h"
-#include "store/down_instances.h"
+#include "store/records/down_instances.h"
 
 #define LOG_NAME "masakari.engine.guests"
 #include "base/log.h"

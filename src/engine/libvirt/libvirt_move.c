@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "engine/core/time_limits.h"
-#include "store/host_rows.h"
+#include "store/tables/host_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

@@ -9,7 +9,7 @@
  */
 
 #include "engine/host/evacuation.h"
-#include "store/guest_rows.h"
+#include "store/records/guest_rows.h"
 
 /** msk_libvirt_move: see MskHostBackend. MskInstance.record is an MskStoredGuest. */
 MskOutcome msk_libvirt_move(MskEvacuation *evacuation, MskMove *move);

@@ -6,7 +6,7 @@
 #include "engine/host/instance_rules.h"
 #include "engine/libvirt/definition.h"
 #include "engine/libvirt/inventory.h"
-#include "store/guest_rows.h"
+#include "store/records/guest_rows.h"
 
 /* ---- instances --------------------------------------------------------------------------- */
 

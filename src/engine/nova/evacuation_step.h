@@ -17,7 +17,7 @@
  */
 
 #include "compute/server.h"
-#include "store/moves.h"
+#include "store/records/moves.h"
 
 typedef enum {
     MSK_EVACUATION_NOT_REQUESTED,

@@ -6,7 +6,7 @@
 #include "engine/instance/instance_history.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/nova_survey.h"
-#include "store/host_rows.h"
+#include "store/tables/host_rows.h"
 
 /* Returns: (transfer full) (nullable) NULL for a host outside the segments. */
 static MskHostStatus *

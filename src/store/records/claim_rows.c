@@ -1,0 +1,344 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/records/claim_rows.h"
+
+#include "store/db/store_private.h"
+#include "store/records/claims.h"
+#include "store/tables/rows.h"
+
+/* What an engine writes while it recovers a notification, and the end of that. */
+
+static const char *const phase_names[] = {
+    [MSK_PHASE_STOP] = "stop", [MSK_PHASE_START] = "start", [MSK_PHASE_CONFIRM] = "confirm"};
+
+static const char *const own_stop_names[] = {[MSK_OWN_STOP_NONE] = "none",
+                                             [MSK_OWN_STOP_REQUESTED] = "requested",
+                                             [MSK_OWN_STOP_UNANSWERED] = "unanswered"};
+
+static MskStoreResult
+check_lease(MskDb *db, const char *engine_uuid, GError **error)
+{
+    int64_t one = 0;
+    int found = msk_db_number(db, "SELECT 1 FROM masakari_c_engines WHERE uuid = ?",
+                              MSK_DB_ARGS(MSK_DB_T(engine_uuid)), &one, error);
+
+    return found == 0 ? MSK_STORE_LOST : msk_store_result_of(found);
+}
+
+MskStoreResult
+msk_store_check_claim(MskDb *db, const MskClaimRef *ref, GError **error)
+{
+    if (ref == NULL) {
+        return MSK_STORE_DONE;
+    }
+    if (ref->notification_uuid == NULL) {
+        return check_lease(db, ref->engine_uuid, error);
+    }
+    g_autofree char *sql = g_strconcat("SELECT 1 FROM masakari_c_claims WHERE notification_uuid = "
+                                       "? AND engine_uuid = ? AND epoch = ? AND state = 'active'",
+                                       db->driver->for_update, NULL);
+    int64_t one = 0;
+    int found = msk_db_number(db, sql,
+                              MSK_DB_ARGS(MSK_DB_T(ref->notification_uuid),
+                                          MSK_DB_T(ref->engine_uuid), MSK_DB_I(ref->epoch)),
+                              &one, error);
+
+    return found > 0 ? MSK_STORE_DONE : found == 0 ? MSK_STORE_LOST : MSK_STORE_FAILED;
+}
+
+bool
+msk_claim_set(MskDb *db, const char *notification_uuid, const char *column, const char *value,
+              GError **error)
+{
+    g_autofree char *sql =
+        g_strdup_printf("UPDATE masakari_c_claims SET %s = ? WHERE notification_uuid = ?", column);
+
+    return msk_db_run(db, sql, MSK_DB_ARGS(MSK_DB_T(value), MSK_DB_T(notification_uuid)), NULL,
+                      error);
+}
+
+/* ---- while it works ---------------------------------------------------------------------- */
+
+typedef struct {
+    const MskClaimRef *ref;
+    const char *column;
+    const char *value;
+} Write;
+
+static MskStoreResult
+write_work(MskDb *db, void *data, GError **error)
+{
+    const Write *write = data;
+    MskStoreResult result = msk_store_check_claim(db, write->ref, error);
+
+    if (result != MSK_STORE_DONE) {
+        return result;
+    }
+    return msk_claim_set(db, write->ref->notification_uuid, write->column, write->value, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+check_free(MskDb *db, void *data, GError **error)
+{
+    const Write *write = data;
+    int64_t one = 0;
+    int held = msk_db_number(
+        db,
+        "SELECT 1 FROM masakari_c_claims WHERE subject = ? AND state <> 'ended' AND "
+        "notification_uuid <> ? LIMIT 1",
+        MSK_DB_ARGS(MSK_DB_T(write->value), MSK_DB_T(write->ref->notification_uuid)), &one, error);
+
+    return held > 0 ? MSK_STORE_BUSY : held == 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+hold_work(MskDb *db, void *data, GError **error)
+{
+    const Write *write = data;
+    MskStoreResult result = msk_store_check_claim(db, write->ref, error);
+
+    if (result == MSK_STORE_DONE) {
+        result = check_free(db, data, error);
+    }
+    return result != MSK_STORE_DONE ||
+                   msk_claim_set(db, write->ref->notification_uuid, "subject", write->value, error)
+               ? result
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_claim_hold(MskStore *self, const MskClaimRef *ref, const char *subject, GError **error)
+{
+    return msk_store_write(self, hold_work, &(Write){.ref = ref, .value = subject}, error);
+}
+
+MskStoreResult
+msk_store_claim_is_held(MskStore *self, const MskClaimRef *ref, const char *subject, GError **error)
+{
+    return msk_store_look(self, check_free, &(Write){.ref = ref, .value = subject}, error);
+}
+
+MskInstanceState
+msk_claim_read_instance(MskDbStatement *row, int first)
+{
+    return (MskInstanceState){
+        (MskInstancePhase) MSK_ROWS_INDEX(phase_names, msk_db_text(row, first)),
+        (MskOwnStop) MSK_ROWS_INDEX(own_stop_names, msk_db_text(row, first + 1))};
+}
+
+bool
+msk_claim_save_instance(MskDb *db, const char *notification_uuid, MskInstanceState state,
+                        GError **error)
+{
+    g_assert(state.phase < G_N_ELEMENTS(phase_names));
+    return msk_db_run(
+        db, "UPDATE masakari_c_claims SET phase = ?, own_stop = ? WHERE notification_uuid = ?",
+        MSK_DB_ARGS(MSK_DB_T(phase_names[state.phase]), MSK_DB_T(own_stop_names[state.own_stop]),
+                    MSK_DB_T(notification_uuid)),
+        NULL, error);
+}
+
+typedef struct {
+    const MskClaimRef *ref;
+    MskInstanceState state;
+} Save;
+
+static MskStoreResult
+save_work(MskDb *db, void *data, GError **error)
+{
+    const Save *save = data;
+    MskStoreResult result = msk_store_check_claim(db, save->ref, error);
+
+    return result != MSK_STORE_DONE ||
+                   msk_claim_save_instance(db, save->ref->notification_uuid, save->state, error)
+               ? result
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_claim_save_instance(MskStore *self, const MskClaimRef *ref, MskInstanceState state,
+                              GError **error)
+{
+    return msk_store_write(self, save_work, &(Save){ref, state}, error);
+}
+
+/* ---- handed back ------------------------------------------------------------------------- */
+
+MskStoreResult
+msk_store_claim_release(MskStore *self, const MskClaimRef *ref, GError **error)
+{
+    Write write = {.ref = ref, .column = "state", .value = "released"};
+
+    return msk_store_write(self, write_work, &write, error);
+}
+
+typedef struct {
+    const char *engine_uuid;
+    const char *const *known;
+} Strays;
+
+/* This transaction holds the write lock, so the one whose answer was lost has ended: its claims are
+ * either visible now, or never will be. */
+static MskStoreResult
+release_strays_work(MskDb *db, void *data, GError **error)
+{
+    const Strays *strays = data;
+    g_autoptr(GPtrArray) uuids = msk_rows_read_texts(
+        db,
+        "SELECT notification_uuid FROM masakari_c_claims WHERE engine_uuid = ? AND "
+        "state = 'active'",
+        MSK_DB_ARGS(MSK_DB_T(strays->engine_uuid)), error);
+
+    for (unsigned i = 0; uuids != NULL && i < uuids->len; i++) {
+        const char *uuid = g_ptr_array_index(uuids, i);
+
+        if (!g_strv_contains(strays->known, uuid) &&
+            !msk_claim_set(db, uuid, "state", "released", error)) {
+            return MSK_STORE_FAILED;
+        }
+    }
+    return uuids != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_claim_release_strays(MskStore *self, const char *engine_uuid, const char *const *known,
+                               GError **error)
+{
+    Strays strays = {.engine_uuid = engine_uuid, .known = known};
+
+    return msk_store_write(self, release_strays_work, &strays, error);
+}
+
+/* ---- the end ----------------------------------------------------------------------------- */
+
+bool
+msk_claim_end(MskDb *db, const char *notification_uuid, const char *from, const char *status,
+              const char *message, bool *ret, GError **error)
+{
+    MskDbValue uuid = MSK_DB_T(notification_uuid);
+    int64_t now_us = 0;
+    int64_t changed = 0;
+
+    if (!db->driver->now_us(db, &now_us, error)) {
+        return false;
+    }
+    g_autofree char *now = msk_db_format_time(now_us);
+    g_autofree char *text = message != NULL ? msk_db_shorten(message, MSK_DB_MAX_TEXT) : NULL;
+    /* The failure of an earlier attempt explains only a notification that fails. */
+    g_autofree char *sql =
+        g_strdup_printf("UPDATE notifications SET status = ?, updated_at = ?, message = %s "
+                        "WHERE notification_uuid = ? AND deleted = 0 AND status IN (%s)",
+                        g_str_equal(status, "failed") ? "COALESCE(?, message)" : "?", from);
+
+    if (!msk_db_run(db, sql, MSK_DB_ARGS(MSK_DB_T(status), MSK_DB_T(now), MSK_DB_T(text), uuid),
+                    &changed, error) ||
+        !msk_db_run(db,
+                    "UPDATE masakari_c_claims SET state = 'ended', ended_at = ?, subject = NULL "
+                    "WHERE notification_uuid = ? AND state <> 'ended'",
+                    MSK_DB_ARGS(MSK_DB_I(now_us), uuid), NULL, error)) {
+        return false;
+    }
+    *ret = changed == 1;
+    return true;
+}
+
+bool
+msk_claim_retry_at(MskDb *db, const char *notification_uuid, int64_t at_us, GError **error)
+{
+    return msk_db_run(db, "UPDATE masakari_c_claims SET retry_at = ? WHERE notification_uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_I(at_us), MSK_DB_T(notification_uuid)), NULL, error);
+}
+
+bool
+msk_claim_retry_now(MskDb *db, const char *notification_uuid, GError **error)
+{
+    return msk_db_run(db,
+                      "UPDATE notifications SET status = 'failed' WHERE notification_uuid = ? AND "
+                      "deleted = 0",
+                      MSK_DB_ARGS(MSK_DB_T(notification_uuid)), NULL, error) &&
+           msk_claim_retry_at(db, notification_uuid, 1, error);
+}
+
+bool
+msk_claim_cancel_retry(MskDb *db, const char *notification_uuid, GError **error)
+{
+    return msk_db_run(db,
+                      "UPDATE notifications SET status = 'failed' WHERE notification_uuid = ? AND "
+                      "status = 'error'",
+                      MSK_DB_ARGS(MSK_DB_T(notification_uuid)), NULL, error) &&
+           msk_db_run(db,
+                      "UPDATE masakari_c_claims SET retry_at = NULL WHERE notification_uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_T(notification_uuid)), NULL, error);
+}
+
+typedef struct {
+    const MskClaimRef *ref;
+    const char *status;
+    const char *message;
+    int64_t next_try_us;
+    const char *book;
+    const MskFlowProgress *flow;
+    bool ended_by_others; /* set in the transaction */
+} Finish;
+
+/* DONE if an earlier call, whose answer was lost, has already ended the claim; otherwise LOST. */
+static MskStoreResult
+was_finished(MskDb *db, const Finish *finish, GError **error)
+{
+    int64_t one = 0;
+    int found = msk_db_number(
+        db,
+        "SELECT 1 FROM masakari_c_claims c JOIN notifications n ON "
+        "n.notification_uuid = c.notification_uuid WHERE c.notification_uuid = ? AND "
+        "c.engine_uuid = ? AND c.epoch = ? AND c.state = 'ended' AND n.status = ?",
+        MSK_DB_ARGS(MSK_DB_T(finish->ref->notification_uuid), MSK_DB_T(finish->ref->engine_uuid),
+                    MSK_DB_I(finish->ref->epoch), MSK_DB_T(finish->status)),
+        &one, error);
+
+    return found > 0 ? MSK_STORE_DONE : found == 0 ? MSK_STORE_LOST : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+finish_work(MskDb *db, void *data, GError **error)
+{
+    Finish *finish = data;
+    const char *uuid = finish->ref->notification_uuid;
+    bool ended = false;
+    MskStoreResult result = msk_store_check_claim(db, finish->ref, error);
+
+    if (result != MSK_STORE_DONE) {
+        return result == MSK_STORE_LOST ? was_finished(db, finish, error) : result;
+    }
+    if (!msk_claim_end(db, uuid, "'running'", finish->status, finish->message, &ended, error)) {
+        return MSK_STORE_FAILED;
+    }
+    finish->ended_by_others = !ended;
+    if (!ended) {
+        return MSK_STORE_DONE; /* commit the end of the claim, which frees its subject */
+    }
+    return (finish->flow == NULL ||
+            msk_store_write_flow(db, uuid, finish->book, finish->flow, error)) &&
+                   (finish->next_try_us == 0 ||
+                    msk_claim_retry_at(db, uuid, finish->next_try_us, error))
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_claim_finish(MskStore *self, const MskClaimRef *ref, MskNotificationStatus status,
+                       const char *message, int64_t next_try_us, const char *book,
+                       const MskFlowProgress *flow, GError **error)
+{
+    Finish finish = {.ref = ref,
+                     .status = msk_notification_status_name(status),
+                     .message = message,
+                     .next_try_us = next_try_us,
+                     .book = book,
+                     .flow = flow};
+
+    g_assert(status != MSK_NOTIFICATION_NEW && status != MSK_NOTIFICATION_RUNNING);
+    MskStoreResult result = msk_store_write(self, finish_work, &finish, error);
+
+    return result == MSK_STORE_DONE && finish.ended_by_others ? MSK_STORE_LOST : result;
+}

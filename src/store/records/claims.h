@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* claims: how engines share the notifications. */
+
+#include "store/db/store.h"
+#include "store/records/lease_watch.h"
+#include "store/tables/notification.h"
+#include "store/tables/notification_status.h"
+#include "store/tables/progress.h"
+
+/*
+ *   new ──claim──▶ running, claim (engine, epoch) ──finish──▶ finished | ignored | failed | error
+ *                    │  ▲                                                               │
+ *                    │  └─ take over (dead, expired or released): epoch + 1             │
+ *                    └───◀──────────── claim once more: epoch + 1, attempt + 1 ─────────┘
+ *
+ * A lease is a row that an engine renews. An engine that sees the same stamp in it for a whole
+ * lease period, by its own clock, treats the owner as dead: see store/records/lease_watch.h. Taking
+ * over an engine's claims removes its lease, so an engine that was only stalled gets LOST from its
+ * next call. Every write under a claim is refused (LOST) unless engine and epoch are still the
+ * claim's. */
+
+typedef struct {
+    char *uuid;
+    char *host;
+    int64_t lease_left_ms; /* by the database's clock, for display; negative: expired */
+    int64_t stamp;         /* changes with each renewal; 0: not registered */
+} MskEngineRecord;
+
+typedef enum {
+    MSK_PHASE_STOP,
+    MSK_PHASE_START,
+    MSK_PHASE_CONFIRM,
+    MSK_PHASE_ENDED, /* never stored */
+} MskInstancePhase;
+
+/* Neither Nova nor libvirt can tell the engine's stop from an operator's. */
+typedef enum {
+    MSK_OWN_STOP_NONE,
+    MSK_OWN_STOP_REQUESTED,
+    MSK_OWN_STOP_UNANSWERED, /* it may take effect late, even after the next start */
+} MskOwnStop;
+
+/* What the recovery of an instance stores before each request, for a later attempt and for an
+ * engine that takes over. */
+typedef struct {
+    MskInstancePhase phase;
+    MskOwnStop own_stop;
+} MskInstanceState;
+
+typedef struct {
+    MskNotification *notification; /* as it is now: running */
+    int64_t epoch;                 /* from 1; one more at each change of the owner */
+    int64_t attempt;               /* from 1; one more when an error row was claimed again */
+    bool taken_over;               /* another engine may have begun the recovery */
+    int64_t waited_us;             /* since it was reported, by the database's clock */
+    MskInstanceState instance;     /* what msk_store_claim_save_instance() saved last */
+} MskClaim;
+
+/** msk_claim_free: @self: (nullable) */
+void msk_claim_free(MskClaim *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskClaim, msk_claim_free)
+
+/* A claim as its owner names it. */
+typedef struct {
+    const char *notification_uuid; /* (nullable) NULL: only the engine's lease is checked */
+    const char *engine_uuid;
+    int64_t epoch;
+} MskClaimRef;
+
+/** msk_store_engine_register: @uuid: new for each start of an engine; @host: for display. */
+MskStoreResult msk_store_engine_register(MskStore *self, const char *uuid, const char *host,
+                                         int64_t lease_ms,
+                                         GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_engine_renew: DONE, LOST (the lease has expired: drop all recoveries, register anew
+ * under another uuid). */
+MskStoreResult msk_store_engine_renew(MskStore *self, const char *uuid, int64_t lease_ms,
+                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_engine_unregister: its claims, if any are left, are released for others. DONE. */
+MskStoreResult msk_store_engine_unregister(MskStore *self, const char *uuid,
+                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_engine_list: every engine that is registered or owns a claim that has not ended.
+ *  @ret: (element-type MskEngineRecord) */
+MskStoreResult msk_store_engine_list(MskStore *self, GPtrArray **ret,
+                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/**
+ * msk_store_claim_new:
+ * @max: at most so many.
+ * @ret: (out) (transfer full) (element-type MskClaim) oldest first; empty when nothing waits.
+ *
+ * Claims notifications of status new. When nothing waits it only reads, without any lock.
+ * Returns: DONE, LOST.
+ */
+MskStoreResult msk_store_claim_new(MskStore *self, const char *engine_uuid, unsigned max,
+                                   GPtrArray **ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_claim_error: as msk_store_claim_new, but claims those of status error that have been
+ *  so for @min_age_s seconds. */
+MskStoreResult msk_store_claim_error(MskStore *self, const char *engine_uuid, int64_t min_age_s,
+                                     unsigned max, GPtrArray **ret,
+                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_claim_retry: as msk_store_claim_new, but claims those of status failed whose next try
+ *  is due. */
+MskStoreResult msk_store_claim_retry(MskStore *self, const char *engine_uuid, unsigned max,
+                                     GPtrArray **ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_retry_now: the notification is tried again at once. DONE, NOT_FOUND, IN_USE (it has
+ *  not ended). */
+MskStoreResult msk_store_retry_now(MskStore *self, const char *notification_uuid,
+                                   GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_cancel: the notification ends as failed, and is not tried again. An engine that works
+ *  on it stops. DONE, NOT_FOUND. */
+MskStoreResult msk_store_cancel(MskStore *self, const char *notification_uuid, const char *message,
+                                GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_list_cancelled: @ret: (element-type char*) the notifications that this engine has
+ *  claimed, and that were ended from outside. Returns: DONE. */
+MskStoreResult msk_store_list_cancelled(MskStore *self, const char *engine_uuid, GPtrArray **ret,
+                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/**
+ * msk_store_claim_take_over:
+ * @dead_engines: (nullable) NULL-terminated uuids of engines known to be dead.
+ * @expired: (nullable) (element-type MskLease) engines that are dead unless they have renewed their
+ *   lease since.
+ *
+ * Claims running notifications whose claim was released, or whose engine is not registered; first
+ * those engines lose their registration. Running rows without a claim (a Python engine's) are left
+ * alone.
+ * @ret, Returns: as msk_store_claim_new.
+ */
+MskStoreResult msk_store_claim_take_over(MskStore *self, const char *engine_uuid,
+                                         const char *const *dead_engines, const GPtrArray *expired,
+                                         unsigned max, GPtrArray **ret,
+                                         GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/**
+ * msk_store_claim_hold:
+ * @subject: ASCII, what the recovery is about to touch, such as "instance <uuid>".
+ *
+ * Two claims that have not ended never hold the same subject, whichever engines own them: an
+ * instance is recovered by one engine at a time. The claim keeps it until it ends, also when it is
+ * released or taken over; holding it again is DONE. An ended claim that begins again (error rows)
+ * holds nothing, but its state stays. Returns: DONE, BUSY (try again later), LOST.
+ */
+MskStoreResult msk_store_claim_hold(MskStore *self, const MskClaimRef *ref, const char *subject,
+                                    GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_claim_is_held: for waiting without a write. Returns: DONE if @subject is free, BUSY.
+ */
+MskStoreResult msk_store_claim_is_held(MskStore *self, const MskClaimRef *ref, const char *subject,
+                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_claim_save_instance: Returns: DONE, LOST. When DONE it survives a power cut. */
+MskStoreResult msk_store_claim_save_instance(MskStore *self, const MskClaimRef *ref,
+                                             MskInstanceState state,
+                                             GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/**
+ * msk_store_claim_release_strays: hands back what @engine_uuid has claimed without knowing: claims
+ * whose answer was lost. They are taken over like those of a dead engine, by this one or another.
+ * @known: (array zero-terminated): notifications whose claims the engine does know of. None is
+ *   being claimed meanwhile.
+ * Returns: DONE.
+ */
+MskStoreResult msk_store_claim_release_strays(MskStore *self, const char *engine_uuid,
+                                              const char *const *known,
+                                              GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_claim_release: hands a claim back unfinished; the row stays running until another
+ *  engine (or the same) takes it over. DONE, LOST. */
+MskStoreResult msk_store_claim_release(MskStore *self, const MskClaimRef *ref,
+                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/**
+ * msk_store_claim_finish:
+ * @status: finished, ignored, failed or error.
+ * @message: (nullable) NULL leaves the row's message as it is.
+ * @next_try_us: since the epoch: one of status failed is claimed again then; 0: never.
+ * @book, @flow: (nullable) saved in the same transaction, see msk_store_progress_save.
+ * Returns: DONE, LOST.
+ */
+MskStoreResult msk_store_claim_finish(MskStore *self, const MskClaimRef *ref,
+                                      MskNotificationStatus status, const char *message,
+                                      int64_t next_try_us, const char *book,
+                                      const MskFlowProgress *flow,
+                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;

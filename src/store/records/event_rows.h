@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* event_rows: the table masakari_c_events. Most events are written with what they describe: see
+ * progress_rows.h, host_states.h and pauses.h. */
+
+#include "store/db/store.h"
+#include "store/records/event.h"
+
+/** msk_store_event_add: an event without a time gets the database's. Returns: DONE. */
+MskStoreResult msk_store_event_add(MskStore *self, const MskEvent *event,
+                                   GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_events_of: @ret: (element-type MskEvent) of a notification, the oldest first. */
+MskStoreResult msk_store_events_of(MskStore *self, const char *notification_uuid, GPtrArray **ret,
+                                   GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/**
+ * msk_store_events_after:
+ * @id: (inout) of the last event that the caller has seen; negative if it wants no past events.
+ * @ret: (element-type MskEvent) the oldest first, at most 1000.
+ */
+MskStoreResult msk_store_events_after(MskStore *self, int64_t *id, GPtrArray **ret,
+                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_events_count: those of one kind and host, from @since_us on. Returns: DONE. */
+MskStoreResult msk_store_events_count(MskStore *self, const char *host_uuid, MskEventKind kind,
+                                      int64_t since_us, int64_t *ret,
+                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/records/moves.h"
+
+#include "store/db/store_private.h"
+#include "store/tables/rows.h"
+
+#define SELECT                                                                                     \
+    "SELECT t.uuid, t.instance_uuid, t.instance_name, t.status, t.message, t.dest_host, "          \
+    "t.start_time, t.end_time, m.wanted, m.locked FROM vmoves t LEFT JOIN masakari_c_move_states " \
+    "m ON m.vmove_uuid = t.uuid WHERE t.deleted = 0 AND "
+
+static const char *const status_names[] = {
+    [MSK_MOVE_PENDING] = "pending",     [MSK_MOVE_ONGOING] = "ongoing",
+    [MSK_MOVE_SUCCEEDED] = "succeeded", [MSK_MOVE_IGNORED] = "ignored",
+    [MSK_MOVE_FAILED] = "failed",
+};
+
+static const char *const wanted_names[] = {
+    [MSK_WANTED_UNKNOWN] = "unknown",   [MSK_WANTED_RUNNING] = "running",
+    [MSK_WANTED_LEFT_OFF] = "left_off", [MSK_WANTED_STOPPED] = "stopped",
+    [MSK_WANTED_ERROR] = "error",
+};
+
+void
+msk_move_row_free(MskMoveRow *self)
+{
+    g_free(self->uuid);
+    g_free(self->instance_uuid);
+    g_free(self->instance_name);
+    g_free(self->message);
+    g_free(self->dest_host);
+    g_free(self);
+}
+
+const char *
+msk_move_status_name(MskMoveStatus status)
+{
+    g_assert((unsigned) status < G_N_ELEMENTS(status_names));
+    return status_names[status];
+}
+
+/* ---- writing ----------------------------------------------------------------------------- */
+
+typedef struct {
+    const MskClaimRef *ref;
+    const char *source_host;
+    MskMoveRow *const *rows;
+    size_t n_rows;
+} Save;
+
+static bool
+save_vmove(MskDb *db, const Save *save, const MskMoveRow *row, GError **error)
+{
+    int64_t one = 0;
+    int known = msk_db_number(db, "SELECT 1 FROM vmoves WHERE uuid = ?",
+                              MSK_DB_ARGS(MSK_DB_T(row->uuid)), &one, error);
+    g_autofree char *now = known >= 0 ? msk_store_now_text(db, error) : NULL;
+    g_autofree char *start = msk_db_format_time(row->start_us);
+    g_autofree char *end = msk_db_format_time(row->end_us);
+    const char *sql =
+        known == 0
+            ? "INSERT INTO vmoves (created_at, instance_uuid, instance_name, source_host, "
+              "dest_host, start_time, end_time, type, status, message, uuid, notification_uuid, "
+              "deleted) VALUES (?, ?, ?, ?, ?, ?, ?, 'evacuation', ?, ?, ?, ?, 0)"
+            : "UPDATE vmoves SET updated_at = ?, instance_uuid = ?, instance_name = ?, "
+              "source_host = ?, dest_host = ?, start_time = ?, end_time = ?, type = 'evacuation', "
+              "status = ?, message = ? WHERE uuid = ? AND notification_uuid = ? AND deleted = 0";
+
+    return now != NULL &&
+           msk_db_run(db, sql,
+                      MSK_DB_ARGS(MSK_DB_T(now), MSK_DB_T(row->instance_uuid),
+                                  MSK_DB_T(row->instance_name != NULL ? row->instance_name : ""),
+                                  MSK_DB_T(save->source_host), MSK_DB_T(row->dest_host),
+                                  MSK_DB_T(start), MSK_DB_T(end),
+                                  MSK_DB_T(status_names[row->status]),
+                                  MSK_DB_T(msk_move_has_ended(row) ? row->message : NULL),
+                                  MSK_DB_T(row->uuid), MSK_DB_T(save->ref->notification_uuid)),
+                      NULL, error);
+}
+
+bool
+msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wanted, bool locked,
+                           GError **error)
+{
+    return msk_db_run(
+        db, "REPLACE INTO masakari_c_move_states (vmove_uuid, wanted, locked) VALUES (?, ?, ?)",
+        MSK_DB_ARGS(MSK_DB_T(vmove_uuid), MSK_DB_T(wanted_names[wanted]), MSK_DB_I(locked)), NULL,
+        error);
+}
+
+static MskStoreResult
+save_work(MskDb *db, void *data, GError **error)
+{
+    const Save *save = data;
+    MskStoreResult result = msk_store_check_claim(db, save->ref, error);
+
+    for (size_t i = 0; result == MSK_STORE_DONE && i < save->n_rows; i++) {
+        const MskMoveRow *row = save->rows[i];
+
+        if (!save_vmove(db, save, row, error) ||
+            !msk_store_write_move_state(db, row->uuid, row->wanted, row->locked, error)) {
+            result = MSK_STORE_FAILED;
+        }
+    }
+    return result;
+}
+
+MskStoreResult
+msk_store_moves_save(MskStore *self, const MskClaimRef *ref, const char *source_host,
+                     MskMoveRow *const *rows, size_t n_rows, GError **error)
+{
+    return msk_store_write(self, save_work, &(Save){ref, source_host, rows, n_rows}, error);
+}
+
+/* ---- reading ----------------------------------------------------------------------------- */
+
+static void *
+read_move(MskDbStatement *row)
+{
+    MskMoveRow *self = g_new0(MskMoveRow, 1);
+
+    self->uuid = msk_db_dup(row, 0);
+    self->instance_uuid = msk_db_dup(row, 1);
+    self->instance_name = msk_db_dup(row, 2);
+    self->status = (MskMoveStatus) MSK_ROWS_INDEX(status_names, msk_db_text(row, 3));
+    self->message = msk_db_dup(row, 4);
+    self->dest_host = msk_db_dup(row, 5);
+    self->start_us = msk_db_time(row, 6);
+    self->end_us = msk_db_time(row, 7);
+    self->wanted = (MskWanted) MSK_ROWS_INDEX(wanted_names, msk_db_text(row, 8));
+    self->locked = msk_db_int(row, 9) != 0;
+    return self;
+}
+
+typedef struct {
+    const char *sql; /* with one value */
+    const char *value;
+    GPtrArray *moves;
+} List;
+
+static MskStoreResult
+list_work(MskDb *db, void *data, GError **error)
+{
+    List *list = data;
+
+    g_clear_pointer(&list->moves, g_ptr_array_unref);
+    list->moves = msk_rows_read(db, list->sql, MSK_DB_ARGS(MSK_DB_T(list->value)), read_move,
+                                (GDestroyNotify) msk_move_row_free, error);
+    return list->moves != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+list_moves(MskStore *self, const char *sql, const char *value, GPtrArray **ret, GError **error)
+{
+    List list = {.sql = sql, .value = value};
+    MskStoreResult result = msk_store_look(self, list_work, &list, error);
+
+    return msk_rows_hand_over_list(result, ret, list.moves);
+}
+
+MskStoreResult
+msk_store_moves_list(MskStore *self, const char *notification_uuid, GPtrArray **ret, GError **error)
+{
+    return list_moves(self, SELECT "t.notification_uuid = ? ORDER BY t.id", notification_uuid, ret,
+                      error);
+}
+
+MskStoreResult
+msk_store_moves_list_unfinished(MskStore *self, const char *source_host, GPtrArray **ret,
+                                GError **error)
+{
+    return list_moves(
+        self, SELECT "t.source_host = ? AND t.status IN ('ongoing', 'failed') ORDER BY t.id",
+        source_host, ret, error);
+}
+
+MskStoreResult
+msk_store_moves_list_open(MskStore *self, GPtrArray **ret, GError **error)
+{
+    return list_moves(self,
+                      SELECT
+                      "t.status IN ('pending', 'ongoing') AND t.notification_uuid IN (SELECT "
+                      "notification_uuid FROM notifications WHERE status = ? AND deleted = 0) "
+                      "ORDER BY t.id",
+                      "running", ret, error);
+}

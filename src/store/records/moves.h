@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * moves: the engine's view of the table vmoves. What only the engine needs of a move is beside it,
+ * in masakari_c_move_states.
+ */
+
+#include "store/records/claims.h"
+
+typedef enum {
+    MSK_MOVE_PENDING,
+    MSK_MOVE_ONGOING, /* a request may have been sent */
+    MSK_MOVE_SUCCEEDED,
+    MSK_MOVE_IGNORED, /* nothing had to be done, for example because the instance was deleted */
+    MSK_MOVE_FAILED,
+} MskMoveStatus;
+
+/* The state that an instance must have on its new host. It is stored before the first request,
+ * because a reset or a failed evacuation puts the instance in error and hides its earlier state. */
+typedef enum {
+    MSK_WANTED_UNKNOWN,
+    MSK_WANTED_RUNNING,
+    MSK_WANTED_LEFT_OFF, /* it is stopped, and its evacuation leaves it so */
+    MSK_WANTED_STOPPED,  /* its evacuation starts it, although it did not run */
+    MSK_WANTED_ERROR,    /* the same, and it was in error */
+} MskWanted;
+
+typedef struct {
+    char *uuid; /* of the row */
+    char *instance_uuid;
+    char *instance_name; /* (nullable) */
+    MskMoveStatus status;
+    char *message;    /* (nullable) stored only once it has ended */
+    char *dest_host;  /* (nullable) */
+    int64_t start_us; /* since the epoch; 0: not yet */
+    int64_t end_us;
+    MskWanted wanted;
+    bool locked; /* by the engine */
+} MskMoveRow;
+
+void msk_move_row_free(MskMoveRow *self);
+
+/** msk_move_status_name: Returns: (static) as the REST API shows it. */
+const char *msk_move_status_name(MskMoveStatus status);
+
+static inline bool
+msk_move_has_ended(const MskMoveRow *self)
+{
+    return self->status != MSK_MOVE_PENDING && self->status != MSK_MOVE_ONGOING;
+}
+
+/** msk_store_moves_save: inserts or updates @rows in one transaction.
+ *  Returns: DONE, LOST. When DONE, they outlive a power cut. */
+MskStoreResult msk_store_moves_save(MskStore *self, const MskClaimRef *ref, const char *source_host,
+                                    MskMoveRow *const *rows, size_t n_rows,
+                                    GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_moves_list: @ret: (element-type MskMoveRow) those of a notification, the oldest first.
+ *  Returns: DONE. */
+MskStoreResult msk_store_moves_list(MskStore *self, const char *notification_uuid, GPtrArray **ret,
+                                    GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_moves_list_unfinished: the same for those from a host that have failed or are ongoing,
+ *  of any notification. */
+MskStoreResult msk_store_moves_list_unfinished(MskStore *self, const char *source_host,
+                                               GPtrArray **ret,
+                                               GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_moves_list_open: the same for the pending and ongoing ones of all running recoveries.
+ */
+MskStoreResult msk_store_moves_list_open(MskStore *self, GPtrArray **ret,
+                                         GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/db/store_private.h"
+
+#include "base/error.h"
+#include "store/records/purge.h"
+#include "store/tables/rows.h"
+
+#include <string.h>
+
+/* One transaction removes at most so many rows, so that other writers wait only briefly. */
+#define BATCH 500
+
+#define MAX_DEPENDENTS 4
+
+/* Rows of another table that are removed with a row. @column: has that row's key, and an index. */
+typedef struct {
+    const char *table;
+    const char *column;
+} Dependent;
+
+/* In the order of the Python tool, which matters when the rows are limited: those that refer to
+ * others come first. */
+static const struct {
+    const char *table;
+    const char *key; /* names the row in other tables */
+    const char *condition;
+    const char *order;
+    Dependent dependents[MAX_DEPENDENTS];
+} kinds[] = {
+    {"hosts",
+     "uuid",
+     "deleted_at < ?",
+     "deleted_at, id",
+     {{"masakari_c_host_states", "host_uuid"}, {"masakari_c_down_instances", "host_uuid"}}},
+    {"vmoves",
+     "uuid",
+     "deleted_at < ? OR NOT EXISTS (SELECT 1 FROM notifications n WHERE n.notification_uuid = "
+     "vmoves.notification_uuid)",
+     "deleted_at, id",
+     {{"masakari_c_move_states", "vmove_uuid"}}},
+    {"notifications",
+     "notification_uuid",
+     "updated_at < ? AND status IN ('finished', 'failed', 'ignored') AND NOT EXISTS (SELECT 1 FROM "
+     "masakari_c_claims c WHERE c.notification_uuid = notifications.notification_uuid AND "
+     "c.state <> 'ended')",
+     "status, id",
+     {{"masakari_c_claims", "notification_uuid"},
+      {"masakari_c_reserved_hosts", "notification_uuid"},
+      {"masakari_c_events", "notification_uuid"},
+      {"logbooks", "uuid"}}},
+    {"failover_segments",
+     "uuid",
+     "deleted_at < ? AND NOT EXISTS (SELECT 1 FROM hosts h WHERE h.failover_segment_id = "
+     "failover_segments.uuid)",
+     "deleted_at, id",
+     {{"masakari_c_pauses", "segment_uuid"}}},
+};
+
+G_STATIC_ASSERT(G_N_ELEMENTS(kinds) == MSK_PURGED_TABLES);
+
+/* Moves that lose their notification go with it. */
+static const size_t turns[] = {0, 1, 2, 1, 3};
+
+typedef struct {
+    size_t kind;
+    const char *before; /* as a datetime column keeps it */
+    int64_t limit;
+    GArray *ids;     /* of int64_t: the rows to remove, ascending */
+    unsigned next;   /* the first of @ids in this batch */
+    int64_t removed; /* by the last transaction */
+} Purge;
+
+static void
+purge_clear(Purge *self)
+{
+    g_clear_pointer(&self->ids, g_array_unref);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Purge, purge_clear)
+
+static int
+compare_ids(const void *a, const void *b)
+{
+    int64_t left = *(const int64_t *) a;
+    int64_t right = *(const int64_t *) b;
+
+    return left < right ? -1 : left > right;
+}
+
+/* Searches once, and without the writers' lock: a search for each batch would read the table again
+ * and again. */
+static MskStoreResult
+find_work(MskDb *db, void *data, GError **error)
+{
+    Purge *purge = data;
+    g_autofree char *sql =
+        g_strdup_printf("SELECT id FROM %s WHERE %s ORDER BY %s LIMIT ?", kinds[purge->kind].table,
+                        kinds[purge->kind].condition, kinds[purge->kind].order);
+    g_autoptr(MskDbStatement) found =
+        msk_db_query(db, sql, MSK_DB_ARGS(MSK_DB_T(purge->before), MSK_DB_I(purge->limit)), error);
+    int more = found != NULL ? msk_db_step(found, error) : -1;
+
+    g_array_set_size(purge->ids, 0);
+    for (; more == 1; more = msk_db_step(found, error)) {
+        int64_t id = msk_db_int(found, 0);
+
+        g_array_append_val(purge->ids, id);
+    }
+    /* Rows with adjacent ids share pages, which are then written once and not for each status. */
+    g_array_sort(purge->ids, compare_ids);
+    return more < 0 ? MSK_STORE_FAILED : MSK_STORE_DONE;
+}
+
+/* Returns: (transfer full) "?, ?, ?" */
+static char *
+placeholders(size_t n)
+{
+    GString *text = g_string_new("?");
+
+    for (size_t i = 1; i < n; i++) {
+        g_string_append(text, ", ?");
+    }
+    return g_string_free(text, FALSE);
+}
+
+static void *
+read_key_if_due(MskDbStatement *row)
+{
+    return msk_db_int(row, 1) != 0 ? msk_db_dup(row, 0) : NULL;
+}
+
+/* The condition is checked again, since a notification may have been retried after the search. It
+ * is not in the WHERE clause, where the database might prefer another index to the primary key.
+ * Returns: (transfer full) (nullable) the keys of the batch; NULL for a row that has to stay. */
+static GPtrArray *
+read_keys(MskDb *db, const Purge *purge, GError **error)
+{
+    size_t n = MIN(purge->ids->len - purge->next, BATCH);
+    g_autofree char *marks = placeholders(n);
+    g_autofree char *sql = g_strdup_printf(
+        "SELECT %s, CASE WHEN %s THEN 1 ELSE 0 END FROM %s WHERE id IN (%s)",
+        kinds[purge->kind].key, kinds[purge->kind].condition, kinds[purge->kind].table, marks);
+    g_autofree MskDbValue *values = g_new(MskDbValue, 1 + n);
+
+    values[0] = MSK_DB_T(purge->before);
+    for (size_t i = 0; i < n; i++) {
+        values[1 + i] = MSK_DB_I(g_array_index(purge->ids, int64_t, purge->next + i));
+    }
+    return msk_rows_read(db, sql, values, 1 + n, read_key_if_due, g_free, error);
+}
+
+static bool
+remove_rows(MskDb *db, const char *table, const char *column, const MskDbValue *keys, size_t n_keys,
+            GError **error)
+{
+    g_autofree char *marks = placeholders(n_keys);
+    g_autofree char *sql = g_strdup_printf("DELETE FROM %s WHERE %s IN (%s)", table, column, marks);
+
+    return n_keys == 0 || msk_db_run(db, sql, keys, n_keys, NULL, error);
+}
+
+static MskStoreResult
+remove_work(MskDb *db, void *data, GError **error)
+{
+    Purge *purge = data;
+    const Dependent *dependents = kinds[purge->kind].dependents;
+    const char *tuning = db->driver->for_bulk_work;
+
+    if (tuning != NULL && !db->driver->script(db, tuning, error)) {
+        return MSK_STORE_FAILED;
+    }
+    g_autoptr(GPtrArray) keys = read_keys(db, purge, error);
+    g_autofree MskDbValue *values = g_new(MskDbValue, BATCH);
+    size_t n = 0;
+
+    if (keys == NULL) {
+        return MSK_STORE_FAILED;
+    }
+    for (unsigned i = 0; i < keys->len; i++) {
+        if (keys->pdata[i] != NULL) {
+            values[n++] = MSK_DB_T(keys->pdata[i]);
+        }
+    }
+    for (size_t i = 0; i < MAX_DEPENDENTS && dependents[i].table != NULL; i++) {
+        if (!remove_rows(db, dependents[i].table, dependents[i].column, values, n, error)) {
+            return MSK_STORE_FAILED;
+        }
+    }
+    purge->removed = (int64_t) n;
+    return remove_rows(db, kinds[purge->kind].table, kinds[purge->kind].key, values, n, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+now_work(MskDb *db, void *data, GError **error)
+{
+    return db->driver->now_us(db, data, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+/* The events of operators' commands, which belong to no notification. They are few. */
+static MskStoreResult
+remove_loose_events(MskDb *db, void *data, GError **error)
+{
+    return msk_db_run(
+               db, "DELETE FROM masakari_c_events WHERE notification_uuid = '' AND happened_at < ?",
+               MSK_DB_ARGS(MSK_DB_I(*(const int64_t *) data)), NULL, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+const char *
+msk_store_purged_table(size_t index)
+{
+    return kinds[index].table;
+}
+
+bool
+msk_store_purge(MskStore *self, int64_t age_s, int64_t max_rows, int64_t ret[MSK_PURGED_TABLES],
+                GError **error)
+{
+    int64_t now_us = 0;
+    int64_t left = max_rows > 0 ? max_rows : INT64_MAX;
+
+    if (msk_store_read(self, now_work, &now_us, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    int64_t before_us = now_us - age_s * G_USEC_PER_SEC;
+    g_autofree char *before = msk_db_format_moment(before_us);
+
+    memset(ret, 0, sizeof(int64_t) * MSK_PURGED_TABLES);
+    for (size_t i = 0; left > 0 && i < G_N_ELEMENTS(turns); i++) {
+        g_auto(Purge) purge = {.kind = turns[i],
+                               .before = before,
+                               .limit = left,
+                               .ids = g_array_new(FALSE, FALSE, sizeof(int64_t))};
+
+        if (msk_store_read(self, find_work, &purge, error) != MSK_STORE_DONE) {
+            return false;
+        }
+        for (; purge.next < purge.ids->len; purge.next += BATCH) {
+            if (msk_store_write(self, remove_work, &purge, error) != MSK_STORE_DONE) {
+                return false;
+            }
+            ret[purge.kind] += purge.removed;
+            left -= purge.removed;
+        }
+    }
+    return msk_store_write(self, remove_loose_events, &before_us, error) == MSK_STORE_DONE;
+}

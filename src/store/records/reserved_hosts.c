@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/records/reserved_hosts.h"
+
+#include "store/db/store_private.h"
+#include "store/tables/rows.h"
+
+typedef struct {
+    const MskClaimRef *ref;
+    const char *host_uuid;
+    char *taken; /* (nullable) the uuid of the host that the notification has */
+} Reservation;
+
+static MskStoreResult
+find_work(MskDb *db, void *data, GError **error)
+{
+    Reservation *self = data;
+    g_autoptr(GPtrArray) uuids = msk_rows_read_texts(
+        db, "SELECT host_uuid FROM masakari_c_reserved_hosts WHERE notification_uuid = ?",
+        MSK_DB_ARGS(MSK_DB_T(self->ref->notification_uuid)), error);
+
+    if (uuids == NULL) {
+        return MSK_STORE_FAILED;
+    }
+    g_free(self->taken);
+    self->taken = uuids->len > 0 ? g_ptr_array_steal_index(uuids, 0) : NULL;
+    return self->taken != NULL ? MSK_STORE_DONE : MSK_STORE_NOT_FOUND;
+}
+
+MskStoreResult
+msk_store_reserved_find(MskStore *self, const char *notification_uuid, char **ret_host_uuid,
+                        GError **error)
+{
+    Reservation reservation = {.ref = &(MskClaimRef){.notification_uuid = notification_uuid}};
+    MskStoreResult result = msk_store_look(self, find_work, &reservation, error);
+
+    if (result == MSK_STORE_DONE) {
+        *ret_host_uuid = g_steal_pointer(&reservation.taken);
+    }
+    g_free(reservation.taken);
+    return result;
+}
+
+/* Returns: DONE if the claim has this very host, NOT_FOUND if it has not; LOST. */
+static MskStoreResult
+check_taken(MskDb *db, Reservation *self, GError **error)
+{
+    MskStoreResult result = msk_store_check_claim(db, self->ref, error);
+
+    if (result == MSK_STORE_DONE) {
+        result = find_work(db, self, error);
+    }
+    return result == MSK_STORE_DONE && g_strcmp0(self->taken, self->host_uuid) != 0
+               ? MSK_STORE_NOT_FOUND
+               : result;
+}
+
+static MskStoreResult
+take_work(MskDb *db, void *data, GError **error)
+{
+    Reservation *self = data;
+    MskStoreResult result = check_taken(db, self, error);
+    int64_t changes = 0;
+
+    if (result != MSK_STORE_NOT_FOUND) {
+        return result;
+    }
+    g_autofree char *now = msk_store_now_text(db, error);
+
+    if (now == NULL ||
+        !msk_db_run(db,
+                    "UPDATE hosts SET updated_at = ?, reserved = 0 WHERE uuid = ? AND reserved = 1 "
+                    "AND on_maintenance = 0 AND deleted = 0",
+                    MSK_DB_ARGS(MSK_DB_T(now), MSK_DB_T(self->host_uuid)), &changes, error)) {
+        return MSK_STORE_FAILED;
+    }
+    if (changes == 0) {
+        return MSK_STORE_NOT_FOUND;
+    }
+    return msk_db_run(
+               db,
+               "REPLACE INTO masakari_c_reserved_hosts (notification_uuid, host_uuid) "
+               "VALUES (?, ?)",
+               MSK_DB_ARGS(MSK_DB_T(self->ref->notification_uuid), MSK_DB_T(self->host_uuid)), NULL,
+               error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+return_work(MskDb *db, void *data, GError **error)
+{
+    Reservation *self = data;
+    MskStoreResult result = check_taken(db, self, error);
+
+    if (result != MSK_STORE_DONE) {
+        return result == MSK_STORE_NOT_FOUND ? MSK_STORE_DONE : result;
+    }
+    g_autofree char *now = msk_store_now_text(db, error);
+
+    return now != NULL &&
+                   msk_db_run(db, "UPDATE hosts SET updated_at = ?, reserved = 1 WHERE uuid = ?",
+                              MSK_DB_ARGS(MSK_DB_T(now), MSK_DB_T(self->host_uuid)), NULL, error) &&
+                   msk_db_run(db,
+                              "DELETE FROM masakari_c_reserved_hosts WHERE notification_uuid = ?",
+                              MSK_DB_ARGS(MSK_DB_T(self->ref->notification_uuid)), NULL, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+write_reservation(MskStore *self, MskStoreWork work, const MskClaimRef *ref, const char *host_uuid,
+                  GError **error)
+{
+    Reservation reservation = {.ref = ref, .host_uuid = host_uuid};
+    MskStoreResult result = msk_store_write(self, work, &reservation, error);
+
+    g_free(reservation.taken);
+    return result;
+}
+
+MskStoreResult
+msk_store_reserved_take(MskStore *self, const MskClaimRef *ref, const char *host_uuid,
+                        GError **error)
+{
+    return write_reservation(self, take_work, ref, host_uuid, error);
+}
+
+MskStoreResult
+msk_store_reserved_return(MskStore *self, const MskClaimRef *ref, const char *host_uuid,
+                          GError **error)
+{
+    return write_reservation(self, return_work, ref, host_uuid, error);
+}

@@ -1,0 +1,484 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The rows here are written as the engines of the first two releases wrote them. */
+
+#include "store/records/event_rows.h"
+#include "store/records/moves.h"
+#include "store/records/reserved_hosts.h"
+#include "store/records/upgrade.h"
+#include "store/test_fixture.h"
+
+#define ENGINE "aaaaaaaa-0000-4000-8000-000000000001"
+
+#define REPORTED    "'2026-01-01 00:00:00'"
+#define REPORTED_US INT64_C(1767225600000000)
+#define MOVED       "'2026-01-01 00:01:00'"
+#define MOVED_US    (REPORTED_US + G_TIME_SPAN_MINUTE)
+#define ENDED_US    (REPORTED_US + G_TIME_SPAN_HOUR)
+#define LATER       "'2026-01-02 00:00:00'"
+
+#define HOST_STOPPED    "{\"event\": \"STOPPED\", \"host_status\": \"NORMAL\"}"
+#define PROCESS_STOPPED "{\"event\": \"STOPPED\", \"process_name\": \"nova-compute\"}"
+#define RETRY_DUE       "retry 01767225700000000 "
+#define RETRY_IN_2096   "retry 04000000000000000 "
+
+typedef enum {
+    NOT_INTERRUPTED,
+    WITHIN_STATES, /* only on a server, where each change of a table commits */
+    AFTER_STATES,
+    AFTER_CONVERSION, /* its rows are committed, and its step is not */
+} Interruption;
+
+typedef struct {
+    int format;
+    Interruption interruption;
+} Variant;
+
+typedef struct {
+    Fixture fixture;
+    MskDb *db;
+    int format;
+} World;
+
+static void G_GNUC_PRINTF(2, 3) run(const World *self, const char *format, ...)
+{
+    g_autoptr(GError) error = NULL;
+    va_list arguments;
+
+    va_start(arguments, format);
+    g_autofree char *sql = g_strdup_vprintf(format, arguments);
+
+    va_end(arguments);
+    bool done = self->db->driver->script(self->db, sql, &error);
+
+    g_assert_no_error(error);
+    g_assert_true(done);
+}
+
+static int64_t
+count(const World *self, const char *what)
+{
+    g_autofree char *sql = g_strconcat("SELECT COUNT(*) FROM ", what, NULL);
+    int64_t number = -1;
+
+    g_assert_cmpint(msk_db_number(self->db, sql, MSK_DB_NO_ARGS, &number, NULL), ==, 1);
+    return number;
+}
+
+static const MskMigration *
+find_step(const char *suffix)
+{
+    const MskMigration *step = fixture_driver()->migrations;
+
+    while (!g_str_has_suffix(step->name, suffix)) {
+        step++;
+    }
+    return step;
+}
+
+static void
+world_init(World *self, int format)
+{
+    const MskMigration *end = find_step(format == 1 ? "-guests" : "-indexes");
+
+    fixture_init_empty(&self->fixture);
+    self->db = fixture_db(&self->fixture, MSK_DB_CREATE);
+    self->format = format;
+    run(self, "CREATE TABLE masakari_c_migrations (name VARCHAR(64) NOT NULL PRIMARY KEY, "
+              "applied_at DATETIME NOT NULL)");
+    for (const MskMigration *step = fixture_driver()->migrations; step < end; step++) {
+        run(self, "%s", step->sql);
+        if (step->adds == NULL) {
+            run(self, "INSERT INTO masakari_c_migrations VALUES ('%s', " REPORTED ")", step->name);
+        }
+    }
+    run(self, "INSERT INTO failover_segments (uuid, name, service_type, recovery_method, deleted) "
+              "VALUES ('s', 'segment', 'COMPUTE', 'auto', 0)");
+}
+
+static void
+world_clear(World *self)
+{
+    msk_db_close(self->db);
+    fixture_clear(&self->fixture);
+}
+
+static bool
+sync_all(const World *self, GError **error)
+{
+    MskStoreOptions options = fixture_options(&self->fixture);
+
+    return msk_store_sync(&options, NULL, error);
+}
+
+static void
+upgrade(World *self, Interruption interruption)
+{
+    g_autoptr(GError) failure = NULL;
+
+    if (interruption != NOT_INTERRUPTED) {
+        g_assert_true(msk_upgrade_prepare_step(self->db, find_step("-states"), &failure));
+        run(self, "%s", find_step("-states")->sql);
+    }
+    if (interruption == WITHIN_STATES) {
+        run(self, "DROP TABLE masakari_c_move_states");
+    } else if (interruption == AFTER_CONVERSION) {
+        g_assert_true(msk_upgrade_prepare_step(self->db, find_step("-converted"), &failure));
+    }
+    bool done = sync_all(self, &failure);
+
+    g_assert_no_error(failure);
+    g_assert_true(done);
+    fixture_open(&self->fixture);
+    ASSERT_DONE(msk_store_engine_register(self->fixture.store, ENGINE, "new", 60000, error));
+}
+
+/* ---- what an earlier engine has left ----------------------------------------------------- */
+
+static void
+add_host(const World *self, const char *name, bool on_maintenance, const char *updated_at)
+{
+    run(self,
+        "INSERT INTO hosts (uuid, name, type, control_attributes, failover_segment_id, reserved, "
+        "on_maintenance, updated_at, deleted) VALUES ('%s', '%s', 'COMPUTE', 'SSH', 's', 0, %d, "
+        "%s, 0)",
+        name, name, on_maintenance, updated_at);
+}
+
+static void
+add_notification(const World *self, const char *uuid, const char *host, const char *type,
+                 const char *payload, const char *status)
+{
+    run(self,
+        "INSERT INTO notifications (notification_uuid, source_host_uuid, type, payload, status, "
+        "created_at, generated_time, deleted) VALUES ('%s', '%s', '%s', '%s', '%s', " REPORTED
+        ", " REPORTED ", 0)",
+        uuid, host, type, payload, status);
+}
+
+/* @subject, @words: "" for NULL. */
+static void
+add_claim(const World *self, const char *uuid, const char *status, const char *subject,
+          const char *words)
+{
+    bool is_active = g_str_equal(status, "running");
+
+    run(self,
+        "INSERT INTO masakari_c_claims (notification_uuid, engine_uuid, epoch, attempt, state, "
+        "claimed_at, ended_at, subject, saved_state) VALUES ('%s', 'old', 1, 1, '%s', 1, "
+        "NULLIF(%" G_GINT64_FORMAT ", 0), NULLIF('%s', ''), NULLIF('%s', ''))",
+        uuid, is_active ? "active" : "ended", is_active ? 0 : ENDED_US, subject, words);
+}
+
+static void
+add_move(const World *self, const char *uuid, const char *notification_uuid, const char *status,
+         const char *words)
+{
+    run(self,
+        "INSERT INTO vmoves (uuid, notification_uuid, instance_uuid, instance_name, status, "
+        "created_at, deleted) VALUES ('%s', '%s', 'i', 'vm', '%s', " MOVED ", 0)",
+        uuid, notification_uuid, status);
+    run(self, "INSERT INTO masakari_c_moves VALUES ('%s', '%s')", uuid, words);
+}
+
+/* ---- instances --------------------------------------------------------------------------- */
+
+typedef enum { TAKEN_OVER, SECOND_ATTEMPT, RETRIED, NOT_CLAIMED, N_WAYS } Way;
+
+static const struct {
+    const char *status;
+    const char *words;
+    Way way;
+    MskInstanceState state;
+} instances[] = {
+    {"running", "", TAKEN_OVER, {MSK_PHASE_STOP, MSK_OWN_STOP_NONE}},
+    {"running", "asking", TAKEN_OVER, {MSK_PHASE_STOP, MSK_OWN_STOP_NONE}},
+    {"running", "asking stopped-before", TAKEN_OVER, {MSK_PHASE_STOP, MSK_OWN_STOP_REQUESTED}},
+    {"running", "stopping stop-ordered", TAKEN_OVER, {MSK_PHASE_STOP, MSK_OWN_STOP_REQUESTED}},
+    {"running",
+     "starting stop-ordered stop-unsure",
+     TAKEN_OVER,
+     {MSK_PHASE_START, MSK_OWN_STOP_UNANSWERED}},
+    {"running", "confirming", TAKEN_OVER, {MSK_PHASE_CONFIRM, MSK_OWN_STOP_NONE}},
+    {"error", "starting stop-ordered", SECOND_ATTEMPT, {MSK_PHASE_START, MSK_OWN_STOP_REQUESTED}},
+    {"failed", RETRY_DUE, RETRIED, {MSK_PHASE_STOP, MSK_OWN_STOP_NONE}},
+    {"failed",
+     RETRY_DUE "starting stop-ordered",
+     RETRIED,
+     {MSK_PHASE_START, MSK_OWN_STOP_REQUESTED}},
+    {"failed", RETRY_IN_2096 "starting", NOT_CLAIMED, {0}},
+    {"failed", "starting", NOT_CLAIMED, {0}},
+    {"finished", "confirming", NOT_CLAIMED, {0}},
+};
+
+static void
+add_instances(const World *self)
+{
+    add_host(self, "h", false, "NULL");
+    for (size_t i = 0; i < G_N_ELEMENTS(instances); i++) {
+        g_autofree char *uuid = g_strdup_printf("vm%zu", i);
+        const char *words = instances[i].words;
+
+        add_notification(self, uuid, "h", "VM", "{}", instances[i].status);
+        add_claim(self, uuid, instances[i].status, g_str_has_prefix(words, "retry") ? "retry" : "",
+                  words);
+    }
+    /* A cancelled retry kept its words, and lost its subject. */
+    add_notification(self, "cancelled", "h", "VM", "{}", "failed");
+    add_claim(self, "cancelled", "failed", "", RETRY_DUE);
+}
+
+static const MskClaim *
+find_claim(const GPtrArray *claims, const char *uuid)
+{
+    for (unsigned i = 0; claims != NULL && i < claims->len; i++) {
+        const MskClaim *claim = g_ptr_array_index(claims, i);
+
+        if (g_str_equal(claim->notification->uuid, uuid)) {
+            return claim;
+        }
+    }
+    return NULL;
+}
+
+static void
+check_instances(const World *self)
+{
+    MskStore *store = self->fixture.store;
+    GPtrArray *claims[N_WAYS] = {0};
+
+    ASSERT_DONE(
+        msk_store_claim_take_over(store, ENGINE, NULL, NULL, 99, &claims[TAKEN_OVER], error));
+    ASSERT_DONE(msk_store_claim_error(store, ENGINE, 0, 99, &claims[SECOND_ATTEMPT], error));
+    ASSERT_DONE(msk_store_claim_retry(store, ENGINE, 99, &claims[RETRIED], error));
+    for (size_t i = 0; i < G_N_ELEMENTS(instances); i++) {
+        g_autofree char *uuid = g_strdup_printf("vm%zu", i);
+        const MskClaim *claim = find_claim(claims[instances[i].way], uuid);
+
+        g_test_message("%s: %s", instances[i].status, instances[i].words);
+        for (Way way = 0; way < NOT_CLAIMED; way++) {
+            g_assert_cmpint(find_claim(claims[way], uuid) != NULL, ==, way == instances[i].way);
+        }
+        if (claim != NULL) {
+            g_assert_cmpint(claim->instance.phase, ==, instances[i].state.phase);
+            g_assert_cmpint(claim->instance.own_stop, ==, instances[i].state.own_stop);
+        }
+    }
+    g_assert_null(find_claim(claims[RETRIED], "cancelled"));
+    /* One instance and one host wait for a later attempt. */
+    g_assert_cmpint(count(self, "masakari_c_claims WHERE retry_at = 4000000000000000"), ==, 2);
+    for (Way way = 0; way < NOT_CLAIMED; way++) {
+        g_ptr_array_unref(claims[way]);
+    }
+}
+
+/* ---- moves ------------------------------------------------------------------------------- */
+
+static const struct {
+    const char *status;
+    const char *words;
+    MskWanted wanted;
+    bool locked;
+} moves[] = {
+    {"pending", "1 pending unknown", MSK_WANTED_UNKNOWN, false},
+    {"ongoing", "1 ongoing active lock-ours", MSK_WANTED_RUNNING, true},
+    {"ongoing", "1 ongoing active busy off", MSK_WANTED_RUNNING, false},
+    {"ongoing", "1 ongoing stopped off", MSK_WANTED_LEFT_OFF, false},
+    {"ongoing", "2 ongoing stopped busy off lock-ours", MSK_WANTED_STOPPED, true},
+    {"ongoing", "1 ongoing paused", MSK_WANTED_STOPPED, false},
+    {"ongoing", "1 ongoing resized", MSK_WANTED_RUNNING, false},
+    {"ongoing", "1 ongoing resized off", MSK_WANTED_STOPPED, false},
+    {"failed", "3 over error", MSK_WANTED_ERROR, false},
+    {"failed", "1 over active", MSK_WANTED_RUNNING, false},
+    {"succeeded", "1 over active lock-ours", MSK_WANTED_RUNNING, true},
+    {"failed", "", MSK_WANTED_UNKNOWN, false},
+};
+
+static void
+add_moves(const World *self)
+{
+    for (size_t i = 0; i < G_N_ELEMENTS(moves); i++) {
+        g_autofree char *uuid = g_strdup_printf("move%zu", i);
+
+        add_move(self, uuid, "moving", moves[i].status, moves[i].words);
+    }
+    run(self, "INSERT INTO masakari_c_reserved_hosts VALUES ('moving', 'spare')");
+}
+
+static void
+check_moves(const World *self)
+{
+    g_autoptr(GPtrArray) rows = NULL;
+    g_autofree char *reserved = NULL;
+
+    ASSERT_DONE(msk_store_moves_list(self->fixture.store, "moving", &rows, error));
+    g_assert_cmpuint(rows->len, ==, G_N_ELEMENTS(moves));
+    for (size_t i = 0; i < G_N_ELEMENTS(moves); i++) {
+        const MskMoveRow *row = g_ptr_array_index(rows, i);
+
+        g_test_message("%s: %s", moves[i].status, moves[i].words);
+        g_assert_cmpstr(msk_move_status_name(row->status), ==, moves[i].status);
+        g_assert_cmpint(row->wanted, ==, moves[i].wanted);
+        g_assert_cmpint(row->locked, ==, moves[i].locked);
+    }
+    ASSERT_DONE(msk_store_reserved_find(self->fixture.store, "moving", &reserved, error));
+    g_assert_cmpstr(reserved, ==, "spare");
+    g_assert_cmpint(count(self, "masakari_c_reserved_hosts"), ==, 1);
+}
+
+/* ---- hosts ------------------------------------------------------------------------------- */
+
+enum {
+    CLEARED = 1 << 0,     /* on_maintenance is 0 */
+    BY_OPERATOR = 1 << 1, /* who has set on_maintenance after the recovery */
+    HAS_MOVES = 1 << 2,
+    OF_PROCESS = 1 << 3,
+    BY_PYTHON = 1 << 4, /* there is no claim */
+};
+
+static const struct {
+    const char *name;
+    const char *status;
+    const char *subject;
+    const char *words;
+    unsigned flags;
+    MskHostState state;
+    int64_t n_evacuations;
+} hosts[] = {
+    {"held", "running", "host held", "", 0, MSK_HOST_SUSPECT, 0},
+    {"given-up", "failed", "retry", RETRY_IN_2096 "host 1 1 0", 0, MSK_HOST_SUSPECT, 0},
+    {"busy", "running", "host busy", "host 1 1 1 safe moving", HAS_MOVES, MSK_HOST_EVACUATING, 1},
+    {"no-room", "error", "", "host 1 1 1 safe", HAS_MOVES, MSK_HOST_EVACUATING, 1},
+    {"evacuated", "finished", "", "host 1 1 1 safe", HAS_MOVES, MSK_HOST_DOWN, 1},
+    {"empty", "finished", "", "", 0, MSK_HOST_DOWN, 1},
+    {"coming-back", "finished", "returning", "", 0, MSK_HOST_RETURNING, 1},
+    {"not-enabled", "finished", "returning", "", CLEARED, MSK_HOST_RETURNING, 1},
+    {"returned", "finished", "", "returned", CLEARED, MSK_HOST_IN_SERVICE, 1},
+    {"taken-back", "finished", "", "", CLEARED, MSK_HOST_IN_SERVICE, 1},
+    {"serviced", "finished", "", "", BY_OPERATOR, MSK_HOST_MAINTENANCE, 1},
+    {"returned-serviced", "finished", "", "returned", BY_OPERATOR, MSK_HOST_MAINTENANCE, 1},
+    {"ignored", "ignored", "", "", BY_OPERATOR, MSK_HOST_MAINTENANCE, 0},
+    {"no-compute", "finished", "", "", OF_PROCESS, MSK_HOST_DEGRADED, 0},
+    {"python", "finished", "", "", BY_PYTHON, MSK_HOST_MAINTENANCE, 1},
+};
+
+/* A host's notification has the host's name as its uuid, after "n-". */
+static void
+add_hosts(const World *self)
+{
+    for (size_t i = 0; i < G_N_ELEMENTS(hosts); i++) {
+        const char *name = hosts[i].name;
+        unsigned flags = hosts[i].flags;
+        g_autofree char *uuid = g_strconcat("n-", name, NULL);
+
+        add_host(self, name, !(flags & CLEARED), flags & BY_OPERATOR ? LATER : REPORTED);
+        add_notification(self, uuid, name, flags & OF_PROCESS ? "PROCESS" : "COMPUTE_HOST",
+                         flags & OF_PROCESS ? PROCESS_STOPPED : HOST_STOPPED, hosts[i].status);
+        if (!(flags & BY_PYTHON)) {
+            add_claim(self, uuid, hosts[i].status, hosts[i].subject, hosts[i].words);
+        }
+        if (flags & HAS_MOVES) {
+            add_move(self, uuid, uuid, "pending", "1 pending unknown");
+        }
+        if (self->format == 2 && !(flags & (CLEARED | BY_OPERATOR | BY_PYTHON))) {
+            run(self, "INSERT INTO masakari_c_reserved_hosts VALUES ('%s', '%s')", name, uuid);
+        }
+    }
+}
+
+static void
+check_hosts(const World *self)
+{
+    for (size_t i = 0; i < G_N_ELEMENTS(hosts); i++) {
+        MskHostState state = hosts[i].state;
+        g_autofree char *uuid = g_strconcat("n-", hosts[i].name, NULL);
+        g_autoptr(MskHostStatus) status = NULL;
+        int64_t n_evacuations = -1;
+
+        g_test_message("host %s", hosts[i].name);
+        ASSERT_DONE(msk_store_host_status(self->fixture.store, hosts[i].name, &status, error));
+        ASSERT_DONE(msk_store_events_count(self->fixture.store, hosts[i].name,
+                                           MSK_EVENT_HOST_EVACUATING, REPORTED_US, &n_evacuations,
+                                           error));
+        g_assert_cmpstr(msk_host_state_name(status->state), ==, msk_host_state_name(state));
+        g_assert_cmpint(status->host->on_maintenance, ==, state != MSK_HOST_IN_SERVICE);
+        g_assert_cmpint(n_evacuations, ==, hosts[i].n_evacuations);
+        if (state == MSK_HOST_IN_SERVICE || state == MSK_HOST_MAINTENANCE) {
+            continue;
+        }
+        g_assert_cmpstr(status->notification_uuid, ==, uuid);
+        g_assert_cmpint(status->reported_us, ==, REPORTED_US);
+        g_assert_cmpint(status->evacuating_us, ==, hosts[i].flags & HAS_MOVES ? MOVED_US : 0);
+        g_assert_cmpint(status->state_if_alive, ==, MSK_HOST_RETURNING);
+        /* Nothing says that it is still off, so it is fenced again. */
+        g_assert_null(status->proof_kind);
+        g_assert_cmpint(status->off_us, ==, 0);
+    }
+}
+
+/* ---- the tests --------------------------------------------------------------------------- */
+
+static void
+test_everything_is_converted(const void *data)
+{
+    const Variant *variant = data;
+    World world;
+
+    world_init(&world, variant->format);
+    add_instances(&world);
+    add_moves(&world);
+    add_hosts(&world);
+    upgrade(&world, variant->interruption);
+    check_hosts(&world);
+    check_moves(&world);
+    check_instances(&world);
+    world_clear(&world);
+}
+
+#define OLD_ENGINE "INSERT INTO masakari_c_engines (uuid, host, started_at, lease_until) VALUES "
+
+static void
+test_old_engines_have_to_stop(void)
+{
+    World world;
+    g_autoptr(GError) refusal = NULL;
+    g_autoptr(GError) late = NULL;
+    MskClaimRef frozen = {"n", "old", 1};
+
+    world_init(&world, 2);
+    add_notification(&world, "n", "h", "VM", "{}", "running");
+    add_claim(&world, "n", "running", "instance i", "starting");
+    run(&world, OLD_ENGINE "('old', 'ctl1', 1, 4000000000000000), ('dead', 'ctl2', 1, 2)");
+    g_assert_false(sync_all(&world, &refusal));
+    g_assert_error(refusal, MSK_STORE_OLD_ENGINE, MSK_ERROR_CONFLICT);
+    g_assert_nonnull(strstr(refusal->message, "running on ctl1, and"));
+    g_assert_cmpint(count(&world, "masakari_c_claims WHERE state = 'active'"), ==, 1);
+    run(&world, OLD_ENGINE "('more', 'ctl3', 1, 2)"); /* they go on as before */
+
+    run(&world, "UPDATE masakari_c_engines SET lease_until = 2");
+    upgrade(&world, NOT_INTERRUPTED);
+    ASSERT_RESULT(msk_store_claim_release(world.fixture.store, &frozen, error), MSK_STORE_LOST);
+    g_assert_false(world.db->driver->script(world.db, OLD_ENGINE "('late', 'ctl1', 1, 2)", &late));
+    g_assert_cmpint(count(&world, "masakari_c_engines"), ==, 1);
+    /* An engine of this release is no obstacle. */
+    g_assert_true(sync_all(&world, NULL));
+    g_assert_cmpint(count(&world, "masakari_c_engines"), ==, 1);
+    world_clear(&world);
+}
+
+int
+main(int argc, char **argv)
+{
+    g_test_init(&argc, &argv, NULL);
+    g_test_add_data_func("/upgrade/first_release", &(Variant){1, NOT_INTERRUPTED},
+                         test_everything_is_converted);
+    g_test_add_data_func("/upgrade/second_release", &(Variant){2, NOT_INTERRUPTED},
+                         test_everything_is_converted);
+    g_test_add_data_func("/upgrade/interrupted_before_the_conversion",
+                         &(Variant){2, fixture_driver()->is_server ? WITHIN_STATES : AFTER_STATES},
+                         test_everything_is_converted);
+    g_test_add_data_func("/upgrade/interrupted_after_the_conversion",
+                         &(Variant){2, AFTER_CONVERSION}, test_everything_is_converted);
+    g_test_add_func("/upgrade/old_engines_have_to_stop", test_old_engines_have_to_stop);
+    return g_test_run();
+}
