@@ -2,7 +2,7 @@
 #include "cluster/pacemaker_command.h"
 
 #include "base/error.h"
-#include "host/child_process.h"
+#include "system/child_process.h"
 
 enum { TIMEOUT_MS = 30000, MAX_BYTES = 64 << 20, MAX_ERRORS = 300 };
 

@@ -13,7 +13,6 @@
 #include "api/authorize.h"
 #include "api/policy_rules.h"
 #include "base/error.h"
-#include "host/service_manager.h"
 #include "net/http_listen.h"
 #include "program/compute_new.h"
 #include "program/listen_check.h"
@@ -22,6 +21,7 @@
 #include "program/program.h"
 #include "program/service_options.h"
 #include "store/db/store_options.h"
+#include "system/service_manager.h"
 
 #define LOG_NAME "masakari.api"
 #include "base/log.h"

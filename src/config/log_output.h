@@ -22,7 +22,7 @@ extern const size_t msk_n_log_options;
 typedef struct MskLogOutput MskLogOutput;
 
 /**
- * MskJournalSend: hands one message to the journal; see host/journal.h.
+ * MskJournalSend: hands one message to the journal; see system/journal.h.
  * @priority: of syslog(3). @identifier: the program.
  */
 typedef void (*MskJournalSend)(const char *identifier, int priority, const MskLogRecord *record,

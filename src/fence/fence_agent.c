@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "host/child_process.h"
+#include "system/child_process.h"
 
 #define MAX_OUTPUT 4096u
 #define IS_OFF     2 /* the exit status of "status" */

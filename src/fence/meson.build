@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 fence = static_library('fence', 'device_check.c', 'fence_agent.c', 'fence_file.c', 'fence_host.c', 'fence_plan.c',
   'proof.c', include_directories: inc,
-  dependencies: [host_dep, store_dep])
-fence_dep = declare_dependency(link_with: fence, dependencies: [host_dep, store_dep])
+  dependencies: [system_dep, libvirt_dep, store_dep])
+fence_dep = declare_dependency(link_with: fence, dependencies: [system_dep, libvirt_dep, store_dep])
 
 foreach name : ['fence_agent', 'fence_file', 'fence_host', 'fence_plan', 'proof']
   test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: fence_dep),

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "host/libvirt_compute.h"
+#include "libvirt/libvirt_compute.h"
 #include "openstack/nova_compute.h"
 
 MskCompute *

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "host/configured_hosts.h"
+#include "libvirt/configured_hosts.h"
 #include "openstack/nova_compute.h"
 #include "openstack/nova_link.h"
 

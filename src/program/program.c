@@ -2,14 +2,14 @@
 #include "program/program.h"
 
 #include "base/error.h"
-#include "program/exit.h"
-#include "program/init_signals.h"
-#include "program/program_args.h"
-#include "host/journal.h"
-#include "host/service_manager.h"
 #include "config/config_doc.h"
 #include "config/log_mask.h"
 #include "config/log_output.h"
+#include "program/exit.h"
+#include "program/init_signals.h"
+#include "program/program_args.h"
+#include "system/journal.h"
+#include "system/service_manager.h"
 
 #include <fcntl.h>
 #include <glib-unix.h>

@@ -3,7 +3,7 @@
 
 /* doctor_kvm: the doctor's checks of plain KVM hosts, as docs/install/libvirt.md sets them up. */
 
-#include "host/kvm_setup.h"
+#include "libvirt/kvm_setup.h"
 #include "status/doctor.h"
 
 /** msk_doctor_kvm_site: the check on the machine of an engine. It includes that machine's own

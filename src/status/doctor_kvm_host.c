@@ -4,10 +4,10 @@
 
 #include "base/datetime.h"
 #include "base/error.h"
-#include "host/libvirt_domain.h"
-#include "host/systemd_unit.h"
+#include "libvirt/libvirt_domain.h"
 #include "net/tls_credentials.h"
 #include "status/doctor_kvm.h"
+#include "system/systemd_unit.h"
 
 #define RENEW_US (30 * G_TIME_SPAN_DAY)
 #define PKI      "/etc/pki/libvirt"

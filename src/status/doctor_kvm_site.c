@@ -4,7 +4,7 @@
  * survive a host, and how the engine reaches the hosts. */
 
 #include "base/host_name.h"
-#include "host/configured_hosts.h"
+#include "libvirt/configured_hosts.h"
 #include "status/doctor_kvm.h"
 #include "store/db/database_url.h"
 #include "store/db/server_nodes.h"

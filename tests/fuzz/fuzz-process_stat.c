@@ -4,7 +4,7 @@
 
 #include "fuzz.h"
 
-#include "host/pidfd.h"
+#include "system/pidfd.h"
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "host/child_process.h"
 #include "fence/fence_agent.h"
+#include "system/child_process.h"
 
 #define MAX_PROGRAMS 8
 

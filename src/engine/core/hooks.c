@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/datetime.h"
-#include "host/child_process.h"
+#include "system/child_process.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

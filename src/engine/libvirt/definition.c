@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "host/libvirt_domain.h"
+#include "libvirt/libvirt_domain.h"
 
 typedef struct {
     MskDefinition *found;

@@ -4,10 +4,10 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/worker.h"
-#include "host/guest_agent.h"
-#include "host/libvirt_watch.h"
-#include "host/qemu_process.h"
+#include "libvirt/guest_agent.h"
+#include "libvirt/libvirt_watch.h"
 #include "monitor/instance/life_memory.h"
+#include "system/qemu_process.h"
 
 #define LOG_NAME "masakari.monitor.guest"
 #include "base/log.h"

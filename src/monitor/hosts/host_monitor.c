@@ -4,12 +4,12 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "cluster/corosync.h"
-#include "host/pidfd.h"
 #include "monitor/hosts/device_round.h"
 #include "monitor/hosts/host_decision.h"
 #include "monitor/hosts/host_driver.h"
 #include "monitor/hosts/host_memory.h"
 #include "monitor/hosts/segment_names.h"
+#include "system/pidfd.h"
 
 #define LOG_NAME "masakari.monitor.hosts"
 #include "base/log.h"

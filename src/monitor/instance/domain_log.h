@@ -11,7 +11,7 @@
  * Source: libvirt 9.0 src/qemu/qemu_process.c (qemuProcessStop), virTimeStringNowRaw.
  */
 
-#include "host/libvirt_watch.h"
+#include "libvirt/libvirt_watch.h"
 
 /* Where the system instance of libvirt keeps the logs of its QEMUs. */
 #define MSK_DOMAIN_LOG_DIR "/var/log/libvirt/qemu"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "monitor/instance/domain_watch.h"
 
-#include "host/qemu_process.h"
+#include "system/qemu_process.h"
 
 #define LOG_NAME "masakari.monitor.instance"
 #include "base/log.h"

@@ -8,7 +8,7 @@
  * CRASHED_PANICKED are ours.
  */
 
-#include "host/libvirt_watch.h"
+#include "libvirt/libvirt_watch.h"
 
 #define MSK_EVENT_LIFECYCLE         "LIFECYCLE"
 #define MSK_EVENT_STOPPED_SHUTDOWN  "STOPPED_SHUTDOWN"

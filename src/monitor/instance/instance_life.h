@@ -29,9 +29,9 @@
  * instancemonitor/instance.py for what is reported.
  */
 
-#include "host/libvirt_watch.h"
-#include "host/pidfd.h"
+#include "libvirt/libvirt_watch.h"
 #include "monitor/instance/event_filter.h"
+#include "system/pidfd.h"
 
 typedef enum {
     MSK_LIFE_NONE, /* never seen running */

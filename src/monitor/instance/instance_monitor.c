@@ -3,13 +3,13 @@
 
 #include "base/error.h"
 #include "base/vm_events.h"
-#include "host/systemd_unit.h"
-#include "host/libvirt_watch.h"
-#include "host/qemu_process.h"
+#include "libvirt/libvirt_watch.h"
 #include "monitor/instance/domain_log.h"
 #include "monitor/instance/domain_watch.h"
 #include "monitor/instance/life_memory.h"
 #include "monitor/instance/storage_watch.h"
+#include "system/qemu_process.h"
+#include "system/systemd_unit.h"
 
 #define LOG_NAME "masakari.monitor.instance"
 #include "base/log.h"

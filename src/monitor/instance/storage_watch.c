@@ -4,7 +4,7 @@
 #include "base/task.h"
 #include "base/vm_events.h"
 #include "base/worker.h"
-#include "host/disk_probe.h"
+#include "libvirt/disk_probe.h"
 
 #define LOG_NAME "masakari.monitor.instance"
 #include "base/log.h"

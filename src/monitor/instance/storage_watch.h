@@ -5,7 +5,7 @@
  * storage_watch: follows the instances whose disks have failed, until their storage works again.
  * Restarting an instance any earlier would kill a guest that could have survived.
  *
- *   an I/O error ──▶ STORAGE_FAILED ──▶ no more errors, and host/disk_probe.h passes
+ *   an I/O error ──▶ STORAGE_FAILED ──▶ no more errors, and libvirt/disk_probe.h passes
  *                                        ├─▶ IO_ERROR_REPORT    the guest was given errors
  *                                        └─▶ STORAGE_RESTORED   it was only paused
  *
@@ -15,7 +15,7 @@
  * Threads: belongs to the thread that iterates the default GMainContext; probes run on a worker.
  */
 
-#include "host/libvirt_watch.h"
+#include "libvirt/libvirt_watch.h"
 #include "monitor/common/monitor.h"
 
 typedef struct MskStorageWatch MskStorageWatch;

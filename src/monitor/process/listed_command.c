@@ -2,7 +2,7 @@
 #include "monitor/process/listed_command.h"
 
 #include "base/error.h"
-#include "host/child_process.h"
+#include "system/child_process.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -14,7 +14,7 @@
  * Source: upstream processmonitor/process_handler/handle_process.py.
  */
 
-#include "host/pidfd.h"
+#include "system/pidfd.h"
 
 typedef enum {
     MSK_MATCH_NONE = 0,

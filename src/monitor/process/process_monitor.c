@@ -4,10 +4,10 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/worker.h"
-#include "host/pidfd.h"
-#include "host/systemd_unit.h"
 #include "monitor/process/listed_command.h"
 #include "monitor/process/process_match.h"
+#include "system/pidfd.h"
+#include "system/systemd_unit.h"
 
 #define LOG_NAME "masakari.monitor.process"
 #include "base/log.h"

@@ -16,7 +16,7 @@
  * Threads: belongs to the thread that iterates the default GMainContext. Commands run on one worker
  * for all at the start, in the order of the list, and on a worker for each process later.
  * Source: upstream processmonitor/process.py and process_handler/handle_process.py,
- * conf/process.py; systemd's own restarts and stops: host/systemd_unit.h.
+ * conf/process.py; systemd's own restarts and stops: system/systemd_unit.h.
  */
 
 #include "monitor/common/monitor.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/configured_hosts.h"
+#include "libvirt/configured_hosts.h"
 
 #include "base/error.h"
 #include "base/host_name.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/libvirt_watch.h"
+#include "libvirt/libvirt_watch.h"
 
 #include <libvirt/libvirt.h>
 

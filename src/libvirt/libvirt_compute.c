@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/libvirt_compute.h"
+#include "libvirt/libvirt_compute.h"
 
 #include "base/error.h"
-#include "host/configured_hosts.h"
-#include "host/libvirt_domain.h"
+#include "libvirt/configured_hosts.h"
+#include "libvirt/libvirt_domain.h"
 
 #define MAX_CALLS_PER_HOST 8
 

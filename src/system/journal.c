@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/journal.h"
+#include "system/journal.h"
 
 /* The source location would be this file for every message. */
 #define SD_JOURNAL_SUPPRESS_LOCATION

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/guest_agent.h"
+#include "libvirt/guest_agent.h"
 
 #include "base/error.h"
 

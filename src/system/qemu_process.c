@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/qemu_process.h"
+#include "system/qemu_process.h"
 
 #include "base/number.h"
 

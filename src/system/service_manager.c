@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/service_manager.h"
+#include "system/service_manager.h"
 
 #include <glib.h>
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/libvirt_domain.h"
+#include "libvirt/libvirt_domain.h"
 
 #include <glib/gstdio.h>
 #include <libvirt/libvirt.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/child_process.h"
+#include "system/child_process.h"
 
 #include <errno.h>
 #include <fcntl.h>

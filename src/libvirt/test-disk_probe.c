@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/disk_probe.h"
+#include "libvirt/disk_probe.h"
 
 #include <glib/gstdio.h>
 #include <string.h>

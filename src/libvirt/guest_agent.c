@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/guest_agent.h"
+#include "libvirt/guest_agent.h"
 
 #include "base/error.h"
-#include "host/libvirt_open.h"
+#include "libvirt/libvirt_open.h"
 
 #include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/pidfd.h"
+#include "system/pidfd.h"
 
 #include "base/error.h"
 

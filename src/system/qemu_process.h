@@ -12,7 +12,7 @@
  * Source: libvirt 9.0 src/qemu/qemu_process.c (qemuProcessLaunch), src/qemu/qemu_command.c.
  */
 
-#include "host/pidfd.h"
+#include "system/pidfd.h"
 
 /* Where the system instance of libvirt keeps its pid files. */
 #define MSK_QEMU_RUN_DIR "/run/libvirt/qemu"

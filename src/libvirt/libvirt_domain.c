@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/libvirt_domain.h"
+#include "libvirt/libvirt_domain.h"
 
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
@@ -7,7 +7,7 @@
 #include <stdatomic.h>
 
 #include "base/error.h"
-#include "host/libvirt_open.h"
+#include "libvirt/libvirt_open.h"
 
 #define LOG_NAME "masakari.io.libvirt"
 #include "base/log.h"

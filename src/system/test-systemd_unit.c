@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/systemd_unit.h"
+#include "system/systemd_unit.h"
 
 #include <glib.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/libvirt_watch.h"
+#include "libvirt/libvirt_watch.h"
 
 #include "base/error.h"
 #include "base/worker.h"
-#include "host/libvirt_open.h"
+#include "libvirt/libvirt_open.h"
 
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/disk_probe.h"
+#include "libvirt/disk_probe.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "host/libvirt_open.h"
+#include "libvirt/libvirt_open.h"
 
 #define BLOCK      4096
 #define STAT_BLOCK 512

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "host/kvm_setup.h"
+#include "libvirt/kvm_setup.h"
 
 static void
 test_settings(void)

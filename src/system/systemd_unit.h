@@ -9,7 +9,7 @@
  * Source: org.freedesktop.systemd1(5), cgroups(7).
  */
 
-#include "host/pidfd.h"
+#include "system/pidfd.h"
 
 /**
  * msk_systemd_unit_of: the service that a process belongs to.
