@@ -18,7 +18,7 @@
 #include "compute/cloud_records.h"
 #include "compute/server.h"
 #include "engine/core/engine_settings.h"
-#include "engine/host/survey.h"
+#include "engine/plan/survey.h"
 #include "store/db/store.h"
 #include "store/tables/host.h"
 

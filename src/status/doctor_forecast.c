@@ -3,8 +3,8 @@
 /* The doctor's view of the planner's forecast: which instances would stay down, and why. */
 
 #include "base/error.h"
-#include "engine/host/forecast.h"
 #include "engine/nova/nova_survey.h"
+#include "engine/plan/forecast.h"
 #include "program/compute_new.h"
 #include "program/operator_context.h"
 #include "status/doctor.h"

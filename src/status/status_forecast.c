@@ -10,7 +10,7 @@
 #include "base/host_name.h"
 #include "base/log.h"
 #include "base/wrap.h"
-#include "engine/host/forecast.h"
+#include "engine/plan/forecast.h"
 #include "program/operator_context.h"
 #include "status/status_commands.h"
 #include "status/timeline.h"

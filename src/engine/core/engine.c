@@ -6,10 +6,10 @@
 #include "engine/core/dispatch.h"
 #include "engine/core/engine_lock.h"
 #include "engine/core/engine_metrics.h"
-#include "engine/host/forecast.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/host_return.h"
-#include "engine/host/restart_queue.h"
+#include "engine/instance/restart_queue.h"
+#include "engine/plan/forecast.h"
 #include "store/records/lease_watch.h"
 #include "store/tables/notification_rows.h"
 

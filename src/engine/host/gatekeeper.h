@@ -4,7 +4,7 @@
 /* gatekeeper: keeps the recovery of a host at the gates until all are open, and fences the host
  * when the fencing gate asks for that. */
 
-#include "engine/host/evacuation.h"
+#include "engine/move/evacuation.h"
 
 /**
  * msk_wait_at_gates: Blocks.

@@ -9,9 +9,9 @@
  */
 
 #include "engine/core/jobs.h"
-#include "engine/host/evacuation.h"
 #include "engine/host/life.h"
-#include "engine/host/survey.h"
+#include "engine/move/evacuation.h"
+#include "engine/plan/survey.h"
 
 typedef enum {
     MSK_RESTORE_DONE,

@@ -3,7 +3,7 @@
 
 /* host_fencing: runs the fence agents of a recovery's host. Blocks. */
 
-#include "engine/host/evacuation.h"
+#include "engine/move/evacuation.h"
 #include "fence/fence_plan.h"
 #include "fence/proof.h"
 

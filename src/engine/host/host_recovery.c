@@ -6,8 +6,8 @@
 #include "engine/host/gatekeeper.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/host_update.h"
-#include "engine/host/move_round.h"
-#include "engine/host/recovery_method.h"
+#include "engine/move/move_round.h"
+#include "engine/move/recovery_method.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

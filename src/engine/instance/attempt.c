@@ -189,7 +189,7 @@ msk_attempt_read_record(MskAttempt *self)
 }
 
 /* A recovery that has begun goes on, so that it leaves no instance stopped. After a boot,
- * host/restart_queue.c has selected the instances. */
+ * instance/restart_queue.c has selected the instances. */
 static bool
 is_enabled(const MskAttempt *self)
 {

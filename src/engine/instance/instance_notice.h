@@ -3,7 +3,7 @@
 
 /*
  * instance_notice: notifications after which an instance has to wait, for its host to boot or for
- * its storage. They only change its row in store/records/down_instances.h; host/restart_queue.h
+ * its storage. They only change its row in store/records/down_instances.h; instance/restart_queue.h
  * goes on from there.
  */
 

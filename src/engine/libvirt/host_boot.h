@@ -3,7 +3,7 @@
 
 /*
  * host_boot: what is done on a plain KVM host that has booted. Instances that ran there are queued
- * for their start (host/restart_queue.h). Those that were moved meanwhile are removed from it.
+ * for their start (instance/restart_queue.h). Those that were moved meanwhile are removed from it.
  *
  * The functions block. What fails is tried again at the next reading.
  */

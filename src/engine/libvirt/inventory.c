@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/libvirt/inventory.h"
 
-#include "engine/host/planner.h"
 #include "engine/libvirt/autostart.h"
 #include "engine/libvirt/departures.h"
 #include "engine/libvirt/host_boot.h"
 #include "engine/libvirt/probes.h"
+#include "engine/plan/planner.h"
 #include "store/records/down_instances.h"
 
 #define LOG_NAME "masakari.engine.guests"

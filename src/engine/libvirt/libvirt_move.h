@@ -8,7 +8,7 @@
  * started twice, whatever an earlier engine or its owner has done.
  */
 
-#include "engine/host/evacuation.h"
+#include "engine/move/evacuation.h"
 #include "store/records/guest_rows.h"
 
 /** msk_libvirt_move: see MskHostBackend. MskInstance.record is an MskStoredGuest. */

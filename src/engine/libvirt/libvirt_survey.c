@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "engine/host/instance_rules.h"
 #include "engine/libvirt/definition.h"
 #include "engine/libvirt/inventory.h"
+#include "engine/plan/instance_rules.h"
 #include "store/records/guest_rows.h"
 
 /* ---- instances --------------------------------------------------------------------------- */

@@ -4,7 +4,7 @@
 /* libvirt_survey: the inventory and the free memory of plain KVM hosts, in the planner's terms. The
  * record of an instance is its MskStoredGuest. */
 
-#include "engine/host/survey.h"
+#include "engine/plan/survey.h"
 
 /* See MskHostBackend. */
 GPtrArray *msk_libvirt_instances(const MskRecoveryContext *context, MskComputeCall *call,

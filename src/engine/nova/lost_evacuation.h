@@ -17,7 +17,7 @@
  * Threads: any. The functions block. Whatever cannot be read counts as "not lost".
  */
 
-#include "engine/host/evacuation.h"
+#include "engine/move/evacuation.h"
 
 typedef enum {
     MSK_LOSS_NONE,

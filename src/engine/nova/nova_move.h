@@ -6,7 +6,7 @@
  * meanwhile, so that its owner cannot change it.
  */
 
-#include "engine/host/evacuation.h"
+#include "engine/move/evacuation.h"
 
 /* What Nova has last said about a server. It is MskInstance.record. */
 typedef struct {

@@ -3,10 +3,10 @@
 
 #include "base/error.h"
 #include "engine/core/time_limits.h"
-#include "engine/host/instance_rules.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/nova_move.h"
 #include "engine/nova/nova_state.h"
+#include "engine/plan/instance_rules.h"
 
 #define DEFAULT_ZONE "nova" /* of hosts that no aggregate gives one */
 #define FIRST_HOSTS  32u    /* whose room a recovery reads before it plans for the first time */

@@ -4,7 +4,7 @@
 /* nova_survey: Nova's servers, services, server groups and Placement, in the planner's terms. */
 
 #include "engine/core/jobs.h"
-#include "engine/host/survey.h"
+#include "engine/plan/survey.h"
 
 /* See MskHostBackend. */
 GPtrArray *msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/instance_rules.h"
+#include "engine/plan/instance_rules.h"
 
 #include <string.h>
 

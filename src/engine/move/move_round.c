@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/move_round.h"
+#include "engine/move/move_round.h"
 
 #include "engine/host/host_backend.h"
-#include "engine/host/move_turn.h"
+#include "engine/move/move_turn.h"
 
 #define MAX_THREADS (2 * MSK_PACE_CEILING)
 

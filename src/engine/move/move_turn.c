@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/move_turn.h"
+#include "engine/move/move_turn.h"
 
 #include "engine/core/time_limits.h"
 

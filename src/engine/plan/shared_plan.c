@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/shared_plan.h"
+#include "engine/plan/shared_plan.h"
 
 #include "engine/core/time_limits.h"
 

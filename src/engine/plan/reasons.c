@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/reasons.h"
+#include "engine/plan/reasons.h"
 
 #include <glib.h>
 

@@ -10,8 +10,8 @@
 
 #include "engine/core/recovery.h"
 #include "engine/host/host_table.h"
-#include "engine/host/pace.h"
-#include "engine/host/shared_plan.h"
+#include "engine/move/pace.h"
+#include "engine/plan/shared_plan.h"
 #include "store/records/moves.h"
 
 /* The built-in tasks of the flow. */

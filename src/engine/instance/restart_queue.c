@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/restart_queue.h"
+#include "engine/instance/restart_queue.h"
 
 #include <string.h>
 
@@ -7,7 +7,7 @@
 #include "engine/core/time_limits.h"
 #include "engine/core/triage.h"
 #include "engine/host/host_backend.h"
-#include "engine/host/planner.h"
+#include "engine/plan/planner.h"
 #include "store/records/guest_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/evacuation.h"
+#include "engine/move/evacuation.h"
 
 #include "engine/core/engine_metrics.h"
 #include "engine/core/time_limits.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/planner.h"
+#include "engine/plan/planner.h"
 
-#include "engine/host/forecast.h"
+#include "engine/plan/forecast.h"
 
 static void
 test_the_order_of_instances(void)

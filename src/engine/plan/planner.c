@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/planner.h"
+#include "engine/plan/planner.h"
 
 #include <string.h>
 

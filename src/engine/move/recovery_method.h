@@ -10,7 +10,7 @@
  *   rh_priority     the other way round
  */
 
-#include "engine/host/evacuation.h"
+#include "engine/move/evacuation.h"
 
 typedef struct {
     const char *name;

@@ -11,7 +11,7 @@
  *    scheduler may choose other hosts than the planner, and leave them no room.
  */
 
-#include "engine/host/evacuation.h"
+#include "engine/move/evacuation.h"
 
 /** msk_move_wait_for_turn: Returns: DONE, HOST_ALIVE, STOPPED. */
 MskOutcome msk_move_wait_for_turn(MskEvacuation *evacuation, const MskMove *move);

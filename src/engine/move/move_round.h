@@ -10,7 +10,7 @@
  * that it tries. A round goes on with the moves that earlier ones left unfinished.
  */
 
-#include "engine/host/evacuation.h"
+#include "engine/move/evacuation.h"
 
 /** msk_round_plan: lists the instances, and makes the moves of @self. Returns: DONE, STOPPED. */
 MskOutcome msk_round_plan(MskEvacuation *self);

@@ -4,7 +4,7 @@
 /* forecast: the planner's answers about a whole cloud, for masakari-status and the gauges. */
 
 #include "engine/core/jobs.h"
-#include "engine/host/survey.h"
+#include "engine/plan/survey.h"
 
 /** msk_forecast_each_host: what becomes of each instance if its own host alone fails. Pure.
  *  Returns: (transfer full) (element-type MskVerdict) host by host. */

@@ -9,7 +9,7 @@
  */
 
 #include "engine/core/context.h"
-#include "engine/host/planner.h"
+#include "engine/plan/planner.h"
 #include "store/records/host_status.h"
 
 /* How many hosts are queried at the same time. */

@@ -5,7 +5,7 @@
  */
 
 #include "engine/core/engine_settings.h"
-#include "engine/host/planner.h"
+#include "engine/plan/planner.h"
 
 /* Without Nova, instances that have the same value here are kept on different hosts. */
 #define MSK_APART_KEY "HA_AntiAffinity"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/survey.h"
+#include "engine/plan/survey.h"
 
 #include "base/host_name.h"
 #include "cluster/cib_devices.h"
 #include "cluster/crm_mon.h"
 #include "engine/host/host_backend.h"
-#include "engine/host/recovery_method.h"
+#include "engine/move/recovery_method.h"
 #include "fence/fence_file.h"
 
 static void

@@ -12,7 +12,7 @@
  */
 
 #include "engine/core/recovery.h"
-#include "engine/host/survey.h"
+#include "engine/plan/survey.h"
 
 typedef struct MskSharedPlan {
     MskSurvey *survey;

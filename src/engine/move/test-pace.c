@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/pace.h"
+#include "engine/move/pace.h"
 
 #include "engine/core/time_limits.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/forecast.h"
+#include "engine/plan/forecast.h"
 
 #include "engine/core/engine_metrics.h"
 
