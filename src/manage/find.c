@@ -113,12 +113,12 @@ msk_manage_find_segment(MskManageCall *call, const char *name, GError **error)
     return NULL;
 }
 
-MskHostStatus *
+MskHostRecord *
 msk_manage_host_status(MskManageCall *call, const MskHost *host, GError **error)
 {
-    MskHostStatus *status = NULL;
+    MskHostRecord *status = NULL;
 
-    if (msk_store_host_status(call->store, host->uuid, &status, error) == MSK_STORE_NOT_FOUND) {
+    if (msk_store_host_record(call->store, host->uuid, &status, error) == MSK_STORE_NOT_FOUND) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "host %s has just been removed by another operator; nothing was changed",
                     host->name);

@@ -9,14 +9,14 @@
  */
 
 #include "manage/call.h"
-#include "store/records/host_status.h"
+#include "store/records/host_record.h"
 
 /** msk_manage_find_host: by the rule of base/host_name.h.
  *  Returns: (nullable) (transfer full) with its segment. */
 MskHost *msk_manage_find_host(MskManageCall *call, const char *name, GError **error);
 
 /** msk_manage_host_status: Returns: (nullable) (transfer full) */
-MskHostStatus *msk_manage_host_status(MskManageCall *call, const MskHost *host, GError **error);
+MskHostRecord *msk_manage_host_status(MskManageCall *call, const MskHost *host, GError **error);
 
 /** msk_manage_find_segment: @name: (nullable) NULL means the only segment there is. Letter case
  *  does not matter, as in the database. Returns: (nullable) (transfer full) */

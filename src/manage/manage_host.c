@@ -22,7 +22,7 @@ say_progress(const char *line)
 }
 
 /* Returns: (nullable) (transfer full) */
-static MskHostStatus *
+static MskHostRecord *
 find_status(MskManageCall *call, const char *name, GError **error)
 {
     g_autoptr(MskHost) host = msk_manage_find_host(call, name, error);
@@ -82,7 +82,7 @@ bool
 msk_manage_host_confirm_off(MskManageCall *call, GError **error)
 {
     MskOperator who;
-    g_autoptr(MskHostStatus) status = find_status(call, call->arguments[0], error);
+    g_autoptr(MskHostRecord) status = find_status(call, call->arguments[0], error);
     g_autoptr(MskOperatorContext) opened = status != NULL ? open_operator(call, &who, error) : NULL;
 
     if (opened == NULL || !msk_check_confirm_off(&who, status, error)) {
@@ -106,7 +106,7 @@ bool
 msk_manage_host_return(MskManageCall *call, GError **error)
 {
     MskOperator who;
-    g_autoptr(MskHostStatus) status = find_status(call, call->arguments[0], error);
+    g_autoptr(MskHostRecord) status = find_status(call, call->arguments[0], error);
     g_autoptr(MskOperatorContext) opened = status != NULL ? open_operator(call, &who, error) : NULL;
 
     return opened != NULL && msk_return_host(&who, status, error) &&
@@ -116,8 +116,8 @@ msk_manage_host_return(MskManageCall *call, GError **error)
 static gboolean
 is_same_host(const void *a, const void *b)
 {
-    return g_str_equal(((const MskHostStatus *) a)->host->uuid,
-                       ((const MskHostStatus *) b)->host->uuid);
+    return g_str_equal(((const MskHostRecord *) a)->host->uuid,
+                       ((const MskHostRecord *) b)->host->uuid);
 }
 
 /* All hosts are checked before the first is released. */
@@ -125,10 +125,10 @@ bool
 msk_manage_recovery_release(MskManageCall *call, GError **error)
 {
     g_autoptr(GPtrArray) hosts =
-        g_ptr_array_new_with_free_func((GDestroyNotify) msk_host_status_free);
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_host_record_free);
 
     for (char **name = call->arguments; *name != NULL; name++) {
-        g_autoptr(MskHostStatus) status = find_status(call, *name, error);
+        g_autoptr(MskHostRecord) status = find_status(call, *name, error);
 
         if (status == NULL || !msk_check_release(status, error)) {
             return false;
@@ -142,7 +142,7 @@ msk_manage_recovery_release(MskManageCall *call, GError **error)
 
     msk_log_set_level(MSK_LOG_WARNING);
     for (unsigned i = 0; i < hosts->len; i++) {
-        const MskHost *host = ((const MskHostStatus *) hosts->pdata[i])->host;
+        const MskHost *host = ((const MskHostRecord *) hosts->pdata[i])->host;
 
         if (!msk_release(&who, host, error) ||
             !msk_manage_say(error, "Host %s may pass the storm, storage and rate gates.",

@@ -251,7 +251,7 @@ msk_manage_host_remove(MskManageCall *call, GError **error)
 }
 
 static bool
-check_maintenance(const MskHostStatus *status, bool is_on, GError **error)
+check_maintenance(const MskHostRecord *status, bool is_on, GError **error)
 {
     MskHostState state = status->state;
     bool is_given_up = status->recovery_status == MSK_NOTIFICATION_FAILED && status->retry_us == 0;
@@ -278,7 +278,7 @@ msk_manage_host_maintenance(MskManageCall *call, GError **error)
     g_autoptr(MskHost) changes = g_new0(MskHost, 1);
     bool is_on = g_str_equal(call->arguments[1], "on");
 
-    g_autoptr(MskHostStatus) status =
+    g_autoptr(MskHostRecord) status =
         host != NULL ? msk_manage_host_status(call, host, error) : NULL;
 
     if (status == NULL || !check_maintenance(status, is_on, error)) {

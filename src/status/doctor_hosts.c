@@ -33,7 +33,7 @@ msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
                        "%s has paused the recovery of %s %s", pause->user, scope, end);
     }
     for (unsigned i = 0; i < overview.troubled->len; i++) {
-        const MskHostStatus *status = g_ptr_array_index(overview.troubled, i);
+        const MskHostRecord *status = g_ptr_array_index(overview.troubled, i);
         g_auto(MskHostAdvice) advice = msk_host_advise(status);
         g_autofree char *remedy = msk_host_advice_remedy(&advice);
 

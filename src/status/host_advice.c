@@ -18,7 +18,7 @@ msk_host_advice_remedy(const MskHostAdvice *self)
 }
 
 static MskHostAdvice
-advise_failed(const MskHostStatus *status)
+advise_failed(const MskHostRecord *status)
 {
     const MskGate *gate = msk_gate_find(status->waits_for);
     bool has_ended = status->recovery_status == MSK_NOTIFICATION_ERROR ||
@@ -46,7 +46,7 @@ advise_failed(const MskHostStatus *status)
 }
 
 MskHostAdvice
-msk_host_advise(const MskHostStatus *status)
+msk_host_advise(const MskHostRecord *status)
 {
     static const char *const advice[MSK_N_HOST_STATES] = {
         [MSK_HOST_DOWN] = "Repair and start the host, then run",

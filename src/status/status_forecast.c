@@ -14,7 +14,7 @@
 #include "program/operator_context.h"
 #include "status/status_commands.h"
 #include "status/timeline.h"
-#include "store/records/down_instances.h"
+#include "store/records/instance_records.h"
 
 #define WIDTH          100
 #define MAX_CELL_WIDTH 40 /* a longer name pushes only its own row to the right */
@@ -45,7 +45,7 @@ typedef struct {
     GArray *verdicts; /* MskVerdict: those that are shown */
     unsigned n_fates[MSK_FATE_STAYS + 1];
     unsigned n_excluded; /* of those that stay */
-    GPtrArray *down;     /* MskDownInstance, of all hosts */
+    GPtrArray *down;     /* MskInstanceRecord, of all hosts */
     GHashTable *down_by_uuid;
     GPtrArray *notes; /* char * */
 } Forecast;
@@ -84,7 +84,7 @@ load_hosts(Forecast *self, MskProgram *program, MskSurveyScope scope, GError **e
     }
     self->down_by_uuid = g_hash_table_new(g_str_hash, g_str_equal);
     for (unsigned i = 0; i < self->down->len; i++) {
-        MskDownInstance *row = g_ptr_array_index(self->down, i);
+        MskInstanceRecord *row = g_ptr_array_index(self->down, i);
 
         g_hash_table_insert(self->down_by_uuid, row->uuid, row);
     }
@@ -92,10 +92,10 @@ load_hosts(Forecast *self, MskProgram *program, MskSurveyScope scope, GError **e
 }
 
 /* Returns: (nullable) why an instance that should run is waiting for its host or its storage. */
-static const MskDownInstance *
+static const MskInstanceRecord *
 find_down(const Forecast *self, const MskVerdict *verdict)
 {
-    const MskDownInstance *row = g_hash_table_lookup(self->down_by_uuid, verdict->instance->uuid);
+    const MskInstanceRecord *row = g_hash_table_lookup(self->down_by_uuid, verdict->instance->uuid);
 
     return row != NULL && g_strcmp0(row->host_uuid, verdict->source->uuid) == 0 ? row : NULL;
 }
@@ -196,7 +196,7 @@ describe_text(const char *text)
 static json_t *
 describe_verdict(const Forecast *self, const MskVerdict *verdict)
 {
-    const MskDownInstance *down = find_down(self, verdict);
+    const MskInstanceRecord *down = find_down(self, verdict);
     const MskInstance *instance = verdict->instance;
     bool has_reason = verdict->reason != MSK_REASON_NONE;
     g_autofree char *text = has_reason ? msk_verdict_text(verdict) : NULL;
@@ -316,7 +316,7 @@ add_counts(GString *out, const Forecast *self, const char *recovered, const char
 static char *
 format_why(const Forecast *self, const MskVerdict *verdict)
 {
-    const MskDownInstance *down = find_down(self, verdict);
+    const MskInstanceRecord *down = find_down(self, verdict);
     g_autofree char *reason = msk_verdict_text(verdict);
     GString *text = g_string_new(reason);
 

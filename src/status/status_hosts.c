@@ -34,9 +34,9 @@ static const GOptionEntry options[] = {
 
 typedef struct {
     MskHostOverview overview;
-    GPtrArray *hosts;     /* MskHostStatus, the troubled ones first */
+    GPtrArray *hosts;     /* MskHostRecord, the troubled ones first */
     GPtrArray *instances; /* for the first of them: the uuids of its instances, or NULL */
-    GHashTable *down;     /* a host's uuid to a GPtrArray of its MskDownInstance */
+    GHashTable *down;     /* a host's uuid to a GPtrArray of its MskInstanceRecord */
     unsigned counts[MSK_N_HOST_STATES];
     unsigned n_shown;
     unsigned n_engines;
@@ -63,8 +63,8 @@ compare_hosts(const void *a, const void *b, void *down)
         [MSK_HOST_FENCING] = 7,    [MSK_HOST_SUSPECT] = 6,   [MSK_HOST_EVACUATING] = 5,
         [MSK_HOST_DEGRADED] = 4,   [MSK_HOST_RETURNING] = 3, [MSK_HOST_DOWN] = 2,
         [MSK_HOST_MAINTENANCE] = 1};
-    const MskHostStatus *left = *(MskHostStatus *const *) a;
-    const MskHostStatus *right = *(MskHostStatus *const *) b;
+    const MskHostRecord *left = *(MskHostRecord *const *) a;
+    const MskHostRecord *right = *(MskHostRecord *const *) b;
 
     int order = left->state != right->state ? urgency[right->state] - urgency[left->state]
                                             : g_hash_table_contains(down, right->host->uuid) -
@@ -89,7 +89,7 @@ read_instances(Picture *self, MskConfig *config, MskStore *store)
     g_autoptr(MskOperatorContext) opened = msk_operator_context_new(config, store, NULL, &error);
 
     for (unsigned i = 0; error == NULL && i < MIN(self->n_shown, MAX_QUERIED); i++) {
-        const MskHostStatus *status = g_ptr_array_index(self->hosts, i);
+        const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
         MskComputeCall call = {0};
         g_autoptr(GPtrArray) found = opened->context.host_backend->instances(
             &opened->context, &call, status->host->name, &error);
@@ -116,11 +116,11 @@ read_down(Picture *self, MskStore *store, GError **error)
         return false;
     }
     for (unsigned i = rows->len; i > 0; i--) {
-        MskDownInstance *row = g_ptr_array_steal_index(rows, i - 1);
+        MskInstanceRecord *row = g_ptr_array_steal_index(rows, i - 1);
         GPtrArray *of_host = g_hash_table_lookup(self->down, row->host_uuid);
 
         if (of_host == NULL) {
-            of_host = g_ptr_array_new_with_free_func((GDestroyNotify) msk_down_instance_free);
+            of_host = g_ptr_array_new_with_free_func((GDestroyNotify) msk_instance_record_free);
             (void) g_hash_table_insert(self->down, row->host_uuid, of_host); /* it is new */
         }
         g_ptr_array_insert(of_host, 0, row);
@@ -135,7 +135,7 @@ read_picture(Picture *self, MskConfig *config, MskStore *store, GError **error)
 
     self->instances = g_ptr_array_new_with_free_func(free_uuids);
     if (msk_store_host_overview(store, &self->overview, error) != MSK_STORE_DONE ||
-        msk_store_host_statuses(store, NULL, &self->hosts, error) != MSK_STORE_DONE ||
+        msk_store_host_records(store, NULL, &self->hosts, error) != MSK_STORE_DONE ||
         msk_store_engine_list(store, &engines, error) != MSK_STORE_DONE ||
         !read_down(self, store, error)) {
         return false;
@@ -144,7 +144,7 @@ read_picture(Picture *self, MskConfig *config, MskStore *store, GError **error)
 
     g_ptr_array_sort_with_data(self->hosts, compare_hosts, self->down);
     for (unsigned i = 0; i < self->hosts->len; i++) {
-        const MskHostStatus *status = g_ptr_array_index(self->hosts, i);
+        const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
 
         self->counts[status->state]++;
         n_healthy += status->state == MSK_HOST_IN_SERVICE &&
@@ -167,7 +167,7 @@ instances_of(const Picture *self, unsigned i)
 }
 
 static const char *
-segment_of(const MskHostStatus *status)
+segment_of(const MskHostRecord *status)
 {
     return status->host->segment != NULL ? status->host->segment->name : "";
 }
@@ -198,7 +198,7 @@ describe_down(const GPtrArray *rows)
     json_t *all = json_array();
 
     for (unsigned i = 0; rows != NULL && i < rows->len; i++) {
-        const MskDownInstance *row = g_ptr_array_index(rows, i);
+        const MskInstanceRecord *row = g_ptr_array_index(rows, i);
 
         (void) json_array_append_new(
             all, json_pack("{s:o, s:s, s:o, s:o}", "uuid", describe_text(row->uuid), "state",
@@ -209,7 +209,7 @@ describe_down(const GPtrArray *rows)
 }
 
 static json_t *
-describe_host(const MskHostStatus *status, const GPtrArray *instances, const GPtrArray *down)
+describe_host(const MskHostRecord *status, const GPtrArray *instances, const GPtrArray *down)
 {
     g_auto(MskHostAdvice) advice = msk_host_advise(status);
     json_t *uuids = instances != NULL ? json_array() : json_null();
@@ -236,7 +236,7 @@ format_json(const Picture *self)
     json_t *pauses = json_array();
 
     for (unsigned i = 0; i < self->hosts->len; i++) {
-        const MskHostStatus *status = g_ptr_array_index(self->hosts, i);
+        const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
         const GPtrArray *down = g_hash_table_lookup(self->down, status->host->uuid);
 
         (void) json_array_append_new(hosts, describe_host(status, instances_of(self, i), down));
@@ -282,7 +282,7 @@ add_cell(GString *out, const char *text, long width)
 
 /* In a storm many hosts wait for the same thing, which is said once. */
 static void
-add_details(GString *out, const MskHostStatus *status, char **last_wait)
+add_details(GString *out, const MskHostRecord *status, char **last_wait)
 {
     g_auto(MskHostAdvice) advice = msk_host_advise(status);
     bool is_repeated = advice.waits_for != NULL && g_strcmp0(advice.waits_for, *last_wait) == 0;
@@ -315,7 +315,7 @@ add_down(GString *out, const GPtrArray *rows)
         const char *reason = NULL;
 
         for (unsigned i = 0; i < rows->len; i++) {
-            const MskDownInstance *row = g_ptr_array_index(rows, i);
+            const MskInstanceRecord *row = g_ptr_array_index(rows, i);
 
             if (row->state == state) {
                 msk_names_add(&names, "%s", row->uuid);
@@ -337,7 +337,7 @@ add_hosts(GString *out, const Picture *self)
     g_autofree char *last_wait = NULL;
 
     for (unsigned i = 0; i < self->n_shown; i++) {
-        const MskHostStatus *status = g_ptr_array_index(self->hosts, i);
+        const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
 
         name_width = MAX(name_width, g_utf8_strlen(status->host->name, -1));
         segment_width = MAX(segment_width, g_utf8_strlen(segment_of(status), -1));
@@ -347,7 +347,7 @@ add_hosts(GString *out, const Picture *self)
     add_cell(out, "SEGMENT", segment_width);
     g_string_append_printf(out, "%-11s  %-15s  INSTANCES\n", "STATE", "SINCE");
     for (unsigned i = 0; i < self->n_shown; i++) {
-        const MskHostStatus *status = g_ptr_array_index(self->hosts, i);
+        const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
         const GPtrArray *instances = instances_of(self, i);
         g_autofree char *since = msk_moment_text(status->since_us, "%b %e %H:%M:%S");
         g_autofree char *count =

@@ -590,7 +590,7 @@ advise_retry(const MskTimeline *self)
 /* @host: (nullable) The state of a host says more than its old notifications: one that is held, or
  * in service again, needs no retry. */
 static void
-find_remedy(MskTimeline *self, const MskHostStatus *host)
+find_remedy(MskTimeline *self, const MskHostRecord *host)
 {
     const MskNotification *notification = self->notification;
     g_auto(MskTriage) triage = msk_notification_triage(notification, true, true);
@@ -620,10 +620,10 @@ find_remedy(MskTimeline *self, const MskHostStatus *host)
 }
 
 static bool
-read_host(MskTimeline *self, MskStore *store, MskHostStatus **ret, GError **error)
+read_host(MskTimeline *self, MskStore *store, MskHostRecord **ret, GError **error)
 {
     MskStoreResult result =
-        msk_store_host_status(store, self->notification->source_host_uuid, ret, error);
+        msk_store_host_record(store, self->notification->source_host_uuid, ret, error);
     const MskHost *host = *ret != NULL ? (*ret)->host : NULL;
 
     self->host = msk_printable(host != NULL ? host->name : self->notification->source_host_uuid);
@@ -642,7 +642,7 @@ msk_timeline_read(MskStore *store, MskNotification *notification, GError **error
     self->back_after_us = g_array_new(FALSE, FALSE, sizeof(int64_t));
     self->reported_us = notification->generated_time_us;
     self->message = msk_printable(notification->message);
-    g_autoptr(MskHostStatus) host = NULL;
+    g_autoptr(MskHostRecord) host = NULL;
 
     if (!read_host(self, store, &host, error) ||
         msk_store_events_of(store, notification->uuid, &self->events, error) != MSK_STORE_DONE ||

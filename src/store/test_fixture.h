@@ -237,7 +237,7 @@ apply_entry(MskHostChange *change, void *data)
 {
     const Entry *entry = data;
 
-    msk_host_status_enter(change->status, entry->state, "a test", change->now_us);
+    msk_host_record_enter(change->status, entry->state, "a test", change->now_us);
     g_free(change->status->notification_uuid);
     change->status->notification_uuid = g_strdup(entry->notification_uuid);
     return true;

@@ -10,7 +10,7 @@
 
 #define USER "operator"
 
-typedef bool (*Command)(const MskOperator *who, const MskHostStatus *status, GError **error);
+typedef bool (*Command)(const MskOperator *who, const MskHostRecord *status, GError **error);
 
 static void
 say(const char *line)
@@ -23,7 +23,7 @@ run(const char *name, Command command, const SimHost *host)
 {
     static const _Atomic int64_t no_lease_us = INT64_MAX;
     g_autoptr(MskConfig) config = sim_config();
-    g_autoptr(MskHostStatus) status = sim_host_status(host->name);
+    g_autoptr(MskHostRecord) status = sim_host_status(host->name);
     g_autoptr(GError) error = NULL;
     MskEngineSettings settings = {0};
     MskRecoveryContext context = {.store = sim_store(),
@@ -44,13 +44,13 @@ run(const char *name, Command command, const SimHost *host)
 }
 
 static bool
-confirm_off(const MskOperator *who, const MskHostStatus *status, GError **error)
+confirm_off(const MskOperator *who, const MskHostRecord *status, GError **error)
 {
     return msk_check_confirm_off(who, status, error) && msk_confirm_off(who, status->host, error);
 }
 
 static bool
-release(const MskOperator *who, const MskHostStatus *status, GError **error)
+release(const MskOperator *who, const MskHostRecord *status, GError **error)
 {
     return msk_release(who, status->host, error);
 }

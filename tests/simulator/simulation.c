@@ -440,13 +440,13 @@ sim_store(void)
     return store;
 }
 
-MskHostStatus *
+MskHostRecord *
 sim_host_status(const char *name)
 {
     g_autoptr(MskHost) row = sim_host_row(name);
-    MskHostStatus *status = NULL;
+    MskHostRecord *status = NULL;
 
-    g_assert_cmpint(msk_store_host_status(store, row->uuid, &status, NULL), ==, MSK_STORE_DONE);
+    g_assert_cmpint(msk_store_host_record(store, row->uuid, &status, NULL), ==, MSK_STORE_DONE);
     return status;
 }
 

@@ -14,7 +14,7 @@
 #include "simulated_cloud.h"
 #include "config/config.h"
 #include "store/db/store.h"
-#include "store/records/host_status.h"
+#include "store/records/host_record.h"
 #include "store/tables/notification.h"
 
 /* ---- processes ------------------------------------------------------------------------------- */
@@ -102,7 +102,7 @@ MskNotification *sim_notification(const char *uuid);
 GPtrArray *sim_notifications(void);
 MskHost *sim_host_row(const char *name);
 /** sim_host_status: Returns: (transfer full) */
-MskHostStatus *sim_host_status(const char *name);
+MskHostRecord *sim_host_status(const char *name);
 /** sim_add_past_failure: the host was evacuated so long ago. */
 void sim_add_past_failure(const SimHost *host, int64_t age_us);
 /** sim_set_maintenance: as an operator does. */

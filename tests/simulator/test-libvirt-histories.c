@@ -22,7 +22,7 @@ static bool is_busy[SIM_MAX_HOSTS];
 static bool
 is_in_service(const SimHost *host)
 {
-    g_autoptr(MskHostStatus) status = sim_host_status(host->name);
+    g_autoptr(MskHostRecord) status = sim_host_status(host->name);
 
     return status->state == MSK_HOST_IN_SERVICE && !host->off && !is_busy[host - cloud.hosts];
 }

@@ -537,7 +537,7 @@ describe_host(const SimHost *host)
 static char *
 describe_status(const char *host)
 {
-    g_autoptr(MskHostStatus) status = sim_host_status(host);
+    g_autoptr(MskHostRecord) status = sim_host_status(host);
 
     return g_strjoin("/", msk_host_state_name(status->state), status->waits_for, NULL);
 }

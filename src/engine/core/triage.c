@@ -8,7 +8,8 @@
 
 #include "compute/compute.h"
 
-/* The event of the notifications that the engine stores itself; see store/records/down_instances.h.
+/* The event of the notifications that the engine stores itself; see
+ * store/records/instance_records.h.
  */
 #define OWN           "RECOVERY"
 #define AFTER_BOOT    "START_AFTER_HOST_BOOT"

@@ -8,7 +8,7 @@
  */
 
 #include "fence/proof.h"
-#include "store/records/down_instances.h"
+#include "store/records/instance_records.h"
 #include "store/tables/notification.h"
 #include "store/tables/progress.h"
 

@@ -146,7 +146,7 @@ has_given_sign(const Keeper *self)
 }
 
 static bool
-has_monitor_seen_it_back(const Keeper *self, const MskHostStatus *status)
+has_monitor_seen_it_back(const Keeper *self, const MskHostRecord *status)
 {
     return status->alive_us > self->reported_us;
 }
@@ -180,7 +180,7 @@ store_hold(MskHostChange *change, void *data)
 {
     const Hold *hold = data;
     const MskGate *gate = hold->keeper->holder;
-    MskHostStatus *status = change->status;
+    MskHostRecord *status = change->status;
 
     if (gate == msk_gate_find("fencing")) {
         (void) msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, "nothing proves yet that it is off");
@@ -189,7 +189,7 @@ store_hold(MskHostChange *change, void *data)
         status->release = MSK_RELEASE_REQUIRED;
     }
     msk_host_add_proof(status, &hold->keeper->proof);
-    msk_host_status_wait(status, gate->name, hold->answer->reason, hold->answer->until_us);
+    msk_host_record_wait(status, gate->name, hold->answer->reason, hold->answer->until_us);
     return true;
 }
 
@@ -198,7 +198,7 @@ store_hold(MskHostChange *change, void *data)
 static bool
 note_hold(Keeper *self, const MskGate *gate, const MskGateAnswer *answer)
 {
-    const MskHostStatus *status = self->view.status;
+    const MskHostRecord *status = self->view.status;
 
     if (gate != self->holder) {
         set_holder(self, gate);
@@ -290,7 +290,7 @@ store_opening(MskHostChange *change, void *data)
     const Opening *opening = data;
 
     (void) msk_host_apply(change, MSK_INPUT_OFF, opening->cause); /* a later attempt is there */
-    msk_host_status_wait(change->status, NULL, NULL, 0);
+    msk_host_record_wait(change->status, NULL, NULL, 0);
     msk_host_add_proof(change->status, opening->proof);
     change->status->off_us = change->now_us;
     return true;
@@ -382,16 +382,16 @@ store_suspicion(MskHostChange *change, void *data)
  * Returns: RETRY_LATER when the host is suspect again.
  */
 static MskOutcome
-watch_after_false_alarm(Keeper *self, const MskHostStatus *status)
+watch_after_false_alarm(Keeper *self, const MskHostRecord *status)
 {
     if (self->backend->heartbeat_us == 0 || self->recovery->claim->attempt > 1 ||
         status->state == MSK_HOST_RETURNING) {
         return MSK_HOST_ALIVE;
     }
     while (!is_out_of_patience(self)) {
-        g_autoptr(MskHostStatus) now = NULL;
+        g_autoptr(MskHostRecord) now = NULL;
 
-        if (MSK_RECOVERY_STORE(self->recovery, msk_store_host_status, self->recovery->host->uuid,
+        if (MSK_RECOVERY_STORE(self->recovery, msk_store_host_record, self->recovery->host->uuid,
                                &now) != MSK_STORE_DONE ||
             now == NULL) {
             return MSK_STOPPED;
@@ -426,7 +426,7 @@ static MskOutcome
 decide(Keeper *self)
 {
     for (;;) {
-        g_autoptr(MskHostStatus) status = NULL;
+        g_autoptr(MskHostRecord) status = NULL;
         MskOutcome outcome = wait_at_gates(self);
 
         set_holder(self, NULL);

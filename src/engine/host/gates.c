@@ -59,7 +59,7 @@ check_armed(const MskGateFacts *facts)
 
 /* Once a host is being fenced, holding it would only keep its instances down. */
 static bool
-is_past_limits(const MskHostStatus *status)
+is_past_limits(const MskHostRecord *status)
 {
     return status->state != MSK_HOST_SUSPECT || status->release == MSK_RELEASE_GRANTED;
 }
@@ -238,7 +238,7 @@ check_fencing(const MskGateFacts *facts)
 static bool
 has_just_come_back(const MskGateFacts *facts)
 {
-    const MskHostStatus *status = facts->view->status;
+    const MskHostRecord *status = facts->view->status;
 
     return status->alive_us > status->reported_us &&
            facts->view->now_us - status->alive_us < facts->settings->heartbeat_age_us;

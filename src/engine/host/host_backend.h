@@ -21,7 +21,7 @@ typedef enum {
 } MskRestore;
 
 typedef struct {
-    const MskHostStatus *status;
+    const MskHostRecord *status;
     const MskJob *job;
     bool by_operator; /* undo whatever keeps the host out of use, not only the engine's changes */
 } MskRestoreRequest;

@@ -25,7 +25,7 @@ static void
 apply_failure(MskHostChange *change, const MskRecovery *recovery, MskHostInput input,
               const char *cause)
 {
-    MskHostStatus *status = change->status;
+    MskHostRecord *status = change->status;
     int64_t time_us = msk_notification_time(recovery->claim->notification);
     bool is_new = !msk_host_state_is_failed(status->state) || status->state == MSK_HOST_DOWN;
 
@@ -41,7 +41,7 @@ static bool
 store_report(MskHostChange *change, void *data)
 {
     const MskRecovery *recovery = data;
-    MskHostStatus *status = change->status;
+    MskHostRecord *status = change->status;
 
     if (recovery->triage.host_report == MSK_REPORT_BACK) {
         status->alive_us =
@@ -53,7 +53,7 @@ store_report(MskHostChange *change, void *data)
         }
         apply_failure(change, recovery, MSK_INPUT_NEEDS_PROOF, "its cluster has lost it");
         if (status->state == MSK_HOST_FENCING) {
-            msk_host_status_wait(status, "fencing",
+            msk_host_record_wait(status, "fencing",
                                  "the cluster has not confirmed that the host is off", 0);
         }
     } else if (status->state != MSK_HOST_DOWN) {
@@ -88,7 +88,7 @@ typedef struct {
 static Start
 choose_start(const MskHostChange *change, const MskClaim *claim)
 {
-    const MskHostStatus *status = change->status;
+    const MskHostRecord *status = change->status;
     const MskNotification *notification = claim->notification;
     bool is_ours = g_strcmp0(status->notification_uuid, notification->uuid) == 0;
 
@@ -394,7 +394,7 @@ void
 msk_recover_host(MskRecovery *recovery)
 {
     g_auto(MskEvacuation) self;
-    g_autoptr(MskHostStatus) status = NULL;
+    g_autoptr(MskHostRecord) status = NULL;
     Beginning beginning = {.recovery = recovery};
 
     msk_evacuation_init(&self, recovery);

@@ -13,7 +13,7 @@
 #define MAX_STEPS     4 /* of a backend, in one job */
 
 typedef struct {
-    MskHostStatus *status;
+    MskHostRecord *status;
     int64_t clock_us; /* by how much the database's clock is ahead of msk_now_us() */
     int64_t interval_us;
     MskHostSettings settings;
@@ -25,21 +25,21 @@ free_watch(void *data)
 {
     Watch *self = data;
 
-    msk_host_status_free(self->status);
+    msk_host_record_free(self->status);
     g_free(self);
 }
 
 /* ---- storing ----------------------------------------------------------------------------- */
 
 typedef struct {
-    const MskHostStatus *seen;
+    const MskHostRecord *seen;
     MskHostInput input; /* MSK_N_HOST_INPUTS: only the wait changes */
     const char *text;   /* the cause, or the reason of the wait */
     int64_t time_us;    /* of the sign of life, or the end of the wait */
 } Update;
 
 static bool
-is_recovering(const MskHostStatus *status)
+is_recovering(const MskHostRecord *status)
 {
     return status->recovery_status == MSK_NOTIFICATION_NEW ||
            status->recovery_status == MSK_NOTIFICATION_RUNNING;
@@ -49,14 +49,14 @@ static bool
 apply_update(MskHostChange *change, void *data)
 {
     const Update *update = data;
-    MskHostStatus *status = change->status;
+    MskHostRecord *status = change->status;
 
     if (status->state != update->seen->state || status->since_us != update->seen->since_us ||
         status->proof_us != update->seen->proof_us || is_recovering(status)) {
         return false;
     }
     if (update->input == MSK_N_HOST_INPUTS) {
-        msk_host_status_wait(status, MSK_WAITS_FOR_RETURN, update->text, update->time_us);
+        msk_host_record_wait(status, MSK_WAITS_FOR_RETURN, update->text, update->time_us);
         return true;
     }
     status->alive_us = MAX(status->alive_us, update->time_us);
@@ -83,7 +83,7 @@ store(const MskJob *job, MskHostInput input, const char *text, int64_t time_us)
 static void
 note_wait(const MskJob *job, MskLogLevel level, char *reason, int64_t until_us)
 {
-    const MskHostStatus *status = ((const Watch *) job->data)->status;
+    const MskHostRecord *status = ((const Watch *) job->data)->status;
 
     if (g_strcmp0(status->wait_reason, reason) != 0 &&
         store(job, MSK_N_HOST_INPUTS, reason, until_us)) {
@@ -97,7 +97,7 @@ note_wait(const MskJob *job, MskLogLevel level, char *reason, int64_t until_us)
 static void
 restore(const MskJob *job)
 {
-    const MskHostStatus *status = ((const Watch *) job->data)->status;
+    const MskHostRecord *status = ((const Watch *) job->data)->status;
     const MskRestoreRequest request = {.status = status, .job = job};
     MskRestore result = MSK_RESTORE_STEP;
 
@@ -159,7 +159,7 @@ return_automatically(const MskJob *job, int64_t now_us)
 
 /* Returns: the time until which a sign of life can be from before the host's failure. */
 static int64_t
-signs_count_after_us(const MskHostStatus *status)
+signs_count_after_us(const MskHostRecord *status)
 {
     int64_t failed_us = status->since_us;
 
@@ -176,7 +176,7 @@ static void
 check_host(const MskJob *job)
 {
     const Watch *self = job->data;
-    const MskHostStatus *status = self->status;
+    const MskHostRecord *status = self->status;
     MskLife life = job->context->host_backend->liveness(job->context, status->host->name,
                                                         self->interval_us / 2);
     int64_t now_us = msk_now_us() + self->clock_us;
@@ -201,7 +201,7 @@ check_host(const MskJob *job)
 
 /* A host can be down for months, and each check lists all of Nova's compute services. */
 static int64_t
-interval_of(const MskHostStatus *status, const MskHostSettings *settings)
+interval_of(const MskHostRecord *status, const MskHostSettings *settings)
 {
     if (status->state == MSK_HOST_DEGRADED) {
         return MSK_RETURN_POLL_US / 2;
@@ -216,7 +216,7 @@ msk_watch_hosts(const MskRecoveryContext *context, MskJobs *jobs, const MskHostO
     MskHostSettings settings = msk_engine_settings_host(context->settings, NULL, g_get_real_time());
 
     for (unsigned i = 0; i < overview->troubled->len; i++) {
-        const MskHostStatus *status = g_ptr_array_index(overview->troubled, i);
+        const MskHostRecord *status = g_ptr_array_index(overview->troubled, i);
         g_autofree char *key = g_strconcat("return of ", status->host->uuid, NULL);
         const MskDownCount *down = g_hash_table_lookup(overview->down, status->host->uuid);
         bool has_booted = down != NULL && down->counts[MSK_DOWN_WAITING] > 0 &&
@@ -225,7 +225,7 @@ msk_watch_hosts(const MskRecoveryContext *context, MskJobs *jobs, const MskHostO
         int64_t interval_us = has_booted ? MSK_FALSE_ALARM_POLL_US : interval_of(status, &settings);
 
         if (!is_recovering(status) && msk_jobs_is_due(jobs, key, interval_us)) {
-            Watch watch = {msk_host_status_copy(status), overview->now_us - msk_now_us(),
+            Watch watch = {msk_host_record_copy(status), overview->now_us - msk_now_us(),
                            MAX(interval_us, MSK_GATE_POLL_US), settings, has_booted};
 
             msk_jobs_start(jobs, key, check_host, g_memdup2(&watch, sizeof watch), free_watch);

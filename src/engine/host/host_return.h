@@ -18,7 +18,7 @@
 #include "engine/core/jobs.h"
 #include "store/records/host_states.h"
 
-/* MskHostStatus.waits_for of a host that is being taken back. */
+/* MskHostRecord.waits_for of a host that is being taken back. */
 #define MSK_WAITS_FOR_RETURN "return"
 
 /** msk_watch_hosts: starts a job for each host that is due for a check. */

@@ -29,7 +29,7 @@ struct MskHostTable {
 void
 msk_host_view_clear(MskHostView *self)
 {
-    msk_host_status_free(self->status);
+    msk_host_record_free(self->status);
     g_free(self->pause);
     *self = (MskHostView){0};
 }
@@ -83,7 +83,7 @@ list_failures(MskHostTable *self)
 
     g_array_set_size(self->failures, 0);
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
-        const MskHostStatus *status = g_ptr_array_index(self->overview.troubled, i);
+        const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
         const MskGate *gate = msk_gate_find(status->waits_for);
         Failure failure = {
             status->host->uuid, status->host->failover_segment_id, status->reported_us,
@@ -170,7 +170,7 @@ count_ahead(const MskHostTable *self, const char *host_uuid, int64_t window_us, 
         is_earlier = is_earlier || g_str_equal(failure->host_uuid, host_uuid);
     }
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
-        const MskHostStatus *other = g_ptr_array_index(self->overview.troubled, i);
+        const MskHostRecord *other = g_ptr_array_index(self->overview.troubled, i);
         int64_t free_us = other->evacuating_us + window_us;
 
         if (free_us > view->now_us && !g_str_equal(other->host->uuid, host_uuid)) {
@@ -207,7 +207,7 @@ static void
 count_evacuating(const MskHostTable *self, const char *host_uuid, MskHostView *view)
 {
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
-        const MskHostStatus *other = g_ptr_array_index(self->overview.troubled, i);
+        const MskHostRecord *other = g_ptr_array_index(self->overview.troubled, i);
         int order = strcmp(other->host->uuid, host_uuid);
 
         if (order != 0 && other->state == MSK_HOST_EVACUATING && other->waits_for == NULL &&
@@ -228,10 +228,10 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
                         .seen_us = seen_us};
 
     for (unsigned i = 0; i < self->overview.troubled->len && view.status == NULL; i++) {
-        const MskHostStatus *status = g_ptr_array_index(self->overview.troubled, i);
+        const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
 
         if (g_str_equal(status->host->uuid, host->uuid)) {
-            view.status = msk_host_status_copy(status);
+            view.status = msk_host_record_copy(status);
         }
     }
     if (pause != NULL) {
@@ -277,7 +277,7 @@ msk_host_table_list_failed(MskHostTable *self, int64_t max_age_us, GPtrArray **r
 
     *ret = result == MSK_STORE_DONE ? g_ptr_array_new_with_free_func(g_free) : NULL;
     for (unsigned i = 0; *ret != NULL && i < self->overview.troubled->len; i++) {
-        const MskHostStatus *status = g_ptr_array_index(self->overview.troubled, i);
+        const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
 
         if (msk_host_state_is_failed(status->state) &&
             self->overview.now_us - status->reported_us < max_age_us) {

@@ -25,7 +25,7 @@ typedef struct {
 typedef struct {
     int64_t now_us;
     int64_t seen_us;       /* the same moment on msk_now_us() */
-    MskHostStatus *status; /* (nullable) NULL while it is in service or on maintenance */
+    MskHostRecord *status; /* (nullable) NULL while it is in service or on maintenance */
     char *pause;           /* (nullable) who has paused its recovery, for people */
     int64_t paused_until_us;
     MskFailureCount segment;

@@ -4,7 +4,7 @@
 #include "engine/host/host_table.h"
 
 bool
-msk_host_update(MskRecovery *recovery, MskHostChanger changer, void *data, MskHostStatus **ret)
+msk_host_update(MskRecovery *recovery, MskHostChanger changer, void *data, MskHostRecord **ret)
 {
     g_auto(MskHostChanged) changed = {0};
     MskStoreResult result = MSK_RECOVERY_STORE(recovery, msk_store_host_change, &recovery->ref,
@@ -57,7 +57,7 @@ apply_hold(MskHostChange *change, void *data)
 {
     const Hold *hold = data;
 
-    msk_host_status_wait(change->status, hold->gate, hold->reason, hold->until_us);
+    msk_host_record_wait(change->status, hold->gate, hold->reason, hold->until_us);
     return true;
 }
 
@@ -68,7 +68,7 @@ msk_host_hold(MskRecovery *recovery, const char *gate, const char *reason, int64
 }
 
 void
-msk_host_adopt(MskHostStatus *status, const MskRecovery *recovery)
+msk_host_adopt(MskHostRecord *status, const MskRecovery *recovery)
 {
     g_free(status->notification_uuid);
     status->notification_uuid = g_strdup(recovery->claim->notification->uuid);

@@ -13,7 +13,7 @@
 
 /** msk_host_update: @ret: (out) (nullable) (transfer full) the status afterwards. */
 bool msk_host_update(MskRecovery *recovery, MskHostChanger changer, void *data,
-                     MskHostStatus **ret);
+                     MskHostRecord **ret);
 
 /** msk_host_input: see msk_host_apply(). */
 bool msk_host_input(MskRecovery *recovery, MskHostInput input, const char *cause);
@@ -23,4 +23,4 @@ bool msk_host_input(MskRecovery *recovery, MskHostInput input, const char *cause
 bool msk_host_hold(MskRecovery *recovery, const char *gate, const char *reason, int64_t until_us);
 
 /** msk_host_adopt: within a change: the recovery's notification is that of the host's failure. */
-void msk_host_adopt(MskHostStatus *status, const MskRecovery *recovery);
+void msk_host_adopt(MskHostRecord *status, const MskRecovery *recovery);

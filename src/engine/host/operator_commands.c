@@ -18,7 +18,7 @@ typedef struct {
 
 /* @format: follows "host NAME ". Returns: false. */
 static bool G_GNUC_PRINTF(3, 4)
-    refuse(const MskHostStatus *status, GError **error, const char *format, ...)
+    refuse(const MskHostRecord *status, GError **error, const char *format, ...)
 {
     va_list arguments;
 
@@ -31,7 +31,7 @@ static bool G_GNUC_PRINTF(3, 4)
 }
 
 static void
-say(const MskOperator *self, const MskHostStatus *status, const char *text)
+say(const MskOperator *self, const MskHostRecord *status, const char *text)
 {
     g_autofree char *line = g_strdup_printf("Host %s: %s.", status->host->name, text);
 
@@ -81,14 +81,14 @@ sleep_for(int64_t duration_us)
 }
 
 static MskLife
-read_life(const MskOperator *self, const MskHostStatus *status)
+read_life(const MskOperator *self, const MskHostRecord *status)
 {
     return self->context->host_backend->liveness(self->context, status->host->name, 0);
 }
 
 /* Returns: whether a sign of life comes within the backend's interval. */
 static bool
-wait_for_sign(const MskOperator *self, const MskHostStatus *status, int64_t since_us, MskLife *life)
+wait_for_sign(const MskOperator *self, const MskHostRecord *status, int64_t since_us, MskLife *life)
 {
     int64_t until_us = since_us + self->context->host_backend->heartbeat_us;
 
@@ -105,7 +105,7 @@ wait_for_sign(const MskOperator *self, const MskHostStatus *status, int64_t sinc
 /* ---- confirm-off ------------------------------------------------------------------------- */
 
 static bool
-can_be_confirmed(const MskHostStatus *status, int64_t now_us, GError **error)
+can_be_confirmed(const MskHostRecord *status, int64_t now_us, GError **error)
 {
     MskProof proof = msk_host_proof(status);
 
@@ -131,7 +131,7 @@ can_be_confirmed(const MskHostStatus *status, int64_t now_us, GError **error)
 }
 
 bool
-msk_check_confirm_off(const MskOperator *self, const MskHostStatus *status, GError **error)
+msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
     int64_t since_us = msk_now_us();
 
@@ -162,7 +162,7 @@ static bool
 store_confirmation(MskHostChange *change, void *data)
 {
     Command *command = data;
-    MskHostStatus *status = change->status;
+    MskHostRecord *status = change->status;
 
     if (!can_be_confirmed(status, change->now_us, begin(change, command))) {
         return false;
@@ -214,7 +214,7 @@ msk_confirm_off(const MskOperator *self, const MskHost *host, GError **error)
 /* ---- release ----------------------------------------------------------------------------- */
 
 bool
-msk_check_release(const MskHostStatus *status, GError **error)
+msk_check_release(const MskHostRecord *status, GError **error)
 {
     if (status->state != MSK_HOST_SUSPECT) {
         return refuse(status, error,
@@ -248,7 +248,7 @@ msk_release(const MskOperator *self, const MskHost *host, GError **error)
 /* ---- return ------------------------------------------------------------------------------ */
 
 static bool
-can_return(const MskHostStatus *status, GError **error)
+can_return(const MskHostRecord *status, GError **error)
 {
     if (status->state == MSK_HOST_IN_SERVICE) {
         return refuse(status, error, "is already in service; nothing was changed");
@@ -283,7 +283,7 @@ store_return(MskHostChange *change, void *data)
 }
 
 static bool
-restore(const MskOperator *self, const MskHostStatus *status, GError **error)
+restore(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
     const MskJob job = {.context = self->context};
     const MskRestoreRequest request = {.status = status, .job = &job, .by_operator = true};
@@ -314,7 +314,7 @@ restore(const MskOperator *self, const MskHostStatus *status, GError **error)
 }
 
 bool
-msk_return_host(const MskOperator *self, const MskHostStatus *status, GError **error)
+msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
     Command command = {.who = self};
     int64_t since_us = msk_now_us();

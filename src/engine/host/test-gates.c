@@ -45,7 +45,7 @@ enum {
 
 typedef struct {
     MskHost host;
-    MskHostStatus status;
+    MskHostRecord status;
     MskHostView view;
     MskHostSettings settings;
     MskGateFacts facts;
@@ -70,7 +70,7 @@ describe_host(World *self, unsigned flags)
     static char pause[] = "ann paused it";
 
     self->host = (MskHost){.name = name};
-    self->status = (MskHostStatus){
+    self->status = (MskHostRecord){
         .host = &self->host, .state = flags & IN_FENCING ? MSK_HOST_FENCING : MSK_HOST_SUSPECT};
     if (flags & (JUST_BACK | BACK_LONG_AGO)) {
         self->status.alive_us = NOW_US - MSK_SECONDS(flags & JUST_BACK ? 5 : 61);

@@ -7,25 +7,25 @@
  * degraded (G), maintenance. */
 static const char letters[] = "ISFEDRGM";
 
-static MskHostStatus *
+static MskHostRecord *
 status_in(MskHostState state)
 {
-    MskHostStatus *status = g_new0(MskHostStatus, 1);
+    MskHostRecord *status = g_new0(MskHostRecord, 1);
 
     status->host = g_new0(MskHost, 1);
     status->host->reserved = true;
-    msk_host_status_enter(status, state, "before", 1);
+    msk_host_record_enter(status, state, "before", 1);
     return status;
 }
 
 static bool
-apply(MskHostStatus *status, MskHostInput input, int64_t now_us)
+apply(MskHostRecord *status, MskHostInput input, int64_t now_us)
 {
     return msk_host_apply(&(MskHostChange){.status = status, .now_us = now_us}, input, "after");
 }
 
 static void
-add_proof(MskHostStatus *status, MskProofKind kind, int64_t when_us)
+add_proof(MskHostRecord *status, MskProofKind kind, int64_t when_us)
 {
     MskProof proof = msk_proof_make(kind, "source", when_us);
 
@@ -48,11 +48,11 @@ test_every_state_with_every_input(void)
     for (MskHostInput input = 0; input < MSK_N_HOST_INPUTS; input++) {
         g_assert_nonnull(table[input]);
         for (MskHostState from = 0; from < MSK_N_HOST_STATES; from++) {
-            g_autoptr(MskHostStatus) status = status_in(from);
+            g_autoptr(MskHostRecord) status = status_in(from);
             bool stays = table[input][from] == '.';
 
             g_test_message("%s, input %d", msk_host_state_name(from), (int) input);
-            msk_host_status_wait(status, "storm", "reason", 9);
+            msk_host_record_wait(status, "storm", "reason", 9);
             g_assert_cmpint(apply(status, input, 2), ==, !stays);
             g_assert_cmpint(letters[status->state], ==, stays ? letters[from] : table[input][from]);
             g_assert_cmpint(status->since_us, ==, stays ? 1 : 2);
@@ -79,7 +79,7 @@ test_where_a_false_alarm_leads(void)
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
-        g_autoptr(MskHostStatus) status = status_in(rows[i].from);
+        g_autoptr(MskHostRecord) status = status_in(rows[i].from);
 
         g_test_message("row %zu", i);
         g_assert_true(apply(status, MSK_INPUT_REPORTED, 2));
@@ -96,7 +96,7 @@ test_where_a_false_alarm_leads(void)
 static void
 test_proof_and_release_belong_to_one_failure(void)
 {
-    g_autoptr(MskHostStatus) status = status_in(MSK_HOST_FENCING);
+    g_autoptr(MskHostRecord) status = status_in(MSK_HOST_FENCING);
 
     status->release = MSK_RELEASE_GRANTED;
     add_proof(status, MSK_PROOF_CONFIRMED, 20);
@@ -127,7 +127,7 @@ is_undecided(MskHostState state)
 }
 
 static void
-check_step(const MskHostStatus *status, MskHostState before, MskHostInput input, int64_t now_us)
+check_step(const MskHostRecord *status, MskHostState before, MskHostInput input, int64_t now_us)
 {
     if (status->state == MSK_HOST_EVACUATING && before != MSK_HOST_EVACUATING) {
         g_assert_cmpint(input, ==, MSK_INPUT_OFF);
@@ -152,7 +152,7 @@ test_random_histories(void)
 
     for (unsigned history = 0; history < 200; history++) {
         bool by_operator = history % 4 == 0;
-        g_autoptr(MskHostStatus) status =
+        g_autoptr(MskHostRecord) status =
             status_in(by_operator ? MSK_HOST_MAINTENANCE : MSK_HOST_IN_SERVICE);
         bool must_be_restored = by_operator;
 

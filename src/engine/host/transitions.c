@@ -58,7 +58,7 @@ is_undecided(MskHostState state)
 }
 
 static void
-forget_proof(MskHostStatus *status)
+forget_proof(MskHostRecord *status)
 {
     g_clear_pointer(&status->proof_kind, g_free);
     g_clear_pointer(&status->proof_source, g_free);
@@ -66,7 +66,7 @@ forget_proof(MskHostStatus *status)
 }
 
 static void
-begin_failure(MskHostStatus *status, int64_t now_us)
+begin_failure(MskHostRecord *status, int64_t now_us)
 {
     status->state_if_alive = status->state == MSK_HOST_DOWN ? MSK_HOST_RETURNING : status->state;
     g_clear_pointer(&status->notification_uuid, g_free); /* until a recovery adopts the host */
@@ -79,7 +79,7 @@ begin_failure(MskHostStatus *status, int64_t now_us)
 static void
 enter(MskHostChange *change, MskHostState state, const char *cause)
 {
-    MskHostStatus *status = change->status;
+    MskHostRecord *status = change->status;
 
     if (is_undecided(state) && !is_undecided(status->state)) {
         begin_failure(status, change->now_us);
@@ -88,13 +88,13 @@ enter(MskHostChange *change, MskHostState state, const char *cause)
         status->evacuating_us = change->now_us;
         status->host->reserved = false;
     }
-    msk_host_status_enter(status, state, cause, change->now_us);
+    msk_host_record_enter(status, state, cause, change->now_us);
 }
 
 bool
 msk_host_apply(MskHostChange *change, MskHostInput input, const char *cause)
 {
-    MskHostStatus *status = change->status;
+    MskHostRecord *status = change->status;
 
     if (input == MSK_INPUT_ALIVE) {
         forget_proof(status);
@@ -115,7 +115,7 @@ msk_host_apply(MskHostChange *change, MskHostInput input, const char *cause)
 }
 
 MskProof
-msk_host_proof(const MskHostStatus *status)
+msk_host_proof(const MskHostRecord *status)
 {
     return status->proof_kind != NULL ? msk_proof_make(msk_proof_kind_from_name(status->proof_kind),
                                                        status->proof_source, status->proof_us)
@@ -123,7 +123,7 @@ msk_host_proof(const MskHostStatus *status)
 }
 
 void
-msk_host_add_proof(MskHostStatus *status, const MskProof *proof)
+msk_host_add_proof(MskHostRecord *status, const MskProof *proof)
 {
     if (proof->kind != MSK_PROOF_NONE && proof->when_us > status->proof_us) {
         forget_proof(status);

@@ -31,9 +31,9 @@ typedef enum {
 bool msk_host_apply(MskHostChange *change, MskHostInput input, const char *cause);
 
 /** msk_host_proof: Returns: the stored proof, which may not hold any more. */
-MskProof msk_host_proof(const MskHostStatus *status);
+MskProof msk_host_proof(const MskHostRecord *status);
 /** msk_host_add_proof: stores @proof, unless the stored one is later. */
-void msk_host_add_proof(MskHostStatus *status, const MskProof *proof);
+void msk_host_add_proof(MskHostRecord *status, const MskProof *proof);
 
 /** msk_host_announce: logs a change that was stored, counts it, and tells listeners of the message
  *  bus. */

@@ -2,7 +2,7 @@
 #include "engine/instance/instance_history.h"
 
 #include "engine/core/time_limits.h"
-#include "store/records/down_instances.h"
+#include "store/records/instance_records.h"
 #include "store/tables/host_rows.h"
 #include "store/tables/notification_rows.h"
 #include "store/tables/page.h"
@@ -187,7 +187,7 @@ msk_instance_has_lost_storage(MskRecovery *recovery, const char *host, bool *ret
         down == NULL) {
         return false;
     }
-    const MskDownInstance *instance = msk_down_find(down, recovery->triage.instance_uuid);
+    const MskInstanceRecord *instance = msk_down_find(down, recovery->triage.instance_uuid);
 
     *ret = instance != NULL && instance->state == MSK_DOWN_STORAGE_FAILED;
     return true;

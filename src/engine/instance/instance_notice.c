@@ -73,7 +73,7 @@ msk_check_storage(MskRecovery *recovery)
         rows == NULL) {
         return false;
     }
-    const MskDownInstance *row = msk_down_find(rows, recovery->triage.instance_uuid);
+    const MskInstanceRecord *row = msk_down_find(rows, recovery->triage.instance_uuid);
 
     if (row == NULL || row->state != MSK_DOWN_STORAGE_FAILED) {
         return true;

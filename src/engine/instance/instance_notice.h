@@ -3,8 +3,8 @@
 
 /*
  * instance_notice: notifications after which an instance has to wait, for its host to boot or for
- * its storage. They only change its row in store/records/down_instances.h; instance/restart_queue.h
- * goes on from there.
+ * its storage. They only change its row in store/records/instance_records.h;
+ * instance/restart_queue.h goes on from there.
  */
 
 #include "engine/core/recovery.h"

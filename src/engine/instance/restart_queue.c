@@ -27,22 +27,22 @@ typedef struct {
     const MskRecoveryContext *context;
     MskHostSettings settings;
     int64_t clock_us;
-    MskHostStatus *status;
-    GPtrArray *rows;      /* MskDownInstance */
+    MskHostRecord *status;
+    GPtrArray *rows;      /* MskInstanceRecord */
     GPtrArray *instances; /* (nullable) MskInstance, in the order of their start */
 } Queue;
 
 static void
 clear_queue(Queue *self)
 {
-    msk_host_status_free(self->status);
+    msk_host_record_free(self->status);
     g_clear_pointer(&self->rows, g_ptr_array_unref);
     g_clear_pointer(&self->instances, g_ptr_array_unref);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Queue, clear_queue)
 
 static int64_t
-age_of(const Queue *self, const MskDownInstance *row)
+age_of(const Queue *self, const MskInstanceRecord *row)
 {
     return msk_now_us() + self->clock_us - row->since_us;
 }
@@ -51,7 +51,7 @@ age_of(const Queue *self, const MskDownInstance *row)
 
 /* What fails is tried again by the next job. @why: (nullable) why the instance stays down. */
 static void
-remove_row(const Queue *self, const MskDownInstance *row, const char *why)
+remove_row(const Queue *self, const MskInstanceRecord *row, const char *why)
 {
     g_autoptr(MskEvent) event =
         msk_event_new(MSK_EVENT_LEFT_OFF, MSK_DETAILS("instance", row->uuid, "host",
@@ -68,21 +68,21 @@ remove_row(const Queue *self, const MskDownInstance *row, const char *why)
 }
 
 static bool
-is_being_worked_on(const MskDownInstance *row)
+is_being_worked_on(const MskInstanceRecord *row)
 {
     return row->recovery_status == MSK_NOTIFICATION_NEW ||
            row->recovery_status == MSK_NOTIFICATION_RUNNING;
 }
 
 static bool
-is_restart(const MskDownInstance *row)
+is_restart(const MskInstanceRecord *row)
 {
     return row->need == MSK_NEED_RESTART_AFTER_CRASH || row->need == MSK_NEED_RESTART_AFTER_ERRORS;
 }
 
 /* One whose notification has failed for good is left to that, which names it. */
 static bool
-has_ended(const Queue *self, const MskDownInstance *row)
+has_ended(const Queue *self, const MskInstanceRecord *row)
 {
     return row->state == MSK_DOWN_RECOVERING && !is_being_worked_on(row) && !row->is_retried &&
            (!is_restart(row) || age_of(self, row) >= MSK_RESTART_PACE_US);
@@ -90,7 +90,7 @@ has_ended(const Queue *self, const MskDownInstance *row)
 
 /* Returns: (static) (nullable) why nothing is done for any instance of the host. */
 static const char *
-why_unprotected(const MskHostStatus *status)
+why_unprotected(const MskHostRecord *status)
 {
     if (status->state == MSK_HOST_MAINTENANCE) {
         return "its host is on maintenance";
@@ -132,7 +132,7 @@ typedef enum { UNLISTED_GONE, UNLISTED_NOT_MARKED, UNLISTED_OTHER } Unlisted;
 
 /* Plain KVM hosts list only what would be evacuated, so one that is missing there is asked for. */
 static Unlisted
-look_for_unlisted(const Queue *self, const MskDownInstance *row)
+look_for_unlisted(const Queue *self, const MskInstanceRecord *row)
 {
     MskServerRef ref = {.uuid = row->uuid, .host = self->status->host->name};
     g_autoptr(GError) error = NULL;
@@ -160,7 +160,7 @@ remove_ended(Queue *self)
     const char *why = why_unprotected(self->status);
 
     for (unsigned i = self->rows->len; i > 0; i--) {
-        const MskDownInstance *row = g_ptr_array_index(self->rows, i - 1);
+        const MskInstanceRecord *row = g_ptr_array_index(self->rows, i - 1);
         /* The host has not shut down after all, or has come back without its monitor. */
         bool is_forgotten = row->state == MSK_DOWN_HOST_STOPPING &&
                             !msk_host_state_is_failed(self->status->state) &&
@@ -175,7 +175,7 @@ remove_ended(Queue *self)
 
 /* @ret_why: (out) (static) (nullable) why it stays down, if it is still on the host. */
 static bool
-is_unwanted(const Queue *self, const MskDownInstance *row, const char **ret_why)
+is_unwanted(const Queue *self, const MskInstanceRecord *row, const char **ret_why)
 {
     const MskInstance *instance = find_instance(self, row->uuid);
     bool waits_for_start = row->state == MSK_DOWN_WAITING && row->need == MSK_NEED_START_AFTER_BOOT;
@@ -199,7 +199,7 @@ static void
 remove_unwanted(Queue *self)
 {
     for (unsigned i = self->rows->len; i > 0; i--) {
-        const MskDownInstance *row = g_ptr_array_index(self->rows, i - 1);
+        const MskInstanceRecord *row = g_ptr_array_index(self->rows, i - 1);
         const char *why = NULL;
 
         if (row->state != MSK_DOWN_RECOVERING && is_unwanted(self, row, &why)) {
@@ -212,13 +212,13 @@ remove_unwanted(Queue *self)
 /* ---- whether the host is ready ----------------------------------------------------------- */
 
 /* Returns: (nullable) the waiting row that came last. */
-static const MskDownInstance *
+static const MskInstanceRecord *
 find_newest_waiting(const Queue *self)
 {
-    const MskDownInstance *newest = NULL;
+    const MskInstanceRecord *newest = NULL;
 
     for (unsigned i = 0; i < self->rows->len; i++) {
-        const MskDownInstance *row = g_ptr_array_index(self->rows, i);
+        const MskInstanceRecord *row = g_ptr_array_index(self->rows, i);
 
         if (row->state == MSK_DOWN_WAITING &&
             (newest == NULL || row->since_us > newest->since_us)) {
@@ -232,7 +232,7 @@ static bool
 has_booted(const Queue *self)
 {
     for (unsigned i = 0; i < self->rows->len; i++) {
-        const MskDownInstance *row = g_ptr_array_index(self->rows, i);
+        const MskInstanceRecord *row = g_ptr_array_index(self->rows, i);
 
         if (row->state == MSK_DOWN_WAITING && row->need >= MSK_NEED_START_AFTER_BOOT) {
             return true;
@@ -243,7 +243,7 @@ has_booted(const Queue *self)
 
 /* Returns: (transfer full) (nullable) */
 static char *
-why_not_ready(const Queue *self, const MskDownInstance *newest)
+why_not_ready(const Queue *self, const MskInstanceRecord *newest)
 {
     const MskRecoveryContext *context = self->context;
 
@@ -279,7 +279,7 @@ why_not_ready(const Queue *self, const MskDownInstance *newest)
 
 /* @reason: (nullable) */
 static void
-explain(const Queue *self, const MskDownInstance *newest, const char *reason)
+explain(const Queue *self, const MskInstanceRecord *newest, const char *reason)
 {
     if (g_strcmp0(newest->reason, reason) != 0 &&
         msk_store_down_explain(self->context->store, &self->job->lease, newest->host_uuid, reason,
@@ -295,7 +295,7 @@ explain(const Queue *self, const MskDownInstance *newest, const char *reason)
 /* A guest that was given errors may have been paused as well, and has to go on even if the options
  * do not let it be restarted. */
 static MskDownNeed
-need_of(const Queue *self, const MskDownInstance *row)
+need_of(const Queue *self, const MskInstanceRecord *row)
 {
     const MskInstance *instance = find_instance(self, row->uuid);
 
@@ -305,7 +305,7 @@ need_of(const Queue *self, const MskDownInstance *row)
 }
 
 static bool
-release(const Queue *self, const MskDownInstance *row)
+release(const Queue *self, const MskInstanceRecord *row)
 {
     g_autofree char *payload = msk_need_payload(need_of(self, row), row->uuid);
     bool done = msk_store_down_release(self->context->store, &self->job->lease, row, payload,
@@ -332,7 +332,7 @@ release_starts(const Queue *self)
 
     for (unsigned i = 0; i < self->instances->len && n_starting < MAX_STARTS; i++) {
         const MskInstance *instance = g_ptr_array_index(self->instances, i);
-        const MskDownInstance *row = msk_down_find(self->rows, instance->uuid);
+        const MskInstanceRecord *row = msk_down_find(self->rows, instance->uuid);
         bool is_starting =
             row != NULL && is_being_worked_on(row) && age_of(self, row) < MSK_START_TURN_US;
 
@@ -349,7 +349,7 @@ release_starts(const Queue *self)
 }
 
 static bool
-is_before(const Queue *self, const MskDownInstance *one, const MskDownInstance *other)
+is_before(const Queue *self, const MskInstanceRecord *one, const MskInstanceRecord *other)
 {
     unsigned places[] = {UINT_MAX, UINT_MAX};
 
@@ -362,11 +362,11 @@ is_before(const Queue *self, const MskDownInstance *one, const MskDownInstance *
 static void
 release_after_outage(const Queue *self)
 {
-    const MskDownInstance *next = NULL;
+    const MskInstanceRecord *next = NULL;
     bool is_too_soon = false;
 
     for (unsigned i = 0; i < self->rows->len; i++) {
-        const MskDownInstance *row = g_ptr_array_index(self->rows, i);
+        const MskInstanceRecord *row = g_ptr_array_index(self->rows, i);
 
         if (row->need == MSK_NEED_RESUME && row->state == MSK_DOWN_WAITING) {
             (void) release(self, row); /* or the next job does it */
@@ -399,7 +399,7 @@ list_instances(Queue *self, GError **error)
 }
 
 static void
-serve_waiting(Queue *self, const MskDownInstance *newest)
+serve_waiting(Queue *self, const MskInstanceRecord *newest)
 {
     g_autofree char *why = why_not_ready(self, newest);
     g_autoptr(GError) error = NULL;
@@ -423,14 +423,14 @@ run_job(const MskJob *job)
 
     if (msk_store_down_list(context->store, subject->host_uuid, &self.rows, NULL) !=
             MSK_STORE_DONE ||
-        msk_store_host_status(context->store, subject->host_uuid, &self.status, NULL) !=
+        msk_store_host_record(context->store, subject->host_uuid, &self.status, NULL) !=
             MSK_STORE_DONE) {
         return; /* the engine logs that the database does not answer */
     }
     self.settings = msk_engine_settings_host(
         context->settings, self.status->host->failover_segment_id, g_get_real_time());
     remove_ended(&self);
-    const MskDownInstance *newest = find_newest_waiting(&self);
+    const MskInstanceRecord *newest = find_newest_waiting(&self);
 
     if (subject->checks_departures) {
         /* Otherwise serve_waiting() checks them, when the host is ready. */

@@ -2,9 +2,9 @@
 #pragma once
 
 /*
- * restart_queue: gives the instances of store/records/down_instances.h their turn, once their host
- * is ready. After a boot they are started by priority, a few at a time. After a storage outage the
- * paused ones are resumed at once, and those that had errors are restarted one by one.
+ * restart_queue: gives the instances of store/records/instance_records.h their turn, once their
+ * host is ready. After a boot they are started by priority, a few at a time. After a storage outage
+ * the paused ones are resumed at once, and those that had errors are restarted one by one.
  *
  * Every engine does this. Two engines choose the same instances, and only one stores each
  * notification.

@@ -4,7 +4,7 @@
 #include "engine/core/time_limits.h"
 #include "engine/libvirt/guest_search.h"
 #include "engine/libvirt/probes.h"
-#include "store/records/down_instances.h"
+#include "store/records/instance_records.h"
 
 /* After `virsh migrate --undefinesource`, and for a transient domain, nothing is left of it. */
 static bool

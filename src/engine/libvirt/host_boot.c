@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "engine/core/engine_metrics.h"
 #include "engine/libvirt/guest_search.h"
-#include "store/records/down_instances.h"
+#include "store/records/instance_records.h"
 #include "store/records/event_rows.h"
 
 #define LOG_NAME "masakari.engine.guests"

@@ -6,7 +6,7 @@
 #include "engine/libvirt/host_boot.h"
 #include "engine/libvirt/probes.h"
 #include "engine/plan/planner.h"
-#include "store/records/down_instances.h"
+#include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.guests"
 #include "base/log.h"
@@ -17,7 +17,7 @@
  * down, an orderly stop is not the owner's; a row whose storage had failed before keeps that state.
  * @down: (nullable) */
 static bool
-is_wanted(const MskGuest *guest, const MskDownInstance *down)
+is_wanted(const MskGuest *guest, const MskInstanceRecord *down)
 {
     const MskServer *server = guest->server;
 
@@ -28,7 +28,7 @@ is_wanted(const MskGuest *guest, const MskDownInstance *down)
 }
 
 static MskStoredGuest *
-describe(const MskGuest *guest, const MskDownInstance *down, const MskHostSettings *settings)
+describe(const MskGuest *guest, const MskInstanceRecord *down, const MskHostSettings *settings)
 {
     const MskServer *server = guest->server;
     MskStoredGuest *stored = g_new0(MskStoredGuest, 1);
@@ -45,7 +45,7 @@ describe(const MskGuest *guest, const MskDownInstance *down, const MskHostSettin
 
 /* Returns: false if an autostart that only the database remembers would be lost. */
 static bool
-add_guest(const MskHostReading *self, const MskGuest *guest, const MskDownInstance *down,
+add_guest(const MskHostReading *self, const MskGuest *guest, const MskInstanceRecord *down,
           GPtrArray *seen)
 {
     MskHostSettings settings = msk_engine_settings_host(self->context->settings, NULL, 0);

@@ -9,23 +9,23 @@
 #include "store/tables/host_rows.h"
 
 /* Returns: (transfer full) (nullable) NULL for a host outside the segments. */
-static MskHostStatus *
+static MskHostRecord *
 read_status(MskRecovery *recovery, const char *name)
 {
     g_autoptr(MskHost) host = NULL;
-    MskHostStatus *status = NULL;
+    MskHostRecord *status = NULL;
 
     return MSK_RECOVERY_STORE(recovery, msk_store_host_get_by_name, name, &host) ==
                        MSK_STORE_DONE &&
                    host != NULL &&
-                   MSK_RECOVERY_STORE(recovery, msk_store_host_status, host->uuid, &status) ==
+                   MSK_RECOVERY_STORE(recovery, msk_store_host_record, host->uuid, &status) ==
                        MSK_STORE_DONE
                ? status
                : NULL;
 }
 
 static bool
-stays_off(const MskHostStatus *status)
+stays_off(const MskHostRecord *status)
 {
     MskProof proof = msk_host_proof(status);
 
@@ -57,7 +57,7 @@ find_failed_target(MskRecovery *recovery, const MskMigration *migration)
         if (g_str_equal(name, migration->source_host)) {
             continue;
         }
-        g_autoptr(MskHostStatus) status = read_status(recovery, name);
+        g_autoptr(MskHostRecord) status = read_status(recovery, name);
 
         if (status == NULL || !stays_off(status)) {
             return NULL;
@@ -96,7 +96,7 @@ msk_evacuation_find_loss(MskRecovery *recovery, const MskMigration *migration, c
         *ret_target = find_failed_target(recovery, migration);
         return *ret_target != NULL ? MSK_LOSS_NOT_TAKEN : MSK_LOSS_NONE;
     }
-    g_autoptr(MskHostStatus) target = read_status(recovery, migration->dest_host);
+    g_autoptr(MskHostRecord) target = read_status(recovery, migration->dest_host);
 
     if (target == NULL) {
         return MSK_LOSS_NONE;

@@ -120,7 +120,7 @@ msk_survey_add_host(MskSurvey *self, const MskHost *host, MskHostState state)
 /* Room is kept for a host that is still at the gates, but not for one that is held there for good.
  */
 static bool
-has_waiting_instances(const MskHostStatus *status, int64_t now_us, int64_t hold_timeout_us)
+has_waiting_instances(const MskHostRecord *status, int64_t now_us, int64_t hold_timeout_us)
 {
     if (status->state == MSK_HOST_SUSPECT || status->state == MSK_HOST_FENCING ||
         (status->state == MSK_HOST_EVACUATING && status->waits_for != NULL)) {
@@ -139,7 +139,7 @@ msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context, GError
     g_autoptr(GPtrArray) statuses = NULL;
 
     if (msk_store_host_overview(context->store, &overview, error) != MSK_STORE_DONE ||
-        msk_store_host_statuses(context->store, NULL, &statuses, error) != MSK_STORE_DONE) {
+        msk_store_host_records(context->store, NULL, &statuses, error) != MSK_STORE_DONE) {
         return MSK_STORE_FAILED;
     }
     for (unsigned i = 0; i < overview.waiting->len; i++) { /* no engine has begun with these yet */
@@ -151,7 +151,7 @@ msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context, GError
         }
     }
     for (unsigned i = 0; i < statuses->len; i++) {
-        const MskHostStatus *status = g_ptr_array_index(statuses, i);
+        const MskHostRecord *status = g_ptr_array_index(statuses, i);
         MskTarget *host = msk_survey_add_host(self, status->host, status->state);
 
         host->is_failed = has_waiting_instances(status, overview.now_us, hold_timeout_us) ||

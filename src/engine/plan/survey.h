@@ -10,7 +10,7 @@
 
 #include "engine/core/context.h"
 #include "engine/plan/planner.h"
-#include "store/records/host_status.h"
+#include "store/records/host_record.h"
 
 /* How many hosts are queried at the same time. */
 #define MSK_SURVEY_THREADS 16u

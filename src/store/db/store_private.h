@@ -8,7 +8,7 @@
 
 #include "store/db/db.h"
 #include "store/records/claims.h"
-#include "store/records/host_status.h"
+#include "store/records/host_record.h"
 #include "store/records/moves.h"
 
 /* One transaction's work. Any result but %MSK_STORE_DONE rolls it back. It may be run again from
@@ -45,10 +45,10 @@ int msk_store_segment_in_use(MskDb *db, const char *segment_uuid, GError **error
 /** msk_store_follow_maintenance: changes the host's state, before the API sets on_maintenance. */
 bool msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance,
                                   GError **error);
-/** msk_store_read_host_status: as msk_store_host_status; frees what *@ret held before. */
-MskStoreResult msk_store_read_host_status(MskDb *db, const char *host_uuid, MskHostStatus **ret,
+/** msk_store_read_host_record: as msk_store_host_record; frees what *@ret held before. */
+MskStoreResult msk_store_read_host_record(MskDb *db, const char *host_uuid, MskHostRecord **ret,
                                           GError **error);
-bool msk_store_write_host_status(MskDb *db, const MskHostStatus *status, GError **error);
+bool msk_store_write_host_record(MskDb *db, const MskHostRecord *status, GError **error);
 bool msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wanted, bool locked,
                                 GError **error);
 bool msk_store_write_event(MskDb *db, const MskEvent *event, GError **error);

@@ -449,7 +449,7 @@ list_statuses(World *self, GError **error)
 {
     g_autoptr(GPtrArray) list = NULL;
 
-    return msk_store_host_statuses(self->store, self->segment->uuid, &list, error);
+    return msk_store_host_records(self->store, self->segment->uuid, &list, error);
 }
 
 static MskStoreResult

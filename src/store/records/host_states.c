@@ -62,7 +62,7 @@ effective_state(MskHostState stored, bool on_maintenance)
 static void *
 read_status(MskDbStatement *row)
 {
-    MskHostStatus *self = g_new0(MskHostStatus, 1);
+    MskHostRecord *self = g_new0(MskHostRecord, 1);
     int column = MSK_N_HOST_COLUMNS;
     bool has_row = msk_db_text(row, column) != NULL;
 
@@ -94,7 +94,7 @@ read_status(MskDbStatement *row)
     MskHostState state = effective_state(self->state, self->host->on_maintenance);
 
     if (!has_row || state != self->state) {
-        msk_host_status_enter(self, state, NULL, MAX(meta->created_at_us, meta->updated_at_us));
+        msk_host_record_enter(self, state, NULL, MAX(meta->created_at_us, meta->updated_at_us));
     }
     return self;
 }
@@ -103,11 +103,11 @@ static GPtrArray *
 read_statuses(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values, GError **error)
 {
     return msk_rows_read(db, sql, values, n_values, read_status,
-                         (GDestroyNotify) msk_host_status_free, error);
+                         (GDestroyNotify) msk_host_record_free, error);
 }
 
 MskStoreResult
-msk_store_read_host_status(MskDb *db, const char *host_uuid, MskHostStatus **ret, GError **error)
+msk_store_read_host_record(MskDb *db, const char *host_uuid, MskHostRecord **ret, GError **error)
 {
     g_autoptr(GPtrArray) found =
         read_statuses(db, ALL_HOSTS " AND t.uuid = ?", MSK_DB_ARGS(MSK_DB_T(host_uuid)), error);
@@ -115,14 +115,14 @@ msk_store_read_host_status(MskDb *db, const char *host_uuid, MskHostStatus **ret
     if (found == NULL || found->len == 0) {
         return found == NULL ? MSK_STORE_FAILED : MSK_STORE_NOT_FOUND;
     }
-    msk_host_status_free(*ret);
+    msk_host_record_free(*ret);
     *ret = g_ptr_array_steal_index(found, 0);
     return MSK_STORE_DONE;
 }
 
 typedef struct {
     const char *uuid; /* (nullable) */
-    MskHostStatus *status;
+    MskHostRecord *status;
     GPtrArray *statuses;
 } Query;
 
@@ -131,11 +131,11 @@ get_work(MskDb *db, void *data, GError **error)
 {
     Query *query = data;
 
-    return msk_store_read_host_status(db, query->uuid, &query->status, error);
+    return msk_store_read_host_record(db, query->uuid, &query->status, error);
 }
 
 MskStoreResult
-msk_store_host_status(MskStore *self, const char *host_uuid, MskHostStatus **ret, GError **error)
+msk_store_host_record(MskStore *self, const char *host_uuid, MskHostRecord **ret, GError **error)
 {
     Query query = {.uuid = host_uuid};
     MskStoreResult result = msk_store_look(self, get_work, &query, error);
@@ -143,7 +143,7 @@ msk_store_host_status(MskStore *self, const char *host_uuid, MskHostStatus **ret
     if (result == MSK_STORE_DONE) {
         *ret = g_steal_pointer(&query.status);
     }
-    msk_host_status_free(query.status);
+    msk_host_record_free(query.status);
     return result;
 }
 
@@ -162,7 +162,7 @@ list_work(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_host_statuses(MskStore *self, const char *segment_uuid, GPtrArray **ret, GError **error)
+msk_store_host_records(MskStore *self, const char *segment_uuid, GPtrArray **ret, GError **error)
 {
     Query query = {.uuid = segment_uuid};
     MskStoreResult result = msk_store_look(self, list_work, &query, error);
@@ -187,7 +187,7 @@ static bool
 is_any_at_the_gates(const GPtrArray *troubled)
 {
     for (unsigned i = 0; i < troubled->len; i++) {
-        const MskHostStatus *status = g_ptr_array_index(troubled, i);
+        const MskHostRecord *status = g_ptr_array_index(troubled, i);
 
         if (status->recovery_status == MSK_NOTIFICATION_RUNNING &&
             (status->state == MSK_HOST_SUSPECT || status->state == MSK_HOST_FENCING)) {
@@ -288,7 +288,7 @@ shorten(const char *text)
 }
 
 bool
-msk_store_write_host_status(MskDb *db, const MskHostStatus *self, GError **error)
+msk_store_write_host_record(MskDb *db, const MskHostRecord *self, GError **error)
 {
     g_autofree char *cause = shorten(self->cause);
     g_autofree char *reason = shorten(self->wait_reason);
@@ -346,7 +346,7 @@ write_events(MskDb *db, const MskHostChange *change, GError **error)
 static bool
 write_change(MskDb *db, const MskHostChange *change, MskHostState before, GError **error)
 {
-    const MskHostStatus *status = change->status;
+    const MskHostRecord *status = change->status;
     const char *notification = status->notification_uuid;
     bool is_new_state = status->state != before;
     bool is_settled = status->state == MSK_HOST_IN_SERVICE || status->state == MSK_HOST_MAINTENANCE;
@@ -357,7 +357,7 @@ write_change(MskDb *db, const MskHostChange *change, MskHostState before, GError
                                       MSK_DETAILS("from", msk_host_state_name(before), "cause",
                                                   status->cause)));
     }
-    return msk_store_write_host_status(db, status, error) && write_events(db, change, error) &&
+    return msk_store_write_host_record(db, status, error) && write_events(db, change, error) &&
            (notification == NULL || !change->retry_now ||
             msk_claim_retry_now(db, notification, error)) &&
            (notification == NULL || !is_new_state || !is_settled ||
@@ -367,11 +367,11 @@ write_change(MskDb *db, const MskHostChange *change, MskHostState before, GError
 bool
 msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance, GError **error)
 {
-    g_autoptr(MskHostStatus) status = NULL;
+    g_autoptr(MskHostRecord) status = NULL;
     g_autoptr(GPtrArray) events = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free);
     MskHostChange change = {.events = events};
 
-    if (msk_store_read_host_status(db, host_uuid, &status, error) != MSK_STORE_DONE ||
+    if (msk_store_read_host_record(db, host_uuid, &status, error) != MSK_STORE_DONE ||
         !db->driver->now_us(db, &change.now_us, error)) {
         return false;
     }
@@ -387,7 +387,7 @@ msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenan
         return true;
     }
     change.status = status;
-    msk_host_status_enter(status, state,
+    msk_host_record_enter(status, state,
                           on_maintenance ? "an operator set on_maintenance"
                                          : "an operator cleared on_maintenance",
                           change.now_us);
@@ -397,7 +397,7 @@ msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenan
 void
 msk_host_changed_clear(MskHostChanged *self)
 {
-    g_clear_pointer(&self->status, msk_host_status_free);
+    g_clear_pointer(&self->status, msk_host_record_free);
     g_clear_pointer(&self->events, g_ptr_array_unref);
 }
 
@@ -418,7 +418,7 @@ change_work(MskDb *db, void *data, GError **error)
     MskStoreResult result = msk_store_check_claim(db, self->ref, error);
 
     if (result == MSK_STORE_DONE) {
-        result = msk_store_read_host_status(db, self->host_uuid, &changed->status, error);
+        result = msk_store_read_host_record(db, self->host_uuid, &changed->status, error);
     }
     if (result != MSK_STORE_DONE || !db->driver->now_us(db, &change.now_us, error)) {
         return result != MSK_STORE_DONE ? result : MSK_STORE_FAILED;

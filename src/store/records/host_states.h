@@ -10,13 +10,13 @@
  */
 
 #include "store/records/claims.h"
-#include "store/records/down_instances.h"
+#include "store/records/instance_records.h"
 #include "store/records/event.h"
-#include "store/records/host_status.h"
+#include "store/records/host_record.h"
 
 /* One transaction on the status of a host. */
 typedef struct {
-    MskHostStatus *status;
+    MskHostRecord *status;
     int64_t now_us;    /* by the database's clock */
     GPtrArray *events; /* (element-type MskEvent) stored with it; a new state adds its own */
     const char *user;  /* (nullable) for these events */
@@ -28,7 +28,7 @@ typedef struct {
 typedef bool (*MskHostChanger)(MskHostChange *change, void *data);
 
 typedef struct {
-    MskHostStatus *status; /* as it is afterwards */
+    MskHostRecord *status; /* as it is afterwards */
     MskHostState before;
     bool is_visible;   /* the REST API shows another on_maintenance or reserved now */
     GPtrArray *events; /* (element-type MskEvent) that were stored */
@@ -49,23 +49,23 @@ MskStoreResult msk_store_host_change(MskStore *self, const MskClaimRef *ref, con
                                      MskHostChanger changer, void *data, MskHostChanged *ret,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_store_host_status: Returns: DONE with @ret (transfer full), NOT_FOUND. */
-MskStoreResult msk_store_host_status(MskStore *self, const char *host_uuid, MskHostStatus **ret,
+/** msk_store_host_record: Returns: DONE with @ret (transfer full), NOT_FOUND. */
+MskStoreResult msk_store_host_record(MskStore *self, const char *host_uuid, MskHostRecord **ret,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_store_host_statuses: @segment_uuid: (nullable) NULL for all hosts.
- *  @ret: (element-type MskHostStatus) the newest host first. Returns: DONE. */
-MskStoreResult msk_store_host_statuses(MskStore *self, const char *segment_uuid, GPtrArray **ret,
-                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_host_records: @segment_uuid: (nullable) NULL for all hosts.
+ *  @ret: (element-type MskHostRecord) the newest host first. Returns: DONE. */
+MskStoreResult msk_store_host_records(MskStore *self, const char *segment_uuid, GPtrArray **ret,
+                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /* What the gates of all recoveries need. Its size depends on the number of failed hosts only. */
 typedef struct {
     int64_t now_us;
-    GPtrArray *troubled; /* MskHostStatus: neither in service nor on maintenance */
+    GPtrArray *troubled; /* MskHostRecord: neither in service nor on maintenance */
     /* MskNotification: those of hosts that are new or running, apart from each host's own. */
     GPtrArray *waiting;
     GPtrArray *pauses; /* MskPause */
-    GHashTable *down;  /* a host's uuid to its MskDownCount; see down_instances.h */
+    GHashTable *down;  /* a host's uuid to its MskDownCount; see instance_records.h */
     /* Segment's uuid to its number of hosts. Empty unless a host is suspect or waits for proof. */
     GHashTable *segment_sizes;
     unsigned n_hosts;

@@ -49,12 +49,12 @@ tear_down(World *self, G_GNUC_UNUSED const void *data)
     fixture_clear(&self->fixture);
 }
 
-static MskHostStatus *
+static MskHostRecord *
 read_status(const World *self)
 {
-    MskHostStatus *status = NULL;
+    MskHostRecord *status = NULL;
 
-    ASSERT_DONE(msk_store_host_status(self->store, self->host->uuid, &status, error));
+    ASSERT_DONE(msk_store_host_record(self->store, self->host->uuid, &status, error));
     return status;
 }
 
@@ -62,7 +62,7 @@ read_status(const World *self)
 static void
 assert_state(const World *self, MskHostState state, bool on_maintenance)
 {
-    g_autoptr(MskHostStatus) status = read_status(self);
+    g_autoptr(MskHostRecord) status = read_status(self);
     g_autoptr(GPtrArray) of_segment = NULL;
     g_auto(MskHostOverview) overview = {0};
     int64_t counts[MSK_N_HOST_STATES];
@@ -70,9 +70,9 @@ assert_state(const World *self, MskHostState state, bool on_maintenance)
     g_assert_cmpstr(msk_host_state_name(status->state), ==, msk_host_state_name(state));
     g_assert_cmpint(status->host->on_maintenance, ==, on_maintenance);
     ASSERT_DONE(
-        msk_store_host_statuses(self->store, self->host->failover_segment_id, &of_segment, error));
+        msk_store_host_records(self->store, self->host->failover_segment_id, &of_segment, error));
     g_assert_cmpuint(of_segment->len, ==, 1);
-    g_assert_cmpint(((const MskHostStatus *) g_ptr_array_index(of_segment, 0))->state, ==, state);
+    g_assert_cmpint(((const MskHostRecord *) g_ptr_array_index(of_segment, 0))->state, ==, state);
     ASSERT_DONE(msk_store_host_overview(self->store, &overview, error));
     g_assert_cmpuint(overview.troubled->len, ==,
                      state != MSK_HOST_IN_SERVICE && state != MSK_HOST_MAINTENANCE);
@@ -151,10 +151,10 @@ test_each_state_comes_with_its_event(World *self, G_GNUC_UNUSED const void *data
 static bool
 fill(MskHostChange *change, void *data)
 {
-    MskHostStatus *status = change->status;
+    MskHostRecord *status = change->status;
 
-    msk_host_status_enter(status, MSK_HOST_FENCING, "cause " USERS_TEXT, 1);
-    msk_host_status_wait(status, "storm", "reason " USERS_TEXT, 2);
+    msk_host_record_enter(status, MSK_HOST_FENCING, "cause " USERS_TEXT, 1);
+    msk_host_record_wait(status, "storm", "reason " USERS_TEXT, 2);
     status->state_if_alive = MSK_HOST_DEGRADED;
     status->alive_us = 3;
     status->reported_us = 4;
@@ -177,8 +177,8 @@ test_every_field_is_stored(World *self, G_GNUC_UNUSED const void *data)
 
     ASSERT_DONE(msk_store_host_change(self->store, NULL, self->host->uuid, fill, &(bool){true},
                                       &changed, error));
-    g_autoptr(MskHostStatus) read = read_status(self);
-    g_autoptr(MskHostStatus) status = msk_host_status_copy(read);
+    g_autoptr(MskHostRecord) read = read_status(self);
+    g_autoptr(MskHostRecord) status = msk_host_record_copy(read);
     g_autofree char *text = msk_event_text(g_ptr_array_index(changed.events, 0));
 
     g_assert_cmpstr(text, ==, USERS_TEXT " confirmed that host h1 is off");
@@ -325,7 +325,7 @@ test_a_host_in_service_is_not_retried(World *self, G_GNUC_UNUSED const void *dat
 {
     enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_EVACUATING);
     finish(self, MSK_NOTIFICATION_FAILED, 5);
-    g_autoptr(MskHostStatus) status = read_status(self);
+    g_autoptr(MskHostRecord) status = read_status(self);
 
     g_assert_cmpint(status->recovery_status, ==, MSK_NOTIFICATION_FAILED);
     g_assert_cmpstr(status->recovery_message, ==, "why");

@@ -392,11 +392,11 @@ check_hosts(const World *self)
     for (size_t i = 0; i < G_N_ELEMENTS(hosts); i++) {
         MskHostState state = hosts[i].state;
         g_autofree char *uuid = g_strconcat("n-", hosts[i].name, NULL);
-        g_autoptr(MskHostStatus) status = NULL;
+        g_autoptr(MskHostRecord) status = NULL;
         int64_t n_evacuations = -1;
 
         g_test_message("host %s", hosts[i].name);
-        ASSERT_DONE(msk_store_host_status(self->fixture.store, hosts[i].name, &status, error));
+        ASSERT_DONE(msk_store_host_record(self->fixture.store, hosts[i].name, &status, error));
         ASSERT_DONE(msk_store_events_count(self->fixture.store, hosts[i].name,
                                            MSK_EVENT_HOST_EVACUATING, REPORTED_US, &n_evacuations,
                                            error));

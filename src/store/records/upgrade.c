@@ -137,7 +137,7 @@ convert_move(MskDb *db, char **row, GError **error)
  * swapped. With the first, the host must not have been changed since its recovery.
  * Returns: 1, 0, or -1 with @error. */
 static int
-was_set_by_engine(MskDb *db, const MskHostStatus *status, GError **error)
+was_set_by_engine(MskDb *db, const MskHostRecord *status, GError **error)
 {
     int64_t ended_us = 0;
     int noted =
@@ -171,12 +171,12 @@ state_after(const MskNotification *failure, bool has_moves, bool is_returning)
 static bool
 convert_host(MskDb *db, char **row, GError **error)
 {
-    g_autoptr(MskHostStatus) status = NULL;
+    g_autoptr(MskHostRecord) status = NULL;
     g_autoptr(MskNotification) failure = NULL;
     const char *moves_began = row[2];
     bool is_returning = g_strcmp0(row[3], "returning") == 0;
 
-    if (msk_store_read_host_status(db, row[0], &status, error) != MSK_STORE_DONE ||
+    if (msk_store_read_host_record(db, row[0], &status, error) != MSK_STORE_DONE ||
         msk_store_read_notification(db, row[1], &failure, error) != MSK_STORE_DONE) {
         return false;
     }
@@ -189,7 +189,7 @@ convert_host(MskDb *db, char **row, GError **error)
     if (by_engine <= 0) {
         return by_engine == 0;
     }
-    msk_host_status_enter(status, state_after(failure, moves_began != NULL, is_returning),
+    msk_host_record_enter(status, state_after(failure, moves_began != NULL, is_returning),
                           "it failed before the upgrade to this release",
                           failure->meta.created_at_us);
     /* It may have been fenced, or its compute service disabled. */
@@ -198,7 +198,7 @@ convert_host(MskDb *db, char **row, GError **error)
     status->evacuating_us = moves_began != NULL ? msk_db_parse_time(moves_began) : 0;
     return msk_db_run(db, "UPDATE hosts SET on_maintenance = 1 WHERE uuid = ?",
                       MSK_DB_ARGS(MSK_DB_T(row[0])), NULL, error) &&
-           msk_store_write_host_status(db, status, error);
+           msk_store_write_host_record(db, status, error);
 }
 
 /* auto_return counts these events, also of hosts that are in service now. */

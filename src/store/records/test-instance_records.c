@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/records/down_instances.h"
+#include "store/records/instance_records.h"
 #include "store/tables/host_rows.h"
 #include "store/test_fixture.h"
 
@@ -30,7 +30,7 @@ tear_down(World *self, G_GNUC_UNUSED const void *data)
 }
 
 /* Returns: (nullable) valid until the next call. */
-static const MskDownInstance *
+static const MskInstanceRecord *
 read_row(World *self)
 {
     g_clear_pointer(&self->rows, g_ptr_array_unref);
@@ -77,7 +77,7 @@ test_notices(World *self, G_GNUC_UNUSED const void *data)
         for (const MskDownNotice *notice = cases[i].notices; *notice != MSK_NOTICE_NONE; notice++) {
             g_assert_cmpint(note(self, *notice), ==, MSK_STORE_DONE);
         }
-        const MskDownInstance *row = read_row(self);
+        const MskInstanceRecord *row = read_row(self);
 
         g_assert_cmpint(row->state, ==, cases[i].state);
         g_assert_cmpint(row->need, ==, cases[i].need);
@@ -93,10 +93,10 @@ test_one_engine_releases_a_row(World *self, G_GNUC_UNUSED const void *data)
 {
     MskStore *store = self->fixture.store;
     g_autoptr(GPtrArray) notifications = NULL;
-    g_autoptr(MskHostStatus) status = NULL;
+    g_autoptr(MskHostRecord) status = NULL;
 
     g_assert_cmpint(note(self, MSK_NOTICE_HOST_BOOTED), ==, MSK_STORE_DONE);
-    const MskDownInstance *row = read_row(self);
+    const MskInstanceRecord *row = read_row(self);
 
     enter_state(store, NULL, self->host->uuid, MSK_HOST_SUSPECT);
     ASSERT_RESULT(msk_store_down_release(store, NULL, row, "{}", error), MSK_STORE_IN_USE);
@@ -109,7 +109,7 @@ test_one_engine_releases_a_row(World *self, G_GNUC_UNUSED const void *data)
     row = read_row(self);
     g_assert_cmpint(row->state, ==, MSK_DOWN_RECOVERING);
     g_assert_cmpint(row->recovery_status, ==, MSK_NOTIFICATION_NEW);
-    ASSERT_DONE(msk_store_host_status(store, self->host->uuid, &status, error));
+    ASSERT_DONE(msk_store_host_record(store, self->host->uuid, &status, error));
     g_assert_cmpint(status->alive_us, ==, row->since_us);
 }
 

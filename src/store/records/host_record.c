@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/records/host_status.h"
+#include "store/records/host_record.h"
 
 const char *
 msk_host_state_name(MskHostState state)
@@ -27,13 +27,13 @@ msk_host_state_is_failed(MskHostState state)
 }
 
 void
-msk_host_status_enter(MskHostStatus *self, MskHostState state, const char *cause, int64_t now_us)
+msk_host_record_enter(MskHostRecord *self, MskHostState state, const char *cause, int64_t now_us)
 {
     self->state = state;
     self->since_us = now_us;
     g_free(self->cause);
     self->cause = g_strdup(cause);
-    msk_host_status_wait(self, NULL, NULL, 0);
+    msk_host_record_wait(self, NULL, NULL, 0);
     /* The API refuses notifications of a host on maintenance. That of a suspect host may be a
      * false alarm, and a later one may bring the proof that it is off. */
     if (state != MSK_HOST_SUSPECT && state != MSK_HOST_FENCING) {
@@ -42,7 +42,7 @@ msk_host_status_enter(MskHostStatus *self, MskHostState state, const char *cause
 }
 
 void
-msk_host_status_wait(MskHostStatus *self, const char *waits_for, const char *reason,
+msk_host_record_wait(MskHostRecord *self, const char *waits_for, const char *reason,
                      int64_t until_us)
 {
     g_free(self->waits_for);
@@ -52,10 +52,10 @@ msk_host_status_wait(MskHostStatus *self, const char *waits_for, const char *rea
     self->wait_until_us = until_us;
 }
 
-MskHostStatus *
-msk_host_status_copy(const MskHostStatus *self)
+MskHostRecord *
+msk_host_record_copy(const MskHostRecord *self)
 {
-    MskHostStatus *copy = g_memdup2(self, sizeof *self);
+    MskHostRecord *copy = g_memdup2(self, sizeof *self);
 
     copy->host = msk_host_copy(self->host);
     copy->cause = g_strdup(self->cause);
@@ -69,7 +69,7 @@ msk_host_status_copy(const MskHostStatus *self)
 }
 
 void
-msk_host_status_free(MskHostStatus *self)
+msk_host_record_free(MskHostRecord *self)
 {
     if (self == NULL) {
         return;

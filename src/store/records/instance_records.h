@@ -35,7 +35,7 @@ typedef enum {
     MSK_NEED_AUTOSTART, /* the same, in place of libvirt's autostart: no option turns it off */
 } MskDownNeed;
 
-/* What a monitor or the inventory has seen. The table in down_instances.c says what follows. */
+/* What a monitor or the inventory has seen. The table in instance_records.c says what follows. */
 typedef enum {
     MSK_NOTICE_NONE,
     MSK_NOTICE_HOST_STOPPING,
@@ -60,25 +60,25 @@ typedef struct {
     char *notification_uuid;               /* (nullable) of recovering */
     MskNotificationStatus recovery_status; /* of that notification; finished without one */
     bool is_retried;                       /* that notification has failed, and is tried again */
-} MskDownInstance;
+} MskInstanceRecord;
 
-void msk_down_instance_free(MskDownInstance *self);
+void msk_instance_record_free(MskInstanceRecord *self);
 
 /** msk_down_state_name: Returns: (static) as stored, and as operators and metrics see it. */
 const char *msk_down_state_name(MskDownState state);
 
 /** msk_down_describe: Returns: (static, or owned by @self) why it is down, for people. */
-const char *msk_down_describe(const MskDownInstance *self);
+const char *msk_down_describe(const MskInstanceRecord *self);
 
-/** msk_down_find: @rows: (element-type MskDownInstance) Returns: (nullable) */
-const MskDownInstance *msk_down_find(const GPtrArray *rows, const char *uuid);
+/** msk_down_find: @rows: (element-type MskInstanceRecord) Returns: (nullable) */
+const MskInstanceRecord *msk_down_find(const GPtrArray *rows, const char *uuid);
 
 /** msk_down_was_lost_with_host: whether it ran until its host shut down or crashed, whatever Nova
  * or libvirt say of it now. @self: (nullable) */
-bool msk_down_was_lost_with_host(const MskDownInstance *self);
+bool msk_down_was_lost_with_host(const MskInstanceRecord *self);
 
 /** msk_store_down_list: @host_uuid: (nullable) NULL for all hosts.
- *  @ret: (element-type MskDownInstance) Returns: DONE. */
+ *  @ret: (element-type MskInstanceRecord) Returns: DONE. */
 MskStoreResult msk_store_down_list(MskStore *self, const char *host_uuid, GPtrArray **ret,
                                    GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
@@ -97,13 +97,13 @@ MskStoreResult msk_store_down_note(MskStore *self, const MskClaimRef *ref, const
  *   on maintenance.
  */
 MskStoreResult msk_store_down_release(MskStore *self, const MskClaimRef *ref,
-                                      const MskDownInstance *row, const char *payload,
+                                      const MskInstanceRecord *row, const char *payload,
                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_down_remove: @event: (nullable) stored with it. Returns: DONE; IN_USE if the row has
  *  changed since it was read. */
 MskStoreResult msk_store_down_remove(MskStore *self, const MskClaimRef *ref,
-                                     const MskDownInstance *row, const MskEvent *event,
+                                     const MskInstanceRecord *row, const MskEvent *event,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_down_explain: sets the reason of all waiting instances of a host. Returns: DONE. */

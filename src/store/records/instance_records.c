@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/records/down_instances.h"
+#include "store/records/instance_records.h"
 
 #include <string.h>
 
@@ -46,7 +46,7 @@ static const struct {
 };
 
 void
-msk_down_instance_free(MskDownInstance *self)
+msk_instance_record_free(MskInstanceRecord *self)
 {
     if (self != NULL) {
         g_free(self->uuid);
@@ -64,7 +64,7 @@ msk_down_state_name(MskDownState state)
 }
 
 const char *
-msk_down_describe(const MskDownInstance *self)
+msk_down_describe(const MskInstanceRecord *self)
 {
     static const char *const texts[] = {
         [MSK_DOWN_HOST_STOPPING] = "its host is shutting down; it is started when the host is back",
@@ -77,11 +77,11 @@ msk_down_describe(const MskDownInstance *self)
     return self->reason != NULL ? self->reason : texts[self->state];
 }
 
-const MskDownInstance *
+const MskInstanceRecord *
 msk_down_find(const GPtrArray *rows, const char *uuid)
 {
     for (unsigned i = 0; i < rows->len; i++) {
-        const MskDownInstance *row = g_ptr_array_index(rows, i);
+        const MskInstanceRecord *row = g_ptr_array_index(rows, i);
 
         if (g_ascii_strcasecmp(row->uuid, uuid) == 0) {
             return row;
@@ -91,7 +91,7 @@ msk_down_find(const GPtrArray *rows, const char *uuid)
 }
 
 bool
-msk_down_was_lost_with_host(const MskDownInstance *self)
+msk_down_was_lost_with_host(const MskInstanceRecord *self)
 {
     return self != NULL && self->need >= MSK_NEED_START_AFTER_BOOT &&
            (self->state != MSK_DOWN_RECOVERING ||
@@ -103,7 +103,7 @@ msk_down_was_lost_with_host(const MskDownInstance *self)
 static void *
 read_row(MskDbStatement *row)
 {
-    MskDownInstance *self = g_new0(MskDownInstance, 1);
+    MskInstanceRecord *self = g_new0(MskInstanceRecord, 1);
     const char *status = msk_db_text(row, 8);
 
     self->recovery_status =
@@ -126,7 +126,7 @@ static GPtrArray *
 read_rows(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values, GError **error)
 {
     return msk_rows_read(db, sql, values, n_values, read_row,
-                         (GDestroyNotify) msk_down_instance_free, error);
+                         (GDestroyNotify) msk_instance_record_free, error);
 }
 
 typedef struct {
@@ -201,7 +201,7 @@ typedef struct {
     const char *uuid;
     MskDownNotice notice;
     int64_t time_us;
-    const MskDownInstance *row;
+    const MskInstanceRecord *row;
     const char *text;
     const MskEvent *event;
     int64_t now_us;
@@ -231,12 +231,12 @@ write_notice(MskDb *db, void *data, GError **error)
     if (found == NULL) {
         return MSK_STORE_FAILED;
     }
-    const MskDownInstance *old = found->len > 0 ? g_ptr_array_index(found, 0) : NULL;
+    const MskInstanceRecord *old = found->len > 0 ? g_ptr_array_index(found, 0) : NULL;
     bool is_outage = old != NULL && old->state == MSK_DOWN_STORAGE_FAILED;
-    MskDownInstance row = {.state = notices[change->notice].state,
-                           .need = notices[change->notice].need,
-                           .since_us = change->now_us,
-                           .failed_us = change->time_us};
+    MskInstanceRecord row = {.state = notices[change->notice].state,
+                             .need = notices[change->notice].need,
+                             .since_us = change->now_us,
+                             .failed_us = change->time_us};
 
     if (notices[change->notice].needs_outage && !is_outage) {
         return MSK_STORE_NOT_FOUND;
@@ -289,9 +289,9 @@ static MskStoreResult
 write_release(MskDb *db, void *data, GError **error)
 {
     const Change *change = data;
-    const MskDownInstance *row = change->row;
-    g_autoptr(MskHostStatus) status = NULL;
-    MskStoreResult result = msk_store_read_host_status(db, row->host_uuid, &status, error);
+    const MskInstanceRecord *row = change->row;
+    g_autoptr(MskHostRecord) status = NULL;
+    MskStoreResult result = msk_store_read_host_record(db, row->host_uuid, &status, error);
     int64_t n_changed = 0;
 
     if (result != MSK_STORE_DONE || status == NULL) {
@@ -305,7 +305,7 @@ write_release(MskDb *db, void *data, GError **error)
 
     status->alive_us = change->now_us;
     bool done =
-        notification != NULL && msk_store_write_host_status(db, status, error) &&
+        notification != NULL && msk_store_write_host_record(db, status, error) &&
         msk_db_run(db,
                    "UPDATE masakari_c_down_instances SET state = 'recovering', reason = "
                    "NULL, notification_uuid = ?, since = ?" IS_UNCHANGED,
@@ -318,7 +318,7 @@ write_release(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_down_release(MskStore *self, const MskClaimRef *ref, const MskDownInstance *row,
+msk_store_down_release(MskStore *self, const MskClaimRef *ref, const MskInstanceRecord *row,
                        const char *payload, GError **error)
 {
     Change change = {.ref = ref, .write = write_release, .row = row, .text = payload};
@@ -330,7 +330,7 @@ static MskStoreResult
 write_removal(MskDb *db, void *data, GError **error)
 {
     const Change *change = data;
-    const MskDownInstance *row = change->row;
+    const MskInstanceRecord *row = change->row;
     int64_t n_changed = 0;
     bool done = msk_db_run(db, "DELETE FROM masakari_c_down_instances" IS_UNCHANGED,
                            MSK_DB_ARGS(MSK_DB_T(row->host_uuid), MSK_DB_T(row->uuid),
@@ -342,7 +342,7 @@ write_removal(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_down_remove(MskStore *self, const MskClaimRef *ref, const MskDownInstance *row,
+msk_store_down_remove(MskStore *self, const MskClaimRef *ref, const MskInstanceRecord *row,
                       const MskEvent *event, GError **error)
 {
     Change change = {.ref = ref, .write = write_removal, .row = row, .event = event};

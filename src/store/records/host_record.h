@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * host_status: the state of a host, and what is known about its present failure.
+ * host_record: the state of a host, and what is known about its present failure.
  * engine/host/transitions.c says which state follows which.
  *
  * Times are microseconds since the epoch, by the database's clock; 0 is never.
@@ -56,7 +56,7 @@ typedef struct {
     MskNotificationStatus recovery_status; /* finished if there is none */
     char *recovery_message;                /* (nullable) */
     int64_t retry_us;                      /* of one that has failed */
-} MskHostStatus;
+} MskHostRecord;
 
 /** msk_host_state_name: Returns: (static) as stored, and as operators and metrics see it. */
 const char *msk_host_state_name(MskHostState state);
@@ -64,15 +64,15 @@ const char *msk_host_state_name(MskHostState state);
 /** msk_host_state_is_failed: whether a host in this state is treated as dead. */
 bool msk_host_state_is_failed(MskHostState state);
 
-/** msk_host_status_enter: sets the state, ends any wait, and makes on_maintenance follow. */
-void msk_host_status_enter(MskHostStatus *self, MskHostState state, const char *cause,
+/** msk_host_record_enter: sets the state, ends any wait, and makes on_maintenance follow. */
+void msk_host_record_enter(MskHostRecord *self, MskHostState state, const char *cause,
                            int64_t now_us);
 
-/** msk_host_status_wait: @waits_for, @reason: (nullable) NULL ends the wait. */
-void msk_host_status_wait(MskHostStatus *self, const char *waits_for, const char *reason,
+/** msk_host_record_wait: @waits_for, @reason: (nullable) NULL ends the wait. */
+void msk_host_record_wait(MskHostRecord *self, const char *waits_for, const char *reason,
                           int64_t until_us);
 
-MskHostStatus *msk_host_status_copy(const MskHostStatus *self);
-/** msk_host_status_free: @self: (nullable) */
-void msk_host_status_free(MskHostStatus *self);
-G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskHostStatus, msk_host_status_free)
+MskHostRecord *msk_host_record_copy(const MskHostRecord *self);
+/** msk_host_record_free: @self: (nullable) */
+void msk_host_record_free(MskHostRecord *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskHostRecord, msk_host_record_free)
