@@ -127,6 +127,19 @@ msk_proof_from_payload(const json_t *payload, int64_t generated_us, int64_t rece
                           source != NULL ? source : "the host monitor", when_us);
 }
 
+void
+msk_proof_shift_payload(json_t *payload, int64_t step_us)
+{
+    json_t *at = json_object_get(payload, FENCED_AT);
+    int64_t when_us;
+
+    if (json_is_string(at) && msk_datetime_parse(json_string_value(at), &when_us)) {
+        g_autofree char *when = msk_datetime_format_rest(when_us + step_us);
+
+        (void) json_string_set(at, when); /* it is ASCII */
+    }
+}
+
 bool
 msk_proof_reduce_payload(json_t *payload)
 {

@@ -97,6 +97,9 @@ void msk_proof_to_payload(const MskProof *self, json_t *payload);
  */
 MskProof msk_proof_from_payload(const json_t *payload, int64_t generated_us, int64_t received_us);
 
+/** msk_proof_shift_payload: adds @step_us to the time of the payload's proof, if it has one. */
+void msk_proof_shift_payload(json_t *payload, int64_t step_us);
+
 /**
  * msk_proof_reduce_payload: for an API that has refused the payload. The first call removes the
  * details, which earlier releases of masakari-c do not know. The second removes "fenced", which

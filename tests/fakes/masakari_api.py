@@ -8,8 +8,9 @@ a certificate from them.
 
 Each POST is one line of DIRECTORY/posts.jsonl: {"t", "status", "path", "token", "agent", "body"}.
 What it answers is in DIRECTORY/mode, read at each request: a list of words, one for each POST that
-comes, of which the last one stays. A word is a status such as 202 or 409, "hang" (no answer), "die"
-(breaks off within the answer), "garbage" (no HTTP) or "huge" (an answer without an end).
+comes, of which the last one stays. A word is a status such as 202 or 409, "maintenance" (409 for
+a host on maintenance), "hang" (no answer), "die" (breaks off within the answer), "garbage" (no
+HTTP) or "huge" (an answer without an end).
 """
 import http.server
 import json
@@ -64,6 +65,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
                                   "type": self.headers.get("Content-Type"),
                                   "agent": self.headers.get("User-Agent"),
                                   "body": json.loads(body)}) + "\n")
+        if word == "maintenance":
+            said = "Notification is ignored as the host is already under maintenance."
+            self.answer(409, json.dumps({"conflictingRequest": {"message": said}}).encode())
+            return
         if word.isdigit():
             reply = {"badRequest": {"code": int(word), "message": "as told"}}
             if word == "202":

@@ -177,6 +177,38 @@ def test_consul_after_a_boot_missing_hosts_get_time_to_boot(it, agents):
     it.wait_host_reports(("h2", "STOPPED"))
 
 
+def test_a_host_that_is_missing_after_its_maintenance_is_reported(it, agents):
+    """Also by a monitor that was restarted meanwhile."""
+    it.mode("maintenance")
+    monitor = start(it)
+    see(agents["storage"], "h3", FAILED)
+    monitor.wait_log("host h3 is on maintenance")
+    assert monitor.stop() == 0
+    it.mode("maintenance 202")
+    monitor = start(it)
+    posts = it.wait_posts(3)
+    assert it.host_reports() == [("h3", "STOPPED")] * 3
+    assert posts[2]["status"] == "202" and posts[2]["t"] - posts[1]["t"] >= 15
+    monitor.wait_log("is accepted")
+    assert monitor.log.read_text(encoding="utf-8").count("h3 is reported as") == 1
+
+
+def test_a_delayed_report_is_not_sent_after_the_host_is_back(it, agents):
+    """The API returns with its host, long before the next poll."""
+    it.options["host"].update(monitoring_interval=3600, api_retry_interval=2)
+    it.options["DEFAULT"]["hostname"] = "a"  # the first to report
+    it.mode("503")
+    see(agents["storage"], "h3", FAILED)
+    monitor = start(it)
+    it.wait_posts(3)
+    see(agents["storage"], "h3", ALIVE)
+    time.sleep(2)  # for an attempt that the last poll had allowed
+    it.mode("202")
+    monitor.wait_log("is accepted")
+    assert [post["body"]["notification"]["payload"]["event"] for post in it.posts()
+            if post["status"] == "202"] == ["STARTED"]
+
+
 def test_an_empty_host_name_is_refused_with_its_line(it, agents):
     it.options.setdefault("DEFAULT", {})["hostname"] = ""
     process = it.services.start("masakari-hostmonitor", monitor=True, ready=False, args=["--check"])

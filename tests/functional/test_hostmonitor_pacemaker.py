@@ -181,6 +181,48 @@ def test_a_clock_that_jumps(it, step):
     assert it.posts()[0]["body"]["notification"]["payload"]["fenced"]
 
 
+@pytest.mark.plain_build
+@pytest.mark.parametrize("step", [pytest.param(3600, marks=pytest.mark.full), -3600])
+def test_a_report_keeps_its_age_when_the_clock_jumps(it, step):
+    """So does its proof, and both outlast a restart of the monitor."""
+    clock = it.dir / "clock"
+    clock.write_bytes(struct.pack("=q", 0))
+    shifted = {"LD_PRELOAD": str(BUILD / "tests" / "kit" / "clock_shift.so"),
+               "MSK_CLOCK_SHIFT": str(clock)}
+    it.pacemaker.has(fences=True)
+    it.start_monitor(env=shifted)
+    it.wait_log("are watched")
+    it.mode("503")
+    it.pacemaker.has(down=["h3"], fenced=["h3"], fences=True)
+    before = it.wait_posts(1)[0]["body"]["notification"]
+    it.stop_cleanly()
+    clock.write_bytes(struct.pack("=q", step))
+    it.mode("202")
+    it.start_monitor(env=shifted)
+    after = wait_until(lambda: [post for post in it.posts() if post["status"] == "202"], 60,
+                       "the report")[0]["body"]["notification"]
+    for old, new in ((before["generated_time"], after["generated_time"]),
+                     (before["payload"]["fenced_at"], after["payload"]["fenced_at"])):
+        moved = datetime.datetime.fromisoformat(new) - datetime.datetime.fromisoformat(old)
+        assert moved.total_seconds() == pytest.approx(step, abs=1)
+
+
+@pytest.mark.full
+def test_the_device_is_queried_again_for_a_report_after_maintenance(it):
+    """The first answer is too old by then to be proof."""
+    it.pacemaker.tell("cib.xml", CIB.replace("</instance", '<nvpair id="l" name="pcmk_host_list" '
+                                                           'value="h3"/></instance'))
+    it.host.path("/usr/sbin/fence_apc").write_text("#!/bin/sh\nexit 2\n")
+    it.pacemaker.has(fences=True)
+    it.start_monitor()
+    it.wait_log("are watched")
+    it.mode("maintenance maintenance maintenance 202")
+    it.pacemaker.has(down=["h3"], fences=True)
+    posts = it.wait_posts(4, 120)
+    proofs = [post["body"]["notification"]["payload"]["fenced_at"] for post in posts]
+    assert proofs[3] > proofs[0] and it.log().count("says that it is off") == 1
+
+
 @pytest.mark.threads
 def test_a_fence_device_that_hangs_delays_no_other(it):
     """Those of a rack without power do not answer."""

@@ -491,6 +491,17 @@ def test_a_conflict_is_posted_anew_while_it_is_down(it, host):
     assert posts[2]["t"] - posts[1]["t"] >= 1
 
 
+def test_a_deferred_crash_is_dropped_when_the_owner_starts_and_stops_it(it, host):
+    it.mode("maintenance")
+    host.kill_guest("vm")
+    it.wait_log("is deferred")
+    wait_until(lambda: is_down(host), 60, "libvirt to notice")
+    host.virsh("start", "vm")
+    host.virsh("destroy", "vm")
+    wait_until(lambda: "STOPPED_DESTROYED" in it.events() and not it.spooled(), 60, "no report")
+    assert it.life().count("STOPPED_FAILED") == 1
+
+
 def test_a_conflict_is_not_posted_anew_once_it_runs(it, host):
     it.mode("409")
     host.kill_guest("vm")

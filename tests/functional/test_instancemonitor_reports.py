@@ -26,11 +26,11 @@ def it():
 
 
 def put_report(it, number, subject=DOWN, event="STOPPED_FAILED", says_down=True,
-               minute="2026-11-23T07:08"):
+               minute="2026-11-23T07:08", vital=True):
     """A report as the monitor leaves it behind."""
     spool = it.state / "spool"
     spool.mkdir(parents=True, exist_ok=True)
-    report = {"version": 1, "subject": subject, "incident": f"{subject}:{number}", "vital": True,
+    report = {"version": 1, "subject": subject, "incident": f"{subject}:{number}", "vital": vital,
               "says_down": says_down,
               "notification": {
                   "type": "VM", "hostname": "h1",
@@ -102,6 +102,48 @@ def test_409_of_a_death_is_posted_anew(it):
     wait_done(it)
     times = [post["body"]["notification"]["generated_time"] for post in it.posts()]
     assert len(times) == 3 and times == sorted(set(times))
+
+
+def test_what_is_still_true_after_a_maintenance_is_posted_then(it):
+    """In order, with its own time, and with one request at a time while the maintenance lasts."""
+    put_report(it, 1)
+    put_report(it, 2, other(2), "STORAGE_FAILED", says_down=False)
+    put_report(it, 3, other(2), "STORAGE_RESTORED", says_down=False)
+    put_report(it, 4, other(4), "HOST_BOOTED", says_down=False)
+    put_report(it, 5, RUNS, "HOST_BOOTED", says_down=False)
+    put_report(it, 6, other(6), "HOST_SHUTTING_DOWN", says_down=False)
+    put_report(it, 7, DOWN, "SUSPENDED_WATCHDOG", says_down=False, vital=False)
+    it.start_api("maintenance")
+    it.start_monitor()
+    it.wait_posts(8)
+    time.sleep(1)
+    assert (len(it.posts()), len(it.spooled())) == (8, 4)
+    assert it.log().count("is deferred") == 4 and " WARNING " not in it.log()
+    it.mode("202")
+    wait_done(it)
+    accepted = [post["body"]["notification"] for post in it.posts() if post["status"] == "202"]
+    numbers = [int(one["generated_time"][17:19]) for one in accepted]
+    assert sorted(numbers) == [1, 2, 3, 4] and numbers.index(2) < numbers.index(3)
+
+
+def test_a_deferred_report_never_follows_a_later_one(it):
+    """The API takes the end of an outage from a host that the engine has put on maintenance."""
+    put_report(it, 1, event="STORAGE_FAILED", says_down=False)
+    put_report(it, 2, event="STORAGE_RESTORED", says_down=False)
+    it.start_api("maintenance 202")
+    it.start_monitor()
+    wait_done(it)
+    assert it.events() == ["STORAGE_FAILED", "STORAGE_RESTORED"]
+
+
+def test_deferred_reports_do_not_pile_up(it):
+    for number in range(1, 22):
+        put_report(it, number, event="STORAGE_FAILED" if number % 2 else "STORAGE_RESTORED",
+                   says_down=False)
+    it.start_api("maintenance")
+    it.start_monitor()
+    wait_until(lambda: it.spooled() == [f"{number:020d}.json" for number in (20, 21)], 60,
+               "only the last two to be kept")
 
 
 def test_what_runs_again_is_not_posted(it):

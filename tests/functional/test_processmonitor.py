@@ -153,15 +153,35 @@ def test_one_that_stays_dead_is_reported_once_and_its_return_too(place):
     assert place.it.events() == ["STOPPED", "STARTED"]
 
 
-def test_a_host_on_maintenance_is_not_reported_for_ever(place):
-    place.it.mode("409")
+def stays_dead(place, mode):
+    """The process dies and cannot be restarted; the API has answered its notification."""
+    place.it.mode(mode)
     place.write_list({"start_command": place.starter("start"),
                       "restart_command": place.script("restart", "exit 1")})
     place.it.start_monitor()
     place.it.wait_log(f"{place.victim} is process")
     place.kill()
-    wait_until(lambda: place.it.posts() and not place.it.spooled(), 60, "the end of the report")
+    place.it.wait_posts(1)
+
+
+def test_a_duplicate_is_not_reported_again(place):
+    stays_dead(place, "409")
+    wait_until(lambda: not place.it.spooled(), 60, "the end of the report")
     assert place.it.events() == ["STOPPED"]
+
+
+def test_what_is_still_dead_after_a_maintenance_is_reported(place):
+    stays_dead(place, "maintenance 202")
+    refused, accepted = place.it.wait_posts(2)
+    assert (accepted["status"], accepted["body"]) == ("202", refused["body"])
+
+
+@pytest.mark.full
+def test_what_runs_again_after_a_maintenance_is_not_reported_as_dead(place):
+    stays_dead(place, "maintenance 202")
+    os.spawnl(os.P_WAIT, place.dir / "bin" / "start", "start")
+    wait_until(lambda: len(place.it.posts()) > 1 and not place.it.spooled(), 60, "the reports")
+    assert place.it.events() == ["STOPPED", "STARTED"]
 
 
 def test_a_crash_loop_ends(place):
@@ -340,7 +360,8 @@ def test_a_report_that_waits_for_the_api_when_the_monitor_is_restarted(place, is
     place.it.mode("202")
     place.it.start_monitor()
     wait_until(lambda: not place.it.spooled(), 60, "the end of the report")
-    assert [post["status"] for post in place.it.posts()].count("202") == (0 if is_back else 1)
+    assert [post["body"]["notification"]["payload"]["event"] for post in place.it.posts()
+            if post["status"] == "202"].count("STOPPED") == (0 if is_back else 1)
 
 
 def test_a_process_that_dies_while_the_monitor_is_away(place):

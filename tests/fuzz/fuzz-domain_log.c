@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* The end of a QEMU's log: any bytes give a reason, and none that is later than the limit. */
+/* The end of a QEMU's log: any bytes give a reason, and none after a later start. */
 
 #include "fuzz.h"
 
@@ -9,9 +9,10 @@
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const char *text = (const char *) data;
+    g_autoptr(GString) text = g_string_new_len((const char *) data, (ssize_t) size);
 
-    (void) msk_domain_log_parse(text, size, 0); /* any reason will do */
-    g_assert_cmpint(msk_domain_log_parse(text, size, INT64_MAX), ==, MSK_SHUTOFF_UNKNOWN);
+    (void) msk_domain_log_parse((const char *) data, size); /* any reason will do */
+    g_string_append(text, "\n2026-11-23 07:00:00.000+0000: starting up libvirt version: 9.0.0\n");
+    g_assert_cmpint(msk_domain_log_parse(text->str, text->len), ==, MSK_SHUTOFF_UNKNOWN);
     return 0;
 }

@@ -133,13 +133,12 @@ on_release(void *data)
     return G_SOURCE_REMOVE;
 }
 
-static bool
-still_down(const MskReport *report, void *data)
+static MskReportTruth
+recheck(const MskReport *report, void *data)
 {
     const MskMonitor *self = data;
 
-    return self->watch == NULL || self->kind->still_down == NULL ||
-           self->kind->still_down(report, self->watch);
+    return self->watch != NULL ? self->kind->recheck(report, self->watch) : MSK_REPORT_UNCERTAIN;
 }
 
 static void
@@ -147,9 +146,21 @@ settled(const MskReport *report, void *data)
 {
     const MskMonitor *self = data;
 
-    if (self->watch != NULL) {
+    if (self->watch != NULL && self->kind->settled != NULL) {
         self->kind->settled(report, self->watch);
     }
+}
+
+static bool
+deferred(const MskReport *report, void *data)
+{
+    const MskMonitor *self = data;
+
+    if (self->watch == NULL || self->kind->deferred == NULL) {
+        return false;
+    }
+    self->kind->deferred(report, self->watch);
+    return true;
 }
 
 static void
@@ -162,10 +173,8 @@ refused(const MskReport *report, void *data)
     }
 }
 
-static const MskNotifierCallbacks notifier_callbacks = {.still_down = still_down,
-                                                        .refused = refused};
-static const MskNotifierCallbacks settling_callbacks = {
-    .still_down = still_down, .settled = settled, .refused = refused};
+static const MskNotifierCallbacks notifier_callbacks = {
+    .recheck = recheck, .settled = settled, .refused = refused, .deferred = deferred};
 
 static bool
 open_notifier(MskMonitor *self, const MskConfig *config, GError **error)
@@ -195,9 +204,8 @@ open_notifier(MskMonitor *self, const MskConfig *config, GError **error)
         return false;
     }
     self->spool = msk_spool_open(spool_dir, &limits, self->disk);
-    self->notifier = msk_notifier_new(
-        &notifier, &access, self->spool,
-        kind->settled != NULL ? &settling_callbacks : &notifier_callbacks, self, error);
+    self->notifier =
+        msk_notifier_new(&notifier, &access, self->spool, &notifier_callbacks, self, error);
     return self->notifier != NULL;
 }
 
@@ -249,6 +257,12 @@ bool
 msk_monitor_report(MskMonitor *self, MskReport *report)
 {
     return msk_notifier_submit(self->notifier, report);
+}
+
+bool
+msk_monitor_outdate(MskMonitor *self, const char *subject, bool (*matches)(const MskReport *report))
+{
+    return msk_notifier_outdate(self->notifier, subject, matches);
 }
 
 bool

@@ -54,16 +54,20 @@ typedef struct {
     bool releases;
 
     /**
-     * still_down: (nullable) whether the subject of a report with says_down is still down. A
-     * delayed report is dropped if it is not. NULL means always true.
+     * recheck: whether a report is still true. Asked before a delayed report with says_down is
+     * sent, and before any report is repeated. It must not submit or outdate reports.
      */
-    bool (*still_down)(const MskReport *report, void *watch);
+    MskReportTruth (*recheck)(const MskReport *report, void *watch);
+
+    /** settled: (nullable) the API accepted the report, or has it already. */
+    void (*settled)(const MskReport *report, void *watch);
 
     /**
-     * settled: (nullable) the API accepted the report, or answered 409. If this is set, a report
-     * that gets 409 is not sent again.
+     * deferred: (nullable) the API refused the report because its host is on maintenance. If this
+     * is set, the report is dropped, and the monitor makes a new one later. Otherwise the same
+     * report is repeated while it is true.
      */
-    void (*settled)(const MskReport *report, void *watch);
+    void (*deferred)(const MskReport *report, void *watch);
 
     /** refused: (nullable) the API rejected the report, which is dropped. */
     void (*refused)(const MskReport *report, void *watch);
@@ -124,6 +128,16 @@ MskReport *msk_monitor_new_report(const MskMonitor *self, const char *type, cons
 bool msk_monitor_report(MskMonitor *self, MskReport *report);
 
 /**
+ * msk_monitor_outdate: an event has made undelivered reports of @subject untrue. Those that say
+ * "down" or were deferred are dropped. The others are still sent, but are not repeated.
+ * @matches: which reports.
+ *
+ * Returns: whether there was such a report.
+ */
+bool msk_monitor_outdate(MskMonitor *self, const char *subject,
+                         bool (*matches)(const MskReport *report));
+
+/**
  * msk_monitor_get: sends the API a GET for @path, such as "/segments".
  * @done: as in http_client.h; not called after the kind's free.
  *
@@ -132,7 +146,7 @@ bool msk_monitor_report(MskMonitor *self, MskReport *report);
 bool msk_monitor_get(MskMonitor *self, const char *path, MskHttpDone done, void *data);
 
 /**
- * msk_monitor_release: allows the reports of an earlier run to be sent. Call it once still_down
+ * msk_monitor_release: allows the reports of an earlier run to be sent. Call it once recheck
  * can give a reliable answer.
  */
 void msk_monitor_release(MskMonitor *self);

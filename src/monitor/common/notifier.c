@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "monitor/common/notifier.h"
 
+#include "base/task.h"
+
 #define LOG_NAME "masakari.monitor.notifier"
 #include "base/log.h"
 
@@ -12,7 +14,18 @@ enum {
     CONFLICT_FIRST_MS = 500,
     CONFLICT_LAST_MS = 30000,
     RETRY_AFTER_LAST_S = 60,
+    RECHECK_MS = 500,
     SHOWN_BYTES = 500,
+};
+
+/* Only the message tells the two kinds of 409 apart. Python Masakari has the same words. */
+#define ON_MAINTENANCE "under maintenance"
+
+typedef enum { ACCEPTED, KNOWN, REFUSED, OUT_OF_DATE, DEFERRED } Outcome;
+
+static const char *const outcome_names[] = {
+    [ACCEPTED] = "accepted",       [KNOWN] = "known",       [REFUSED] = "refused",
+    [OUT_OF_DATE] = "out of date", [DEFERRED] = "deferred",
 };
 
 typedef struct {
@@ -37,6 +50,7 @@ struct MskNotifier {
     unsigned n_failures; /* consecutive; 0 while the API is reachable */
     int64_t outage_mono_us;
     int64_t pause_until_mono_us;
+    int64_t repeat_mono_us; /* when the next deferred report is posted */
     unsigned timer;
 };
 
@@ -46,7 +60,8 @@ const MskMetricFamily msk_notifier_metrics[] = {
     [REPORTS] = {.name = "masakari_monitor_reports_total",
                  .type = MSK_METRIC_COUNTER,
                  .help = "Notifications by type and outcome: made, accepted, refused (rejected by "
-                         "the API), known (a duplicate), out of date (dropped)",
+                         "the API), known (a duplicate), out of date (dropped), deferred (the host "
+                         "is on maintenance)",
                  .labels = {"type", "outcome"}},
     [DELIVERY_SECONDS] =
         {.name = "masakari_monitor_delivery_seconds",
@@ -128,7 +143,7 @@ message_of(const MskHttpAnswer *answer)
 
 /* ---- handling responses --------------------------------------------------------------------- */
 
-/* Reports that had to wait may be out of date, so still_down is checked before they are sent. */
+/* Reports that had to wait may be out of date, so they are rechecked before they are sent. */
 static void
 note_wait(MskNotifier *self)
 {
@@ -180,32 +195,117 @@ note_failure(MskNotifier *self, const char *reason, unsigned retry_after_s)
 }
 
 static void
-done(MskNotifier *self, MskSpoolEntry *entry, const char *outcome)
+done(MskNotifier *self, MskSpoolEntry *entry, Outcome outcome)
 {
-    bool is_settled = g_str_equal(outcome, "accepted") || g_str_equal(outcome, "known");
     g_autoptr(MskReport) report = msk_report_copy(entry->report);
 
     msk_spool_remove(self->spool, entry);
-    count(self, report, outcome);
-    if (self->callbacks->settled != NULL && is_settled) {
+    count(self, report, outcome_names[outcome]);
+    if (outcome == ACCEPTED || outcome == KNOWN) {
         self->callbacks->settled(report, self->data);
-    }
-    if (g_str_equal(outcome, "refused")) {
+    } else if (outcome == REFUSED) {
         self->callbacks->refused(report, self->data);
     }
 }
 
 static void
-take_conflict(MskNotifier *self, MskSpoolEntry *entry, const char *message)
+drop_outdated(MskNotifier *self, MskSpoolEntry *entry)
+{
+    log_info("notification %s for %s is out of date and is not sent: its state has changed since",
+             entry->report->payload, entry->report->subject);
+    done(self, entry, OUT_OF_DATE);
+}
+
+/* Drops the deferred reports of @later's subject that were made before it.
+ * @payload: (nullable) only those that say this. */
+static void
+drop_deferred_before(MskNotifier *self, const MskSpoolEntry *later, const char *payload)
+{
+    for (const GList *at = msk_spool_entries(self->spool)->head; at->data != later;) {
+        MskSpoolEntry *entry = at->data;
+
+        at = at->next;
+        if (entry->was_deferred && !entry->in_flight &&
+            g_str_equal(entry->report->subject, later->report->subject) &&
+            (payload == NULL || g_str_equal(entry->report->payload, payload))) {
+            drop_outdated(self, entry);
+        }
+    }
+}
+
+/* Lets deferred reports be posted at once. @subject: (nullable) only its reports. */
+static void
+resume_deferred(MskNotifier *self, const char *subject)
+{
+    for (const GList *at = msk_spool_entries(self->spool)->head; at != NULL; at = at->next) {
+        MskSpoolEntry *entry = at->data;
+
+        if (entry->is_deferred &&
+            (subject == NULL || g_str_equal(entry->report->subject, subject))) {
+            entry->is_deferred = false;
+        }
+    }
+}
+
+/* The API has got past its check for maintenance, so that may have ended. */
+static void
+note_passed(MskNotifier *self, MskSpoolEntry *entry)
+{
+    /* The API takes some reports of a host on maintenance. What they overtook must not follow. */
+    if (entry->report->vital) {
+        drop_deferred_before(self, entry, NULL);
+    }
+    resume_deferred(self, NULL);
+}
+
+static bool
+is_outdated(const MskNotifier *self, const MskSpoolEntry *entry)
+{
+    return entry->is_outdated ||
+           self->callbacks->recheck(entry->report, self->data) == MSK_REPORT_OUTDATED;
+}
+
+static void
+take_maintenance(MskNotifier *self, MskSpoolEntry *entry)
+{
+    const MskReport *report = entry->report;
+    bool is_first = !entry->was_deferred;
+
+    if (self->callbacks->deferred(report, self->data)) {
+        done(self, entry, DEFERRED);
+        return;
+    }
+    if (!report->vital || is_outdated(self, entry)) {
+        log_info("notification %s for %s is dropped: host %s is on maintenance, and nothing is "
+                 "left to recover afterwards",
+                 report->payload, report->subject, report->hostname);
+        done(self, entry, OUT_OF_DATE);
+        return;
+    }
+    entry->was_deferred = true;
+    entry->is_deferred = true;
+    self->repeat_mono_us = g_get_monotonic_time() + MSK_NOTIFIER_REPEAT_US;
+    if (is_first) {
+        log_info("notification %s for %s is deferred: host %s is on maintenance. It is sent when "
+                 "that ends, if it is still true",
+                 report->payload, report->subject, report->hostname);
+        drop_deferred_before(self, entry, report->payload); /* so that they cannot pile up */
+        count(self, report, outcome_names[DEFERRED]);
+    }
+}
+
+static void
+take_duplicate(MskNotifier *self, MskSpoolEntry *entry, const char *message)
 {
     unsigned doublings = MIN(entry->n_conflicts, 16);
     int64_t pause_ms = MIN((int64_t) CONFLICT_FIRST_MS << doublings, CONFLICT_LAST_MS);
+    bool is_crash = entry->report->says_down && g_str_equal(entry->report->type, "VM");
 
-    if (self->callbacks->settled != NULL || !entry->report->says_down ||
-        !self->callbacks->still_down(entry->report, self->data)) {
+    note_passed(self, entry);
+    if (!is_crash || is_outdated(self, entry)) {
         log_info("notification %s for %s is not needed, the API answered 409: %s",
                  entry->report->payload, entry->report->subject, message);
-        done(self, entry, "known");
+        done(self, entry, KNOWN);
         return;
     }
     if (entry->n_conflicts == 0) {
@@ -214,6 +314,7 @@ take_conflict(MskNotifier *self, MskSpoolEntry *entry, const char *message)
                  entry->report->payload, entry->report->subject, message);
     }
     entry->n_conflicts++;
+    entry->is_duplicate = true;
     entry->next_mono_us = g_get_monotonic_time() + pause_ms * 1000;
 }
 
@@ -230,7 +331,7 @@ take_refusal(MskNotifier *self, MskSpoolEntry *entry, const char *message)
     log_error("notification %s for %s on host %s is dropped, because the API rejected it (400): "
               "%s. Check that a failover segment has a host with exactly this name",
               entry->report->payload, entry->report->subject, entry->report->hostname, message);
-    done(self, entry, "refused");
+    done(self, entry, REFUSED);
 }
 
 static void
@@ -243,10 +344,16 @@ take_accepted(MskNotifier *self, MskSpoolEntry *entry, const MskHttpAnswer *answ
     log_info("notification %s for %s is accepted with the id %s", entry->report->payload,
              entry->report->subject, uuid != NULL ? uuid : "unknown");
     json_decref(body);
-    msk_metric_observe(&msk_notifier_metrics[DELIVERY_SECONDS],
-                       (double) (g_get_real_time() - entry->report->generated_us) / G_USEC_PER_SEC,
-                       entry->report->type, NULL);
-    done(self, entry, "accepted");
+    /* The length of a maintenance says nothing about the delivery. */
+    if (!entry->was_deferred) {
+        int64_t age_us = entry->made_mono_us != 0 ? msk_now_us() - entry->made_mono_us
+                                                  : g_get_real_time() - entry->report->generated_us;
+
+        msk_metric_observe(&msk_notifier_metrics[DELIVERY_SECONDS],
+                           (double) MAX(age_us, 0) / G_USEC_PER_SEC, entry->report->type, NULL);
+    }
+    note_passed(self, entry);
+    done(self, entry, ACCEPTED);
 }
 
 static void
@@ -268,7 +375,11 @@ take_answer(MskNotifier *self, MskSpoolEntry *entry, const MskHttpAnswer *answer
         return;
     case 409:
         note_answer(self);
-        take_conflict(self, entry, message);
+        if (strstr(message, ON_MAINTENANCE) != NULL) {
+            take_maintenance(self, entry);
+        } else {
+            take_duplicate(self, entry, message);
+        }
         return;
     default:
         if (answer->status == 401 && msk_api_access_reject(self->access, token)) {
@@ -335,11 +446,22 @@ send_entry(MskNotifier *self, MskSpoolEntry *entry, MskApiTarget *target)
     g_autofree char *body = NULL;
     g_autofree char *url = g_strconcat(target->endpoint, "/notifications", NULL);
     g_auto(GStrv) headers = headers_of(target);
+    int64_t step_us = msk_spool_follow_clock(self->spool, entry);
 
-    if (entry->n_conflicts > 0) {
+    if (step_us != 0) {
+        log_info("the clock was stepped by %+.0f s while notification %s for %s waited, so its "
+                 "time is corrected by as much",
+                 (double) step_us / G_USEC_PER_SEC, entry->report->payload, entry->report->subject);
+    }
+    if (entry->is_duplicate) {
         /* With its old time, the API would always treat it as a duplicate. */
+        entry->is_duplicate = false;
         entry->report->generated_us = g_get_real_time();
+        entry->made_mono_us = msk_now_us();
         msk_spool_update(self->spool, entry);
+    }
+    if (entry->is_deferred) {
+        self->repeat_mono_us = g_get_monotonic_time() + MSK_NOTIFIER_REPEAT_US;
     }
     body = msk_report_body(entry->report);
     entry->in_flight = true;
@@ -359,7 +481,7 @@ send_entry(MskNotifier *self, MskSpoolEntry *entry, MskApiTarget *target)
 static bool
 implies_return(const MskReport *later)
 {
-    return !later->says_down || strstr(later->payload, "\"UNKNOWN\"") != NULL;
+    return !later->says_down || msk_report_has(later, "host_status", "UNKNOWN");
 }
 
 /* A host or process that is down now may have been up in between, which invalidates an earlier
@@ -378,16 +500,18 @@ has_returned_since(const MskNotifier *self, const MskSpoolEntry *entry)
     return found && !g_str_equal(entry->report->type, "VM");
 }
 
-static bool
-is_out_of_date(const MskNotifier *self, const MskSpoolEntry *entry)
+static MskReportTruth
+truth_of(const MskNotifier *self, const MskSpoolEntry *entry)
 {
-    bool repeated = entry->may_be_old || entry->n_conflicts > 0 || self->n_failures > 0;
+    bool is_delayed = entry->may_be_old || self->n_failures > 0;
 
-    if (entry->report->says_down && has_returned_since(self, entry)) {
-        return true;
+    if (!entry->report->says_down && !entry->was_deferred) {
+        return MSK_REPORT_TRUE; /* it tells of an event, and what outdates it follows it */
     }
-    return repeated && entry->report->says_down &&
-           !self->callbacks->still_down(entry->report, self->data);
+    if (entry->is_outdated || (entry->report->says_down && has_returned_since(self, entry))) {
+        return MSK_REPORT_OUTDATED;
+    }
+    return is_delayed ? self->callbacks->recheck(entry->report, self->data) : MSK_REPORT_TRUE;
 }
 
 /* Returns the oldest report of any subject that is due. Lowers @ret_next_mono_us to the time at
@@ -396,18 +520,29 @@ static MskSpoolEntry *
 next_due(MskNotifier *self, int64_t now, int64_t *ret_next_mono_us)
 {
     g_autoptr(GHashTable) subjects = g_hash_table_new(g_str_hash, g_str_equal);
+    g_autoptr(GHashTable) seen = g_hash_table_new(g_str_hash, g_str_equal);
 
+    for (guint i = 0; i < self->posts->len; i++) {
+        const Post *post = g_ptr_array_index(self->posts, i);
+
+        (void) g_hash_table_add(subjects, post->entry->report->subject); /* one post for each */
+    }
     for (const GList *at = msk_spool_entries(self->spool)->head; at != NULL; at = at->next) {
         MskSpoolEntry *entry = at->data;
+        char *subject = entry->report->subject;
+        bool is_oldest = g_hash_table_add(seen, subject);
+        /* Only deferred reports are overtaken, and never by another deferred one. */
+        bool is_next = entry->is_deferred ? is_oldest && !g_hash_table_contains(subjects, subject)
+                                          : g_hash_table_add(subjects, subject);
+        int64_t due_us = MAX(entry->next_mono_us, entry->is_deferred ? self->repeat_mono_us : 0);
 
-        if (!g_hash_table_add(subjects, entry->report->subject) || entry->in_flight ||
-            entry->held) {
+        if (!is_next || entry->held) {
             continue;
         }
-        if (entry->next_mono_us <= now) {
+        if (due_us <= now) {
             return entry;
         }
-        *ret_next_mono_us = MIN(*ret_next_mono_us, entry->next_mono_us);
+        *ret_next_mono_us = MIN(*ret_next_mono_us, due_us);
     }
     return NULL;
 }
@@ -432,11 +567,15 @@ pump(MskNotifier *self)
         if (entry == NULL) {
             break;
         }
-        if (is_out_of_date(self, entry)) {
-            log_info(
-                "notification %s for %s is out of date and is not sent: it has been running since",
-                entry->report->payload, entry->report->subject);
-            done(self, entry, "out of date");
+        MskReportTruth truth = truth_of(self, entry);
+
+        if (truth == MSK_REPORT_OUTDATED) {
+            drop_outdated(self, entry);
+            continue;
+        }
+        if (truth == MSK_REPORT_UNCERTAIN) {
+            entry->may_be_old = true;
+            entry->next_mono_us = now + (int64_t) RECHECK_MS * 1000;
             continue;
         }
         if (!find_target(self, &target)) {
@@ -580,9 +719,36 @@ msk_notifier_submit(MskNotifier *self, MskReport *report)
     if (entry == NULL) {
         return false;
     }
+    resume_deferred(self, entry->report->subject); /* they go first if the maintenance has ended */
     count(self, entry->report, "made");
     pump(self);
     return true;
+}
+
+bool
+msk_notifier_outdate(MskNotifier *self, const char *subject,
+                     bool (*matches)(const MskReport *report))
+{
+    bool found = false;
+
+    for (const GList *at = msk_spool_entries(self->spool)->head; at != NULL;) {
+        MskSpoolEntry *entry = at->data;
+
+        at = at->next;
+        if (entry->is_outdated || !g_str_equal(entry->report->subject, subject) ||
+            !matches(entry->report)) {
+            continue;
+        }
+        found = true;
+        entry->is_outdated = true;
+        if (!entry->in_flight && (entry->report->says_down || entry->was_deferred)) {
+            drop_outdated(self, entry);
+        }
+    }
+    if (found) {
+        wake_at(self, 0); /* for the reports behind them */
+    }
+    return found;
 }
 
 void
@@ -608,5 +774,10 @@ msk_notifier_release(MskNotifier *self)
 unsigned
 msk_notifier_n_waiting(const MskNotifier *self)
 {
-    return msk_spool_entries(self->spool)->length;
+    unsigned n_waiting = 0;
+
+    for (const GList *at = msk_spool_entries(self->spool)->head; at != NULL; at = at->next) {
+        n_waiting += !((const MskSpoolEntry *) at->data)->was_deferred;
+    }
+    return n_waiting;
 }

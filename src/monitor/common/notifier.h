@@ -10,15 +10,17 @@
  *   400               at once without "fenced", if the payload has it: the Python API does not know
  *                     it; else given up: the API will never take it (such as a host that it does
  *                     not know)
- *   409               the API knows of it, or the host is under maintenance. A report of a subject
- *                     that is still down is posted anew with a fresh time, after 0.5 s growing to
- *                     30 s: it may have died again, or its recovery may have failed. Others: done
+ *   409, maintenance  later. A report that starts no recovery is dropped. The others are deferred:
+ *                     they stay in the spool while they are true, and do not hold up later ones.
+ *                     One of them is posted every 15 s, and all follow once the API accepts one
+ *   409, otherwise    a duplicate: done. Only the crash of an instance that is still down is posted
+ *                     anew with a fresh time, after 0.5 s growing to 30 s: it may have died again
  *   401               with another token at once, if there is one; then as what follows
  *   anything else     tried again, after 0.2 s growing to @retry_interval_s, for as long as it
- * takes; only one report is used to try while the API does not answer
+ *                     takes; only one report is used to try while the API does not answer
  *
- * A report that says "down" is not repeated once the subject runs again: an engine that trusts it
- * could stop a running VM.
+ * A delayed report that says "down" is sent only after the monitor has confirmed that it is still
+ * true: an engine that trusts it could stop a running instance, or fence a running host.
  *
  * Threads: the functions and callbacks belong to the thread that iterates the default
  * GMainContext.
@@ -29,18 +31,21 @@
 #include "monitor/common/api_access.h"
 #include "monitor/common/spool.h"
 
+/* How often a monitor finds out whether a maintenance has ended. */
+#define MSK_NOTIFIER_REPEAT_US (15 * (int64_t) G_USEC_PER_SEC)
+
 typedef struct {
     unsigned retry_max; /* consecutive failures before an error is logged */
     unsigned retry_interval_s;
 } MskNotifierOptions;
 
+/* See MskMonitorKind. */
 typedef struct {
-    /** still_down: whether the subject of a report is still down. */
-    bool (*still_down)(const MskReport *report, void *data);
-    /** settled: (nullable) the API accepted it or answered 409; with this set, 409 is final. */
+    MskReportTruth (*recheck)(const MskReport *report, void *data);
     void (*settled)(const MskReport *report, void *data);
-    /** refused: the API rejected it (400), and it is dropped. */
     void (*refused)(const MskReport *report, void *data);
+    /** deferred: Returns: whether the monitor repeats the report itself. */
+    bool (*deferred)(const MskReport *report, void *data);
 } MskNotifierCallbacks;
 
 typedef struct MskNotifier MskNotifier;
@@ -74,6 +79,10 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskNotifier, msk_notifier_free)
  */
 bool msk_notifier_submit(MskNotifier *self, MskReport *report);
 
+/** msk_notifier_outdate: see msk_monitor_outdate(). */
+bool msk_notifier_outdate(MskNotifier *self, const char *subject,
+                          bool (*matches)(const MskReport *report));
+
 /**
  * msk_notifier_get: sends the API a GET for @path, such as "/segments".
  * @done: as in http_client.h; not called after msk_notifier_free().
@@ -85,5 +94,5 @@ bool msk_notifier_get(MskNotifier *self, const char *path, MskHttpDone done, voi
 /** msk_notifier_release: allows the reports of an earlier run to be sent. */
 void msk_notifier_release(MskNotifier *self);
 
-/** msk_notifier_n_waiting: the number of undelivered reports. */
+/** msk_notifier_n_waiting: the number of undelivered reports, without the deferred ones. */
 unsigned msk_notifier_n_waiting(const MskNotifier *self);

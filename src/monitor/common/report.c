@@ -75,6 +75,26 @@ msk_report_body(const MskReport *self)
 }
 
 bool
+msk_report_has(const MskReport *self, const char *key, const char *value)
+{
+    json_auto_t *payload = json_loads(self->payload, 0, NULL);
+
+    return g_strcmp0(json_string_value(json_object_get(payload, key)), value) == 0;
+}
+
+void
+msk_report_follow_clock(MskReport *self, int64_t step_us)
+{
+    json_t *payload = json_loads(self->payload, 0, NULL);
+
+    g_assert(payload != NULL);
+    msk_proof_shift_payload(payload, step_us);
+    g_free(self->payload);
+    self->payload = take_text(payload);
+    self->generated_us += step_us;
+}
+
+bool
 msk_report_make_plain(MskReport *self)
 {
     json_t *payload = json_loads(self->payload, 0, NULL);

@@ -28,11 +28,25 @@ typedef struct {
     char *payload;        /* a JSON object */
 } MskReport;
 
+/* Whether what a delayed report says is still so. */
+typedef enum {
+    MSK_REPORT_TRUE,
+    MSK_REPORT_OUTDATED,
+    MSK_REPORT_UNCERTAIN, /* the monitor cannot tell now, so the report waits */
+} MskReportTruth;
+
 /** msk_report_free: @self: (nullable) */
 void msk_report_free(MskReport *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskReport, msk_report_free)
 
 MskReport *msk_report_copy(const MskReport *self);
+
+/** msk_report_has: whether the payload has the text @value under @key. */
+bool msk_report_has(const MskReport *self, const char *key, const char *value);
+
+/** msk_report_follow_clock: moves the times of the report, and of its proof, with a clock that was
+ *  stepped by @step_us. */
+void msk_report_follow_clock(MskReport *self, int64_t step_us);
 
 /** msk_report_body: Returns: (transfer full) JSON text to post. */
 char *msk_report_body(const MskReport *self);

@@ -1,17 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "monitor/common/spool.h"
 
+#include "base/file.h"
 #include "base/number.h"
+#include "base/task.h"
+#include "system/pidfd.h"
 
 #define LOG_NAME "masakari.monitor.spool"
 #include "base/log.h"
 
 #include <errno.h>
 #include <glib/gstdio.h>
+#include <jansson.h>
 
 /* Spool files are far smaller than this. */
 #define MAX_FILE_BYTES ((size_t) 64 * 1024)
 #define SPOOL_REMEDY   "Make the API reachable, and recover that one by hand"
+/* A smaller difference between the clocks is no step. The API recognizes a report that is posted
+ * twice by its exact time, so that must not change without need. */
+#define LEAST_STEP_US G_USEC_PER_SEC
 
 struct MskSpool {
     char *dir;
@@ -20,6 +27,8 @@ struct MskSpool {
     GQueue entries; /* of MskSpoolEntry, by number */
     size_t size_bytes;
     uint64_t last_number;
+    int64_t first_number; /* of this boot; 0 until it has had a report */
+    int64_t offset;       /* a number of this boot minus msk_now_us() */
 };
 
 static void
@@ -38,6 +47,86 @@ path_of(const MskSpool *self, uint64_t number)
 
     return g_build_filename(self->dir, name, NULL);
 }
+
+/* ---- the counter ---------------------------------------------------------------------------- */
+
+static char *
+counter_path(const MskSpool *self)
+{
+    return g_build_filename(self->dir, "counter", NULL);
+}
+
+/* Without a counter of this boot, the reports keep the times that they have. */
+static void
+load_counter(MskSpool *self)
+{
+    g_autofree char *path = counter_path(self);
+    g_autofree char *boot_id = msk_boot_id();
+    g_autofree char *text = msk_file_read(path, MAX_FILE_BYTES, NULL, NULL);
+    json_auto_t *counter = text != NULL ? json_loads(text, 0, NULL) : NULL;
+    const char *its_boot_id;
+    json_int_t first;
+    json_int_t offset;
+
+    if (json_unpack(counter, "{s:s, s:I, s:I}", "boot_id", &its_boot_id, "first", &first, "offset",
+                    &offset) == 0 &&
+        g_str_equal(its_boot_id, boot_id) && offset >= 0 && first > offset &&
+        first - offset <= msk_now_us() && first < G_MAXINT64 / 2) {
+        self->first_number = first;
+        self->offset = offset;
+    }
+}
+
+/* The wall clock only gives the counter a start that is unlikely to repeat a name in quarantine. */
+static void
+start_counter(MskSpool *self, int64_t mono_us)
+{
+    g_autofree char *path = counter_path(self);
+    g_autofree char *boot_id = msk_boot_id();
+    int64_t above_last = (int64_t) MIN(self->last_number, G_MAXINT64 / 2) + 1;
+
+    self->first_number = MAX(MAX(g_get_real_time(), mono_us), above_last);
+    self->offset = self->first_number - mono_us;
+    msk_disk_put(self->disk, path,
+                 g_strdup_printf("{\"boot_id\": \"%s\", \"first\": %" G_GINT64_FORMAT
+                                 ", \"offset\": %" G_GINT64_FORMAT "}",
+                                 boot_id, self->first_number, self->offset));
+}
+
+static uint64_t
+next_number(MskSpool *self, int64_t mono_us)
+{
+    if (self->first_number == 0) {
+        start_counter(self, mono_us);
+    }
+    return MAX((uint64_t) (self->offset + mono_us), self->last_number + 1);
+}
+
+/* Returns: when the report with @number was made, on msk_now_us(); 0 if that is unknown. */
+static int64_t
+made_at(const MskSpool *self, uint64_t number)
+{
+    bool is_of_this_boot = self->first_number != 0 && (int64_t) number >= self->first_number &&
+                           (int64_t) number - self->offset <= msk_now_us();
+
+    return is_of_this_boot ? (int64_t) number - self->offset : 0;
+}
+
+int64_t
+msk_spool_follow_clock(MskSpool *self, const MskSpoolEntry *entry)
+{
+    int64_t age_us = msk_now_us() - entry->made_mono_us;
+    int64_t step_us = g_get_real_time() - age_us - entry->report->generated_us;
+
+    if (entry->made_mono_us == 0 || ABS(step_us) < LEAST_STEP_US) {
+        return 0;
+    }
+    msk_report_follow_clock(entry->report, step_us);
+    msk_spool_update(self, entry);
+    return step_us;
+}
+
+/* ---- the files ------------------------------------------------------------------------------ */
 
 static void
 quarantine(const MskSpool *self, const char *name, const char *reason)
@@ -96,6 +185,7 @@ load_file(MskSpool *self, const char *name)
     uint64_t number;
     GStatBuf status;
     MskReport *report;
+    MskSpoolEntry *entry;
 
     if (!parse_name(name, &number)) {
         if (strstr(name, ".json.") != NULL) {
@@ -118,7 +208,9 @@ load_file(MskSpool *self, const char *name)
         quarantine(self, name, error->message);
         return;
     }
-    append(self, number, report, length)->held = true;
+    entry = append(self, number, report, length);
+    entry->held = true;
+    entry->made_mono_us = made_at(self, number);
 }
 
 static int
@@ -139,6 +231,7 @@ msk_spool_open(const char *dir, const MskSpoolLimits *limits, MskDisk *disk)
     self->limits = *limits;
     self->disk = disk;
     g_queue_init(&self->entries);
+    load_counter(self);
     while (listing != NULL && (name = g_dir_read_name(listing)) != NULL) {
         g_ptr_array_add(names, g_strdup(name));
     }
@@ -218,14 +311,14 @@ is_known(const MskSpool *self, const MskReport *report)
         if (!g_str_equal(entry->report->subject, report->subject)) {
             continue;
         }
-        if (entry->report->says_down != report->says_down) {
+        if (entry->is_outdated || entry->report->says_down != report->says_down) {
             return false; /* the state has changed in between */
         }
         if (!entry->in_flight && g_str_equal(entry->report->payload, report->payload)) {
             return true;
         }
-        if (!g_str_equal(report->type, "VM")) {
-            return false; /* for a host or process, compare only the latest */
+        if (!g_str_equal(report->type, "VM") || (report->vital && entry->report->vital)) {
+            return false; /* it is news again after that one, as when storage fails once more */
         }
     }
     return false;
@@ -236,6 +329,7 @@ msk_spool_add(MskSpool *self, MskReport *report)
 {
     g_autofree char *text = msk_report_to_text(report);
     size_t length = strlen(text);
+    int64_t mono_us = msk_now_us();
     MskSpoolEntry *entry;
     g_autofree char *path = NULL;
 
@@ -243,7 +337,8 @@ msk_spool_add(MskSpool *self, MskReport *report)
         msk_report_free(report);
         return NULL;
     }
-    entry = append(self, MAX((uint64_t) g_get_real_time(), self->last_number + 1), report, length);
+    entry = append(self, next_number(self, mono_us), report, length);
+    entry->made_mono_us = mono_us;
     path = path_of(self, entry->number);
     msk_disk_put(self->disk, path, g_steal_pointer(&text));
     return entry;

@@ -194,6 +194,26 @@ test_the_last_word_counts(Fixture *fixture, const void *unused)
     assert_subjects(fixture, "h3 h3 h3 h3 h3");
 }
 
+static bool
+tell_of_storage(const Fixture *fixture, const char *news)
+{
+    g_autofree char *payload = g_strdup_printf("{\"vir_domain_event\": \"%s\"}", news);
+    MskReport *report = make("a", payload);
+
+    report->vital = true;
+    return msk_spool_add(fixture->spool, report) != NULL;
+}
+
+static void
+test_storage_that_fails_again(Fixture *fixture, const void *unused)
+{
+    (void) unused;
+    g_assert_true(tell_of_storage(fixture, "STORAGE_FAILED"));
+    g_assert_true(tell_of_storage(fixture, "STORAGE_RESTORED"));
+    g_assert_true(tell_of_storage(fixture, "STORAGE_FAILED"));
+    g_assert_false(tell_of_storage(fixture, "STORAGE_FAILED"));
+}
+
 static void
 test_full(Fixture *fixture, const void *unused)
 {
@@ -253,6 +273,43 @@ has_file(const Fixture *fixture, const char *name)
     g_autofree char *path = g_build_filename(fixture->dir, name, NULL);
 
     return g_file_test(path, G_FILE_TEST_EXISTS);
+}
+
+static int64_t
+step_of_oldest(const Fixture *fixture)
+{
+    return msk_spool_follow_clock(fixture->spool, msk_spool_entries(fixture->spool)->head->data);
+}
+
+/* The report was dated by a clock that was an hour ahead. */
+static void
+test_age_is_known_within_a_boot(Fixture *fixture, const void *unused)
+{
+    const int64_t hour_us = INT64_C(3600) * G_USEC_PER_SEC;
+    MskReport *report = make("a", "{}");
+    MskSpoolEntry *entry;
+
+    (void) unused;
+    report->generated_us = g_get_real_time() + hour_us;
+    g_assert_nonnull(msk_spool_add(fixture->spool, report));
+    close_spool(fixture);
+    open_spool(fixture, &roomy);
+    int64_t step_us = step_of_oldest(fixture);
+
+    g_assert_cmpint(ABS(step_us + hour_us), <, hour_us / 60);
+    g_assert_cmpint(step_of_oldest(fixture), ==, 0);
+
+    entry = msk_spool_entries(fixture->spool)->head->data;
+    entry->report->generated_us += hour_us;
+    msk_spool_update(fixture->spool, entry);
+    close_spool(fixture);
+    put_file(fixture, "counter", "{\"boot_id\": \"earlier\", \"first\": 2, \"offset\": 1}");
+    open_spool(fixture, &roomy);
+    g_assert_nonnull(add(fixture, "b", NULL, true));
+    close_spool(fixture);
+    open_spool(fixture, &roomy);
+    assert_subjects(fixture, "a b");
+    g_assert_cmpint(step_of_oldest(fixture), ==, 0);
 }
 
 static void
@@ -317,6 +374,8 @@ main(int argc, char **argv)
         {"/spool/survives_a_restart", test_survives_a_restart},
         {"/spool/one_incident_once", test_one_incident_once},
         {"/spool/the_last_word_counts", test_the_last_word_counts},
+        {"/spool/storage_that_fails_again", test_storage_that_fails_again},
+        {"/spool/age_is_known_within_a_boot", test_age_is_known_within_a_boot},
         {"/spool/full", test_full},
         {"/spool/full_by_size", test_full_by_size},
         {"/spool/torn_files", test_torn_files},

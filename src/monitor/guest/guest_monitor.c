@@ -637,13 +637,13 @@ start(MskMonitor *monitor, MskConfig *config, GError **error)
     return self;
 }
 
-static bool
-still_down(const MskReport *item, void *watch)
+static MskReportTruth
+recheck(const MskReport *item, void *watch)
 {
     const GuestMonitor *self = watch;
     const Guest *guest = g_hash_table_lookup(self->guests, item->subject);
 
-    return guest != NULL && guest->is_reported;
+    return guest != NULL && guest->is_reported ? MSK_REPORT_TRUE : MSK_REPORT_OUTDATED;
 }
 
 static void
@@ -700,7 +700,7 @@ const MskMonitorKind msk_guest_monitor = {
     .n_metrics = G_N_ELEMENTS(metrics),
     .start = start,
     .releases = true,
-    .still_down = still_down,
+    .recheck = recheck,
     .close = close_watch,
     .is_closed = is_closed,
     .free = free_watch,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "monitor/hosts/host_decision.h"
 
+#include "monitor/common/notifier.h"
+
 #define SECOND INT64_C(1000000)
 #define MINUTE (60 * SECOND)
 
@@ -64,9 +66,40 @@ msk_host_note_reported(GHashTable *memories, const char *host, MskReportedState 
     if (memory->told != told) {
         memory->told_mono_us = mono_us;
     }
+    /* The same maintenance goes on while the host stays away, whatever proof there is. */
+    bool is_repetition = memory->deferral != MSK_DEFERRAL_NONE &&
+                         (told == MSK_REPORTED_UP) == (memory->told == MSK_REPORTED_UP);
+
+    memory->deferral = is_repetition ? MSK_DEFERRAL_REPEATING : MSK_DEFERRAL_NONE;
+    memory->accepted = told == MSK_REPORTED_UP ? MSK_REPORTED_UP : memory->accepted;
     memory->told = told;
     memory->is_settled = false;
     g_clear_pointer(&memory->refused_name, g_free);
+}
+
+void
+msk_host_note_settled(GHashTable *memories, const char *host)
+{
+    MskHostMemory *memory = memory_of(memories, host);
+
+    memory->is_settled = true;
+    memory->accepted = MAX(memory->accepted, memory->told);
+    memory->deferral = MSK_DEFERRAL_NONE;
+}
+
+void
+msk_host_note_deferred(GHashTable *memories, const char *host, int64_t mono_us)
+{
+    MskHostMemory *memory = memory_of(memories, host);
+
+    /* The engine itself puts a failed host on maintenance, possibly for months. */
+    if (memory->told != MSK_REPORTED_UP && memory->told <= memory->accepted) {
+        memory->told = memory->accepted;
+        msk_host_note_settled(memories, host);
+        return;
+    }
+    memory->deferral = MSK_DEFERRAL_WAITING;
+    memory->deferred_mono_us = mono_us;
 }
 
 /* Meanwhile the host may have booted, have left the cluster and stopped its sbd, or have joined so
@@ -128,21 +161,21 @@ last_seen_alive_us(const MskHostMemory *memory)
 }
 
 static void
-note_fencing(MskHostMemory *memory, const MskClusterHost *host, int64_t now_us)
+note_fencing(MskHostMemory *memory, const MskClusterHost *host, const MskHostMoment *now)
 {
     if (host->condition == MSK_NODE_UP) {
         memory->was_fenced = false;
         memory->is_sbd_armed = true;
-        memory->joined_us = memory->is_outside ? now_us : memory->joined_us;
+        memory->joined_mono_us = memory->is_outside ? now->mono_us : memory->joined_mono_us;
         memory->is_outside = false;
     } else if (!memory->is_outside) {
         /* sbd feeds the watchdog unconditionally until it has seen the cluster, some seconds after
          * the host has joined. */
-        memory->is_sbd_armed &= now_us - memory->joined_us > MEMBERSHIP_LAG_US;
+        memory->is_sbd_armed &= now->mono_us - memory->joined_mono_us > MEMBERSHIP_LAG_US;
         memory->is_outside = true;
     }
     memory->was_fenced |= host->fencing.when_us > last_seen_alive_us(memory) ||
-                          host->fencing.when_us > now_us + MSK_PROOF_CLOCK_TOLERANCE_US;
+                          host->fencing.when_us > now->real_us + MSK_PROOF_CLOCK_TOLERANCE_US;
     /* A host that was fenced also looks as if it had left in good order. */
     if (host->left_in_order && host->fencing.when_us <= last_seen_alive_us(memory)) {
         memory->is_sbd_armed = false;
@@ -191,6 +224,7 @@ note_condition(MskHostMemory *memory, MskNodeCondition condition, int64_t mono_u
          mono_us - memory->told_mono_us > SETTLE_US)) {
         memory->told = MSK_REPORTED_UP; /* the last notification was about an earlier failure */
         memory->told_mono_us = 0;       /* and it was seen to be up since */
+        memory->accepted = MSK_REPORTED_UP;
     }
     memory->condition = condition;
     memory->since_mono_us = mono_us;
@@ -206,8 +240,12 @@ follow_clock(MskHostMemory *memory, const MskClusterHost *host, const MskHostMom
     if (memory->seen_us != 0 && step_us < -SECOND) {
         memory->alive_us += step_us;
         memory->unwatched_us += step_us;
-        memory->joined_us += step_us;
+        memory->confirmed_us += step_us;
         memory->returned_us = MAX(memory->returned_us + step_us, host->fencing.when_us + SECOND);
+    }
+    /* The same, if the clock was set back while the monitor did not run. */
+    if (memory->seen_us == 0 && memory->returned_us > now->real_us + MSK_PROOF_FRESH_US) {
+        memory->returned_us = MAX(now->real_us, host->fencing.when_us + SECOND);
     }
     memory->seen_us = now->real_us;
 }
@@ -245,12 +283,13 @@ remember(MskHostMemory *memory, const MskClusterHost *host, const MskHostRules *
     memory->seen_mono_us = now->mono_us;
     note_grace(memory, host, rules, now->mono_us);
     note_signs_of_life(memory, host, now->real_us);
-    note_fencing(memory, host, now->real_us);
+    note_fencing(memory, host, now);
 
     MskProof proof = proof_of(memory, host, now->real_us);
     /* Corosync has a host for some seconds after it was fenced. */
     MskNodeCondition condition = proof.kind != MSK_PROOF_NONE ? MSK_NODE_DOWN : host->condition;
 
+    memory->is_in_doubt = condition == MSK_NODE_UNKNOWN;
     if (condition != MSK_NODE_UNKNOWN && condition != memory->condition) {
         note_condition(memory, condition, now->mono_us);
     } else if (condition == MSK_NODE_UNKNOWN && host->is_member &&
@@ -355,6 +394,25 @@ due_at(MskHostMemory *memory, MskReportedState news, int64_t wait_us, const MskH
                                                     : MIN(now->place, MAX_TURNS) * TURN_US);
 }
 
+/* Every monitor whose report was refused repeats it. The first two do so often, and each of the
+ * others so much more rarely that a cluster of any size sends fewer than five in one interval. */
+static void
+repeat_deferred(const MskHostMemory *memory, const MskHostMoment *now, MskHostVerdict *verdict)
+{
+    int64_t place = now->is_outsider ? 0 : now->place;
+    int64_t pause_us = MSK_NOTIFIER_REPEAT_US * (1 + place * place / 4);
+
+    if (memory->deferral != MSK_DEFERRAL_WAITING || verdict->needs_notification ||
+        (verdict->told != MSK_REPORTED_UP && verdict->told <= memory->accepted)) {
+        return;
+    }
+    verdict->needs_notification = true;
+    verdict->is_repetition = true;
+    if (memory->deferred_mono_us != 0) {
+        verdict->due_mono_us = MAX(verdict->due_mono_us, memory->deferred_mono_us + pause_us);
+    }
+}
+
 static MskHostVerdict
 judge(MskHostMemory *memory, const MskClusterState *state, const MskClusterHost *host,
       const MskHostRules *rules, const MskHostMoment *now)
@@ -398,6 +456,7 @@ judge(MskHostMemory *memory, const MskClusterState *state, const MskClusterHost 
     verdict.needs_notification = host->condition == MSK_NODE_UP ? memory->told != MSK_REPORTED_UP
                                                                 : verdict.told > memory->told;
     verdict.due_mono_us = due_at(memory, verdict.told, wait_us, now);
+    repeat_deferred(memory, now, &verdict);
     return verdict;
 }
 

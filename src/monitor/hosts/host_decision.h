@@ -19,6 +19,10 @@
  * that comes and goes waits longer each time, unless there is proof. One monitor reports; each of
  * the others waits for its turn, in case that the ones before it have failed.
  *
+ * The API refuses reports while a host is on maintenance. The host's present state is then reported
+ * again and again, so that a host that is still missing is recovered when the maintenance ends.
+ * Each report is made anew, as the proof of an earlier one may have expired.
+ *
  * After a power cut, a missing host may still be booting. Pacemaker can only fence it at once or
  * never (startup-fencing), so the monitor asks for that fencing when the grace period has expired.
  *
@@ -37,12 +41,22 @@ typedef enum {
     MSK_REPORTED_DEAD = 2,        /* STOPPED, NORMAL */
 } MskReportedState;
 
+/* Whether the API has refused the last report because the host is on maintenance. */
+typedef enum {
+    MSK_DEFERRAL_NONE,
+    MSK_DEFERRAL_WAITING,   /* the report is to be repeated */
+    MSK_DEFERRAL_REPEATING, /* it was, and the API has not answered yet */
+} MskDeferral;
+
 /* What is remembered of a host. */
 typedef struct {
     MskReportedState told;
     int64_t told_mono_us;
-    bool is_settled;    /* the API has said so: others need not report it */
-    char *refused_name; /* (nullable) that the API does not know; "": it was in no segment */
+    bool is_settled;           /* the API has said so: others need not report it */
+    MskReportedState accepted; /* the most that the API has accepted of its present failure */
+    MskDeferral deferral;
+    int64_t deferred_mono_us; /* the last refusal; 0: before the monitor started */
+    char *refused_name;       /* (nullable) that the API does not know; "": it was in no segment */
     MskNodeCondition condition; /* when it last was up or down */
     int64_t since_mono_us;      /* that */
     int64_t seen_mono_us;       /* its last state */
@@ -53,16 +67,17 @@ typedef struct {
     MskReportedState news;      /* the last verdict */
     int64_t news_mono_us;       /* since when */
     /* Signs of life, by our clock; no fencing before one of these proves anything. */
-    int64_t alive_us;     /* it was a member of the cluster at least until then */
-    int64_t returned_us;  /* it was seen after an absence; this one survives a restart */
-    int64_t unwatched_us; /* it may have been alive until then without being seen */
-    int64_t confirmed_us; /* the last confirmation by an operator that was seen */
-    int64_t joined_us;    /* when it last came up; 0: before the monitor began to watch */
-    bool is_outside;      /* it was not up at its last state */
-    bool was_unwatched;   /* since its last state */
-    bool was_absent;      /* it was down, and has given no sign of life since */
-    bool was_fenced;      /* since it last was up */
-    bool is_sbd_armed;    /* it was seen up, and is known not to have left in good order since */
+    int64_t alive_us;       /* it was a member of the cluster at least until then */
+    int64_t returned_us;    /* it was seen after an absence; this one survives a restart */
+    int64_t unwatched_us;   /* it may have been alive until then without being seen */
+    int64_t confirmed_us;   /* the last confirmation by an operator that was seen */
+    int64_t joined_mono_us; /* when it last came up */
+    bool is_in_doubt;   /* it was neither up nor down at its last state, and there was no proof */
+    bool is_outside;    /* it was not up at its last state */
+    bool was_unwatched; /* since its last state */
+    bool was_absent;    /* it was down, and has given no sign of life since */
+    bool was_fenced;    /* since it last was up */
+    bool is_sbd_armed;  /* it was seen up, and is known not to have left in good order since */
 } MskHostMemory;
 
 /** msk_host_memory_free: @self: (nullable) */
@@ -88,12 +103,14 @@ typedef struct {
     int64_t real_us;
     unsigned place;     /* how many monitors report before this one */
     unsigned n_unheard; /* how many monitors there may be, if they do not hear each other; else 0 */
+    bool is_outsider;   /* it runs on none of the hosts, so its place tells nothing of the others */
 } MskHostMoment;
 
 typedef struct {
     const char *host;         /* (owned by the state) */
     bool needs_notification;  /* report it at due_mono_us, unless its state changes */
     MskReportedState told;    /* then: what to report */
+    bool is_repetition;       /* then: only because the host was on maintenance */
     MskProof proof;           /* then: the proof of its death, or none */
     bool may_request_fencing; /* Pacemaker has not fenced it, and will not by itself */
     bool is_pending;          /* it is gone, and a proof may come at any time */
@@ -117,6 +134,13 @@ GHashTable *msk_host_memories_new(void);
 /** msk_host_note_unwatched: the state of the cluster is not known now, so any host may boot unseen.
  */
 void msk_host_note_unwatched(GHashTable *memories);
+
+/** msk_host_note_settled: the API has accepted, from this or another monitor, the last report of
+ * @host. */
+void msk_host_note_settled(GHashTable *memories, const char *host);
+
+/** msk_host_note_deferred: the API has refused the last report of @host because of maintenance. */
+void msk_host_note_deferred(GHashTable *memories, const char *host, int64_t mono_us);
 
 /** msk_host_note_reported: records that this or another monitor has reported @host as @told. */
 void msk_host_note_reported(GHashTable *memories, const char *host, MskReportedState told,

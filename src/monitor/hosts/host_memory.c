@@ -29,10 +29,15 @@ msk_host_memory_to_text(GHashTable *memories)
         MskReportedState told = memory->refused_name != NULL ? MSK_REPORTED_UP : memory->told;
         g_autofree char *returned =
             memory->returned_us != 0 ? msk_datetime_format_rest(memory->returned_us) : NULL;
+        json_t *accepted =
+            memory->accepted != MSK_REPORTED_UP ? json_integer(memory->accepted) : NULL;
+        json_t *deferred = memory->deferral != MSK_DEFERRAL_NONE ? json_true() : NULL;
 
         (void) json_object_set_new(hosts, name, /* NULL for a name that is no UTF-8: left out */
-                                   json_pack("{s:i, s:s?, s:s*}", "told", (int) told, "old_fencing",
-                                             returned, "seen_in_boot", memory->seen_in_boot));
+                                   json_pack("{s:i, s:s?, s:s*, s:o*, s:o*}", "told", (int) told,
+                                             "old_fencing", returned, "seen_in_boot",
+                                             memory->seen_in_boot, "accepted", accepted, "deferred",
+                                             deferred));
     }
     text = json_dumps(root, JSON_SORT_KEYS);
     copy = g_strdup(text);
@@ -46,6 +51,7 @@ read_host(GHashTable *memories, const char *name, json_t *value)
 {
     json_t *told = json_object_get(value, "told");
     json_t *old_fencing = json_object_get(value, "old_fencing");
+    json_int_t accepted = json_integer_value(json_object_get(value, "accepted"));
     MskHostMemory *memory;
 
     if (!json_is_integer(told) || json_integer_value(told) < MSK_REPORTED_UP ||
@@ -58,6 +64,9 @@ read_host(GHashTable *memories, const char *name, json_t *value)
     if (memory == NULL) {
         return false; /* names are in lower case */
     }
+    memory->accepted = (MskReportedState) CLAMP(accepted, MSK_REPORTED_UP, MSK_REPORTED_DEAD);
+    memory->deferral =
+        json_is_true(json_object_get(value, "deferred")) ? MSK_DEFERRAL_WAITING : MSK_DEFERRAL_NONE;
     g_free(memory->seen_in_boot);
     memory->seen_in_boot = g_strdup(json_string_value(json_object_get(value, "seen_in_boot")));
     /* A released monitor has stored the stamp of a fencing that the host has survived. Other

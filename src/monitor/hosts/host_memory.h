@@ -8,7 +8,8 @@
  *   {"version": 1, "hosts": {"h3": {"told": 2, "old_fencing": s or null}, …}}
  *
  *   "old_fencing" is a time: no fencing up to then proves anything. With Consul and Kubernetes a
- *   host also has "seen_in_boot"; see MskHostMemory.
+ *   host also has "seen_in_boot"; see MskHostMemory. "accepted" is what the API has taken of
+ *   the present failure, if anything, and "deferred": true marks a report that is to be repeated.
  *
  *   "told 2 h3": the API knows that h3 is dead; see MskReportedState.
  *

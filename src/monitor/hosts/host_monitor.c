@@ -17,6 +17,8 @@
 #define MAX_FILE_BYTES (16 << 20)
 /* The poll interval while a host is down without proof, in case an event is missed. */
 #define PENDING_INTERVAL_US (5 * (int64_t) G_USEC_PER_SEC)
+/* A delayed notification is sent only on a state of the cluster that is no older than this. */
+#define FRESH_STATE_US G_USEC_PER_SEC
 
 /* The result of the power query for an unreachable host. */
 typedef struct {
@@ -24,7 +26,8 @@ typedef struct {
     bool has_answered;
     MskFencePower power;
     MskProof proof;
-    int64_t mono_us; /* of its answer */
+    int64_t mono_us;         /* of its answer */
+    int64_t clock_offset_us; /* the wall clock minus the monotonic one, then */
 } PowerAnswer;
 
 typedef enum { QUORUM_UNKNOWN, QUORUM_HELD, QUORUM_MISSING, QUORUM_WITHHELD } Quorum;
@@ -47,8 +50,9 @@ typedef struct {
     bool is_looking;
     bool has_changed; /* since the current poll began */
     bool is_closed;
-    bool is_silent; /* the last poll failed */
-    Quorum quorum;  /* as it was last */
+    bool is_silent;        /* the last poll failed */
+    Quorum quorum;         /* as it was last */
+    int64_t state_mono_us; /* when the last state arrived */
     unsigned timer;
 } HostMonitor;
 
@@ -94,9 +98,11 @@ report(HostMonitor *self, const MskHostVerdict *verdict)
         msk_proof_to_payload(&verdict->proof, payload);
         proof = msk_proof_describe(&verdict->proof);
     }
-    log_info("host %s is reported as %s, host_status %s: %s%s%s", verdict->host,
-             is_up ? "STARTED" : "STOPPED", status, verdict->reason, proof != NULL ? ": " : "",
-             proof != NULL ? proof : "");
+    if (!verdict->is_repetition) {
+        log_info("host %s is reported as %s, host_status %s: %s%s%s", verdict->host,
+                 is_up ? "STARTED" : "STOPPED", status, verdict->reason, proof != NULL ? ": " : "",
+                 proof != NULL ? proof : "");
+    }
     item = msk_monitor_new_report(self->monitor, "COMPUTE_HOST", verdict->host, payload);
     g_free(item->hostname);
     item->hostname = g_strdup(msk_segment_names_of(self->names, verdict->host));
@@ -106,23 +112,27 @@ report(HostMonitor *self, const MskHostVerdict *verdict)
     msk_host_note_reported(self->memories, verdict->host, verdict->told, g_get_monotonic_time());
 }
 
+static MskReportedState
+state_of(const MskReport *item)
+{
+    if (!item->says_down) {
+        return MSK_REPORTED_UP;
+    }
+    return msk_report_has(item, "host_status", "NORMAL") ? MSK_REPORTED_DEAD
+                                                         : MSK_REPORTED_UNREACHABLE;
+}
+
 /* The API has it: no other monitor needs to report it. */
 static void
 on_settled(const MskReport *item, void *watch)
 {
     HostMonitor *self = watch;
-    MskHostMemory *memory = memory_of(self, item->subject);
-    json_t *payload = json_loads(item->payload, 0, NULL);
-    const char *event = json_string_value(json_object_get(payload, "event"));
-    const char *status = json_string_value(json_object_get(payload, "host_status"));
-    MskReportedState told = g_strcmp0(event, "STARTED") == 0   ? MSK_REPORTED_UP
-                            : g_strcmp0(status, "NORMAL") == 0 ? MSK_REPORTED_DEAD
-                                                               : MSK_REPORTED_UNREACHABLE;
-    g_autofree char *text = msk_host_message(item->subject, told);
+    const MskHostMemory *memory = memory_of(self, item->subject);
+    g_autofree char *text = msk_host_message(item->subject, state_of(item));
 
-    json_decref(payload);
-    if (memory != NULL && memory->told == told) {
-        memory->is_settled = true;
+    if (memory != NULL && memory->told == state_of(item)) {
+        msk_host_note_settled(self->memories, item->subject);
+        save(self);
     }
     if (self->driver->tell != NULL) {
         self->driver->tell(self->driver_data, text);
@@ -132,6 +142,28 @@ on_settled(const MskReport *item, void *watch)
 static void look_in(HostMonitor *self, int64_t wait_us);
 
 static void
+on_deferred(const MskReport *item, void *watch)
+{
+    HostMonitor *self = watch;
+    const MskHostMemory *memory = memory_of(self, item->subject);
+
+    if (memory == NULL || memory->told != state_of(item) || memory->is_settled) {
+        return; /* a later report, or that of another monitor, has taken its place */
+    }
+    bool is_first = memory->deferral == MSK_DEFERRAL_NONE;
+
+    msk_host_note_deferred(self->memories, item->subject, g_get_monotonic_time());
+    if (is_first) {
+        log_info("host %s is on maintenance, so the API has refused its notification; %s",
+                 item->subject,
+                 memory->is_settled ? "it knows of the failure already"
+                                    : "the host is reported again when the maintenance ends");
+    }
+    save(self);
+    look_in(self, 0);
+}
+
+static void
 on_refused(const MskReport *item, void *watch)
 {
     HostMonitor *self = watch;
@@ -139,6 +171,7 @@ on_refused(const MskReport *item, void *watch)
     bool was_known = msk_segment_names_find(self->names, item->subject) != NULL;
 
     if (memory != NULL) {
+        memory->deferral = MSK_DEFERRAL_NONE;
         g_free(memory->refused_name);
         memory->refused_name = g_strdup(was_known ? item->hostname : "");
         msk_segment_names_expire(self->names);
@@ -181,7 +214,7 @@ on_told(const char *text, void *data)
     if (msk_host_message_read(text, &host, &told)) {
         log_debug("another monitor has reported host %s: %s", host, text);
         msk_host_note_reported(self->memories, host, told, g_get_monotonic_time());
-        memory_of(self, host)->is_settled = true;
+        msk_host_note_settled(self->memories, host);
         save(self);
     }
 }
@@ -207,12 +240,27 @@ on_joined(void *data)
     }
 }
 
-static bool
-still_down(const MskReport *item, void *watch)
+/* The API often returns together with the host that it runs on. The last poll may be older than
+ * that, and the cluster may take a while to admit the host. */
+static MskReportTruth
+recheck(const MskReport *item, void *watch)
 {
-    const MskHostMemory *memory = memory_of(watch, item->subject);
+    HostMonitor *self = watch;
+    const MskHostMemory *memory = memory_of(self, item->subject);
 
-    return memory == NULL || memory->condition != MSK_NODE_UP;
+    if (memory != NULL && memory->condition == MSK_NODE_UP) {
+        return MSK_REPORT_OUTDATED;
+    }
+    if (self->is_silent || self->quorum != QUORUM_HELD || (memory != NULL && memory->is_in_doubt)) {
+        return MSK_REPORT_UNCERTAIN;
+    }
+    if (g_get_monotonic_time() - self->state_mono_us > FRESH_STATE_US) {
+        if (!self->is_looking) {
+            look_in(self, 0);
+        }
+        return MSK_REPORT_UNCERTAIN;
+    }
+    return MSK_REPORT_TRUE;
 }
 
 /* ---- power queries -------------------------------------------------------------------------- */
@@ -229,6 +277,20 @@ power_of(HostMonitor *self, const char *host)
     return answer;
 }
 
+static int64_t
+clock_offset_us(void)
+{
+    return g_get_real_time() - g_get_monotonic_time();
+}
+
+static bool
+is_deferred(const HostMonitor *self, const char *host)
+{
+    const MskHostMemory *memory = memory_of(self, host);
+
+    return memory != NULL && memory->deferral != MSK_DEFERRAL_NONE;
+}
+
 static void
 on_power(const char *host, MskFencePower power, const MskProof *proof, const char *said, void *data)
 {
@@ -242,7 +304,8 @@ on_power(const char *host, MskFencePower power, const MskProof *proof, const cha
     answer->proof = *proof;
     answer->has_answered = true;
     answer->mono_us = g_get_monotonic_time();
-    if (power != answer->power || power == MSK_FENCE_POWER_UNKNOWN) {
+    answer->clock_offset_us = clock_offset_us();
+    if (power != answer->power || (power == MSK_FENCE_POWER_UNKNOWN && !is_deferred(self, host))) {
         log_info("the fence device of host %s says %s%s%s", host,
                  power == MSK_FENCE_POWER_OFF  ? "that it is off"
                  : power == MSK_FENCE_POWER_ON ? "that it is on"
@@ -268,6 +331,11 @@ has_to_ask_power(HostMonitor *self, const MskClusterState *state, const MskHostV
         return false;
     }
     answer = power_of(self, verdict->host);
+    /* The operator may have switched the host on or off since the last repetition. */
+    if (verdict->is_repetition && !answer->is_asked &&
+        g_get_monotonic_time() - answer->mono_us > MSK_PROOF_FRESH_US / 2) {
+        answer->has_answered = false;
+    }
     if (!answer->is_asked && !answer->has_answered) {
         answer->is_asked = true;
         self->driver->ask_power(self->driver_data, msk_cluster_state_host(state, verdict->host),
@@ -290,7 +358,11 @@ apply_powers(HostMonitor *self, MskClusterState *state)
             (void) g_hash_table_remove(self->powers, host->name); /* it is there */
             continue;
         }
+        int64_t step_us = clock_offset_us() - answer->clock_offset_us;
+
         host->power = answer->proof;
+        /* The answer keeps its age when the clock is stepped. */
+        host->power.when_us += ABS(step_us) > G_USEC_PER_SEC ? step_us : 0;
     }
 }
 
@@ -418,6 +490,7 @@ judge(HostMonitor *self, const MskClusterState *state)
         .real_us = g_get_real_time(),
         .place = place >= 0 ? (unsigned) place : place_by_name(self, state),
         .n_unheard = self->driver->tell == NULL ? state->hosts->len : 0,
+        .is_outsider = place < 0 && msk_cluster_state_own(state, self->rules.own_name) == NULL,
     };
     g_autoptr(GArray) verdicts = msk_host_decide(self->memories, state, &self->rules, &now);
     int64_t next_mono_us = now.mono_us + self->interval_us;
@@ -425,8 +498,11 @@ judge(HostMonitor *self, const MskClusterState *state)
     for (unsigned i = 0; i < verdicts->len && state->is_quorate; i++) {
         const MskHostVerdict *verdict = &g_array_index(verdicts, MskHostVerdict, i);
 
-        note_reason(self, verdict);
-        repeat_power_query(self, state, verdict);
+        /* Otherwise the device is queried only for a repetition, and its answers come and go. */
+        if (!is_deferred(self, verdict->host)) {
+            note_reason(self, verdict);
+            repeat_power_query(self, state, verdict);
+        }
         if (verdict->needs_notification && verdict->due_mono_us > now.mono_us) {
             next_mono_us = MIN(next_mono_us, verdict->due_mono_us);
         } else if (verdict->needs_notification && !has_to_ask_power(self, state, verdict)) {
@@ -463,6 +539,7 @@ on_state(MskClusterState *answer, const GError *error, void *data)
             log_info("the state of the hosts is known again");
         }
         self->is_silent = false;
+        self->state_mono_us = g_get_monotonic_time();
         apply_powers(self, state);
         repeat_refused(self);
         note_quorum(self, state);
@@ -718,8 +795,9 @@ const MskMonitorKind msk_host_monitor_kind = {
     .metrics = &msk_device_round_metric,
     .n_metrics = 1,
     .start = host_monitor_start,
-    .still_down = still_down,
+    .recheck = recheck,
     .settled = on_settled,
+    .deferred = on_deferred,
     .refused = on_refused,
     .close = host_monitor_close,
     .free = host_monitor_free,

@@ -25,6 +25,8 @@ enum { START_S = 100000, END_S = 1000 };
  *   place=N              so many monitors report before this one
  *   unheard=N            there are N monitors, which do not hear each other
  *   told=N               another monitor has reported it, see MskReportedState
+ *   refused              the API refuses reports, as the host is on maintenance
+ *   clock=N              the wall clock is N seconds ahead
  *
  * Expected is "SECOND STATUS" for each report; "dead!" has proof. "SECOND fence" is the
  * first moment from which the monitor would ask Pacemaker to fence it.
@@ -196,6 +198,35 @@ static const struct {
      "10 dead!, 100 up, 103 dead!"},
     {"another one tells of its return",
      "0: up, 10: down trust, 300: up place=1, 301: up place=1 told=0", "10 dead"},
+
+    /* On maintenance. */
+    {"it is still missing when its maintenance ends",
+     "0: up, 10: down trust refused, 45: down trust", "10 dead, 25 dead, 40 dead, 55 dead"},
+    {"it is back before its maintenance ends",
+     "0: up, 10: down trust refused, 30: up refused, 50: up",
+     "10 dead, 25 dead, 30 up, 45 up, 60 up"},
+    {"it is joining when its maintenance ends",
+     "0: up, 10: down trust refused, 20: unknown member, 90: up", "10 dead, 90 up"},
+    {"the cluster has no quorum when its maintenance ends",
+     "0: up, 10: down trust refused, 20: down trust lost, 90: down trust", "10 dead, 90 dead"},
+    {"the proof of its reboot expires during its maintenance",
+     "0: up, 10: down device reboot fenced=10 refused, 50: down device reboot fenced=10",
+     "10 dead!, 25 dead!, 40 gone, 55 gone"},
+    {"only the proof comes during its maintenance",
+     "0: up, 10: down device, 50: down device fenced=50 refused, 60: down device fenced=50",
+     "40 gone, 50 dead!, 65 dead!"},
+    {"the engine has put it on maintenance",
+     "0: up, 10: down trust, 50: down trust human fenced=50 refused", "10 dead, 50 dead!"},
+    {"another monitor gets through first",
+     "0: up, 10: down trust refused, 30: down trust refused told=2", "10 dead, 25 dead"},
+    {"a monitor far behind repeats rarely", "0: up, 10: down trust refused place=10",
+     "30 dead, 420 dead, 810 dead"},
+
+    /* With a clock that is stepped. */
+    {"a step forward does not arm its sbd",
+     "0: down left device sbd, 10: up, 20: up clock=3600, 40: down device sbd clock=3600, "
+     "70: down device sbd fenced=3670 clock=3600",
+     "70 gone"},
 };
 
 typedef struct {
@@ -272,7 +303,9 @@ static void
 run_second(GHashTable *memories, const Step *step, int64_t second, GString *reports)
 {
     static const char *const names[] = {"up", "gone", "dead"};
-    g_autoptr(MskClusterState) state = state_of(step, (START_S + second) * SECOND);
+    g_autofree char *clock = value_of(step->words, "clock");
+    int64_t real_us = (START_S + second + (clock != NULL ? number(clock) : 0)) * SECOND;
+    g_autoptr(MskClusterState) state = state_of(step, real_us);
     g_autofree char *unheard = value_of(step->words, "unheard");
     g_autofree char *place = value_of(step->words, "place");
     g_autofree char *told = value_of(step->words, "told");
@@ -287,12 +320,13 @@ run_second(GHashTable *memories, const Step *step, int64_t second, GString *repo
                                 .fencing_us = 30 * SECOND,
                                 .absence_us = 300 * SECOND};
     const MskHostMoment now = {.mono_us = (START_S + second) * SECOND,
-                               .real_us = (START_S + second) * SECOND,
+                               .real_us = real_us,
                                .place = place != NULL ? (unsigned) number(place) : 0,
                                .n_unheard = unheard != NULL ? (unsigned) number(unheard) : 0};
 
     if (told != NULL && second == step->begin_s) {
         msk_host_note_reported(memories, "h3", (MskReportedState) number(told), now.mono_us);
+        msk_host_note_settled(memories, "h3");
     }
     if (has(step->words, "silent")) {
         msk_host_note_unwatched(memories);
@@ -311,6 +345,11 @@ run_second(GHashTable *memories, const Step *step, int64_t second, GString *repo
                                names[verdict->told],
                                verdict->proof.kind != MSK_PROOF_NONE ? "!" : "");
         msk_host_note_reported(memories, verdict->host, verdict->told, now.mono_us);
+        if (has(step->words, "refused")) {
+            msk_host_note_deferred(memories, verdict->host, now.mono_us);
+        } else {
+            msk_host_note_settled(memories, verdict->host);
+        }
     }
 }
 
@@ -335,6 +374,21 @@ test_reports(void)
     }
 }
 
+/* hosts.json has a time of a clock that was an hour ahead. */
+static void
+test_clock_set_back_between_runs(void)
+{
+    g_autoptr(GHashTable) memories = msk_host_memories_new();
+    g_autoptr(GString) reports = g_string_new(NULL);
+
+    msk_host_note_reported(memories, "h3", MSK_REPORTED_UP, 0);
+    ((MskHostMemory *) g_hash_table_lookup(memories, "h3"))->returned_us =
+        (START_S + 3600) * SECOND;
+    run_second(memories, &(Step){.words = "up"}, 0, reports);
+    run_second(memories, &(Step){.words = "down device fenced=5"}, 5, reports);
+    g_assert_cmpstr(reports->str, ==, "5 dead!");
+}
+
 static void
 test_only_remotes(void)
 {
@@ -357,6 +411,7 @@ main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/host_decision/reports", test_reports);
+    g_test_add_func("/host_decision/clock_set_back_between_runs", test_clock_set_back_between_runs);
     g_test_add_func("/host_decision/only_remotes", test_only_remotes);
     return g_test_run();
 }

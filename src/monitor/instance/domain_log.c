@@ -8,7 +8,8 @@
 #include <sys/stat.h>
 
 #define TAIL_BYTES 65536
-#define MARK       ": shutting down, reason="
+#define START_MARK ": starting up "
+#define STOP_MARK  ": shutting down, reason="
 
 /* "2026-11-23 06:59:33.128+0000" */
 #define TIME_LENGTH 28
@@ -27,30 +28,32 @@ static const struct {
     {"daemon", MSK_SHUTOFF_DAEMON},
 };
 
+/* Returns: the reason that holds after @line, when @before held until then. */
 static MskShutoffReason
-parse_line(const char *line, size_t length, int64_t since_us)
+parse_line(const char *line, size_t length, MskShutoffReason before)
 {
     g_autofree char *copy = g_strndup(line, MIN(length, 200));
-    g_autofree char *time = NULL;
+    g_autofree char *time = g_strndup(copy, TIME_LENGTH);
     int64_t time_us;
 
-    if (strlen(copy) < TIME_LENGTH || !g_str_has_prefix(copy + TIME_LENGTH, MARK)) {
-        return MSK_SHUTOFF_UNKNOWN;
+    if (strlen(copy) < TIME_LENGTH || !msk_datetime_parse(time, &time_us)) {
+        return before;
     }
-    time = g_strndup(copy, TIME_LENGTH);
-    if (!msk_datetime_parse(time, &time_us) || time_us < since_us) {
-        return MSK_SHUTOFF_UNKNOWN;
+    const char *said = copy + TIME_LENGTH;
+
+    if (!g_str_has_prefix(said, STOP_MARK)) {
+        return g_str_has_prefix(said, START_MARK) ? MSK_SHUTOFF_UNKNOWN : before;
     }
     for (size_t i = 0; i < G_N_ELEMENTS(words); i++) {
-        if (g_str_equal(copy + TIME_LENGTH + strlen(MARK), words[i].word)) {
+        if (g_str_equal(said + strlen(STOP_MARK), words[i].word)) {
             return words[i].reason;
         }
     }
-    return MSK_SHUTOFF_UNKNOWN;
+    return before;
 }
 
 MskShutoffReason
-msk_domain_log_parse(const char *text, size_t length, int64_t since_us)
+msk_domain_log_parse(const char *text, size_t length)
 {
     const char *end = text + length;
     MskShutoffReason last = MSK_SHUTOFF_UNKNOWN;
@@ -58,11 +61,8 @@ msk_domain_log_parse(const char *text, size_t length, int64_t since_us)
     for (const char *line = text; line < end;) {
         const char *newline = memchr(line, '\n', (size_t) (end - line));
         size_t size = (size_t) ((newline != NULL ? newline : end) - line);
-        MskShutoffReason reason = parse_line(line, size, since_us);
 
-        if (reason != MSK_SHUTOFF_UNKNOWN) {
-            last = reason;
-        }
+        last = parse_line(line, size, last);
         line += size + 1;
     }
     return last;
@@ -82,7 +82,7 @@ read_tail(int fd, char *buffer)
 }
 
 MskShutoffReason
-msk_domain_log_read(const char *dir, const char *name, int64_t since_us)
+msk_domain_log_read(const char *dir, const char *name)
 {
     g_autofree char *file = g_strconcat(name, ".log", NULL);
     g_autofree char *path = g_build_filename(dir, file, NULL);
@@ -100,6 +100,5 @@ msk_domain_log_read(const char *dir, const char *name, int64_t since_us)
     buffer = g_malloc(TAIL_BYTES);
     length = read_tail(fd, buffer);
     (void) close(fd); /* nothing was written to it */
-    return length > 0 ? msk_domain_log_parse(buffer, (size_t) length, since_us)
-                      : MSK_SHUTOFF_UNKNOWN;
+    return length > 0 ? msk_domain_log_parse(buffer, (size_t) length) : MSK_SHUTOFF_UNKNOWN;
 }

@@ -7,6 +7,9 @@
  *
  *   2026-11-23 06:59:33.128+0000: shutting down, reason=destroyed
  *
+ * Only a line after the last "starting up" counts. The times are not compared, as the clock may
+ * have been stepped between them.
+ *
  * The parser is pure; any thread.
  * Source: libvirt 9.0 src/qemu/qemu_process.c (qemuProcessStop), virTimeStringNowRaw.
  */
@@ -19,14 +22,13 @@
 /**
  * msk_domain_log_parse:
  * @text: the end of a log; may start within a line. Need not be UTF-8 or NUL-terminated.
- * @since_us: lines before this time do not count.
  *
- * Returns: the last reason in it, %MSK_SHUTOFF_UNKNOWN without one.
+ * Returns: the last reason since the domain was started, %MSK_SHUTOFF_UNKNOWN without one.
  */
-MskShutoffReason msk_domain_log_parse(const char *text, size_t length, int64_t since_us);
+MskShutoffReason msk_domain_log_parse(const char *text, size_t length);
 
 /**
  * msk_domain_log_read: the same from the file <@dir>/<@name>.log, of which it reads the last
  * 64 KiB. %MSK_SHUTOFF_UNKNOWN as well when it cannot be read.
  */
-MskShutoffReason msk_domain_log_read(const char *dir, const char *name, int64_t since_us);
+MskShutoffReason msk_domain_log_read(const char *dir, const char *name);

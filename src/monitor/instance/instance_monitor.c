@@ -258,6 +258,46 @@ report_boot(InstanceMonitor *self, const char *text, size_t length)
 /* ---- libvirt -----------------------------------------------------------------------------------
  */
 
+static bool
+says(const MskReport *item, const char *vir_domain_event)
+{
+    return msk_report_has(item, "vir_domain_event", vir_domain_event);
+}
+
+static bool
+asks_for_start(const MskReport *item)
+{
+    return item->says_down || says(item, MSK_EVENT_CRASHED_PANICKED) ||
+           says(item, MSK_VM_EVENT_HOST_BOOTED);
+}
+
+/* The instance has been started, or stopped on purpose. It may be down again by the time a delayed
+ * report of its failure is sent, but must not be started because of that report. */
+static void
+outdate_failure(const InstanceMonitor *self, const char *uuid)
+{
+    if (self->monitor != NULL) {
+        (void) msk_monitor_outdate(self->monitor, uuid, asks_for_start); /* if there is one */
+    }
+}
+
+static void
+outdate_by_event(const InstanceMonitor *self, const MskDomainWatch *domain,
+                 const MskDomainEvent *event)
+{
+    if (event->id != MSK_DOMAIN_EVENT_LIFECYCLE || self->monitor == NULL) {
+        return;
+    }
+    bool runs = (event->type == MSK_LIFECYCLE_STARTED || event->type == MSK_LIFECYCLE_RESUMED) &&
+                domain->life.phase == MSK_LIFE_RUNNING;
+    bool is_stopped = event->type == MSK_LIFECYCLE_STOPPED && event->detail != MSK_STOPPED_FAILED &&
+                      event->detail != MSK_STOPPED_CRASHED;
+
+    if (runs || is_stopped || event->type == MSK_LIFECYCLE_UNDEFINED) {
+        outdate_failure(self, domain->uuid);
+    }
+}
+
 /* Forgets stopped domains at once, because transient domains would pile up until the next
  * listing. */
 static void
@@ -297,6 +337,7 @@ on_event(const MskDomainEvent *event, void *data)
                                                   .id = event->id,
                                                   .type = event->type,
                                                   .detail = event->detail});
+    outdate_by_event(self, domain, event);
     forget_if_stopped(self, domain,
                       event->id == MSK_DOMAIN_EVENT_LIFECYCLE &&
                           event->type == MSK_LIFECYCLE_UNDEFINED);
@@ -316,7 +357,11 @@ step_listed_down(InstanceMonitor *self, MskDomainWatch *domain, MskShutoffReason
     }
     was_alive = domain->life.phase == MSK_LIFE_RUNNING || domain->life.phase == MSK_LIFE_ENDED;
     if (was_alive && reason == MSK_SHUTOFF_UNKNOWN && self->place.run_dir != NULL) {
-        reason = msk_domain_log_read(MSK_DOMAIN_LOG_DIR, domain->name, domain->since_us);
+        reason = msk_domain_log_read(MSK_DOMAIN_LOG_DIR, domain->name);
+    }
+    if (reason == MSK_SHUTOFF_SHUTDOWN || reason == MSK_SHUTOFF_DESTROYED ||
+        reason == MSK_SHUTOFF_MIGRATED) {
+        outdate_failure(self, domain->uuid);
     }
     msk_domain_watch_step(domain, &(MskLifeInput){.kind = MSK_LIFE_LISTED_DOWN,
                                                   .reason = reason,
@@ -485,16 +530,33 @@ static const MskLibvirtWatchCallbacks libvirt_callbacks = {
  */
 
 static bool
-still_down(const MskReport *item, void *watch)
+is_down(const InstanceMonitor *self, const char *uuid)
 {
-    const InstanceMonitor *self = watch;
-    const MskDomainWatch *domain = g_hash_table_lookup(self->domains, item->subject);
+    const MskDomainWatch *domain = g_hash_table_lookup(self->domains, uuid);
     MskProcessId process;
 
     if (domain != NULL) {
         return msk_domain_watch_is_down(domain);
     }
-    return !self->place.is_local || !msk_qemu_find(NULL, NULL, item->subject, &process);
+    return !self->place.is_local || !msk_qemu_find(NULL, NULL, uuid, &process);
+}
+
+/* The reports of a storage outage stay true as a whole: the engine needs its beginning to act on
+ * its end. */
+static MskReportTruth
+recheck(const MskReport *item, void *watch)
+{
+    const InstanceMonitor *self = watch;
+    const MskDomainWatch *domain = g_hash_table_lookup(self->domains, item->subject);
+    bool is_true = true;
+
+    if (says(item, MSK_VM_EVENT_HOST_STOPPING)) {
+        is_true = self->is_host_stopping;
+    } else if (asks_for_start(item)) {
+        is_true = is_down(self, item->subject) || (says(item, MSK_EVENT_CRASHED_PANICKED) &&
+                                                   domain != NULL && domain->life.panic_reported);
+    }
+    return is_true ? MSK_REPORT_TRUE : MSK_REPORT_OUTDATED;
 }
 
 static gboolean
@@ -664,7 +726,7 @@ const MskMonitorKind msk_instance_monitor = {
     .retry_max = "retry_max",
     .retry_interval = "retry_interval",
     .start = start,
-    .still_down = still_down,
+    .recheck = recheck,
     .close = close_watch,
     .is_closed = is_closed,
     .free = free_watch,

@@ -207,6 +207,12 @@ set_had_errors(const MskStorageWatch *self, Outage *outage, bool had_errors)
     }
 }
 
+static bool
+says_had_errors(const MskReport *item)
+{
+    return msk_report_has(item, "vir_domain_event", MSK_VM_EVENT_HAD_IO_ERRORS);
+}
+
 bool
 msk_storage_watch_event(MskStorageWatch *self, const MskDomainEvent *event)
 {
@@ -215,6 +221,11 @@ msk_storage_watch_event(MskStorageWatch *self, const MskDomainEvent *event)
 
         if (outage != NULL) {
             set_had_errors(self, outage, false); /* the next guest has seen none */
+        }
+        /* That guest needs no restart any more, but the engine still waits for the storage. */
+        if (msk_monitor_outdate(self->monitor, event->uuid, says_had_errors) &&
+            (outage == NULL || outage->phase == RESTORED)) {
+            report(self, event->uuid, MSK_VM_EVENT_STORAGE_RESTORED);
         }
     }
     if (event->id != MSK_DOMAIN_EVENT_IO_ERROR && event->id != MSK_DOMAIN_EVENT_IO_ERROR_REASON) {

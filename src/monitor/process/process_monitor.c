@@ -864,21 +864,23 @@ start(MskMonitor *monitor, MskConfig *config, GError **error)
     return self;
 }
 
-static bool
-still_down(const MskReport *item, void *watch)
+static MskReportTruth
+recheck(const MskReport *item, void *watch)
 {
     const Process *process = process_of(watch, item->subject);
 
-    return process == NULL || process->phase != UP;
-}
-
-/* This callback exists only to make a 409 final: the API rejects notifications for a host that
- * is on maintenance. */
-static void
-settled(const MskReport *item, void *watch)
-{
-    (void) watch;
-    log_debug("%s: the API knows that it is down, or up again", item->subject);
+    if (process == NULL) {
+        return MSK_REPORT_OUTDATED; /* it was taken off the list */
+    }
+    if (process->is_reported != item->says_down) {
+        /* The spool is written first, so a monitor that was killed may not know of its report. */
+        return item->says_down && process->phase != UP ? MSK_REPORT_TRUE : MSK_REPORT_OUTDATED;
+    }
+    /* A process that is being started, or has only just appeared, may or may not stay. */
+    if (item->says_down && (process->phase == UP || process->is_busy || !process->is_started)) {
+        return MSK_REPORT_UNCERTAIN;
+    }
+    return MSK_REPORT_TRUE;
 }
 
 static void
@@ -953,8 +955,7 @@ const MskMonitorKind msk_process_monitor = {
     .metrics = metrics,
     .n_metrics = G_N_ELEMENTS(metrics),
     .start = start,
-    .still_down = still_down,
-    .settled = settled,
+    .recheck = recheck,
     .close = close_watch,
     .free = free_watch,
     .check = check,
