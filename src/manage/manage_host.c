@@ -78,6 +78,17 @@ hand_to_engines(MskManageCall *call, const MskHost *host, GError **error)
                                        "one is started.");
 }
 
+/* Pacemaker is not told from here: a cluster on this machine need not be that of the host. */
+static bool
+say_pacemaker_step(const char *name, GError **error)
+{
+    return msk_manage_say(error,
+                          "If Pacemaker fences %s, it still tries to, and will power the host off "
+                          "after its repair. While the host is off, run as root on a cluster "
+                          "member: stonith_admin --confirm %s",
+                          name, name);
+}
+
 bool
 msk_manage_host_confirm_off(MskManageCall *call, GError **error)
 {
@@ -99,7 +110,7 @@ msk_manage_host_confirm_off(MskManageCall *call, GError **error)
            msk_confirm_off(&who, status->host, error) &&
            msk_manage_say(error, "Host %s is confirmed off, so its instances can be evacuated.",
                           name) &&
-           hand_to_engines(call, status->host, error);
+           hand_to_engines(call, status->host, error) && say_pacemaker_step(name, error);
 }
 
 bool

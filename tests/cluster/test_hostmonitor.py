@@ -5,6 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from kit.cluster import Cluster
 from kit.debian import Debian
 from kit.host import wait_until
 from kit.host_monitoring import STATE, HostMonitoring
@@ -63,6 +64,40 @@ def test_somebody_confirms_that_a_host_is_off():
         it.cluster["h1"].run(["stonith_admin", "--confirm", "h3"])
         it.wait_reports("h3 STOPPED UNKNOWN", "h3 STOPPED NORMAL fenced")
         assert it.proofs() == ["confirmed"]
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("confirmed", [True, False], ids=["confirmed", "not confirmed"])
+def test_a_repaired_host_stays_on_only_if_pacemaker_has_the_confirmation(confirmed):
+    """With the command that 'masakari-manage host confirm-off' prints."""
+    with Cluster() as cluster:
+        cluster.power.order = "refuse"
+        cluster.crash("h3")
+        wait_until(lambda: ("off", "h3", 1) in [run[1:] for run in cluster.power.runs], 120,
+                   "fencing to fail")
+        if confirmed:
+            cluster["h1"].run(["stonith_admin", "--confirm", "h3"])
+        time.sleep(QUIET_S)  # the repair takes longer than the attempt that is under way
+        cluster.power.order = "obey"
+        # Any change makes Pacemaker try again, as its recheck interval does.
+        cluster["h1"].run(["crm_attribute", "--name", "cluster-recheck-interval", "-v", "5s"])
+        time.sleep(QUIET_S)
+        assert (("off", "h3", 0) in [run[1:] for run in cluster.power.runs]) != confirmed
+
+
+@pytest.mark.full
+def test_a_host_that_dies_on_maintenance_is_reported_afterwards():
+    """All monitors are refused. The first one gets through later, and the others learn of it."""
+    with HostMonitoring() as it:
+        it.start_monitors()
+        it.mode("maintenance")
+        it.cluster.crash("h3")
+        it.wait_log("h2", "host h3 is on maintenance")
+        it.mode("202 409")
+        wait_until(lambda: it.posts()[-1]["status"] == "202", 60, "the report")
+        assert it.reports()[-1] == "h3 STOPPED NORMAL fenced"
+        time.sleep(2 * QUIET_S)
+        assert it.posts()[-1]["status"] == "202"
 
 
 @pytest.mark.full

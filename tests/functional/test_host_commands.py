@@ -85,6 +85,7 @@ def test_confirm_off_starts_the_recovery_of_a_host_that_no_monitor_reported():
                       "host", "confirm-off", "cmp1", "--yes"]]))
         first, second = sorted(both, key=lambda result: result.returncode)
         assert "No masakari-engine is running" in first.stdout
+        assert first.stdout.endswith("stonith_admin --confirm cmp1\n")
         assert second.returncode == 1 and "already confirmed off" in second.stderr
         site.engine()
         wait_for(site, "cmp1", "down")
