@@ -3,6 +3,7 @@
 
 /* life: what a backend has seen of a host. Times are on msk_now_us(). */
 
+#include <stdbool.h>
 #include <stdint.h>
 
 typedef enum {
@@ -27,4 +28,5 @@ typedef struct {
     int64_t alive_after_us;  /* it has certainly lived after this; 0: never seen */
     int64_t silent_since_us; /* it has certainly given no sign of life from this moment */
     int64_t checked_us;      /* until this one */
+    bool is_undecided;       /* what ended its last silence may be a sign; that shows within 20 s */
 } MskLife;

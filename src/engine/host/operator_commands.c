@@ -95,7 +95,7 @@ wait_for_sign(const MskOperator *self, const MskHostRecord *status, int64_t sinc
     if (life->alive_after_us < since_us && msk_now_us() < until_us) {
         say(self, status, "watching for a heartbeat of its nova-compute");
     }
-    while (life->alive_after_us < since_us && msk_now_us() < until_us) {
+    while (life->alive_after_us < since_us && (msk_now_us() < until_us || life->is_undecided)) {
         sleep_for(MSK_MOVE_POLL_US);
         *life = read_life(self, status);
     }

@@ -34,6 +34,7 @@ msk_evacuation_clear(MskEvacuation *self)
     g_clear_pointer(&self->instances, g_ptr_array_unref);
     g_clear_pointer(&self->moves, g_array_unref);
     g_clear_pointer(&self->joined, g_ptr_array_unref);
+    g_clear_pointer(&self->reserved_reason, g_free);
     g_clear_pointer(&self->targets, g_ptr_array_unref);
     g_clear_pointer(&self->open_moves, g_ptr_array_unref);
     g_clear_pointer(&self->plan, msk_shared_plan_unref);

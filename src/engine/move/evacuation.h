@@ -34,6 +34,7 @@ typedef struct {
     MskTarget *target; /* (nullable) the planner's choice, among the evacuation's targets */
     bool is_held;      /* the verdict keeps it from being tried in this round */
     bool goes_first;   /* it is one of those that get a place at once */
+    bool is_settled;   /* the backend has seen that nothing is under way for its instance */
     MskOutcome outcome;
 } MskMove;
 
@@ -48,6 +49,7 @@ typedef struct {
     GArray *moves;          /* MskMove, in the order of their start */
     const char *reserved;   /* (nullable) the host that takes them all */
     GPtrArray *joined;      /* char *: the aggregates that it has joined for this */
+    char *reserved_reason;  /* (nullable) with which an operator had disabled it */
     unsigned first_new_row; /* those before it are of earlier rounds */
     MskSharedPlan *plan;    /* (nullable) */
     MskLimit places;        /* for moves that are under way */

@@ -3,11 +3,26 @@
 
 #include "base/error.h"
 #include "engine/core/time_limits.h"
+#include "engine/nova/evacuation_step.h"
 #include "engine/nova/nova_state.h"
 
 #define JOIN_TRIES 3u
+/* nova-compute disables itself with such a reason while it cannot reach libvirt. */
+#define NOVA_REASON_PREFIX "AUTO: "
+#define RESERVED_REASON    "Reserved host of Masakari."
 
-/* A change of a service looks like its heartbeat, so it is read back.
+static bool
+is_disabled_by_operator(const MskRecoveryContext *context, const MskComputeService *service)
+{
+    const char *reason = service->disabled_reason;
+    const char *own = msk_engine_settings_host(context->settings, NULL, 0).disable_reason;
+
+    return !service->enabled && g_strcmp0(reason, own) != 0 &&
+           g_strcmp0(reason, context->settings->process_disable_reason) != 0 &&
+           (reason == NULL || !g_str_has_prefix(reason, NOVA_REASON_PREFIX));
+}
+
+/* The change is read back, so that it does not count as somebody else's.
  * @ret_is_down: (out) (nullable) whether Nova shows it down afterwards. */
 static bool
 set_service(const MskRecoveryContext *context, MskComputeCall *call,
@@ -17,7 +32,6 @@ set_service(const MskRecoveryContext *context, MskComputeCall *call,
     MskHeartbeats *heartbeats = msk_nova_state(context)->heartbeats;
     MskComputeCall reading = {.request_id = call->request_id};
 
-    msk_heartbeats_expect(heartbeats, service->host);
     if (!msk_compute_set_service(context->compute, call, service, change, error)) {
         return false;
     }
@@ -40,24 +54,55 @@ deadline_of(const MskRecovery *recovery)
     return msk_now_us() + recovery->context->settings->wait_period_after_service_update_us;
 }
 
-/* Repeats the change until Nova has taken it. @ret_is_down: (out) (nullable) */
+typedef enum { ISOLATE, TAKE_RESERVED, RETURN_RESERVED } Purpose;
+
+/* Nova replaces the reason whenever a service is disabled, so what an operator has disabled is not
+ * disabled again, and a reserved host gets back the reason that it had. */
+static MskServiceChange
+change_for(MskEvacuation *evacuation, Purpose purpose, const MskComputeService *service)
+{
+    bool is_operators = is_disabled_by_operator(evacuation->recovery->context, service);
+
+    if (purpose == ISOLATE) {
+        return is_operators
+                   ? (MskServiceChange){.forced_down = MSK_CHANGE_TO_TRUE}
+                   : (MskServiceChange){.enabled = MSK_CHANGE_TO_FALSE,
+                                        .disabled_reason = evacuation->settings.disable_reason,
+                                        .forced_down = MSK_CHANGE_TO_TRUE};
+    }
+    if (is_operators) {
+        g_free(evacuation->reserved_reason);
+        evacuation->reserved_reason = g_strdup(service->disabled_reason);
+    }
+    if (purpose == TAKE_RESERVED) {
+        return (MskServiceChange){.enabled = MSK_CHANGE_TO_TRUE};
+    }
+    return (MskServiceChange){.enabled = MSK_CHANGE_TO_FALSE,
+                              .disabled_reason = evacuation->reserved_reason != NULL
+                                                     ? evacuation->reserved_reason
+                                                     : RESERVED_REASON};
+}
+
+/* Repeats the change until Nova has taken it. @ret_is_down: (out) */
 static MskOutcome
-change_service(MskEvacuation *evacuation, const char *host, const MskServiceChange *change,
-               bool *ret_is_down, GError **error)
+change_service(MskEvacuation *evacuation, const char *host, Purpose purpose, bool *ret_is_down,
+               GError **error)
 {
     MskRecovery *recovery = evacuation->recovery;
     int64_t deadline_us = deadline_of(recovery);
     unsigned n_tries = 0;
+    bool is_read_again = false;
 
     for (;;) {
         MskComputeCall call = msk_recovery_read(recovery);
         g_autoptr(GError) refusal = NULL;
         g_autoptr(MskComputeService) service = msk_compute_get_service(
             recovery->context->compute, &call, host, MSK_NOVA_COMPUTE, &refusal);
+        int64_t read_us = msk_now_us();
 
-        if (service != NULL && change->forced_down == MSK_CHANGE_TO_TRUE) {
+        if (service != NULL && purpose == ISOLATE) {
             if (service->forced_down && !service->enabled) {
-                *ret_is_down = true; /* by an earlier attempt, or with an operator's reason */
+                *ret_is_down = true; /* by an earlier attempt, or by an operator */
                 return MSK_DONE;
             }
             /* The host may have booted while Nova was unreachable, or while hooks ran. */
@@ -66,13 +111,21 @@ change_service(MskEvacuation *evacuation, const char *host, const MskServiceChan
             if (safe != MSK_DONE) {
                 return safe;
             }
+            /* An operator may have edited the service during a pause. */
+            is_read_again = !is_read_again && msk_now_us() - read_us > MSK_GATE_POLL_US;
+            if (is_read_again) {
+                continue;
+            }
         }
         if (service != NULL && !msk_recovery_may_change(recovery, &call)) {
             return MSK_STOPPED;
         }
-        if (service != NULL &&
-            set_service(recovery->context, &call, service, change, ret_is_down, &refusal)) {
-            return MSK_DONE;
+        if (service != NULL) {
+            const MskServiceChange change = change_for(evacuation, purpose, service);
+
+            if (set_service(recovery->context, &call, service, &change, ret_is_down, &refusal)) {
+                return MSK_DONE;
+            }
         }
         if (msk_now_us() > deadline_us) {
             g_propagate_error(error, g_steal_pointer(&refusal));
@@ -119,9 +172,6 @@ MskOutcome
 msk_nova_isolate(MskEvacuation *evacuation, GError **error)
 {
     MskRecovery *recovery = evacuation->recovery;
-    const MskServiceChange change = {.enabled = MSK_CHANGE_TO_FALSE,
-                                     .disabled_reason = evacuation->settings.disable_reason,
-                                     .forced_down = MSK_CHANGE_TO_TRUE};
     bool is_down = false;
 
     if (!msk_recovery_flow_has(recovery->tasks, MSK_HOST_TASK_DISABLE)) {
@@ -129,7 +179,7 @@ msk_nova_isolate(MskEvacuation *evacuation, GError **error)
             evacuation, "its compute service is still up, and the flow does not disable it", error);
     }
     msk_recovery_event(recovery, MSK_EVENT_DISABLING, NULL);
-    MskOutcome outcome = change_service(evacuation, evacuation->host, &change, &is_down, error);
+    MskOutcome outcome = change_service(evacuation, evacuation->host, ISOLATE, &is_down, error);
 
     if (outcome == MSK_DONE && !is_down) {
         outcome = wait_until_down(evacuation, "its compute service is still up", error);
@@ -217,14 +267,15 @@ MskOutcome
 msk_nova_set_reserved_in_use(MskEvacuation *evacuation, const char *host, bool in_use,
                              GError **error)
 {
-    const MskServiceChange enable = {.enabled = MSK_CHANGE_TO_TRUE};
-    const MskServiceChange disable = {.enabled = MSK_CHANGE_TO_FALSE,
-                                      .disabled_reason = "Reserved host of Masakari."};
-
+    if (in_use) {
+        g_clear_pointer(&evacuation->reserved_reason, g_free);
+    }
     if (in_use && evacuation->settings.join_aggregates) {
         join_aggregates(evacuation, host);
     }
-    MskOutcome outcome = change_service(evacuation, host, in_use ? &enable : &disable, NULL, error);
+    bool is_down = false;
+    MskOutcome outcome =
+        change_service(evacuation, host, in_use ? TAKE_RESERVED : RETURN_RESERVED, &is_down, error);
 
     if (!in_use || outcome != MSK_DONE) {
         leave_aggregates(evacuation, host);
@@ -234,7 +285,26 @@ msk_nova_set_reserved_in_use(MskEvacuation *evacuation, const char *host, bool i
 
 /* ---- a host that returns ----------------------------------------------------------------- */
 
-/* Nova would allow clearing forced_down during evacuations. */
+/* nova-compute completes the migration of an instance that is still on its way when it starts. */
+static bool
+check_none_rebuilt(const MskRecoveryContext *context, const char *host, GError **error)
+{
+    g_autoptr(GPtrArray) servers = msk_compute_list_servers(context->compute, NULL, host, error);
+
+    for (unsigned i = 0; servers != NULL && i < servers->len; i++) {
+        const MskServer *server = g_ptr_array_index(servers, i);
+
+        if (msk_server_is_being_rebuilt(server)) {
+            g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                        "the evacuation of instance %s from it has not ended", server->uuid);
+            return false;
+        }
+    }
+    return servers != NULL;
+}
+
+/* Nova would allow clearing forced_down during evacuations, and then refuses to repeat a lost one.
+ */
 static bool
 check_evacuated(const MskRecoveryContext *context, const char *host, GError **error)
 {
@@ -253,15 +323,7 @@ check_evacuated(const MskRecoveryContext *context, const char *host, GError **er
             return false;
         }
     }
-    return migrations != NULL;
-}
-
-static bool
-was_disabled_by_engine(const MskRecoveryContext *context, const MskComputeService *service)
-{
-    return g_strcmp0(service->disabled_reason,
-                     msk_engine_settings_host(context->settings, NULL, 0).disable_reason) == 0 ||
-           g_strcmp0(service->disabled_reason, context->settings->process_disable_reason) == 0;
+    return migrations != NULL && (migrations->len == 0 || check_none_rebuilt(context, host, error));
 }
 
 static MskRestore
@@ -283,8 +345,7 @@ msk_nova_restore(const MskRestoreRequest *request, char **ret_text)
     if (service == NULL) {
         return waiting(ret_text, error->message);
     }
-    bool is_foreign =
-        !service->enabled && !request->by_operator && !was_disabled_by_engine(context, service);
+    bool is_foreign = !request->by_operator && is_disabled_by_operator(context, service);
     bool is_lift = service->forced_down;
 
     /* A degraded host has kept its instances, so their failures have to count again in any case. */
@@ -310,7 +371,16 @@ msk_nova_restore(const MskRestoreRequest *request, char **ret_text)
     if (!set_service(context, &call, service, &change, NULL, &error)) {
         return waiting(ret_text, error->message);
     }
-    *ret_text = g_strdup(is_lift ? "its compute service is no longer forced down"
-                                 : "its compute service is enabled");
+    if (is_lift) {
+        *ret_text = g_strdup("its compute service is no longer forced down");
+    } else if (is_disabled_by_operator(context, service) && service->disabled_reason != NULL) {
+        g_autofree char *reason = g_strescape(service->disabled_reason, NULL);
+
+        *ret_text = g_strdup_printf(
+            "its compute service is enabled; an operator had disabled it with the reason \"%s\"",
+            reason);
+    } else {
+        *ret_text = g_strdup("its compute service is enabled");
+    }
     return MSK_RESTORE_STEP;
 }

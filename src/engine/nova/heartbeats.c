@@ -2,6 +2,7 @@
 #include "engine/nova/heartbeats.h"
 
 #include "base/task.h"
+#include "engine/core/time_limits.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
@@ -10,6 +11,13 @@
  * least this long, and as long as Nova's service_down_time while the interval is unknown. */
 #define MIN_BREAK_US (INT64_C(30) * G_USEC_PER_SEC)
 #define BREAK_US     (INT64_C(60) * G_USEC_PER_SEC)
+
+/* Whether changes of its time that Nova does not confirm are heartbeats. */
+typedef enum {
+    CHANGES_NONE,
+    CHANGES_ONE, /* a heartbeat, or an edit that was undone */
+    CHANGES_REPEATED,
+} Changes;
 
 /* What is known of the nova-compute of one host. */
 typedef struct {
@@ -22,7 +30,8 @@ typedef struct {
     int64_t up_since_us; /* as far as it was seen */
     bool forced_down;
     bool enabled;
-    bool expected;       /* the next change is our own */
+    char *reason;        /* (nullable) why it is disabled */
+    Changes changes;     /* since the last break or edit */
     bool dead;           /* it was known to be dead, and has not reported since */
     int64_t beat_us;     /* when its last report was seen; 0: never */
     int64_t interval_us; /* the shortest between two reports; 0: not known */
@@ -33,12 +42,22 @@ struct MskHeartbeats {
     GMutex lock;
     GHashTable *services; /* host to Service */
     int64_t read_us;
+    int64_t revived_us;
 
     MskLimit one_query;  /* allows one query at a time; guards the fields below */
     int64_t answered_us; /* or failed */
     int64_t next_us;     /* the earliest next query, by Retry-After */
     char *failure;       /* (nullable) of the last request */
 };
+
+static void
+free_service(void *data)
+{
+    Service *self = data;
+
+    g_free(self->reason);
+    g_free(self);
+}
 
 MskHeartbeats *
 msk_heartbeats_new(void)
@@ -47,7 +66,7 @@ msk_heartbeats_new(void)
 
     g_mutex_init(&self->lock);
     self->one_query = (MskLimit) MSK_LIMIT(1);
-    self->services = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    self->services = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_service);
     return self;
 }
 
@@ -69,11 +88,6 @@ break_of(const Service *self)
 static void
 on_heartbeat(Service *self, int64_t asked_us)
 {
-    self->dead = false;
-    if (self->expected) { /* and that change was not read back */
-        self->expected = false;
-        return;
-    }
     int64_t gap_us = asked_us - self->beat_us;
 
     self->is_steady = self->beat_us != 0 && gap_us <= break_of(self);
@@ -82,6 +96,50 @@ on_heartbeat(Service *self, int64_t asked_us)
     }
     self->reported_after_us = self->seen_us;
     self->beat_us = asked_us;
+    self->changes = CHANGES_REPEATED;
+}
+
+static bool
+is_edited(const Service *self, const MskComputeService *seen)
+{
+    return seen->enabled != self->enabled || seen->forced_down != self->forced_down ||
+           g_strcmp0(seen->disabled_reason, self->reason) != 0;
+}
+
+static void
+take_settings(Service *self, const MskComputeService *seen)
+{
+    self->forced_down = seen->forced_down;
+    self->enabled = seen->enabled;
+    if (g_strcmp0(self->reason, seen->disabled_reason) != 0) {
+        g_free(self->reason);
+        self->reason = g_strdup(seen->disabled_reason);
+    }
+}
+
+/* The time in the row has changed; heartbeats.h has the table. */
+static void
+on_change(Service *self, const MskComputeService *seen, int64_t asked_us)
+{
+    bool has_come_up = seen->up && !self->up && !self->forced_down;
+
+    if (self->seen_us - self->since_us > break_of(self)) {
+        self->changes = CHANGES_NONE;
+    }
+    if (is_edited(self, seen) && !has_come_up) {
+        /* Between two polls that are far apart, an edit can hide a boot. */
+        self->dead = self->dead && !seen->up && asked_us - self->seen_us <= MIN_BREAK_US;
+        self->changes = CHANGES_NONE;
+    } else if (seen->up || self->changes != CHANGES_NONE) {
+        self->dead = false;
+        self->beat_us = self->changes == CHANGES_ONE ? self->since_us : self->beat_us;
+        on_heartbeat(self, asked_us);
+    } else {
+        self->dead = false;
+        self->changes = CHANGES_ONE;
+    }
+    self->stamp = seen->updated_us;
+    self->since_us = asked_us;
 }
 
 static void
@@ -97,15 +155,15 @@ add(MskHeartbeats *self, const MskComputeService *seen, int64_t asked_us)
     } else if (asked_us < service->seen_us) {
         return; /* an answer that came late */
     } else if (seen->updated_us != service->stamp) {
-        on_heartbeat(service, asked_us);
-        service->stamp = seen->updated_us;
-        service->since_us = asked_us;
+        on_change(service, seen, asked_us);
+        if (service->forced_down && service->changes != CHANGES_NONE) {
+            self->revived_us = asked_us;
+        }
     }
     service->seen_us = asked_us;
     service->up_since_us = service->up ? service->up_since_us : asked_us;
     service->up = seen->up;
-    service->forced_down = seen->forced_down;
-    service->enabled = seen->enabled;
+    take_settings(service, seen);
 }
 
 void
@@ -180,16 +238,14 @@ msk_heartbeats_takes_servers(MskHeartbeats *self, const char *host)
     return takes_servers;
 }
 
-void
-msk_heartbeats_expect(MskHeartbeats *self, const char *host)
+int64_t
+msk_heartbeats_revived_us(MskHeartbeats *self)
 {
     g_mutex_lock(&self->lock);
-    Service *service = g_hash_table_lookup(self->services, host);
+    int64_t revived_us = self->revived_us;
 
-    if (service != NULL) {
-        service->expected = true;
-    }
     g_mutex_unlock(&self->lock);
+    return revived_us;
 }
 
 void
@@ -200,7 +256,8 @@ msk_heartbeats_changed(MskHeartbeats *self, const MskComputeService *seen, int64
 
     if (service != NULL && asked_us >= service->seen_us) {
         service->stamp = seen->updated_us;
-        service->expected = false;
+        service->changes = CHANGES_NONE;
+        take_settings(service, seen);
     }
     g_mutex_unlock(&self->lock);
 }
@@ -263,7 +320,8 @@ signs_of(const Service *self)
     if (self->seen_us - self->since_us > break_of(self)) {
         return MSK_SIGNS_STOPPED;
     }
-    return self->is_steady ? MSK_SIGNS_STEADY : MSK_SIGNS_UNKNOWN;
+    return self->is_steady && self->seen_us - self->beat_us <= break_of(self) ? MSK_SIGNS_STEADY
+                                                                              : MSK_SIGNS_UNKNOWN;
 }
 
 MskLife
@@ -281,6 +339,8 @@ msk_heartbeats_judge(MskHeartbeats *self, const char *host, int64_t silence_us, 
         life.alive_after_us = service->reported_after_us;
         life.silent_since_us = service->since_us;
         life.checked_us = service->seen_us;
+        life.is_undecided = service->changes == CHANGES_ONE &&
+                            service->seen_us - service->since_us < MSK_NOVA_HEARTBEAT_US;
     }
     g_mutex_unlock(&self->lock);
     return life;

@@ -8,6 +8,18 @@
  * time counts, not its value: the engine measures with its own clock how long it stays the same, so
  * the cloud's clocks need not agree.
  *
+ * Nova also writes the time when somebody enables, disables or forces down the service, and its
+ * API does not show the time of the last heartbeat alone. So a change of the time is judged:
+ *
+ *   with it                                         it is
+ *   Nova's state has gone from down to up by itself a heartbeat
+ *   status, reason or forced_down have changed      an edit
+ *   nothing else has changed, and it is up          a heartbeat
+ *   nothing else has changed, and it is down        an edit that was undone between two polls,
+ *                                                   unless another such change follows
+ *
+ * An edit is no sign of life. It can hide a heartbeat, so the silence is measured from it anew.
+ *
  * Heartbeats pass RabbitMQ and nova-conductor. When one of these fails, all hosts look dead. So a
  * host is only known to be dead while the services of others keep reporting.
  *
@@ -40,11 +52,12 @@ unsigned msk_heartbeats_count(MskHeartbeats *self);
 /** msk_heartbeats_takes_servers: whether the scheduler can choose @host, by the last list. */
 bool msk_heartbeats_takes_servers(MskHeartbeats *self, const char *host);
 
-/** msk_heartbeats_expect: a request is about to be sent that changes the service of @host, which
- *  looks like a heartbeat. */
-void msk_heartbeats_expect(MskHeartbeats *self, const char *host);
+/** msk_heartbeats_revived_us: Returns: when a service that is forced down last seemed to report,
+ *  on msk_now_us(); 0: never. */
+int64_t msk_heartbeats_revived_us(MskHeartbeats *self);
 
-/** msk_heartbeats_changed: @seen: the service as it is after that change. */
+/** msk_heartbeats_changed: the engine itself has edited a service, which does not interrupt its
+ *  silence. @seen: the service as it is afterwards. */
 void msk_heartbeats_changed(MskHeartbeats *self, const MskComputeService *seen, int64_t asked_us);
 
 /**

@@ -140,25 +140,121 @@ test_signs_of_life(void)
     msk_heartbeats_free(heartbeats);
 }
 
-static void
-test_our_own_change_is_no_heartbeat(void)
-{
-    for (int is_read_back = 0; is_read_back <= 1; is_read_back++) {
-        MskHeartbeats *heartbeats = msk_heartbeats_new();
-        MskComputeService *changed = service("a", 2, 'f');
+/* The service of a at one poll. */
+typedef struct {
+    int64_t at_s;
+    int64_t stamp;
+    char state;
+    const char *reason; /* (nullable) NULL: it is enabled */
+} Row;
 
-        look(heartbeats, &(Look){1, 1, 1, 'd', 'u'});
-        msk_heartbeats_expect(heartbeats, "a");
-        if (is_read_back) {
-            msk_heartbeats_changed(heartbeats, changed, 2 * S);
+static void
+poll_row(MskHeartbeats *heartbeats, const Row *row)
+{
+    g_autoptr(GPtrArray) services =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_compute_service_free);
+    MskComputeService *a = service("a", row->stamp, row->state);
+
+    a->enabled = row->reason == NULL;
+    a->disabled_reason = g_strdup(row->reason);
+    g_ptr_array_add(services, a);
+    msk_heartbeats_add(heartbeats, services, row->at_s * S);
+}
+
+static void
+test_an_edit_is_no_heartbeat(void)
+{
+    static const struct {
+        const char *what;
+        Row rows[5];
+        int64_t alive_after_s;
+        int64_t silent_since_s;
+        bool is_undecided;
+    } table[] = {
+        {"disabled", {{1, 1, 'u', NULL}, {5, 4, 'u', "x"}}, 0, 5, false},
+        {"enabled", {{1, 1, 'f', "x"}, {5, 4, 'f', NULL}}, 0, 5, false},
+        {"another reason, twice",
+         {{1, 1, 'f', "x"}, {5, 4, 'f', "y"}, {9, 8, 'f', "z"}},
+         0,
+         9,
+         false},
+        {"the same reason again writes nothing", {{1, 1, 'f', "x"}, {5, 1, 'f', "x"}}, 0, 1, false},
+        {"forced down", {{1, 1, 'u', NULL}, {5, 4, 'f', NULL}}, 0, 5, false},
+        {"no longer forced down, and Nova's minute is not over",
+         {{1, 1, 'f', NULL}, {5, 4, 'u', NULL}},
+         0,
+         5,
+         false},
+        {"an edit that was undone", {{1, 1, 'f', "x"}, {5, 4, 'f', "x"}}, 0, 5, true},
+        {"and nothing has followed",
+         {{1, 1, 'f', "x"}, {5, 4, 'f', "x"}, {25, 4, 'f', "x"}},
+         0,
+         5,
+         false},
+        {"two of them, far apart",
+         {{1, 1, 'f', "x"}, {5, 4, 'f', "x"}, {70, 4, 'f', "x"}, {75, 74, 'f', "x"}},
+         0,
+         75,
+         true},
+        {"one of them, right after its last heartbeat",
+         {{1, 1, 'u', NULL}, {5, 4, 'u', NULL}, {6, 6, 'f', "x"}, {9, 8, 'f', "x"}},
+         1,
+         9,
+         true},
+        {"it reports while it is forced down",
+         {{1, 1, 'f', "x"}, {5, 4, 'f', "x"}, {15, 14, 'f', "x"}},
+         5,
+         15,
+         false},
+        {"it is up and reports", {{1, 1, 'u', "x"}, {5, 4, 'u', "x"}}, 1, 5, false},
+        {"it has come up, and was edited as well",
+         {{1, 1, 'd', NULL}, {5, 4, 'u', "x"}},
+         1,
+         5,
+         false},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(table); i++) {
+        MskHeartbeats *heartbeats = msk_heartbeats_new();
+        const Row *row = table[i].rows;
+
+        g_test_message("%s", table[i].what);
+        for (; row->at_s > 0; row++) {
+            poll_row(heartbeats, row);
         }
-        look(heartbeats, &(Look){2, 2, 1, 'f', 'u'});
-        g_assert_cmpint(life_of(heartbeats, "a", 2).alive_after_us, ==, 0);
-        look(heartbeats, &(Look){3, 3, 1, 'f', 'u'});
-        g_assert_cmpint(life_of(heartbeats, "a", 3).alive_after_us, ==, 2 * S);
-        msk_compute_service_free(changed);
+        MskLife life = life_of(heartbeats, "a", row[-1].at_s);
+
+        g_assert_cmpint(life.alive_after_us, ==, table[i].alive_after_s * S);
+        g_assert_cmpint(life.silent_since_us, ==, table[i].silent_since_s * S);
+        g_assert_cmpint(life.is_undecided, ==, table[i].is_undecided);
         msk_heartbeats_free(heartbeats);
     }
+}
+
+static void
+test_an_edit_does_not_revive_steady_signs(void)
+{
+    MskHeartbeats *heartbeats = msk_heartbeats_new();
+
+    live(heartbeats, 1, 35);
+    look(heartbeats, &(Look){100, 30, 1, 'd', 'u'});
+    look(heartbeats, &(Look){101, 101, 1, 'f', 'u'});
+    g_assert_cmpint(life_of(heartbeats, "a", 101).signs, ==, MSK_SIGNS_UNKNOWN);
+    msk_heartbeats_free(heartbeats);
+}
+
+static void
+test_our_own_change_does_not_interrupt_the_silence(void)
+{
+    MskHeartbeats *heartbeats = msk_heartbeats_new();
+    g_autoptr(MskComputeService) changed = service("a", 2, 'f');
+
+    look(heartbeats, &(Look){1, 1, 1, 'd', 'u'});
+    msk_heartbeats_changed(heartbeats, changed, 2 * S);
+    look(heartbeats, &(Look){3, 2, 1, 'f', 'u'});
+    g_assert_cmpint(life_of(heartbeats, "a", 3).alive_after_us, ==, 0);
+    g_assert_cmpint(life_of(heartbeats, "a", 3).silent_since_us, ==, 1 * S);
+    msk_heartbeats_free(heartbeats);
 }
 
 int
@@ -170,7 +266,10 @@ main(int argc, char **argv)
     g_test_add_func("/heartbeats/a_host_without_a_service_is_unknown",
                     test_a_host_without_a_service_is_unknown);
     g_test_add_func("/heartbeats/signs_of_life", test_signs_of_life);
-    g_test_add_func("/heartbeats/our_own_change_is_no_heartbeat",
-                    test_our_own_change_is_no_heartbeat);
+    g_test_add_func("/heartbeats/an_edit_is_no_heartbeat", test_an_edit_is_no_heartbeat);
+    g_test_add_func("/heartbeats/an_edit_does_not_revive_steady_signs",
+                    test_an_edit_does_not_revive_steady_signs);
+    g_test_add_func("/heartbeats/our_own_change_does_not_interrupt_the_silence",
+                    test_our_own_change_does_not_interrupt_the_silence);
     return g_test_run();
 }
