@@ -62,6 +62,13 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskMigration, msk_migration_free)
 /** msk_migration_state: @status: Nova's status string. */
 MskMigrationState msk_migration_state(const char *status);
 
+/** msk_migration_is_completed: whether nova-compute on its source has cleaned up after it. */
+static inline bool
+msk_migration_is_completed(const MskMigration *self)
+{
+    return g_strcmp0(self->status, "completed") == 0;
+}
+
 /* An instance action, requested by the owner, an operator, or the cloud itself. */
 typedef struct {
     char *name;       /* such as "stop" */

@@ -25,7 +25,7 @@ check_request(const SimServer *server, const char *what)
         strcmp(what, "resume") == 0) {
         return;
     }
-    if (is_healthy && strcmp(what, "start") != 0) {
+    if (is_healthy && strcmp(what, "start") != 0 && strcmp(what, "mark as active") != 0) {
         sim_fail("request to %s %s, which runs on %s", what, server->uuid, server->host->name);
     }
     if (server->wish == SIM_WISH_OFF && strcmp(what, "start") == 0) {

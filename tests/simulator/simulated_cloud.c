@@ -174,7 +174,8 @@ typedef struct {
     unsigned job;
     SimHost *target; /* (nullable) */
     MskMigration *migration;
-    bool without_event; /* of notice_death() */
+    MskServerAction *action; /* of that migration */
+    bool without_event;      /* of notice_death() */
 } Job;
 
 static void
@@ -488,7 +489,13 @@ wait_for_target(const Job *job, const SimHost *target)
         sim_sleep(SECOND);
     }
     if (is_replaced(job) && server->vm_state != MSK_VM_DELETED) {
+        g_free(job->migration->dest_host);
+        job->migration->dest_host = g_strdup(target->name);
         set_migration(job->migration, "failed");
+        if (server->task_state == NULL) { /* nova-compute saves the task that it had expected */
+            server->vm_state = MSK_VM_ERROR;
+            server->task_state = "rebuilding";
+        }
         return false;
     }
     server->is_evacuation_lost = false;
@@ -522,6 +529,7 @@ rebuild_on(const Job *job, SimHost *target)
     g_free(job->migration->dest_host);
     job->migration->dest_host = g_strdup(target->name);
     set_migration(job->migration, "pre-migrating");
+    job->action->done_us = nova_now_us();
     if ((server->left_on & bit(target)) != 0) {
         fail_evacuation(job); /* "Instance already exists" */
         return false;
@@ -530,6 +538,16 @@ rebuild_on(const Job *job, SimHost *target)
     if (target->n_deaths != n_deaths) {
         sim_log("the evacuation of %s has died with %s", server->uuid, target->name);
         server->is_evacuation_lost = true;
+        return false;
+    }
+    if (server->n_forgotten > 0) {
+        sim_log("nova-compute on %s is restarted, and forgets %s", target->name, server->uuid);
+        server->n_forgotten--;
+        server->is_evacuation_lost = true;
+        if (server->is_forgotten_running) {
+            server->left_on |= bit(target);
+            spawn(server, target);
+        }
         return false;
     }
     if (server->n_failed_launches > 0) {
@@ -601,7 +619,8 @@ evacuate(SimServer *server, SimHost *target)
     server->is_evacuation_lost = false;
     server->task_state = "rebuilding";
     check_copies(server);
-    begin_job(server, evacuate_later, (Job){.target = target, .migration = migration});
+    begin_job(server, evacuate_later,
+              (Job){.target = target, .migration = migration, .action = last_action(server)});
 }
 
 /* ---- requests ---------------------------------------------------------------------------- */
@@ -675,7 +694,7 @@ change_service(SimHost *host, const MskServiceChange *change, GError **error)
     if (change->forced_down != MSK_CHANGE_NONE) {
         host->forced_down = change->forced_down == MSK_CHANGE_TO_TRUE;
     }
-    if (change->enabled == MSK_CHANGE_TO_FALSE) {
+    if (change->enabled != MSK_CHANGE_NONE) {
         g_free(host->disabled_reason);
         host->disabled_reason = g_strdup(change->disabled_reason);
     }
@@ -751,7 +770,10 @@ carry_out(const Request *request, GError **error)
     }
     if (server != NULL && request->what >= STOP) {
         if (request->what != STOP || server->task_state == NULL) { /* else Nova refuses it */
-            check_request(server, names[request->what]);
+            check_request(server, request->what == RESET && request->vm_state == MSK_VM_ACTIVE &&
+                                          sim_runs_where_shown(server)
+                                      ? "mark as active"
+                                      : names[request->what]);
         }
         server->requested_us = sim_now_us();
         g_free(server->requested_by);
@@ -1679,8 +1701,32 @@ sim_power_off(SimHost *host)
 }
 
 void
+sim_touch_service(SimHost *host)
+{
+    host->written_us = nova_now_us();
+}
+
+/* When it starts, nova-compute completes one evacuation of each server from its host, also one that
+ * has not ended. */
+static void
+complete_evacuations(const SimHost *host)
+{
+    g_autoptr(GHashTable) servers = g_hash_table_new(g_str_hash, g_str_equal);
+
+    for (unsigned i = 0; i < cloud.migrations->len; i++) {
+        MskMigration *one = g_ptr_array_index(cloud.migrations, i);
+
+        if (strcmp(one->source_host, host->name) == 0 && one->state != MSK_MIGRATION_FAILED &&
+            !msk_migration_is_completed(one) && g_hash_table_add(servers, one->instance_uuid)) {
+            set_migration(one, "completed");
+        }
+    }
+}
+
+void
 sim_power_on(SimHost *host)
 {
+    complete_evacuations(host);
     sim_log("%s is started again", host->name);
     host->off = false;
     host->n_beats_to_boot = BOOT_BEATS;

@@ -98,6 +98,8 @@ typedef struct {
     bool ignores_starts;
     unsigned n_flaps;           /* so many starts are followed by a crash */
     unsigned n_failed_launches; /* so many evacuations lose their QEMU process at once */
+    unsigned n_forgotten;       /* so many are lost in a restart of the target's nova-compute, */
+    bool is_forgotten_running;  /* which has launched it by then */
 
     /* What the engine has seen of it, for the properties. */
     int64_t crashed_us;   /* when its QEMU last died; 0: never */
@@ -175,3 +177,4 @@ void sim_migrate(SimServer *server, SimHost *target); /* live */
 
 void sim_power_off(SimHost *host);
 void sim_power_on(SimHost *host);
+void sim_touch_service(SimHost *host); /* an edit of its compute service writes the time */

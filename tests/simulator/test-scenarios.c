@@ -128,6 +128,11 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
         g_free(sim_report_server(server, server->host, SIM_IS_DOWN, sim_now_us()));
         return true;
     }
+    if (strcmp(what, "cleaned-up") == 0) { /* with virsh, on the target that has forgotten it */
+        server->copies = server->left_on = 0;
+        server->is_forgotten_running = false;
+        return true;
+    }
     if (strcmp(what, "migrated") == 0) {
         sim_migrate(server, sim_find_host(argument));
         return true;
@@ -180,9 +185,16 @@ happen_to_host(SimHost *host, const char *what)
     } else if (strcmp(what, "disabled") == 0) {
         host->disabled = true;
         host->disabled_reason = g_strdup("maintenance");
+        sim_touch_service(host);
     } else if (strcmp(what, "enabled") == 0) {
         host->disabled = false;
         host->forced_down = false;
+        sim_touch_service(host);
+    } else if (strcmp(what, "forced-down") == 0 || strcmp(what, "forced-up") == 0) {
+        host->forced_down = strcmp(what, "forced-down") == 0;
+        sim_touch_service(host);
+    } else if (strcmp(what, "edited-and-restored") == 0) {
+        sim_touch_service(host);
     } else if (strcmp(what, "cleared") == 0 || strcmp(what, "maintenance") == 0) {
         sim_set_maintenance(host->name, strcmp(what, "maintenance") == 0);
     } else {
@@ -283,6 +295,10 @@ happen(void *data)
         }
     } else if (strcmp(words[2], "expect-until") == 0) {
         keep_checking(words + 3);
+    } else if (strcmp(words[2], "expect-reason") == 0) {
+        if (g_strcmp0(sim_find_host(words[3])->disabled_reason, words[4]) != 0) {
+            sim_fail("%s is not disabled with the reason '%s'", words[3], words[4]);
+        }
     } else if (strcmp(words[2], "expect-order") == 0) {
         check_order(words + 3);
     } else if (strcmp(words[2], "storage") == 0) {
@@ -319,6 +335,7 @@ set_server(SimServer *server, const char *word)
         const char *word;
         bool *flag;
     } flags[] = {{"locked", &server->locked},
+                 {"forgotten-running", &server->is_forgotten_running},
                  {"nohost", &server->no_valid_host},
                  {"ignores-stops", &server->ignores_stops},
                  {"ignores-starts", &server->ignores_starts}};
@@ -326,6 +343,7 @@ set_server(SimServer *server, const char *word)
         const char *word;
         unsigned *number;
     } numbers[] = {{"size=", &server->size},
+                   {"forgotten=", &server->n_forgotten},
                    {"flaps=", &server->n_flaps},
                    {"refuses-stops=", &server->n_refused_stops},
                    {"refuses-starts=", &server->n_refused_starts},
@@ -714,8 +732,8 @@ int
 main(int argc, char **argv)
 {
     static const char *const files[] = {
-        "lost_evacuations", "boots",         "storage", "gates",     "hosts",
-        "instances",        "libvirt_hosts", "plans",   "processes", "returns"};
+        "operator_edits", "lost_evacuations", "boots", "storage",   "gates",  "hosts",
+        "instances",      "libvirt_hosts",    "plans", "processes", "returns"};
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {

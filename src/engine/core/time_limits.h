@@ -108,6 +108,11 @@
 /* An evacuation that got no answer shows in Nova's migrations within this time, if it was accepted.
  * A longer wait would delay each host whose engine was killed. */
 #define MSK_EVACUATION_SETTLE_US MSK_SECONDS(10)
+/* No step of an evacuation takes this long by Nova's default time limits, and no host that was
+ * reset takes this long to boot. */
+#define MSK_STALLED_US MSK_SECONDS(600)
+/* While a failed host is back, Nova is checked this often for requests that it has taken late. */
+#define MSK_LATE_TARGET_POLL_US MSK_SECONDS(30)
 /* An owner cannot use a locked instance, so its unlock is tried for long. */
 #define MSK_UNLOCK_US MSK_SECONDS(900)
 

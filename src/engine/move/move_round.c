@@ -33,6 +33,28 @@ msk_round_list(const MskEvacuation *self, MskMoveStatus first, MskMoveStatus las
     return g_string_free(uuids, FALSE);
 }
 
+bool
+msk_evacuation_has_open_moves(const MskEvacuation *self)
+{
+    g_autoptr(GHashTable) judged = g_hash_table_new(g_str_hash, g_str_equal);
+
+    for (unsigned i = 0; i < self->moves->len; i++) {
+        if (move_at(self, i)->is_settled) {
+            (void) g_hash_table_add(judged, move_at(self, i)->row->instance_uuid);
+        }
+    }
+    for (unsigned i = self->rows != NULL ? self->rows->len : 0; i > 0; i--) {
+        const MskMoveRow *row = g_ptr_array_index(self->rows, i - 1);
+        bool is_last =
+            row->status != MSK_MOVE_PENDING && g_hash_table_add(judged, row->instance_uuid);
+
+        if (is_last && (row->status == MSK_MOVE_ONGOING || row->status == MSK_MOVE_FAILED)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- the plan ---------------------------------------------------------------------------- */
 
 typedef struct {
@@ -412,10 +434,14 @@ run_move(MskEvacuation *self, MskMove *move)
     MskMoveRow *row = move->row;
 
     if (row->status == MSK_MOVE_PENDING) {
+        bool is_leaving = move->instance != NULL && move->instance->is_leaving;
+
         move->outcome = msk_evacuation_check(self) == MSK_HOST_ALIVE
                             ? MSK_HOST_ALIVE
                             : msk_move_wait_for_turn(self, move);
-        if (move->outcome != MSK_DONE) {
+        /* An instance that is on its way is followed, even if its host lives. */
+        if (move->outcome != MSK_DONE && (move->outcome != MSK_HOST_ALIVE || !is_leaving)) {
+            move->is_settled = move->outcome == MSK_HOST_ALIVE;
             return;
         }
     }
@@ -423,7 +449,9 @@ run_move(MskEvacuation *self, MskMove *move)
         msk_recovery_event(self->recovery, MSK_EVENT_MOVE_STARTED,
                            MSK_DETAILS("instance", row->instance_uuid));
     }
+    move->is_settled = true; /* unless the backend knows better */
     move->outcome = backend_of(self)->move(self, move);
+    move->is_settled = move->is_settled && move->outcome != MSK_STOPPED;
     if (msk_move_has_ended(row) && !move->is_held) {
         msk_plan_cache_note_move(self->recovery->context->plans, row->instance_uuid,
                                  row->status == MSK_MOVE_FAILED);

@@ -22,6 +22,13 @@ MskOutcome msk_round_store(MskEvacuation *self);
  *  at all; RETRY_LATER, HOST_ALIVE, STOPPED. */
 MskOutcome msk_round_run(MskEvacuation *self);
 
+/**
+ * msk_evacuation_has_open_moves: whether an instance may still be on its way, so that the recovery
+ * needs another attempt even if its host is alive. A move that is ongoing or has failed counts
+ * until a round of this attempt has seen that nothing is under way for it. Not while moves run.
+ */
+bool msk_evacuation_has_open_moves(const MskEvacuation *self);
+
 /** msk_round_list: Returns: (transfer full) the uuids of the instances whose moves have a status
  * from @first to @last, with commas between them. */
 char *msk_round_list(const MskEvacuation *self, MskMoveStatus first, MskMoveStatus last);

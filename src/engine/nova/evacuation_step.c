@@ -111,10 +111,10 @@ wait_for_evacuation(const MskEvacuationFacts *facts, char **ret_reason)
         return MSK_STEP_WAIT;
     }
     *ret_reason = g_strdup_printf(
-        "Failed reason: timeout. Nova accepted the evacuation and has not finished it. A second, "
-        "concurrent evacuation would break the instance. If the instance runs on no host and no "
-        "host is still rebuilding it, request it again: openstack server set --state error %s; "
-        "openstack server evacuate %s",
+        "Failed reason: timeout. Nova accepted the evacuation and has not finished it. It is "
+        "requested again as soon as that cannot start the instance twice. If the instance runs on "
+        "no host (virsh list) and no host is still rebuilding it, you can do that now: openstack "
+        "server set --state error %s; openstack server evacuate %s",
         facts->server->uuid, facts->server->uuid);
     return MSK_STEP_FAIL;
 }
@@ -136,12 +136,45 @@ decide_accepted(const MskEvacuationFacts *facts, char **ret_reason)
     if (facts->is_slow && !facts->is_late && !facts->migrations_known) {
         return MSK_STEP_READ_MIGRATIONS; /* it may be lost */
     }
-    if (server->task_state == NULL && !facts->is_evacuating) {
+    if (server->task_state == NULL && facts->open != MSK_OPEN_UNDER_WAY) {
         *ret_reason =
             g_strdup("The evacuation has ended, and the instance is still on its old host.");
         return MSK_STEP_FAIL;
     }
     return wait_for_evacuation(facts, ret_reason);
+}
+
+static bool
+needs_lock(const MskEvacuationFacts *facts)
+{
+    return !facts->server->locked && !facts->cannot_lock;
+}
+
+/* The server is not reset before this evacuation: without a task it could be started on the source
+ * in between. */
+static MskEvacuationStep
+decide_on_living_source(const MskEvacuationFacts *facts, char **ret_reason)
+{
+    const MskServer *server = facts->server;
+    bool is_stalled = facts->open == MSK_OPEN_STALLED;
+    /* Nova refuses to evacuate from a host that it shows up. */
+    bool is_source_up = g_strcmp0(server->host_status, "UP") == 0 ||
+                        (g_strcmp0(server->host_status, "MAINTENANCE") == 0);
+
+    if (!is_stalled && !(facts->open == MSK_OPEN_LOST && msk_server_is_being_rebuilt(server))) {
+        *ret_reason = g_strdup("The instance stays on its host, which is running again.");
+        return MSK_STEP_STAY;
+    }
+    if (facts->source == MSK_SOURCE_ALIVE) {
+        return MSK_STEP_ASK_SOURCE;
+    }
+    if (facts->source == MSK_SOURCE_EMPTY && !is_source_up) {
+        return needs_lock(facts) ? MSK_STEP_LOCK : MSK_STEP_EVACUATE;
+    }
+    if (is_stalled) {
+        return wait_for_evacuation(facts, ret_reason);
+    }
+    return facts->source == MSK_SOURCE_RUNS_IT ? MSK_STEP_MARK_ACTIVE : MSK_STEP_RESET;
 }
 
 static MskEvacuationStep
@@ -152,7 +185,7 @@ decide_not_accepted(const MskEvacuationFacts *facts, char **ret_reason)
     if (!facts->migrations_known) {
         return MSK_STEP_READ_MIGRATIONS;
     }
-    if (facts->is_evacuating) { /* by another engine, an earlier attempt, or an operator */
+    if (facts->open == MSK_OPEN_UNDER_WAY) { /* by another engine, an earlier attempt, or by hand */
         return wait_for_evacuation(facts, ret_reason);
     }
     if (has_task(server, "migrating")) {
@@ -165,7 +198,10 @@ decide_not_accepted(const MskEvacuationFacts *facts, char **ret_reason)
     if (msk_server_is_being_rebuilt(server) && !facts->has_settled) {
         return MSK_STEP_SETTLE;
     }
-    if (!server->locked && !facts->cannot_lock) {
+    if (facts->source != MSK_SOURCE_OFF) {
+        return decide_on_living_source(facts, ret_reason);
+    }
+    if (needs_lock(facts)) {
         return MSK_STEP_LOCK;
     }
     return msk_server_needs_reset(server, facts->wanted) ? MSK_STEP_RESET : MSK_STEP_EVACUATE;

@@ -13,6 +13,9 @@
  * So Nova's list of migrations is read before each evacuation, and then the server. It is read
  * again while an evacuation is slow, which may be one of lost_evacuation.h.
  *
+ * Once the host lives again, a server stays there unless its evacuation is lost. That one is
+ * repeated, because the first may have moved the server's ports and volumes away.
+ *
  * Source: upstream masakari/engine/drivers/taskflow/host_failure.py (EvacuateInstancesTask).
  */
 
@@ -25,30 +28,50 @@ typedef enum {
     MSK_EVACUATION_ACCEPTED,
 } MskEvacuationPhase;
 
+/* What is known of the host that the server is to leave. */
+typedef enum {
+    MSK_SOURCE_OFF,
+    MSK_SOURCE_ALIVE,   /* the server may run there */
+    MSK_SOURCE_EMPTY,   /* it lives, and the server does not run there */
+    MSK_SOURCE_RUNS_IT, /* according to its hypervisor */
+} MskSource;
+
+/* What has become of the server's evacuations that Nova has not ended. */
+typedef enum {
+    MSK_OPEN_NONE,
+    MSK_OPEN_UNDER_WAY,
+    MSK_OPEN_STALLED, /* the server may run on the target, so it can only be sent there again */
+    MSK_OPEN_LOST,    /* none has started the server, and none can */
+} MskOpenEvacuation;
+
 typedef struct {
     const char *source_host;
+    MskSource source;
     const MskServer *server; /* read after the migrations */
     MskWanted wanted;
     MskEvacuationPhase phase;
-    const char *refusal;   /* (nullable) Nova's answer to the last request, if that has failed */
-    bool migrations_known; /* they were read before the server, and it was not changed since */
-    bool is_evacuating;    /* one of its migrations has not ended, and is not lost */
-    bool is_slow;          /* half of its time is gone */
-    bool is_late;          /* its deadline has passed */
-    bool has_settled;      /* a running rebuild has had time to end or show up */
-    bool cannot_lock;      /* Nova refuses that: it is evacuated without a lock */
-    bool is_stopping;      /* on its new host: a stop was requested */
+    const char *refusal;    /* (nullable) Nova's answer to the last request, if that has failed */
+    bool migrations_known;  /* they were read before the server, and it was not changed since */
+    MskOpenEvacuation open; /* according to them */
+    bool is_slow;           /* half of its time is gone */
+    bool is_late;           /* its deadline has passed */
+    bool has_settled;       /* a running rebuild has had time to end or show up */
+    bool cannot_lock;       /* Nova refuses that: it is evacuated without a lock */
+    bool is_stopping;       /* on its new host: a stop was requested */
 } MskEvacuationFacts;
 
 typedef enum {
     MSK_STEP_WAIT,
     MSK_STEP_READ_MIGRATIONS,
-    MSK_STEP_SETTLE, /* a rebuild without a migration: wait for it to end or show up */
+    MSK_STEP_SETTLE,     /* a rebuild without a migration: wait for it to end or show up */
+    MSK_STEP_ASK_SOURCE, /* whether the server runs there */
     MSK_STEP_LOCK,
     MSK_STEP_RESET,
     MSK_STEP_EVACUATE,
     MSK_STEP_STOP,
-    MSK_STEP_MARK, /* set its state to error, as it was */
+    MSK_STEP_MARK,        /* set its state to error, as it was */
+    MSK_STEP_MARK_ACTIVE, /* it runs, and Nova shows it as being rebuilt */
+    MSK_STEP_STAY,        /* on its host, which lives */
     MSK_STEP_SUCCEED,
     MSK_STEP_IGNORE,         /* with the reason */
     MSK_STEP_FAIL,           /* the same */

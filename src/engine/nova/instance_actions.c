@@ -130,11 +130,70 @@ msk_is_last_operation_evacuation(const GPtrArray *actions)
 }
 
 bool
-msk_was_started_since(const GPtrArray *actions, int64_t since_us)
+msk_is_last_evacuation_ours(const GPtrArray *actions)
 {
-    const MskServerAction *last = find_last(actions, STOPS | STARTS | REBUILDS | MOVES);
+    const MskServerAction *last = find_last(actions, REBUILDS | EVACUATES);
 
-    return last != NULL && effect_of(last) != STOPS && time_of(last) >= since_us;
+    return last != NULL && effect_of(last) == EVACUATES && last->ours;
+}
+
+bool
+msk_is_as_evacuated_by_us(const GPtrArray *actions)
+{
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+        Effect effect = effect_of(action);
+
+        if (effect == EVACUATES && (action->ours || !action->failed)) {
+            return action->ours;
+        }
+        if (action->by_user && (effect & (STARTS | REBUILDS | MOVES)) != 0) {
+            return false;
+        }
+        if (action->by_user && !action->ours &&
+            (effect == STOPS || g_strcmp0(action->name, "resetState") == 0)) {
+            return false;
+        }
+    }
+    return false;
+}
+
+/* Each request for an evacuation makes an action, and then a migration. So the two lists are
+ * compared from their newest entries, up to an action of another kind or on another host. */
+bool
+msk_reopen_evacuations(GPtrArray *migrations, const GPtrArray *actions, const char *uuid)
+{
+    unsigned next = 0;
+    bool has_reopened = false;
+
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+        MskMigration *migration = NULL;
+
+        if (!action->by_user ||
+            (effect_of(action) & (STARTS | REBUILDS | EVACUATES | MOVES)) == 0) {
+            continue;
+        }
+        while (migration == NULL && next < migrations->len) {
+            MskMigration *one = g_ptr_array_index(migrations, next++);
+
+            migration = g_strcmp0(one->instance_uuid, uuid) == 0 ? one : NULL;
+        }
+        /* A migration's time is in whole seconds. */
+        if (effect_of(action) != EVACUATES || migration == NULL ||
+            migration->created_us + G_USEC_PER_SEC < action->start_us) {
+            break;
+        }
+        if (msk_migration_is_completed(migration)) {
+            g_free(migration->status);
+            migration->status =
+                g_strdup(migration->dest_host != NULL ? "pre-migrating" : "accepted");
+            migration->state = MSK_MIGRATION_UNDER_WAY;
+            migration->updated_us = MAX(time_of(action), migration->created_us);
+            has_reopened = true;
+        }
+    }
+    return has_reopened;
 }
 
 /* Returns: (nullable) also one that nova-compute has recorded by itself. */

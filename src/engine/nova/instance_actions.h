@@ -36,9 +36,22 @@ int64_t msk_last_operation_us(const GPtrArray *actions);
 /** msk_is_last_operation_evacuation: whether that operation is an evacuation. */
 bool msk_is_last_operation_evacuation(const GPtrArray *actions);
 
-/** msk_was_started_since: whether a user has started it since then, and not stopped it again. An
- *  evacuation does not count. */
-bool msk_was_started_since(const GPtrArray *actions, int64_t since_us);
+/** msk_is_last_evacuation_ours: and whether nobody has rebuilt or resized it since. */
+bool msk_is_last_evacuation_ours(const GPtrArray *actions);
+
+/** msk_is_as_evacuated_by_us: whether the engine's evacuation has brought it to where it is, and
+ *  nobody else has moved, started, stopped or reset it since. */
+bool msk_is_as_evacuated_by_us(const GPtrArray *actions);
+
+/**
+ * msk_reopen_evacuations: when nova-compute starts, it marks an evacuation from its host as
+ * completed, even one that the target is still working on, or has lost. This undoes that in
+ * @migrations for an instance that is still on that host.
+ * @migrations: (element-type MskMigration) the evacuations from the host, the newest first.
+ *
+ * Returns: whether there was one. Then nova-compute has removed the instance's domain there.
+ */
+bool msk_reopen_evacuations(GPtrArray *migrations, const GPtrArray *actions, const char *uuid);
 
 /** msk_was_found_dead_since: whether an instance that is off is so because nova-compute has found
  *  it dead since then, and nobody has asked for a stop. */

@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/nova/lost_evacuation.h"
 
+#include "base/error.h"
 #include "engine/core/time_limits.h"
+#include "engine/host/host_backend.h"
 #include "engine/host/transitions.h"
 #include "engine/instance/instance_history.h"
+#include "engine/nova/instance_actions.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/nova_survey.h"
 #include "store/tables/host_rows.h"
+
+#define MAX_DOUBLINGS 3
 
 /* Returns: (transfer full) (nullable) NULL for a host outside the segments. */
 static MskHostRecord *
@@ -24,32 +29,61 @@ read_status(MskRecovery *recovery, const char *name)
                : NULL;
 }
 
+/* Whether a request that waits in RabbitMQ for @name will not be taken for a while.
+ * @status: (nullable) */
 static bool
-stays_off(const MskHostRecord *status)
+stays_off(MskRecovery *recovery, const char *name, const MskHostRecord *status)
 {
+    if (status == NULL ||
+        (status->state != MSK_HOST_EVACUATING && status->state != MSK_HOST_DOWN)) {
+        return false;
+    }
     MskProof proof = msk_host_proof(status);
 
-    return (status->state == MSK_HOST_EVACUATING || status->state == MSK_HOST_DOWN) &&
-           msk_proof_stays_off(&proof);
+    if (msk_proof_stays_off(&proof)) {
+        return true;
+    }
+    MskLife life =
+        recovery->context->host_backend->liveness(recovery->context, name, MSK_RETURN_POLL_US);
+
+    return life.verdict == MSK_LIFE_DEAD &&
+           life.checked_us - life.silent_since_us >= MSK_STALLED_US;
+}
+
+/* Returns: when the row of @host's nova-compute was written last, by Nova's clock; 0 unless it is
+ * up. If that was an edit, the last heartbeat is at most MSK_NOVA_DOWN_US older. */
+static int64_t
+read_heartbeat(MskRecovery *recovery, const char *host, bool must_be_enabled)
+{
+    MskComputeCall call = msk_recovery_read(recovery);
+    g_autoptr(MskComputeService) service =
+        msk_compute_get_service(recovery->context->compute, &call, host, MSK_NOVA_COMPUTE, NULL);
+
+    return service != NULL && service->up && (service->enabled || !must_be_enabled)
+               ? service->updated_us
+               : 0;
 }
 
 /* A migration names the scheduler's choice only once that host has taken the request. Until then
  * only Placement knows it. It also keeps the allocations on hosts that the server was evacuated
  * from earlier, so all must be off, and one must have failed since the request.
  *
- * Returns: (transfer full) (nullable) that one. */
-static char *
-find_failed_target(MskRecovery *recovery, const MskMigration *migration)
+ * @ret_target: (out) (transfer full) (nullable) that one; otherwise the only one that is not off.
+ */
+static bool
+has_failed_target(MskRecovery *recovery, const MskMigration *migration, char **ret_target)
 {
     MskComputeCall call = msk_recovery_read(recovery);
     g_autoptr(GError) error = NULL;
     g_autoptr(GPtrArray) hosts =
         msk_nova_allocated_hosts(recovery->context, &call, migration->instance_uuid, &error);
-    const char *target = NULL;
+    const char *failed = NULL;
+    const char *living = NULL;
 
+    *ret_target = NULL;
     if (hosts == NULL) {
         msk_recovery_failed(recovery, error);
-        return NULL;
+        return false;
     }
     for (unsigned i = 0; i < hosts->len; i++) {
         const char *name = g_ptr_array_index(hosts, i);
@@ -58,15 +92,19 @@ find_failed_target(MskRecovery *recovery, const MskMigration *migration)
             continue;
         }
         g_autoptr(MskHostRecord) status = read_status(recovery, name);
+        bool is_off = stays_off(recovery, name, status);
 
-        if (status == NULL || !stays_off(status)) {
-            return NULL;
+        if (!is_off && living != NULL) {
+            return false;
         }
-        if (status->evacuating_us + MSK_SYNCED_SKEW_US >= migration->created_us) {
-            target = name;
+        if (!is_off) {
+            living = name;
+        } else if (status->evacuating_us + MSK_SYNCED_SKEW_US >= migration->created_us) {
+            failed = name;
         }
     }
-    return g_strdup(target);
+    *ret_target = g_strdup(living != NULL ? living : failed);
+    return living == NULL && failed != NULL;
 }
 
 /* If nova-compute has seen the process run, it ends the evacuation as soon as it reaches the
@@ -76,38 +114,126 @@ has_lost_its_process(MskRecovery *recovery, const MskMigration *migration)
 {
     int64_t reported_us = 0;
 
-    if (!msk_instance_find_death(recovery, migration->dest_host, migration->instance_uuid,
-                                 migration->created_us - MSK_SYNCED_SKEW_US, &reported_us) ||
-        reported_us == 0) {
-        return false;
-    }
-    MskComputeCall call = msk_recovery_read(recovery);
-    g_autoptr(MskComputeService) service = msk_compute_get_service(
-        recovery->context->compute, &call, migration->dest_host, MSK_NOVA_COMPUTE, NULL);
-
-    return service != NULL && service->updated_us > reported_us + MSK_CLOCK_SKEW_US;
+    return msk_instance_find_death(recovery, migration->dest_host, migration->instance_uuid,
+                                   migration->created_us - MSK_SYNCED_SKEW_US, &reported_us) &&
+           reported_us != 0 &&
+           read_heartbeat(recovery, migration->dest_host, false) > reported_us + MSK_CLOCK_SKEW_US;
 }
 
-MskLoss
-msk_evacuation_find_loss(MskRecovery *recovery, const MskMigration *migration, char **ret_target)
+/* @ret_target: (out) (transfer full) (nullable) */
+static MskLoss
+find_evidence(MskRecovery *recovery, const MskMigration *migration, char **ret_target)
 {
-    *ret_target = g_strdup(migration->dest_host);
     if (migration->dest_host == NULL) {
-        *ret_target = find_failed_target(recovery, migration);
-        return *ret_target != NULL ? MSK_LOSS_NOT_TAKEN : MSK_LOSS_NONE;
+        return has_failed_target(recovery, migration, ret_target) ? MSK_LOSS_NOT_TAKEN
+                                                                  : MSK_LOSS_NONE;
     }
     g_autoptr(MskHostRecord) target = read_status(recovery, migration->dest_host);
 
+    *ret_target = g_strdup(migration->dest_host);
     if (target == NULL) {
         return MSK_LOSS_NONE;
     }
     if (g_str_equal(migration->status, "accepted")) {
-        return stays_off(target) ? MSK_LOSS_NOT_TAKEN : MSK_LOSS_NONE;
+        return stays_off(recovery, migration->dest_host, target) ? MSK_LOSS_NOT_TAKEN
+                                                                 : MSK_LOSS_NONE;
     }
     if (target->evacuating_us > migration->updated_us) {
         return MSK_LOSS_TARGET_DIED;
     }
     return has_lost_its_process(recovery, migration) ? MSK_LOSS_QEMU_DIED : MSK_LOSS_NONE;
+}
+
+/* Returns: when @open counts as stalled, by Nova's clock. Each repetition doubles the wait, so that
+ * an evacuation that is only slow ends at last. */
+static int64_t
+stalled_after_us(const GPtrArray *migrations, const MskMigration *open)
+{
+    int64_t changed_us = open->updated_us;
+    unsigned n_later = 0;
+
+    for (unsigned i = 0; i < migrations->len; i++) {
+        const MskMigration *one = g_ptr_array_index(migrations, i);
+
+        if (one->id > open->id && g_strcmp0(one->instance_uuid, open->instance_uuid) == 0) {
+            changed_us = MAX(changed_us, one->updated_us);
+            n_later++;
+        }
+    }
+    return changed_us + (MSK_STALLED_US << MIN(n_later, MAX_DOUBLINGS));
+}
+
+static MskLoss
+find_loss(MskRecovery *recovery, const GPtrArray *migrations, const MskMigration *migration,
+          char **ret_target)
+{
+    MskLoss loss = find_evidence(recovery, migration, ret_target);
+
+    if (loss == MSK_LOSS_NONE && *ret_target != NULL &&
+        read_heartbeat(recovery, *ret_target, true) > stalled_after_us(migrations, migration)) {
+        return MSK_LOSS_STALLED;
+    }
+    return loss;
+}
+
+void
+msk_open_verdict_clear(MskOpenVerdict *self)
+{
+    g_clear_pointer(&self->target, g_free);
+}
+
+MskOpenVerdict
+msk_evacuation_judge(MskRecovery *recovery, const GPtrArray *migrations, const char *uuid,
+                     int64_t last_old_id)
+{
+    MskOpenVerdict verdict = {.open = MSK_OPEN_NONE};
+
+    for (unsigned i = migrations->len; i > 0; i--) {
+        const MskMigration *one = g_ptr_array_index(migrations, i - 1);
+        g_autofree char *target = NULL;
+
+        if (one->state != MSK_MIGRATION_UNDER_WAY || g_strcmp0(one->instance_uuid, uuid) != 0) {
+            continue;
+        }
+        MskLoss loss =
+            one->id <= last_old_id ? find_loss(recovery, migrations, one, &target) : MSK_LOSS_NONE;
+        bool was_stalled = verdict.open == MSK_OPEN_STALLED;
+
+        if (loss == MSK_LOSS_NONE ||
+            (was_stalled && loss == MSK_LOSS_STALLED && !g_str_equal(target, verdict.target))) {
+            msk_open_verdict_clear(&verdict);
+            return (MskOpenVerdict){.open = MSK_OPEN_UNDER_WAY};
+        }
+        verdict.newest = one;
+        verdict.left_domain = loss == MSK_LOSS_QEMU_DIED ? one : verdict.left_domain;
+        if (!was_stalled) {
+            verdict.open = loss == MSK_LOSS_STALLED ? MSK_OPEN_STALLED : MSK_OPEN_LOST;
+            verdict.loss = loss;
+            g_free(verdict.target);
+            verdict.target = g_steal_pointer(&target);
+        }
+    }
+    return verdict;
+}
+
+bool
+msk_evacuation_may_run_on_target(MskRecovery *recovery, const MskServer *server,
+                                 const GPtrArray *actions)
+{
+    MskComputeCall call = msk_recovery_read(recovery);
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) migrations =
+        msk_compute_list_migrations(recovery->context->compute, &call, server->host, &error);
+
+    if (migrations == NULL) {
+        msk_recovery_failed(recovery, error);
+        return error->code == MSK_ERROR_UNAVAILABLE;
+    }
+    (void) msk_reopen_evacuations(migrations, actions, server->uuid); /* they are judged next */
+    g_auto(MskOpenVerdict) verdict =
+        msk_evacuation_judge(recovery, migrations, server->uuid, INT64_MAX);
+
+    return verdict.open == MSK_OPEN_UNDER_WAY || verdict.open == MSK_OPEN_STALLED;
 }
 
 char *
@@ -138,13 +264,14 @@ msk_loss_text(MskLoss self)
 {
     static const char *const texts[] = {
         [MSK_LOSS_NONE] = "",
-        [MSK_LOSS_NOT_TAKEN] =
-            "that host is powered off. When it is powered on, Nova will show the instance in ERROR "
-            "although it runs; correct that with 'openstack server set --state active'",
+        [MSK_LOSS_NOT_TAKEN] = "that host went down before it took the request",
         [MSK_LOSS_TARGET_DIED] = "that host has failed",
         [MSK_LOSS_QEMU_DIED] =
             "its QEMU process died there. Restart nova-compute on that host, and "
             "remove the stopped domain there with 'virsh undefine'",
+        [MSK_LOSS_STALLED] = "it has made no progress for a long time, as after a restart of "
+                             "nova-compute there. The instance is sent to the same host, which "
+                             "refuses it if it has the domain already",
     };
 
     return texts[self];

@@ -10,29 +10,54 @@
  * comes from the target's own monitors:
  *
  *   the target                          the evacuation is lost when
- *   has not taken the request           it is powered off; after a boot it would take the request
+ *   has not taken the request           it is powered off, or has not come back from its fencing
+ *                                       for ten minutes; after a boot it takes the request
  *   has begun to rebuild the server     it was found to be off since, or
  *                                       the new QEMU process has died, and nova-compute is idle
+ *
+ * Nothing shows that the target's nova-compute was restarted, and has forgotten the request. An
+ * evacuation without progress is therefore only stalled, and is repeated to the same host: that
+ * host refuses a server whose domain it has, so no second process can result.
  *
  * Threads: any. The functions block. Whatever cannot be read counts as "not lost".
  */
 
 #include "engine/move/evacuation.h"
+#include "engine/nova/evacuation_step.h"
 
 typedef enum {
     MSK_LOSS_NONE,
     MSK_LOSS_NOT_TAKEN, /* the request waits in RabbitMQ for a host that is powered off */
     MSK_LOSS_TARGET_DIED,
     MSK_LOSS_QEMU_DIED, /* its domain is left on the target, which therefore refuses it again */
+    MSK_LOSS_STALLED,
 } MskLoss;
 
+/* What has become of the open evacuations of one server. */
+typedef struct {
+    MskOpenEvacuation open;
+    /* The rest is set if they are stalled or lost. The migrations point into the caller's list. */
+    MskLoss loss;
+    char *target; /* of the one that is stalled, or else of the newest */
+    const MskMigration *newest;
+    const MskMigration *left_domain; /* (nullable) the newest with MSK_LOSS_QEMU_DIED */
+} MskOpenVerdict;
+
+void msk_open_verdict_clear(MskOpenVerdict *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskOpenVerdict, msk_open_verdict_clear)
+
 /**
- * msk_evacuation_find_loss:
- * @migration: one that has been under way for long enough that the scheduler has chosen.
- * @ret_target: (out) (transfer full) (nullable) its target, if that is known.
+ * msk_evacuation_judge:
+ * @migrations: (element-type MskMigration) from the server's host, after msk_reopen_evacuations().
+ * @last_old_id: later migrations are so young that the scheduler may not have chosen yet.
  */
-MskLoss msk_evacuation_find_loss(MskRecovery *recovery, const MskMigration *migration,
-                                 char **ret_target);
+MskOpenVerdict msk_evacuation_judge(MskRecovery *recovery, const GPtrArray *migrations,
+                                    const char *uuid, int64_t last_old_id);
+
+/** msk_evacuation_may_run_on_target: whether an evacuation that Nova has not ended may have started
+ *  @server elsewhere, or still can. Nova would start it on its old host all the same. */
+bool msk_evacuation_may_run_on_target(MskRecovery *recovery, const MskServer *server,
+                                      const GPtrArray *actions);
 
 /** msk_evacuation_find_dead_end: Returns: (transfer full) (nullable) a host that was reported as
  *  failed, and that the scheduler can still choose. An evacuation to it would be lost. */

@@ -3,6 +3,7 @@
 
 #include "engine/core/time_limits.h"
 #include "engine/nova/compute_service.h"
+#include "engine/nova/late_target.h"
 #include "engine/nova/nova_move.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/nova_survey.h"
@@ -51,6 +52,7 @@ start_jobs(const MskRecoveryContext *context, MskJobs *jobs)
         msk_jobs_start(jobs, "Nova", check_nova, NULL, NULL);
     }
     msk_nova_remember_hypervisors(context, jobs);
+    msk_nova_watch_late_targets(context, jobs);
 }
 
 static MskLife

@@ -6,6 +6,7 @@
 #include "engine/core/recovery.h"
 #include "engine/core/time_limits.h"
 #include "engine/nova/instance_actions.h"
+#include "engine/nova/lost_evacuation.h"
 
 #define GATEWAY_TIMEOUT  504
 #define ACTIONS_RULE     "os_compute_api:os-instance-actions:list"
@@ -267,6 +268,11 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
         return MSK_OBSERVED_MISSING;
     }
     if (server->task_state != NULL && !is_stuck_without_qemu(recovery, server, actions)) {
+        return MSK_OBSERVED_BUSY;
+    }
+    if (server->vm_state == MSK_VM_ERROR && server->host != NULL &&
+        msk_is_last_operation_evacuation(actions) &&
+        msk_evacuation_may_run_on_target(recovery, server, actions)) {
         return MSK_OBSERVED_BUSY;
     }
     if (wish == MSK_WISH_STOPPED && !recovery->context->settings->restart_stopped_instances) {

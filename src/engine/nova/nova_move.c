@@ -23,11 +23,13 @@ typedef struct {
     MskRecovery *recovery;
     MskMoveRow *row;
     MskEvacuationFacts facts;
-    MskOutcome outcome; /* once the move has ended */
-    bool has_place;     /* it counts against the limit of pace.h */
-    bool has_ended;     /* Nova has told that the evacuation has, since the last wait */
-    bool is_timed;      /* its speed is still to be noted */
-    const char *target; /* (nullable) of the next request; NULL leaves it to the scheduler */
+    MskOutcome outcome;     /* once the move has ended */
+    bool has_place;         /* it counts against the limit of pace.h */
+    bool has_ended;         /* Nova has told that the evacuation has, since the last wait */
+    bool is_source_cleaned; /* nova-compute has started there, and removed the domain */
+    bool is_timed;          /* its speed is still to be noted */
+    char *target;           /* (nullable) of the next request; NULL leaves it to the scheduler */
+    int64_t lost_id;        /* of the last migration that was given up */
 
     /* Times are on msk_now_us(). */
     MskNovaRecord record;
@@ -44,12 +46,14 @@ static void
 take_migrations(MskNovaRecord *self, const char *uuid, const GPtrArray *migrations)
 {
     self->is_evacuating = false;
+    self->has_completed = false;
     for (unsigned i = 0; i < migrations->len; i++) {
         const MskMigration *migration = g_ptr_array_index(migrations, i);
 
         if (g_strcmp0(migration->instance_uuid, uuid) != 0) {
             continue;
         }
+        self->has_completed = self->has_completed || msk_migration_is_completed(migration);
         if (migration->state == MSK_MIGRATION_UNDER_WAY) {
             self->is_evacuating = true;
         } else {
@@ -67,6 +71,14 @@ msk_nova_record_new(const MskServer *server, const GPtrArray *migrations, int64_
     self->read_us = read_us;
     take_migrations(self, server->uuid, migrations);
     return self;
+}
+
+bool
+msk_nova_record_may_be_leaving(const MskNovaRecord *self)
+{
+    return self->is_evacuating ||
+           (self->has_completed &&
+            (msk_server_is_being_rebuilt(self->server) || self->server->vm_state == MSK_VM_ERROR));
 }
 
 void
@@ -167,50 +179,59 @@ is_slow(const Move *self)
 }
 
 static void
-begin_again(Move *self, const MskMigration *lost, MskLoss loss, const char *target)
+begin_again(Move *self, const MskOpenVerdict *verdict)
 {
     msk_recovery_event(self->recovery, MSK_EVENT_EVACUATION_LOST,
-                       MSK_DETAILS("instance", lost->instance_uuid, "target", target, "reason",
-                                   msk_loss_text(loss)));
-    self->record.last_ended_id = lost->id;
+                       MSK_DETAILS("instance", self->row->instance_uuid, "target", verdict->target,
+                                   "reason", msk_loss_text(verdict->loss)));
+    self->lost_id = verdict->newest->id;
+    self->record.last_ended_id = MAX(self->record.last_ended_id, self->lost_id);
     self->facts.phase = MSK_EVACUATION_NOT_REQUESTED;
     self->facts.has_settled = true;
     start_clock(self);
 }
 
-/* The server is not being evacuated if all its open evacuations are lost. That is asked anew each
- * time, as a target that was off can have booted. */
+/* The open evacuations are judged anew each time, as a target that was off can have booted. */
 static void
-discount_lost(Move *self, const GPtrArray *migrations)
+judge_open(Move *self, const GPtrArray *migrations)
 {
-    const MskMigration *newest = NULL;
-    g_autofree char *target = NULL;
-    MskLoss loss = MSK_LOSS_NONE;
+    g_auto(MskOpenVerdict) verdict =
+        msk_evacuation_judge(self->recovery, migrations, self->row->instance_uuid,
+                             is_slow(self) ? INT64_MAX : self->record.last_ended_id);
+    const char *target = self->evacuation->reserved;
 
-    for (unsigned i = migrations->len; i > 0; i--) {
-        const MskMigration *one = g_ptr_array_index(migrations, i - 1);
+    if (verdict.open == MSK_OPEN_STALLED) {
+        target = verdict.target;
+    } else if (verdict.left_domain != NULL && target == NULL) {
+        target = msk_evacuation_other_target(self->evacuation->plan->survey, migrations,
+                                             verdict.left_domain);
+    }
+    g_free(self->target);
+    self->target = g_strdup(target);
+    self->facts.open = verdict.open;
+    if (verdict.newest != NULL && verdict.newest->id > self->lost_id) {
+        begin_again(self, &verdict);
+    }
+}
 
-        if (one->state != MSK_MIGRATION_UNDER_WAY ||
-            g_strcmp0(one->instance_uuid, self->row->instance_uuid) != 0) {
-            continue;
-        }
-        g_clear_pointer(&target, g_free);
-        loss = is_slow(self) || one->id <= self->record.last_ended_id
-                   ? msk_evacuation_find_loss(self->recovery, one, &target)
-                   : MSK_LOSS_NONE;
-        if (loss == MSK_LOSS_NONE) {
-            return;
-        }
-        if (loss == MSK_LOSS_QEMU_DIED && self->evacuation->reserved == NULL) {
-            self->target =
-                msk_evacuation_other_target(self->evacuation->plan->survey, migrations, one);
-        }
-        newest = one;
+/* See msk_reopen_evacuations(). Without the actions, which Nova's policy may hide, a server that is
+ * being rebuilt cannot be judged. */
+static bool
+reopen(Move *self, GPtrArray *migrations, MskComputeCall *call, GError **error)
+{
+    const char *uuid = self->row->instance_uuid;
+    g_autoptr(GError) failure = NULL;
+    g_autoptr(GPtrArray) actions =
+        msk_compute_list_actions(self->recovery->context->compute, call, uuid, &failure);
+
+    if (actions != NULL) {
+        self->is_source_cleaned = msk_reopen_evacuations(migrations, actions, uuid);
+    } else if (failure->code == MSK_ERROR_UNAVAILABLE ||
+               msk_server_is_being_rebuilt(self->record.server)) {
+        g_propagate_error(error, g_steal_pointer(&failure));
+        return false;
     }
-    self->record.is_evacuating = false;
-    if (newest != NULL && newest->id > self->record.last_ended_id) {
-        begin_again(self, newest, loss, target);
-    }
+    return true;
 }
 
 /* Afterwards the server is read again: if its evacuation ended meanwhile, it is on its new host. */
@@ -227,9 +248,14 @@ read_migrations(Move *self)
         msk_recovery_failed(self->recovery, error);
         return pause_for(self, pause_after_failure(&call));
     }
-    self->migrations = MIGRATIONS_JUST_READ;
     take_migrations(&self->record, self->row->instance_uuid, migrations);
-    discount_lost(self, migrations);
+    if (self->record.has_completed && !reopen(self, migrations, &call, &error)) {
+        self->migrations = MIGRATIONS_OUTDATED;
+        msk_recovery_failed(self->recovery, error);
+        return pause_for(self, pause_after_failure(&call));
+    }
+    self->migrations = MIGRATIONS_JUST_READ;
+    judge_open(self, migrations);
     return MSK_DONE;
 }
 
@@ -345,7 +371,8 @@ send(const Move *self, MskEvacuationStep step, MskComputeCall *call, GError **er
     if (step == MSK_STEP_STOP) {
         return msk_compute_stop_server(compute, call, &(MskServerRef){.uuid = uuid}, error);
     }
-    return msk_compute_reset_state(compute, call, uuid, MSK_VM_ERROR, error);
+    return msk_compute_reset_state(
+        compute, call, uuid, step == MSK_STEP_MARK_ACTIVE ? MSK_VM_ACTIVE : MSK_VM_ERROR, error);
 }
 
 /* What the request has changed is read again, but for a lock. */
@@ -403,10 +430,14 @@ request(Move *self, MskEvacuationStep step)
     MskComputeCall call;
     g_autoptr(GError) error = NULL;
 
-    if (outcome != MSK_DONE || !msk_recovery_may_change(self->recovery, &call)) {
-        return outcome != MSK_DONE ? outcome : MSK_STOPPED;
+    if (outcome == MSK_HOST_ALIVE && self->facts.source == MSK_SOURCE_OFF) {
+        self->facts.source = MSK_SOURCE_ALIVE;
+        return MSK_DONE; /* the step is decided again */
     }
-    if (step == MSK_STEP_EVACUATE &&
+    if (outcome == MSK_STOPPED || !msk_recovery_may_change(self->recovery, &call)) {
+        return MSK_STOPPED;
+    }
+    if (step == MSK_STEP_EVACUATE && self->facts.source == MSK_SOURCE_OFF &&
         msk_server_needs_reset(self->record.server, self->row->wanted)) {
         step = MSK_STEP_RESET; /* it has just turned out that it is to run */
     }
@@ -452,7 +483,7 @@ wait_for_nova(Move *self)
 {
     int64_t now_us = msk_now_us();
     bool is_under_way =
-        (self->facts.phase == MSK_EVACUATION_ACCEPTED || self->record.is_evacuating) &&
+        (self->facts.phase == MSK_EVACUATION_ACCEPTED || self->facts.open == MSK_OPEN_UNDER_WAY) &&
         !self->has_ended && g_strcmp0(self->record.server->host, self->evacuation->host) == 0;
     const MskEvacuationWait wait = {.uuid = self->row->instance_uuid,
                                     .source_host = self->evacuation->host,
@@ -565,33 +596,55 @@ fail_migrating(Move *self)
     return end(self, MSK_MOVE_FAILED, why);
 }
 
-/* If an evacuation has timed out, or its engine has died, its end may be noticed hours later. By
- * then the server may be in use. */
+/* Stops or marks a server on its new host. The end of a move may be noticed hours later. By then an
+ * operator may have evacuated the server by hand, or its owner may be using it. */
 static MskOutcome
-stop_unless_started(Move *self)
+restore_state(Move *self, MskEvacuationStep step)
 {
     MskComputeCall call = msk_recovery_read(self->recovery);
     g_autoptr(GError) error = NULL;
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(self->recovery->context->compute, &call,
                                                             self->row->instance_uuid, &error);
+    /* Otherwise this move has just seen its own evacuation end. */
+    bool needs_actions = self->facts.phase != MSK_EVACUATION_ACCEPTED;
 
-    if (actions == NULL && self->facts.is_late) {
+    if (actions == NULL && needs_actions && self->facts.is_late) {
         g_autofree char *why = g_strdup_printf(
-            "The instance was evacuated. It was off before, and runs now: it was not stopped, as "
-            "Nova does not say whether its owner has started it: %s",
+            "The instance was evacuated. It did not run before, and was left as it is now, as "
+            "Nova does not say whether its owner or an operator has changed it: %s",
             error->message);
 
         return end(self, MSK_MOVE_FAILED, why);
     }
-    if (actions == NULL) {
+    if (actions == NULL && needs_actions) {
         msk_recovery_failed(self->recovery, error);
         return pause_for(self, pause_after_failure(&call));
     }
     /* Otherwise a slow Nova is never asked to stop it. */
     self->fresh_us = MAX(self->fresh_us, msk_now_us() + MSK_SLOW_DECISION_LIFETIME_US);
-    return msk_was_started_since(actions, self->row->start_us - MSK_CLOCK_SKEW_US)
-               ? succeed(self)
-               : request(self, MSK_STEP_STOP);
+    return actions == NULL || msk_is_as_evacuated_by_us(actions) ? request(self, step)
+                                                                 : succeed(self);
+}
+
+/* Nova asks the host on which it shows the server. A query that nova-compute does not answer
+ * occupies nova-api for a minute, so it is not repeated soon. */
+static MskOutcome
+ask_source(Move *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    g_autoptr(GError) error = NULL;
+    bool runs = false;
+
+    if (self->is_source_cleaned ||
+        msk_compute_is_running(self->recovery->context->compute, &call, self->row->instance_uuid,
+                               &runs, &error)) {
+        self->facts.source = runs ? MSK_SOURCE_RUNS_IT : MSK_SOURCE_EMPTY;
+        return MSK_DONE;
+    }
+    msk_recovery_failed(self->recovery, error);
+    g_free(self->row->message);
+    self->row->message = g_strdup(error->message);
+    return pause_for(self, MSK_NOVA_HEARTBEAT_US);
 }
 
 static MskOutcome
@@ -599,7 +652,6 @@ do_step(Move *self)
 {
     g_autofree char *reason = NULL;
     MskEvacuationStep step = msk_evacuation_next(&self->facts, &reason);
-    bool is_accepted = self->facts.phase == MSK_EVACUATION_ACCEPTED;
 
     if ((step == MSK_STEP_RESET || step == MSK_STEP_EVACUATE) && !self->has_place) {
         return enter_place(self);
@@ -611,6 +663,12 @@ do_step(Move *self)
         return read_migrations(self);
     case MSK_STEP_SETTLE:
         return settle(self);
+    case MSK_STEP_ASK_SOURCE:
+        return ask_source(self);
+    case MSK_STEP_STAY:
+        (void) msk_move_end(self->row, MSK_MOVE_FAILED, reason); /* no retry would help */
+        self->outcome = MSK_HOST_ALIVE;
+        return MSK_DONE;
     case MSK_STEP_SUCCEED:
         return succeed(self);
     case MSK_STEP_IGNORE:
@@ -623,10 +681,11 @@ do_step(Move *self)
     case MSK_STEP_EVACUATE:
         return request_evacuation(self);
     case MSK_STEP_STOP:
-        return is_accepted ? request(self, step) : stop_unless_started(self);
+    case MSK_STEP_MARK:
+        return restore_state(self, step);
     case MSK_STEP_LOCK:
     case MSK_STEP_RESET:
-    case MSK_STEP_MARK:
+    case MSK_STEP_MARK_ACTIVE:
         return request(self, step);
     }
     g_assert_not_reached();
@@ -640,11 +699,9 @@ act_on_record(Move *self)
     MskOutcome outcome = MSK_DONE;
 
     facts->server = self->record.server;
-    facts->is_evacuating = self->record.is_evacuating;
     facts->migrations_known =
         self->migrations == MIGRATIONS_JUST_READ ||
-        (self->migrations == MIGRATIONS_OF_PLAN && !self->record.is_evacuating &&
-         facts->phase == MSK_EVACUATION_NOT_REQUESTED);
+        (self->migrations == MIGRATIONS_OF_PLAN && facts->phase == MSK_EVACUATION_NOT_REQUESTED);
     if (self->migrations == MIGRATIONS_JUST_READ) {
         self->migrations = MIGRATIONS_OUTDATED; /* for the next record */
     }
@@ -678,6 +735,18 @@ evacuate(Move *self, bool goes_first)
     return msk_move_has_ended(self->row) ? self->outcome : outcome;
 }
 
+/* Whether the move has failed while Nova has not ended an evacuation of the server. */
+static bool
+is_left_on_its_way(const Move *self)
+{
+    const MskServer *server = self->record.server;
+
+    return self->row->status == MSK_MOVE_FAILED && self->outcome == MSK_RETRY_LATER &&
+           g_strcmp0(server->host, self->evacuation->host) == 0 &&
+           (msk_server_is_being_rebuilt(server) || self->facts.open == MSK_OPEN_UNDER_WAY ||
+            self->facts.open == MSK_OPEN_STALLED);
+}
+
 bool
 msk_nova_unlock(MskRecovery *recovery, MskMoveRow *row)
 {
@@ -704,22 +773,26 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
     Move self = {.evacuation = evacuation,
                  .recovery = evacuation->recovery,
                  .row = move->row,
-                 .facts = {.source_host = evacuation->host},
-                 .target = evacuation->reserved};
+                 .facts = {.source_host = evacuation->host}};
 
     if (move->is_held) {
         return msk_move_hold_back(move);
     }
+    self.target = g_strdup(evacuation->reserved);
     if (move->instance != NULL) {
         self.record = *(const MskNovaRecord *) move->instance->record;
         self.record.server = msk_server_copy(self.record.server);
         self.fresh_us = self.record.read_us + MSK_DECISION_LIFETIME_US;
-        self.migrations = msk_server_is_being_rebuilt(self.record.server) ? MIGRATIONS_OUTDATED
-                                                                          : MIGRATIONS_OF_PLAN;
+        self.migrations = msk_server_is_being_rebuilt(self.record.server) ||
+                                  msk_nova_record_may_be_leaving(&self.record)
+                              ? MIGRATIONS_OUTDATED
+                              : MIGRATIONS_OF_PLAN;
     }
     MskOutcome outcome = evacuate(&self, move->goes_first);
 
+    move->is_settled = !is_left_on_its_way(&self);
     msk_server_free(self.record.server);
+    g_free(self.target);
     for (unsigned i = 0; i < UNLOCK_TRIES && !msk_nova_unlock(self.recovery, self.row); i++) {
     }
     return outcome;

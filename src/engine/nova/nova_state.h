@@ -11,6 +11,7 @@ typedef struct {
     MskHeartbeats *heartbeats;
     MskServerPoller *poller;
     _Atomic bool is_failing; /* the last periodic check of Nova has failed */
+    int64_t late_targets_us; /* of that job alone: when its last complete check began */
     GMutex lock;             /* of what follows */
     GPtrArray
         *hypervisors; /* (nullable) MskHypervisor, unread: in a large cloud, see nova_survey.h */

@@ -61,7 +61,7 @@ new_instance(const MskInstanceRules *rules, MskNovaRecord *record, bool by_move)
                                                   : MSK_DISK_KEPT,
         .obstacle = server->demands.vtpm ? MSK_REASON_VTPM : MSK_REASON_NONE,
         .doubt = doubt_of(&server->demands),
-        .is_leaving = record->is_evacuating || msk_server_is_being_deleted(server),
+        .is_leaving = msk_nova_record_may_be_leaving(record) || msk_server_is_being_deleted(server),
         .needs.of = {[MSK_AMOUNT_MEMORY_MIB] = memory_mib, [MSK_AMOUNT_VCPUS] = server->vcpus},
         .is_pin_known = server->is_pin_known,
         .zone = server->pinned_zone,

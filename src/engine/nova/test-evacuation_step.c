@@ -10,8 +10,8 @@ typedef struct {
     const char *host; /* (nullable) */
     MskVmState vm_state;
     const char *task_state; /* (nullable) */
-    const char
-        *flags; /* l: locked, m: the migrations are known, e: it is being evacuated, L: late */
+    /* l: locked, m: the migrations are known, e: it is being evacuated, L: late, u: h1 is up */
+    const char *flags;
     MskEvacuationStep step;
 } Case;
 
@@ -92,6 +92,83 @@ static const Case cases[] = {
      "migrating",
      "lmL",
      MSK_STEP_FAIL_MIGRATING},
+    {"its evacuation has stalled",
+     {WANTED(RUNNING), .has_settled = true, .source = MSK_SOURCE_OFF, .open = MSK_OPEN_STALLED},
+     "h1",
+     MSK_VM_ACTIVE,
+     "rebuilding",
+     "lm",
+     MSK_STEP_RESET},
+    {"its host lives",
+     {WANTED(RUNNING), .has_settled = true, .source = MSK_SOURCE_ALIVE, .open = MSK_OPEN_NONE},
+     "h1",
+     MSK_VM_ACTIVE,
+     NULL,
+     "lm",
+     MSK_STEP_STAY},
+    {"its host lives, and its owner rebuilds it",
+     {WANTED(RUNNING), .has_settled = true, .source = MSK_SOURCE_ALIVE, .open = MSK_OPEN_NONE},
+     "h1",
+     MSK_VM_ACTIVE,
+     "rebuilding",
+     "m",
+     MSK_STEP_STAY},
+    {"its host lives, and it is on its way",
+     {WANTED(RUNNING), .has_settled = true, .source = MSK_SOURCE_ALIVE, .open = MSK_OPEN_UNDER_WAY},
+     "h1",
+     MSK_VM_ACTIVE,
+     "rebuilding",
+     "lm",
+     MSK_STEP_WAIT},
+    {"lost, and it may run on its living host",
+     {WANTED(RUNNING), .has_settled = true, .source = MSK_SOURCE_ALIVE, .open = MSK_OPEN_LOST},
+     "h1",
+     MSK_VM_ACTIVE,
+     "rebuilding",
+     "lm",
+     MSK_STEP_ASK_SOURCE},
+    {"it does not, and is not reset first",
+     {WANTED(RUNNING), .has_settled = true, .source = MSK_SOURCE_EMPTY, .open = MSK_OPEN_LOST},
+     "h1",
+     MSK_VM_ACTIVE,
+     "rebuilding",
+     "lm",
+     MSK_STEP_EVACUATE},
+    {"it does",
+     {WANTED(RUNNING), .has_settled = true, .source = MSK_SOURCE_RUNS_IT, .open = MSK_OPEN_LOST},
+     "h1",
+     MSK_VM_ACTIVE,
+     "rebuilding",
+     "lm",
+     MSK_STEP_MARK_ACTIVE},
+    {"Nova shows that host up, so it has to start there",
+     {WANTED(RUNNING), .has_settled = true, .source = MSK_SOURCE_EMPTY, .open = MSK_OPEN_LOST},
+     "h1",
+     MSK_VM_ACTIVE,
+     "rebuilding",
+     "lmu",
+     MSK_STEP_RESET},
+    {"but not while it may run on the target",
+     {WANTED(RUNNING), .has_settled = true, .source = MSK_SOURCE_EMPTY, .open = MSK_OPEN_STALLED},
+     "h1",
+     MSK_VM_ACTIVE,
+     "rebuilding",
+     "lmu",
+     MSK_STEP_WAIT},
+    {"lost, and it can be started on its living host",
+     {WANTED(RUNNING), .has_settled = true, .source = MSK_SOURCE_EMPTY, .open = MSK_OPEN_LOST},
+     "h1",
+     MSK_VM_ERROR,
+     NULL,
+     "lm",
+     MSK_STEP_STAY},
+    {"stalled, so it cannot",
+     {WANTED(RUNNING), .has_settled = true, .source = MSK_SOURCE_EMPTY, .open = MSK_OPEN_STALLED},
+     "h1",
+     MSK_VM_ERROR,
+     NULL,
+     "lm",
+     MSK_STEP_EVACUATE},
     {"its owner deletes it",
      {WANTED(RUNNING)},
      "h1",
@@ -201,12 +278,13 @@ test_next_step(void)
         server->vm_state = one->vm_state;
         server->task_state = g_strdup(one->task_state);
         server->locked = strchr(one->flags, 'l') != NULL;
+        server->host_status = g_strdup(strchr(one->flags, 'u') != NULL ? "UP" : "DOWN");
         MskEvacuationFacts facts = one->facts;
 
         facts.source_host = "h1";
         facts.server = server;
         facts.migrations_known = strchr(one->flags, 'm') != NULL;
-        facts.is_evacuating = strchr(one->flags, 'e') != NULL;
+        facts.open = strchr(one->flags, 'e') != NULL ? MSK_OPEN_UNDER_WAY : facts.open;
         facts.is_late = strchr(one->flags, 'L') != NULL;
         g_assert_cmpint(msk_evacuation_next(&facts, &reason), ==, one->step);
         g_assert_true(reason != NULL ||
@@ -231,7 +309,7 @@ test_a_lost_one_has_the_command(void)
                                           .phase = requested ? MSK_EVACUATION_ACCEPTED
                                                              : MSK_EVACUATION_NOT_REQUESTED,
                                           .migrations_known = true,
-                                          .is_evacuating = true,
+                                          .open = MSK_OPEN_UNDER_WAY,
                                           .is_late = true};
 
         g_assert_cmpint(msk_evacuation_next(&facts, &reason), ==, MSK_STEP_FAIL);

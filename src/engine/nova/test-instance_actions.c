@@ -136,29 +136,24 @@ test_what_happened_since(void)
 {
     static const struct {
         Action actions[4];
-        bool started;
         bool found_dead;
         bool ours;
     } cases[] = {
-        {{{0}}, false, false, false},
-        {{DID(OWNER, "start", 100)}, true, false, false},
-        {{DID(OWNER, "start", 99)}, false, false, false},
-        {{DID(OWNER, "createImage", 110), DID(OWNER, "stop", 100)}, false, false, false},
-        {{DID(ENGINE, "evacuate", 100)}, false, false, false},
-        {{DID(ENGINE, "stop", 110), DID(OWNER, "start", 100)}, false, false, true},
-        {{DID(NOVA, "stop", 100), DID(ENGINE, "stop", 10)}, false, true, true},
-        {{DID(NOVA, "stop", 99), DID(OWNER, "reboot", 20), DID(ENGINE, "stop", 10)},
-         false,
-         false,
-         false},
-        {{DID(NOVA, "stop", 100), DID(OWNER, "stop", 90)}, false, false, false},
+        {{{0}}, false, false},
+        {{DID(OWNER, "start", 100)}, false, false},
+        {{DID(OWNER, "start", 99)}, false, false},
+        {{DID(OWNER, "createImage", 110), DID(OWNER, "stop", 100)}, false, false},
+        {{DID(ENGINE, "evacuate", 100)}, false, false},
+        {{DID(ENGINE, "stop", 110), DID(OWNER, "start", 100)}, false, true},
+        {{DID(NOVA, "stop", 100), DID(ENGINE, "stop", 10)}, true, true},
+        {{DID(NOVA, "stop", 99), DID(OWNER, "reboot", 20), DID(ENGINE, "stop", 10)}, false, false},
+        {{DID(NOVA, "stop", 100), DID(OWNER, "stop", 90)}, false, false},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
         g_autoptr(GPtrArray) actions = actions_of(cases[i].actions);
 
         g_test_message("case %zu", i);
-        g_assert_cmpint(msk_was_started_since(actions, 100 * S), ==, cases[i].started);
         g_assert_cmpint(msk_was_found_dead_since(actions, 100 * S), ==, cases[i].found_dead);
         g_assert_cmpint(msk_is_last_stop_ours(actions, false), ==, cases[i].ours);
     }
@@ -186,6 +181,71 @@ test_an_evacuation_is_told_from_a_rebuild(void)
     g_assert_false(msk_is_last_operation_evacuation(rebuilt));
 }
 
+static void
+test_what_others_have_done_is_left_alone(void)
+{
+    static const struct {
+        Action actions[4];
+        bool is_ours;
+    } cases[] = {
+        {{{0}}, false},
+        {{DID(ENGINE, "unlock", 20), DID(ENGINE, "evacuate", 10), DID(OWNER, "stop", 5)}, true},
+        {{DID(ENGINE, "stop", 20), DID(ENGINE, "evacuate", 10)}, true},
+        {{DID(OWNER, "createImage", 20), DID(ENGINE, "evacuate", 10)}, true},
+        {{{"evacuate", OWNER, 20, 21, true}, DID(ENGINE, "evacuate", 10)}, true},
+        {{DID(OWNER, "evacuate", 20), DID(ENGINE, "evacuate", 10)}, false},
+        {{DID(OWNER, "start", 20), DID(ENGINE, "evacuate", 10)}, false},
+        {{DID(OWNER, "stop", 20), DID(ENGINE, "evacuate", 10)}, false},
+        {{DID(OWNER, "resetState", 20), DID(ENGINE, "evacuate", 10)}, false},
+        {{DID(OWNER, "live-migration", 20), DID(ENGINE, "evacuate", 10)}, false},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_autoptr(GPtrArray) actions = actions_of(cases[i].actions);
+
+        g_test_message("case %zu", i);
+        g_assert_cmpint(msk_is_as_evacuated_by_us(actions), ==, cases[i].is_ours);
+    }
+}
+
+/* One evacuation from the host was requested at 10, and is marked as completed. */
+static void
+test_which_completed_evacuations_have_not_ended(void)
+{
+    static const struct {
+        const char *what;
+        Action actions[4];
+        bool is_open;
+    } cases[] = {
+        {"nothing has moved it since",
+         {DID(ENGINE, "unlock", 90), DID(ENGINE, "evacuate", 10)},
+         true},
+        {"it was migrated back",
+         {DID(OWNER, "live-migration", 90), DID(ENGINE, "evacuate", 10)},
+         false},
+        {"it was evacuated back",
+         {DID(ENGINE, "evacuate", 90), DID(ENGINE, "evacuate", 10)},
+         false},
+        {"it was started there", {DID(OWNER, "reboot", 90), DID(ENGINE, "evacuate", 10)}, false},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_autoptr(GPtrArray) actions = actions_of(cases[i].actions);
+        g_autoptr(GPtrArray) migrations = g_ptr_array_new();
+        g_autoptr(MskMigration) migration = g_new0(MskMigration, 1);
+
+        g_test_message("%s", cases[i].what);
+        *migration = (MskMigration){.instance_uuid = g_strdup("s1"),
+                                    .status = g_strdup("completed"),
+                                    .state = MSK_MIGRATION_DONE,
+                                    .created_us = 10 * S};
+        g_ptr_array_add(migrations, migration);
+        g_assert_false(msk_reopen_evacuations(migrations, actions, "s2"));
+        g_assert_cmpint(msk_reopen_evacuations(migrations, actions, "s1"), ==, cases[i].is_open);
+        g_assert_cmpint(migration->state == MSK_MIGRATION_UNDER_WAY, ==, cases[i].is_open);
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -198,5 +258,9 @@ main(int argc, char **argv)
                     test_a_start_that_is_newer_than_the_record);
     g_test_add_func("/instance_actions/an_evacuation_is_told_from_a_rebuild",
                     test_an_evacuation_is_told_from_a_rebuild);
+    g_test_add_func("/instance_actions/what_others_have_done_is_left_alone",
+                    test_what_others_have_done_is_left_alone);
+    g_test_add_func("/instance_actions/which_completed_evacuations_have_not_ended",
+                    test_which_completed_evacuations_have_not_ended);
     return g_test_run();
 }

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/late_target.h"
+
+#include "base/error.h"
+#include "engine/core/time_limits.h"
+#include "engine/nova/evacuation_step.h"
+#include "engine/nova/instance_actions.h"
+#include "engine/nova/nova_state.h"
+
+#define LOG_NAME "masakari.engine.manager"
+#include "base/log.h"
+
+/* The host may have booted while no engine ran. */
+#define FIRST_LOOK_BACK_US MSK_SECONDS(24 * 3600)
+
+static bool
+repair(const MskJob *job, const MskMigration *failed, GError **error)
+{
+    MskCompute *compute = job->context->compute;
+    const char *uuid = failed->instance_uuid;
+    g_autoptr(MskServer) server =
+        msk_compute_get_server(compute, NULL, &(MskServerRef){.uuid = uuid}, error);
+    bool runs = false;
+
+    if (server == NULL || server->vm_state != MSK_VM_ERROR ||
+        !msk_server_is_being_rebuilt(server) || g_strcmp0(server->host_status, "DOWN") == 0 ||
+        g_strcmp0(server->host, failed->source_host) == 0) {
+        return server != NULL;
+    }
+    if (!msk_compute_is_running(compute, NULL, uuid, &runs, error)) {
+        return false;
+    }
+    g_autoptr(GPtrArray) actions = msk_compute_list_actions(compute, NULL, uuid, error);
+
+    if (actions == NULL || !msk_is_last_evacuation_ours(actions)) {
+        return actions != NULL;
+    }
+    if (!runs) {
+        log_warning("Instance %s does not run, and Nova shows it as being rebuilt because host %s "
+                    "has taken an old request to evacuate it. To make it usable, run: openstack "
+                    "server set --state error %s; openstack server stop %s",
+                    uuid, failed->dest_host, uuid, uuid);
+        return true;
+    }
+    MskComputeCall call = msk_job_call(job);
+
+    if (!msk_compute_reset_state(compute, &call, uuid, MSK_VM_ACTIVE, error)) {
+        return false;
+    }
+    log_info("Instance %s runs on host %s, and its state in Nova is active again: host %s had "
+             "taken an old request to evacuate it",
+             uuid, server->host, failed->dest_host);
+    return true;
+}
+
+static void
+check_late_targets(const MskJob *job)
+{
+    MskNovaState *state = msk_nova_state(job->context);
+    int64_t began_us = msk_now_us();
+    /* Nova fails the migration a moment before it changes the server. */
+    int64_t age_us = state->late_targets_us != 0
+                         ? began_us - state->late_targets_us + MSK_LATE_TARGET_POLL_US
+                         : FIRST_LOOK_BACK_US;
+    g_autoptr(GPtrArray) changed = msk_compute_list_changed_evacuations(
+        job->context->compute, NULL, g_get_real_time() - age_us,
+        NULL); /* the check of Nova logs an outage */
+    bool is_complete = changed != NULL;
+
+    for (unsigned i = 0; changed != NULL && i < changed->len; i++) {
+        const MskMigration *one = g_ptr_array_index(changed, i);
+        g_autoptr(GError) error = NULL;
+
+        if (one->state == MSK_MIGRATION_FAILED && one->dest_host != NULL &&
+            !repair(job, one, &error) && error->code != MSK_ERROR_NOT_FOUND) {
+            log_warning("Cannot check instance %s after its failed evacuation to host %s: %s",
+                        one->instance_uuid, one->dest_host, error->message);
+            is_complete = is_complete && error->code != MSK_ERROR_UNAVAILABLE;
+        }
+    }
+    state->late_targets_us = is_complete ? began_us : state->late_targets_us;
+}
+
+void
+msk_nova_watch_late_targets(const MskRecoveryContext *context, MskJobs *jobs)
+{
+    int64_t revived_us = msk_heartbeats_revived_us(msk_nova_state(context)->heartbeats);
+
+    if (revived_us != 0 && msk_now_us() - revived_us < MSK_STALLED_US &&
+        msk_jobs_is_due(jobs, "late targets", MSK_LATE_TARGET_POLL_US)) {
+        msk_jobs_start(jobs, "late targets", check_late_targets, NULL, NULL);
+    }
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * late_target: repairs Nova's record of a server after a host has taken an old request for it.
+ *
+ * A request to evacuate a server waits in RabbitMQ while its target is off. If the server has been
+ * evacuated elsewhere by the time that host boots, the request fails, and leaves the running server
+ * in error with the task "rebuilding". Its owner can do nothing with it then, and a crash would not
+ * be recovered.
+ *
+ * Threads: that of msk_engine_run().
+ */
+
+#include "engine/core/jobs.h"
+
+/** msk_nova_watch_late_targets: starts that job when it is due, which it is only for a while after
+ *  a failed host has booted. */
+void msk_nova_watch_late_targets(const MskRecoveryContext *context, MskJobs *jobs);
