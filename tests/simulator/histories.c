@@ -68,7 +68,7 @@ sim_run_histories(int argc, char **argv, unsigned n_usual, void (*history)(void)
     first = MAX(first, 1);
     sim_init();
     for (unsigned seed = first; seed < first + n; seed++) {
-        if (!sim_run_alone(simulate, &(History){seed, history}, alone, NULL)) {
+        if (!sim_run_alone(simulate, &(History){seed, history}, alone ? SIM_SHOW_LOG : SIM_SHOW_VERDICT, NULL)) {
             g_print("# history %u went wrong; alone: %s --seed=%u\n", seed, argv[0], seed);
             n_broken++;
         }

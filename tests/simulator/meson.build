@@ -10,7 +10,7 @@ foreach name : ['g_get_real_time', 'g_get_monotonic_time', 'g_uuid_string_random
   wrapped += '-Wl,--wrap=' + name
 endforeach
 simulation = static_library('simulation', 'histories.c', 'properties.c', 'simulated_cloud.c',
-  'simulated_libvirt.c', 'simulated_monitor.c', 'simulated_operator.c', 'simulated_programs.c',
+  'simulated_database.c', 'simulated_libvirt.c', 'simulated_monitor.c', 'simulated_operator.c', 'simulated_programs.c',
   'simulated_task.c', 'simulation.c', dependencies: engine_dep)
 
 test('scenarios', executable('test-scenarios', 'test-scenarios.c',

@@ -27,6 +27,7 @@ struct MskTask {
 };
 
 static GPtrArray *tasks; /* those that ran last come last */
+static GPtrArray *free_stacks; /* of tasks that have ended */
 static MskTask *current;
 static G_GNUC_UNUSED MskTask *left; /* the one that ran before */
 static int64_t now_us;
@@ -73,7 +74,7 @@ __wrap_g_uuid_string_random(void)
 
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
-#include <sanitizer/common_interface_defs.h>
+#include <sanitizer/asan_interface.h>
 #define HAS_SANITIZER
 #endif
 #endif
@@ -97,6 +98,24 @@ enter_stack(G_GNUC_UNUSED MskTask *self)
 #endif
 }
 
+static void *
+take_stack(void)
+{
+    if (free_stacks->len == 0) {
+        void *fresh = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE,
+                           MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
+
+        g_assert(fresh != MAP_FAILED);
+        return fresh;
+    }
+    void *used = g_ptr_array_steal_index(free_stacks, free_stacks->len - 1);
+
+#ifdef HAS_SANITIZER
+    __asan_unpoison_memory_region(used, STACK_BYTES); /* its last functions have not returned */
+#endif
+    return used;
+}
+
 /* ---- turns ------------------------------------------------------------------------------- */
 
 /* Returns: the task with the earliest deadline. */
@@ -108,8 +127,7 @@ next_task(void)
     for (unsigned i = 0; i < tasks->len; i++) {
         MskTask *task = g_ptr_array_index(tasks, i);
 
-        if (!task->ended && !task->machine->crashed &&
-            (next == NULL || task->until_us < next->until_us)) {
+        if (!task->machine->crashed && (next == NULL || task->until_us < next->until_us)) {
             next = task;
         }
     }
@@ -165,6 +183,8 @@ run(void)
     self->func(self->data);
     self->ended = true;
     wake(self);
+    g_ptr_array_remove(tasks, self);
+    g_ptr_array_add(free_stacks, self->stack); /* only another task can take it */
     wait_until(NULL, INT64_MAX); /* for ever */
 }
 
@@ -174,9 +194,8 @@ start(SimMachine *machine, void (*func)(void *data), void *data)
     MskTask *self = g_new0(MskTask, 1);
 
     *self = (MskTask){.machine = machine, .func = func, .data = data, .until_us = now_us};
-    self->stack = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE,
-                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
-    g_assert(self->stack != MAP_FAILED && getcontext(&self->context) == 0);
+    self->stack = take_stack();
+    g_assert(getcontext(&self->context) == 0);
     self->bottom = self->stack;
     self->n_bytes = STACK_BYTES;
     self->context.uc_stack.ss_sp = self->stack;
@@ -198,8 +217,6 @@ msk_task_join(MskTask *self)
     if (!self->ended) {
         wait_until(self, INT64_MAX);
     }
-    g_ptr_array_remove(tasks, self);
-    g_assert(munmap(self->stack, STACK_BYTES) == 0);
     g_free(self);
 }
 
@@ -260,6 +277,7 @@ void
 sim_run(SimMachine *machine, void (*func)(void *data), void *data)
 {
     tasks = g_ptr_array_new();
+    free_stacks = g_ptr_array_new();
     current = start(machine, func, data);
     func(data);
 }

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "engine/core/engine.h"
 #include "engine/core/engine_settings.h"
+#include "simulated_database.h"
 #include "simulated_libvirt.h"
 #include "store/records/claims.h"
 #include "store/records/event_rows.h"
@@ -38,11 +39,10 @@ static struct {
 static unsigned n_engines;
 
 static char *directory;
-static char *empty; /* the file of a database without rows */
-static char *path;  /* of the present simulation's */
 static GPtrArray *options;
-static MskStore *store; /* the API's */
+static MskStore *store; /* of the API and all engines */
 static char *segment_uuid;
+static SimOutput output;
 static GString *history;
 static unsigned *n_calls; /* of the last simulation, shared with its process */
 
@@ -54,6 +54,9 @@ sim_log(const char *format, ...)
     va_list arguments;
     int64_t now_us = sim_now_us();
 
+    if (output == SIM_SHOW_VERDICT) {
+        return;
+    }
     va_start(arguments, format);
     g_autofree char *text = g_strdup_vprintf(format, arguments);
     va_end(arguments);
@@ -88,18 +91,12 @@ sim_fail(const char *format, ...)
     va_start(arguments, format);
     g_autofree char *text = g_strdup_vprintf(format, arguments);
     va_end(arguments);
+    output = SIM_SHOW_LOG;
     sim_log("WRONG: %s", text);
     leave(1, true);
 }
 
 /* ---- processes --------------------------------------------------------------------------- */
-
-static MskStoreOptions
-store_options(const char *connection)
-{
-    return (MskStoreOptions){
-        .connection = connection, .max_connections = 4, .busy_timeout_ms = 1000};
-}
 
 static void
 remove_directory(void)
@@ -140,58 +137,23 @@ remove_directory_at_end(void)
 void
 sim_init(void)
 {
-    g_autoptr(GError) error = NULL;
     bool in_memory = g_file_test("/dev/shm", G_FILE_TEST_IS_DIR);
 
     directory =
         g_build_filename(in_memory ? "/dev/shm" : g_get_tmp_dir(), "msk-simulator-XXXXXX", NULL);
     g_assert_nonnull(g_mkdtemp(directory));
-    empty = g_build_filename(directory, "empty.sqlite", NULL);
-    g_autofree char *connection = g_strconcat("sqlite:///", empty, NULL);
-    MskStoreOptions wanted = store_options(connection);
-
-    g_assert_true(msk_store_sync(&wanted, NULL, &error));
     remove_directory_at_end();
+    g_autofree char *path = g_build_filename(directory, "masakari.sqlite", NULL);
+
+    store = sim_database_open(path);
     n_calls =
         mmap(NULL, sizeof *n_calls, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     g_assert(n_calls != MAP_FAILED);
 }
 
-/* SQLite would take up the log that an earlier simulation has left beside a file of the same name.
- * A busy machine uses process ids again within minutes, so they are no names. */
-static void
-copy_database(void)
-{
-    g_autofree char *bytes = NULL;
-    size_t length = 0;
-    g_autoptr(GError) error = NULL;
-
-    (void) g_file_get_contents(empty, &bytes, &length, &error);
-    g_assert_no_error(error);
-    (void) g_file_set_contents_full(path, bytes, (ssize_t) length, G_FILE_SET_CONTENTS_NONE, 0600,
-                                    &error);
-    g_assert_no_error(error);
-}
-
-static void
-remove_database(void)
-{
-    static const char *const ends[] = {"", "-wal", "-shm"};
-
-    for (size_t i = 0; i < G_N_ELEMENTS(ends); i++) {
-        g_autofree char *file = g_strconcat(path, ends[i], NULL);
-
-        (void) g_unlink(file); /* the directory is removed in any case */
-    }
-    g_clear_pointer(&path, g_free);
-}
-
 bool
-sim_run_alone(void (*simulate)(void *data), void *data, bool show_log, unsigned *ret_n_calls)
+sim_run_alone(void (*simulate)(void *data), void *data, SimOutput wanted, unsigned *ret_n_calls)
 {
-    static unsigned n_runs;
-
-    path = g_strdup_printf("%s/%u.sqlite", directory, ++n_runs);
     (void) fflush(NULL); /* otherwise both would write it */
     pid_t child = fork();
     int status = -1;
@@ -200,14 +162,14 @@ sim_run_alone(void (*simulate)(void *data), void *data, bool show_log, unsigned 
     if (child == 0) {
         (void) alarm(MAX_REAL_S);
         history = g_string_new(NULL);
-        copy_database();
+        output = wanted;
+        msk_log_set_level(output == SIM_SHOW_VERDICT ? MSK_LOG_CRITICAL : MSK_LOG_INFO);
         msk_log_set_sink(on_log, NULL);
         sim_run(&site, simulate, data);
         *n_calls = trouble.n_calls;
-        leave(0, show_log);
+        leave(0, output == SIM_SHOW_LOG);
     }
     g_assert_cmpint(waitpid(child, &status, 0), ==, child);
-    remove_database();
     if (ret_n_calls != NULL) {
         *ret_n_calls = *n_calls;
     }
@@ -358,18 +320,6 @@ __wrap_msk_store_claim_finish(MskStore *self, const MskClaimRef *ref, MskNotific
     return result;
 }
 
-static MskStore *
-open_store(void)
-{
-    g_autofree char *connection = g_strconcat("sqlite:///", path, NULL);
-    MskStoreOptions wanted = store_options(connection);
-    g_autoptr(GError) error = NULL;
-    MskStore *opened = msk_store_open(&wanted, &error);
-
-    g_assert_no_error(error);
-    return opened;
-}
-
 static void
 add_host_row(const SimHost *host)
 {
@@ -393,7 +343,6 @@ sim_begin(const char *method)
                           .enabled = true};
     g_autoptr(GError) error = NULL;
 
-    store = open_store();
     g_assert_cmpint(msk_store_segment_create(store, &segment, &error), ==, MSK_STORE_DONE);
     segment_uuid = segment.uuid;
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
@@ -542,7 +491,7 @@ run_engine(void *data)
     g_autoptr(GError) error = NULL;
 
     *engine =
-        msk_engine_new(sim_machine()->name, NULL, config, open_store(),
+        msk_engine_new(sim_machine()->name, NULL, config, store,
                        cloud.is_libvirt ? sim_libvirt_new() : sim_compute_new(), NULL, &error);
     g_assert_no_error(error);
     msk_engine_run(*engine);
@@ -610,7 +559,7 @@ bool
 sim_report_event(const SimServer *server, const SimHost *host, const char *event,
                  const char *detail)
 {
-    if (store == NULL) { /* the history has not begun */
+    if (segment_uuid == NULL) { /* the history has not begun */
         return false;
     }
     SimMachine *caller = sim_enter(&site);

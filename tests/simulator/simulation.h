@@ -22,14 +22,19 @@
 /** sim_init: at the begin of a program. */
 void sim_init(void);
 
+typedef enum {
+    SIM_SHOW_VERDICT, /* only the line that says what is wrong; no log is kept */
+    SIM_SHOW_LOG_OF_FAILURE,
+    SIM_SHOW_LOG,
+} SimOutput;
+
 /**
  * sim_run_alone: runs @simulate(@data) in a process of its own.
- * @show_log: always, and not only when it fails.
  * @ret_n_calls: (out) (nullable) how many calls the engines made.
  *
  * Returns: whether it went well.
  */
-bool sim_run_alone(void (*simulate)(void *data), void *data, bool show_log, unsigned *ret_n_calls);
+bool sim_run_alone(void (*simulate)(void *data), void *data, SimOutput wanted, unsigned *ret_n_calls);
 
 void sim_log(const char *format, ...) G_GNUC_PRINTF(1, 2);
 /** sim_fail: ends the simulation: something is not as it has to be. */

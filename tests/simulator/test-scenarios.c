@@ -682,14 +682,14 @@ run_scenario(const void *data)
     unsigned n_calls = 0;
 
     trouble = (SimTrouble){0};
-    if (!sim_run_alone(simulate, scenario, g_test_verbose(), &n_calls)) {
+    if (!sim_run_alone(simulate, scenario, g_test_verbose() ? SIM_SHOW_LOG : SIM_SHOW_LOG_OF_FAILURE, &n_calls)) {
         g_test_fail();
         return;
     }
     for (unsigned i = 0; i < n_faults && n_calls > 0 && !fragile; i++) {
         trouble.at = 1 + (g_str_hash(scenario->name) + i * 7919u) % n_calls;
         trouble.fault = (SimFault) (1 + (trouble.at + i) % (SIM_N_FAULTS - 1));
-        if (!sim_run_alone(simulate, scenario, false, NULL)) {
+        if (!sim_run_alone(simulate, scenario, SIM_SHOW_LOG_OF_FAILURE, NULL)) {
             g_test_fail();
         }
     }
