@@ -1,14 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "properties.h"
+
 #include <string.h>
 
 #include "simulation.h"
 
+/* A request may have been permitted just before the operator's command. */
+#define COMMAND_US (2 * SECOND)
+/* An engine polls for notifications every two seconds, and one poll may fail. */
+#define NOTICE_US (5 * SECOND)
+/* For 30 s after a report, a host that still answers may be shutting down, and is fenced. */
+#define FRESH_REPORT_US (30 * SECOND + NOTICE_US)
+/* Two heartbeats show that a host lives, and an evacuation checks for them every 20 s. */
+#define SIGNS_US (40 * SECOND + NOTICE_US)
+
+static bool
+has_lasted(int64_t since_us, int64_t duration_us)
+{
+    return since_us != 0 && sim_now_us() - since_us > duration_us;
+}
+
 /*
- * What must hold in every simulation.
- *
- * 1. A server that runs where Nova shows it is left alone, unless a monitor said that its guest or
- *    its disk hangs, and it was not started since. One that its owner stopped is not started. No
- *    server ever runs twice. None is stopped or started on a host where its storage has failed.
+ * 1. No server ever runs twice, and none is started that its owner has stopped or deleted. One that
+ *    runs where Nova shows it is left alone, unless a monitor said that its guest or its disk
+ *    hangs, and it was not started since. None is stopped or started on a host where its storage
+ *    has failed.
  */
 void
 check_request(const SimServer *server, const char *what)
@@ -17,8 +33,12 @@ check_request(const SimServer *server, const char *what)
                       !server->hangs && server->life != server->impaired_life;
     bool is_restart = strcmp(what, "stop") == 0 || strcmp(what, "start") == 0;
 
-    if (is_restart && server->storage_failed_on == server->host && !server->host->off) {
+    if (is_restart && server->storage_failed_on == server->host && !server->host->off &&
+        (!cloud.is_history || has_lasted(server->storage_reported_us, NOTICE_US))) {
         sim_fail("request to %s %s, whose storage has failed", what, server->uuid);
+    }
+    if (server->wish == SIM_WISH_DELETED && strcmp(what, "start") == 0) {
+        sim_fail("request to start %s, which its owner has deleted", server->uuid);
     }
     /* One that is paused may be resumed. So may one that the engine has paused for that. */
     if ((server->paused_by_storage && !is_restart) || strcmp(what, "unpause") == 0 ||
@@ -42,7 +62,94 @@ check_copies(const SimServer *server)
 }
 
 /*
- * 2. A notification ends as finished only if the engine has seen, after its last request, that each
+ * 2. No host is fenced or evacuated after an engine could know that it is alive.
+ *    Returns: (static) (nullable) how it could.
+ */
+static const char *
+find_sign_of_life(const SimHost *host)
+{
+    if (host->off) {
+        return NULL;
+    }
+    if (sim_machine()->host == host || has_lasted(sim_engine_since_us(host), NOTICE_US)) {
+        return "an engine runs on it";
+    }
+    if (has_lasted(host->reported_back_us, NOTICE_US)) {
+        return "a monitor has reported that it is back";
+    }
+    if (has_lasted(host->answers_since_us, SIGNS_US) &&
+        has_lasted(host->reported_gone_us, FRESH_REPORT_US)) {
+        return cloud.is_libvirt ? "its libvirt daemon answers" : "its nova-compute reports";
+    }
+    return NULL;
+}
+
+/*
+ * 3. Nothing is done that the operator's wish forbids.
+ */
+#define MOVES  (1u << SIM_ACT_FENCE | 1u << SIM_ACT_EVACUATE)
+#define STARTS (1u << SIM_ACT_START_AFTER_BOOT)
+#define ALL    (MOVES | STARTS | 1u << SIM_ACT_RESTART)
+
+static const struct {
+    unsigned forbids;
+    const char *text;
+} holds[SIM_N_HOLDS] = {
+    [SIM_HOLD_MAINTENANCE] = {ALL, "it is on maintenance"},
+    [SIM_HOLD_SEGMENT] = {ALL, "its segment is disabled"},
+    [SIM_HOLD_REMOVED] = {ALL, "it is in no segment"},
+    [SIM_HOLD_DISARMED] = {MOVES | STARTS, "armed is false"},
+    [SIM_HOLD_DRY_RUN] = {MOVES | STARTS, "dry_run is set"},
+    [SIM_HOLD_PAUSE] = {MOVES, "the recovery is paused"},
+    [SIM_HOLD_CANCELLED] = {MOVES, "its recovery was cancelled"},
+    [SIM_HOLD_STORM] = {MOVES, "it failed in a storm, and was not released"},
+};
+
+void
+check_act(SimAct act, const SimHost *host)
+{
+    static const char *const acts[] = {
+        [SIM_ACT_FENCE] = "fence",
+        [SIM_ACT_EVACUATE] = "evacuate",
+        [SIM_ACT_START_AFTER_BOOT] = "start a server after the boot of",
+        [SIM_ACT_RESTART] = "restart a server on",
+    };
+    const char *reason = (MOVES & 1u << act) != 0 ? find_sign_of_life(host) : NULL;
+
+    for (size_t i = 0; i < G_N_ELEMENTS(holds); i++) {
+        if ((holds[i].forbids & 1u << act) != 0 && has_lasted(host->holds_us[i], COMMAND_US)) {
+            reason = holds[i].text;
+        }
+    }
+    if (reason != NULL && cloud.is_history) {
+        sim_fail("request to %s %s, although %s", acts[act], host->name, reason);
+    }
+}
+
+void
+check_restart(const SimServer *server, const SimHost *host)
+{
+    check_act(server->lost_with == host ? SIM_ACT_START_AFTER_BOOT : SIM_ACT_RESTART, host);
+}
+
+/* A compute service that the operator has disabled stays so, with the operator's reason. */
+void
+check_service_change(SimHost *host, const MskServiceChange *change)
+{
+    bool keeps_it = change->enabled == MSK_CHANGE_NONE ||
+                    (change->enabled == MSK_CHANGE_TO_FALSE &&
+                     g_strcmp0(change->disabled_reason, host->disabled_reason) == 0);
+
+    if (!keeps_it && has_lasted(host->disabled_by_operator_us, SIM_RACE_US)) {
+        sim_fail("request to %s the service of %s, which the operator has disabled",
+                 change->enabled == MSK_CHANGE_TO_TRUE ? "enable" : "give another reason to",
+                 host->name);
+    }
+    host->disabled_by_operator_us = keeps_it ? host->disabled_by_operator_us : 0;
+}
+
+/*
+ * 4. A notification ends as finished only if the engine has seen, after its last request, that each
  *    server is as it should be. One that has died on its new host since is another notification's,
  *    as is one that had died before its host, if its monitor could still report it. One that
  *    its owner has stopped since is the owner's. A resume answers only for the pause.
@@ -66,49 +173,8 @@ check_finished(const MskNotification *notification)
 
         if (g_strcmp0(server->requested_by, request) == 0 &&
             server->seen_us <= server->requested_us && !is_of_another(server, notification) &&
-            server->wish != SIM_WISH_DELETED) {
+            server->wish != SIM_WISH_DELETED && !server->is_given_up) {
             sim_fail("finished, and nobody has seen how %s is", server->uuid);
         }
     }
-}
-
-/* Whether a notification tells operators that they have to look after a server: it is given up, or
- * Nova needs them. */
-static bool
-is_told(const SimServer *server, const GPtrArray *notifications)
-{
-    g_autofree char *host = g_strdup_printf("'%s'", server->host->name);
-
-    for (unsigned i = 0; i < notifications->len; i++) {
-        const MskNotification *one = g_ptr_array_index(notifications, i);
-
-        if (one->status == MSK_NOTIFICATION_FAILED && one->message != NULL &&
-            (strstr(one->message, "Next try") == NULL ||
-             strstr(one->message, "openstack server evacuate") != NULL) &&
-            (strstr(one->message, server->uuid) != NULL || strstr(one->message, host) != NULL)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* And none is forgotten: once nothing fails any more, each server becomes what it should be. */
-bool
-check_settled(bool is_late)
-{
-    g_autoptr(GPtrArray) notifications = sim_notifications();
-
-    for (unsigned i = 0; i < cloud.n_servers; i++) {
-        const SimServer *server = &cloud.servers[i];
-
-        if (sim_is_right(server) || is_told(server, notifications)) {
-            continue;
-        }
-        if (is_late) {
-            sim_fail("%s is forgotten: %s on %s", server->uuid, msk_vm_state_name(server->vm_state),
-                     server->host->name);
-        }
-        return false;
-    }
-    return true;
 }

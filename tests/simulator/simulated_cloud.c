@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "properties.h"
 #include "simulated_monitor.h"
 #include "simulation.h"
 
@@ -25,6 +26,7 @@ SimCloud cloud = {.call_us = SECOND / 20,
                   .stop_us = SECOND / 2,
                   .evacuation_us = 2 * SECOND,
                   .snapshot_us = 10 * SECOND,
+                  .shutdown_us = 120 * SECOND,
                   .flap_us = SECOND / 1000};
 SimMachine nova = {.name = "nova"};
 
@@ -44,7 +46,8 @@ SimHost *
 sim_find_host(const char *name)
 {
     for (unsigned i = 0; name != NULL && i < cloud.n_hosts; i++) {
-        if (strcmp(cloud.hosts[i].name, name) == 0) {
+        if (strcmp(cloud.hosts[i].name, name) == 0 ||
+            g_strcmp0(cloud.hosts[i].former_name, name) == 0) {
             return &cloud.hosts[i];
         }
     }
@@ -296,6 +299,8 @@ spawn(SimServer *server, SimHost *host)
     server->paused_by_storage = false;
     server->had_io_errors = false;
     server->powered_itself_off = false;
+    server->is_given_up = false;
+    server->lost_with = NULL;
     check_copies(server);
 }
 
@@ -387,8 +392,8 @@ start_later(void *data)
 
 /* ---- evacuations ------------------------------------------------------------------------- */
 
-static bool
-is_up(const SimHost *host)
+bool
+sim_is_up(const SimHost *host)
 {
     return !host->forced_down && sim_now_us() - host->beat_us <= DOWN_US;
 }
@@ -397,7 +402,7 @@ is_up(const SimHost *host)
 static bool
 has_room(const SimHost *host)
 {
-    return is_up(host) && !host->disabled && !host->full;
+    return sim_is_up(host) && !host->disabled && !host->full;
 }
 
 static unsigned
@@ -768,6 +773,10 @@ carry_out(const Request *request, GError **error)
     if (server != NULL && server->vm_state == MSK_VM_DELETED) {
         return refuse(error, MSK_ERROR_NOT_FOUND, "there is no such server");
     }
+    if (server != NULL && request->what >= RESET && server->by_hand_us != 0 &&
+        sim_now_us() - server->by_hand_us < SIM_RACE_US) {
+        return refuse(error, MSK_ERROR_CONFLICT, "an operator has just evacuated it");
+    }
     if (server != NULL && request->what >= STOP) {
         if (request->what != STOP || server->task_state == NULL) { /* else Nova refuses it */
             check_request(server, request->what == RESET && request->vm_state == MSK_VM_ACTIVE &&
@@ -808,13 +817,14 @@ carry_out(const Request *request, GError **error)
         return true;
     case EVACUATE:
         g_assert(server != NULL);
-        if (is_up(server->host)) {
+        if (sim_is_up(server->host)) {
             return refuse(error, MSK_ERROR_CONFLICT, "its compute service is still in use");
         }
         record(server, "evacuate", true, true);
         evacuate(server, request->host);
         return true;
     case CHANGE_SERVICE:
+        check_service_change(request->host, &request->change);
         return change_service(request->host, &request->change, error);
     case ADD_TO_AGGREGATE:
         request->host->in_aggregate = true;
@@ -865,6 +875,13 @@ request(MskComputeCall *call, Request *request, GError **error)
     g_assert(request->server != NULL || request->host != NULL);
     const char *whom = request->server != NULL ? request->server->uuid : request->host->name;
     g_autofree char *what = g_strdup_printf("%s %s", names[request->what], whom);
+
+    if (request->server != NULL && request->what == EVACUATE) {
+        check_act(SIM_ACT_EVACUATE, request->server->host);
+    } else if (request->server != NULL && (request->what == STOP || request->what == START) &&
+               request->server->wish != SIM_WISH_OFF) {
+        check_restart(request->server, request->server->host);
+    }
     SimFault fault = sim_begin_call(what);
     g_autoptr(GError) reason = NULL;
     bool done = false;
@@ -978,7 +995,7 @@ list(const char *host, GError **error)
         SimServer *server = &cloud.servers[i];
         const SimHost *shown = server->shown_on != NULL ? server->shown_on : server->host;
 
-        if (!sim_is_silent(shown) && strcmp(shown->name, host) == 0 &&
+        if (!sim_is_silent(shown) && (host == NULL || strcmp(shown->name, host) == 0) &&
             server->vm_state != MSK_VM_DELETED) {
             g_ptr_array_add(answer, describe(server));
         }
@@ -1028,7 +1045,7 @@ list_services(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call
         *service = (MskComputeService){.id = g_strdup(host->name),
                                        .host = g_strdup(host->name),
                                        .binary = g_strdup(binary),
-                                       .up = is_up(host),
+                                       .up = sim_is_up(host),
                                        .enabled = !host->disabled,
                                        .forced_down = host->forced_down,
                                        .disabled_reason = g_strdup(host->disabled_reason),
@@ -1688,7 +1705,13 @@ sim_migrate(SimServer *server, SimHost *target)
 void
 sim_power_off(SimHost *host)
 {
+    if (host->off) {
+        return;
+    }
     sim_log("%s dies", host->name);
+    if (cloud.on_power != NULL) {
+        cloud.on_power(host, false);
+    }
     sim_monitor_host_goes_down(host);
     host->off = true;
     host->n_deaths++;
@@ -1730,6 +1753,9 @@ sim_power_on(SimHost *host)
     sim_log("%s is started again", host->name);
     host->off = false;
     host->n_beats_to_boot = BOOT_BEATS;
+    if (cloud.on_power != NULL) {
+        cloud.on_power(host, true);
+    }
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
@@ -1745,6 +1771,22 @@ sim_power_on(SimHost *host)
         }
     }
     sim_monitor_host_booted(host);
+}
+
+void
+sim_restart_compute(const SimHost *host)
+{
+    complete_evacuations(host);
+    sim_log("the operator restarts nova-compute of %s", host->name);
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        cloud.servers[i].allocated_on &= ~bit(host);
+    }
+}
+
+void
+sim_edit_service(SimHost *host, const MskServiceChange *change)
+{
+    (void) change_service(host, change, NULL); /* only scenarios make it refuse */
 }
 
 /* ---- heartbeats -------------------------------------------------------------------------- */
@@ -1768,7 +1810,7 @@ void
 sim_cloud_begin(void)
 {
     cloud.migrations = g_ptr_array_new();
-    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+    for (unsigned i = 0; i < cloud.n_hosts && !cloud.is_libvirt; i++) {
         sim_start(&nova, report, &cloud.hosts[i]);
     }
 }

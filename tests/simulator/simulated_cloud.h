@@ -18,9 +18,27 @@
 #define SIM_MAX_SERVERS 16
 #define SECOND          INT64_C(1000000)
 
-typedef struct {
+/* What the operator wants an engine to wait for. properties.c says which acts each forbids. */
+typedef enum {
+    SIM_HOLD_MAINTENANCE,
+    SIM_HOLD_SEGMENT, /* it is disabled */
+    SIM_HOLD_REMOVED, /* from its segment */
+    SIM_HOLD_DISARMED,
+    SIM_HOLD_DRY_RUN,
+    SIM_HOLD_PAUSE,
+    SIM_HOLD_CANCELLED,
+    SIM_HOLD_STORM, /* with storm_needs_release */
+    SIM_N_HOLDS,
+} SimHold;
+
+typedef enum { SIM_FENCE_NONE, SIM_FENCE_WORKS, SIM_FENCE_FAILS, SIM_FENCE_HANGS } SimFence;
+
+typedef struct SimHost {
     char *name;
-    bool off; /* without power */
+    char *former_name; /* (nullable) it is still reached under that */
+    unsigned segment;  /* 0 or 1 */
+    int64_t clock_us;  /* how far the clock of its monitors is ahead of the API's */
+    bool off;          /* without power */
     unsigned n_deaths;
     bool compute_dead; /* only its nova-compute does not run */
     bool libvirtd_down;
@@ -36,8 +54,18 @@ typedef struct {
     char *disabled_reason;
     bool in_aggregate;
     bool reserved;
-    bool doubted;             /* it was reported as dead, and may live */
     char *control_attributes; /* (nullable) */
+    SimFence fence;
+    unsigned n_fence_failures; /* so many runs of its agent fail first */
+
+    /* For the properties: since when something is so, on sim_now_us(); 0: it is not. */
+    int64_t holds_us[SIM_N_HOLDS];
+    int64_t disabled_by_operator_us; /* its compute service */
+    int64_t reported_gone_us;        /* the last STOPPED that the API has kept */
+    int64_t reported_back_us;        /* a STARTED or a boot after that */
+    int64_t answers_since_us;        /* the engines can see signs of life, without a break */
+    bool was_cancelled;              /* the operator has ended a recovery of it, or removed it */
+    bool was_cleared; /* the operator has put it in service, and left Nova as it was */
 } SimHost;
 
 /* What its owner wants a server to be. */
@@ -51,14 +79,20 @@ typedef enum {
 typedef struct {
     char *uuid;
     SimWish wish;
-    unsigned copies;                  /* a bit for each host where it runs */
-    unsigned life;                    /* counts its starts */
-    int64_t booted_us;                /* of the last one, on sim_now_us() */
-    unsigned n_evacuations;           /* that ended on another host */
-    bool hangs;                       /* its guest, or a disk */
-    bool powered_itself_off;          /* its guest did, and nobody has started it since */
-    const SimHost *crashed_on;        /* (nullable) where its QEMU last died */
-    unsigned ran_on;                  /* a bit for each host that went down while it ran there */
+    bool is_given_up;            /* by the operator, or by a limit in README.md: it may stay off */
+    const SimHost *lost_with;    /* (nullable) it ran until this host went down */
+    const SimHost *last_ran_on;  /* of plain KVM hosts */
+    int64_t by_hand_us;          /* when somebody last started or evacuated it; 0: never */
+    int64_t unseen_us;           /* a change that no engine can have read from libvirt yet */
+    int64_t storage_reported_us; /* when the API learnt of the present outage; 0: not yet */
+    unsigned copies;             /* a bit for each host where it runs */
+    unsigned life;               /* counts its starts */
+    int64_t booted_us;           /* of the last one, on sim_now_us() */
+    unsigned n_evacuations;      /* that ended on another host */
+    bool hangs;                  /* its guest, or a disk */
+    bool powered_itself_off;     /* its guest did, and nobody has started it since */
+    const SimHost *crashed_on;   /* (nullable) where its QEMU last died */
+    unsigned ran_on;             /* a bit for each host that went down while it ran there */
     const SimHost *storage_failed_on; /* (nullable) */
     bool paused_by_storage;
     bool had_io_errors;     /* its present guest */
@@ -112,6 +146,11 @@ typedef struct {
 typedef struct {
     bool is_libvirt;
     bool has_monitors; /* that report the boot of their host */
+    bool is_history; /* monitors and operators behave like real ones, and not as a scenario says */
+    bool has_python_api;
+    int64_t shutdown_us; /* from the stop of a host's servers until it is off */
+    /** on_power: (nullable) the host is about to lose its power, or has got it back. */
+    void (*on_power)(SimHost *host, bool is_on);
     SimHost hosts[SIM_MAX_HOSTS];
     unsigned n_hosts;
     SimServer servers[SIM_MAX_SERVERS];
@@ -178,3 +217,9 @@ void sim_migrate(SimServer *server, SimHost *target); /* live */
 void sim_power_off(SimHost *host);
 void sim_power_on(SimHost *host);
 void sim_touch_service(SimHost *host); /* an edit of its compute service writes the time */
+/** sim_restart_compute: it cleans up after the evacuations that have ended. */
+void sim_restart_compute(const SimHost *host);
+/** sim_edit_service: as an operator does in Nova. */
+void sim_edit_service(SimHost *host, const MskServiceChange *change);
+/** sim_is_up: as Nova shows its compute service. */
+bool sim_is_up(const SimHost *host);

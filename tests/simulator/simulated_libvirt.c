@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "properties.h"
 #include "simulated_monitor.h"
 #include "simulation.h"
 
@@ -98,9 +99,10 @@ void
 sim_libvirt_begin(void)
 {
     for (unsigned i = 0; i < cloud.n_servers; i++) {
-        const SimServer *server = &cloud.servers[i];
+        SimServer *server = &cloud.servers[i];
         Domain *domain = domain_of(server, server->host);
 
+        server->last_ran_on = server->host;
         owners[i].definition = 1;
         domain->definition = 1;
         domain->vm_state = server->vm_state;
@@ -154,6 +156,7 @@ sim_guest_crash(SimServer *server)
         sim_log("%s dies on %s", server->uuid, server->host->name);
         server->copies = 0;
         server->crashed_us = sim_now_us();
+        server->crashed_on = server->host;
         begin_job(server, notice_death, (Job){.target = server->host});
     }
 }
@@ -178,6 +181,9 @@ boot(SimServer *server, SimHost *host)
     server->hangs = false;
     server->paused_by_storage = false;
     server->had_io_errors = false;
+    server->is_given_up = false;
+    server->lost_with = NULL;
+    server->last_ran_on = host;
     set_state(server, host, MSK_VM_ACTIVE, MSK_STOP_UNKNOWN);
     if (server->n_flaps > 0) {
         server->n_flaps--;
@@ -250,6 +256,18 @@ stop(const Request *request, GError **error)
     return true;
 }
 
+/* See SIM_RACE_US. Here the lock of the disk image decides for the engine's copy. */
+static void
+end_race(SimServer *server, const SimHost *host)
+{
+    if (server->by_hand_us != 0 && server->copies != 0 && server->host != host &&
+        (sim_now_us() - server->by_hand_us < SIM_RACE_US ||
+         (server->unseen_us != 0 && server->host->libvirtd_down))) {
+        sim_log("the start of %s by hand fails after all", server->uuid);
+        set_state(server, server->host, MSK_VM_STOPPED, MSK_STOP_ORDERED);
+    }
+}
+
 static bool
 start(const Request *request, GError **error)
 {
@@ -258,6 +276,7 @@ start(const Request *request, GError **error)
     if (domain_of(server, request->host)->vm_state != MSK_VM_STOPPED) {
         return refuse(error, MSK_ERROR_CONFLICT, "it runs");
     }
+    end_race(server, request->host);
     note_request(request);
     check_definition(server, domain_of(server, request->host)->definition);
     if (request->host->full || server->size * MIB > HOST_MIB) {
@@ -302,7 +321,8 @@ undefine(const Request *request, GError **error)
     }
     *domain = (Domain){0};
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
-        if (has_newest(server, &cloud.hosts[i]) || server->wish == SIM_WISH_OTHER) {
+        if (has_newest(server, &cloud.hosts[i]) || server->wish == SIM_WISH_OTHER ||
+            server->wish == SIM_WISH_DELETED) {
             update(server);
             return true;
         }
@@ -315,7 +335,7 @@ carry_out(const Request *request, GError **error)
 {
     Domain *domain = domain_of(request->server, request->host);
 
-    if (request->host->off) {
+    if (request->host->off || request->host->libvirtd_down) {
         return refuse(error, UNAVAILABLE, "the host is off");
     }
     if (request->what != DEFINE && domain->definition == 0) {
@@ -372,7 +392,7 @@ static bool
 reach(const SimHost *host, GError **error)
 {
     sim_sleep(host->off ? AWAY_US : cloud.call_us / 2);
-    return (!host->off && !cloud.away) || no_answer(error);
+    return (!host->off && !host->libvirtd_down && !cloud.away) || no_answer(error);
 }
 
 /* The engines look at each host every two seconds: these calls do not count, what follows them
@@ -393,11 +413,43 @@ end_read(const SimHost *host, SimFault fault, GError **error)
     return (fault == SIM_FAULT_NONE && !host->off) || no_answer(error);
 }
 
+/* A definition begins a move. Returns: (nullable) from which host. */
+static const SimHost *
+find_source(const SimServer *server, const SimHost *target)
+{
+    if (server->wish != SIM_WISH_ON || server->copies != 0 || server->last_ran_on == target) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        const SimHost *host = &cloud.hosts[i];
+
+        if (host != server->last_ran_on && host->off && has_newest(server, host)) {
+            return NULL; /* it may have been on its way to that one */
+        }
+    }
+    return server->last_ran_on;
+}
+
+static void
+check_wishes(const Request *request)
+{
+    const SimHost *source =
+        request->what == DEFINE ? find_source(request->server, request->host) : NULL;
+
+    if (source != NULL) {
+        check_act(SIM_ACT_EVACUATE, source);
+    } else if (request->what <= RESUME) {
+        check_restart(request->server, request->host);
+    }
+}
+
 static bool
 request(MskComputeCall *call, Request request, GError **error)
 {
     g_autofree char *what = g_strdup_printf("%s %s on %s", names[request.what],
                                             request.server->uuid, request.host->name);
+
+    check_wishes(&request);
     SimFault fault = sim_begin_call(what);
     g_autoptr(GError) reason = NULL;
     bool done = false;
@@ -682,6 +734,22 @@ sim_guest_start(SimServer *server)
     }
 }
 
+bool
+sim_guest_start_on(SimServer *server, SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        if (domain_of(server, &cloud.hosts[i])->autostart == MSK_AUTOSTART_ON) {
+            return false; /* libvirt would start it a second time */
+        }
+    }
+    sim_log("an operator starts %s on %s", server->uuid, host->name);
+    domain_of(server, host)->definition = owners[index_of(server)].definition;
+    server->wish = SIM_WISH_ON;
+    server->job++;
+    boot(server, host);
+    return true;
+}
+
 void
 sim_guest_pause(SimServer *server, MskVmState vm_state)
 {
@@ -751,6 +819,7 @@ migrate_later(void *data)
     }
     sim_log("%s is migrated from %s to %s", server->uuid, source->name, job->target->name);
     server->copies = bit(job->target);
+    server->last_ran_on = job->target;
     *domain_of(server, job->target) =
         (Domain){.definition = domain->definition, .vm_state = domain->vm_state};
     if (job->undefine) {
@@ -792,6 +861,9 @@ sim_libvirt_boot(SimHost *host)
     sim_log("%s is started again", host->name);
     host->off = false;
     daemons[host - cloud.hosts].booted_us = sim_now_us();
+    if (cloud.on_power != NULL) {
+        cloud.on_power(host, true);
+    }
     sim_libvirt_restart(host);
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];

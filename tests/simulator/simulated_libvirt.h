@@ -23,6 +23,9 @@ void sim_guest_crash(SimServer *server);
 void sim_guest_halt(SimServer *server); /* a disk fails, or its guest hangs */
 void sim_guest_stop(SimServer *server);
 void sim_guest_start(SimServer *server);
+/** sim_guest_start_on: an operator defines and starts one that runs nowhere.
+ *  Returns: false if that is not safe. */
+bool sim_guest_start_on(SimServer *server, SimHost *host);
 void sim_guest_pause(SimServer *server, MskVmState vm_state);
 void sim_guest_resume(SimServer *server);
 void sim_guest_redefine(SimServer *server); /* once it is off: it is another server then */

@@ -11,6 +11,75 @@ runs_on(const SimServer *server, const SimHost *host)
     return (server->copies & (1u << (host - cloud.hosts))) != 0;
 }
 
+int64_t (*sim_monitor_delay)(void);
+
+/* ---- reports that are repeated ----------------------------------------------------------- */
+
+typedef struct Report {
+    SimServer *server;
+    SimHost *host;
+    const char *event;
+    const char *detail;
+    /** is_true: whether the monitor still has a reason to post it. */
+    bool (*is_true)(const struct Report *self);
+    unsigned life;
+    int64_t happened_us;
+    int64_t delay_us; /* until it is posted first; 0: it has been */
+} Report;
+
+/* Returns: whether the monitor is done with it. */
+static bool
+post(const Report *report)
+{
+    SimServer *server = report->server;
+    MskStoreResult answer =
+        sim_report_event(server, report->host, report->event, report->detail, report->happened_us);
+
+    if (sim_is_kept(answer) && g_str_equal(report->detail, MSK_VM_EVENT_STORAGE_FAILED) &&
+        server->storage_reported_us == 0) {
+        server->storage_reported_us = sim_now_us();
+    }
+    return answer == MSK_STORE_DONE || !cloud.is_history;
+}
+
+static void
+repeat(void *data)
+{
+    g_autofree Report *report = data;
+
+    sim_sleep(report->delay_us);
+    while (report->host->off && report->delay_us > 0) {
+        sim_sleep(SECOND); /* it is in the spool */
+    }
+    bool is_done = report->delay_us > 0 && post(report);
+
+    for (int64_t pause_us = SECOND; !is_done; pause_us = MIN(2 * pause_us, 15 * SECOND)) {
+        sim_sleep(pause_us);
+        is_done = !report->is_true(report) || (!report->host->off && post(report));
+    }
+}
+
+static void
+submit(Report report)
+{
+    report.life = report.server->life;
+    report.happened_us = sim_now_us();
+    if (report.delay_us > 0 || !post(&report)) {
+        sim_start_on_site(repeat, g_memdup2(&report, sizeof report));
+    }
+}
+
+/* ---- hosts ------------------------------------------------------------------------------- */
+
+static bool
+is_still_off(const Report *report)
+{
+    const SimServer *server = report->server;
+
+    return server->life == report->life && server->host == report->host && server->copies == 0 &&
+           server->vm_state != MSK_VM_DELETED;
+}
+
 void
 sim_monitor_host_goes_down(const SimHost *host)
 {
@@ -19,6 +88,7 @@ sim_monitor_host_goes_down(const SimHost *host)
 
         if (runs_on(server, host)) {
             server->ran_on |= 1u << (host - cloud.hosts);
+            server->lost_with = host;
             server->paused_by_storage = false;
             server->had_io_errors = false;
         }
@@ -26,15 +96,17 @@ sim_monitor_host_goes_down(const SimHost *host)
 }
 
 void
-sim_monitor_host_booted(const SimHost *host)
+sim_monitor_host_booted(SimHost *host)
 {
     unsigned bit = 1u << (host - cloud.hosts);
+    int64_t delay_us = sim_monitor_delay != NULL ? sim_monitor_delay() : 0;
 
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
         if ((server->ran_on & bit) != 0 && cloud.has_monitors) {
-            (void) sim_report_event(server, host, "LIFECYCLE", MSK_VM_EVENT_HOST_BOOTED);
+            submit((Report){server, host, "LIFECYCLE", MSK_VM_EVENT_HOST_BOOTED, is_still_off,
+                            .delay_us = delay_us});
         }
         server->ran_on &= ~bit;
     }
@@ -43,11 +115,17 @@ sim_monitor_host_booted(const SimHost *host)
 void
 sim_host_shut_down(SimHost *host)
 {
+    unsigned n_deaths = host->n_deaths;
+
     sim_log("%s shuts down", host->name);
     for (unsigned i = 0; i < cloud.n_servers; i++) {
-        if (runs_on(&cloud.servers[i], host)) {
-            (void) sim_report_event(&cloud.servers[i], host, "LIFECYCLE",
-                                    MSK_VM_EVENT_HOST_STOPPING);
+        SimServer *server = &cloud.servers[i];
+
+        /* Without the notification, the stop looks like the owner's. */
+        if (runs_on(server, host) &&
+            !sim_is_kept(sim_report_event(server, host, "LIFECYCLE", MSK_VM_EVENT_HOST_STOPPING,
+                                          sim_now_us()))) {
+            server->is_given_up = true;
         }
     }
     sim_monitor_host_goes_down(host);
@@ -62,28 +140,49 @@ sim_host_shut_down(SimHost *host)
             server->powered_itself_off = false;
         }
     }
-    sim_sleep(120 * SECOND);
-    sim_power_off(host);
+    sim_sleep(cloud.shutdown_us);
+    if (host->n_deaths == n_deaths) {
+        sim_power_off(host);
+    }
 }
 
-bool
+/* ---- storage ----------------------------------------------------------------------------- */
+
+static bool
+is_without_storage(const Report *report)
+{
+    return report->server->storage_failed_on == report->host;
+}
+
+static bool
+has_storage(const Report *report)
+{
+    return report->server->storage_failed_on == NULL;
+}
+
+static bool
+still_has_errors(const Report *report)
+{
+    return has_storage(report) && report->server->life == report->life;
+}
+
+void
 sim_storage_fail(SimServer *server, bool pauses)
 {
-    if (!sim_report_event(server, server->host, "IO_ERROR", MSK_VM_EVENT_STORAGE_FAILED)) {
-        return false;
-    }
     sim_log("the storage of %s fails", server->uuid);
     server->storage_failed_on = server->host;
+    server->storage_reported_us = 0;
     server->paused_by_storage = server->paused_by_storage || pauses;
     server->had_io_errors = server->had_io_errors || !pauses;
     server->hangs = server->hangs || !pauses;
-    return true;
+    submit((Report){server, server->host, "IO_ERROR", MSK_VM_EVENT_STORAGE_FAILED,
+                    .is_true = is_without_storage});
 }
 
 void
 sim_storage_restore(SimServer *server)
 {
-    const SimHost *host = server->storage_failed_on;
+    SimHost *host = &cloud.hosts[server->storage_failed_on - cloud.hosts];
 
     while (host->off) {
         sim_sleep(SECOND); /* its monitor is on that host */
@@ -93,7 +192,7 @@ sim_storage_restore(SimServer *server)
     sim_log("the storage of %s works again", server->uuid);
     server->storage_failed_on = NULL;
     server->impaired_life = had_errors ? server->life : server->impaired_life;
-    (void) sim_report_event(server, host, "IO_ERROR",
-                            had_errors ? MSK_VM_EVENT_HAD_IO_ERRORS
-                                       : MSK_VM_EVENT_STORAGE_RESTORED);
+    submit((Report){server, host, "IO_ERROR",
+                    had_errors ? MSK_VM_EVENT_HAD_IO_ERRORS : MSK_VM_EVENT_STORAGE_RESTORED,
+                    .is_true = had_errors ? still_has_errors : has_storage});
 }

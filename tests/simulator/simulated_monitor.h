@@ -6,15 +6,17 @@
 
 #include "simulated_cloud.h"
 
+/** sim_monitor_delay: (nullable) Returns: how long after a boot the monitor reaches the API. */
+extern int64_t (*sim_monitor_delay)(void);
+
 /** sim_monitor_host_goes_down: it remembers which servers ran there. */
 void sim_monitor_host_goes_down(const SimHost *host);
 /** sim_monitor_host_booted: and reports them, if the cloud has monitors. */
-void sim_monitor_host_booted(const SimHost *host);
+void sim_monitor_host_booted(SimHost *host);
 
-/** sim_host_shut_down: in good order: it stops its servers first. Blocks for two minutes. */
+/** sim_host_shut_down: in good order: it stops its servers first. Blocks. */
 void sim_host_shut_down(SimHost *host);
 
-/** sim_storage_fail: @pauses: otherwise its guest is given errors.
- *  Returns: false, and nothing has happened, if the API has refused the notification. */
-bool sim_storage_fail(SimServer *server, bool pauses);
+/** sim_storage_fail: @pauses: otherwise its guest is given errors. */
+void sim_storage_fail(SimServer *server, bool pauses);
 void sim_storage_restore(SimServer *server);

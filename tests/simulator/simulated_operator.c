@@ -6,11 +6,20 @@
 #include "engine/host/operator_commands.h"
 #include "simulated_libvirt.h"
 #include "simulation.h"
+#include "store/records/claims.h"
 #include "store/records/pauses.h"
 
 #define USER "operator"
 
 typedef bool (*Command)(const MskOperator *who, const MskHostRecord *status, GError **error);
+
+static char refusal[1000];
+
+const char *
+sim_last_refusal(void)
+{
+    return refusal;
+}
 
 static void
 say(const char *line)
@@ -26,6 +35,10 @@ run(const char *name, Command command, const SimHost *host)
     g_autoptr(MskHostRecord) status = sim_host_status(host->name);
     g_autoptr(GError) error = NULL;
     MskEngineSettings settings = {0};
+
+    if (status == NULL) {
+        return false;
+    }
     MskRecoveryContext context = {.store = sim_store(),
                                   .compute =
                                       cloud.is_libvirt ? sim_libvirt_new() : sim_compute_new(),
@@ -37,6 +50,7 @@ run(const char *name, Command command, const SimHost *host)
     bool done = command(&(MskOperator){&context, USER, say}, status, &error);
 
     sim_log("%s %s: %s", name, host->name, done ? "done" : error->message);
+    (void) g_strlcpy(refusal, done ? "" : error->message, sizeof refusal); /* enough of it */
     msk_backends_close(&context);
     msk_compute_free(context.compute);
     msk_engine_settings_clear(&settings);
@@ -71,6 +85,25 @@ bool
 sim_return(const SimHost *host)
 {
     return run("return", msk_return_host, host);
+}
+
+bool
+sim_retry(const char *notification_uuid)
+{
+    bool done = msk_store_retry_now(sim_store(), notification_uuid, NULL) == MSK_STORE_DONE;
+
+    sim_log("recovery retry %s: %s", notification_uuid, done ? "done" : "refused");
+    return done;
+}
+
+bool
+sim_cancel(const char *notification_uuid)
+{
+    bool done =
+        msk_store_cancel(sim_store(), notification_uuid, "Cancelled.", NULL) == MSK_STORE_DONE;
+
+    sim_log("recovery cancel %s: %s", notification_uuid, done ? "done" : "refused");
+    return done;
 }
 
 void

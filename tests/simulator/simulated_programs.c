@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "simulated_programs.h"
 
+#include <errno.h>
+#include <poll.h>
 #include <string.h>
 
 #include "fence/fence_agent.h"
+#include "properties.h"
 #include "system/child_process.h"
 
 #define MAX_PROGRAMS 8
@@ -16,8 +19,6 @@ static struct {
     unsigned n_runs;
 } programs[MAX_PROGRAMS];
 static unsigned n_programs;
-static SimHost *fenced_host;
-static unsigned n_fence_failures;
 
 void
 sim_add_program(const char *name, int64_t takes_us, unsigned n_failures, bool repeatable,
@@ -41,8 +42,12 @@ __wrap_msk_child_process_run(const MskChildRun *run, int *ret_status)
     g_autofree char *name = g_path_get_basename(run->path);
     unsigned i = 0;
 
-    while (strcmp(programs[i].name, name) != 0) {
+    while (i < n_programs && strcmp(programs[i].name, name) != 0) {
         i++;
+    }
+    if (i == n_programs) { /* the forecast looks for Pacemaker */
+        *ret_status = ENOENT;
+        return MSK_CHILD_NOT_STARTED;
     }
     if (programs[i].n_runs++ > 0 && !programs[i].repeatable) {
         sim_fail("program %s is run a second time", name);
@@ -63,28 +68,54 @@ __wrap_msk_child_process_run(const MskChildRun *run, int *ret_status)
 void
 sim_add_fence_device(SimHost *host, unsigned n_failures)
 {
-    host->control_attributes = g_strdup("{\"fencing\": [{\"agent\": \"fence_ipmilan\"}]}");
-    fenced_host = host;
-    n_fence_failures = n_failures;
+    host->control_attributes =
+        g_strdup_printf("{\"fencing\": [{\"agent\": \"fence_ipmilan\", \"ip\": \"10.0.0.%d\"}]}",
+                        (int) (host - cloud.hosts));
+    host->fence = SIM_FENCE_WORKS;
+    host->n_fence_failures = n_failures;
+}
+
+static void
+hang(const MskFenceAgentRun *run)
+{
+    struct pollfd cancel = {.fd = run->cancel_fd, .events = POLLIN};
+
+    for (unsigned s = 0; s < run->device->timeout_s && poll(&cancel, 1, 0) == 0; s++) {
+        sim_sleep(SECOND);
+    }
+}
+
+static MskFenceResult
+switch_power(const MskFenceAgentRun *run, SimHost *host)
+{
+    if (host->fence == SIM_FENCE_HANGS) {
+        hang(run);
+        return MSK_FENCE_TIMEOUT;
+    }
+    sim_sleep(SECOND);
+    if (host->n_fence_failures > 0 || host->fence == SIM_FENCE_FAILS) {
+        host->n_fence_failures -= host->n_fence_failures > 0 ? 1 : 0;
+        return MSK_FENCE_ERROR;
+    }
+    if (run->verb == MSK_FENCE_VERB_OFF) {
+        sim_power_off(host);
+    }
+    return run->verb == MSK_FENCE_VERB_STATUS && host->off ? MSK_FENCE_IS_OFF : MSK_FENCE_DONE;
 }
 
 MskFenceResult __wrap_msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_said);
 MskFenceResult
 __wrap_msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_said)
 {
+    SimHost *host = &cloud.hosts[g_ascii_digit_value(strrchr(run->device->input, '.')[1])];
+
+    if (run->verb == MSK_FENCE_VERB_OFF) {
+        check_act(SIM_ACT_FENCE, host);
+    }
     SimFault fault = sim_begin_call("fence");
+    MskFenceResult result = switch_power(run, host);
 
     *ret_said = g_strdup("");
-    sim_sleep(SECOND);
-    if (n_fence_failures > 0) {
-        n_fence_failures--;
-        sim_end_call(fault);
-        return MSK_FENCE_ERROR;
-    }
-    if (run->verb == MSK_FENCE_VERB_OFF && !fenced_host->off) {
-        sim_power_off(fenced_host);
-    }
     sim_end_call(fault);
-    return run->verb == MSK_FENCE_VERB_STATUS && fenced_host->off ? MSK_FENCE_IS_OFF
-                                                                  : MSK_FENCE_DONE;
+    return result;
 }

@@ -26,7 +26,7 @@ struct MskTask {
     int64_t until_us;      /* when it goes on without being woken; INT64_MAX: never */
 };
 
-static GPtrArray *tasks; /* those that ran last come last */
+static GPtrArray *tasks;       /* those that ran last come last */
 static GPtrArray *free_stacks; /* of tasks that have ended */
 static MskTask *current;
 static G_GNUC_UNUSED MskTask *left; /* the one that ran before */
@@ -185,7 +185,7 @@ run(void)
     wake(self);
     g_ptr_array_remove(tasks, self);
     g_ptr_array_add(free_stacks, self->stack); /* only another task can take it */
-    wait_until(NULL, INT64_MAX); /* for ever */
+    wait_until(NULL, INT64_MAX);               /* for ever */
 }
 
 static MskTask *

@@ -18,7 +18,8 @@ typedef struct {
     int64_t clock_us;  /* how far its clock is ahead */
     int64_t booted_us; /* when it was started, before the simulation: where msk_now_us() begins */
     bool crashed;
-    bool is_engine; /* its calls can fail, see simulation.h */
+    bool is_engine;             /* its calls can fail, see simulation.h */
+    const struct SimHost *host; /* (nullable) the compute host that an engine runs on */
 } SimMachine;
 
 /* Uuids are numbers before this. */

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "engine/core/engine.h"
 #include "engine/core/engine_settings.h"
+#include "properties.h"
 #include "simulated_database.h"
 #include "simulated_libvirt.h"
 #include "store/records/claims.h"
@@ -30,19 +31,22 @@
 
 SimTrouble trouble;
 
-static SimMachine site = {.name = "site"}; /* where monitors, the API and the test itself run */
+static SimMachine outside = {.name = "site"}; /* where monitors, the API and the test itself run */
 SimMachine database = {.name = "database"};
 static struct {
     SimMachine machine;
     MskEngine *engine; /* (nullable) */
+    int64_t started_us;
 } engines[MAX_ENGINES];
 static unsigned n_engines;
 
 static char *directory;
 static GPtrArray *options;
 static MskStore *store; /* of the API and all engines */
-static char *segment_uuid;
+static const char *recovery_method;
+static char *segment_uuids[2];
 static SimOutput output;
+static char *label; /* (nullable) */
 static GString *history;
 static unsigned *n_calls; /* of the last simulation, shared with its process */
 
@@ -91,7 +95,9 @@ sim_fail(const char *format, ...)
     va_start(arguments, format);
     g_autofree char *text = g_strdup_vprintf(format, arguments);
     va_end(arguments);
-    output = SIM_SHOW_LOG;
+    if (output == SIM_SHOW_VERDICT) {
+        g_string_printf(history, "# %s: WRONG: %s\n", label, text);
+    }
     sim_log("WRONG: %s", text);
     leave(1, true);
 }
@@ -151,6 +157,13 @@ sim_init(void)
     g_assert(n_calls != MAP_FAILED);
 }
 
+void
+sim_set_label(const char *text)
+{
+    g_free(label);
+    label = g_strdup(text);
+}
+
 bool
 sim_run_alone(void (*simulate)(void *data), void *data, SimOutput wanted, unsigned *ret_n_calls)
 {
@@ -165,15 +178,24 @@ sim_run_alone(void (*simulate)(void *data), void *data, SimOutput wanted, unsign
         output = wanted;
         msk_log_set_level(output == SIM_SHOW_VERDICT ? MSK_LOG_CRITICAL : MSK_LOG_INFO);
         msk_log_set_sink(on_log, NULL);
-        sim_run(&site, simulate, data);
+        sim_run(&outside, simulate, data);
         *n_calls = trouble.n_calls;
         leave(0, output == SIM_SHOW_LOG);
     }
     g_assert_cmpint(waitpid(child, &status, 0), ==, child);
+    if (wanted == SIM_SHOW_VERDICT && WIFSIGNALED(status)) {
+        g_print("# %s: WRONG: it has ended with signal %d\n", label, WTERMSIG(status));
+    }
     if (ret_n_calls != NULL) {
         *ret_n_calls = *n_calls;
     }
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
+}
+
+void
+sim_start_on_site(void (*func)(void *data), void *data)
+{
+    sim_start(&outside, func, data);
 }
 
 /* ---- what goes wrong with a call --------------------------------------------------------- */
@@ -191,10 +213,17 @@ sim_is_late(SimFault fault)
 }
 
 static void
-restart_engine(G_GNUC_UNUSED void *data)
+restart_engine(void *data)
 {
+    const SimMachine *crashed = data;
+    unsigned n_deaths = crashed->host != NULL ? crashed->host->n_deaths : 0;
+
     sim_sleep(RESTART_US);
-    sim_start_engine(0);
+    if (crashed->host == NULL) {
+        sim_start_engine(crashed->clock_us);
+    } else if (crashed->host->n_deaths == n_deaths) {
+        sim_start_engine_on(crashed->host);
+    }
 }
 
 static void G_GNUC_NORETURN
@@ -204,7 +233,7 @@ crash(void)
 
     sim_log("this engine crashes");
     machine->crashed = true;
-    sim_start(&site, restart_engine, NULL);
+    sim_start(&outside, restart_engine, machine);
     sim_sleep(0); /* for ever */
     g_assert_not_reached();
 }
@@ -311,7 +340,7 @@ __wrap_msk_store_claim_finish(MskStore *self, const MskClaimRef *ref, MskNotific
         __real_msk_store_claim_finish(self, ref, status, message, next_try_us, book, flow, error);
 
     if (result == MSK_STORE_DONE && status == MSK_NOTIFICATION_FINISHED) {
-        SimMachine *engine = sim_enter(&site);
+        SimMachine *engine = sim_enter(&outside);
         g_autoptr(MskNotification) notification = sim_notification(ref->notification_uuid);
 
         (void) sim_enter(engine);
@@ -320,33 +349,43 @@ __wrap_msk_store_claim_finish(MskStore *self, const MskClaimRef *ref, MskNotific
     return result;
 }
 
-static void
-add_host_row(const SimHost *host)
+const char *
+sim_segment_uuid(unsigned segment)
+{
+    if (segment_uuids[segment] == NULL) {
+        MskSegment row = {.name = g_strdup(segment == 0 ? "segment" : "second"),
+                          .service_type = g_strdup("COMPUTE"),
+                          .recovery_method = g_strdup(segment == 0 ? recovery_method : "auto"),
+                          .enabled = true};
+
+        g_assert_cmpint(msk_store_segment_create(store, &row, NULL), ==, MSK_STORE_DONE);
+        segment_uuids[segment] = row.uuid;
+    }
+    return segment_uuids[segment];
+}
+
+bool
+sim_add_host_row(const SimHost *host)
 {
     MskHost row = {.name = g_strdup(host->name),
                    .type = g_strdup("COMPUTE"),
                    .control_attributes = g_strdup(
                        host->control_attributes != NULL ? host->control_attributes : "SSH"),
-                   .failover_segment_id = g_strdup(segment_uuid),
+                   .failover_segment_id = g_strdup(sim_segment_uuid(host->segment)),
                    .reserved = host->reserved};
     g_autoptr(GError) error = NULL;
+    MskStoreResult result = msk_store_host_create(store, &row, &error);
 
-    g_assert_cmpint(msk_store_host_create(store, &row, &error), ==, MSK_STORE_DONE);
+    g_assert_no_error(error);
+    return result == MSK_STORE_DONE;
 }
 
 void
 sim_begin(const char *method)
 {
-    MskSegment segment = {.name = g_strdup("segment"),
-                          .service_type = g_strdup("COMPUTE"),
-                          .recovery_method = g_strdup(method),
-                          .enabled = true};
-    g_autoptr(GError) error = NULL;
-
-    g_assert_cmpint(msk_store_segment_create(store, &segment, &error), ==, MSK_STORE_DONE);
-    segment_uuid = segment.uuid;
+    recovery_method = method;
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
-        add_host_row(&cloud.hosts[i]);
+        g_assert_true(sim_add_host_row(&cloud.hosts[i]));
     }
     sim_cloud_begin();
     sim_libvirt_begin();
@@ -379,7 +418,7 @@ sim_host_row(const char *name)
     MskHost *host = NULL;
     g_autoptr(GError) error = NULL;
 
-    g_assert_cmpint(msk_store_host_get_by_name(store, name, &host, &error), ==, MSK_STORE_DONE);
+    g_assert_cmpint(msk_store_host_get_by_name(store, name, &host, &error), !=, MSK_STORE_FAILED);
     return host;
 }
 
@@ -395,7 +434,8 @@ sim_host_status(const char *name)
     g_autoptr(MskHost) row = sim_host_row(name);
     MskHostRecord *status = NULL;
 
-    g_assert_cmpint(msk_store_host_record(store, row->uuid, &status, NULL), ==, MSK_STORE_DONE);
+    g_assert(row == NULL ||
+             msk_store_host_record(store, row->uuid, &status, NULL) != MSK_STORE_FAILED);
     return status;
 }
 
@@ -497,43 +537,138 @@ run_engine(void *data)
     msk_engine_run(*engine);
 }
 
-void
-sim_start_engine(int64_t clock_us)
+static void
+start_engine(int64_t clock_us, const SimHost *host)
 {
     unsigned i = n_engines++;
 
     g_assert_cmpuint(n_engines, <=, MAX_ENGINES);
-    engines[i].machine = (SimMachine){.name = g_strdup_printf("engine %u", i + 1),
+    engines[i].machine = (SimMachine){.name = host != NULL ? g_strdup(host->name)
+                                                           : g_strdup_printf("engine %u", i + 1),
                                       .clock_us = clock_us,
                                       .booted_us = (i + 1) * INT64_C(86400) * SECOND,
-                                      .is_engine = true};
+                                      .is_engine = true,
+                                      .host = host};
+    engines[i].started_us = MAX(sim_now_us(), 1);
     sim_start(&engines[i].machine, run_engine, &engines[i].engine);
 }
 
-/* ---- monitors ---------------------------------------------------------------------------- */
-
-static char *
-report(const SimHost *host, const char *type, char *payload, int64_t happened_us)
+void
+sim_start_engine(int64_t clock_us)
 {
-    MskNotification notification = {.generated_time_us =
-                                        g_get_real_time() - (sim_now_us() - happened_us),
-                                    .type = g_strdup(type),
-                                    .payload = payload};
-    g_autoptr(GError) error = NULL;
-    MskStoreResult result =
-        msk_store_notification_create(store, host->name, DUPLICATE_S, &notification, &error);
+    start_engine(clock_us, NULL);
+}
 
-    g_assert_no_error(error);
-    sim_log("%s reports: %s %s: %s", host->name, type, notification.payload,
-            result == MSK_STORE_DONE             ? "accepted"
-            : result == MSK_STORE_ON_MAINTENANCE ? "the host is on maintenance"
-                                                 : "it is known");
+void
+sim_start_engine_on(const SimHost *host)
+{
+    start_engine(outside.clock_us + host->clock_us, host);
+}
+
+void
+sim_end_engines_on(const SimHost *host)
+{
+    for (unsigned i = 0; i < n_engines; i++) {
+        engines[i].machine.crashed = engines[i].machine.crashed || engines[i].machine.host == host;
+    }
+}
+
+int64_t
+sim_engine_since_us(const SimHost *host)
+{
+    for (unsigned i = 0; i < n_engines && !trouble.database_away; i++) {
+        if (!engines[i].machine.crashed && (host == NULL || engines[i].machine.host == host)) {
+            return MAX(engines[i].started_us, trouble.database_back_us);
+        }
+    }
+    return 0;
+}
+
+void
+sim_step_engine_clocks(int64_t step_us)
+{
+    for (unsigned i = 0; i < n_engines; i++) {
+        engines[i].machine.clock_us += engines[i].machine.host == NULL ? step_us : 0;
+    }
+}
+
+void
+sim_reload(const char *option)
+{
+    sim_log("the engines are reloaded with %s", option);
+    sim_set(option);
+    g_autoptr(MskConfig) config = sim_config();
+
+    for (unsigned i = 0; i < n_engines; i++) {
+        if (engines[i].engine != NULL && !engines[i].machine.crashed) {
+            msk_engine_reload(engines[i].engine, config);
+        }
+    }
+}
+
+void
+sim_wake_engines(void)
+{
     for (unsigned i = 0; i < n_engines; i++) {
         if (engines[i].engine != NULL && !engines[i].machine.crashed) {
             msk_engine_wake(engines[i].engine);
         }
     }
-    return result == MSK_STORE_DONE ? notification.uuid : NULL;
+}
+
+/* ---- monitors ---------------------------------------------------------------------------- */
+
+MskStoreResult
+sim_post(const SimHost *host, const char *type, const char *payload, int64_t generated_us,
+         char **ret_uuid)
+{
+    g_autoptr(MskNotification) notification = g_new0(MskNotification, 1);
+    g_autoptr(MskHost) row = cloud.has_python_api ? sim_host_row(host->name) : NULL;
+    g_autoptr(GError) error = NULL;
+
+    notification->generated_time_us = generated_us;
+    notification->type = g_strdup(type);
+    notification->payload = g_strdup(payload);
+    MskStoreResult result =
+        row != NULL && row->on_maintenance
+            ? MSK_STORE_ON_MAINTENANCE
+            : msk_store_notification_create(store, host->name, DUPLICATE_S, notification, &error);
+
+    g_assert_no_error(error);
+    sim_log("%s reports: %s %s: %s", host->name, type, payload,
+            result == MSK_STORE_DONE             ? "accepted"
+            : result == MSK_STORE_ON_MAINTENANCE ? "the host is on maintenance"
+            : result == MSK_STORE_NOT_FOUND      ? "the host is in no segment"
+                                                 : "it is known");
+    sim_wake_engines();
+    if (result == MSK_STORE_DONE && ret_uuid != NULL) {
+        *ret_uuid = g_strdup(notification->uuid);
+    }
+    return result;
+}
+
+bool
+sim_is_kept(MskStoreResult answer)
+{
+    return answer == MSK_STORE_DONE ||
+           (cloud.is_history && !cloud.has_python_api && answer != MSK_STORE_NOT_FOUND);
+}
+
+static int64_t
+monitor_time_us(const SimHost *host, int64_t happened_us)
+{
+    return g_get_real_time() + host->clock_us - (sim_now_us() - happened_us);
+}
+
+/* @payload: (transfer full) */
+static char *
+report(const SimHost *host, const char *type, char *payload, int64_t happened_us)
+{
+    char *uuid = NULL;
+
+    (void) sim_post(host, type, payload, monitor_time_us(host, happened_us), &uuid);
+    g_free(payload);
+    return uuid;
 }
 
 char *
@@ -555,28 +690,28 @@ sim_report_server(SimServer *server, const SimHost *host, SimIncident incident, 
     return uuid;
 }
 
-bool
+MskStoreResult
 sim_report_event(const SimServer *server, const SimHost *host, const char *event,
-                 const char *detail)
+                 const char *detail, int64_t happened_us)
 {
-    if (segment_uuid == NULL) { /* the history has not begun */
-        return false;
+    if (recovery_method == NULL) { /* the simulation has not begun */
+        return MSK_STORE_NOT_FOUND;
     }
-    SimMachine *caller = sim_enter(&site);
-    g_autofree char *uuid = report(host, "VM",
-                                   g_strdup_printf("{\"event\": \"%s\", \"instance_uuid\": \"%s\", "
-                                                   "\"vir_domain_event\": \"%s\"}",
-                                                   event, server->uuid, detail),
-                                   sim_now_us());
+    SimMachine *caller = sim_enter(&outside);
+    g_autofree char *payload = g_strdup_printf(
+        "{\"event\": \"%s\", \"instance_uuid\": \"%s\", \"vir_domain_event\": \"%s\"}", event,
+        server->uuid, detail);
+    MskStoreResult answer = sim_post(host, "VM", payload, monitor_time_us(host, happened_us), NULL);
 
     (void) sim_enter(caller);
-    return uuid != NULL;
+    return answer;
 }
 
 bool
 sim_report_shutdown(const SimServer *server)
 {
-    return sim_report_event(server, server->host, "LIFECYCLE", "STOPPED_SHUTDOWN");
+    return sim_is_kept(
+        sim_report_event(server, server->host, "LIFECYCLE", "STOPPED_SHUTDOWN", sim_now_us()));
 }
 
 char *

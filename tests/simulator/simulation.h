@@ -28,13 +28,20 @@ typedef enum {
     SIM_SHOW_LOG,
 } SimOutput;
 
+/** sim_set_label: what SIM_SHOW_VERDICT calls the next simulations. */
+void sim_set_label(const char *text);
+
 /**
  * sim_run_alone: runs @simulate(@data) in a process of its own.
  * @ret_n_calls: (out) (nullable) how many calls the engines made.
  *
  * Returns: whether it went well.
  */
-bool sim_run_alone(void (*simulate)(void *data), void *data, SimOutput wanted, unsigned *ret_n_calls);
+bool sim_run_alone(void (*simulate)(void *data), void *data, SimOutput wanted,
+                   unsigned *ret_n_calls);
+
+/** sim_start_on_site: a task that does not end with the engine that has caused it. */
+void sim_start_on_site(void (*func)(void *data), void *data);
 
 void sim_log(const char *format, ...) G_GNUC_PRINTF(1, 2);
 /** sim_fail: ends the simulation: something is not as it has to be. */
@@ -60,6 +67,7 @@ typedef struct {
     GRand *random;    /* (nullable) calls go wrong by chance, */
     double chance;    /* this one */
     bool database_away;
+    int64_t database_back_us; /* when its last outage ended */
 } SimTrouble;
 
 extern SimTrouble trouble;
@@ -84,6 +92,32 @@ void sim_add_executable(const char *name);
 void sim_begin(const char *method);
 /** sim_start_engine: @clock_us: how far its machine's clock is ahead. */
 void sim_start_engine(int64_t clock_us);
+/** sim_start_engine_on: on a compute host, with which it dies. */
+void sim_start_engine_on(const SimHost *host);
+/** sim_end_engines_on: their host has lost its power. */
+void sim_end_engines_on(const SimHost *host);
+/** sim_engine_since_us: Returns: since when an engine runs on @host, and reaches the database; 0 if
+ *  none does. @host: (nullable) NULL for any machine. */
+int64_t sim_engine_since_us(const SimHost *host);
+/** sim_step_engine_clocks: of the engines on control hosts. */
+void sim_step_engine_clocks(int64_t step_us);
+/** sim_reload: sets an option of [host_failure], and reloads the engines. */
+void sim_reload(const char *option);
+/** sim_wake_engines: as the API and masakari-manage do. */
+void sim_wake_engines(void);
+
+/** sim_segment_uuid: @segment: 0 or 1; the second one is created when it is first asked for. */
+const char *sim_segment_uuid(unsigned segment);
+/** sim_add_host_row: to its segment. Returns: false if that is refused. */
+bool sim_add_host_row(const SimHost *host);
+
+/** sim_post: a monitor posts a notification. @payload: JSON. @generated_us: by its clock.
+ *  @ret_uuid: (out) (nullable) (transfer full) set with DONE.
+ *  Returns: DONE, ON_MAINTENANCE, DUPLICATE, NOT_FOUND (the host is in no segment). */
+MskStoreResult sim_post(const SimHost *host, const char *type, const char *payload,
+                        int64_t generated_us, char **ret_uuid);
+/** sim_is_kept: whether the engines can learn of a notification that got this answer. */
+bool sim_is_kept(MskStoreResult answer);
 
 typedef enum { SIM_IS_DOWN, SIM_HANGS } SimIncident;
 
@@ -92,11 +126,11 @@ typedef enum { SIM_IS_DOWN, SIM_HANGS } SimIncident;
  *  NULL when it was refused. */
 char *sim_report_server(SimServer *server, const SimHost *host, SimIncident incident,
                         int64_t happened_us);
-/** sim_report_shutdown: the orderly end of its QEMU process. Returns: whether it was accepted. */
+/** sim_report_shutdown: the orderly end of its QEMU process. Returns: sim_is_kept(). */
 bool sim_report_shutdown(const SimServer *server);
-/** sim_report_event: any other event of a server. Returns: whether it was accepted. */
-bool sim_report_event(const SimServer *server, const SimHost *host, const char *event,
-                      const char *detail);
+/** sim_report_event: any other event of a server. Returns: as sim_post(). */
+MskStoreResult sim_report_event(const SimServer *server, const SimHost *host, const char *event,
+                                const char *detail, int64_t happened_us);
 char *sim_report_host(const SimHost *host, bool fenced, int64_t happened_us);
 char *sim_report_host_missed(const SimHost *host); /* its cluster has not fenced it */
 char *sim_report_process(const SimHost *host, const char *name, int64_t happened_us);
@@ -105,8 +139,9 @@ char *sim_report_process(const SimHost *host, const char *name, int64_t happened
 MskNotification *sim_notification(const char *uuid);
 /** sim_notifications: Returns: (transfer full) (element-type MskNotification) the newest first. */
 GPtrArray *sim_notifications(void);
+/** sim_host_row: Returns: (transfer full) (nullable) NULL for a host in no segment. */
 MskHost *sim_host_row(const char *name);
-/** sim_host_status: Returns: (transfer full) */
+/** sim_host_status: Returns: (transfer full) (nullable) the same. */
 MskHostRecord *sim_host_status(const char *name);
 /** sim_add_past_failure: the host was evacuated so long ago. */
 void sim_add_past_failure(const SimHost *host, int64_t age_us);
@@ -123,17 +158,10 @@ MskConfig *sim_config(void);
 bool sim_confirm_off(const SimHost *host);
 bool sim_release(const SimHost *host);
 bool sim_return(const SimHost *host);
+/** sim_last_refusal: Returns: (static) what the last of these three has said. */
+const char *sim_last_refusal(void);
+bool sim_retry(const char *notification_uuid);
+bool sim_cancel(const char *notification_uuid);
 /** sim_pause: @duration_us: 0 for no end. */
 void sim_pause(int64_t duration_us);
 void sim_resume(void);
-
-/* ---- the properties, see properties.c -------------------------------------------------------- */
-
-/** check_request: an engine's request to @what the server is about to be carried out. */
-void check_request(const SimServer *server, const char *what);
-/** check_copies: something has become of the server. */
-void check_copies(const SimServer *server);
-/** check_finished: a notification was ended as finished. */
-void check_finished(const MskNotification *notification);
-/** check_settled: Returns: whether everything has come to a good end. @is_late: it has to be so. */
-bool check_settled(bool is_late);

@@ -262,8 +262,7 @@ happen_to_storage(char **words)
         if (strcmp(words[0], "works") == 0) {
             sim_storage_restore(sim_find_server(*name));
         } else {
-            g_assert_true(
-                sim_storage_fail(sim_find_server(*name), strcmp(words[0], "pauses") == 0));
+            sim_storage_fail(sim_find_server(*name), strcmp(words[0], "pauses") == 0);
         }
     }
 }
@@ -682,7 +681,8 @@ run_scenario(const void *data)
     unsigned n_calls = 0;
 
     trouble = (SimTrouble){0};
-    if (!sim_run_alone(simulate, scenario, g_test_verbose() ? SIM_SHOW_LOG : SIM_SHOW_LOG_OF_FAILURE, &n_calls)) {
+    if (!sim_run_alone(simulate, scenario,
+                       g_test_verbose() ? SIM_SHOW_LOG : SIM_SHOW_LOG_OF_FAILURE, &n_calls)) {
         g_test_fail();
         return;
     }

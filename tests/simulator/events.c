@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "events.h"
+
+#include "simulated_programs.h"
+
+GRand *dice;
+SimSite site = {.has_control_host = true};
+
+static unsigned n_events; /* that have not ended */
+
+/* ---- dice -------------------------------------------------------------------------------- */
+
+int64_t
+seconds(int most)
+{
+    return g_rand_int_range(dice, 0, most * 1000) * SECOND / 1000;
+}
+
+bool
+chance(double of)
+{
+    return g_rand_double(dice) < of;
+}
+
+SimServer *
+any_server(void)
+{
+    return &cloud.servers[chance(0.4) ? 0 : g_rand_int_range(dice, 0, (int) cloud.n_servers)];
+}
+
+SimHost *
+other_host(void)
+{
+    return &cloud.hosts[g_rand_int_range(dice, 0, (int) cloud.n_hosts)];
+}
+
+SimHost *
+any_host(void)
+{
+    return chance(0.7) ? any_server()->host : other_host();
+}
+
+int64_t
+report_delay(void)
+{
+    return site.has_late_reports && chance(0.5) ? seconds(200) : 0;
+}
+
+/* ---- what lasts for a whole history ------------------------------------------------------ */
+
+static void
+add_fence_devices(G_GNUC_UNUSED SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        if (chance(0.9)) {
+            sim_add_fence_device(&cloud.hosts[i], 0);
+        }
+    }
+}
+
+static void
+run_engine_on(SimHost *host)
+{
+    site.engine_host = host;
+    site.has_control_host = chance(0.4);
+}
+
+static void
+use_python_api(G_GNUC_UNUSED SimHost *host)
+{
+    cloud.has_python_api = true;
+}
+
+static void
+skew_clocks(G_GNUC_UNUSED SimHost *host)
+{
+    sim_machine()->clock_us = seconds(30) - 15 * SECOND;
+    database.clock_us = seconds(30) - 15 * SECOND;
+    nova.clock_us = seconds(60) - 30 * SECOND;
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        cloud.hosts[i].clock_us = seconds(30) - 15 * SECOND;
+    }
+}
+
+static void
+fail_launches(G_GNUC_UNUSED SimHost *host)
+{
+    any_server()->n_failed_launches = 1;
+}
+
+/* ---- the table --------------------------------------------------------------------------- */
+
+typedef enum { NOVA = 1 << 0, KVM = 1 << 1, BOTH = NOVA | KVM } Backends;
+
+typedef struct {
+    const char *name;
+    Backends backends;
+    void (*func)(SimHost *host); /* (nullable) */
+    unsigned weight;             /* of an event: how often it happens */
+    SimTrait traits;
+    unsigned percent; /* of the others: in how many histories they apply */
+    bool *flag;       /* (nullable) that they set */
+} Kind;
+
+static const Kind kinds[] = {
+    {"fence-devices", BOTH, add_fence_devices, .percent = 60},
+    {"cluster-fences", BOTH, .percent = 50, .flag = &site.cluster_fences},
+    {"late-reports", BOTH, .percent = 40, .flag = &site.has_late_reports},
+    {"duplicate-reports", BOTH, .percent = 30, .flag = &site.has_duplicate_reports},
+    {"unconfirmed-reports", BOTH, .percent = 15, .flag = &site.has_unconfirmed_reports},
+    {"storm-needs-release", BOTH, .percent = 40, .flag = &site.storm_needs_release},
+    {"manual-return", BOTH, .percent = 25, .flag = &site.needs_host_return},
+    {"call-faults", BOTH, .percent = 30, .flag = &site.has_call_faults},
+    {"engine-on-host", BOTH, run_engine_on, .percent = 20},
+    {"python-api", BOTH, use_python_api, .percent = 15},
+    {"clock-skew", BOTH, skew_clocks, .percent = 60},
+    {"clock-step", BOTH, .percent = 25, .flag = &site.has_clock_steps},
+    {"failed-launch", NOVA, fail_launches, .percent = 20},
+
+    {"host-dies", BOTH, host_dies, .weight = 10, .traits = SIM_HOST_FAULT},
+    {"host-dies-again", BOTH, host_dies_again, .weight = 3, .traits = SIM_HOST_FAULT},
+    {"host-reboots", BOTH, host_reboots, .weight = 3, .traits = SIM_HOST_FAULT},
+    {"host-shuts-down", BOTH, host_shuts_down, .weight = 2, .traits = SIM_HOST_FAULT},
+    {"power-cut", BOTH, site_loses_power, .weight = 1},
+    {"false-alarm", BOTH, false_alarm, .weight = 4, .traits = SIM_HOST_FAULT},
+    {"storm", BOTH, storm, .weight = 2, .traits = SIM_HOST_FAULT},
+    {"compute-dies", NOVA, compute_dies, .weight = 2, .traits = SIM_REACTION},
+    {"libvirtd-restarts", BOTH, libvirtd_restarts, .weight = 2, .traits = SIM_REACTION},
+    {"fence-device-breaks", BOTH, fence_device_breaks, .weight = 3},
+
+    {"crash", BOTH, server_crashes, .weight = 4},
+    {"hang", BOTH, server_hangs, .weight = 2},
+    {"crash-in-operation", NOVA, server_crashes_around_operation, .weight = 5},
+    {"wrong-host", BOTH, wrong_host_reports, .weight = 1},
+    {"storage", BOTH, storage_fails, .weight = 4},
+    {"guest-powers-off", NOVA, guest_powers_off, .weight = 1},
+    {"stop", BOTH, owner_stops, .weight = 2, .traits = SIM_REACTION},
+    {"start", BOTH, owner_starts, .weight = 3, .traits = SIM_REACTION},
+    {"delete", BOTH, owner_deletes, .weight = 1, .traits = SIM_REACTION},
+    {"operation", NOVA, owner_operates, .weight = 4},
+    {"migrate", BOTH, operator_migrates, .weight = 4},
+    {"evacuate-by-hand", BOTH, operator_evacuates, .weight = 2, .traits = SIM_REACTION},
+
+    {"confirm-off", BOTH, operator_confirms_off, .weight = 2, .traits = SIM_REACTION},
+    {"release", BOTH, operator_releases, .weight = 1, .traits = SIM_REACTION},
+    {"return", BOTH, operator_returns, .weight = 1, .traits = SIM_REACTION},
+    {"retry", BOTH, operator_retries, .weight = 2, .traits = SIM_REACTION},
+    {"cancel", BOTH, operator_cancels, .weight = 2, .traits = SIM_REACTION},
+    {"purge", BOTH, operator_purges, .weight = 2, .traits = SIM_REACTION},
+    {"pause", BOTH, operator_pauses, .weight = 2, .traits = SIM_REACTION},
+    {"disarm", BOTH, operator_disarms, .weight = 1, .traits = SIM_REACTION},
+    {"dry-run", BOTH, operator_sets_dry_run, .weight = 1, .traits = SIM_REACTION},
+    {"disable-segment", BOTH, operator_disables_segment, .weight = 1, .traits = SIM_REACTION},
+    {"maintenance", BOTH, operator_sets_maintenance, .weight = 3, .traits = SIM_REACTION},
+    {"python-maintenance", BOTH, python_sets_maintenance, .weight = 2, .traits = SIM_REACTION},
+    {"disable-service", NOVA, operator_disables_service, .weight = 3, .traits = SIM_REACTION},
+    {"force-down", NOVA, operator_forces_down, .weight = 1, .traits = SIM_REACTION},
+    {"rename", BOTH, operator_renames_host, .weight = 1, .traits = SIM_REACTION},
+    {"remove", BOTH, operator_removes_host, .weight = 2, .traits = SIM_REACTION},
+
+    {"bus", NOVA, bus_fails, .weight = 1},
+    {"nova-api", NOVA, nova_fails, .weight = 1, .traits = SIM_REACTION},
+    {"cell", NOVA, cell_fails, .weight = 1},
+    {"database", BOTH, database_fails, .weight = 1, .traits = SIM_REACTION},
+    {"no-room", BOTH, hosts_are_full, .weight = 2},
+    {"clock-step", BOTH, clock_steps, .weight = 6, .traits = SIM_REACTION},
+};
+
+static bool is_selected[G_N_ELEMENTS(kinds)];
+
+static bool
+applies(size_t i)
+{
+    return is_selected[i] && (kinds[i].backends & (cloud.is_libvirt ? KVM : NOVA)) != 0;
+}
+
+bool
+sim_select_kinds(const char *names)
+{
+    g_auto(GStrv) words = g_strsplit(names, ",", -1);
+
+    for (char **word = words; *word != NULL; word++) {
+        bool is_left_out = **word == '-';
+        const char *name = *word + (is_left_out ? 1 : 0);
+        bool is_known = false;
+
+        for (size_t i = 0; i < G_N_ELEMENTS(kinds); i++) {
+            if (g_str_equal(name, "all") || g_str_equal(name, kinds[i].name)) {
+                is_selected[i] = !is_left_out;
+                is_known = true;
+            }
+        }
+        if (!is_known) {
+            g_printerr("'%s' is no kind of event; --list-kinds names them\n", name);
+            return false;
+        }
+    }
+    return true;
+}
+
+void
+sim_print_kinds(void)
+{
+    for (size_t i = 0; i < G_N_ELEMENTS(kinds); i++) {
+        if (applies(i)) {
+            g_print("%s\n", kinds[i].name);
+        }
+    }
+}
+
+void
+sim_set_up_site(void)
+{
+    for (size_t i = 0; i < G_N_ELEMENTS(kinds); i++) {
+        if (kinds[i].percent == 0 || !chance(kinds[i].percent / 100.0) || !applies(i)) {
+            continue;
+        }
+        sim_log("this site has %s", kinds[i].name);
+        if (kinds[i].flag != NULL) {
+            *kinds[i].flag = true;
+        } else {
+            kinds[i].func(any_host());
+        }
+    }
+}
+
+/* ---- events ------------------------------------------------------------------------------ */
+
+typedef struct {
+    const char *name; /* (nullable) */
+    void (*func)(SimHost *host);
+    SimHost *host;
+    int64_t delay_us;
+} Event;
+
+static void
+run_event(void *data)
+{
+    g_autofree Event *event = data;
+
+    sim_sleep(event->delay_us);
+    if (event->name != NULL) {
+        sim_log("EVENT %s, %s", event->name, event->host->name);
+    }
+    event->func(event->host);
+    n_events--;
+}
+
+static void
+start(Event event)
+{
+    n_events++;
+    sim_start_on_site(run_event, g_memdup2(&event, sizeof event));
+}
+
+static int
+weight_of(size_t i, SimTrait trait)
+{
+    return applies(i) && (kinds[i].traits & trait) == trait ? (int) kinds[i].weight : 0;
+}
+
+void
+sim_start_event(SimTrait trait, SimHost *host, int64_t delay_us)
+{
+    int sum = 0;
+
+    for (size_t i = 0; i < G_N_ELEMENTS(kinds); i++) {
+        sum += weight_of(i, trait);
+    }
+    int left = sum > 0 ? g_rand_int_range(dice, 0, sum) : -1;
+
+    for (size_t i = 0; left >= 0; i++) {
+        left -= weight_of(i, trait);
+        if (left < 0) {
+            start(
+                (Event){kinds[i].name, kinds[i].func, host != NULL ? host : any_host(), delay_us});
+        }
+    }
+}
+
+void
+sim_start_fault(void (*func)(SimHost *host), SimHost *host)
+{
+    start((Event){.func = func, .host = host});
+}
+
+bool
+sim_has_events(void)
+{
+    return n_events > 0;
+}

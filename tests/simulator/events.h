@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * events: what happens in a random history, for both backends. events.c has the table of kinds.
+ *
+ * An event is a task. It undoes what it has broken or forbidden before it ends, except that a host
+ * may stay dead or disabled. When the last event has ended, the faults have ended.
+ */
+
+#include "simulated_cloud.h"
+
+/* ---- events.c -------------------------------------------------------------------------------- */
+
+/* Seeded with the number of the history. */
+extern GRand *dice;
+
+/** seconds: Returns: a random time below @most seconds. */
+int64_t seconds(int most);
+bool chance(double of);
+/** any_server, any_host: mostly the same one and its host, so that events meet. */
+SimServer *any_server(void);
+SimHost *any_host(void);
+/** other_host: each with the same chance. */
+SimHost *other_host(void);
+
+/* How the site of this history differs from a plain one. */
+typedef struct {
+    bool cluster_fences; /* so a STOPPED comes with proof if the host is off */
+    bool has_late_reports;
+    bool has_duplicate_reports;
+    bool has_unconfirmed_reports;
+    bool storm_needs_release;
+    bool needs_host_return; /* auto_return is off */
+    bool has_call_faults;
+    bool has_clock_steps;
+    const SimHost *engine_host; /* (nullable) */
+    bool has_control_host;      /* with an engine */
+} SimSite;
+
+extern SimSite site;
+
+/** report_delay: Returns: how long a monitor takes to reach the API this time. */
+int64_t report_delay(void);
+
+typedef enum {
+    SIM_ANY_EVENT = 0,
+    SIM_HOST_FAULT = 1 << 0, /* it makes a host leave its cluster */
+    SIM_REACTION = 1 << 1,   /* it matters most during a recovery */
+} SimTrait;
+
+/** sim_select_kinds: @names: with commas; "all", a kind, or "-kind" to leave one out.
+ *  Returns: false after it has printed what is wrong. */
+bool sim_select_kinds(const char *names);
+void sim_print_kinds(void);
+/** sim_set_up_site: applies, each by its chance, the kinds that last for the whole history. */
+void sim_set_up_site(void);
+/** sim_start_event: a random one with that trait, after @delay_us. @host: (nullable) */
+void sim_start_event(SimTrait trait, SimHost *host, int64_t delay_us);
+/** sim_start_fault: a task that counts as an event. */
+void sim_start_fault(void (*func)(SimHost *host), SimHost *host);
+bool sim_has_events(void);
+
+/* The events. @host is the one that they concern, if they concern any. */
+
+/* ---- events_hosts.c -------------------------------------------------------------------------- */
+
+/** sim_follow_power: see SimCloud.on_power. */
+void sim_follow_power(SimHost *host, bool is_on);
+/** sim_observe: a task that notes for the properties what the engines can see. */
+void sim_observe(void *data);
+/** sim_give_up_servers: those that are down on @host. */
+void sim_give_up_servers(const SimHost *host);
+/** sim_keep_off: nobody starts @host while the operator confirms that it is off. */
+void sim_keep_off(const SimHost *host, bool keeps_off);
+
+void host_dies(SimHost *host);
+void host_dies_again(SimHost *host);
+void host_reboots(SimHost *host);
+void host_shuts_down(SimHost *host);
+void site_loses_power(SimHost *host);
+void false_alarm(SimHost *host);
+void storm(SimHost *host);
+void compute_dies(SimHost *host);
+void libvirtd_restarts(SimHost *host);
+void fence_device_breaks(SimHost *host);
+
+/* ---- events_instances.c ---------------------------------------------------------------------- */
+
+void server_crashes(SimHost *host);
+void server_hangs(SimHost *host);
+void server_crashes_around_operation(SimHost *host);
+void wrong_host_reports(SimHost *host);
+void storage_fails(SimHost *host);
+void guest_powers_off(SimHost *host);
+void owner_stops(SimHost *host);
+void owner_starts(SimHost *host);
+void owner_deletes(SimHost *host);
+void owner_operates(SimHost *host);
+void operator_migrates(SimHost *host);
+void operator_evacuates(SimHost *host);
+
+/* ---- events_operator.c ----------------------------------------------------------------------- */
+
+/** sim_attend: a task of the operator, who does what the product asks for, and nothing else. */
+void sim_attend(void *data);
+
+void operator_confirms_off(SimHost *host);
+void operator_releases(SimHost *host);
+void operator_returns(SimHost *host);
+void operator_retries(SimHost *host);
+void operator_cancels(SimHost *host);
+void operator_purges(SimHost *host);
+void operator_pauses(SimHost *host);
+void operator_disarms(SimHost *host);
+void operator_sets_dry_run(SimHost *host);
+void operator_disables_segment(SimHost *host);
+void operator_sets_maintenance(SimHost *host);
+void python_sets_maintenance(SimHost *host);
+void operator_disables_service(SimHost *host);
+void operator_forces_down(SimHost *host);
+void operator_renames_host(SimHost *host);
+void operator_removes_host(SimHost *host);
+
+/* ---- events_services.c ----------------------------------------------------------------------- */
+
+void bus_fails(SimHost *host);
+void nova_fails(SimHost *host);
+void cell_fails(SimHost *host);
+void database_fails(SimHost *host);
+void hosts_are_full(SimHost *host);
+void clock_steps(SimHost *host);

@@ -1,0 +1,376 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* What happens to hosts, and what the engines can see of them. */
+
+#include "events.h"
+#include "simulated_cluster.h"
+#include "simulated_libvirt.h"
+#include "simulated_monitor.h"
+#include "simulation.h"
+
+#define BOOT_US (30 * SECOND) /* no host boots faster */
+/* The inventory reads each host every two seconds. This allows for a few turns that fail. */
+#define READ_US (10 * SECOND)
+
+static struct {
+    int64_t silence_us; /* how long the monitors wait before they report its next death */
+    unsigned n_keepers; /* see sim_keep_off() */
+    bool is_shutting_down;
+    bool is_cut_off; /* from its cluster only */
+} hosts[SIM_MAX_HOSTS];
+
+#define OF(host) (&hosts[(host) -cloud.hosts])
+
+/* ---- what the engines can see ------------------------------------------------------------ */
+
+static bool
+can_be_seen(const SimHost *host)
+{
+    int64_t engine_us = sim_engine_since_us(NULL);
+
+    if (host->off || engine_us == 0 || sim_now_us() - engine_us < SECOND ||
+        host->holds_us[SIM_HOLD_REMOVED] != 0) {
+        return false;
+    }
+    return cloud.is_libvirt
+               ? !host->libvirtd_down
+               : !host->compute_dead && !cloud.bus_down && !cloud.away && !sim_is_silent(host);
+}
+
+void
+sim_observe(G_GNUC_UNUSED void *data)
+{
+    for (;; sim_sleep(SECOND)) {
+        for (unsigned i = 0; i < cloud.n_hosts; i++) {
+            SimHost *host = &cloud.hosts[i];
+
+            if (!can_be_seen(host) || host->answers_since_us == 0) {
+                host->answers_since_us = can_be_seen(host) ? sim_now_us() : 0;
+            }
+        }
+        for (unsigned i = 0; i < cloud.n_servers; i++) {
+            SimServer *server = &cloud.servers[i];
+            int64_t since_us = server->host->answers_since_us;
+
+            if (since_us != 0 && sim_now_us() - MAX(since_us, server->unseen_us) > READ_US) {
+                server->unseen_us = 0;
+            }
+        }
+    }
+}
+
+void
+sim_give_up_servers(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        SimServer *server = &cloud.servers[i];
+
+        if ((server->host == host || server->lost_with == host) &&
+            (host->off || !sim_is_right(server))) {
+            server->is_given_up = true;
+        }
+    }
+}
+
+/* What is lost with the power of a host: see "What no engine can know" in README.md. */
+static void
+lose_knowledge(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        SimServer *server = &cloud.servers[i];
+        bool is_unreported = server->crashed_on == host && server->copies == 0 &&
+                             server->wish == SIM_WISH_ON && server->lost_with == NULL &&
+                             server->reported_life != server->life;
+
+        if (is_unreported && !cloud.is_libvirt) {
+            server->is_given_up = true;
+        }
+        if (server->host == host && server->powered_itself_off &&
+            server->vm_state == MSK_VM_ACTIVE) {
+            server->wish = SIM_WISH_OTHER;
+        }
+        if (server->host == host && server->unseen_us != 0) {
+            server->wish = SIM_WISH_OTHER;
+            server->is_given_up = true;
+        }
+    }
+}
+
+/* ---- power ------------------------------------------------------------------------------- */
+
+void
+sim_keep_off(const SimHost *host, bool keeps_off)
+{
+    OF(host)->n_keepers += keeps_off ? 1 : -1u;
+}
+
+static void
+boot_later(SimHost *host)
+{
+    unsigned n_deaths = host->n_deaths;
+
+    sim_sleep(BOOT_US + seconds(chance(0.5) ? 20 : 200));
+    while (OF(host)->n_keepers > 0) {
+        sim_sleep(SECOND);
+    }
+    if (host->off && host->n_deaths == n_deaths) {
+        (cloud.is_libvirt ? sim_libvirt_boot : sim_power_on)(host);
+    }
+}
+
+static void
+join_later(SimHost *host)
+{
+    unsigned n_deaths = host->n_deaths;
+
+    sim_sleep(seconds(20));
+    if (host->n_deaths == n_deaths) {
+        sim_cluster_join(host);
+    }
+}
+
+static void
+start_engine_later(SimHost *host)
+{
+    unsigned n_deaths = host->n_deaths;
+
+    sim_sleep(seconds(10));
+    if (host->n_deaths == n_deaths) {
+        sim_start_engine_on(host);
+    }
+}
+
+static void
+follow_boot(SimHost *host)
+{
+    sim_start_fault(join_later, host);
+    if (host == site.engine_host) {
+        sim_start_fault(start_engine_later, host);
+    }
+    if (!cloud.is_libvirt && !cloud.has_monitors) {
+        sim_give_up_servers(host);
+    }
+}
+
+static bool
+is_needed(const SimHost *host)
+{
+    unsigned n_others = 0;
+
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        n_others += &cloud.hosts[i] != host && !cloud.hosts[i].off ? 1 : 0;
+    }
+    return n_others < 2 || (host == site.engine_host && !site.has_control_host);
+}
+
+void
+sim_follow_power(SimHost *host, bool is_on)
+{
+    if (is_on) {
+        follow_boot(host);
+        return;
+    }
+    int64_t silence_us = OF(host)->silence_us;
+
+    OF(host)->silence_us = 0;
+    OF(host)->is_cut_off = false;
+    host->answers_since_us = 0;
+    lose_knowledge(host);
+    sim_end_engines_on(host);
+    sim_cluster_leave(host, silence_us > 0 ? silence_us : seconds(10));
+    if (is_needed(host) || chance(silence_us > 0 ? 0.85 : 0.5)) {
+        sim_start_fault(boot_later, host);
+    }
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        if (cloud.servers[i].host == host &&
+            (host->holds_us[SIM_HOLD_CANCELLED] != 0 || host->holds_us[SIM_HOLD_REMOVED] != 0)) {
+            cloud.servers[i].is_given_up = true;
+        }
+    }
+}
+
+/* ---- events ------------------------------------------------------------------------------ */
+
+static void
+react(SimHost *host)
+{
+    while (chance(0.45)) {
+        sim_start_event(SIM_REACTION, host, seconds(chance(0.6) ? 15 : 90));
+    }
+}
+
+void
+host_dies(SimHost *host)
+{
+    if (!host->off) {
+        sim_power_off(host);
+        react(host);
+    }
+}
+
+static bool
+is_in(const SimHost *host, MskHostState state)
+{
+    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+
+    return record != NULL && record->state == state;
+}
+
+/* While it returns, or while an evacuation to it is under way: both are too rare by chance. */
+void
+host_dies_again(SimHost *host)
+{
+    int64_t until_us = sim_now_us() + 250 * SECOND;
+    bool is_target = !cloud.is_libvirt && chance(0.3);
+
+    host_dies(host);
+    if (!is_target) {
+        sim_start_fault(boot_later, host);
+    }
+    for (; sim_now_us() < until_us; sim_sleep(SECOND / 2)) {
+        for (unsigned i = 0; is_target && i < cloud.n_servers; i++) {
+            if (cloud.servers[i].claimed != NULL) {
+                host_dies(cloud.servers[i].claimed);
+                return;
+            }
+        }
+        if (!is_target && !host->off && is_in(host, MSK_HOST_RETURNING)) {
+            sim_sleep(seconds(60));
+            host_dies(host);
+            return;
+        }
+    }
+}
+
+/* It is mostly back before the monitors report it, as after a power cut of the site. */
+void
+host_reboots(SimHost *host)
+{
+    if (!host->off) {
+        OF(host)->silence_us = 100 * SECOND + seconds(100);
+        sim_power_off(host);
+    }
+}
+
+void
+host_shuts_down(SimHost *host)
+{
+    if (cloud.has_monitors && !host->off && !OF(host)->is_shutting_down) {
+        OF(host)->is_shutting_down = true;
+        OF(host)->silence_us = 60 * SECOND;
+        sim_host_shut_down(host);
+        OF(host)->is_shutting_down = false;
+    }
+}
+
+void
+site_loses_power(G_GNUC_UNUSED SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        host_reboots(&cloud.hosts[i]);
+    }
+}
+
+/* With Nova, nothing tells a host from a dead one that is neither in its cluster, nor has a
+ * nova-compute or a fence device. A late STARTED comes to the same. */
+static bool
+would_look_dead(const SimHost *host)
+{
+    return !cloud.is_libvirt && host->fence == SIM_FENCE_NONE;
+}
+
+static void
+cut_off(SimHost *host)
+{
+    if (host->off || !sim_cluster_has(host) ||
+        (would_look_dead(host) && (host->compute_dead || host->beat_us < host->restarted_us))) {
+        return;
+    }
+    sim_log("%s is cut off from its cluster", host->name);
+    OF(host)->is_cut_off = true;
+    sim_cluster_leave(host, seconds(2));
+    sim_sleep(2 * SECOND + seconds(chance(0.5) ? 10 : 150));
+    if (OF(host)->is_cut_off) {
+        OF(host)->is_cut_off = false;
+        sim_cluster_join(host);
+    }
+}
+
+void
+false_alarm(SimHost *host)
+{
+    react(host);
+    cut_off(host);
+}
+
+void
+storm(SimHost *host)
+{
+    void (*fail)(SimHost * host) = chance(0.5) ? cut_off : host_dies;
+    const SimHost *spared = other_host();
+
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        if (&cloud.hosts[i] != spared || &cloud.hosts[i] == host) {
+            sim_start_fault(fail, &cloud.hosts[i]);
+        }
+    }
+}
+
+void
+compute_dies(SimHost *host)
+{
+    bool is_doubted = !sim_cluster_has(host) || !sim_cluster_is_quiet() ||
+                      (host->reported_gone_us != 0 && host->reported_back_us == 0);
+
+    if (host->off || host->compute_dead || (would_look_dead(host) && is_doubted)) {
+        return;
+    }
+    unsigned n_deaths = host->n_deaths;
+
+    host->compute_dead = true;
+    sim_log("nova-compute of %s dies", host->name);
+    g_free(sim_report_process(host, "nova-compute", sim_now_us()));
+    if (chance(0.3)) {
+        sim_start_event(SIM_HOST_FAULT, host, seconds(60));
+    }
+    for (int64_t until_us = sim_now_us() + seconds(200);
+         sim_now_us() < until_us && host->n_deaths == n_deaths;) {
+        sim_sleep(SECOND);
+    }
+    sim_log("nova-compute of %s can run again", host->name);
+    host->compute_dead = false;
+    host->restarted_us = sim_now_us();
+}
+
+void
+libvirtd_restarts(SimHost *host)
+{
+    host = host->off ? other_host() : host;
+    if (!host->libvirtd_down) {
+        sim_log("libvirtd of %s is down", host->name);
+        host->libvirtd_down = true;
+        host->answers_since_us = cloud.is_libvirt ? 0 : host->answers_since_us;
+        sim_sleep(seconds(chance(0.7) ? 20 : 150));
+        host->libvirtd_down = false;
+        sim_libvirt_restart(host);
+        sim_log("libvirtd of %s is up", host->name);
+    }
+}
+
+/* A BMC often fails together with its host, and then for good. */
+void
+fence_device_breaks(SimHost *host)
+{
+    if (host->fence != SIM_FENCE_WORKS) {
+        return;
+    }
+    host->fence = chance(0.5) ? SIM_FENCE_FAILS : SIM_FENCE_HANGS;
+    sim_log("the fence device of %s %s", host->name,
+            host->fence == SIM_FENCE_FAILS ? "fails" : "hangs");
+    sim_start_event(SIM_HOST_FAULT, host, seconds(5));
+    if (chance(0.6)) {
+        sim_sleep(seconds(200));
+        sim_log("the fence device of %s works again", host->name);
+        host->fence = SIM_FENCE_WORKS;
+    }
+}

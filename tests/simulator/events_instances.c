@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* What happens to servers, and what owners and operators do to them by hand. */
+
+#include "events.h"
+#include "properties.h"
+#include "simulated_libvirt.h"
+#include "simulated_monitor.h"
+#include "simulation.h"
+
+/* One of @host, or one that went down with it, if there is any. */
+static SimServer *
+server_of(const SimHost *host)
+{
+    SimServer *server = any_server();
+
+    for (unsigned i = 0; i < 8 && server->host != host && server->lost_with != host; i++) {
+        server = any_server();
+    }
+    return server;
+}
+
+/* ---- reports ----------------------------------------------------------------------------- */
+
+typedef struct {
+    SimServer *server;
+    const SimHost *host;
+    SimIncident incident;
+    unsigned life;
+    int64_t happened_us;
+} Report;
+
+static bool
+is_down(const Report *report)
+{
+    const SimServer *server = report->server;
+
+    return server->host == report->host && server->life == report->life &&
+           !server->powered_itself_off &&
+           ((report->incident == SIM_HANGS && server->hangs && server->copies != 0) ||
+            (report->incident == SIM_IS_DOWN && server->copies == 0 &&
+             server->vm_state != MSK_VM_DELETED));
+}
+
+static bool
+post(const Report *report)
+{
+    g_autofree char *uuid =
+        sim_report_server(report->server, report->host, report->incident, report->happened_us);
+
+    return uuid != NULL;
+}
+
+/* What the API refuses is reported anew for as long as the server is down. */
+static void
+send_report(void *data)
+{
+    g_autofree Report *report = data;
+    SimServer *server = report->server;
+
+    sim_sleep(seconds(1) + report_delay());
+    while (report->host->off) {
+        sim_sleep(SECOND); /* its monitor is on that host */
+    }
+    bool is_accepted = post(report);
+
+    for (int64_t pause_us = SECOND; !is_accepted && is_down(report);
+         pause_us = MIN(2 * pause_us, 15 * SECOND)) {
+        sim_sleep(pause_us);
+        report->happened_us = sim_now_us();
+        is_accepted = is_down(report) && !report->host->off && post(report);
+    }
+    /* No monitor reports a domain that has left its host. */
+    if (!is_accepted && (cloud.has_python_api || report->host->holds_us[SIM_HOLD_REMOVED] != 0) &&
+        server->host != report->host && server->life == report->life) {
+        server->is_given_up = true;
+    }
+}
+
+static void
+report_soon(SimServer *server, const SimHost *host, SimIncident incident)
+{
+    Report report = {server, host, incident, server->life, sim_now_us()};
+
+    for (unsigned n = site.has_duplicate_reports && chance(0.5) ? 2 : 1; n > 0; n--) {
+        sim_start_on_site(send_report, g_memdup2(&report, sizeof report));
+    }
+}
+
+/* ---- failures ---------------------------------------------------------------------------- */
+
+static void
+crash(SimServer *server)
+{
+    if (server->copies != 0 && (cloud.has_monitors || !cloud.is_libvirt)) {
+        const SimHost *host = server->host;
+
+        (cloud.is_libvirt ? sim_guest_crash : sim_crash)(server);
+        report_soon(server, host, SIM_IS_DOWN);
+    }
+}
+
+void
+server_crashes(SimHost *host)
+{
+    crash(server_of(host));
+}
+
+void
+server_hangs(SimHost *host)
+{
+    SimServer *server = server_of(host);
+
+    if (sim_runs_where_shown(server) && server->vm_state == MSK_VM_ACTIVE &&
+        server->migrating_to == NULL) {
+        (cloud.is_libvirt ? sim_guest_halt : sim_halt)(server);
+        report_soon(server, server->host, SIM_HANGS);
+    }
+}
+
+/* The QEMU that a migration has left or was about to reach tells of its end. */
+void
+wrong_host_reports(SimHost *host)
+{
+    SimServer *server = any_server();
+
+    if (host != server->host && host != server->migrating_to && !host->off) {
+        g_free(sim_report_server(server, host, SIM_IS_DOWN, sim_now_us()));
+    }
+}
+
+static void
+restore_storage(void *data)
+{
+    sim_storage_restore(data);
+}
+
+void
+storage_fails(SimHost *host)
+{
+    SimServer *server = server_of(host);
+
+    if (!cloud.has_monitors || server->wish != SIM_WISH_ON || !sim_is_right(server) ||
+        server->vm_state != MSK_VM_ACTIVE || server->migrating_to != NULL ||
+        server->storage_failed_on != NULL) {
+        return;
+    }
+    sim_storage_fail(server, chance(0.5));
+    if (chance(0.3)) {
+        sim_sleep(seconds(20));
+        crash(server);
+        sim_start_event(SIM_REACTION, server->host, seconds(20));
+    }
+    sim_sleep(10 * SECOND + seconds(150));
+    sim_start_on_site(restore_storage, server); /* that waits for its host, which may stay dead */
+}
+
+void
+guest_powers_off(SimHost *host)
+{
+    sim_shut_down(server_of(host));
+}
+
+/* ---- owners and operators ---------------------------------------------------------------- */
+
+static bool
+is_reachable(const SimHost *host)
+{
+    return !host->off && !host->libvirtd_down;
+}
+
+static void
+stop_guest(SimServer *server)
+{
+    if (is_reachable(server->host) && server->copies != 0 && server->migrating_to == NULL) {
+        server->unseen_us = sim_now_us();
+        sim_guest_stop(server);
+        if (cloud.has_monitors) {
+            (void) sim_report_shutdown(server); /* the inventory sees it too */
+        }
+    }
+}
+
+void
+owner_stops(SimHost *host)
+{
+    (cloud.is_libvirt ? stop_guest : sim_stop)(server_of(host));
+}
+
+/* Nobody starts a server by hand that an engine has just been asked to start. */
+static bool
+may_start_by_hand(const SimServer *server)
+{
+    return server->copies == 0 && server->wish != SIM_WISH_DELETED &&
+           (server->requested_us == 0 || sim_now_us() - server->requested_us > SIM_RACE_US);
+}
+
+static void
+start_guest_on(SimServer *server, SimHost *host)
+{
+    if (is_reachable(host) && may_start_by_hand(server) && server->storage_failed_on != host &&
+        host->holds_us[SIM_HOLD_REMOVED] == 0 && sim_guest_start_on(server, host)) {
+        server->by_hand_us = server->unseen_us = sim_now_us();
+    }
+}
+
+void
+owner_starts(SimHost *host)
+{
+    SimServer *server = server_of(host);
+
+    if (!cloud.is_libvirt) {
+        sim_start_server(server);
+    } else if (server->vm_state == MSK_VM_STOPPED) {
+        start_guest_on(server, server->host);
+    }
+}
+
+/* Without Nova it is stopped first: see "What no engine can know" in README.md. */
+void
+owner_deletes(SimHost *host)
+{
+    SimServer *server = server_of(host);
+
+    if (!cloud.is_libvirt) {
+        sim_delete(server);
+        return;
+    }
+    stop_guest(server);
+    while (server->unseen_us != 0 && !server->host->off) {
+        sim_sleep(SECOND);
+    }
+    if (is_reachable(server->host) && server->wish == SIM_WISH_OFF) {
+        server->unseen_us = sim_now_us();
+        sim_guest_vanish(server);
+    }
+}
+
+static void
+migrate_anywhere(SimServer *server)
+{
+    SimHost *target = other_host();
+
+    if (target->holds_us[SIM_HOLD_REMOVED] != 0) {
+        return;
+    }
+    if (!cloud.is_libvirt) {
+        sim_migrate(server, target);
+    } else if (is_reachable(server->host) && is_reachable(target) && server->copies != 0 &&
+               server->storage_failed_on == NULL && sim_is_right(server)) {
+        sim_guest_migrate(server, target, chance(0.5));
+    }
+}
+
+static void
+operate(SimServer *server)
+{
+    static void (*const operations[])(SimServer * server) = {
+        sim_start_server, sim_stop,     sim_reboot,       sim_rebuild,
+        sim_resize,       sim_snapshot, migrate_anywhere, migrate_anywhere};
+
+    operations[g_rand_int_range(dice, 0, G_N_ELEMENTS(operations))](server);
+}
+
+void
+owner_operates(SimHost *host)
+{
+    operate(server_of(host));
+}
+
+/* A crash just before, during or just after an operation on the server: too rare by chance. */
+void
+server_crashes_around_operation(SimHost *host)
+{
+    SimServer *server = server_of(host);
+    bool is_first = chance(0.3);
+
+    if (chance(0.3)) {
+        sim_start_fault(libvirtd_restarts, server->host);
+    }
+    if (is_first) {
+        crash(server);
+        sim_sleep(seconds(1));
+    }
+    operate(server);
+    if (!is_first) {
+        sim_sleep(seconds(3));
+        crash(server);
+    }
+    if (chance(0.2)) {
+        sim_sleep(seconds(90));
+        sim_shut_down(server);
+    }
+}
+
+/* Either host may die during it, or just afterwards. */
+void
+operator_migrates(SimHost *host)
+{
+    SimServer *server = server_of(host);
+
+    migrate_anywhere(server);
+    if (server->migrating_to != NULL && chance(0.5)) {
+        sim_start_event(SIM_HOST_FAULT, chance(0.5) ? server->host : server->migrating_to,
+                        seconds(4));
+    }
+}
+
+/* Of a server that is down. Nova wants its host to be down as well. */
+void
+operator_evacuates(SimHost *host)
+{
+    SimServer *server = server_of(host);
+
+    if (server->wish != SIM_WISH_ON || !may_start_by_hand(server)) {
+        return;
+    }
+    if (cloud.is_libvirt) {
+        start_guest_on(server, other_host());
+    } else if (server->host->off && !sim_is_up(server->host) && !server->locked &&
+               server->task_state == NULL && !server->evacuating &&
+               server->vm_state != MSK_VM_STOPPED) {
+        server->by_hand_us = sim_now_us();
+        sim_evacuate(server);
+    }
+}

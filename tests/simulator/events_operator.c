@@ -1,0 +1,438 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* What operators do with masakari-manage, with the API, in the configuration and in Nova. */
+
+#include <string.h>
+
+#include "events.h"
+#include "simulated_database.h"
+#include "simulation.h"
+#include "store/records/claims.h"
+#include "store/records/purge.h"
+#include "store/tables/host_rows.h"
+#include "store/tables/segment_rows.h"
+
+#define ATTEND_US (20 * SECOND) /* the operator looks at `masakari-status hosts` this often */
+#define AGAIN_US  (5 * SECOND)  /* and repeats a change that was refused */
+
+#define RESTART "restart nova-compute"
+
+static bool is_segment_disabled;
+
+static bool
+is_removed(const SimHost *host)
+{
+    return host->holds_us[SIM_HOLD_REMOVED] != 0;
+}
+
+static void
+hold(SimHost *host, SimHold what, bool is_on)
+{
+    host->holds_us[what] = is_on ? sim_now_us() : 0;
+}
+
+static void
+hold_all(SimHold what, bool is_on)
+{
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        hold(&cloud.hosts[i], what,
+             is_on && (what != SIM_HOLD_SEGMENT || cloud.hosts[i].segment == 0));
+    }
+}
+
+/* A wish matters when something fails while it holds. */
+static void
+let_time_pass(SimHost *host)
+{
+    if (chance(0.6)) {
+        sim_start_event(chance(0.7) ? SIM_HOST_FAULT : SIM_ANY_EVENT, host, seconds(20));
+    }
+    sim_sleep(SECOND + seconds(200));
+}
+
+/* ---- commands ---------------------------------------------------------------------------- */
+
+/* The command may take effect before it returns. */
+static void
+run_lifting(bool (*command)(const SimHost *host), SimHost *host, SimHold what)
+{
+    int64_t since_us = host->holds_us[what];
+    int64_t reported_us = host->reported_gone_us;
+    int64_t back_us = host->reported_back_us;
+
+    hold(host, what, false);
+    if (command(host)) {
+        hold(host, what, false);
+        hold(host, SIM_HOLD_CANCELLED, false);
+        sim_wake_engines();
+    } else if (host->reported_gone_us == reported_us && host->reported_back_us == back_us) {
+        host->holds_us[what] = since_us;
+    }
+}
+
+void
+operator_confirms_off(SimHost *host)
+{
+    if (host->off && !is_removed(host)) {
+        sim_keep_off(host, true);
+        hold(host, SIM_HOLD_CANCELLED, false);
+        run_lifting(sim_confirm_off, host, SIM_HOLD_STORM);
+        sim_keep_off(host, false);
+    }
+}
+
+void
+operator_releases(SimHost *host)
+{
+    if (!is_removed(host)) {
+        run_lifting(sim_release, host, SIM_HOLD_STORM);
+    }
+}
+
+/* That ends a maintenance, and enables the compute service. */
+void
+operator_returns(SimHost *host)
+{
+    if (!is_removed(host) && host->disabled_by_operator_us == 0 &&
+        host->holds_us[SIM_HOLD_MAINTENANCE] == 0 && !host->reserved) {
+        sim_keep_off(host, true);
+        if (!sim_return(host) && !host->off && strstr(sim_last_refusal(), RESTART) != NULL) {
+            sim_restart_compute(host);
+        }
+        sim_keep_off(host, false);
+    }
+}
+
+/* Returns: (transfer full) (nullable) one of @host with a status in @statuses, mostly the last. */
+static MskNotification *
+choose_notification(const SimHost *host, unsigned statuses)
+{
+    g_autoptr(MskHost) row = sim_host_row(host->name);
+    g_autoptr(GPtrArray) all = sim_notifications();
+
+    for (unsigned i = 0; row != NULL && i < all->len; i++) {
+        const MskNotification *one = g_ptr_array_index(all, i);
+
+        if (g_str_equal(one->source_host_uuid, row->uuid) && (statuses & 1u << one->status) != 0 &&
+            chance(0.7)) {
+            return g_ptr_array_steal_index(all, i);
+        }
+    }
+    return NULL;
+}
+
+void
+operator_retries(SimHost *host)
+{
+    g_autoptr(MskNotification) one =
+        choose_notification(host, 1u << MSK_NOTIFICATION_FAILED | 1u << MSK_NOTIFICATION_ERROR);
+
+    if (one != NULL && sim_retry(one->uuid)) {
+        hold(host, SIM_HOLD_CANCELLED, false);
+    }
+}
+
+void
+operator_cancels(SimHost *host)
+{
+    g_autoptr(MskNotification) one =
+        choose_notification(host, 1u << MSK_NOTIFICATION_RUNNING | 1u << MSK_NOTIFICATION_FAILED |
+                                      1u << MSK_NOTIFICATION_ERROR);
+    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+
+    if (one == NULL || record == NULL || !sim_cancel(one->uuid)) {
+        return;
+    }
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        SimServer *server = &cloud.servers[i];
+        bool is_moved = g_str_equal(one->type, "COMPUTE_HOST") && server->requested_by != NULL &&
+                        strstr(server->requested_by, one->uuid) != NULL;
+
+        if (is_moved || strstr(one->payload, server->uuid) != NULL) {
+            server->is_given_up = true;
+        }
+    }
+    if (g_str_equal(one->type, "COMPUTE_HOST")) {
+        sim_give_up_servers(host);
+        host->was_cancelled = true;
+    }
+    if (g_strcmp0(record->notification_uuid, one->uuid) == 0 &&
+        msk_host_state_is_failed(record->state) && host->reported_back_us == 0) {
+        hold(host, SIM_HOLD_CANCELLED, true);
+    }
+}
+
+void
+operator_purges(G_GNUC_UNUSED SimHost *host)
+{
+    int64_t counts[MSK_PURGED_TABLES];
+
+    g_assert_true(msk_store_purge(sim_store(), 0, 0, counts, NULL));
+}
+
+/* ---- wishes for all hosts ---------------------------------------------------------------- */
+
+void
+operator_pauses(SimHost *host)
+{
+    int64_t duration_us = chance(0.3) ? SECOND + seconds(200) : 0;
+
+    if (host->holds_us[SIM_HOLD_PAUSE] != 0) {
+        return;
+    }
+    hold_all(SIM_HOLD_PAUSE, true);
+    sim_pause(duration_us);
+    if (duration_us > 0 && !site.has_clock_steps) {
+        sim_sleep(duration_us - SECOND);
+    } else if (duration_us == 0) {
+        let_time_pass(host);
+    }
+    hold_all(SIM_HOLD_PAUSE, false);
+    if (duration_us == 0 || site.has_clock_steps) {
+        sim_resume();
+    }
+    sim_sleep(SECOND);
+}
+
+static void
+set_for_a_while(SimHost *host, SimHold what, const char *option, const char *usual)
+{
+    if (host->holds_us[what] == 0) {
+        hold_all(what, true);
+        sim_reload(option);
+        let_time_pass(host);
+        hold_all(what, false);
+        sim_reload(usual);
+    }
+}
+
+void
+operator_disarms(SimHost *host)
+{
+    set_for_a_while(host, SIM_HOLD_DISARMED, "host_failure.armed=false", "host_failure.armed=true");
+}
+
+void
+operator_sets_dry_run(SimHost *host)
+{
+    set_for_a_while(host, SIM_HOLD_DRY_RUN, "host_failure.dry_run=true",
+                    "host_failure.dry_run=false");
+}
+
+static bool
+enable_segment(bool enabled)
+{
+    g_autoptr(MskSegment) segment = g_new0(MskSegment, 1);
+
+    segment->uuid = g_strdup(sim_segment_uuid(0));
+    segment->enabled = enabled;
+    if (msk_store_segment_update(sim_store(), segment, MSK_SEGMENT_ENABLED, NULL) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    sim_log("the operator %s the segment", enabled ? "enables" : "disables");
+    is_segment_disabled = !enabled;
+    hold_all(SIM_HOLD_SEGMENT, !enabled);
+    return true;
+}
+
+void
+operator_disables_segment(SimHost *host)
+{
+    if (!is_segment_disabled && enable_segment(false)) {
+        let_time_pass(host);
+        while (!enable_segment(true)) {
+            sim_sleep(AGAIN_US);
+        }
+    }
+}
+
+/* ---- maintenance ------------------------------------------------------------------------- */
+
+static bool
+set_maintenance(SimHost *host, bool by_python, bool is_on)
+{
+    g_autoptr(MskHost) row = sim_host_row(host->name);
+
+    if (row == NULL) {
+        return false;
+    }
+    bool was_on = row->on_maintenance;
+
+    row->on_maintenance = is_on;
+    if (by_python
+            ? !sim_python_set_maintenance(sim_store(), row->uuid, row->failover_segment_id, is_on)
+            : msk_store_host_update(sim_store(), row, MSK_HOST_ON_MAINTENANCE, NULL) !=
+                  MSK_STORE_DONE) {
+        return false;
+    }
+    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+
+    sim_log("the operator sets on_maintenance of %s to %s", host->name, is_on ? "true" : "false");
+    /* A form sends all fields again, so the same value need not be a wish. */
+    hold(host, SIM_HOLD_MAINTENANCE,
+         is_on && (!was_on || (record != NULL && record->state == MSK_HOST_MAINTENANCE)));
+    return true;
+}
+
+static void
+maintain(SimHost *host, bool by_python)
+{
+    if (host->holds_us[SIM_HOLD_MAINTENANCE] != 0 || !set_maintenance(host, by_python, true) ||
+        host->holds_us[SIM_HOLD_MAINTENANCE] == 0) {
+        return;
+    }
+    let_time_pass(host);
+    while (host->holds_us[SIM_HOLD_MAINTENANCE] != 0 && !set_maintenance(host, by_python, false)) {
+        sim_sleep(AGAIN_US);
+    }
+    host->was_cleared = true;
+}
+
+void
+operator_sets_maintenance(SimHost *host)
+{
+    maintain(host, cloud.has_python_api);
+}
+
+void
+python_sets_maintenance(SimHost *host)
+{
+    maintain(host, true);
+}
+
+/* ---- the compute service in Nova --------------------------------------------------------- */
+
+void
+operator_disables_service(SimHost *host)
+{
+    if (host->reserved || host->disabled_by_operator_us != 0) {
+        return;
+    }
+    sim_log("the operator disables the service of %s", host->name);
+    sim_edit_service(
+        host, &(MskServiceChange){.enabled = MSK_CHANGE_TO_FALSE, .disabled_reason = "bad DIMM"});
+    host->disabled_by_operator_us = sim_now_us();
+    let_time_pass(host);
+    if (chance(0.5) && host->disabled_by_operator_us != 0) {
+        sim_log("the operator enables the service of %s", host->name);
+        sim_edit_service(host, &(MskServiceChange){.enabled = MSK_CHANGE_TO_TRUE});
+        host->disabled_by_operator_us = 0;
+    }
+}
+
+void
+operator_forces_down(SimHost *host)
+{
+    if (host->off && !host->forced_down) {
+        sim_log("the operator forces the service of %s down", host->name);
+        sim_edit_service(host, &(MskServiceChange){.forced_down = MSK_CHANGE_TO_TRUE});
+    }
+}
+
+/* ---- the hosts of a segment -------------------------------------------------------------- */
+
+/* Nova knows a host by its name, so there only an empty one can get another. */
+static bool
+can_be_renamed(const SimHost *host)
+{
+    for (unsigned i = 0; !cloud.is_libvirt && i < cloud.n_servers; i++) {
+        if (cloud.servers[i].host == host || cloud.migrations->len > 0 || host->off) {
+            return false;
+        }
+    }
+    return host->former_name == NULL && host != site.engine_host;
+}
+
+void
+operator_renames_host(SimHost *host)
+{
+    g_autoptr(MskHost) row = sim_host_row(host->name);
+
+    if (row == NULL || !can_be_renamed(host)) {
+        return;
+    }
+    g_autofree char *name = g_strconcat(host->name, "-new", NULL);
+
+    g_free(row->name);
+    row->name = g_strdup(name);
+    if (msk_store_host_update(sim_store(), row, MSK_HOST_NAME, NULL) == MSK_STORE_DONE &&
+        host->former_name == NULL) {
+        sim_log("the operator renames %s", host->name);
+        host->former_name = host->name;
+        host->name = g_steal_pointer(&name);
+    }
+}
+
+/* And adds it again, to the same segment or to another one. */
+void
+operator_removes_host(SimHost *host)
+{
+    g_autoptr(MskHost) row = sim_host_row(host->name);
+
+    if (row == NULL || host->reserved ||
+        msk_store_host_delete(sim_store(), NULL, row->uuid, NULL) != MSK_STORE_DONE) {
+        return;
+    }
+    sim_log("the operator removes %s from its segment", host->name);
+    hold(host, SIM_HOLD_REMOVED, true);
+    hold(host, SIM_HOLD_MAINTENANCE, false);
+    hold(host, SIM_HOLD_STORM, false);
+    host->reported_back_us = 0;
+    host->was_cancelled = host->was_cleared = true;
+    sim_give_up_servers(host);
+    sim_sleep(seconds(chance(0.5) ? 2 : 60));
+    sim_give_up_servers(host);
+    host->segment = chance(0.5) ? 1 : 0;
+    hold(host, SIM_HOLD_REMOVED, false);
+    hold(host, SIM_HOLD_SEGMENT, is_segment_disabled && host->segment == 0);
+    g_assert_true(sim_add_host_row(host));
+    sim_log("the operator adds %s to segment %u", host->name, host->segment);
+}
+
+/* ---- what the product asks for ----------------------------------------------------------- */
+
+static bool
+has_living_peer(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        if (!cloud.hosts[i].off && cloud.hosts[i].segment == host->segment) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+attend_to(SimHost *host)
+{
+    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+
+    if (record == NULL) {
+        return;
+    }
+    if (!host->off && record->wait_reason != NULL && strstr(record->wait_reason, RESTART) != NULL) {
+        sim_restart_compute(host);
+    } else if (g_strcmp0(record->waits_for, "storm") == 0 && site.storm_needs_release &&
+               chance(0.3)) {
+        operator_releases(host);
+    } else if ((g_strcmp0(record->waits_for, "fencing") == 0 && host->fence != SIM_FENCE_WORKS) ||
+               (g_strcmp0(record->waits_for, "heartbeat") == 0 && !has_living_peer(host))) {
+        if (host->holds_us[SIM_HOLD_CANCELLED] == 0 && chance(0.3)) {
+            operator_confirms_off(host);
+        }
+    } else if (record->state == MSK_HOST_RETURNING && site.needs_host_return && chance(0.3)) {
+        operator_returns(host);
+    }
+}
+
+void
+sim_attend(G_GNUC_UNUSED void *data)
+{
+    for (;;) {
+        sim_sleep(ATTEND_US);
+        for (unsigned i = 0; i < cloud.n_hosts; i++) {
+            attend_to(&cloud.hosts[i]);
+        }
+    }
+}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* Outages of the services that an engine needs, and clocks that step. */
+
+#include "events.h"
+#include "simulation.h"
+
+/* Outages of one service do not overlap. */
+static void
+fail_for(bool *is_away, const char *what, int64_t duration_us)
+{
+    if (!*is_away) {
+        sim_log("%s is unavailable", what);
+        *is_away = true;
+        sim_sleep(duration_us);
+        *is_away = false;
+        sim_log("%s is back", what);
+    }
+}
+
+void
+bus_fails(G_GNUC_UNUSED SimHost *host)
+{
+    fail_for(&cloud.bus_down, "RabbitMQ", seconds(200));
+}
+
+void
+nova_fails(G_GNUC_UNUSED SimHost *host)
+{
+    fail_for(&cloud.away, "Nova's API", chance(0.95) ? seconds(100) : seconds(2000));
+}
+
+void
+cell_fails(G_GNUC_UNUSED SimHost *host)
+{
+    fail_for(&cloud.cell_silent, "the database of a cell", seconds(200));
+}
+
+void
+database_fails(G_GNUC_UNUSED SimHost *host)
+{
+    fail_for(&trouble.database_away, "the database", seconds(60));
+    trouble.database_back_us = sim_now_us();
+}
+
+static void
+set_full(bool is_full)
+{
+    sim_log(is_full ? "no host has room" : "the hosts have room again");
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        cloud.hosts[i].full = is_full;
+    }
+}
+
+void
+hosts_are_full(SimHost *host)
+{
+    set_full(true);
+    if (chance(0.7)) {
+        sim_start_event(SIM_HOST_FAULT, host, seconds(10));
+    }
+    sim_sleep(seconds(200));
+    set_full(false);
+}
+
+/* The control host has the database, the API and the engines. The host monitors go with it. */
+static void
+step_clock(SimHost *host, int64_t step_us)
+{
+    sim_log("the clock of %s steps by %" G_GINT64_FORMAT " s",
+            host != NULL ? host->name : "the control host", step_us / SECOND);
+    if (host != NULL) {
+        host->clock_us += step_us;
+        return;
+    }
+    database.clock_us += step_us;
+    sim_machine()->clock_us += step_us;
+    sim_step_engine_clocks(step_us);
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        cloud.hosts[i].clock_us -= step_us;
+    }
+}
+
+/* NTP corrects it later. */
+void
+clock_steps(SimHost *host)
+{
+    SimHost *stepped = chance(0.5) ? host : NULL;
+    int64_t step_us = (chance(0.5) ? 1 : -1) * (chance(0.5) ? 3600 * SECOND : seconds(300));
+
+    if (!site.has_clock_steps) {
+        return;
+    }
+    step_clock(stepped, step_us);
+    if (chance(0.5)) {
+        sim_start_event(SIM_HOST_FAULT, host, seconds(10));
+    }
+    sim_sleep(seconds(200));
+    step_clock(stepped, -step_us);
+}

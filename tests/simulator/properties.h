@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * properties: what must hold whatever happens. They are judged against the simulated truth, and
+ * never against what an engine says. A function that finds one broken ends the simulation.
+ *
+ *   properties.c           at every moment: the engines do no harm
+ *   properties_settled.c   once the faults have ended: nothing is forgotten, and all is shown
+ */
+
+#include "simulated_cloud.h"
+#include "store/tables/notification.h"
+
+/* So long after the last fault, everything has to be settled. It allows for Nova's comparison of
+ * power states every ten minutes, and for the pause between two attempts, which doubles. */
+#define SIM_SETTLE_US (1800 * SECOND)
+
+/* Neither Nova nor libvirt lets an engine make a request depend on what it has read. What an
+ * operator does to the same object this shortly before the request cannot be seen. */
+#define SIM_RACE_US (5 * SECOND)
+
+typedef enum {
+    SIM_ACT_FENCE,
+    SIM_ACT_EVACUATE,
+    SIM_ACT_START_AFTER_BOOT,
+    SIM_ACT_RESTART, /* a stop, start or resume after a crash, a hang or a storage outage */
+} SimAct;
+
+/** check_request: an engine's request to @what the server is about to be carried out. */
+void check_request(const SimServer *server, const char *what);
+/** check_copies: something has become of the server. */
+void check_copies(const SimServer *server);
+/** check_act: an engine sends a request that does @act to @host, or to a server of it. */
+void check_act(SimAct act, const SimHost *host);
+/** check_restart: the same, for a request that stops, starts or resumes @server on @host. */
+void check_restart(const SimServer *server, const SimHost *host);
+/** check_service_change: an engine's request is about to be carried out. */
+void check_service_change(SimHost *host, const MskServiceChange *change);
+/** check_finished: a notification was ended as finished. */
+void check_finished(const MskNotification *notification);
+
+/** sim_find_unsettled: Returns: (transfer full) (nullable) what is not yet as it has to become. */
+char *sim_find_unsettled(void);

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* What has to become true within SIM_SETTLE_US of the last fault. */
+
+#include <string.h>
+
+#include "engine/core/engine_metrics.h"
+#include "properties.h"
+#include "simulation.h"
+#include "store/records/host_states.h"
+
+/*
+ * 5. Every protected server that should run does run, if there is room for it, and one that is
+ *    stopped can be started by its owner. What a notification says makes no difference.
+ */
+static bool
+has_room_on(const SimServer *server, const SimHost *host)
+{
+    if (host->off || (server->left_on & 1u << (host - cloud.hosts)) != 0) {
+        return false;
+    }
+    for (unsigned i = 0; server->policy == MSK_GROUP_ANTI_AFFINITY && i < cloud.n_servers; i++) {
+        const SimServer *other = &cloud.servers[i];
+
+        if (other != server && other->policy == server->policy && other->host == host) {
+            return false;
+        }
+    }
+    if (cloud.is_libvirt) {
+        return host->segment == server->host->segment;
+    }
+    /* Only the operator enables what the operator has disabled, forced down or put in service. */
+    return host->disabled_by_operator_us == 0 &&
+           (!(host->disabled || host->forced_down) || !(host->was_cleared || host->reserved));
+}
+
+static bool
+has_room(const SimServer *server)
+{
+    bool found = !server->host->off;
+
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        found = found || has_room_on(server, &cloud.hosts[i]);
+    }
+    return found;
+}
+
+static bool
+is_down(const SimServer *server)
+{
+    return !sim_is_right(server) && !server->is_given_up;
+}
+
+static char *
+find_forgotten_server(void)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+
+        if (is_down(server) && has_room(server)) {
+            return g_strdup_printf("%s is forgotten: %s%s%s on %s, which is %s", server->uuid,
+                                   server->paused_by_storage ? "paused"
+                                   : server->had_io_errors   ? "with I/O errors"
+                                                             : msk_vm_state_name(server->vm_state),
+                                   server->task_state != NULL ? " and " : "",
+                                   server->task_state != NULL ? server->task_state : "",
+                                   server->host->name, server->host->off ? "off" : "on");
+        }
+    }
+    return NULL;
+}
+
+/*
+ * 6. What `hosts` and `instances` show agrees with the truth. A dead host is shown as failed, and
+ *    as down only if nothing that should run is left there. A living host is in service, unless the
+ *    operator keeps it out. No server that runs is shown as down.
+ */
+static bool
+has_server_to_start(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+
+        if (server->host == host && server->wish == SIM_WISH_ON && is_down(server)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_true_of(const SimHost *host, MskHostState state)
+{
+    if (!host->off) {
+        return state == MSK_HOST_IN_SERVICE ||
+               (!msk_host_state_is_failed(state) && state != MSK_HOST_MAINTENANCE &&
+                (host->disabled_by_operator_us != 0 || host->reserved));
+    }
+    if (has_server_to_start(host)) {
+        return msk_host_state_is_failed(state) && state != MSK_HOST_DOWN;
+    }
+    return msk_host_state_is_failed(state) || host->was_cancelled;
+}
+
+static char *
+find_false_host(const GPtrArray *records)
+{
+    for (unsigned i = 0; i < records->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(records, i);
+        const SimHost *host = sim_find_host(record->host->name);
+
+        if (!is_true_of(host, record->state)) {
+            return g_strdup_printf("%s is %s%s, and is shown as %s: %s", host->name,
+                                   host->off ? "off" : "on",
+                                   has_server_to_start(host) ? " with a server that is down" : "",
+                                   msk_host_state_name(record->state),
+                                   record->wait_reason != NULL ? record->wait_reason : "-");
+        }
+    }
+    return NULL;
+}
+
+static char *
+find_false_instance(const GPtrArray *records)
+{
+    for (unsigned i = 0; i < records->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(records, i);
+        const SimServer *server = sim_find_server(record->uuid);
+
+        if (sim_is_right(server) && server->wish != SIM_WISH_OTHER) {
+            return g_strdup_printf("%s is as its owner wants it, and is shown as %s", server->uuid,
+                                   msk_down_state_name(record->state));
+        }
+    }
+    return NULL;
+}
+
+/* Work that is left could still do harm. Servers without room keep theirs. */
+static char *
+find_open_notification(void)
+{
+    g_autoptr(GPtrArray) all = sim_notifications();
+
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        if (!sim_is_right(&cloud.servers[i])) {
+            return NULL;
+        }
+    }
+    for (unsigned i = 0; i < all->len; i++) {
+        const MskNotification *one = g_ptr_array_index(all, i);
+
+        if (one->status < MSK_NOTIFICATION_FAILED) {
+            return g_strdup_printf("notification %.8s is still %s", one->uuid,
+                                   msk_notification_status_name(one->status));
+        }
+    }
+    return NULL;
+}
+
+/*
+ * 7. The gauges agree with that. All engines of a simulation share them, and they are turned on
+ *    only now, as they cost time.
+ */
+static double
+sum_of(const GString *text, const char *series)
+{
+    g_autofree char *begin = g_strconcat("\n", series, NULL);
+    double sum = 0;
+
+    for (const char *at = text->str; (at = strstr(at + 1, begin)) != NULL;) {
+        sum += g_ascii_strtod(strchr(at, ' '), NULL);
+    }
+    return sum;
+}
+
+static char *
+find_false_gauge(const GPtrArray *hosts, const GPtrArray *instances)
+{
+    if (!msk_metrics_are_on()) {
+        msk_metrics_start(msk_engine_metrics, msk_n_engine_metrics);
+    }
+    g_autoptr(GString) text = msk_metrics_text();
+
+    for (MskHostState state = 0; state < MSK_N_HOST_STATES; state++) {
+        g_autofree char *series =
+            g_strdup_printf("masakari_hosts{state=\"%s\"}", msk_host_state_name(state));
+        unsigned n = 0;
+
+        for (unsigned i = 0; i < hosts->len; i++) {
+            n += ((const MskHostRecord *) g_ptr_array_index(hosts, i))->state == state ? 1 : 0;
+        }
+        if ((unsigned) sum_of(text, series) != n) {
+            return g_strdup_printf("the gauge %s is not %u", series, n);
+        }
+    }
+    if ((unsigned) sum_of(text, "masakari_instances_down{") != instances->len) {
+        return g_strdup_printf("the gauge masakari_instances_down is not %u", instances->len);
+    }
+    return sum_of(text, "masakari_recovery_paused_seconds ") > 0
+               ? g_strdup("the gauge masakari_recovery_paused_seconds shows a pause")
+               : NULL;
+}
+
+char *
+sim_find_unsettled(void)
+{
+    g_autoptr(GPtrArray) hosts = NULL;
+    g_autoptr(GPtrArray) instances = NULL;
+    char *found = find_forgotten_server();
+
+    if (found != NULL) {
+        return found;
+    }
+    g_assert_cmpint(msk_store_host_records(sim_store(), NULL, &hosts, NULL), ==, MSK_STORE_DONE);
+    g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &instances, NULL), ==, MSK_STORE_DONE);
+    found = find_false_host(hosts);
+    found = found != NULL ? found : find_false_instance(instances);
+    found = found != NULL ? found : find_open_notification();
+    return found != NULL ? found : find_false_gauge(hosts, instances);
+}
