@@ -83,6 +83,13 @@ skew_clocks(G_GNUC_UNUSED SimHost *host)
 }
 
 static void
+slow_down_moves(G_GNUC_UNUSED SimHost *host)
+{
+    cloud.evacuation_us = 4 * SECOND + seconds(30);
+    sim_set("DEFAULT.host_failure_recovery_threads=1");
+}
+
+static void
 fail_launches(G_GNUC_UNUSED SimHost *host)
 {
     any_server()->n_failed_launches = 1;
@@ -115,6 +122,7 @@ static const Kind kinds[] = {
     {"python-api", BOTH, use_python_api, .percent = 15},
     {"clock-skew", BOTH, skew_clocks, .percent = 60},
     {"clock-step", BOTH, .percent = 25, .flag = &site.has_clock_steps},
+    {"slow-evacuations", NOVA, slow_down_moves, .percent = 30},
     {"failed-launch", NOVA, fail_launches, .percent = 20},
 
     {"host-dies", BOTH, host_dies, .weight = 10, .traits = SIM_HOST_FAULT},

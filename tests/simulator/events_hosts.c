@@ -191,11 +191,33 @@ sim_follow_power(SimHost *host, bool is_on)
 
 /* ---- events ------------------------------------------------------------------------------ */
 
+static bool
+is_in(const SimHost *host, MskHostState state)
+{
+    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+
+    return record != NULL && record->state == state;
+}
+
+static void
+react_to_evacuation(SimHost *host)
+{
+    for (unsigned s = 0; s < 90 && host->off; s++, sim_sleep(SECOND)) {
+        if (is_in(host, MSK_HOST_EVACUATING)) {
+            sim_start_event(SIM_REACTION, host, seconds(chance(0.6) ? 3 : 120));
+            return;
+        }
+    }
+}
+
 static void
 react(SimHost *host)
 {
-    while (chance(0.45)) {
+    while (chance(0.35)) {
         sim_start_event(SIM_REACTION, host, seconds(chance(0.6) ? 15 : 90));
+    }
+    if (chance(0.5)) {
+        sim_start_fault(react_to_evacuation, host);
     }
 }
 
@@ -208,14 +230,6 @@ host_dies(SimHost *host)
     }
 }
 
-static bool
-is_in(const SimHost *host, MskHostState state)
-{
-    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
-
-    return record != NULL && record->state == state;
-}
-
 /* While it returns, or while an evacuation to it is under way: both are too rare by chance. */
 void
 host_dies_again(SimHost *host)
@@ -224,6 +238,9 @@ host_dies_again(SimHost *host)
     bool is_target = !cloud.is_libvirt && chance(0.3);
 
     host_dies(host);
+    if (!is_target && chance(0.5)) {
+        sim_start_fault(hosts_are_full, host); /* so that it keeps its servers */
+    }
     if (!is_target) {
         sim_start_fault(boot_later, host);
     }

@@ -319,7 +319,7 @@ operator_evacuates(SimHost *host)
         start_guest_on(server, other_host());
     } else if (server->host->off && !sim_is_up(server->host) && !server->locked &&
                server->task_state == NULL && !server->evacuating &&
-               server->vm_state != MSK_VM_STOPPED) {
+               server->vm_state != MSK_VM_STOPPED && server->policy == MSK_GROUP_SOFT) {
         server->by_hand_us = sim_now_us();
         sim_evacuate(server);
     }
