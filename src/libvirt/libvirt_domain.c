@@ -31,7 +31,8 @@ typedef struct {
     unsigned generation;    /* of conn, above 0; one more each time it is dropped */
     GHashTable *failed;     /* uuids of domains that the daemon of conn has as failed */
     unsigned in_flight;
-    unsigned left_behind;    /* of those in flight */
+    unsigned left_behind; /* of those in flight, but for listings */
+    unsigned lists_left_behind;
     bool opening;            /* by one call for all, */
     int64_t opening_mono_us; /* since then */
     unsigned n_given_up;     /* daemons of this URI before this one, since one was connected */
@@ -102,6 +103,7 @@ typedef struct {
     pthread_cond_t ended_cond;
     bool ended; /* the fields below are set; covered by lock, as left_behind */
     bool left_behind;
+    int64_t progress_mono_us; /* when it was made, or a listing last got a domain */
     Answer answer;
     GError *error;
 } Call;
@@ -599,9 +601,21 @@ free_guest(void *data)
     msk_guest_free(data);
 }
 
+/* Returns: whether the caller still waits. */
+static bool
+note_progress(Call *call)
+{
+    lock(&call->lock);
+    bool is_awaited = !call->left_behind;
+
+    call->progress_mono_us = g_get_monotonic_time();
+    unlock(&call->lock);
+    return is_awaited;
+}
+
 /* A domain that is undefined meanwhile is left out. */
 static GPtrArray *
-list_guests(const Call *call, virConnectPtr conn, GError **error)
+list_guests(Call *call, virConnectPtr conn, GError **error)
 {
     g_autoptr(GPtrArray) guests = g_ptr_array_new_with_free_func(free_guest);
     virDomainPtr *domains = NULL;
@@ -612,6 +626,10 @@ list_guests(const Call *call, virConnectPtr conn, GError **error)
         set_error(call, conn, error);
     }
     for (int i = 0; i < n; i++) {
+        if (!failed && !note_progress(call)) {
+            g_set_error_literal(error, MSK_ERROR, MSK_ERROR_INTERNAL, "its caller has given up");
+            failed = true;
+        }
         MskGuest *guest = failed ? NULL : describe_guest(call, domains[i]);
 
         if (guest != NULL) {
@@ -893,6 +911,14 @@ only_reads(CallKind kind)
     return kind == CALL_GET || kind == CALL_LIST || kind == CALL_GET_NODE;
 }
 
+/* A listing hangs when one of its domains does, and comes again every two seconds. So listings have
+ * an allowance of their own, and cannot use up that of recoveries. The daemon's lock is held. */
+static unsigned *
+count_left_behind(const Call *call)
+{
+    return call->kind == CALL_LIST ? &call->daemon->lists_left_behind : &call->daemon->left_behind;
+}
+
 static void *
 run_call(void *data)
 {
@@ -923,7 +949,7 @@ run_call(void *data)
 
     lock(&daemon->lock);
     daemon->in_flight--;
-    daemon->left_behind -= left_behind ? 1 : 0;
+    *count_left_behind(call) -= left_behind ? 1 : 0;
     wake_all(&daemon->changed);
     unlock(&daemon->lock);
     call_unref(call);
@@ -951,15 +977,16 @@ start_thread(void *(*run)(void *), void *data)
 /* ---- the callers' side ------------------------------------------------------------------- */
 
 static bool
-take_slot(const MskLibvirtOptions *options, Daemon *daemon, int64_t deadline_mono_us,
+take_slot(const MskLibvirtOptions *options, const Call *call, int64_t deadline_mono_us,
           GError **error)
 {
+    Daemon *daemon = call->daemon;
     bool taken = false;
     bool hangs = false;
 
     lock(&daemon->lock);
     for (;;) {
-        hangs = daemon->left_behind >= MAX_LEFT_BEHIND;
+        hangs = MAX(daemon->left_behind, *count_left_behind(call)) >= MAX_LEFT_BEHIND;
         taken = !hangs && daemon->in_flight < options->max_calls_per_host;
         if (hangs || taken || !wait_until(&daemon->changed, &daemon->lock, deadline_mono_us)) {
             break;
@@ -984,7 +1011,7 @@ leave_behind(Call *call)
     virConnectPtr conn = NULL;
 
     lock(&daemon->lock);
-    daemon->left_behind++;
+    ++*count_left_behind(call);
     /* Only the connection that it hangs on: others may have got a new one meanwhile. */
     if (call->generation == daemon->generation) {
         conn = daemon_take_connection(daemon);
@@ -1035,20 +1062,20 @@ call_daemon(const MskLibvirtOptions *options, CallKind kind, Daemon *daemon, con
             const Request *request, Answer *ret, GError **error)
 {
     int64_t timeout_ms = (int64_t) options->call_timeout_ms * kinds[kind].patience;
-    int64_t deadline_mono_us = g_get_monotonic_time() + timeout_ms * 1000;
     Call *call = g_new0(Call, 1);
     bool done = false;
 
     atomic_init(&call->refs, 1);
     init_lock(&call->lock, &call->ended_cond);
     call->kind = kind;
+    call->progress_mono_us = g_get_monotonic_time();
     call->uuid = g_strdup(uuid);
     call->daemon = daemon;
     if (request != NULL) {
         call->request = *request;
         call->request.definition = g_strdup(request->definition);
     }
-    if (!take_slot(options, call->daemon, deadline_mono_us, error)) {
+    if (!take_slot(options, call, call->progress_mono_us + timeout_ms * 1000, error)) {
         call_unref(call);
         return false;
     }
@@ -1056,7 +1083,10 @@ call_daemon(const MskLibvirtOptions *options, CallKind kind, Daemon *daemon, con
     start_thread(run_call, call);
 
     lock(&call->lock);
-    while (!call->ended && wait_until(&call->ended_cond, &call->lock, deadline_mono_us)) {
+    while (!call->ended && g_get_monotonic_time() < call->progress_mono_us + timeout_ms * 1000) {
+        /* The condition above tells why it has returned. */
+        (void) wait_until(&call->ended_cond, &call->lock,
+                          call->progress_mono_us + timeout_ms * 1000);
     }
     if (!call->ended) {
         g_autofree char *what = describe_failure(call);

@@ -10,8 +10,9 @@
  * A libvirt call cannot be cancelled. So each runs on a thread of its own, and a caller whose
  * deadline passes leaves it behind and drops the connection. While two calls to a daemon are left
  * behind, further ones fail at once: a daemon that hangs holds up neither its callers for long nor
- * those of other daemons. A connection is opened when it is first needed, kept, and opened anew
- * after the daemon was restarted, or when opening it has taken far too long.
+ * those of other daemons. A listing has the time limit for each domain, and listings that are left
+ * behind stop only further listings. A connection is opened when it is first needed, kept, and
+ * opened anew after the daemon was restarted, or when opening it has taken far too long.
  *
  * Connections to other machines are probed while idle, through the default main context. Local
  * ones are not: an idle program sleeps.

@@ -3,6 +3,7 @@
 
 #include <glib/gstdio.h>
 #include <libvirt/libvirt.h>
+#include <stdatomic.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -198,6 +199,63 @@ test_opening_never_ends(Fixture *self, const void *data)
     g_assert_cmpint(close(fd), ==, 0);
 }
 
+/* The linker puts this in front of libvirt's function, which only a listing calls. */
+static atomic_uint domain_delay_ms;
+
+int __real_virDomainGetInfo(virDomainPtr domain, virDomainInfoPtr info);
+int __wrap_virDomainGetInfo(virDomainPtr domain, virDomainInfoPtr info);
+
+int
+__wrap_virDomainGetInfo(virDomainPtr domain, virDomainInfoPtr info)
+{
+    for (unsigned waited_ms = 0; waited_ms < domain_delay_ms; waited_ms += 10) {
+        g_usleep(10000);
+    }
+    return __real_virDomainGetInfo(domain, info);
+}
+
+static void
+test_a_slow_listing_ends(Fixture *self, G_GNUC_UNUSED const void *data)
+{
+    g_autoptr(GError) error = NULL;
+
+    for (unsigned i = 0; i < 5; i++) {
+        g_autofree char *xml = g_strdup_printf("<domain type='test'><name>vm%u</name><memory>8192"
+                                               "</memory><os><type>hvm</type></os></domain>",
+                                               i);
+
+        g_assert_true(msk_libvirt_define_domain(self->libvirt, self->uri, "", xml, NULL));
+    }
+    domain_delay_ms = HANG_MS / 5;
+    g_autoptr(GPtrArray) guests = msk_libvirt_list_guests(self->libvirt, self->uri, &error);
+
+    domain_delay_ms = 0;
+    g_assert_no_error(error);
+    g_assert_cmpuint(guests->len, ==, 6);
+}
+
+static void
+test_listings_that_hang_stop_no_recovery(Fixture *self, G_GNUC_UNUSED const void *data)
+{
+    MskStopReason reason = MSK_STOP_UNKNOWN;
+    g_autoptr(GPtrArray) guests = NULL;
+
+    domain_delay_ms = PATIENCE_MS;
+    for (unsigned i = 0; i < 3; i++) {
+        g_autoptr(GError) error = NULL;
+
+        g_assert_null(msk_libvirt_list_guests(self->libvirt, self->uri, &error));
+        g_assert_nonnull(strstr(error->message, i < 2 ? "did not answer" : "have not returned"));
+    }
+    g_assert_cmpint(state_of(self, &reason), ==, MSK_VM_ACTIVE);
+    domain_delay_ms = 0;
+    for (unsigned i = 0; guests == NULL && i < PATIENCE_MS / 20; i++) {
+        g_usleep(20000);
+        guests = msk_libvirt_list_guests(self->libvirt, self->uri, NULL);
+    }
+    g_assert_nonnull(guests);
+}
+
 static void
 test_map_state(void)
 {
@@ -326,6 +384,11 @@ main(int argc, char **argv)
                test_daemon_hangs, tear_down);
     g_test_add("/libvirt_domain/opening_never_ends", Fixture, GUINT_TO_POINTER(HANG_MS / 2), set_up,
                test_opening_never_ends, tear_down);
+    g_test_add("/libvirt_domain/a_slow_listing_ends", Fixture, GUINT_TO_POINTER(HANG_MS), set_up,
+               test_a_slow_listing_ends, tear_down);
+    g_test_add("/libvirt_domain/listings_that_hang_stop_no_recovery", Fixture,
+               GUINT_TO_POINTER(HANG_MS / 2), set_up, test_listings_that_hang_stop_no_recovery,
+               tear_down);
     g_test_add_func("/libvirt_domain/map_state", test_map_state);
     g_test_add_func("/libvirt_domain/parse_metadata", test_parse_metadata);
     g_test_add_func("/libvirt_domain/list_disks", test_list_disks);
