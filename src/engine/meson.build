@@ -10,7 +10,8 @@ engine = static_library('engine',
   'host/transitions.c', 'instance/attempt.c', 'instance/instance_history.c',
   'instance/instance_notice.c', 'instance/instance_recovery.c', 'instance/instance_resume.c',
   'instance/restart_decision.c', 'instance/restart_queue.c', 'libvirt/autostart.c',
-  'libvirt/definition.c', 'libvirt/departures.c', 'libvirt/guest_search.c', 'libvirt/host_boot.c',
+  'libvirt/definition.c', 'libvirt/host_reading.c', 'libvirt/guest_wish.c',
+  'libvirt/relocation.c', 'libvirt/guest_search.c', 'libvirt/host_boot.c',
   'libvirt/inventory.c', 'libvirt/libvirt_host.c', 'libvirt/libvirt_instance.c',
   'libvirt/libvirt_move.c', 'libvirt/libvirt_survey.c', 'libvirt/probes.c', 'move/evacuation.c',
   'move/move_round.c', 'move/move_turn.c', 'move/pace.c', 'move/recovery_method.c',
@@ -25,7 +26,8 @@ engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependen
 foreach name : [
     'core/engine_lock', 'core/engine_metrics', 'core/engine_settings', 'core/recovery_flow',
     'core/triage', 'core/versioned_events', 'host/gates', 'host/transitions',
-    'instance/restart_decision', 'libvirt/definition', 'move/pace', 'nova/evacuation_step',
+    'instance/restart_decision', 'libvirt/definition', 'libvirt/host_boot',
+    'libvirt/guest_wish', 'move/pace', 'nova/evacuation_step',
     'nova/heartbeats', 'nova/instance_actions', 'plan/instance_rules', 'plan/planner']
   place = name.split('/')
   test(place[1], executable('test-' + place[1], place[0] / 'test-@0@.c'.format(place[1]),

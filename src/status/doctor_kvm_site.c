@@ -9,7 +9,8 @@
 #include "store/db/database_url.h"
 #include "store/db/server_nodes.h"
 #include "store/db/store_options.h"
-#include "store/records/guest_rows.h"
+#include "store/records/kvm_hosts.h"
+#include "store/records/placements.h"
 
 #include <string.h>
 
@@ -136,21 +137,42 @@ check_local_state(const MskKvmSetup *setup, MskStore *store, const GPtrArray *ho
     g_auto(MskLocalState) local = {.setup = setup};
 
     for (unsigned i = 0; i < hosts->len; i++) {
-        g_autoptr(GPtrArray) guests = NULL;
+        const MskHost *host = g_ptr_array_index(hosts, i);
+        g_auto(MskPlacements) rows = {0};
 
-        if (msk_store_guests_list(store, g_ptr_array_index(hosts, i), &guests, NULL) !=
-            MSK_STORE_DONE) {
-            return;
+        if (msk_store_placements_of_host(store, host->uuid, &rows, NULL) != MSK_STORE_DONE) {
+            return; /* the check of the database reports that */
         }
-        for (unsigned at = 0; at < guests->len; at++) {
-            const MskStoredGuest *guest = g_ptr_array_index(guests, at);
+        for (unsigned at = 0; at < rows.placements->len; at++) {
+            const MskPlacement *placement = g_ptr_array_index(rows.placements, at);
 
-            if (!guest->moved) {
-                msk_local_state_add(&local, guest->name, guest->definition);
+            if (placement->is_protected) {
+                msk_local_state_add(&local, placement->name, placement->definition);
             }
         }
     }
     msk_local_state_report(&local, findings);
+}
+
+/* The engine may fail where the doctor does not: it is another user, perhaps on another machine. */
+static void
+check_inventory(MskStore *store, GPtrArray *findings)
+{
+    g_auto(MskKvmHosts) all = {0};
+
+    if (msk_store_kvm_hosts(store, &all, NULL) != MSK_STORE_DONE) {
+        return; /* as above */
+    }
+    for (unsigned i = 0; i < all.hosts->len; i++) {
+        const MskKvmHost *host = g_ptr_array_index(all.hosts, i);
+        bool may_be_unreachable = host->is_off || host->is_suspected || !host->is_protected;
+
+        if (host->last.problem != NULL && (host->last.outage == 0 || !may_be_unreachable)) {
+            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "inventory",
+                           "remove that cause; the engine reads the host again every two seconds",
+                           "host %s is not fully protected: %s", host->name, host->last.problem);
+        }
+    }
 }
 
 void
@@ -158,11 +180,18 @@ msk_doctor_kvm_site(MskDoctorCheck *self)
 {
     MskConfig *config = self->doctor->config;
 
-    if (self->doctor->facts.hosts == NULL || self->doctor->facts.hosts->len < 2) {
-        return; /* no instance is ever moved */
+    if (self->doctor->facts.hosts == NULL) {
+        return;
     }
     MskStoreOptions options = msk_store_options(config);
     g_autoptr(MskStore) store = msk_store_open(&options, NULL);
+
+    if (store != NULL) {
+        check_inventory(store, self->findings);
+    }
+    if (self->doctor->facts.hosts->len < 2) {
+        return; /* no instance is ever moved */
+    }
     g_autoptr(GPtrArray) hosts = msk_host_list_names(self->doctor->facts.hosts);
     bool is_a_host = msk_host_name_find(hosts, g_get_host_name()) != NULL;
     g_auto(MskKvmSetup) setup = is_a_host ? msk_kvm_setup_read() : (MskKvmSetup){0};
@@ -181,6 +210,7 @@ msk_doctor_kvm_site(MskDoctorCheck *self)
     check_engines(store, hosts, self->findings);
     check_database(config, store, hosts, self->findings);
     if (is_a_host || !self->doctor->shared_storage) {
-        check_local_state(is_a_host ? &setup : NULL, store, hosts, self->findings);
+        check_local_state(is_a_host ? &setup : NULL, store, self->doctor->facts.hosts,
+                          self->findings);
     }
 }

@@ -15,7 +15,7 @@ from kit.services import Services
 
 STORE_TESTS = ["db", "list_query", "segment_rows", "host_rows", "notification_rows", "engine_rows",
                "claim_rows", "progress_rows", "queue_rows", "vmove_rows", "reserved_hosts",
-               "guest_rows", "purge", "store", "store_lost_answer", "event", "host_states",
+               "placements", "purge", "store", "store_lost_answer", "event", "host_states",
                "pauses", "upgrade"]
 # MySQL has no clusters of Galera, whose nodes a connection could wait for.
 NOT_OF_MYSQL = "/store/a_connection_waits_for_other_nodes_where_that_is_wanted"
@@ -28,7 +28,8 @@ OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, mas
               " masakari_c_moves, masakari_c_reserved_hosts, masakari_c_guests,"
               " masakari_c_hosts_off, masakari_c_host_states, masakari_c_events,"
               " masakari_c_move_states, masakari_c_pauses, atomdetails, flowdetails, logbooks,"
-              " alembic_version, masakari_c_down_instances, masakari_c_host_boots")
+              " alembic_version, masakari_c_down_instances, masakari_c_host_boots,"
+              " masakari_c_placements, masakari_c_tombstones, masakari_c_host_readings")
 RECORDED = ROOT / "tests" / "data" / "schema-python.sql"
 
 

@@ -150,9 +150,12 @@ def test_a_drained_host_starts_nothing_at_its_boot(site):
     assert "autostart" in site.hosts["h1"].virsh(
         "metadata", "guest", "https://masakari-c.org/xmlns/autostart/1.0", "--config")
     site.migrate("guest", "h1", "h2", "--persistent")
-    wait_until(lambda: guest_known(site.services, "h1", uuid) == 0, 60, "the guest to have left")
+    wait_until(lambda: guest_known(site.services, "h2", uuid), 60, "the guest to have left")
+    site.guest("h1", "stays")
+    site.hosts["h1"].virsh("autostart", "stays")
+    wait_until(lambda: not site.autostarts("h1"), 60, "the engine to take over the autostart")
     site.change_host("h1", on_maintenance=True)
-    wait_until(lambda: guest_known(site.services, "h1", uuid) is None, 60, "h1 to be left alone")
+    wait_until(lambda: site.autostarts("h1") == ["stays"], 60, "libvirt to get its autostart back")
     site.crash("h1")
     site.boot("h1")
     assert site.where("guest") == {"h1": "shut off", "h2": "running"}

@@ -33,8 +33,9 @@ ENDS = ("finished", "ignored", "failed")
 def guest_known(services, host, uuid):
     """Whether the database has the guest as running on the host: 1, 0, or None: not at all."""
     with sqlite3.connect(services.dir / "masakari.sqlite", timeout=60) as database:
-        row = database.execute("SELECT running FROM masakari_c_guests WHERE host = ? AND"
-                               " uuid = ?", (host, uuid)).fetchone()
+        row = database.execute(
+            "SELECT p.wish = 'running' FROM masakari_c_placements p JOIN hosts h ON h.uuid ="
+            " p.host_uuid WHERE h.name = ? AND p.instance_uuid = ?", (host, uuid)).fetchone()
     return row and row[0]
 
 
@@ -54,6 +55,8 @@ class KvmHosts:
         self._n_engines = 0
         self._relays = contextlib.ExitStack()
         self._relayed = []
+        self._libvirtds = {}
+        self._api = None
         self._over = threading.Event()
         self._witness = threading.Thread(target=self._watch, daemon=True)
 
@@ -83,7 +86,7 @@ class KvmHosts:
         for name in self.names:
             self.boot(name)
         self.services.db_sync()
-        self.services.api()
+        self._api = self.services.api()
         self.segment, _ = self.rest.segment_with_host(self.names[0])
         for name in self.names[1:]:
             self.rest.post(f"/segments/{self.segment}/hosts", {"host": {
@@ -107,6 +110,11 @@ class KvmHosts:
     def rest(self):
         """The API."""
         return self.services.rest
+
+    def restart_api(self):
+        """With the options as they are now."""
+        self._api.stop()
+        self._api = self.services.api()
 
     # -- hosts
 
@@ -135,8 +143,12 @@ class KvmHosts:
                        for one in self.hosts.values()}
             self.services.options["fencing"]["devices_file"] = write_devices(
                 self.dir / "fencing.conf", devices)
-        host.libvirtd()
+        self._libvirtds[name] = host.libvirtd()
         return host
+
+    def stop_libvirtd(self, name):
+        """The guests of the host go on running."""
+        self._libvirtds[name].stop()
 
     def monitor(self, name):
         """Starts the instance monitor of a host. Its state survives a boot."""
@@ -186,7 +198,7 @@ class KvmHosts:
         return next(host for host in self.rest.get(f"/segments/{self.segment}/hosts")["hosts"]
                     if host["name"] == name)
 
-    def change_host(self, name, **values):
+    def change_host(self, name, /, **values):
         """As change_segment()."""
         self.rest.put(f"/segments/{self.segment}/hosts/{self.host(name)['uuid']}",
                       {"host": values})

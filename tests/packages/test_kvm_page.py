@@ -132,7 +132,8 @@ class Hosts:
         self.wait_known(host, name)
 
     def wait_known(self, host, name):
-        query = f"SELECT running FROM masakari_c_guests WHERE host = '{host}' AND name = '{name}'"
+        query = ("SELECT p.wish = 'running' FROM masakari_c_placements p JOIN hosts h ON h.uuid ="
+                 f" p.host_uuid WHERE h.name = '{host}' AND p.name = '{name}'")
         self.wait(lambda: self.type(host, f'mariadb -N masakari -e "{query}"').strip() == "1",
                   f"the engine to know that {name} runs on {host}")
 

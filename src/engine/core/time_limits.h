@@ -79,9 +79,9 @@
 #define MSK_FALSE_ALARM_POLL_US MSK_SECONDS(2)
 /* The inventory queries each plain KVM host every two seconds; this allows for one missed turn. */
 #define MSK_PROBE_AGE_US MSK_SECONDS(5)
-/* An instance that has left its host can have gone to one that fell silent this long ago: its
- * source may have missed a turn of the inventory, and so may the target. */
-#define MSK_MIGRATION_GAP_US (2 * MSK_PROBE_AGE_US)
+/* A plain KVM host that was removed may be gone for good, and its tombstones stay until it answers.
+ */
+#define MSK_REMOVED_HOST_POLL_US MSK_SECONDS(60)
 
 /* No host boots and starts instances faster, so a host is checked this often while it is evacuated.
  */

@@ -8,7 +8,6 @@
 #include "engine/core/triage.h"
 #include "engine/host/host_backend.h"
 #include "engine/plan/planner.h"
-#include "store/records/guest_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
@@ -256,15 +255,6 @@ why_not_ready(const Queue *self, const MskInstanceRecord *newest)
     if (self->settings.disarmed != NULL) {
         return g_strconcat("the recovery of hosts is turned off by [host_failure] ",
                            self->settings.disarmed, NULL);
-    }
-    bool is_off = true;
-
-    if (msk_store_host_is_off(context->store, self->status->host->name, &is_off, NULL) !=
-            MSK_STORE_DONE ||
-        is_off) {
-        return g_strdup(
-            "the instances that were moved are not removed from its host yet; all hosts of "
-            "the segment have to answer for that");
     }
     MskLife life =
         context->host_backend->liveness(context, self->status->host->name,

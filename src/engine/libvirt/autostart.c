@@ -7,10 +7,10 @@
 #include "base/log.h"
 
 static bool
-set(const MskHostReading *reading, const MskGuest *guest, MskAutostart autostart)
+set(MskHostReading *reading, const MskGuest *guest, MskAutostart autostart)
 {
     static const char *const results[] = {
-        [MSK_AUTOSTART_OFF] = "its autostart was turned off, as it was migrated away",
+        [MSK_AUTOSTART_OFF] = "its autostart was turned off, as it belongs to another host",
         [MSK_AUTOSTART_ON] = "libvirt has its autostart back",
         [MSK_AUTOSTART_REMEMBERED] = "masakari-engine has taken over its autostart",
     };
@@ -26,29 +26,30 @@ set(const MskHostReading *reading, const MskGuest *guest, MskAutostart autostart
     if (error->code == MSK_ERROR_NOT_FOUND || error->code == MSK_ERROR_CONFLICT) {
         return true;
     }
-    log_warning("The autostart of instance %s on host %s cannot be changed, so a boot of the host "
-                "may start it although it runs elsewhere; trying again: %s",
-                ref.uuid, ref.host, error->message);
+    msk_reading_problem(reading,
+                        "the autostart of instance %s cannot be changed, so a boot of the host may "
+                        "start it although it runs elsewhere: %s",
+                        ref.uuid, error->message);
     return false;
 }
 
 static bool
 is_only_in_database(const MskHostReading *reading, const MskGuest *guest)
 {
-    const MskStoredGuest *known = msk_stored_guest_find(reading->known, guest->server->uuid);
+    const MskPlacement *known = msk_placement_find(reading->known.placements, guest->server->uuid);
 
-    return known != NULL && known->autostart && !known->moved && !guest->remembers_autostart;
+    return known != NULL && known->autostart && !guest->remembers_autostart;
 }
 
 bool
-msk_autostart_take(const MskHostReading *reading, const MskGuest *guest)
+msk_autostart_take(MskHostReading *reading, const MskGuest *guest)
 {
     return !(guest->autostart || is_only_in_database(reading, guest)) ||
            set(reading, guest, MSK_AUTOSTART_REMEMBERED);
 }
 
 bool
-msk_autostart_give_back(const MskHostReading *reading, const MskGuest *guest)
+msk_autostart_give_back(MskHostReading *reading, const MskGuest *guest)
 {
     bool was_taken = guest->remembers_autostart || is_only_in_database(reading, guest);
 
@@ -57,13 +58,11 @@ msk_autostart_give_back(const MskHostReading *reading, const MskGuest *guest)
 }
 
 void
-msk_autostart_end_departed(const MskHostReading *reading)
+msk_autostart_end(MskHostReading *reading, const MskGuest *guest)
 {
-    for (unsigned i = 0; i < reading->guests->len; i++) {
-        const MskGuest *guest = g_ptr_array_index(reading->guests, i);
-
-        if (guest->autostart && guest->server->stop_reason == MSK_STOP_DEPARTED && !guest->saved) {
-            (void) set(reading, guest, MSK_AUTOSTART_OFF); /* or at the next reading */
-        }
+    if (guest->autostart) {
+        /* The note stays on a protected host, for the day when the instance is migrated back. */
+        (void) set(reading, guest,
+                   reading->host->is_protected ? MSK_AUTOSTART_REMEMBERED : MSK_AUTOSTART_OFF);
     }
 }

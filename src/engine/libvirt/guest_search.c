@@ -3,49 +3,103 @@
 
 #include "base/error.h"
 
-MskGuestSearch
-msk_guest_search(MskCompute *compute, const GPtrArray *hosts, const MskGuestHost *own,
-                 const char *uuid)
+#define MAX_THREADS 16u
+
+typedef struct {
+    MskCompute *compute;
+    const char *request_id;
+    const char *uuid;
+    GArray *sightings;
+} Queries;
+
+static bool
+was_read_during_outage_of(const MskKvmHost *host, const MskKvmHost *unreachable)
 {
-    MskGuestSearch self = {.silent = g_ptr_array_new()};
+    return unreachable->last.outage != 0 && host->last.read_after >= unreachable->last.outage;
+}
 
-    for (unsigned i = 0; i < hosts->len && self.runs_on == NULL; i++) {
-        MskGuestHost *other = g_ptr_array_index(hosts, i);
-        MskServerRef ref = {.uuid = uuid, .host = other->name};
-        g_autoptr(GError) error = NULL;
+/* A migration needs the libvirt daemons of both hosts. */
+bool
+msk_host_may_have_received(const MskKvmHost *other, const MskKvmHost *source)
+{
+    return !was_read_during_outage_of(source, other) && !was_read_during_outage_of(other, source);
+}
 
-        if (other == own || other->off || g_strcmp0(other->segment_uuid, own->segment_uuid) != 0) {
-            continue;
+static bool
+is_worth_asking(const MskKvmHost *other, const MskKvmHost *own, MskSearchDepth depth)
+{
+    if (other == own || other->segment_uuid == NULL) {
+        return false;
+    }
+    return depth == MSK_SEARCH_QUICK ? !was_read_during_outage_of(own, other)
+                                     : other->last.outage == 0 || !other->is_off;
+}
+
+static void
+ask(void *data, unsigned i)
+{
+    const Queries *self = data;
+    MskSighting *sighting = &g_array_index(self->sightings, MskSighting, i);
+    MskServerRef ref = {.uuid = self->uuid, .host = sighting->host->name};
+    MskComputeCall call = {.request_id = self->request_id};
+
+    sighting->server = msk_compute_get_server(self->compute, &call, &ref, &sighting->error);
+    if (g_error_matches(sighting->error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
+        g_clear_error(&sighting->error);
+    }
+}
+
+static void
+clear_sighting(void *data)
+{
+    MskSighting *self = data;
+
+    g_clear_pointer(&self->server, msk_server_free);
+    g_clear_error(&self->error);
+}
+
+MskGuestSearch
+msk_guest_search(MskCompute *compute, const char *request_id, const MskKvmHosts *hosts,
+                 const MskKvmHost *own, const char *uuid, MskSearchDepth depth)
+{
+    MskGuestSearch self = {.sightings = g_array_new(FALSE, FALSE, sizeof(MskSighting))};
+    Queries queries = {compute, request_id, uuid, self.sightings};
+
+    g_array_set_clear_func(self.sightings, clear_sighting);
+    for (unsigned i = 0; i < hosts->hosts->len; i++) {
+        MskSighting sighting = {.host = g_ptr_array_index(hosts->hosts, i)};
+
+        if (is_worth_asking(sighting.host, own, depth)) {
+            g_array_append_val(self.sightings, sighting);
         }
-        g_autoptr(MskServer) server = msk_compute_get_server(compute, NULL, &ref, &error);
+    }
+    msk_task_each(self.sightings->len, MAX_THREADS, ask, &queries);
+    for (unsigned i = 0; i < self.sightings->len; i++) {
+        const MskSighting *one = &g_array_index(self.sightings, MskSighting, i);
 
-        if (server != NULL && server->vm_state != MSK_VM_STOPPED) {
-            self.runs_on = other;
-            self.is_active = server->vm_state == MSK_VM_ACTIVE;
-        } else if (server != NULL) {
-            self.is_defined = true;
-        } else if (error->code != MSK_ERROR_NOT_FOUND && other->protected) {
-            g_ptr_array_add(self.silent, other);
+        if (one->server != NULL && one->server->vm_state != MSK_VM_STOPPED &&
+            (self.runs == NULL || one->server->vm_state == MSK_VM_ACTIVE)) {
+            self.runs = one;
         }
     }
     return self;
 }
 
-void
-msk_guest_search_clear(MskGuestSearch *self)
+const MskSighting *
+msk_guest_search_find(const MskGuestSearch *self, const char *host_uuid)
 {
-    g_clear_pointer(&self->silent, g_ptr_array_unref);
-}
+    for (unsigned i = 0; i < self->sightings->len; i++) {
+        const MskSighting *one = &g_array_index(self->sightings, MskSighting, i);
 
-const MskGuestHost *
-msk_guest_host_find(const GPtrArray *hosts, const char *name)
-{
-    for (unsigned i = 0; i < hosts->len; i++) {
-        const MskGuestHost *host = g_ptr_array_index(hosts, i);
-
-        if (g_str_equal(host->name, name)) {
-            return host;
+        if (g_strcmp0(one->host->uuid, host_uuid) == 0) {
+            return one;
         }
     }
     return NULL;
+}
+
+void
+msk_guest_search_clear(MskGuestSearch *self)
+{
+    g_clear_pointer(&self->sightings, g_array_unref);
 }

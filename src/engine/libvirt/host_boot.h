@@ -2,20 +2,24 @@
 #pragma once
 
 /*
- * host_boot: what is done on a plain KVM host that has booted. Instances that ran there are queued
- * for their start (instance/restart_queue.h). Those that were moved meanwhile are removed from it.
+ * host_boot: notices that a plain KVM host has booted, and queues the instances that ran there for
+ * their start.
  *
- * The functions block. What fails is tried again at the next reading.
+ * libvirt has no ID for a boot, so an uptime that has decreased is the proof of one. A host that
+ * was not read for longer than its earlier uptime has no such proof. Then the database's clock
+ * suggests a boot, and that is believed only for domains that look as they do after a boot.
  */
 
 #include "engine/libvirt/host_reading.h"
 
-/** msk_boot_queue_instances: Returns: whether all are queued. */
-bool msk_boot_queue_instances(const MskHostReading *reading);
+typedef enum {
+    MSK_BOOT_SAME,
+    MSK_BOOT_POSSIBLE, /* or a clock was set */
+    MSK_BOOT_NEW,
+} MskBoot;
 
-/** msk_boot_stop_stale_copies: of a fenced host, on which libvirt-guests or a script has started
- *  instances that run elsewhere. */
-void msk_boot_stop_stale_copies(const MskHostReading *reading);
+/** msk_boot_compare: @uptime_s: read just after @now_us, by the database's clock. Pure. */
+MskBoot msk_boot_compare(const MskLastReading *last, int64_t uptime_s, int64_t now_us);
 
-/** msk_boot_undefine_moved: of a fenced host. Returns: whether none is left. */
-bool msk_boot_undefine_moved(const MskHostReading *reading);
+/** msk_boot_queue_instances: Blocks. Returns: whether all are queued. */
+bool msk_boot_queue_instances(MskHostReading *reading, MskBoot boot);

@@ -1,39 +1,49 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* host_reading: what one plain KVM host has now, beside what the database says. The steps of
- * inventory.c share it. */
+/* host_reading: what one plain KVM host has now, beside what the database said just before. The
+ * steps of inventory.c share it. It belongs to one thread. */
 
 #include "engine/core/jobs.h"
-#include "store/records/guest_rows.h"
+#include "store/records/event.h"
+#include "store/records/kvm_hosts.h"
+#include "store/records/placements.h"
 
 typedef struct {
     const MskJob *job;
     const MskRecoveryContext *context;
-    const GPtrArray *hosts; /* MskGuestHost: all of them */
-    const MskGuestHost *host;
+    const MskKvmHosts *hosts;
+    const MskKvmHost *host;
+    MskPlacements known;
     GPtrArray *guests; /* MskGuest: its domains */
-    GPtrArray *known;  /* MskStoredGuest */
+    /* (nullable) The first thing that keeps its instances from being protected. It is logged once,
+     * and stored for `masakari-status doctor`. */
+    char *problem;
+    const char *problem_kind; /* (static) the same for one cause, whatever libvirt's words are */
 } MskHostReading;
 
-/** msk_reading_find: Returns: (nullable) the domain with this uuid. */
-static inline const MskGuest *
-msk_reading_find(const MskHostReading *self, const char *uuid)
-{
-    for (unsigned i = 0; i < self->guests->len; i++) {
-        const MskGuest *guest = g_ptr_array_index(self->guests, i);
-
-        if (g_str_equal(guest->server->uuid, uuid)) {
-            return guest;
-        }
-    }
-    return NULL;
-}
-
-static inline void
-msk_reading_clear(MskHostReading *self)
-{
-    g_clear_pointer(&self->guests, g_ptr_array_unref);
-    g_clear_pointer(&self->known, g_ptr_array_unref);
-}
+void msk_reading_clear(MskHostReading *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHostReading, msk_reading_clear)
+
+/** msk_reading_find: Returns: (nullable) the domain with this uuid. */
+const MskGuest *msk_reading_find(const MskHostReading *self, const char *uuid);
+
+/** msk_reading_problem: @format: (static) */
+void msk_reading_problem(MskHostReading *self, const char *format, ...) G_GNUC_PRINTF(2, 3);
+
+/** msk_reading_stored: notes a failure of the database as a problem.
+ *  @error: (inout) of the call that gave @result; it is cleared. Returns: whether that is DONE. */
+bool msk_reading_stored(MskHostReading *self, MskStoreResult result, GError **error);
+
+/* Calls a function whose first argument is the store, and whose last is the error. */
+#define MSK_READING_STORE(reading, function, ...)                                                  \
+    __extension__({                                                                                \
+        GError *store_error = NULL;                                                                \
+        MskStoreResult store_result =                                                              \
+            function((reading)->context->store, __VA_ARGS__, &store_error);                        \
+        msk_reading_stored(reading, store_result, &store_error);                                   \
+    })
+
+/** msk_reading_event: logs and stores an event of the host. @details: see MSK_DETAILS(). */
+void msk_reading_event(MskHostReading *self, MskEventKind kind, bool is_error,
+                       const char *const *details);

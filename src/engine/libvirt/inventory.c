@@ -1,193 +1,394 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/libvirt/inventory.h"
 
+#include "base/error.h"
+#include "engine/core/time_limits.h"
 #include "engine/libvirt/autostart.h"
-#include "engine/libvirt/departures.h"
 #include "engine/libvirt/host_boot.h"
+#include "engine/libvirt/guest_wish.h"
 #include "engine/libvirt/probes.h"
+#include "engine/libvirt/relocation.h"
 #include "engine/plan/planner.h"
-#include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.guests"
 #include "base/log.h"
 
-/* ---- in service -------------------------------------------------------------------------- */
+/* The stored uptime lags by at most this part of itself plus these seconds, to spare writes. */
+#define UPTIME_LAG_DIVISOR 10
+#define UPTIME_LAG_S       5
 
-/* An instance that has crashed is started again; only its owner turns it off. While its host shuts
- * down, an orderly stop is not the owner's; a row whose storage had failed before keeps that state.
- * @down: (nullable) */
-static bool
-is_wanted(const MskGuest *guest, const MskInstanceRecord *down)
+/* What one reading stores in one transaction. */
+typedef struct {
+    MskHostReading *reading;
+    MskHostSettings settings;
+    GPtrArray *records; /* MskInstanceRecord */
+    GArray *changes;    /* MskPlacementChange */
+    GPtrArray *afters;  /* MskPlacement: owns those of the changes */
+} Update;
+
+static void
+clear_update(Update *self)
 {
-    const MskServer *server = guest->server;
+    g_clear_pointer(&self->records, g_ptr_array_unref);
+    g_array_unref(self->changes);
+    g_ptr_array_unref(self->afters);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Update, clear_update)
 
-    return server->vm_state != MSK_VM_STOPPED || server->stop_reason == MSK_STOP_FAILURE ||
-           (msk_down_was_lost_with_host(down) &&
-            (down->state == MSK_DOWN_HOST_STOPPING || down->state == MSK_DOWN_STORAGE_FAILED ||
-             server->stop_reason == MSK_STOP_UNKNOWN));
+static Update
+new_update(MskHostReading *reading)
+{
+    return (Update){.reading = reading,
+                    .settings = msk_engine_settings_host(reading->context->settings, NULL, 0),
+                    .changes = g_array_new(FALSE, FALSE, sizeof(MskPlacementChange)),
+                    .afters = g_ptr_array_new_with_free_func((GDestroyNotify) msk_placement_free)};
 }
 
-static MskStoredGuest *
-describe(const MskGuest *guest, const MskInstanceRecord *down, const MskHostSettings *settings)
+static void
+add_change(const Update *self, const MskPlacement *before, const MskPlacement *after)
 {
-    const MskServer *server = guest->server;
-    MskStoredGuest *stored = g_new0(MskStoredGuest, 1);
+    MskPlacementChange change = {before, after, MSK_TOMBSTONE_NONE};
 
-    stored->uuid = g_strdup(server->uuid);
-    stored->name = g_strdup(server->name);
-    stored->definition = g_strdup(guest->definition);
-    stored->memory_mib = server->memory_mib;
-    stored->priority = msk_server_priority(server) +
-                       (msk_server_is_marked(server, settings->ha_key) ? MSK_GUEST_MARKED : 0);
-    stored->running = is_wanted(guest, down);
-    return stored;
+    g_array_append_val(self->changes, change);
 }
 
-/* Returns: false if an autostart that only the database remembers would be lost. */
 static bool
-add_guest(const MskHostReading *self, const MskGuest *guest, const MskInstanceRecord *down,
-          GPtrArray *seen)
+store_update(const Update *self)
 {
-    MskHostSettings settings = msk_engine_settings_host(self->context->settings, NULL, 0);
+    return MSK_READING_STORE(self->reading, msk_store_placements_change, &self->reading->job->lease,
+                             (const void *) self->changes->data, self->changes->len);
+}
+
+/* ---- the host's own instances ------------------------------------------------------------ */
+
+/* @before: (nullable) NULL for a new instance. @wish: what was known of it. */
+static void
+update_placement(const Update *self, const MskGuest *guest, const MskPlacement *before,
+                 MskGuestWish wish)
+{
+    MskHostReading *reading = self->reading;
+    const MskKvmHost *host = reading->host;
+    const MskServer *server = guest->server;
+    const MskInstanceRecord *record = msk_down_find(self->records, server->uuid);
+    bool is_marked = msk_server_is_marked(server, self->settings.ha_key);
+    /* Without a monitor, only the report of its failure tells that a host is shutting down. */
+    bool is_kept = host->is_suspected && wish == MSK_GUEST_WANTED_RUNNING;
     /* Elsewhere a saved instance would begin anew. That is right only if its host has saved it. */
-    bool is_movable =
-        (!guest->saved || msk_down_was_lost_with_host(down)) &&
-        (settings.evacuate_all_instances || msk_server_is_marked(guest->server, settings.ha_key));
+    bool is_protected = (!guest->saved || is_kept || msk_down_was_lost_with_host(record)) &&
+                        (self->settings.evacuate_all_instances || is_marked);
+    bool is_autostart_done = is_protected && host->is_protected && !host->is_alone
+                                 ? msk_autostart_take(reading, guest)
+                                 : msk_autostart_give_back(reading, guest);
+    MskPlacement after = {
+        .uuid = server->uuid,
+        .host_uuid = host->uuid,
+        .target_uuid = before != NULL ? before->target_uuid : NULL,
+        .wish = is_kept ? wish : msk_guest_wish(guest, wish, record),
+        .is_protected = is_protected,
+        .name = server->name,
+        .definition = is_protected ? guest->definition : (char[]){""},
+        .memory_mib = server->memory_mib,
+        .priority = msk_server_priority(server) + (is_marked ? MSK_GUEST_MARKED : 0),
+        .autostart = before != NULL && before->autostart && !is_autostart_done,
+    };
 
-    if (is_movable) {
-        g_ptr_array_add(seen, describe(guest, down, &settings));
+    if (before == NULL || msk_placement_differs(before, &after)) {
+        MskPlacement *copy = msk_placement_copy(&after);
+
+        g_ptr_array_add(self->afters, copy);
+        add_change(self, before, copy);
     }
-    return is_movable && !self->host->alone ? msk_autostart_take(self, guest)
-                                            : msk_autostart_give_back(self, guest);
 }
 
-/* A host that shuts down ends its transient domains for good. */
 static void
-keep_transient(MskHostReading *self, const GPtrArray *down, GPtrArray *seen)
+follow_placement(const Update *self, const MskPlacement *placement)
 {
-    for (unsigned i = self->known->len; i > 0; i--) {
-        const char *uuid = ((const MskStoredGuest *) g_ptr_array_index(self->known, i - 1))->uuid;
+    MskHostReading *reading = self->reading;
+    const MskGuest *guest = msk_reading_find(reading, placement->uuid);
+    const MskInstanceRecord *record = msk_down_find(self->records, placement->uuid);
 
-        if (msk_reading_find(self, uuid) == NULL &&
-            msk_down_was_lost_with_host(msk_down_find(down, uuid))) {
-            g_ptr_array_add(seen, g_ptr_array_steal_index(self->known, i - 1));
-        }
-    }
-}
-
-static void
-store_guests(MskHostReading *self)
-{
-    g_autoptr(GPtrArray) seen =
-        g_ptr_array_new_with_free_func((GDestroyNotify) msk_stored_guest_free);
-    g_autoptr(GPtrArray) down = NULL;
-    g_autoptr(GError) error = NULL;
-    bool ok = true;
-
-    if (msk_store_down_list(self->context->store, self->host->uuid, &down, NULL) !=
-        MSK_STORE_DONE) {
+    if (placement->target_uuid != NULL) {
+        msk_settle_target(reading, placement);
+    } else if (msk_has_departed(placement, guest) && msk_follow_departure(reading, placement)) {
         return;
-    }
-    keep_transient(self, down, seen);
-    for (unsigned i = 0; i < self->guests->len; i++) {
-        const MskGuest *guest = g_ptr_array_index(self->guests, i);
-        const MskStoredGuest *known = msk_stored_guest_find(self->known, guest->server->uuid);
-
-        ok = (add_guest(self, guest, msk_down_find(down, guest->server->uuid), seen) ||
-              known == NULL || !known->autostart) &&
-             ok;
-    }
-    if (ok && msk_follow_departures(self) &&
-        msk_store_guests_save(self->context->store, &self->job->lease, self->host->name, seen,
-                              &error) == MSK_STORE_FAILED) {
-        msk_outage_log_add(self->context->outages, MSK_STORE_FAILED, error);
+    } else if (guest != NULL) {
+        if (msk_has_departed(placement, guest) && !reading->host->is_protected) {
+            msk_autostart_end(reading, guest); /* to a host that no segment has */
+        }
+        update_placement(self, guest, placement, placement->wish);
+    } else if (!reading->host->is_suspected && !msk_is_host_stopping(record)) {
+        /* A host that shuts down ends its transient domains too, which no owner has deleted. */
+        add_change(self, placement, NULL);
     }
 }
 
-/* What ran before a boot is queued before the instances are stored as they are now. A fenced host
- * that answers has booted, whatever its uptime says.
- * Returns: whether the boot is the one that the database knows by now. */
-static bool
-check_boot(const MskHostReading *self)
-{
-    MskStore *store = self->context->store;
-    const char *host = self->host->name;
-    MskBoot boot = MSK_BOOT_NEW;
-    MskNode node = {0};
+/* ---- other domains ----------------------------------------------------------------------- */
 
-    if (!msk_compute_get_node(self->context->compute, NULL, host, &node, NULL) ||
-        (!self->host->off &&
-         msk_store_boot_compare(store, host, node.uptime_s, &boot, NULL) != MSK_STORE_DONE)) {
+static void
+undefine(MskHostReading *reading, const char *uuid)
+{
+    MskServerRef ref = {.uuid = uuid, .host = reading->host->name};
+    MskComputeCall call = msk_job_call(reading->job);
+    MskTombstoneKind left = MSK_TOMBSTONE_NONE;
+    g_autoptr(GError) error = NULL;
+
+    if (msk_compute_undefine_guest(reading->context->compute, &call, &ref, &error)) {
+        log_info("Instance %s no longer belongs to host %s, and was undefined there", uuid,
+                 ref.host);
+    } else if (error->code == MSK_ERROR_UNAVAILABLE || error->code == MSK_ERROR_CONFLICT ||
+               error->code == MSK_ERROR_NOT_FOUND) {
+        return; /* the next reading shows what has become of it */
+    } else {
+        log_warning("Instance %s no longer belongs to host %s, and cannot be undefined there; do "
+                    "not start it on that host: %s",
+                    uuid, ref.host, error->message);
+        left = MSK_TOMBSTONE_ABANDONED;
+    }
+    (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
+                             reading->host->uuid, uuid, left); /* or the next reading does it */
+}
+
+static bool
+follow_other_domain(const Update *self, const MskGuest *guest)
+{
+    MskHostReading *reading = self->reading;
+    const char *uuid = guest->server->uuid;
+    MskVmState state = guest->server->vm_state;
+    MskTombstoneKind tombstone =
+        msk_tombstone_find(reading->known.tombstones, reading->host->uuid, uuid);
+    g_auto(MskPlacements) rows = {0};
+
+    if (state == MSK_VM_STOPPED && tombstone != MSK_TOMBSTONE_NONE) {
+        msk_autostart_end(reading, guest);
+        if (tombstone == MSK_TOMBSTONE_EVACUATED) {
+            undefine(reading, uuid);
+        }
+        return true;
+    }
+    if (!MSK_READING_STORE(reading, msk_store_placements_of_instance, uuid, &rows)) {
         return false;
     }
-    return boot == MSK_BOOT_SAME || ((boot == MSK_BOOT_DRIFTED || msk_boot_queue_instances(self)) &&
-                                     msk_store_boot_save(store, &self->job->lease, host,
-                                                         node.uptime_s, NULL) == MSK_STORE_DONE);
-}
+    const MskPlacement *placement = msk_placements_first(&rows);
 
-/* ---- not protected ----------------------------------------------------------------------- */
-
-/* During a drain an instance is still followed to its target, which may die before it is read.
- * Returns: (transfer container) those of @self's known instances that have not left or stopped. */
-static GPtrArray *
-list_undrained(const MskHostReading *self)
-{
-    GPtrArray *left = g_ptr_array_new();
-
-    for (unsigned i = 0; self->host->on_maintenance && i < self->known->len; i++) {
-        MskStoredGuest *known = g_ptr_array_index(self->known, i);
-        const MskGuest *guest = msk_reading_find(self, known->uuid);
-
-        if (guest != NULL && guest->server->vm_state != MSK_VM_STOPPED) {
-            known->autostart = false; /* libvirt has it back */
-            g_ptr_array_add(left, known);
-        }
+    if (placement == NULL) {
+        /* With tombstones it may be the copy of a deleted instance, which nothing is to start. */
+        update_placement(self, guest, NULL,
+                         rows.tombstones->len > 0 ? MSK_GUEST_WANTED_STOPPED
+                                                  : MSK_GUEST_WISH_UNKNOWN);
+    } else if (g_str_equal(placement->host_uuid, reading->host->uuid)) {
+        return true; /* it has come here since the reading began */
+    } else if (state == MSK_VM_STOPPED) {
+        msk_autostart_end(reading, guest);
+    } else if (state != MSK_VM_OTHER) {
+        msk_follow_arrival(reading, placement);
     }
-    return left;
+    return true;
 }
 
 static void
-let_go(const MskHostReading *self)
+remove_cleaned_tombstones(MskHostReading *reading)
 {
-    if (self->host->on_maintenance) {
-        msk_autostart_end_departed(self);
+    for (unsigned i = 0; i < reading->known.tombstones->len; i++) {
+        const MskTombstone *tombstone = g_ptr_array_index(reading->known.tombstones, i);
+
+        if (msk_reading_find(reading, tombstone->uuid) == NULL) {
+            (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
+                                     tombstone->host_uuid, tombstone->uuid,
+                                     MSK_TOMBSTONE_NONE); /* or the next reading does it */
+        }
     }
-    if (self->known->len == 0) {
+}
+
+/* ---- a host that answers ----------------------------------------------------------------- */
+
+static bool
+store_instances(MskHostReading *reading)
+{
+    const GPtrArray *placements = reading->known.placements;
+    g_auto(Update) update = new_update(reading);
+
+    if (!MSK_READING_STORE(reading, msk_store_down_list, reading->host->uuid, &update.records)) {
+        return false;
+    }
+    for (unsigned i = 0; i < reading->guests->len; i++) {
+        const MskGuest *guest = g_ptr_array_index(reading->guests, i);
+
+        if (msk_placement_find(placements, guest->server->uuid) == NULL &&
+            !follow_other_domain(&update, guest)) {
+            return false;
+        }
+    }
+    for (unsigned i = 0; i < placements->len; i++) {
+        follow_placement(&update, g_ptr_array_index(placements, i));
+    }
+    remove_cleaned_tombstones(reading);
+    return store_update(&update);
+}
+
+static bool
+list_guests(MskHostReading *self)
+{
+    g_autoptr(GError) error = NULL;
+
+    g_clear_pointer(&self->guests, g_ptr_array_unref);
+    self->guests = msk_compute_list_guests(self->context->compute, NULL, self->host->name, &error);
+    if (self->guests == NULL) {
+        msk_reading_problem(self, "its instances cannot be listed: %s", error->message);
+    }
+    return self->guests != NULL;
+}
+
+static int64_t
+last_outage(const MskKvmHosts *hosts)
+{
+    int64_t last = 0;
+
+    for (unsigned i = 0; i < hosts->hosts->len; i++) {
+        last = MAX(last, ((const MskKvmHost *) g_ptr_array_index(hosts->hosts, i))->last.outage);
+    }
+    return last;
+}
+
+/* What ran before a boot is queued before the instances are stored as they are now.
+ * @node: (nullable) @ret: (inout) what is to be stored of the reading. */
+static void
+follow_host(MskHostReading *reading, const MskNode *node, MskLastReading *ret)
+{
+    const MskLastReading *last = &reading->host->last;
+    int64_t now_us = reading->hosts->now_us;
+    int64_t uptime_s = node != NULL ? node->uptime_s : 0;
+    MskBoot boot = node != NULL || last->uptime_s == MSK_UPTIME_FENCED
+                       ? msk_boot_compare(last, uptime_s, now_us)
+                       : MSK_BOOT_SAME;
+
+    if (boot != MSK_BOOT_SAME && !msk_boot_queue_instances(reading, boot)) {
         return;
     }
-    for (unsigned i = 0; i < self->guests->len; i++) {
-        if (!msk_autostart_give_back(self, g_ptr_array_index(self->guests, i))) {
-            return;
-        }
+    if (boot != MSK_BOOT_SAME ||
+        uptime_s > last->uptime_s + last->uptime_s / UPTIME_LAG_DIVISOR + UPTIME_LAG_S) {
+        ret->uptime_s = uptime_s;
+        ret->uptime_read_us = now_us;
     }
-    g_autoptr(GPtrArray) left = list_undrained(self);
-
-    if (msk_follow_departures(self) &&
-        msk_store_guests_save(self->context->store, &self->job->lease, self->host->name, left,
-                              NULL) == MSK_STORE_DONE &&
-        left->len == 0) {
-        log_info("Host %s has no protected instance any more", self->host->name);
+    /* After a boot, transient domains have been defined again. */
+    if ((boot != MSK_BOOT_NEW || list_guests(reading)) && store_instances(reading)) {
+        ret->read_after = MAX(last->read_after, last_outage(reading->hosts));
     }
 }
 
-/* ---- fenced, and on again ---------------------------------------------------------------- */
-
 static void
-take_back(const MskHostReading *self)
+let_go(MskHostReading *reading)
 {
-    msk_boot_stop_stale_copies(self);
-    if (!self->host->recovering && msk_boot_undefine_moved(self) && check_boot(self) &&
-        msk_store_host_set_off(self->context->store, &self->job->lease, self->host->name, false,
-                               NULL) == MSK_STORE_DONE) {
-        log_info("Host %s runs again, and has no instance that was moved", self->host->name);
+    const GPtrArray *placements = reading->known.placements;
+    g_auto(Update) update = new_update(reading);
+
+    for (unsigned i = 0; i < placements->len; i++) {
+        const MskPlacement *placement = g_ptr_array_index(placements, i);
+        const MskGuest *guest = msk_reading_find(reading, placement->uuid);
+
+        if (placement->target_uuid != NULL) {
+            msk_settle_target(reading, placement);
+        } else if (guest == NULL || msk_autostart_give_back(reading, guest)) {
+            add_change(&update, placement, NULL);
+        }
+    }
+    remove_cleaned_tombstones(reading);
+    if (store_update(&update) && update.changes->len > 0) {
+        log_info("Host %s has no protected instance any more", reading->host->name);
     }
 }
 
 /* ---- one reading ------------------------------------------------------------------------- */
 
+/* The URI of a name that is not configured is the default one, which leads to another host. */
+static bool
+is_configured(MskHostReading *self)
+{
+    g_autoptr(GError) error = NULL;
+
+    if (!msk_compute_find_host(self->context->compute, NULL, self->host->name, &error)) {
+        msk_reading_problem(self, "its libvirt daemon cannot be found: %s", error->message);
+    }
+    return error == NULL;
+}
+
+/* The placements are read first, so that none is newer than the listing that it is compared with.
+ * @ret: (inout) as above. Returns: whether the host has answered. */
+static bool
+read_host(MskHostReading *self, MskLastReading *ret)
+{
+    const char *name = self->host->name;
+    g_autoptr(GError) node_error = NULL;
+    MskNode node = {0};
+
+    if (!is_configured(self)) {
+        return false;
+    }
+    bool has_node = msk_probes_run(self->context->backend_data, name, &node, &node_error);
+
+    if (!has_node && node_error->code != MSK_ERROR_INTERNAL) {
+        msk_reading_problem(self, "its libvirt daemon is unreachable: %s", node_error->message);
+        return false;
+    }
+    if (!MSK_READING_STORE(self, msk_store_placements_of_host, self->host->uuid, &self->known) ||
+        !list_guests(self)) {
+        return true;
+    }
+    if (self->host->segment_uuid == NULL) {
+        let_go(self);
+    } else {
+        follow_host(self, has_node ? &node : NULL, ret);
+    }
+    if (!has_node) {
+        msk_reading_problem(self,
+                            "its uptime and its free memory cannot be read, so only its monitor "
+                            "notices a boot, and no instance is evacuated to it: %s",
+                            node_error->message);
+    }
+    return true;
+}
+
+/* A host that is known to be unavailable needs no line of its own. */
+static void
+log_problem(const MskHostReading *self, bool has_answered)
+{
+    const MskKvmHost *host = self->host;
+
+    if ((!has_answered && (host->is_off || host->is_suspected || !host->is_protected)) ||
+        !msk_probes_note_problem(self->context->backend_data, host->name, self->problem_kind)) {
+        return;
+    }
+    if (self->problem != NULL) {
+        log_error("Host %s is not fully protected: %s", host->name, self->problem);
+    } else {
+        log_info("Host %s is read again without a problem", host->name);
+    }
+}
+
+static void
+store_reading(MskHostReading *self, MskLastReading *now, bool has_answered)
+{
+    const MskClaimRef *lease = &self->job->lease;
+    const MskKvmHost *host = self->host;
+    const MskLastReading *last = &host->last;
+
+    /* What fails is stored by the next reading. */
+    now->problem = self->problem;
+    if (!has_answered && last->outage == 0) {
+        (void) MSK_READING_STORE(self, msk_store_kvm_host_unreachable, lease, host->uuid,
+                                 self->problem);
+    } else if (has_answered && (last->outage != 0 || now->uptime_read_us != last->uptime_read_us ||
+                                now->read_after != last->read_after ||
+                                g_strcmp0(now->problem, last->problem) != 0)) {
+        (void) MSK_READING_STORE(self, msk_store_kvm_host_read, lease, host, now);
+    }
+    if (host->segment_uuid == NULL) {
+        (void) MSK_READING_STORE(self, msk_store_kvm_host_forget, lease, host->uuid);
+    }
+}
+
 typedef struct {
-    GPtrArray *hosts;
-    const MskGuestHost *host;
+    MskKvmHosts hosts;
+    const MskKvmHost *host;
 } Subject;
 
 static void
@@ -195,73 +396,59 @@ free_subject(void *data)
 {
     Subject *self = data;
 
-    g_ptr_array_unref(self->hosts);
+    msk_kvm_hosts_clear(&self->hosts);
     g_free(self);
 }
 
-static GPtrArray *
-read_guests(const MskHostReading *self)
-{
-    MskProbes *probes = self->context->backend_data;
-    int64_t began_us = msk_probes_begin(probes, self->host->name);
-    g_autoptr(GError) error = NULL;
-    GPtrArray *guests =
-        msk_compute_list_guests(self->context->compute, NULL, self->host->name, &error);
-
-    msk_probes_end(probes, self->host->name, began_us, error);
-    return guests;
-}
-
 static void
-read_host(const MskJob *job)
+run_job(const MskJob *job)
 {
     const Subject *subject = job->data;
-    const MskGuestHost *host = subject->host;
-    bool is_protected = host->protected || host->failed;
-    g_auto(MskHostReading)
-        self = {.job = job, .context = job->context, .hosts = subject->hosts, .host = host};
+    g_auto(MskKvmHosts) registered = {0};
+    g_auto(MskHostReading) self = {
+        .job = job, .context = job->context, .hosts = &subject->hosts, .host = subject->host};
 
-    /* Instances that a host stops while it shuts down must not be stored as stopped by their owner.
-     */
-    if (host->recovering && !host->off) {
-        msk_probes_run(job->context->backend_data, host->name);
-        return;
+    if (self.host->segment_uuid != NULL && !self.host->is_registered) {
+        if (!MSK_READING_STORE(&self, msk_store_kvm_host_register, &job->lease, self.host->uuid) ||
+            !MSK_READING_STORE(&self, msk_store_kvm_hosts, &registered)) {
+            log_problem(&self, true);
+            return;
+        }
+        self.hosts = &registered;
+        self.host = msk_kvm_hosts_find(&registered, subject->host->uuid);
+        if (self.host == NULL) {
+            return;
+        }
     }
-    if (msk_store_guests_list(job->context->store, host->name, &self.known, NULL) !=
-        MSK_STORE_DONE) {
-        return; /* the engine logs that the database does not answer */
-    }
-    if (is_protected || host->off || host->on_maintenance || self.known->len > 0) {
-        self.guests = read_guests(&self);
-    }
-    if (self.guests == NULL) {
-        return;
-    }
-    if (host->off) {
-        take_back(&self);
-    } else if (!is_protected) {
-        let_go(&self);
-    } else if (check_boot(&self)) {
-        store_guests(&self);
-    }
+    MskLastReading now = self.host->last;
+    bool has_answered = read_host(&self, &now);
+
+    store_reading(&self, &now, has_answered);
+    log_problem(&self, has_answered);
 }
 
 void
 msk_inventory_start_jobs(const MskRecoveryContext *context, MskJobs *jobs)
 {
-    g_autoptr(GPtrArray) hosts = NULL;
+    g_auto(MskKvmHosts) all = {0};
+    g_autoptr(GError) error = NULL;
 
-    if (msk_store_guest_hosts_list(context->store, &hosts, NULL) != MSK_STORE_DONE) {
-        return; /* as above */
+    if (msk_store_kvm_hosts(context->store, &all, &error) != MSK_STORE_DONE) {
+        msk_outage_log_add(context->outages, MSK_STORE_FAILED, error);
+        return;
     }
-    for (unsigned i = 0; i < hosts->len; i++) {
-        const MskGuestHost *host = g_ptr_array_index(hosts, i);
-        g_autofree char *key = g_strconcat("inventory of ", host->name, NULL);
+    for (unsigned i = 0; i < all.hosts->len; i++) {
+        const MskKvmHost *host = g_ptr_array_index(all.hosts, i);
+        bool is_removed = host->segment_uuid == NULL;
+        g_autofree char *key =
+            g_strconcat(is_removed ? "removal of " : "inventory of ", host->uuid, NULL);
 
-        if (msk_jobs_is_due(jobs, key, 0)) {
-            Subject subject = {g_ptr_array_ref(hosts), host};
+        /* A host that was added under the name of a removed one inherits what that has left. */
+        if ((!is_removed || msk_kvm_hosts_find_name(&all, host->name) == NULL) &&
+            msk_jobs_is_due(jobs, key, is_removed ? MSK_REMOVED_HOST_POLL_US : 0)) {
+            Subject subject = {{all.now_us, g_ptr_array_ref(all.hosts)}, host};
 
-            msk_jobs_start(jobs, key, read_host, g_memdup2(&subject, sizeof subject), free_subject);
+            msk_jobs_start(jobs, key, run_job, g_memdup2(&subject, sizeof subject), free_subject);
         }
     }
 }

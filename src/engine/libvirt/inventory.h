@@ -2,16 +2,19 @@
 #pragma once
 
 /*
- * inventory: without OpenStack, the engine reads each host every two seconds.
+ * inventory: without OpenStack, the engine reads each host every two seconds, whatever its state,
+ * and brings the placements (store/records/placements.h) up to date. A domain is one of three:
  *
- *   in service   Its instances and their definitions are stored, so that another host can start
- *                them. See also autostart.h, departures.h and host_boot.h.
- *   fenced       Once it answers again, the instances that were moved are undefined there, and
- *                those that were not are queued for their start.
- *   unprotected  On maintenance, in a disabled segment, or removed: its instances are forgotten,
- * and libvirt gets its autostart back.
+ *   the host's own   Its definition and its owner's wish are stored. See also autostart.h, and
+ *                    host_boot.h for a host that has booted.
+ *   new              It gets a placement.
+ *   another host's   If it runs here, relocation.h decides. Otherwise it is left behind, and is
+ *                    undefined if its tombstone says so.
  *
- * Every engine does this: each step may be done twice.
+ * A host that was removed gets its autostart back, and its instances are forgotten.
+ *
+ * Every engine does this: each step may be done twice, and a placement that has changed since the
+ * reading began is left to the next one.
  */
 
 #include "engine/core/jobs.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/libvirt/libvirt_host.h"
 
-#include "engine/libvirt/departures.h"
 #include "engine/libvirt/inventory.h"
 #include "engine/libvirt/libvirt_move.h"
 #include "engine/libvirt/libvirt_survey.h"
 #include "engine/libvirt/probes.h"
+#include "engine/libvirt/relocation.h"
 
 static void *
 open_probes(MskCompute *compute)
@@ -25,15 +25,15 @@ liveness(const MskRecoveryContext *context, const char *host, int64_t max_age_us
     return msk_probes_life(context->backend_data, host, max_age_us);
 }
 
-/* From now on the inventory of the host stays as it is, and nothing is started there. */
+/* The host's record keeps instances from being placed or started there. */
 static MskOutcome
 isolate(MskEvacuation *evacuation, G_GNUC_UNUSED GError **error)
 {
     MskRecovery *recovery = evacuation->recovery;
 
-    return msk_claim_departures(recovery) &&
-                   MSK_RECOVERY_STORE(recovery, msk_store_host_set_off, &recovery->ref,
-                                      evacuation->host, true) == MSK_STORE_DONE
+    return MSK_RECOVERY_STORE(recovery, msk_store_kvm_host_fenced, &recovery->ref,
+                              recovery->host->uuid) == MSK_STORE_DONE &&
+                   msk_claim_departures(recovery)
                ? MSK_DONE
                : MSK_STOPPED;
 }
@@ -42,19 +42,25 @@ isolate(MskEvacuation *evacuation, G_GNUC_UNUSED GError **error)
 static MskRestore
 restore(const MskRestoreRequest *request, char **ret_text)
 {
+    g_auto(MskPlacements) rows = {0};
     g_autoptr(GError) error = NULL;
-    bool is_off = true;
 
-    if (msk_store_host_is_off(request->job->context->store, request->status->host->name, &is_off,
-                              &error) == MSK_STORE_DONE &&
-        !is_off) {
-        return MSK_RESTORE_DONE;
+    if (msk_store_placements_of_host(request->job->context->store, request->status->host->uuid,
+                                     &rows, &error) != MSK_STORE_DONE) {
+        *ret_text = g_strdup(error->message);
+        return MSK_RESTORE_WAITING;
     }
-    *ret_text =
-        g_strdup(error != NULL ? error->message
-                               : "masakari-engine has not undefined the moved instances there yet; "
-                                 "it has to be running, and to reach all hosts of the segment");
-    return MSK_RESTORE_WAITING;
+    for (unsigned i = 0; i < rows.tombstones->len; i++) {
+        const MskTombstone *tombstone = g_ptr_array_index(rows.tombstones, i);
+
+        if (tombstone->kind == MSK_TOMBSTONE_EVACUATED) {
+            *ret_text = g_strdup_printf("masakari-engine has not undefined the moved instance %s "
+                                        "there yet; it has to be running, and to reach the host",
+                                        tombstone->uuid);
+            return MSK_RESTORE_WAITING;
+        }
+    }
+    return MSK_RESTORE_DONE;
 }
 
 const MskHostBackend msk_libvirt_host_backend = {

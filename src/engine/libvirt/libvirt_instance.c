@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "engine/core/recovery.h"
 #include "engine/core/time_limits.h"
-#include "engine/libvirt/guest_search.h"
+#include "engine/libvirt/relocation.h"
 
 static MskObserved
 moved(MskObservation *details, const char *why)
@@ -13,72 +13,177 @@ moved(MskObservation *details, const char *why)
     return MSK_OBSERVED_MOVED;
 }
 
-/* Sets @error if the instance was last seen running on @host, which cannot be asked. */
+/* ---- whether the instance belongs to this host ------------------------------------------- */
+
+typedef struct {
+    MskRecovery *recovery;
+    const MskServer *server;
+    MskObservation *details;
+    MskPlacements rows;
+    MskKvmHosts hosts;
+    const MskKvmHost *own;
+    MskGuestSearch search;
+} Check;
+
 static void
-check_record(MskStore *store, const MskGuestHost *host, const char *uuid, GError **error)
+clear_check(Check *self)
 {
-    g_autoptr(GPtrArray) known = NULL;
+    msk_guest_search_clear(&self->search);
+    msk_kvm_hosts_clear(&self->hosts);
+    msk_placements_clear(&self->rows);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Check, clear_check)
 
-    if (msk_store_guests_list(store, host->name, &known, error) != MSK_STORE_DONE) {
-        return;
-    }
-    const MskStoredGuest *there = msk_stored_guest_find(known, uuid);
-
-    if (there != NULL && there->running && !there->moved) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "instance %s was also seen running on host %s, which does not answer", uuid,
-                    host->name);
-    }
+static MskObserved
+undecided(const Check *self, const char *why)
+{
+    g_set_error(&self->details->error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                "it is not known yet whether instance %s belongs to host %s: %s",
+                self->server->uuid, self->own->name, why);
+    return MSK_OBSERVED_UNKNOWN;
 }
 
-/* After a power cut other hosts may stay off for long. One that is silent or fenced is waited for
- * only if the instance was seen running there. */
+/* The placement names another host. If the instance has come here and failed before this host was
+ * read, it belongs here now. Any other domain here is only what it has left behind. */
 static MskObserved
-observe_after_boot(MskRecovery *recovery, MskObservation *details)
+observe_arrival(const Check *self, const MskPlacement *placement, MskObserved failure)
+{
+    const MskKvmHost *home = msk_kvm_hosts_find(&self->hosts, placement->host_uuid);
+    const MskSighting *at_home = msk_guest_search_find(&self->search, placement->host_uuid);
+    MskTombstoneKind tombstone =
+        msk_tombstone_find(self->rows.tombstones, self->own->uuid, placement->uuid);
+    bool has_run_here = self->server->vm_state != MSK_VM_STOPPED ||
+                        (self->server->stop_reason == MSK_STOP_FAILURE &&
+                         (tombstone == MSK_TOMBSTONE_NONE || tombstone == MSK_TOMBSTONE_MIGRATED));
+
+    if (!has_run_here || self->recovery->triage.incident == MSK_INCIDENT_HOST_BOOTED) {
+        return moved(self->details, "it belongs to another host");
+    }
+    if (home != NULL && home->segment_uuid != NULL && !home->is_off &&
+        (at_home == NULL || at_home->error != NULL)) {
+        return undecided(self, "the host on which it was last seen does not answer");
+    }
+    g_autoptr(MskPlacement) arrived = msk_placement_moved(placement, self->own);
+    MskPlacementChange change = {placement, arrived, msk_arrival_tombstone(home, at_home)};
+
+    arrived->wish = MSK_GUEST_WANTED_RUNNING;
+    return MSK_RECOVERY_STORE(self->recovery, msk_store_placements_change, &self->recovery->ref,
+                              &change, 1) == MSK_STORE_DONE
+               ? failure
+               : undecided(self, "its record has just changed");
+}
+
+static MskObserved
+compare_with_placement(const Check *self, const MskInstanceQuery *query, MskObserved failure)
+{
+    const MskPlacement *placement = msk_placements_first(&self->rows);
+    bool is_off = self->server->vm_state == MSK_VM_STOPPED;
+
+    if (placement == NULL && is_off &&
+        msk_tombstone_find(self->rows.tombstones, self->own->uuid, self->server->uuid) !=
+            MSK_TOMBSTONE_NONE) {
+        return MSK_OBSERVED_DELETED;
+    }
+    if (placement == NULL) {
+        return self->rows.tombstones->len == 0 ? failure
+                                               : undecided(self, "the host was not read yet");
+    }
+    bool is_home = g_str_equal(placement->host_uuid, self->own->uuid);
+
+    if (!is_home && !self->own->is_registered) {
+        return undecided(self, "the host was not read yet");
+    }
+    if (placement->target_uuid != NULL &&
+        (is_home || g_str_equal(placement->target_uuid, self->own->uuid))) {
+        return undecided(self, "its evacuation has not ended");
+    }
+    if (!is_home) {
+        return observe_arrival(self, placement, failure);
+    }
+    /* libvirt forgets why a domain is off, and a monitor's notification can be old. */
+    return placement->wish == MSK_GUEST_WANTED_STOPPED && is_off &&
+                   self->server->stop_reason == MSK_STOP_UNKNOWN && !query->stopped_by_recovery
+               ? MSK_OBSERVED_STOPPED_BY_OWNER
+               : failure;
+}
+
+/* A host that has only just died delays the search by its time-out, and the owner can act
+ * meanwhile.
+ */
+static bool
+is_unchanged(const Check *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    MskServerRef ref = {.uuid = self->server->uuid, .host = self->own->name};
+    GError **error = &self->details->error;
+    g_autoptr(MskServer) now =
+        msk_compute_get_server(self->recovery->context->compute, &call, &ref, error);
+
+    if (now != NULL && (now->vm_state != self->server->vm_state ||
+                        now->stop_reason != self->server->stop_reason)) {
+        (void) undecided(self, "its state has just changed");
+    }
+    return *error == NULL;
+}
+
+/* Returns: @failure, which calls for a restart, if the instance may start on this host. */
+static MskObserved
+confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failure,
+        MskObservation *details)
 {
     MskStore *store = recovery->context->store;
-    const char *uuid = recovery->triage.instance_uuid;
-    g_autoptr(GPtrArray) hosts = NULL;
+    g_auto(Check) self = {.recovery = recovery, .server = query->server, .details = details};
 
-    if (msk_store_guest_hosts_list(store, &hosts, &details->error) != MSK_STORE_DONE) {
+    if (msk_store_kvm_hosts(store, &self.hosts, &details->error) != MSK_STORE_DONE ||
+        msk_store_placements_of_instance(store, self.server->uuid, &self.rows, &details->error) !=
+            MSK_STORE_DONE) {
         return MSK_OBSERVED_UNKNOWN;
     }
-    const MskGuestHost *own = msk_guest_host_find(hosts, recovery->host->name);
-
-    if (own == NULL) {
+    self.own = msk_kvm_hosts_find(&self.hosts, recovery->host->uuid);
+    if (self.own == NULL || self.own->segment_uuid == NULL) {
         return moved(details, "its host was removed");
     }
-    /* Before the search: an evacuation may start the instance and record that in between. */
-    g_autoptr(GError) obstacle = NULL;
-
-    for (unsigned i = 0; obstacle == NULL && i < hosts->len; i++) {
-        const MskGuestHost *host = g_ptr_array_index(hosts, i);
-
-        if (host->off) {
-            check_record(store, host, uuid, &obstacle);
-        }
+    if (self.own->is_off) {
+        return undecided(&self, "the host is taken for dead, and may be being evacuated");
     }
-    g_auto(MskGuestSearch) search = msk_guest_search(recovery->context->compute, hosts, own, uuid);
-
-    details->answered_us = msk_now_us();
-    if (search.runs_on != NULL) {
+    self.search = msk_guest_search(recovery->context->compute, NULL, &self.hosts, self.own,
+                                   self.server->uuid, MSK_SEARCH_QUICK);
+    if (msk_now_us() - details->answered_us > MSK_MOVE_POLL_US) {
+        if (!is_unchanged(&self)) {
+            return MSK_OBSERVED_UNKNOWN;
+        }
+        details->answered_us = msk_now_us();
+    }
+    if (self.search.runs != NULL) {
         return moved(details, "it runs on another host");
     }
-    for (unsigned i = 0; obstacle == NULL && i < search.silent->len; i++) {
-        check_record(store, g_ptr_array_index(search.silent, i), uuid, &obstacle);
-    }
-    if (obstacle != NULL) {
-        g_propagate_error(&details->error, g_steal_pointer(&obstacle));
+    return compare_with_placement(&self, query, failure);
+}
+
+/* ---- its state --------------------------------------------------------------------------- */
+
+static MskObserved
+observe_missing(const MskRecovery *recovery, MskObservation *details)
+{
+    g_auto(MskPlacements) rows = {0};
+
+    if (msk_store_placements_of_instance(recovery->context->store, recovery->triage.instance_uuid,
+                                         &rows, &details->error) != MSK_STORE_DONE) {
         return MSK_OBSERVED_UNKNOWN;
     }
-    return MSK_OBSERVED_FAILED_OR_SHUT_DOWN;
+    const MskPlacement *placement = msk_placements_first(&rows);
+
+    if (placement != NULL && !g_str_equal(placement->host_uuid, recovery->host->uuid)) {
+        return moved(details, "it belongs to another host");
+    }
+    return placement == NULL && rows.tombstones->len > 0 ? MSK_OBSERVED_DELETED
+                                                         : MSK_OBSERVED_MISSING;
 }
 
 static MskObserved
 observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *details)
 {
     MskStopReason reason = query->server->stop_reason;
-    bool was_fenced = false;
 
     if (reason == MSK_STOP_DEPARTED) {
         return moved(details, "it was migrated, saved or reverted to a snapshot");
@@ -86,28 +191,20 @@ observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObserva
     if (reason == MSK_STOP_ORDERED && !query->stopped_by_recovery) {
         return MSK_OBSERVED_STOPPED_BY_OWNER;
     }
-    /* A host that was fenced still has the domains that now run elsewhere; see inventory.h. */
-    if (msk_store_host_is_off(recovery->context->store, recovery->host->name, &was_fenced,
-                              &details->error) != MSK_STORE_DONE) {
-        return MSK_OBSERVED_UNKNOWN;
-    }
-    if (was_fenced) {
-        return moved(details, "its host has failed since");
-    }
-    if (recovery->triage.incident == MSK_INCIDENT_HOST_BOOTED) {
-        return observe_after_boot(recovery, details);
-    }
     /* libvirtd forgets the reason when it is restarted. */
-    return reason == MSK_STOP_UNKNOWN && !query->stopped_by_recovery
-               ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN
-               : MSK_OBSERVED_FAILED;
+    bool may_be_shut_down = recovery->triage.incident == MSK_INCIDENT_HOST_BOOTED ||
+                            (reason == MSK_STOP_UNKNOWN && !query->stopped_by_recovery);
+
+    return confirm(recovery, query,
+                   may_be_shut_down ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN : MSK_OBSERVED_FAILED,
+                   details);
 }
 
 static MskObserved
 observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *details)
 {
     if (query->server == NULL) {
-        return MSK_OBSERVED_MISSING;
+        return observe_missing(recovery, details);
     }
     MskVmState state = query->server->vm_state;
 
@@ -115,7 +212,7 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
         return observe_stopped(recovery, query, details);
     }
     if (state == MSK_VM_ERROR) {
-        return MSK_OBSERVED_FAILED;
+        return confirm(recovery, query, MSK_OBSERVED_FAILED, details);
     }
     if (state == MSK_VM_PAUSED || state == MSK_VM_RESCUED) {
         return MSK_OBSERVED_PAUSED_BY_OWNER;
@@ -125,7 +222,7 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     }
     /* libvirt refutes a crash, but cannot see that a guest hangs. */
     if (recovery->triage.incident == MSK_INCIDENT_IMPAIRED && query->believed_before_us != 0) {
-        return MSK_OBSERVED_AS_NOTIFIED;
+        return confirm(recovery, query, MSK_OBSERVED_AS_NOTIFIED, details);
     }
     details->why = "it is running";
     return MSK_OBSERVED_RUNNING;

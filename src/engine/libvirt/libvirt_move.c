@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "engine/core/time_limits.h"
-#include "store/tables/host_rows.h"
+#include "engine/libvirt/relocation.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
@@ -15,27 +15,29 @@ typedef struct {
     MskMoveRow *row;
     MskMove *move;
     const MskInstance *instance;
-    const MskStoredGuest *guest;
-    MskTarget *allotted;         /* (nullable) whose memory it has taken */
-    GPtrArray *refused;          /* MskTarget: hosts that cannot have it */
-    const MskTarget *turned_off; /* (nullable) a host that had it, and was fenced */
-    MskOutcome failure;          /* what a failed move counts as */
+    MskTarget *allotted; /* (nullable) whose memory it has taken */
+    GPtrArray *refused;  /* MskTarget: hosts that cannot have it */
+    MskOutcome failure;  /* what a failed move counts as */
     int64_t deadline_us;
 } Move;
 
-/* Where the instance is, by the other hosts' answers. */
+/* What one try knows. */
 typedef struct {
-    MskTarget *running; /* (nullable) */
-    MskTarget *defined; /* (nullable) a host that has it, off */
-    char *unknown;      /* (nullable) why that is not known */
-} Place;
+    MskKvmHosts hosts;
+    MskPlacements rows;
+    const MskPlacement *placement; /* (nullable) */
+    const MskKvmHost *source;      /* (nullable) */
+    MskGuestSearch search;
+} Try;
 
 static void
-clear_place(Place *self)
+clear_try(Try *self)
 {
-    g_free(self->unknown);
+    msk_guest_search_clear(&self->search);
+    msk_placements_clear(&self->rows);
+    msk_kvm_hosts_clear(&self->hosts);
 }
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Place, clear_place)
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Try, clear_try)
 
 static MskOutcome
 wait_a_moment(const Move *self)
@@ -60,69 +62,126 @@ fail(const Move *self, const char *why)
 
 /* ---- where the instance is --------------------------------------------------------------- */
 
-/* Whether the host has been fenced too, since the targets were read. */
 static bool
-has_failed(const Move *self, const MskTarget *host)
-{
-    g_autoptr(MskHost) now = NULL;
-
-    return msk_store_host_get(self->recovery->context->store, NULL, host->uuid, &now, NULL) ==
-               MSK_STORE_DONE &&
-           now->on_maintenance;
-}
-
-static Place
-find_place(const Move *self)
-{
-    const GPtrArray *hosts = self->evacuation->targets;
-    Place place = {0};
-
-    for (unsigned i = 0; i < hosts->len && place.running == NULL; i++) {
-        MskTarget *host = g_ptr_array_index(hosts, i);
-        MskServerRef ref = {.uuid = self->row->instance_uuid, .host = host->name};
-        MskComputeCall call = msk_recovery_read(self->recovery);
-        g_autoptr(GError) error = NULL;
-        g_autoptr(MskServer) server =
-            msk_compute_get_server(self->recovery->context->compute, &call, &ref, &error);
-
-        if (server != NULL && server->vm_state == MSK_VM_OTHER) {
-            g_free(place.unknown);
-            place.unknown =
-                g_strdup_printf("Host '%s' is still starting or stopping the instance", host->name);
-        } else if (server != NULL && server->vm_state != MSK_VM_STOPPED) {
-            place.running = host;
-        } else if (server != NULL && place.defined == NULL) {
-            place.defined = host;
-        } else if (server == NULL && error->code != MSK_ERROR_NOT_FOUND && host->must_answer &&
-                   place.unknown == NULL && !has_failed(self, host)) {
-            place.unknown =
-                g_strdup_printf("Host '%s' does not say whether it runs the instance: %s",
-                                host->name, error->message);
-        }
-    }
-    return place;
-}
-
-/* From now on the instance belongs to @host. If that host was fenced meanwhile,
- * the move goes on. */
-static MskOutcome
-succeed(Move *self, const MskTarget *host, const char *message)
+read_record(const Move *self, Try *try)
 {
     MskRecovery *recovery = self->recovery;
-    bool runs_again = self->turned_off == host; /* or it would not have answered */
-    MskStoreResult result =
-        MSK_RECOVERY_STORE(recovery, msk_store_guest_moved, &recovery->ref, self->evacuation->host,
-                           self->guest, host->name, runs_again);
 
-    if (result == MSK_STORE_IN_USE) {
-        self->turned_off = host;
-        return wait_a_moment(self);
+    if (MSK_RECOVERY_STORE(recovery, msk_store_placements_of_instance, self->row->instance_uuid,
+                           &try->rows) != MSK_STORE_DONE ||
+        MSK_RECOVERY_STORE(recovery, msk_store_kvm_hosts, &try->hosts) != MSK_STORE_DONE) {
+        return false;
     }
+    try->placement = msk_placements_first(&try->rows);
+    try->source = msk_kvm_hosts_find(&try->hosts, recovery->host->uuid);
+    return true;
+}
+
+/* Returns: (transfer full) (nullable) why the instance may be running on a host that is silent. */
+static char *
+find_blocker(const Try *try)
+{
+    for (unsigned i = 0; i < try->search.sightings->len; i++) {
+        const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
+        const MskKvmHost *host = one->host;
+        bool is_target = g_strcmp0(host->uuid, try->placement->target_uuid) == 0;
+        bool is_candidate = !host->on_maintenance &&
+                            g_strcmp0(host->segment_uuid, try->source->segment_uuid) == 0 &&
+                            msk_host_may_have_received(host, try->source);
+
+        if (one->error != NULL && !host->is_off && (is_target || is_candidate)) {
+            return g_strdup_printf(
+                "Host '%s' does not say whether it runs the instance, which may have been %s "
+                "there: %s. Start libvirtd on that host, or if the host is off, run: "
+                "masakari-manage host confirm-off %s",
+                host->name, is_target ? "started" : "migrated", one->error->message, host->name);
+        }
+    }
+    return NULL;
+}
+
+/* Returns: (nullable) a host on which the instance has run unseen, and was stopped by its owner. */
+static const MskKvmHost *
+find_owners_stop(const Try *try)
+{
+    for (unsigned i = 0; i < try->search.sightings->len; i++) {
+        const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
+
+        if (one->server != NULL && one->server->stop_reason == MSK_STOP_ORDERED &&
+            msk_tombstone_find(try->rows.tombstones, one->host->uuid, try->placement->uuid) ==
+                MSK_TOMBSTONE_NONE) {
+            return one->host;
+        }
+    }
+    return NULL;
+}
+
+/* Returns: DONE, IN_USE (the next try reads what has changed), or the recovery was stopped. */
+static MskStoreResult
+store(const Move *self, Try *try, const MskPlacement *after)
+{
+    MskPlacementChange change = {try->placement, after, MSK_TOMBSTONE_EVACUATED};
+    MskStoreResult result = MSK_RECOVERY_STORE(self->recovery, msk_store_placements_change,
+                                               &self->recovery->ref, &change, 1);
+
+    if (result == MSK_STORE_DONE) {
+        MskPlacement *stored = msk_placement_copy(after);
+
+        stored->version = try->placement->version + 1;
+        g_ptr_array_add(try->rows.placements, stored);
+        try->placement = stored;
+    }
+    return result;
+}
+
+static MskOutcome
+try_again_unless_stopped(const Move *self, MskStoreResult result)
+{
+    return result == MSK_STORE_DONE     ? MSK_DONE
+           : result == MSK_STORE_IN_USE ? wait_a_moment(self)
+                                        : MSK_STOPPED;
+}
+
+/* @host: (nullable) */
+static MskStoreResult
+store_target(const Move *self, Try *try, const MskTarget *host)
+{
+    g_autoptr(MskPlacement) after = msk_placement_copy(try->placement);
+
+    set_text(&after->target_uuid, host != NULL ? host->uuid : NULL);
+    return msk_placement_differs(try->placement, after) ? store(self, try, after) : MSK_STORE_DONE;
+}
+
+/* From now on the instance belongs to @host. */
+static MskOutcome
+succeed(Move *self, Try *try, const MskKvmHost *host, MskGuestWish wish)
+{
+    g_autoptr(MskPlacement) after = msk_placement_moved(try->placement, host);
+
+    after->wish = wish;
+    MskStoreResult result = store(self, try, after);
+
     if (result != MSK_STORE_DONE) {
-        return MSK_STOPPED;
+        return try_again_unless_stopped(self, result);
     }
     set_text(&self->row->dest_host, host->name);
-    return msk_move_end(self->row, MSK_MOVE_SUCCEEDED, message);
+    return msk_move_end(self->row, MSK_MOVE_SUCCEEDED,
+                        wish == MSK_GUEST_WANTED_RUNNING ? NULL
+                                                         : "The instance was off, and still is");
+}
+
+/* The inventory, or an engine that died before it stored the end of the move, has recorded that. */
+static MskOutcome
+end_departed(const Move *self, const Try *try)
+{
+    const MskKvmHost *home =
+        try->placement != NULL ? msk_kvm_hosts_find(&try->hosts, try->placement->host_uuid) : NULL;
+
+    if (home == NULL || home == try->source) {
+        return msk_move_end(self->row, MSK_MOVE_IGNORED, "The instance is no longer on the host.");
+    }
+    set_text(&self->row->dest_host, home->name);
+    return msk_move_end(self->row, MSK_MOVE_SUCCEEDED, NULL);
 }
 
 /* ---- where it goes ----------------------------------------------------------------------- */
@@ -150,10 +209,10 @@ allot(Move *self, MskTarget *host)
 static bool
 has_member(const GPtrArray *guests, const MskGroup *group, const char *own_uuid)
 {
-    for (unsigned i = 0; guests != NULL && i < guests->len; i++) {
-        const MskStoredGuest *guest = g_ptr_array_index(guests, i);
+    for (unsigned i = 0; i < guests->len; i++) {
+        const MskPlacement *guest = g_ptr_array_index(guests, i);
 
-        if (!guest->moved && guest->running && !g_str_equal(guest->uuid, own_uuid) &&
+        if (guest->wish == MSK_GUEST_WANTED_RUNNING && !g_str_equal(guest->uuid, own_uuid) &&
             g_ptr_array_find_with_equal_func(group->members, guest->uuid, g_str_equal, NULL)) {
             return true;
         }
@@ -170,35 +229,19 @@ avoid_members(Move *self)
 
     for (unsigned i = 0; group != NULL && i < hosts->len; i++) {
         MskTarget *host = g_ptr_array_index(hosts, i);
-        g_autoptr(GPtrArray) guests = NULL;
+        g_auto(MskPlacements) rows = {0};
 
-        if (MSK_RECOVERY_STORE(self->recovery, msk_store_guests_list, host->name, &guests) !=
+        if (MSK_RECOVERY_STORE(self->recovery, msk_store_placements_of_host, host->uuid, &rows) !=
             MSK_STORE_DONE) {
             return MSK_STOPPED;
         }
         if (g_strcmp0(host->name, self->row->dest_host) != 0 &&
-            has_member(guests, group, self->guest->uuid)) {
+            has_member(rows.placements, group, self->row->instance_uuid)) {
             g_ptr_array_add(self->refused, host);
             set_text(&self->row->message, msk_reason_type(MSK_REASON_ANTI_AFFINITY)->text);
         }
     }
     return MSK_DONE;
-}
-
-/* A start that an earlier try has requested may still take effect, so that host comes first. Then
- * one that has the instance defined, then the planner's choice. Returns: (nullable) */
-static MskTarget *
-choose(Move *self, const Place *place)
-{
-    const GPtrArray *hosts = self->evacuation->targets;
-    MskTarget *host = place->defined != NULL ? place->defined : self->allotted;
-
-    for (unsigned i = 0; i < hosts->len; i++) {
-        MskTarget *one = g_ptr_array_index(hosts, i);
-
-        host = g_strcmp0(one->name, self->row->dest_host) == 0 ? one : host;
-    }
-    return allot(self, host != NULL && !g_ptr_array_find(self->refused, host, NULL) ? host : NULL);
 }
 
 static void
@@ -208,72 +251,99 @@ refuse(Move *self, MskTarget *host)
     g_clear_pointer(&self->row->dest_host, g_free);
 }
 
+/* The plan is older than the hosts' records and their answers. */
 static void
-undefine(const Move *self, const MskTarget *host)
+refuse_unavailable(Move *self, const Try *try)
 {
-    MskServerRef ref = {.uuid = self->guest->uuid, .host = host->name};
-    MskComputeCall call = {0};
-    g_autoptr(GError) error = NULL;
+    for (unsigned i = 0; i < self->evacuation->targets->len; i++) {
+        MskTarget *target = g_ptr_array_index(self->evacuation->targets, i);
+        const MskSighting *sighting = msk_guest_search_find(&try->search, target->uuid);
 
-    if (msk_recovery_may_change(self->recovery, &call) &&
-        !msk_compute_undefine_guest(self->recovery->context->compute, &call, &ref, &error)) {
-        msk_recovery_failed(self->recovery, error);
+        if ((sighting == NULL || sighting->host->is_off || sighting->host->on_maintenance ||
+             (sighting->error != NULL && sighting->host->last.outage != 0)) &&
+            !g_ptr_array_find(self->refused, target, NULL)) {
+            g_ptr_array_add(self->refused, target);
+        }
     }
 }
 
-/* A host that was fenced since it was chosen has not started the instance. But if the instance was
- * seen there, the recovery of that host starts it, and this one waits until it runs. */
-static bool
-is_lost_target(const Move *self, const MskTarget *host)
+/* A start that an earlier try has requested may still take effect, so that host comes first. Then
+ * one that has the instance defined, then the planner's choice. Returns: (nullable) */
+static MskTarget *
+choose(Move *self, const Try *try)
 {
-    MskStore *store = self->recovery->context->store;
-    g_autoptr(GPtrArray) guests = NULL;
-    bool is_off = false;
+    const GPtrArray *hosts = self->evacuation->targets;
+    MskTarget *host = self->allotted;
 
-    if (msk_store_host_is_off(store, host->name, &is_off, NULL) != MSK_STORE_DONE || !is_off ||
-        msk_store_guests_list(store, host->name, &guests, NULL) != MSK_STORE_DONE) {
-        return false; /* or the next time */
-    }
-    for (unsigned i = 0; i < guests->len; i++) {
-        const MskStoredGuest *guest = g_ptr_array_index(guests, i);
+    refuse_unavailable(self, try);
+    for (unsigned i = 0; i < hosts->len; i++) {
+        MskTarget *one = g_ptr_array_index(hosts, i);
 
-        if (g_str_equal(guest->uuid, self->guest->uuid) && guest->running) {
-            return false;
+        if (g_ptr_array_find(self->refused, one, NULL)) {
+            continue;
+        }
+        if (self->row->dest_host != NULL &&
+            g_strcmp0(one->uuid, try->placement->target_uuid) == 0) {
+            return allot(self, one);
+        }
+        if (one->is_usable && msk_guest_search_find(&try->search, one->uuid)->server != NULL) {
+            host = one;
         }
     }
-    return true;
+    return allot(self, host != NULL && !g_ptr_array_find(self->refused, host, NULL) ? host : NULL);
 }
 
 /* ---- one try ----------------------------------------------------------------------------- */
 
+static void
+undefine(const Move *self, const MskServerRef *ref)
+{
+    MskComputeCall call = {0};
+    g_autoptr(GError) error = NULL;
+
+    if (msk_recovery_may_change(self->recovery, &call) &&
+        !msk_compute_undefine_guest(self->recovery->context->compute, &call, ref, &error)) {
+        msk_recovery_failed(self->recovery, error);
+    }
+}
+
 static bool
-define_and_start(const Move *self, const MskTarget *host, GError **error)
+define_and_start(const Move *self, const MskPlacement *placement, const MskServerRef *ref,
+                 GError **error)
 {
     MskCompute *compute = self->recovery->context->compute;
-    MskServerRef ref = {.uuid = self->guest->uuid, .host = host->name};
     MskComputeCall call = {0};
 
     return msk_recovery_may_change(self->recovery, &call) &&
-           msk_compute_define_guest(compute, &call, &ref, self->guest->definition, error) &&
-           (!self->guest->running || (msk_recovery_may_change(self->recovery, &call) &&
-                                      msk_compute_start_server(compute, &call, &ref, error)));
+           msk_compute_define_guest(compute, &call, ref, placement->definition, error) &&
+           (placement->wish != MSK_GUEST_WANTED_RUNNING ||
+            (msk_recovery_may_change(self->recovery, &call) &&
+             msk_compute_start_server(compute, &call, ref, error)));
 }
 
 static MskOutcome
-bring_up(Move *self, MskTarget *host, bool was_defined)
+bring_up(Move *self, Try *try, MskTarget *target)
 {
     MskMoveRow *row = self->row;
+    const MskSighting *sighting = msk_guest_search_find(&try->search, target->uuid);
+    MskServerRef ref = {.uuid = row->instance_uuid, .host = sighting->host->name};
     g_autoptr(GError) error = NULL;
 
-    set_text(&row->dest_host, host->name);
+    set_text(&row->dest_host, ref.host);
     row->status = MSK_MOVE_ONGOING;
     row->start_us = row->start_us > 0 ? row->start_us : g_get_real_time();
     if (!msk_evacuation_save(self->evacuation, row)) {
         return MSK_STOPPED;
     }
-    if (define_and_start(self, host, &error)) { /* the next try finds it running */
-        return self->guest->running ? MSK_DONE
-                                    : succeed(self, host, "The instance was off, and still is");
+    MskStoreResult result = store_target(self, try, target);
+    MskGuestWish wish = try->placement->wish;
+
+    if (result != MSK_STORE_DONE) {
+        return try_again_unless_stopped(self, result);
+    }
+    if (define_and_start(self, try->placement, &ref, &error)) { /* the next try finds it running */
+        return wish == MSK_GUEST_WANTED_RUNNING ? MSK_DONE
+                                                : succeed(self, try, sighting->host, wish);
     }
     if (error == NULL) {
         return MSK_STOPPED;
@@ -282,62 +352,32 @@ bring_up(Move *self, MskTarget *host, bool was_defined)
     /* These can pass, such as a disk that the storage still has locked. */
     if (error->code == MSK_ERROR_UNAVAILABLE || error->code == MSK_ERROR_CONFLICT) {
         msk_recovery_failed(self->recovery, error);
-        if (is_lost_target(self, host)) {
-            refuse(self, host);
-        }
         return wait_a_moment(self);
     }
     log_warning("Notification %s: host %s cannot take instance %s: %s",
-                self->recovery->ref.notification_uuid, host->name, self->guest->uuid,
-                error->message);
-    if (!was_defined) {
-        undefine(self, host);
+                self->recovery->ref.notification_uuid, ref.host, ref.uuid, error->message);
+    refuse(self, target);
+    result = store_target(self, try, NULL);
+    if (result == MSK_STORE_DONE && sighting->server == NULL) {
+        undefine(self, &ref);
     }
-    refuse(self, host);
-    return MSK_DONE;
+    return try_again_unless_stopped(self, result);
 }
 
 static MskOutcome
-try_once(Move *self)
+place(Move *self, Try *try)
 {
-    MskOutcome safe = msk_evacuation_wait_until_safe(self->evacuation, &self->deadline_us);
-
-    if (safe == MSK_STOPPED) {
-        return safe;
-    }
-    g_auto(Place) place = find_place(self);
-
-    if (place.running != NULL) {
-        return succeed(self, place.running, NULL);
-    }
-    if (safe != MSK_DONE) {
-        return safe;
-    }
-    if (place.unknown != NULL) {
-        set_text(&self->row->message, place.unknown);
-    }
-    if (msk_now_us() > self->deadline_us) {
-        return fail(self, self->row->message != NULL ? self->row->message
-                                                     : "The instance did not start in time");
-    }
-    if (place.unknown != NULL) {
-        return wait_a_moment(self);
-    }
-    /* A migration leaves an outdated definition on its source. */
-    if (!self->guest->running && place.defined != NULL) {
-        return succeed(self, place.defined, "The instance was off, and still is");
-    }
     if (self->move->is_held) {
         self->failure = msk_move_hold_back(self->move);
         return MSK_DONE;
     }
-    MskTarget *host = choose(self, &place);
+    MskTarget *target = choose(self, try);
 
-    if (host != NULL) {
-        return bring_up(self, host, host == place.defined);
+    if (target != NULL) {
+        return bring_up(self, try, target);
     }
     g_autofree char *why =
-        self->refused->len > 0
+        self->row->message != NULL
             ? g_strconcat("No host of the segment can take the instance: ", self->row->message,
                           NULL)
             : g_strdup("No other host of the segment is in service and answers");
@@ -345,24 +385,53 @@ try_once(Move *self)
     return fail(self, why);
 }
 
-/* The instance is recorded as moved, and its engine died before the end of the move was stored. */
 static MskOutcome
-end_departed(MskMoveRow *row)
+try_once(Move *self)
 {
-    return row->dest_host != NULL
-               ? msk_move_end(row, MSK_MOVE_SUCCEEDED, NULL)
-               : msk_move_end(row, MSK_MOVE_IGNORED, "The instance is no longer on the host.");
+    MskOutcome safe = msk_evacuation_wait_until_safe(self->evacuation, &self->deadline_us);
+    g_auto(Try) try = {0};
+
+    if (safe == MSK_STOPPED || !read_record(self, &try)) {
+        return MSK_STOPPED;
+    }
+    if (try.placement == NULL || try.source == NULL ||
+        !g_str_equal(try.placement->host_uuid, try.source->uuid)) {
+        return end_departed(self, &try);
+    }
+    try.search = msk_guest_search(self->recovery->context->compute,
+                                  msk_recovery_read(self->recovery).request_id, &try.hosts,
+                                  try.source, try.placement->uuid, MSK_SEARCH_THOROUGH);
+    const MskSighting *runs = try.search.runs;
+    const MskKvmHost *stopped_on = runs == NULL ? find_owners_stop(&try) : NULL;
+
+    if (runs != NULL && runs->server->vm_state != MSK_VM_OTHER) {
+        return succeed(self, &try, runs->host, MSK_GUEST_WANTED_RUNNING);
+    }
+    if (stopped_on != NULL) {
+        return succeed(self, &try, stopped_on, MSK_GUEST_WANTED_STOPPED);
+    }
+    if (safe != MSK_DONE) {
+        return safe;
+    }
+    g_autofree char *blocker =
+        runs != NULL ? g_strdup_printf("Host '%s' is still starting or stopping the instance",
+                                       runs->host->name)
+                     : find_blocker(&try);
+
+    if (blocker != NULL) {
+        set_text(&self->row->message, blocker);
+    }
+    if (msk_now_us() > self->deadline_us) {
+        return fail(self, self->row->message != NULL ? self->row->message
+                                                     : "The instance did not start in time");
+    }
+    return blocker != NULL ? wait_a_moment(self) : place(self, &try);
 }
 
 MskOutcome
 msk_libvirt_move(MskEvacuation *evacuation, MskMove *move)
 {
-    if (move->instance == NULL) {
-        return end_departed(move->row);
-    }
     g_autoptr(GPtrArray) refused = g_ptr_array_new();
-
-    msk_limit_enter(&evacuation->places);
     Move self = {
         .evacuation = evacuation,
         .recovery = evacuation->recovery,
@@ -370,12 +439,18 @@ msk_libvirt_move(MskEvacuation *evacuation, MskMove *move)
         .move = move,
         .failure = MSK_RETRY_LATER,
         .instance = move->instance,
-        .guest = move->instance->record,
         .allotted = move->target,
         .refused = refused,
-        .deadline_us =
-            msk_now_us() + evacuation->recovery->context->settings->wait_period_after_evacuation_us,
     };
+
+    if (move->instance == NULL) {
+        g_auto(Try) try = {0};
+
+        return read_record(&self, &try) ? end_departed(&self, &try) : MSK_STOPPED;
+    }
+    msk_limit_enter(&evacuation->places);
+    self.deadline_us =
+        msk_now_us() + evacuation->recovery->context->settings->wait_period_after_evacuation_us;
     MskOutcome outcome = avoid_members(&self);
 
     while (outcome == MSK_DONE && !msk_move_has_ended(move->row)) {

@@ -3,10 +3,12 @@
 
 #include <string.h>
 
+#include "base/error.h"
 #include "engine/libvirt/definition.h"
 #include "engine/libvirt/inventory.h"
 #include "engine/plan/instance_rules.h"
-#include "store/records/guest_rows.h"
+#include "store/records/kvm_hosts.h"
+#include "store/records/placements.h"
 
 /* ---- instances --------------------------------------------------------------------------- */
 
@@ -61,7 +63,7 @@ judge_devices(const MskInstanceRules *rules, const MskDefinition *definition, Ms
 
 /* The stored mark and priority are of the running domain, whose definition may not have them. */
 static void
-add_stored_metadata(const MskInstanceRules *rules, const MskStoredGuest *guest, MskServer *server)
+add_stored_metadata(const MskInstanceRules *rules, const MskPlacement *guest, MskServer *server)
 {
     bool is_marked = guest->priority >= MSK_GUEST_MARKED / 2;
     int64_t priority = guest->priority - (is_marked ? MSK_GUEST_MARKED : 0);
@@ -77,7 +79,7 @@ add_stored_metadata(const MskInstanceRules *rules, const MskStoredGuest *guest, 
 
 /* @guest: (transfer full) */
 static MskInstance *
-new_instance(const MskInstanceRules *rules, MskStoredGuest *guest)
+new_instance(const MskInstanceRules *rules, MskPlacement *guest)
 {
     g_autoptr(MskServer) server = msk_server_new(guest->uuid);
     g_auto(MskDefinition) definition = msk_definition_parse(guest->definition, server->metadata);
@@ -86,9 +88,9 @@ new_instance(const MskInstanceRules *rules, MskStoredGuest *guest)
         .uuid = guest->uuid,
         .name = guest->name,
         .size = guest->memory_mib,
-        .should_run = guest->running,
+        .should_run = guest->wish == MSK_GUEST_WANTED_RUNNING,
         .record = guest,
-        .free_record = (GDestroyNotify) msk_stored_guest_free,
+        .free_record = (GDestroyNotify) msk_placement_free,
     };
 
     /* Huge pages are not part of a host's free memory. QEMU refuses to start where they are
@@ -107,25 +109,43 @@ new_instance(const MskInstanceRules *rules, MskStoredGuest *guest)
     return g_memdup2(&instance, sizeof instance);
 }
 
-GPtrArray *
-msk_libvirt_instances(const MskRecoveryContext *context, G_GNUC_UNUSED MskComputeCall *call,
-                      const char *host, GError **error)
+static GPtrArray *
+list_instances(const MskRecoveryContext *context, const char *host_uuid, GError **error)
 {
     g_auto(MskInstanceRules) rules = msk_instance_rules(context->settings);
-    g_autoptr(GPtrArray) guests = NULL;
+    g_auto(MskPlacements) rows = {0};
 
-    if (msk_store_guests_list(context->store, host, &guests, error) != MSK_STORE_DONE) {
+    if (msk_store_placements_of_host(context->store, host_uuid, &rows, error) != MSK_STORE_DONE) {
         return NULL;
     }
     GPtrArray *instances = g_ptr_array_new_with_free_func((GDestroyNotify) msk_instance_free);
 
-    for (unsigned i = guests->len; i > 0; i--) {
-        if (!((const MskStoredGuest *) g_ptr_array_index(guests, i - 1))->moved) {
+    for (unsigned i = rows.placements->len; i > 0; i--) {
+        if (((const MskPlacement *) g_ptr_array_index(rows.placements, i - 1))->is_protected) {
             g_ptr_array_add(instances,
-                            new_instance(&rules, g_ptr_array_steal_index(guests, i - 1)));
+                            new_instance(&rules, g_ptr_array_steal_index(rows.placements, i - 1)));
         }
     }
     return instances;
+}
+
+GPtrArray *
+msk_libvirt_instances(const MskRecoveryContext *context, G_GNUC_UNUSED MskComputeCall *call,
+                      const char *host, GError **error)
+{
+    g_auto(MskKvmHosts) hosts = {0};
+
+    if (msk_store_kvm_hosts(context->store, &hosts, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    const MskKvmHost *found = msk_kvm_hosts_find_name(&hosts, host);
+
+    if (found == NULL) { /* an empty list would say that nothing is left to recover */
+        g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND, "host '%s' was renamed or removed",
+                    host);
+        return NULL;
+    }
+    return list_instances(context, found->uuid, error);
 }
 
 static bool
@@ -140,24 +160,44 @@ has_instance(const MskTarget *host, const char *uuid)
     return false;
 }
 
+/* Whether a domain that is off is only what an instance has left behind on this host. */
+static bool
+is_left_behind(MskStore *store, const MskTarget *host, const MskServer *server, GError **error)
+{
+    g_auto(MskPlacements) rows = {0};
+
+    if (server->vm_state != MSK_VM_STOPPED ||
+        msk_store_placements_of_instance(store, server->uuid, &rows, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    const MskPlacement *placement = msk_placements_first(&rows);
+
+    return placement != NULL ? !g_str_equal(placement->host_uuid, host->uuid)
+                             : msk_tombstone_find(rows.tombstones, host->uuid, server->uuid) !=
+                                   MSK_TOMBSTONE_NONE;
+}
+
 /* A recovery knows only the inventory, so a forecast has to name what is not in it.
  * @guests: (element-type MskGuest) */
 static void
-add_unrecorded(const MskInstanceRules *rules, MskTarget *host, const GPtrArray *guests)
+add_unrecorded(MskStore *store, const MskInstanceRules *rules, MskTarget *host,
+               const GPtrArray *guests, GError **error)
 {
-    for (unsigned i = 0; i < guests->len; i++) {
+    for (unsigned i = 0; i < guests->len && *error == NULL; i++) {
         const MskGuest *guest = g_ptr_array_index(guests, i);
         const MskServer *server = guest->server;
 
-        if (has_instance(host, server->uuid)) {
+        if (has_instance(host, server->uuid) || is_left_behind(store, host, server, error)) {
             continue;
         }
-        MskStoredGuest *record = g_new0(MskStoredGuest, 1);
+        MskPlacement *record = g_new0(MskPlacement, 1);
 
-        *record = (MskStoredGuest){.uuid = g_strdup(server->uuid),
-                                   .name = g_strdup(server->name),
-                                   .definition = g_strdup(guest->definition),
-                                   .running = server->vm_state != MSK_VM_STOPPED};
+        *record =
+            (MskPlacement){.uuid = g_strdup(server->uuid),
+                           .name = g_strdup(server->name),
+                           .definition = g_strdup(guest->definition),
+                           .wish = server->vm_state != MSK_VM_STOPPED ? MSK_GUEST_WANTED_RUNNING
+                                                                      : MSK_GUEST_WISH_UNKNOWN};
         MskInstance *instance = new_instance(rules, record);
 
         if (instance->obstacle == MSK_REASON_NONE) {
@@ -226,7 +266,7 @@ query_host(void *data, unsigned i)
             msk_compute_list_guests(compute, &call, host->name, &self->errors[i]);
 
         if (guests != NULL) {
-            add_unrecorded(self->rules, host, guests);
+            add_unrecorded(self->context->store, self->rules, host, guests, &self->errors[i]);
         }
     }
 }
@@ -270,7 +310,7 @@ msk_libvirt_survey(const MskRecoveryContext *context, MskSurvey *survey, GError 
         g_autoptr(GError) reason = NULL;
 
         if (host->instances == NULL) {
-            host->instances = msk_libvirt_instances(context, NULL, host->name, &reason);
+            host->instances = list_instances(context, host->uuid, &reason);
         }
         if (host->instances == NULL && survey->scope > MSK_SURVEY_RECOVERY) {
             g_propagate_error(error, g_steal_pointer(&reason));

@@ -7,6 +7,7 @@
 typedef struct {
     MskLife life;
     unsigned n_under_way;
+    const char *problem_kind; /* (static) (nullable) */
 } Probe;
 
 struct MskProbes {
@@ -48,8 +49,8 @@ probe_of(MskProbes *self, const char *host)
     return probe;
 }
 
-int64_t
-msk_probes_begin(MskProbes *self, const char *host)
+static int64_t
+begin(MskProbes *self, const char *host)
 {
     g_mutex_lock(&self->lock);
     probe_of(self, host)->n_under_way++;
@@ -57,8 +58,9 @@ msk_probes_begin(MskProbes *self, const char *host)
     return msk_now_us();
 }
 
-void
-msk_probes_end(MskProbes *self, const char *host, int64_t began_us, const GError *error)
+/* An error that the daemon has sent is an answer. */
+static void
+end(MskProbes *self, const char *host, int64_t began_us, const GError *error)
 {
     bool has_answered = error == NULL || g_error_matches(error, MSK_ERROR, MSK_ERROR_INTERNAL);
 
@@ -83,15 +85,26 @@ msk_probes_end(MskProbes *self, const char *host, int64_t began_us, const GError
     g_mutex_unlock(&self->lock);
 }
 
-void
-msk_probes_run(MskProbes *self, const char *host)
+bool
+msk_probes_run(MskProbes *self, const char *host, MskNode *ret, GError **error)
 {
-    int64_t began_us = msk_probes_begin(self, host);
-    g_autoptr(GError) error = NULL;
-    MskNode unused;
+    int64_t began_us = begin(self, host);
+    bool done = msk_compute_get_node(self->compute, NULL, host, ret, error);
 
-    (void) msk_compute_get_node(self->compute, NULL, host, &unused, &error); /* @error tells */
-    msk_probes_end(self, host, began_us, error);
+    end(self, host, began_us, *error);
+    return done;
+}
+
+bool
+msk_probes_note_problem(MskProbes *self, const char *host, const char *kind)
+{
+    g_mutex_lock(&self->lock);
+    Probe *probe = probe_of(self, host);
+    bool is_new = g_strcmp0(probe->problem_kind, kind) != 0;
+
+    probe->problem_kind = kind;
+    g_mutex_unlock(&self->lock);
+    return is_new;
 }
 
 static Probe
@@ -113,6 +126,9 @@ msk_probes_life(MskProbes *self, const char *host, int64_t max_age_us)
     if (last.n_under_way > 0 || !is_old) {
         return last.life;
     }
-    msk_probes_run(self, host);
+    g_autoptr(GError) error = NULL;
+    MskNode unused;
+
+    (void) msk_probes_run(self, host, &unused, &error); /* the inventory logs what fails */
     return read_probe(self, host).life;
 }

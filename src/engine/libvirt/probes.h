@@ -16,13 +16,12 @@ typedef struct MskProbes MskProbes;
 MskProbes *msk_probes_new(MskCompute *compute);
 void msk_probes_free(MskProbes *self);
 
-/** msk_probes_begin: a query of @host is about to be sent. Returns: its time, for the next call. */
-int64_t msk_probes_begin(MskProbes *self, const char *host);
-/** msk_probes_end: @error: (nullable) of the query. One that the daemon has sent is an answer. */
-void msk_probes_end(MskProbes *self, const char *host, int64_t began_us, const GError *error);
+/** msk_probes_run: msk_compute_get_node(), whose result is kept. Blocks. @error: not NULL. */
+bool msk_probes_run(MskProbes *self, const char *host, MskNode *ret, GError **error);
 
-/** msk_probes_run: queries the host now. Blocks. */
-void msk_probes_run(MskProbes *self, const char *host);
+/** msk_probes_note_problem: @kind: (static) (nullable) NULL for none.
+ *  Returns: whether the host had another one before, so that this is worth a line in the log. */
+bool msk_probes_note_problem(MskProbes *self, const char *host, const char *kind);
 
 /** msk_probes_life: Blocks only if no query is under way, and the last is older than @max_age_us
  *  and than the inventory's interval. */

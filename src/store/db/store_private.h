@@ -60,6 +60,15 @@ GHashTable *msk_store_read_down_counts(MskDb *db, GError **error);
  * for. Returns: (transfer full) (nullable) its uuid. */
 char *msk_store_add_instance_notification(MskDb *db, const MskHost *host, const char *payload,
                                           int64_t generated_us, GError **error);
+/**
+ * msk_store_read_placement: what the record of an instance on plain KVM hosts allows.
+ * @ret_host_uuid: (out) (transfer full) the one host on which it may start; NULL if it was deleted.
+ * @ret_should_run: (out) false if its owner was seen to stop or delete it.
+ *
+ * Returns: DONE; NOT_FOUND if no host was seen to have it, as with Nova; FAILED.
+ */
+MskStoreResult msk_store_read_placement(MskDb *db, const char *instance_uuid, char **ret_host_uuid,
+                                        bool *ret_should_run, GError **error);
 /** msk_store_check_claim: @ref: (nullable) DONE while it is still its owner's, else LOST. */
 MskStoreResult msk_store_check_claim(MskDb *db, const MskClaimRef *ref, GError **error);
 /** msk_store_write_flow: msk_store_progress_save within a transaction, the claim checked. */

@@ -3,7 +3,9 @@
 /* The rows here are written as the engines of the first two releases wrote them. */
 
 #include "store/records/event_rows.h"
+#include "store/records/kvm_hosts.h"
 #include "store/records/moves.h"
+#include "store/records/placements.h"
 #include "store/records/reserved_hosts.h"
 #include "store/records/upgrade.h"
 #include "store/test_fixture.h"
@@ -466,6 +468,83 @@ test_old_engines_have_to_stop(void)
     world_clear(&world);
 }
 
+/* ---- plain KVM hosts --------------------------------------------------------------------- */
+
+static void
+add_guest(const World *self, const char *host, const char *uuid, bool running, bool moved)
+{
+    run(self,
+        "INSERT INTO masakari_c_guests VALUES ('%s', '%s', 'vm', 'from %s', 64, 7, %d, 1, %d)",
+        host, uuid, host, running, moved);
+}
+
+/* @expected: its host and its target, and then its tombstones. */
+static void
+assert_placed(const World *self, const char *uuid, MskGuestWish wish, const char *expected)
+{
+    g_auto(MskPlacements) rows = {0};
+    g_auto(MskKvmHosts) all = {0};
+
+    ASSERT_DONE(msk_store_placements_of_instance(self->fixture.store, uuid, &rows, error));
+    ASSERT_DONE(msk_store_kvm_hosts(self->fixture.store, &all, error));
+    const MskPlacement *placement = msk_placements_first(&rows);
+    const char *home = msk_kvm_hosts_find(&all, placement->host_uuid)->name;
+    g_autoptr(GString) found = g_string_new(home);
+
+    if (placement->target_uuid != NULL) {
+        g_string_append_printf(found, " to %s", placement->target_uuid);
+    }
+    for (unsigned i = 0; i < rows.tombstones->len; i++) {
+        const MskTombstone *one = g_ptr_array_index(rows.tombstones, i);
+
+        g_string_append_printf(found, ", %s %s",
+                               one->kind == MSK_TOMBSTONE_EVACUATED ? "evacuated" : "left",
+                               one->host_uuid);
+    }
+    g_assert_cmpstr(found->str, ==, expected);
+    g_assert_cmpint(placement->wish, ==, wish);
+    g_assert_true(g_str_has_suffix(placement->definition, home) && placement->is_protected &&
+                  placement->autostart && placement->priority == 7);
+}
+
+static void
+test_guests_become_placements(void)
+{
+    World world;
+    g_auto(MskKvmHosts) all = {0};
+
+    world_init(&world, 2);
+    add_host(&world, "dead", true, REPORTED);
+    add_host(&world, "a", false, REPORTED);
+    add_host(&world, "b", false, REPORTED);
+    run(&world, "INSERT INTO masakari_c_hosts_off VALUES ('dead', 1)");
+    add_guest(&world, "dead", "moved", true, true);
+    add_guest(&world, "b", "moved", true, false);
+    add_guest(&world, "dead", "waits", true, false);
+    add_guest(&world, "dead", "moving", true, false);
+    add_guest(&world, "a", "moving", false, false);
+    run(&world, "INSERT INTO vmoves (uuid, notification_uuid, instance_uuid, instance_name, "
+                "source_host, dest_host, status, deleted) VALUES ('m', 'n', 'moving', 'vm', "
+                "'dead', 'a', 'ongoing', 0)");
+    add_guest(&world, "a", "migrated", false, false);
+    add_guest(&world, "b", "migrated", true, false);
+    add_guest(&world, "a", "off", false, false);
+    add_guest(&world, "removed", "orphan", true, false);
+    upgrade(&world, NOT_INTERRUPTED);
+
+    assert_placed(&world, "moved", MSK_GUEST_WANTED_RUNNING, "b, evacuated dead");
+    assert_placed(&world, "waits", MSK_GUEST_WANTED_RUNNING, "dead");
+    assert_placed(&world, "moving", MSK_GUEST_WANTED_RUNNING, "dead to a");
+    assert_placed(&world, "migrated", MSK_GUEST_WANTED_RUNNING, "b, left a");
+    assert_placed(&world, "off", MSK_GUEST_WISH_UNKNOWN, "a");
+    assert_placed(&world, "orphan", MSK_GUEST_WANTED_RUNNING, "removed");
+    ASSERT_DONE(msk_store_kvm_hosts(world.fixture.store, &all, error));
+    g_assert_cmpint(msk_kvm_hosts_find(&all, "dead")->last.uptime_s, ==, MSK_UPTIME_FENCED);
+    g_assert_cmpint(count(&world, "masakari_c_guests") + count(&world, "masakari_c_hosts_off"), ==,
+                    0);
+    world_clear(&world);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -480,5 +559,6 @@ main(int argc, char **argv)
     g_test_add_data_func("/upgrade/interrupted_after_the_conversion",
                          &(Variant){2, AFTER_CONVERSION}, test_everything_is_converted);
     g_test_add_func("/upgrade/old_engines_have_to_stop", test_old_engines_have_to_stop);
+    g_test_add_func("/upgrade/guests_become_placements", test_guests_become_placements);
     return g_test_run();
 }

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/libvirt/guest_wish.h"
+
+bool
+msk_is_host_stopping(const MskInstanceRecord *record)
+{
+    return msk_down_was_lost_with_host(record) &&
+           (record->state == MSK_DOWN_HOST_STOPPING || record->state == MSK_DOWN_STORAGE_FAILED);
+}
+
+MskGuestWish
+msk_guest_wish(const MskGuest *guest, MskGuestWish before, const MskInstanceRecord *record)
+{
+    MskStopReason reason = guest->server->stop_reason;
+
+    /* An instance that has crashed is started again; only its owner turns it off. */
+    if (guest->server->vm_state != MSK_VM_STOPPED || reason == MSK_STOP_FAILURE) {
+        return MSK_GUEST_WANTED_RUNNING;
+    }
+    /* The stop can be read before the monitor's notification of the shutdown has arrived. */
+    if (reason != MSK_STOP_UNKNOWN) {
+        return msk_is_host_stopping(record) ? MSK_GUEST_WANTED_RUNNING : MSK_GUEST_WANTED_STOPPED;
+    }
+    /* libvirt has forgotten the reason. A monitor's list of what ran before a boot only fills a
+     * gap in the record. */
+    if (before == MSK_GUEST_WANTED_STOPPED) {
+        return before;
+    }
+    return msk_down_was_lost_with_host(record) ||
+                   (record != NULL && before == MSK_GUEST_WANTED_RUNNING)
+               ? MSK_GUEST_WANTED_RUNNING
+               : MSK_GUEST_WISH_UNKNOWN;
+}

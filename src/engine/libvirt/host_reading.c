@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/libvirt/host_reading.h"
+
+#include "engine/core/engine_metrics.h"
+#include "store/records/event_rows.h"
+
+#define LOG_NAME "masakari.engine.guests"
+#include "base/log.h"
+
+void
+msk_reading_clear(MskHostReading *self)
+{
+    msk_placements_clear(&self->known);
+    g_clear_pointer(&self->guests, g_ptr_array_unref);
+    g_clear_pointer(&self->problem, g_free);
+}
+
+const MskGuest *
+msk_reading_find(const MskHostReading *self, const char *uuid)
+{
+    for (unsigned i = 0; i < self->guests->len; i++) {
+        const MskGuest *guest = g_ptr_array_index(self->guests, i);
+
+        if (g_str_equal(guest->server->uuid, uuid)) {
+            return guest;
+        }
+    }
+    return NULL;
+}
+
+void
+msk_reading_problem(MskHostReading *self, const char *format, ...)
+{
+    va_list arguments;
+
+    if (self->problem == NULL) {
+        va_start(arguments, format);
+        self->problem = g_strdup_vprintf(format, arguments);
+        va_end(arguments);
+        self->problem_kind = format;
+    }
+}
+
+bool
+msk_reading_stored(MskHostReading *self, MskStoreResult result, GError **error)
+{
+    if (result == MSK_STORE_FAILED) {
+        msk_reading_problem(self, "its instances cannot be recorded: %s", (*error)->message);
+    }
+    g_clear_error(error);
+    return result == MSK_STORE_DONE;
+}
+
+void
+msk_reading_event(MskHostReading *self, MskEventKind kind, bool is_error,
+                  const char *const *details)
+{
+    g_autoptr(MskEvent) event = msk_event_new(kind, details);
+
+    event->host_uuid = g_strdup(self->host->uuid);
+    msk_event_set(event, "host", self->host->name);
+    g_autofree char *text = msk_event_text(event);
+
+    MSK_LOG_AT(is_error ? MSK_LOG_ERROR : MSK_LOG_INFO, "%s", text);
+    msk_engine_count_event(event);
+    (void) MSK_READING_STORE(self, msk_store_event_add, event); /* the log has it */
+}

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/libvirt/relocation.h"
+
+#include "base/error.h"
+#include "engine/core/time_limits.h"
+#include "store/records/instance_records.h"
+
+#define LOG_NAME "masakari.engine.guests"
+#include "base/log.h"
+
+MskPlacement *
+msk_placement_moved(const MskPlacement *self, const MskKvmHost *host)
+{
+    MskPlacement *moved = msk_placement_copy(self);
+
+    g_free(moved->host_uuid);
+    moved->host_uuid = g_strdup(host->uuid);
+    g_clear_pointer(&moved->target_uuid, g_free);
+    return moved;
+}
+
+/* What cannot be stored is seen again by the next reading. */
+static bool
+store_move(MskHostReading *reading, const MskPlacement *placement, const MskKvmHost *host,
+           MskTombstoneKind leaves)
+{
+    g_autoptr(MskPlacement) moved = msk_placement_moved(placement, host);
+    MskPlacementChange change = {placement, moved, leaves};
+
+    moved->wish = MSK_GUEST_WANTED_RUNNING;
+    return MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change,
+                             1);
+}
+
+static MskGuestSearch
+search_for(const MskHostReading *reading, const char *uuid)
+{
+    return msk_guest_search(reading->context->compute, NULL, reading->hosts, reading->host, uuid,
+                            MSK_SEARCH_QUICK);
+}
+
+/* ---- departures -------------------------------------------------------------------------- */
+
+/* After `virsh migrate --undefinesource`, and for a transient domain, nothing is left of it. */
+bool
+msk_has_departed(const MskPlacement *placement, const MskGuest *guest)
+{
+    return placement->wish == MSK_GUEST_WANTED_RUNNING &&
+           (guest == NULL || (guest->server->stop_reason == MSK_STOP_DEPARTED && !guest->saved));
+}
+
+/* Whether the instance has run on that host since it was last recorded there, and has ended. */
+static bool
+has_ended_on(const MskSighting *sighting, const MskPlacements *rows)
+{
+    if (sighting->server == NULL || (sighting->server->stop_reason != MSK_STOP_FAILURE &&
+                                     sighting->server->stop_reason != MSK_STOP_ORDERED)) {
+        return false;
+    }
+    MskTombstoneKind kind =
+        msk_tombstone_find(rows->tombstones, sighting->host->uuid, sighting->server->uuid);
+
+    return kind == MSK_TOMBSTONE_NONE || kind == MSK_TOMBSTONE_MIGRATED;
+}
+
+/* Returns: (nullable) */
+static const MskKvmHost *
+find_destination(const MskHostReading *reading, const MskGuestSearch *search,
+                 const MskPlacements *rows)
+{
+    const MskKvmHost *ended = NULL;
+
+    if (search->runs != NULL) {
+        return search->runs->host;
+    }
+    for (unsigned i = 0; i < search->sightings->len; i++) {
+        const MskSighting *one = &g_array_index(search->sightings, MskSighting, i);
+
+        /* It has only just become unreachable, or it would not have been asked. */
+        if (one->error != NULL &&
+            g_strcmp0(one->host->segment_uuid, reading->host->segment_uuid) == 0) {
+            return one->host;
+        }
+        ended = has_ended_on(one, rows) ? one->host : ended;
+    }
+    return ended;
+}
+
+bool
+msk_follow_departure(MskHostReading *reading, const MskPlacement *placement)
+{
+    g_auto(MskPlacements) rows = {0};
+
+    if (!MSK_READING_STORE(reading, msk_store_placements_of_instance, placement->uuid, &rows)) {
+        return true;
+    }
+    g_auto(MskGuestSearch) search = search_for(reading, placement->uuid);
+    const MskKvmHost *destination = find_destination(reading, &search, &rows);
+
+    if (destination != NULL) {
+        (void) store_move(reading, placement, destination, MSK_TOMBSTONE_MIGRATED);
+    }
+    return destination != NULL;
+}
+
+/* A source that cannot be read now is followed by the inventory, when it answers again. */
+static bool
+claim_from(MskRecovery *recovery, const MskKvmHost *source, const MskKvmHost *failed)
+{
+    g_auto(MskHostReading) reading = {0};
+    g_autoptr(GPtrArray) down = NULL;
+    g_autoptr(GError) error = NULL;
+
+    if (MSK_RECOVERY_STORE(recovery, msk_store_placements_of_host, source->uuid, &reading.known) !=
+            MSK_STORE_DONE ||
+        MSK_RECOVERY_STORE(recovery, msk_store_down_list, source->uuid, &down) != MSK_STORE_DONE) {
+        return false;
+    }
+    if (reading.known.placements->len == 0) {
+        return true;
+    }
+    reading.guests =
+        msk_compute_list_guests(recovery->context->compute, NULL, source->name, &error);
+    if (reading.guests == NULL) {
+        msk_recovery_failed(recovery, error);
+        return true;
+    }
+    for (unsigned i = 0; i < reading.known.placements->len; i++) {
+        const MskPlacement *placement = g_ptr_array_index(reading.known.placements, i);
+
+        if (msk_has_departed(placement, msk_reading_find(&reading, placement->uuid)) &&
+            msk_down_find(down, placement->uuid) == NULL) {
+            g_autoptr(MskPlacement) moved = msk_placement_moved(placement, failed);
+            MskPlacementChange change = {placement, moved, MSK_TOMBSTONE_MIGRATED};
+
+            /* IN_USE: the inventory was quicker. */
+            (void) MSK_RECOVERY_STORE(recovery, msk_store_placements_change, &recovery->ref,
+                                      &change, 1);
+        }
+    }
+    return true;
+}
+
+bool
+msk_claim_departures(MskRecovery *recovery)
+{
+    g_auto(MskKvmHosts) hosts = {0};
+
+    if (MSK_RECOVERY_STORE(recovery, msk_store_kvm_hosts, &hosts) != MSK_STORE_DONE) {
+        return false;
+    }
+    const MskKvmHost *failed = msk_kvm_hosts_find(&hosts, recovery->host->uuid);
+
+    for (unsigned i = 0; failed != NULL && i < hosts.hosts->len; i++) {
+        const MskKvmHost *source = g_ptr_array_index(hosts.hosts, i);
+
+        if (source != failed && !source->is_off && source->last.outage == 0 &&
+            g_strcmp0(source->segment_uuid, failed->segment_uuid) == 0 &&
+            msk_host_may_have_received(failed, source) && !claim_from(recovery, source, failed)) {
+            return false;
+        }
+    }
+    return !msk_recovery_is_stopped(recovery);
+}
+
+/* ---- arrivals ---------------------------------------------------------------------------- */
+
+MskTombstoneKind
+msk_arrival_tombstone(const MskKvmHost *home, const MskSighting *sighting)
+{
+    const MskServer *left = sighting != NULL ? sighting->server : NULL;
+
+    if (home != NULL && (home->is_off || (home->is_suspected && left == NULL))) {
+        return MSK_TOMBSTONE_EVACUATED;
+    }
+    return left != NULL && left->stop_reason == MSK_STOP_DEPARTED ? MSK_TOMBSTONE_MIGRATED
+                                                                  : MSK_TOMBSTONE_ABANDONED;
+}
+
+/* The listing can be older than the answers of the other hosts. */
+static MskVmState
+read_state_again(const MskHostReading *reading, const char *uuid)
+{
+    MskServerRef ref = {.uuid = uuid, .host = reading->host->name};
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskServer) server =
+        msk_compute_get_server(reading->context->compute, NULL, &ref, &error);
+
+    if (server == NULL) {
+        log_debug("Host %s is read again for instance %s: %s", ref.host, uuid, error->message);
+    }
+    return server != NULL ? server->vm_state : MSK_VM_OTHER;
+}
+
+/* The other copy has run for longer, and is the one that users reach. */
+static void
+stop_stale_copy(MskHostReading *reading, const char *uuid, const MskKvmHost *home)
+{
+    MskServerRef ref = {.uuid = uuid, .host = reading->host->name};
+    MskComputeCall call = msk_job_call(reading->job);
+    g_autoptr(GError) error = NULL;
+
+    /* First, so that this stop does not pass for the owner's. */
+    if (!MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
+                           reading->host->uuid, uuid, MSK_TOMBSTONE_EVACUATED)) {
+        return;
+    }
+    if (msk_compute_stop_server(reading->context->compute, &call, &ref, &error)) {
+        msk_reading_event(reading, MSK_EVENT_STALE_COPY, true,
+                          MSK_DETAILS("instance", uuid, "target", home->name));
+    } else if (error->code != MSK_ERROR_CONFLICT && error->code != MSK_ERROR_NOT_FOUND) {
+        msk_reading_problem(reading,
+                            "instance %s also runs on host %s, which corrupts its disks. Stop it "
+                            "on %s at once: %s",
+                            uuid, home->name, ref.host, error->message);
+    }
+}
+
+void
+msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
+{
+    const MskKvmHost *here = reading->host;
+    const MskKvmHost *home = msk_kvm_hosts_find(reading->hosts, placement->host_uuid);
+    MskTombstoneKind tombstone =
+        msk_tombstone_find(reading->known.tombstones, here->uuid, placement->uuid);
+
+    /* The evacuation stores that itself, and a host that is not listed has only just been added. */
+    if (home == NULL || (home->is_off && g_strcmp0(placement->target_uuid, here->uuid) == 0)) {
+        return;
+    }
+    g_auto(MskGuestSearch) search = search_for(reading, placement->uuid);
+    const MskSighting *at_home = msk_guest_search_find(&search, home->uuid);
+    MskVmState state = read_state_again(reading, placement->uuid);
+
+    if (state == MSK_VM_STOPPED || state == MSK_VM_OTHER) {
+        return;
+    }
+    if (search.runs != NULL) {
+        if (state != MSK_VM_ACTIVE || search.runs->server->vm_state != MSK_VM_ACTIVE) {
+            return; /* a migration has a paused process at one end */
+        }
+        if (tombstone != MSK_TOMBSTONE_NONE) {
+            stop_stale_copy(reading, placement->uuid, search.runs->host);
+        } else {
+            msk_reading_problem(reading,
+                                "instance %s also runs on host %s. Stop one of the two at once, or "
+                                "give each its own UUID if they are different instances",
+                                placement->uuid, search.runs->host->name);
+        }
+        return;
+    }
+    bool is_home_silent = at_home == NULL || at_home->error != NULL;
+
+    if (tombstone == MSK_TOMBSTONE_EVACUATED && is_home_silent && home->segment_uuid != NULL &&
+        !home->is_off) {
+        msk_reading_problem(reading,
+                            "it runs instance %s, which was evacuated to host %s. That host does "
+                            "not answer; if the instance runs there, stop it on %s at once",
+                            placement->uuid, home->name, here->name);
+    } else if (store_move(reading, placement, here, msk_arrival_tombstone(home, at_home))) {
+        log_info("Instance %s has moved from host %s to host %s", placement->uuid, home->name,
+                 here->name);
+    }
+}
+
+void
+msk_settle_target(MskHostReading *reading, const MskPlacement *placement)
+{
+    const MskKvmHost *target = msk_kvm_hosts_find(reading->hosts, placement->target_uuid);
+
+    /* A start that was permitted just before the host came back may still be on its way. */
+    if (reading->host->is_off ||
+        reading->host->state_age_us < MSK_DECISION_LIFETIME_US + MSK_SETTLE_US) {
+        return;
+    }
+    g_auto(MskGuestSearch) search = search_for(reading, placement->uuid);
+    const MskSighting *there = msk_guest_search_find(&search, placement->target_uuid);
+
+    if (search.runs != NULL) {
+        (void) store_move(reading, placement, search.runs->host, MSK_TOMBSTONE_EVACUATED);
+    } else if (target != NULL && target->segment_uuid != NULL && !target->is_off &&
+               (there == NULL || there->error != NULL)) {
+        msk_reading_problem(reading,
+                            "instance %s is not started, as its evacuation may have started it on "
+                            "host %s, which does not answer. Start libvirtd there, or if that host "
+                            "is off, run: masakari-manage host confirm-off %s",
+                            placement->uuid, target->name, target->name);
+    } else {
+        g_autoptr(MskPlacement) settled = msk_placement_moved(placement, reading->host);
+        MskPlacementChange change = {placement, settled, MSK_TOMBSTONE_NONE};
+
+        (void) MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease,
+                                 &change, 1); /* or the next reading does it */
+    }
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * relocation: keeps an instance's placement true when an operator moves it. Either end can notice
+ * that first, and either can die before the other is read.
+ *
+ *   departure   Its host no longer has it. libvirt does not say where it went.
+ *   arrival     A host runs it, and the placement names another.
+ *
+ * The functions block.
+ */
+
+#include "engine/core/recovery.h"
+#include "engine/libvirt/guest_search.h"
+#include "engine/libvirt/host_reading.h"
+
+/** msk_placement_moved: Returns: (transfer full) a copy of @self on @host, without a target. */
+MskPlacement *msk_placement_moved(const MskPlacement *self, const MskKvmHost *host);
+
+/** msk_has_departed: @guest: (nullable) its domain on the host of @placement. Pure. */
+bool msk_has_departed(const MskPlacement *placement, const MskGuest *guest);
+
+/** msk_follow_departure: stores the host to which the instance has gone, or may have gone.
+ *  Returns: false if there is none, so that it was deleted or saved. */
+bool msk_follow_departure(MskHostReading *reading, const MskPlacement *placement);
+
+/** msk_claim_departures: before a failed host is evacuated: what has just left any other host may
+ *  have gone there. Its move finds out if it runs elsewhere. Returns: false when it was stopped. */
+bool msk_claim_departures(MskRecovery *recovery);
+
+/** msk_arrival_tombstone: what an arrival elsewhere leaves on @home.
+ *  @home: (nullable) @sighting: (nullable) of @home. Pure. */
+MskTombstoneKind msk_arrival_tombstone(const MskKvmHost *home, const MskSighting *sighting);
+
+/** msk_follow_arrival: for a domain that runs on the host, whose @placement names another. If it
+ *  runs on both, the copy on a host that it had left is stopped. */
+void msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement);
+
+/** msk_settle_target: for a placement with a target, whose evacuation has ended because its host is
+ *  back: finds out whether the target has started the instance. */
+void msk_settle_target(MskHostReading *reading, const MskPlacement *placement);

@@ -1,0 +1,71 @@
+-- SPDX-License-Identifier: Apache-2.0
+-- Not recorded, adds masakari_c_tombstones_instance_idx
+-- Without a cloud: where each instance may run, and which hosts still have an outdated domain of it.
+CREATE TABLE masakari_c_placements (
+    instance_uuid VARCHAR(36) NOT NULL,
+    host_uuid VARCHAR(36) NOT NULL,
+    target_uuid VARCHAR(36) NOT NULL,
+    version BIGINT NOT NULL,
+    wish VARCHAR(16) NOT NULL,
+    protected INTEGER NOT NULL,
+    name VARCHAR(255) NOT NULL,
+    definition TEXT NOT NULL,
+    memory_mib BIGINT NOT NULL,
+    priority BIGINT NOT NULL,
+    autostart INTEGER NOT NULL,
+    PRIMARY KEY (instance_uuid)
+);
+CREATE INDEX masakari_c_placements_host_idx ON masakari_c_placements (host_uuid);
+CREATE TABLE masakari_c_tombstones (
+    host_uuid VARCHAR(36) NOT NULL,
+    instance_uuid VARCHAR(36) NOT NULL,
+    kind VARCHAR(16) NOT NULL,
+    PRIMARY KEY (host_uuid, instance_uuid)
+);
+-- uptime is in seconds. uptime_read_at is in microseconds, UTC, and 0 is never.
+CREATE TABLE masakari_c_host_readings (
+    host_uuid VARCHAR(36) NOT NULL,
+    name VARCHAR(255) NOT NULL,
+    uptime BIGINT NOT NULL,
+    uptime_read_at BIGINT NOT NULL,
+    outage BIGINT NOT NULL,
+    read_after BIGINT NOT NULL,
+    problem TEXT,
+    PRIMARY KEY (host_uuid)
+);
+-- The earlier tables are keyed by the host's name. A name without a host becomes a removed host.
+-- The uptime is a minute less than the stored boot suggests, as that was an estimate.
+INSERT OR IGNORE INTO masakari_c_host_readings (host_uuid, name, uptime, uptime_read_at, outage, read_after)
+SELECT COALESCE(h.uuid, lower(hex(randomblob(16)))), g.host,
+    CASE WHEN EXISTS (SELECT 1 FROM masakari_c_hosts_off f WHERE f.host = g.host) THEN 2000000000
+        ELSE COALESCE(MAX(CAST(strftime('%s', 'now') AS INTEGER) - b.booted_at / 1000000 - 60, 0), 0) END,
+    0, 0, 0
+FROM (SELECT DISTINCT host FROM masakari_c_guests) g
+LEFT JOIN hosts h ON h.name = g.host AND h.deleted = 0
+LEFT JOIN masakari_c_host_boots b ON b.host = g.host;
+-- Several hosts could have a row for one instance. The first in this order keeps the instance.
+INSERT OR IGNORE INTO masakari_c_placements (instance_uuid, host_uuid, target_uuid, version, wish,
+    protected, name, definition, memory_mib, priority, autostart)
+SELECT g.uuid, r.host_uuid,
+    COALESCE((SELECT MAX(t.uuid) FROM vmoves v JOIN hosts t ON t.name = v.dest_host AND t.deleted = 0
+        WHERE v.status = 'ongoing' AND v.deleted = 0 AND v.instance_uuid = g.uuid
+        AND v.source_host = g.host), ''),
+    1, CASE WHEN g.running = 1 THEN 'running' ELSE 'unknown' END,
+    1, g.name, g.definition, g.memory_mib, g.priority, g.autostart
+FROM masakari_c_guests g JOIN masakari_c_host_readings r ON r.name = g.host
+WHERE g.moved = 0
+ORDER BY g.running DESC,
+    EXISTS (SELECT 1 FROM hosts h WHERE h.name = g.host AND h.deleted = 0) DESC,
+    EXISTS (SELECT 1 FROM masakari_c_hosts_off f WHERE f.host = g.host), g.host;
+INSERT OR IGNORE INTO masakari_c_tombstones (host_uuid, instance_uuid, kind)
+SELECT r.host_uuid, g.uuid,
+    CASE WHEN EXISTS (SELECT 1 FROM masakari_c_hosts_off f WHERE f.host = g.host) THEN 'evacuated'
+        ELSE 'abandoned' END
+FROM masakari_c_guests g JOIN masakari_c_host_readings r ON r.name = g.host
+LEFT JOIN masakari_c_placements p ON p.instance_uuid = g.uuid
+WHERE p.instance_uuid IS NULL OR r.host_uuid NOT IN (p.host_uuid, p.target_uuid);
+-- The emptied tables stay, as the programs of earlier releases look for them.
+DELETE FROM masakari_c_guests;
+DELETE FROM masakari_c_hosts_off;
+DELETE FROM masakari_c_host_boots;
+CREATE INDEX masakari_c_tombstones_instance_idx ON masakari_c_tombstones (instance_uuid);

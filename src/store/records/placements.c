@@ -1,0 +1,346 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/records/placements.h"
+
+#include "store/db/store_private.h"
+#include "store/tables/rows.h"
+
+#define COLUMNS                                                                                    \
+    "instance_uuid, host_uuid, target_uuid, version, wish, protected, name, definition, "          \
+    "memory_mib, priority, autostart"
+#define PLACEMENTS "SELECT " COLUMNS " FROM masakari_c_placements"
+#define TOMBSTONES "SELECT instance_uuid, host_uuid, kind FROM masakari_c_tombstones"
+
+static const char *const wish_names[] = {
+    [MSK_GUEST_WISH_UNKNOWN] = "unknown",
+    [MSK_GUEST_WANTED_RUNNING] = "running",
+    [MSK_GUEST_WANTED_STOPPED] = "stopped",
+};
+
+static const char *const kind_names[] = {
+    [MSK_TOMBSTONE_NONE] = "",
+    [MSK_TOMBSTONE_EVACUATED] = "evacuated",
+    [MSK_TOMBSTONE_MIGRATED] = "migrated",
+    [MSK_TOMBSTONE_ABANDONED] = "abandoned",
+};
+
+MskPlacement *
+msk_placement_copy(const MskPlacement *self)
+{
+    MskPlacement *copy = g_memdup2(self, sizeof *self);
+
+    copy->uuid = g_strdup(self->uuid);
+    copy->host_uuid = g_strdup(self->host_uuid);
+    copy->target_uuid = g_strdup(self->target_uuid);
+    copy->name = g_strdup(self->name);
+    copy->definition = g_strdup(self->definition);
+    return copy;
+}
+
+void
+msk_placement_free(MskPlacement *self)
+{
+    if (self != NULL) {
+        g_free(self->uuid);
+        g_free(self->host_uuid);
+        g_free(self->target_uuid);
+        g_free(self->name);
+        g_free(self->definition);
+        g_free(self);
+    }
+}
+
+static void
+free_tombstone(void *data)
+{
+    MskTombstone *self = data;
+
+    g_free(self->uuid);
+    g_free(self->host_uuid);
+    g_free(self);
+}
+
+void
+msk_placements_clear(MskPlacements *self)
+{
+    g_clear_pointer(&self->placements, g_ptr_array_unref);
+    g_clear_pointer(&self->tombstones, g_ptr_array_unref);
+}
+
+const MskPlacement *
+msk_placements_first(const MskPlacements *self)
+{
+    return self->placements->len > 0 ? g_ptr_array_index(self->placements, 0) : NULL;
+}
+
+const MskPlacement *
+msk_placement_find(const GPtrArray *placements, const char *uuid)
+{
+    for (unsigned i = 0; i < placements->len; i++) {
+        const MskPlacement *placement = g_ptr_array_index(placements, i);
+
+        if (g_str_equal(placement->uuid, uuid)) {
+            return placement;
+        }
+    }
+    return NULL;
+}
+
+MskTombstoneKind
+msk_tombstone_find(const GPtrArray *tombstones, const char *host_uuid, const char *uuid)
+{
+    for (unsigned i = 0; i < tombstones->len; i++) {
+        const MskTombstone *tombstone = g_ptr_array_index(tombstones, i);
+
+        if (g_str_equal(tombstone->host_uuid, host_uuid) &&
+            g_ascii_strcasecmp(tombstone->uuid, uuid) == 0) {
+            return tombstone->kind;
+        }
+    }
+    return MSK_TOMBSTONE_NONE;
+}
+
+bool
+msk_placement_differs(const MskPlacement *before, const MskPlacement *after)
+{
+    return !g_str_equal(before->host_uuid, after->host_uuid) ||
+           g_strcmp0(before->target_uuid, after->target_uuid) != 0 || before->wish != after->wish ||
+           before->is_protected != after->is_protected || !g_str_equal(before->name, after->name) ||
+           !g_str_equal(before->definition, after->definition) ||
+           before->memory_mib != after->memory_mib || before->priority != after->priority ||
+           before->autostart != after->autostart;
+}
+
+/* ---- reading ----------------------------------------------------------------------------- */
+
+static void *
+read_placement(MskDbStatement *row)
+{
+    MskPlacement *self = g_new0(MskPlacement, 1);
+
+    self->uuid = msk_db_dup(row, 0);
+    self->host_uuid = msk_db_dup(row, 1);
+    self->target_uuid = msk_rows_dup_key(row, 2);
+    self->version = msk_db_int(row, 3);
+    self->wish = (MskGuestWish) MSK_ROWS_INDEX(wish_names, msk_db_text(row, 4));
+    self->is_protected = msk_db_int(row, 5) != 0;
+    self->name = msk_db_dup(row, 6);
+    self->definition = msk_db_dup(row, 7);
+    self->memory_mib = (uint64_t) msk_db_int(row, 8);
+    self->priority = msk_db_int(row, 9);
+    self->autostart = msk_db_int(row, 10) != 0;
+    return self;
+}
+
+static void *
+read_tombstone(MskDbStatement *row)
+{
+    MskTombstone *self = g_new0(MskTombstone, 1);
+
+    self->uuid = msk_db_dup(row, 0);
+    self->host_uuid = msk_db_dup(row, 1);
+    self->kind = (MskTombstoneKind) MSK_ROWS_INDEX(kind_names, msk_db_text(row, 2));
+    return self;
+}
+
+typedef struct {
+    const char *placements_sql;
+    const char *tombstones_sql;
+    const char *key;
+    MskPlacements *found;
+} List;
+
+static MskStoreResult
+list_work(MskDb *db, void *data, GError **error)
+{
+    const List *list = data;
+    MskPlacements *found = list->found;
+
+    msk_placements_clear(found);
+    found->placements = msk_rows_read(db, list->placements_sql, MSK_DB_ARGS(MSK_DB_T(list->key)),
+                                      read_placement, (GDestroyNotify) msk_placement_free, error);
+    if (found->placements == NULL) {
+        return MSK_STORE_FAILED;
+    }
+    found->tombstones = msk_rows_read(db, list->tombstones_sql, MSK_DB_ARGS(MSK_DB_T(list->key)),
+                                      read_tombstone, free_tombstone, error);
+    return found->tombstones != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+static List
+list_of_instance(const char *folded_uuid, MskPlacements *found)
+{
+    return (List){PLACEMENTS " WHERE instance_uuid = ?", TOMBSTONES " WHERE instance_uuid = ?",
+                  folded_uuid, found};
+}
+
+MskStoreResult
+msk_store_placements_of_host(MskStore *self, const char *host_uuid, MskPlacements *ret,
+                             GError **error)
+{
+    List list = {PLACEMENTS
+                 " WHERE host_uuid = ? ORDER BY priority DESC, memory_mib, instance_uuid",
+                 TOMBSTONES " WHERE host_uuid = ?", host_uuid, ret};
+
+    return msk_store_read(self, list_work, &list, error);
+}
+
+MskStoreResult
+msk_store_placements_of_instance(MskStore *self, const char *uuid, MskPlacements *ret,
+                                 GError **error)
+{
+    g_autofree char *folded = msk_store_fold_uuid(uuid);
+    List list = list_of_instance(folded, ret);
+
+    return msk_store_read(self, list_work, &list, error);
+}
+
+MskStoreResult
+msk_store_read_placement(MskDb *db, const char *instance_uuid, char **ret_host_uuid,
+                         bool *ret_should_run, GError **error)
+{
+    g_autofree char *folded = msk_store_fold_uuid(instance_uuid);
+    g_auto(MskPlacements) found = {0};
+    List list = list_of_instance(folded, &found);
+
+    if (list_work(db, &list, error) != MSK_STORE_DONE) {
+        return MSK_STORE_FAILED;
+    }
+    const MskPlacement *placement = msk_placements_first(&found);
+
+    if (placement == NULL && found.tombstones->len == 0) {
+        return MSK_STORE_NOT_FOUND;
+    }
+    *ret_host_uuid = placement == NULL                ? NULL
+                     : placement->target_uuid != NULL ? g_strdup(placement->target_uuid)
+                                                      : g_strdup(placement->host_uuid);
+    *ret_should_run = placement != NULL && placement->wish != MSK_GUEST_WANTED_STOPPED;
+    return MSK_STORE_DONE;
+}
+
+/* ---- writing ----------------------------------------------------------------------------- */
+
+/* @host_uuid: (nullable) */
+static bool
+set_tombstone(MskDb *db, const char *host_uuid, const char *uuid, MskTombstoneKind kind,
+              GError **error)
+{
+    if (host_uuid == NULL) {
+        return true;
+    }
+    if (kind == MSK_TOMBSTONE_NONE) {
+        return msk_db_run(
+            db, "DELETE FROM masakari_c_tombstones WHERE host_uuid = ? AND instance_uuid = ?",
+            MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(uuid)), NULL, error);
+    }
+    return msk_db_run(
+        db, "REPLACE INTO masakari_c_tombstones (host_uuid, instance_uuid, kind) VALUES (?, ?, ?)",
+        MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(uuid), MSK_DB_T(kind_names[kind])), NULL, error);
+}
+
+static bool
+write_placement(MskDb *db, const MskPlacement *self, int64_t version, GError **error)
+{
+    return msk_db_run(db,
+                      "REPLACE INTO masakari_c_placements (" COLUMNS
+                      ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                      MSK_DB_ARGS(MSK_DB_T(self->uuid), MSK_DB_T(self->host_uuid),
+                                  msk_rows_key(self->target_uuid), MSK_DB_I(version),
+                                  MSK_DB_T(wish_names[self->wish]), MSK_DB_I(self->is_protected),
+                                  MSK_DB_T(self->name), MSK_DB_T(self->definition),
+                                  MSK_DB_I((int64_t) self->memory_mib), MSK_DB_I(self->priority),
+                                  MSK_DB_I(self->autostart)),
+                      NULL, error);
+}
+
+static MskStoreResult
+write_change(MskDb *db, const MskPlacementChange *change, GError **error)
+{
+    const MskPlacement *before = change->before;
+    const MskPlacement *after = change->after;
+    const char *uuid = before != NULL ? before->uuid : after->uuid;
+    int64_t version = 0;
+
+    if (msk_db_number(db, "SELECT version FROM masakari_c_placements WHERE instance_uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_T(uuid)), &version, error) < 0) {
+        return MSK_STORE_FAILED;
+    }
+    if (version != (before != NULL ? before->version : 0)) {
+        return MSK_STORE_IN_USE;
+    }
+    bool done = before == NULL ||
+                (set_tombstone(db, before->target_uuid, uuid, MSK_TOMBSTONE_EVACUATED, error) &&
+                 set_tombstone(db, before->host_uuid, uuid, change->leaves, error));
+
+    if (after == NULL) {
+        done = done && msk_db_run(db, "DELETE FROM masakari_c_placements WHERE instance_uuid = ?",
+                                  MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error);
+    } else {
+        done = done && set_tombstone(db, after->target_uuid, uuid, MSK_TOMBSTONE_NONE, error) &&
+               set_tombstone(db, after->host_uuid, uuid, MSK_TOMBSTONE_NONE, error) &&
+               write_placement(db, after, version + 1, error);
+    }
+    return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+typedef struct {
+    const MskClaimRef *ref;
+    const MskPlacementChange *changes;
+    size_t n_changes;
+} Changes;
+
+static MskStoreResult
+change_work(MskDb *db, void *data, GError **error)
+{
+    const Changes *work = data;
+    MskStoreResult result = msk_store_check_claim(db, work->ref, error);
+
+    for (size_t i = 0; result == MSK_STORE_DONE && i < work->n_changes; i++) {
+        result = write_change(db, &work->changes[i], error);
+    }
+    return result;
+}
+
+MskStoreResult
+msk_store_placements_change(MskStore *self, const MskClaimRef *ref,
+                            const MskPlacementChange *changes, size_t n_changes, GError **error)
+{
+    Changes work = {ref, changes, n_changes};
+
+    return n_changes > 0 ? msk_store_write(self, change_work, &work, error) : MSK_STORE_DONE;
+}
+
+typedef struct {
+    const MskClaimRef *ref;
+    const char *host_uuid;
+    const char *uuid;
+    MskTombstoneKind kind;
+} TombstoneChange;
+
+static MskStoreResult
+tombstone_work(MskDb *db, void *data, GError **error)
+{
+    const TombstoneChange *work = data;
+    MskStoreResult result = msk_store_check_claim(db, work->ref, error);
+    int64_t one = 0;
+
+    if (result != MSK_STORE_DONE) {
+        return result;
+    }
+    int found = msk_db_number(
+        db, "SELECT 1 FROM masakari_c_tombstones WHERE host_uuid = ? AND instance_uuid = ?",
+        MSK_DB_ARGS(MSK_DB_T(work->host_uuid), MSK_DB_T(work->uuid)), &one, error);
+
+    return found == 0 ||
+                   (found > 0 && set_tombstone(db, work->host_uuid, work->uuid, work->kind, error))
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_tombstone_change(MskStore *self, const MskClaimRef *ref, const char *host_uuid,
+                           const char *uuid, MskTombstoneKind kind, GError **error)
+{
+    TombstoneChange work = {ref, host_uuid, uuid, kind};
+
+    return msk_store_write(self, tombstone_work, &work, error);
+}

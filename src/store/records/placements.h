@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * placements: the permanent part of an instance's record on plain KVM hosts. It is the only
+ * authority on where an instance may start.
+ *
+ * An instance has one placement, which names one host. Every host that had the instance before has
+ * a tombstone for as long as the domain is still defined there. A deleted instance has tombstones
+ * only. Both outlive the row of their host, see kvm_hosts.h.
+ *
+ * Every write is LOST unless @ref is valid.
+ */
+
+#include "store/records/claims.h"
+
+typedef enum {
+    MSK_GUEST_WISH_UNKNOWN, /* it is off, and libvirt does not say why; a monitor may know */
+    MSK_GUEST_WANTED_RUNNING,
+    MSK_GUEST_WANTED_STOPPED,
+} MskGuestWish;
+
+typedef struct {
+    char *uuid;
+    char *host_uuid;
+    /* (nullable) An evacuation may have started it on this host. Until that is known, it may start
+     * nowhere else. */
+    char *target_uuid;
+    int64_t version; /* grows with every change */
+    MskGuestWish wish;
+    bool is_protected; /* it is evacuated when its host fails */
+    char *name;
+    char *definition; /* libvirt's XML, which may hold passwords; empty unless it is protected */
+    uint64_t memory_mib;
+    int64_t priority; /* the highest is started first */
+    bool autostart;   /* remembered here by an earlier release, and not in its metadata yet */
+} MskPlacement;
+
+MskPlacement *msk_placement_copy(const MskPlacement *self);
+/** msk_placement_free: @self: (nullable) */
+void msk_placement_free(MskPlacement *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskPlacement, msk_placement_free)
+
+/** msk_placement_find: @placements: (element-type MskPlacement) Returns: (nullable) */
+const MskPlacement *msk_placement_find(const GPtrArray *placements, const char *uuid);
+
+typedef enum {
+    MSK_TOMBSTONE_NONE,
+    MSK_TOMBSTONE_EVACUATED, /* the engine undefines the domain */
+    MSK_TOMBSTONE_MIGRATED,  /* the domain is the operator's to undefine */
+    MSK_TOMBSTONE_ABANDONED, /* the same; it had ended here before it was started elsewhere */
+} MskTombstoneKind;
+
+typedef struct {
+    char *uuid;
+    char *host_uuid;
+    MskTombstoneKind kind;
+} MskTombstone;
+
+/** msk_tombstone_find: @tombstones: (element-type MskTombstone) */
+MskTombstoneKind msk_tombstone_find(const GPtrArray *tombstones, const char *host_uuid,
+                                    const char *uuid);
+
+/* The rows of one host, or of one instance, at one moment. */
+typedef struct {
+    GPtrArray *placements; /* MskPlacement, in the order in which they are started */
+    GPtrArray *tombstones; /* MskTombstone */
+} MskPlacements;
+
+void msk_placements_clear(MskPlacements *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskPlacements, msk_placements_clear)
+
+/** msk_placements_first: Returns: (nullable) the placement among the rows of one instance. */
+const MskPlacement *msk_placements_first(const MskPlacements *self);
+
+/** msk_store_placements_of_host: @ret: (inout) zeroed or filled before. Returns: DONE. */
+MskStoreResult msk_store_placements_of_host(MskStore *self, const char *host_uuid,
+                                            MskPlacements *ret,
+                                            GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_placements_of_instance: as above. */
+MskStoreResult msk_store_placements_of_instance(MskStore *self, const char *uuid,
+                                                MskPlacements *ret,
+                                                GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+typedef struct {
+    const MskPlacement *before; /* (nullable) as it was read; NULL for a new instance */
+    const MskPlacement *after;  /* (nullable) NULL for a deleted one */
+    MskTombstoneKind leaves;    /* on the host of @before, if that of @after is another */
+} MskPlacementChange;
+
+/** msk_placement_differs: whether a change from @before to @after has to be stored. */
+bool msk_placement_differs(const MskPlacement *before, const MskPlacement *after);
+
+/**
+ * msk_store_placements_change: stores all of @changes or none. The new host and the new target lose
+ * their tombstones, and a target that is given up gets one.
+ *
+ * Returns: DONE; IN_USE if a placement has changed since it was read.
+ */
+MskStoreResult msk_store_placements_change(MskStore *self, const MskClaimRef *ref,
+                                           const MskPlacementChange *changes, size_t n_changes,
+                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_tombstone_change: changes one that exists. @kind: NONE removes it. Returns: DONE. */
+MskStoreResult msk_store_tombstone_change(MskStore *self, const MskClaimRef *ref,
+                                          const char *host_uuid, const char *uuid,
+                                          MskTombstoneKind kind,
+                                          GError **error) G_GNUC_WARN_UNUSED_RESULT;
