@@ -17,7 +17,8 @@ CHECK_SETS := build demo test cloud cluster chain role packages container lint d
 .PHONY: help deps all demo quick check check-full check-unit check-contract check-functional \
         check-functional-full check-cloud check-cloud-full check-chain check-chain-full \
         check-role check-role-full check-cluster check-cluster-full check-packages \
-        check-packages-full check-fuzz check-sanitizers lint bench bench-peer bench-scale docs \
+        check-packages-full check-fuzz check-sanitizers lint bench bench-peer bench-release \
+        bench-scale docs \
         docs-site dist image role check-image check-image-full install clean
 
 help: ## list the targets
@@ -153,6 +154,12 @@ bench-scale: ## measure what ten times the hosts and history cost, on SQLite and
 	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
 	@ninja -C $(BUILD) $(addprefix src/cmd/masakari-,api engine manage status)
 	@MSK_BUILD="$(abspath $(BUILD))" bench/scale
+
+bench-release: ## compare latencies and the engine's CPU with the latest release (about 3 min)
+	@$(PACKAGES) build test
+	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
+	@ninja -C $(BUILD) $(addprefix src/cmd/masakari-,api engine manage)
+	@MSK_BUILD="$(abspath $(BUILD))" bench/release
 
 docs: ## write the generated pages of docs
 	@$(MAKE) --no-print-directory all

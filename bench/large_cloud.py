@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A cloud of a given size for bench/scale: the real API and engine on a real database, a model of
-Nova, and a history of old notifications.
+"""A cloud of a given size for bench/scale and bench/release: the real API and engine on a real
+database, a model of Nova, and a history of old notifications.
 
 The history is made of copies of what the engine under test stored for one instance recovery and
 one host recovery, in all tables, so it follows the schema of whichever build is measured.
@@ -14,6 +14,7 @@ import time
 from typing import Any, Callable, Iterator
 
 from fakes.nova import Host, ModelNova, Server
+from kit.host import KitError, wait_until
 from kit.mariadb import MariaDb
 from kit.recovery_site import Reports
 from kit.services import Services
@@ -25,6 +26,8 @@ LINKS = ("notification_uuid", "parent_uuid", "vmove_uuid", "uuid")
 NO_HISTORY = ("masakari_c_host_states",)
 DATETIMES = ("created_at", "updated_at", "generated_time", "start_time", "end_time")
 DAY_US = 86400 * 10**6
+HELD = 100
+SETTLE_S, WATCH_S = 5, 20
 
 Execute = Callable[..., Any]
 Row = dict[str, Any]
@@ -203,3 +206,57 @@ class LargeCloud(contextlib.ExitStack):
             return "c.at_us"
         return {"source_host_uuid": "c.host_uuid", "host_uuid": "c.host_uuid",
                 "source_host": "c.host_name"}.get(column, original)
+
+
+# -- measurements
+
+def cpu_s(*pids: int) -> float:
+    """The CPU time of processes, with that of their ended threads (clock_getcpuclockid)."""
+    return sum(time.clock_gettime((~pid << 3) | 2) for pid in pids)
+
+
+def cpu_percent(groups: list[list[int]]) -> list[float]:
+    """The share of a core that each group of processes takes, all in the same seconds."""
+    before = [cpu_s(*group) for group in groups]
+    time.sleep(WATCH_S)
+    return [(cpu_s(*group) - was) * 100 / WATCH_S for group, was in zip(groups, before)]
+
+
+def first_request_ms(cloud: LargeCloud, report: Callable[[], str]) -> float:
+    """Reports a failure with report(), and waits for its recovery."""
+    cloud.nova.arrivals.clear()
+    start = time.monotonic()
+    cloud.reports.finish(report())
+    return (min(at for at, method, target in cloud.nova.arrivals
+                if method != "GET" and target.startswith("/v2.1")) - start) * 1000
+
+
+@contextlib.contextmanager
+def engines_of(clouds: list[LargeCloud]) -> Iterator[list[int]]:
+    """Runs an engine in each cloud, and yields their pids."""
+    engines = [cloud.engine() for cloud in clouds]
+    try:
+        time.sleep(SETTLE_S)
+        yield [engine.pid for engine in engines]
+    finally:
+        for engine in engines:
+            engine.kill()
+
+
+@contextlib.contextmanager
+def holding_hosts(clouds: list[LargeCloud]) -> Iterator[list[int]]:
+    """As engines_of(), while the storm gate holds the recoveries of 100 hosts."""
+    notifications = []
+    for cloud in clouds:
+        cloud.services.options["host_failure"] = {"storm_percent": 1, "storm_window": 3600}
+        for number in range(100, 100 + HELD):
+            cloud.nova.kill_host(f"cmp{number}", ago_s=90)
+            notifications.append((cloud, cloud.reports.report(f"cmp{number}")))
+    evacuated = [cloud.nova.calls["evacuate"] for cloud in clouds]
+    with engines_of(clouds) as engines:
+        for cloud, uuid in notifications:
+            wait_until(lambda: cloud.reports.show(uuid)["status"] == "running", 300, "a claim")
+        time.sleep(SETTLE_S)
+        yield engines
+    if evacuated != [cloud.nova.calls["evacuate"] for cloud in clouds]:
+        raise KitError("instances were evacuated, so the storm gate did not hold the hosts")

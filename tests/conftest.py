@@ -27,8 +27,16 @@ def first_release():
     return built(released.FIRST)
 
 
-@pytest.fixture(scope="session", name="release", params=released.RELEASES,
-                ids=[commit[:7] for commit in released.RELEASES])
+@pytest.fixture(scope="session", name="latest")
+def latest_release():
+    """The build directory of the latest release."""
+    return built(released.RELEASES[-1])
+
+
+# For the third release `make check` has kit/upgrade_states.py, which covers more in less time.
+@pytest.fixture(scope="session", name="release", params=[
+    pytest.param(commit, id=commit[:7], marks=pytest.mark.full if commit == released.THIRD else [])
+    for commit in released.RELEASES])
 def each_release(request):
     """The build directory of each release in turn."""
     return built(request.param)

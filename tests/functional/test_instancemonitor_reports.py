@@ -142,6 +142,7 @@ def test_deferred_reports_do_not_pile_up(it):
                    says_down=False)
     it.start_api("maintenance")
     it.start_monitor()
+    it.wait_log("is deferred", count=21)
     wait_until(lambda: it.spooled() == [f"{number:020d}.json" for number in (20, 21)], 60,
                "only the last two to be kept")
 

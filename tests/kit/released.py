@@ -4,8 +4,8 @@
     old = released.build(released.SECOND)     # built once, then found in build/released
     services.engine(build=old)                # its engine
 
-Tests use the fixtures `old` (the first release) and `release` (each in turn). $MSK_RELEASED names
-another directory for the builds, for example one that several work trees share.
+Tests use the fixtures `old` (the first release), `latest` and `release` (each in turn).
+$MSK_RELEASED names another directory for the builds, such as one that work trees share.
 """
 import fcntl
 import os
@@ -18,7 +18,8 @@ from kit.host import ROOT, KitError, tail
 
 FIRST = "705bd90e9face4def17e9faed982215aa9b93347"
 SECOND = "c7f40e398d8a0b3fc8c8145a7e50797e28ad7c69"
-RELEASES = (FIRST, SECOND)
+THIRD = "7cfd8cd4d67d8d75b14a11858b8327e855cbf85f"
+RELEASES = (FIRST, SECOND, THIRD)
 DIRECTORY = pathlib.Path(os.environ.get("MSK_RELEASED", ROOT / "build" / "released")).resolve()
 TARGETS = [*(f"src/cmd/masakari-{name}"
              for name in ("api", "engine", "instancemonitor", "manage", "status")),
