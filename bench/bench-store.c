@@ -75,7 +75,7 @@ look_for_work(Bench *bench)
     GError *error = NULL;
     g_autoptr(GPtrArray) claims = NULL;
 
-    need(msk_store_claim_new(bench->store, "engine", 10, &claims, &error), error);
+    need(msk_store_claim_new(bench->store, "engine", 10, NULL, &claims, &error), error);
 }
 
 static void
@@ -100,11 +100,11 @@ claim_and_finish(Bench *bench)
     GError *error = NULL;
     g_autoptr(GPtrArray) claims = NULL;
 
-    need(msk_store_claim_new(bench->store, "engine", 1, &claims, &error), error);
+    need(msk_store_claim_new(bench->store, "engine", 1, NULL, &claims, &error), error);
     const MskClaim *claim = g_ptr_array_index(claims, 0);
     MskClaimRef ref = {claim->notification->uuid, "engine", claim->epoch};
 
-    need(msk_store_claim_finish(bench->store, &ref, MSK_NOTIFICATION_FINISHED, NULL, 0, NULL, NULL,
+    need(msk_store_claim_finish(bench->store, &ref, MSK_NOTIFICATION_FINISHED, NULL, NULL, NULL,
                                 &error),
          error);
 }

@@ -26,6 +26,7 @@ def main():
         rows.append(f'    {{"{path.stem}", {revision},\n{c_string(sql)},\n     {adds}}},\n')
     pathlib.Path(output).write_text(
         '/* SPDX-License-Identifier: Apache-2.0 */\n#include "store/db/migrations.h"\n\n'
+        '#pragma GCC diagnostic ignored "-Woverlength-strings"\n\n'
         f"const MskMigration msk_{kind}_migrations[] = {{\n" + "".join(rows) +
         "    {NULL, NULL, NULL, NULL},\n};\n")
 

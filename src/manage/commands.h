@@ -24,6 +24,7 @@ bool msk_manage_host_maintenance(MskManageCall *call, GError **error);
 
 /* manage_host.c */
 bool msk_manage_host_confirm_off(MskManageCall *call, GError **error);
+bool msk_manage_instance_give_up(MskManageCall *call, GError **error);
 bool msk_manage_host_return(MskManageCall *call, GError **error);
 bool msk_manage_recovery_pause(MskManageCall *call, GError **error);
 bool msk_manage_recovery_resume(MskManageCall *call, GError **error);

@@ -105,6 +105,12 @@ static const MskManageCommand commands[] = {
      .help = "End the recovery of a notification as failed, without another attempt.",
      .run = msk_manage_recovery_cancel},
 
+    {.group = "instance",
+     .name = "give-up",
+     .arguments = {"INSTANCE"},
+     .help = "Stop waiting to bring an instance back that is down.",
+     .run = msk_manage_instance_give_up},
+
     {.group = "policy",
      .name = "sample",
      .help = "Print a policy.yaml with all rules, commented out.",

@@ -165,6 +165,42 @@ msk_manage_recovery_release(MskManageCall *call, GError **error)
     return true;
 }
 
+bool
+msk_manage_instance_give_up(MskManageCall *call, GError **error)
+{
+    const char *uuid = call->arguments[0];
+    g_autoptr(GPtrArray) records = NULL;
+    bool is_found = false;
+
+    if (msk_manage_store(call, error) == NULL ||
+        msk_store_down_list(call->store, NULL, &records, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    const MskRecoveryContext context = {.store = call->store};
+    const MskOperator who = {.context = &context, .user = msk_manage_user()};
+
+    msk_log_set_level(MSK_LOG_WARNING);
+    for (unsigned i = 0; i < records->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(records, i);
+
+        if (g_ascii_strcasecmp(record->uuid, uuid) != 0) {
+            continue;
+        }
+        if (!msk_give_up_instance(&who, record, error)) {
+            return false;
+        }
+        is_found = true;
+    }
+    if (!is_found) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "no instance with the UUID '%s' waits for its recovery; nothing was changed. "
+                    "'masakari-status hosts' lists those that do",
+                    uuid);
+    }
+    return is_found &&
+           msk_manage_say(error, "Instance %s is not recovered from its present failure.", uuid);
+}
+
 /* ---- pauses ------------------------------------------------------------------------------ */
 
 /* @ret: (out) (transfer full) NULL without --segment. */

@@ -5,6 +5,7 @@
  * against the schemas of the REST API, and the changes go through api/inventory.h as its own do.
  */
 
+#include "engine/host/liveness.h"
 #include "manage/commands.h"
 
 #include "api/schemas.h"
@@ -253,8 +254,8 @@ msk_manage_host_remove(MskManageCall *call, GError **error)
 static bool
 check_maintenance(const MskHostRecord *status, bool is_on, GError **error)
 {
-    MskHostState state = status->state;
-    bool is_given_up = status->recovery_status == MSK_NOTIFICATION_FAILED && status->retry_us == 0;
+    MskHostState state = msk_host_record_shown_state(status);
+    bool is_given_up = status->wish.is_cancelled || msk_attempts_are_over(&status->attempts);
     bool applies = is_on ? !msk_host_state_is_failed(state) || state == MSK_HOST_DOWN ||
                                is_given_up || !status->host->on_maintenance
                          : state == MSK_HOST_MAINTENANCE || state == MSK_HOST_IN_SERVICE;
@@ -284,7 +285,8 @@ msk_manage_host_maintenance(MskManageCall *call, GError **error)
     if (status == NULL || !check_maintenance(status, is_on, error)) {
         return false;
     }
-    if (status->state == (is_on ? MSK_HOST_MAINTENANCE : MSK_HOST_IN_SERVICE)) {
+    if (msk_host_record_shown_state(status) ==
+        (is_on ? MSK_HOST_MAINTENANCE : MSK_HOST_IN_SERVICE)) {
         return msk_manage_say(error, "Host %s is %s on maintenance; nothing was changed.",
                               host->name, is_on ? "already" : "not");
     }
@@ -297,6 +299,9 @@ msk_manage_host_maintenance(MskManageCall *call, GError **error)
                              call->arguments[1]) &&
            msk_manage_say(error,
                           is_on ? "Host %s is on maintenance: its failures are not recovered."
-                                : "Host %s is back in service: its failures are recovered again.",
+                          : msk_host_is_alive(status) || status->state == MSK_HOST_DOWN
+                              ? "Host %s is back in service: its failures are recovered again."
+                              : "Host %s is no longer on maintenance. It is missing, so it is "
+                                "recovered now; see 'masakari-status hosts'.",
                           host->name);
 }

@@ -11,7 +11,8 @@ typedef MskStoreResult (*ChangeNotification)(MskStore *store, const char *uuid, 
 
 /* Applies @change to the notification that the argument names. */
 static bool
-change_notification(MskManageCall *call, ChangeNotification change, GError **error)
+change_notification(MskManageCall *call, ChangeNotification change, const char *why_useless,
+                    GError **error)
 {
     const char *uuid = call->arguments[0];
 
@@ -34,6 +35,16 @@ change_notification(MskManageCall *call, ChangeNotification change, GError **err
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "notification %s is already being processed; to start over, cancel it first",
                     uuid);
+    } else if (result == MSK_STORE_ON_MAINTENANCE) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "the host of notification %s is on maintenance; nothing was changed. End that "
+                    "first with 'masakari-manage host maintenance'",
+                    uuid);
+    } else if (result == MSK_STORE_DUPLICATE) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "notification %s %s; nothing was changed. 'masakari-status hosts' shows what "
+                    "still waits",
+                    uuid, why_useless);
     }
     return result == MSK_STORE_DONE;
 }
@@ -41,7 +52,9 @@ change_notification(MskManageCall *call, ChangeNotification change, GError **err
 bool
 msk_manage_recovery_retry(MskManageCall *call, GError **error)
 {
-    return change_notification(call, msk_store_retry_now, error) &&
+    return change_notification(call, msk_store_retry_now,
+                               "is outdated, as its host has been evacuated or was reported again",
+                               error) &&
            msk_manage_record(call, error, "recovery retry %s", call->arguments[0]);
 }
 
@@ -54,6 +67,6 @@ cancel(MskStore *store, const char *uuid, GError **error)
 bool
 msk_manage_recovery_cancel(MskManageCall *call, GError **error)
 {
-    return change_notification(call, cancel, error) &&
+    return change_notification(call, cancel, "has ended and gets no further attempt", error) &&
            msk_manage_record(call, error, "recovery cancel %s", call->arguments[0]);
 }

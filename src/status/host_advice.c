@@ -2,6 +2,7 @@
 #include "status/host_advice.h"
 
 #include "engine/host/gates.h"
+#include "engine/host/liveness.h"
 
 void
 msk_host_advice_clear(MskHostAdvice *self)
@@ -21,8 +22,7 @@ static MskHostAdvice
 advise_failed(const MskHostRecord *status)
 {
     const MskGate *gate = msk_gate_find(status->waits_for);
-    bool has_ended = status->recovery_status == MSK_NOTIFICATION_ERROR ||
-                     status->recovery_status == MSK_NOTIFICATION_FAILED;
+    bool has_ended = !status->attempts.is_claimed && status->attempts.n_failed > 0;
 
     /* A cancelled recovery is not held any more. One that a gate gave up still needs its remedy. */
     if (gate != NULL && (!has_ended || gate->gives_up)) {
@@ -31,18 +31,40 @@ advise_failed(const MskHostRecord *status)
     }
     if (has_ended) {
         return (MskHostAdvice){
-            g_strdup(status->recovery_message != NULL ? status->recovery_message
-                                                      : "its recovery has failed"),
+            g_strdup(status->wish.is_cancelled ? "Cancelled with masakari-manage."
+                     : status->failure != NULL ? status->failure
+                                               : "its recovery has failed"),
             "Remove the cause, then run",
             g_strconcat("masakari-manage recovery retry ", status->notification_uuid, NULL), true};
     }
-    if (status->state == MSK_HOST_FENCING && status->proof_kind == NULL) {
+    if (status->state == MSK_HOST_FENCING && status->evidence.proof_kind == NULL) {
         return (MskHostAdvice){g_strdup("its fence agents"),
                                "If they hang, make sure that the host is powered off and run",
                                msk_gate_command(msk_gate_find("fencing"), status->host->name),
                                false};
     }
     return (MskHostAdvice){0};
+}
+
+/* Its state does not show that it is missing, because the operator wants no recovery. */
+static MskHostAdvice
+advise_held(const MskHostRecord *status)
+{
+    const MskHost *host = status->host;
+
+    if (status->wish.maintenance) {
+        return (MskHostAdvice){
+            g_strdup("the end of its maintenance: it is missing, and is not recovered until then"),
+            "Start the host. To have its instances evacuated instead, run",
+            msk_command_for_host("masakari-manage host maintenance HOST off", host->name), false};
+    }
+    if (host->segment != NULL && !host->segment->enabled) {
+        return (MskHostAdvice){g_strdup("its failover segment to be enabled: the host is missing"),
+                               "Start the host, or enable the segment", NULL, true};
+    }
+    return (MskHostAdvice){
+        g_strdup("a masakari-engine without [host_failure] dry_run: the host is missing"),
+        "Start the host, or turn dry_run off and reload masakari-engine", NULL, true};
 }
 
 MskHostAdvice
@@ -56,13 +78,21 @@ msk_host_advise(const MskHostRecord *status)
         [MSK_HOST_MAINTENANCE] = "When the work is done, run",
     };
 
-    if (status->state == MSK_HOST_IN_SERVICE) {
+    MskHostState state = msk_host_record_shown_state(status);
+    bool is_disabled = status->host->segment != NULL && !status->host->segment->enabled;
+
+    if (!msk_host_is_alive(status) && status->state != MSK_HOST_DOWN &&
+        (status->wish.maintenance || is_disabled ||
+         (!msk_host_state_is_failed(state) && msk_attempts_are_over(&status->attempts)))) {
+        return advise_held(status);
+    }
+    if (state == MSK_HOST_IN_SERVICE) {
         return (MskHostAdvice){0};
     }
-    if (advice[status->state] == NULL) {
+    if (advice[state] == NULL || (state == MSK_HOST_RETURNING && status->has_open_moves)) {
         return advise_failed(status);
     }
     return (MskHostAdvice){
-        g_strdup(status->wait_reason), advice[status->state],
+        g_strdup(status->wait_reason), advice[state],
         msk_command_for_host("masakari-manage host return HOST", status->host->name), false};
 }

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/wrap.h"
 #include "engine/host/host_backend.h"
+#include "engine/host/liveness.h"
 #include "program/operator_context.h"
 #include "status/doctor.h"
 #include "status/host_advice.h"
@@ -56,6 +57,12 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Picture, clear_picture)
 
 /* ---- reading ----------------------------------------------------------------------------- */
 
+static bool
+needs_mention(const MskHostRecord *status, GHashTable *down)
+{
+    return !msk_host_is_alive(status) || g_hash_table_contains(down, status->host->uuid);
+}
+
 static int
 compare_hosts(const void *a, const void *b, void *down)
 {
@@ -66,9 +73,10 @@ compare_hosts(const void *a, const void *b, void *down)
     const MskHostRecord *left = *(MskHostRecord *const *) a;
     const MskHostRecord *right = *(MskHostRecord *const *) b;
 
-    int order = left->state != right->state ? urgency[right->state] - urgency[left->state]
-                                            : g_hash_table_contains(down, right->host->uuid) -
-                                                  g_hash_table_contains(down, left->host->uuid);
+    MskHostState left_state = msk_host_record_shown_state(left);
+    MskHostState right_state = msk_host_record_shown_state(right);
+    int order = left_state != right_state ? urgency[right_state] - urgency[left_state]
+                                          : needs_mention(right, down) - needs_mention(left, down);
 
     return order != 0 ? order : strverscmp(left->host->name, right->host->name);
 }
@@ -146,11 +154,10 @@ read_picture(Picture *self, MskConfig *config, MskStore *store, GError **error)
     for (unsigned i = 0; i < self->hosts->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
 
-        self->counts[status->state]++;
-        n_healthy += status->state == MSK_HOST_IN_SERVICE &&
-                             !g_hash_table_contains(self->down, status->host->uuid)
-                         ? 1
-                         : 0;
+        MskHostState state = msk_host_record_shown_state(status);
+
+        self->counts[state]++;
+        n_healthy += state == MSK_HOST_IN_SERVICE && !needs_mention(status, self->down) ? 1 : 0;
     }
     for (unsigned i = 0; i < engines->len; i++) {
         self->n_engines += ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0 ? 1 : 0;
@@ -202,8 +209,9 @@ describe_down(const GPtrArray *rows)
 
         (void) json_array_append_new(
             all, json_pack("{s:o, s:s, s:o, s:o}", "uuid", describe_text(row->uuid), "state",
-                           msk_down_state_name(row->state), "since", describe_time(row->since_us),
-                           "reason", describe_text(msk_down_describe(row)))); /* needs memory */
+                           msk_down_state_name(row->state), "since",
+                           describe_time(msk_to_wall(row->since, row->ahead_us).wall_us), "reason",
+                           describe_text(msk_down_describe(row)))); /* needs memory */
     }
     return all;
 }
@@ -212,21 +220,28 @@ static json_t *
 describe_host(const MskHostRecord *status, const GPtrArray *instances, const GPtrArray *down)
 {
     g_auto(MskHostAdvice) advice = msk_host_advise(status);
+    MskRecordTime missing_since =
+        msk_host_is_alive(status) ? (MskRecordTime){0} : status->evidence.missing_since;
+    MskWallTime until =
+        status->wait_until.wall_us != 0 || status->attempts.is_claimed || !advice.instances_wait
+            ? status->wait_until
+            : msk_to_wall(status->attempts.next, status->ahead_us);
     json_t *uuids = instances != NULL ? json_array() : json_null();
 
     for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
         (void) json_array_append_new(uuids, describe_text(instances->pdata[i])); /* needs memory */
     }
     return json_pack(
-        "{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:s?, s:o, s:s?, s:o, s:o, s:s?, s:o, s:o}", "name",
-        describe_text(status->host->name), "uuid", status->host->uuid, "segment",
+        "{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:s?, s:o, s:s?, s:o, s:o, s:s?, s:o, s:o, s:o}",
+        "name", describe_text(status->host->name), "uuid", status->host->uuid, "segment",
         describe_text(segment_of(status)), "reserved", status->host->reserved, "state",
-        msk_host_state_name(status->state), "since", describe_time(status->since_us), "cause",
+        msk_host_state_name(msk_host_record_shown_state(status)), "since",
+        describe_time(msk_to_wall(status->since, status->ahead_us).wall_us), "cause",
         describe_text(status->cause), "notification", status->notification_uuid, "instances", uuids,
         "waits_for", status->waits_for, "reason", describe_text(advice.waits_for), "until",
-        describe_time(status->wait_until_us != 0 ? status->wait_until_us : status->retry_us),
-        "advice", advice.advice, "command", describe_text(advice.command), "down",
-        describe_down(down));
+        describe_time(until.wall_us), "advice", advice.advice, "command",
+        describe_text(advice.command), "down", describe_down(down), "missing_since",
+        describe_time(msk_to_wall(missing_since, status->ahead_us).wall_us));
 }
 
 static char *
@@ -293,7 +308,9 @@ add_details(GString *out, const MskHostRecord *status, char **last_wait)
         g_autofree char *text =
             g_strconcat(advice.advice, advice.command != NULL ? ":" : ".", NULL);
 
-        add_detail(out, "why", status->state != MSK_HOST_IN_SERVICE ? status->cause : NULL);
+        add_detail(out, "why",
+                   msk_host_record_shown_state(status) != MSK_HOST_IN_SERVICE ? status->cause
+                                                                              : NULL);
         add_detail(out, "waits for", advice.waits_for);
         add_detail(out, "to do", advice.advice != NULL ? text : NULL);
         if (advice.command != NULL) {
@@ -349,14 +366,20 @@ add_hosts(GString *out, const Picture *self)
     for (unsigned i = 0; i < self->n_shown; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
         const GPtrArray *instances = instances_of(self, i);
-        g_autofree char *since = msk_moment_text(status->since_us, "%b %e %H:%M:%S");
+        g_autofree char *since =
+            msk_moment_text(msk_to_wall(status->since, status->ahead_us).wall_us, "%b %e %H:%M:%S");
         g_autofree char *count =
             instances != NULL ? g_strdup_printf("%u", instances->len) : g_strdup("?");
 
         add_cell(out, status->host->name, name_width);
         add_cell(out, segment_of(status), segment_width);
-        g_string_append_printf(out, "%-11s  %-15s  %s%s\n", msk_host_state_name(status->state),
-                               since, count, status->host->reserved ? "  (reserved)" : "");
+        g_string_append_printf(
+            out, "%-11s  %-15s  %s%s%s\n", msk_host_state_name(msk_host_record_shown_state(status)),
+            since, count, status->host->reserved ? "  (reserved)" : "",
+            !msk_host_is_alive(status) &&
+                    !msk_host_state_is_failed(msk_host_record_shown_state(status))
+                ? "  (missing)"
+                : "");
         add_details(out, status, &last_wait);
         add_down(out, g_hash_table_lookup(self->down, status->host->uuid));
     }
@@ -385,7 +408,7 @@ add_summary(GString *out, const Picture *self)
         const MskPause *pause = g_ptr_array_index(self->overview.pauses, i);
         g_autofree char *scope = msk_pause_scope(pause);
         g_autofree char *end = msk_pause_end(pause);
-        g_autofree char *ago = msk_duration_text(self->overview.now_us - pause->since_us);
+        g_autofree char *ago = msk_duration_text(self->overview.wall.wall_us - pause->since_us);
         g_autofree char *text = g_strdup_printf("PAUSED: %s paused the recovery of %s %s ago, %s.",
                                                 pause->user, scope, ago, end);
         g_autofree char *line = msk_printable(text);

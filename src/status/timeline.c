@@ -594,13 +594,15 @@ find_remedy(MskTimeline *self, const MskHostRecord *host)
 {
     const MskNotification *notification = self->notification;
     g_auto(MskTriage) triage = msk_notification_triage(notification, true, true);
-    bool is_of_host = host != NULL && triage.host_report != MSK_REPORT_NONE;
+    bool is_of_host = host != NULL && triage.host_report != MSK_REPORT_NONE &&
+                      triage.host_report != MSK_REPORT_ALIVE;
+    /* A failure that nobody has confirmed has no receipt. */
     bool is_present = is_of_host && msk_host_state_is_failed(host->state) &&
                       host->state != MSK_HOST_DOWN &&
                       (host->notification_uuid != NULL
                            ? g_str_equal(host->notification_uuid, notification->uuid)
-                           : msk_notification_time(notification) == host->reported_us) &&
-                      host->alive_us < host->reported_us;
+                           : notification->meta.created_at_us + G_USEC_PER_SEC >
+                                 msk_to_wall(host->evidence.reported_at, host->ahead_us).wall_us);
     bool has_failed = notification->status == MSK_NOTIFICATION_FAILED ||
                       notification->status == MSK_NOTIFICATION_ERROR;
     bool booted_meanwhile = is_of_host && host->state == MSK_HOST_RETURNING &&

@@ -7,9 +7,9 @@ common_steps = ['0001-8f848eb45d03', '0002-8bdf5929c5a6', '0003-13adff5efb9a', '
                 '0005-claims', '0006-moves']
 foreach kind, own_steps : {
   'sqlite': ['0007-guests', '0008-indexes', '0009-states', '0010-converted', '0011-down-instances',
-             '0012-placements'],
+             '0012-records', '0013-placements'],
   'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted',
-              '0012-down-instances', '0013-placements'],
+              '0012-down-instances', '0013-records', '0014-placements'],
 }
   steps = []
   foreach step : common_steps + own_steps
@@ -26,15 +26,16 @@ store = static_library('store',
   'db/connection_pool.c', 'db/connection_string.c', 'db/database_url.c', 'db/db.c',
   'db/general_ci.c', 'db/group_commit.c', 'db/migrate.c', 'db/server_nodes.c', 'db/sqlite.c',
   'db/store.c', 'db/store_options.c', 'records/claim_rows.c', 'records/claim_take.c',
-  'records/instance_records.c', 'records/engine_rows.c', 'records/event.c', 'records/event_rows.c',
-  'records/kvm_hosts.c', 'records/placements.c',
-  'records/host_states.c', 'records/host_record.c', 'records/lease_watch.c',
-  'records/moves.c', 'records/notification_end.c', 'records/pauses.c', 'records/purge.c',
-  'records/reserved_hosts.c', 'records/upgrade.c', 'tables/host.c', 'tables/host_rows.c',
-  'tables/list_query.c', 'tables/notification.c', 'tables/notification_create.c',
-  'tables/notification_rows.c', 'tables/notification_status.c', 'tables/progress.c',
-  'tables/progress_rows.c', 'tables/queue_rows.c', 'tables/rows.c', 'tables/segment.c',
-  'tables/segment_rows.c', 'tables/vmove.c', 'tables/vmove_rows.c',
+  'records/engine_rows.c', 'records/event.c', 'records/event_rows.c', 'records/evidence.c',
+  'records/host_record.c', 'records/host_states.c', 'records/instance_record.c',
+  'records/instance_records.c', 'records/kvm_hosts.c', 'records/lease_watch.c', 'records/moves.c',
+  'records/notification_end.c', 'records/pauses.c', 'records/placements.c', 'records/purge.c',
+  'records/record_change.c', 'records/record_clock.c', 'records/reserved_hosts.c',
+  'records/upgrade.c', 'tables/host.c', 'tables/host_rows.c', 'tables/list_query.c',
+  'tables/notification.c', 'tables/notification_create.c', 'tables/notification_rows.c',
+  'tables/notification_status.c', 'tables/progress.c', 'tables/progress_rows.c',
+  'tables/queue_rows.c', 'tables/rows.c', 'tables/segment.c', 'tables/segment_rows.c',
+  'tables/vmove.c', 'tables/vmove_rows.c',
   migrations, include_directories: inc, dependencies: [config_dep, sqlite, mariadb])
 store_dep = declare_dependency(link_with: [store, mariadb_driver],
   dependencies: [config_dep, sqlite])
@@ -42,12 +43,12 @@ store_dep = declare_dependency(link_with: [store, mariadb_driver],
 foreach name : [
     'db/database_url', 'db/db', 'db/general_ci', 'db/group_commit', 'db/migrate', 'db/sqlite',
     'db/store', 'db/store_lost_answer', 'db/store_options', 'db/store_torture',
-    'records/claim_rows', 'records/instance_records', 'records/engine_rows', 'records/event',
-    'records/growth', 'records/placements', 'records/host_states', 'records/lease_watch',
-    'records/pauses', 'records/purge', 'records/reserved_hosts', 'records/upgrade', 'tables/host',
-    'tables/host_rows', 'tables/list_query', 'tables/notification', 'tables/notification_rows',
-    'tables/progress', 'tables/progress_rows', 'tables/queue_rows', 'tables/segment',
-    'tables/segment_rows', 'tables/vmove', 'tables/vmove_rows']
+    'records/claim_rows', 'records/engine_rows', 'records/event', 'records/growth',
+    'records/host_states', 'records/instance_records', 'records/lease_watch', 'records/pauses',
+    'records/placements', 'records/purge', 'records/reserved_hosts', 'records/upgrade',
+    'tables/host', 'tables/host_rows', 'tables/list_query', 'tables/notification',
+    'tables/notification_rows', 'tables/progress', 'tables/progress_rows', 'tables/queue_rows',
+    'tables/segment', 'tables/segment_rows', 'tables/vmove', 'tables/vmove_rows']
   place = name.split('/')
   test(place[1], executable('test-' + place[1], place[0] / 'test-@0@.c'.format(place[1]),
       dependencies: store_dep),

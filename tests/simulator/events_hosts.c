@@ -196,7 +196,7 @@ is_in(const SimHost *host, MskHostState state)
 {
     g_autoptr(MskHostRecord) record = sim_host_status(host->name);
 
-    return record != NULL && record->state == state;
+    return record != NULL && msk_host_record_shown_state(record) == state;
 }
 
 static void

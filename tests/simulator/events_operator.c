@@ -157,7 +157,8 @@ operator_cancels(SimHost *host)
         host->was_cancelled = true;
     }
     if (g_strcmp0(record->notification_uuid, one->uuid) == 0 &&
-        msk_host_state_is_failed(record->state) && host->reported_back_us == 0) {
+        msk_host_state_is_failed(msk_host_record_shown_state(record)) &&
+        host->reported_back_us == 0) {
         hold(host, SIM_HOLD_CANCELLED, true);
     }
 }
@@ -271,7 +272,8 @@ set_maintenance(SimHost *host, bool by_python, bool is_on)
     sim_log("the operator sets on_maintenance of %s to %s", host->name, is_on ? "true" : "false");
     /* A form sends all fields again, so the same value need not be a wish. */
     hold(host, SIM_HOLD_MAINTENANCE,
-         is_on && (!was_on || (record != NULL && record->state == MSK_HOST_MAINTENANCE)));
+         is_on && (!was_on || (record != NULL &&
+                               msk_host_record_shown_state(record) == MSK_HOST_MAINTENANCE)));
     return true;
 }
 
@@ -421,7 +423,8 @@ attend_to(SimHost *host)
         if (host->holds_us[SIM_HOLD_CANCELLED] == 0 && chance(0.3)) {
             operator_confirms_off(host);
         }
-    } else if (record->state == MSK_HOST_RETURNING && site.needs_host_return && chance(0.3)) {
+    } else if (msk_host_record_shown_state(record) == MSK_HOST_RETURNING &&
+               site.needs_host_return && chance(0.3)) {
         operator_returns(host);
     }
 }

@@ -109,11 +109,11 @@ find_false_host(const GPtrArray *records)
         const MskHostRecord *record = g_ptr_array_index(records, i);
         const SimHost *host = sim_find_host(record->host->name);
 
-        if (!is_true_of(host, record->state)) {
+        if (!is_true_of(host, msk_host_record_shown_state(record))) {
             return g_strdup_printf("%s is %s%s, and is shown as %s: %s", host->name,
                                    host->off ? "off" : "on",
                                    has_server_to_start(host) ? " with a server that is down" : "",
-                                   msk_host_state_name(record->state),
+                                   msk_host_state_name(msk_host_record_shown_state(record)),
                                    record->wait_reason != NULL ? record->wait_reason : "-");
         }
     }
@@ -187,7 +187,7 @@ find_false_gauge(const GPtrArray *hosts, const GPtrArray *instances)
         unsigned n = 0;
 
         for (unsigned i = 0; i < hosts->len; i++) {
-            n += ((const MskHostRecord *) g_ptr_array_index(hosts, i))->state == state ? 1 : 0;
+            n += msk_host_record_shown_state(g_ptr_array_index(hosts, i)) == state ? 1 : 0;
         }
         if ((unsigned) sum_of(text, series) != n) {
             return g_strdup_printf("the gauge %s is not %u", series, n);

@@ -121,7 +121,7 @@ post(SimHost *host, const Report *report)
     if (sim_is_kept(answer)) {
         note_report(host, report->kind,
                     answer == MSK_STORE_DONE && before != NULL &&
-                        before->state == MSK_HOST_IN_SERVICE &&
+                        msk_host_record_shown_state(before) == MSK_HOST_IN_SERVICE &&
                         host->holds_us[SIM_HOLD_SEGMENT] == 0);
     }
     return answer;

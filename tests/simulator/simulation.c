@@ -325,19 +325,19 @@ WRAP_ACCESS(msk_store_write, "write to the database")
 
 MskStoreResult __real_msk_store_claim_finish(MskStore *self, const MskClaimRef *ref,
                                              MskNotificationStatus status, const char *message,
-                                             int64_t next_try_us, const char *book,
-                                             const MskFlowProgress *flow, GError **error);
+                                             const char *book, const MskFlowProgress *flow,
+                                             GError **error);
 MskStoreResult __wrap_msk_store_claim_finish(MskStore *self, const MskClaimRef *ref,
                                              MskNotificationStatus status, const char *message,
-                                             int64_t next_try_us, const char *book,
-                                             const MskFlowProgress *flow, GError **error);
+                                             const char *book, const MskFlowProgress *flow,
+                                             GError **error);
 MskStoreResult
 __wrap_msk_store_claim_finish(MskStore *self, const MskClaimRef *ref, MskNotificationStatus status,
-                              const char *message, int64_t next_try_us, const char *book,
-                              const MskFlowProgress *flow, GError **error)
+                              const char *message, const char *book, const MskFlowProgress *flow,
+                              GError **error)
 {
     MskStoreResult result =
-        __real_msk_store_claim_finish(self, ref, status, message, next_try_us, book, flow, error);
+        __real_msk_store_claim_finish(self, ref, status, message, book, flow, error);
 
     if (result == MSK_STORE_DONE && status == MSK_NOTIFICATION_FINISHED) {
         SimMachine *engine = sim_enter(&outside);

@@ -556,7 +556,8 @@ describe_status(const char *host)
 {
     g_autoptr(MskHostRecord) status = sim_host_status(host);
 
-    return g_strjoin("/", msk_host_state_name(status->state), status->waits_for, NULL);
+    return g_strjoin("/", msk_host_state_name(msk_host_record_shown_state(status)),
+                     status->waits_for, NULL);
 }
 
 /* @wanted: <name>,...=<description>, or <host>,...:<state> */

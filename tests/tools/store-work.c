@@ -184,7 +184,7 @@ be_engine(void *data)
     while (empty < 2) {
         g_autoptr(GPtrArray) claims = NULL;
 
-        if (msk_store_claim_new(work->store, engine, 2, &claims, &error) != MSK_STORE_DONE) {
+        if (msk_store_claim_new(work->store, engine, 2, NULL, &claims, &error) != MSK_STORE_DONE) {
             return error;
         }
         empty = claims->len == 0 ? empty + 1 : 0;
@@ -193,7 +193,7 @@ be_engine(void *data)
             MskClaimRef ref = {claim->notification->uuid, engine, claim->epoch};
 
             g_print("%s\n", claim->notification->uuid);
-            if (msk_store_claim_finish(work->store, &ref, MSK_NOTIFICATION_FINISHED, NULL, 0, NULL,
+            if (msk_store_claim_finish(work->store, &ref, MSK_NOTIFICATION_FINISHED, NULL, NULL,
                                        NULL, &error) != MSK_STORE_DONE) {
                 return error;
             }

@@ -11,6 +11,7 @@
 #include "store/db/store.h"
 
 typedef struct {
+    const char *host; /* (nullable) on which the engine runs; NULL for an operator's command */
     MskStore *store;
     MskCompute *compute;
     MskEngineSettings *settings;
@@ -18,7 +19,8 @@ typedef struct {
     MskOutageLog *outages;
     struct MskHostTable *hosts;
     struct MskPlanCache *plans;
-    /* Makes the engine look for new notifications now. NULL for an operator's command. */
+    /* Makes the engine look at the notifications and the records now. NULL for an operator's
+     * command. */
     void (*wake)(void *wake_data);
     void *wake_data;
     /* Set by backends.h. The flows never ask which one they have. */

@@ -3,13 +3,13 @@
 
 #include "base/datetime.h"
 #include "engine/core/engine_metrics.h"
+#include "engine/core/intake.h"
+#include "engine/core/records.h"
 #include "engine/core/versioned_events.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/host_recovery.h"
 #include "engine/host/process_recovery.h"
-#include "engine/instance/instance_notice.h"
-#include "engine/instance/instance_recovery.h"
-#include "engine/instance/instance_resume.h"
+#include "engine/instance/instance_work.h"
 #include "store/tables/host_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
@@ -18,9 +18,6 @@
 /* While another recovery has the same instance or host: */
 #define FIRST_BUSY_US INT64_C(50000)
 #define MAX_BUSY_US   INT64_C(1600000)
-/* Between the attempts after the second: */
-#define FIRST_AGAIN_US (INT64_C(120) * G_USEC_PER_SEC)
-#define MAX_AGAIN_US   (INT64_C(3600) * G_USEC_PER_SEC)
 
 static const char *
 uuid_of(const MskRecovery *self)
@@ -29,6 +26,23 @@ uuid_of(const MskRecovery *self)
 }
 
 /* ---- what the notification calls for ----------------------------------------------------- */
+
+static bool
+note_evidence(MskRecovery *self)
+{
+    g_auto(MskEngineIntake) intake;
+
+    msk_engine_intake_init(&intake, self->context);
+    if (self->claim->is_noted) {
+        return true;
+    }
+    if (MSK_RECOVERY_STORE(self, msk_store_claim_note, &self->ref, self->claim, &intake.store) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    msk_engine_intake_announce(&intake);
+    return true;
+}
 
 static bool
 find_host(MskRecovery *self)
@@ -55,7 +69,8 @@ expiry_time(const MskRecovery *self)
                                                          : notification->generated_time_us);
 }
 
-/* A notification may have waited for an engine for days. By then it tells nothing. */
+/* A notification may have waited for an engine for days. It then ends as upstream's does; the
+ * records have its evidence, and work that is still needed gets a receipt of its own. */
 static bool
 is_expired(const MskRecovery *self)
 {
@@ -81,17 +96,16 @@ triage(MskRecovery *self)
                                 self->context->host_backend->has_services);
     if (is_expired(self)) {
         log_error("Notification %s is expired: it is older than [DEFAULT] "
-                  "notifications_expired_interval, so nothing is recovered",
+                  "notifications_expired_interval, so it is marked as failed",
                   uuid_of(self));
         return msk_recovery_end(
-            self, MSK_NOTIFICATION_FAILED, false, "it is expired: nothing is done for it any more",
+            self, MSK_NOTIFICATION_FAILED, false, "it is expired",
             g_strdup("The notification is expired: it was too old when an engine took it."));
     }
     notify_start(self);
     return self->triage.kind != MSK_TRIAGE_END ||
-           (msk_host_note_report(self) &&
-            msk_recovery_end(self, self->triage.status, false, self->triage.reason,
-                             g_strdup(self->triage.message)));
+           msk_recovery_end(self, self->triage.status, false, self->triage.reason,
+                            g_strdup(self->triage.message));
 }
 
 /* One recovery of an instance or a host at a time, whichever engine has it. */
@@ -100,18 +114,17 @@ hold(MskRecovery *self)
 {
     bool of_instance = self->triage.instance_uuid != NULL;
     const char *kind = of_instance ? "instance" : "host";
-    const char *uuid = of_instance ? self->triage.instance_uuid : self->host->uuid;
-    g_autofree char *subject = g_strconcat(kind, " ", uuid, NULL);
-    MskStoreResult result = MSK_RECOVERY_STORE(self, msk_store_claim_hold, &self->ref, subject);
+    g_autofree char *subject = msk_triage_subject(&self->triage, self->host->uuid);
+    MskStoreResult result =
+        self->claim->holds_subject
+            ? MSK_STORE_DONE
+            : MSK_RECOVERY_STORE(self, msk_store_claim_hold, &self->ref, subject);
 
     if (result != MSK_STORE_BUSY) {
         return result == MSK_STORE_DONE;
     }
     log_info("Notification %s waits: %s %s is being recovered already", uuid_of(self), kind,
-             of_instance ? uuid : self->host->name);
-    if (!msk_host_note_report(self)) { /* it may bring the proof that the other one waits for */
-        return false;
-    }
+             of_instance ? self->triage.instance_uuid : self->host->name);
     for (int64_t pause_us = FIRST_BUSY_US;
          result == MSK_STORE_BUSY && msk_recovery_pause(self, pause_us);
          pause_us = MIN(2 * pause_us, MAX_BUSY_US)) {
@@ -126,24 +139,16 @@ hold(MskRecovery *self)
 static void
 recover(MskRecovery *self)
 {
-    if (!find_host(self) || !triage(self) || !hold(self)) {
+    if (!note_evidence(self) || !find_host(self) || !triage(self) ||
+        (msk_triage_asks_for_recovery(&self->triage) && !hold(self))) {
         return;
     }
     switch (self->triage.kind) {
     case MSK_TRIAGE_RECOVER_INSTANCE:
-        if (msk_check_storage(self)) {
-            msk_recover_instance(self, self->context->instance_backend);
-        }
-        return;
-    case MSK_TRIAGE_RESUME_INSTANCE:
-        if (msk_check_storage(self)) {
-            msk_resume_instance(self, self->context->instance_backend);
-        }
+        msk_work_on_instance(self);
         return;
     case MSK_TRIAGE_NOTE_INSTANCE:
-        if (msk_host_note_report(self)) {
-            msk_note_instance(self);
-        }
+        msk_acknowledge_notice(self);
         return;
     case MSK_TRIAGE_RECOVER_HOST:
         msk_recover_host(self);
@@ -158,20 +163,6 @@ recover(MskRecovery *self)
 }
 
 /* ---- the end ----------------------------------------------------------------------------- */
-
-/* Returns: when it is to be tried again, since the epoch; 0: never. */
-static int64_t
-next_try(const MskRecovery *self)
-{
-    int64_t attempt = self->claim->attempt;
-    int64_t now_us = g_get_real_time();
-    int64_t pause_us = FIRST_AGAIN_US << MIN(MAX(attempt, 2) - 2, 8);
-    int64_t last_us = expiry_time(self);
-    int64_t next_us = now_us + MIN(pause_us, MAX_AGAIN_US);
-
-    return self->try_again && self->status == MSK_NOTIFICATION_FAILED && next_us < last_us ? next_us
-                                                                                           : 0;
-}
 
 static void
 log_end(const MskRecovery *self)
@@ -202,11 +193,20 @@ announce_end(const MskRecovery *self)
 static void
 store_end(MskRecovery *self)
 {
-    self->status = msk_notification_end_status(self->status, self->claim->attempt);
-    int64_t next_us = next_try(self);
+    MskRecordChanger end_attempt = self->instance != NULL ? msk_end_instance_attempt
+                                   : self->triage.kind == MSK_TRIAGE_RECOVER_HOST
+                                       ? msk_end_host_attempt
+                                       : msk_end_process_attempt;
 
-    if (next_us > 0) {
-        g_autofree char *next = msk_datetime_format_sql(next_us);
+    /* The record comes first: an engine that takes over after it finds nothing left to repeat. */
+    self->status = msk_notification_end_status(self->status, self->claim->attempt);
+    if (self->is_attempt && !msk_recovery_change(self, end_attempt, self, NULL) &&
+        msk_recovery_why_stopped(self) != MSK_HELD) {
+        self->ended = false;
+        return;
+    }
+    if (self->status == MSK_NOTIFICATION_FAILED && self->next_attempt.wall_us != 0) {
+        g_autofree char *next = msk_datetime_format_sql(self->next_attempt.wall_us);
         g_autofree char *message = self->message;
 
         self->message = g_strdup_printf("%s%s Next try: %.19s UTC.", message,
@@ -216,7 +216,7 @@ store_end(MskRecovery *self)
         msk_flow_progress_end(self->progress, self->reverted);
     }
     if (MSK_RECOVERY_STORE(self, msk_store_claim_finish, &self->ref, self->status, self->message,
-                           next_us, self->names != NULL ? self->names->book : NULL,
+                           self->names != NULL ? self->names->book : NULL,
                            self->progress) == MSK_STORE_DONE) {
         announce_end(self);
     } else {
@@ -247,7 +247,7 @@ let_go(MskRecovery *self)
 {
     g_autoptr(GError) error = NULL;
     MskStoreResult result = msk_store_claim_finish(
-        self->context->store, &self->ref, MSK_NOTIFICATION_FAILED, NULL, 0, NULL, NULL, &error);
+        self->context->store, &self->ref, MSK_NOTIFICATION_FAILED, NULL, NULL, NULL, &error);
 
     msk_outage_log_add(self->context->outages, result, error);
     log_warning("Notification %s was cancelled by an operator or has expired; its recovery stops",
@@ -265,6 +265,7 @@ msk_dispatch(MskRecovery *self)
              (double) (g_get_real_time() - notification->generated_time_us) / G_USEC_PER_SEC);
     msk_engine_count_claim(self->claim);
     recover(self);
+    msk_recovery_end_if_held(self);
     if (self->ended) {
         store_end(self);
     }

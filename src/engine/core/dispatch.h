@@ -4,7 +4,7 @@
 /*
  * dispatch: the life of one claimed notification.
  *
- *   triage ─▶ hold its instance or host ─▶ msk_recover_instance(), _host() or _process() ─▶ end
+ *   hold its instance or host ─▶ the attempt that the record asks for ─▶ record ─▶ receipt
  */
 
 #include "engine/core/recovery.h"

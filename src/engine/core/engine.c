@@ -6,9 +6,11 @@
 #include "engine/core/dispatch.h"
 #include "engine/core/engine_lock.h"
 #include "engine/core/engine_metrics.h"
+#include "engine/core/intake.h"
+#include "engine/core/records.h"
 #include "engine/host/host_backend.h"
-#include "engine/host/host_return.h"
-#include "engine/instance/restart_queue.h"
+#include "engine/host/host_watch.h"
+#include "engine/instance/instance_watch.h"
 #include "engine/plan/forecast.h"
 #include "store/records/lease_watch.h"
 #include "store/tables/notification_rows.h"
@@ -51,7 +53,6 @@ struct MskEngine {
     MskLeaseWatch *leases;  /* of the other engines */
     GPtrArray *dead_leases; /* (nullable) (element-type MskLease) */
     MskJobs *jobs;
-    bool has_down_instances;
 
     _Atomic int64_t lease_until_us;
     GMutex lock; /* guards the fields below */
@@ -219,20 +220,26 @@ keep_lease(MskEngine *self)
 
 /* ---- recoveries -------------------------------------------------------------------------- */
 
-/* Starts a thread for each claim. @claims: (transfer full) (nullable) (element-type MskClaim) */
+/* @claim: (transfer full) */
+static void
+start_recovery(MskEngine *self, MskClaim *claim)
+{
+    Work *work = g_new0(Work, 1);
+
+    work->engine = self;
+    work->recovery = msk_recovery_new(&self->context, self->uuid, claim);
+    g_mutex_lock(&self->lock);
+    g_ptr_array_add(self->works, work);
+    g_mutex_unlock(&self->lock);
+    work->task = msk_task_start("recovery", run_work, work);
+}
+
+/* @claims: (transfer full) (nullable) (element-type MskClaim) */
 static void
 start_recoveries(MskEngine *self, GPtrArray *claims)
 {
     while (claims != NULL && claims->len > 0) {
-        Work *work = g_new0(Work, 1);
-
-        work->engine = self;
-        work->recovery =
-            msk_recovery_new(&self->context, self->uuid, g_ptr_array_steal_index(claims, 0));
-        g_mutex_lock(&self->lock);
-        g_ptr_array_add(self->works, work);
-        g_mutex_unlock(&self->lock);
-        work->task = msk_task_start("recovery", run_work, work);
+        start_recovery(self, g_ptr_array_steal_index(claims, 0));
     }
     g_clear_pointer(&claims, g_ptr_array_unref);
 }
@@ -282,22 +289,26 @@ start_backend_jobs(MskEngine *self)
     return true;
 }
 
+/* @ret_is_any: (out) whether a notification was claimed. */
 static bool
-claim_new(MskEngine *self)
+claim_new(MskEngine *self, bool *ret_is_any)
 {
     GPtrArray *claims = NULL;
     g_autoptr(GError) error = NULL;
-    MskStoreResult result =
-        msk_store_claim_new(self->context.store, self->uuid, free_slots(self), &claims, &error);
+    g_auto(MskEngineIntake) intake;
+
+    msk_engine_intake_init(&intake, &self->context);
+    MskStoreResult result = msk_store_claim_new(self->context.store, self->uuid, free_slots(self),
+                                                &intake.store, &claims, &error);
 
     if (!check(self, result, error)) {
         return false;
     }
-    bool is_any = claims->len > 0;
-
+    *ret_is_any = claims->len > 0;
+    msk_engine_intake_announce(&intake);
     start_recoveries(self, claims);
-    return !is_any ||
-           start_backend_jobs(self); /* a notification may mean that a host has changed */
+    /* A notification may mean that a host has changed. */
+    return !*ret_is_any || start_backend_jobs(self);
 }
 
 static bool
@@ -325,28 +336,21 @@ take_over(MskEngine *self)
     return true;
 }
 
-/* Retries recoveries that ended in error once, and those of hosts with waiting instances
- * repeatedly. */
+/* As upstream does, a notification in error is claimed once more. That also ends those which are no
+ * record's receipt any more. */
 static bool
-claim_again(MskEngine *self)
+claim_errors(MskEngine *self)
 {
-    GPtrArray *errors = NULL;
-    GPtrArray *failed = NULL;
+    GPtrArray *claims = NULL;
     g_autoptr(GError) error = NULL;
     MskStoreResult result = msk_store_claim_error(self->context.store, self->uuid,
                                                   self->settings.retry_interval_us / G_USEC_PER_SEC,
-                                                  free_slots(self), &errors, &error);
+                                                  free_slots(self), &claims, &error);
 
     if (!check(self, result, error)) {
         return false;
     }
-    start_recoveries(self, errors);
-    result =
-        msk_store_claim_retry(self->context.store, self->uuid, free_slots(self), &failed, &error);
-    if (!check(self, result, error)) {
-        return false;
-    }
-    start_recoveries(self, failed);
+    start_recoveries(self, claims);
     return true;
 }
 
@@ -416,10 +420,34 @@ count_queue(MskEngine *self)
     return true;
 }
 
-/* ---- hosts ------------------------------------------------------------------------------- */
+/* ---- the records ------------------------------------------------------------------------- */
+
+/* The changer checks the next step again, so only one engine begins an attempt. */
+static bool
+begin_attempt(MskEngine *self, const char *host_uuid, const char *instance_uuid)
+{
+    const MskClaimRef lease = {.engine_uuid = self->uuid};
+    const MskRecordScope scope = {.host_uuid = host_uuid, .instance_uuid = instance_uuid};
+    g_auto(MskRecordChanged) changed = {0};
+    g_autoptr(GError) error = NULL;
+
+    if (free_slots(self) == 0) {
+        return true;
+    }
+    MskStoreResult result = msk_records_change(&self->context, &lease, &scope,
+                                               instance_uuid != NULL ? msk_begin_instance_attempt
+                                                                     : msk_begin_host_attempt,
+                                               &self->context, &changed, &error);
+
+    if (changed.claim != NULL) {
+        start_recovery(self, g_steal_pointer(&changed.claim));
+    }
+    return result == MSK_STORE_IN_USE || result == MSK_STORE_NOT_FOUND ||
+           (check(self, result, error) && keep_lease(self));
+}
 
 static bool
-watch_hosts(MskEngine *self)
+take_next_steps(MskEngine *self)
 {
     g_auto(MskHostOverview) overview = {0};
     g_autoptr(GError) error = NULL;
@@ -429,10 +457,23 @@ watch_hosts(MskEngine *self)
     if (!check(self, result, error)) {
         return false;
     }
-    msk_watch_hosts(&self->context, self->jobs, &overview);
-    msk_restart_queue_start_jobs(self->jobs, &overview);
+    for (unsigned i = 0; i < overview.troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(overview.troubled, i);
+
+        if (msk_watch_host(&self->context, self->jobs, &overview, host) &&
+            !begin_attempt(self, host->host->uuid, NULL)) {
+            return false;
+        }
+    }
+    for (unsigned i = 0; i < overview.turns->len; i++) {
+        const MskInstanceRecord *instance = g_ptr_array_index(overview.turns, i);
+
+        if (!begin_attempt(self, instance->host_uuid, instance->uuid)) {
+            return false;
+        }
+    }
+    msk_watch_instances(self->jobs, &overview);
     msk_engine_count_down(&overview);
-    self->has_down_instances = g_hash_table_size(overview.down) > 0;
     msk_forecast_start_job(&self->context, self->jobs);
     /* This reads every host, so it is done less often while none is troubled. */
     if (msk_metrics_are_on() &&
@@ -458,7 +499,9 @@ expire(MskEngine *self)
         return true;
     }
     self->expired_us = msk_now_us();
-    if (msk_store_notification_expire(self->context.store, age_s, &uuids, NULL) != MSK_STORE_DONE) {
+    if (msk_store_instance_records_expire(self->context.store, self->settings.expiry_age_us,
+                                          NULL) != MSK_STORE_DONE ||
+        msk_store_notification_expire(self->context.store, age_s, &uuids, NULL) != MSK_STORE_DONE) {
         return true; /* retried at the next interval */
     }
     for (unsigned i = 0; i < uuids->len; i++) {
@@ -475,17 +518,18 @@ expire(MskEngine *self)
 static void
 find_work(MskEngine *self)
 {
-    bool (*const steps[])(MskEngine *) = {start_backend_jobs, expire,      watch_engines,
-                                          take_over,          claim_again, stop_cancelled,
-                                          count_queue,        watch_hosts};
+    bool (*const steps[])(MskEngine *) = {start_backend_jobs, expire,         watch_engines,
+                                          take_over,          stop_cancelled, take_next_steps,
+                                          claim_errors,       count_queue};
+    bool has_claimed = false;
 
-    if (!release_strays(self) || !claim_new(self)) {
+    if (!release_strays(self) || !claim_new(self, &has_claimed)) {
         return;
     }
     if (msk_now_us() - self->polled_us < POLL_US) {
-        /* The end of a recovery may be the turn of the next instances. */
-        if (self->has_down_instances && reap(self) == 0) {
-            (void) watch_hosts(self); /* a failure is logged */
+        /* Otherwise it was woken by a command, by a job or by the end of an attempt. */
+        if (!has_claimed) {
+            (void) take_next_steps(self); /* a failure is logged */
         }
         return;
     }
@@ -607,6 +651,7 @@ msk_engine_new(const char *host, const char *locks_dir, const MskConfig *config,
     g_mutex_init(&self->lock);
     g_cond_init(&self->changed);
     self->context = (MskRecoveryContext){
+        .host = self->host,
         .store = store,
         .compute = compute,
         .settings = &self->settings,

@@ -2,9 +2,10 @@
 #pragma once
 
 /*
- * engine: claims notifications, and starts a thread for the recovery of each.
+ * engine: applies new notifications to the records, takes the next step of each record that is not
+ * at rest, and starts a thread for each attempt.
  *
- *   claims what is new, what failed and is due again, and what dead engines had ─▶ recoveries
+ *   new notifications, records that are due, and what dead engines had ─▶ claims ─▶ threads
  *
  * An engine registers in the database and renews its lease there. If the lease expires, other
  * engines take over its claims. Engines on the same machine notice its death at once, because the

@@ -215,7 +215,8 @@ msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES], const MskHostOve
                        msk_host_state_name((MskHostState) i), NULL);
     }
     msk_metric_set(&msk_engine_metrics[PAUSED],
-                   oldest != NULL ? seconds(overview->now_us - oldest->since_us) : 0, NULL, NULL);
+                   oldest != NULL ? seconds(overview->wall.wall_us - oldest->since_us) : 0, NULL,
+                   NULL);
 }
 
 /* What the operator has chosen to leave on its host is one series, so that alerts can omit it. */

@@ -45,6 +45,7 @@ msk_recovery_free(MskRecovery *self)
     g_free(self->request_id);
     msk_host_free(self->host);
     msk_triage_clear(&self->triage);
+    msk_instance_record_free(self->instance);
     g_clear_pointer(&self->earlier_hooks, g_hash_table_unref);
     (void) close(self->stop_fd); /* nothing is lost by a failure */
     g_mutex_clear(&self->lock);
@@ -68,12 +69,37 @@ void
 msk_recovery_stop(MskRecovery *self, MskStop why)
 {
     g_mutex_lock(&self->lock);
-    if (self->stop == MSK_GO_ON) {
+    if (self->stop == MSK_GO_ON || self->stop == MSK_HELD) {
         self->stop = why;
     }
     g_mutex_unlock(&self->lock);
     (void) eventfd_write(self->stop_fd, 1); /* without it, a program runs to its time limit */
     msk_task_wake(&self->changed);
+}
+
+void
+msk_recovery_hold(MskRecovery *self, const char *reason)
+{
+    g_mutex_lock(&self->lock);
+    self->held_for = self->held_for != NULL ? self->held_for : reason;
+    g_mutex_unlock(&self->lock);
+    msk_recovery_stop(self, MSK_HELD);
+}
+
+void
+msk_recovery_end_if_held(MskRecovery *self)
+{
+    g_mutex_lock(&self->lock);
+    bool is_held = self->stop == MSK_HELD;
+
+    self->stop = is_held ? MSK_GO_ON : self->stop;
+    g_mutex_unlock(&self->lock);
+    if (is_held) {
+        g_free(self->message);
+        (void) msk_recovery_end(
+            self, MSK_NOTIFICATION_IGNORED, true, "it is held",
+            g_strconcat("The recovery is held, as ", self->held_for, ".", NULL));
+    }
 }
 
 MskStop

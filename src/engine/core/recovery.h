@@ -27,7 +27,15 @@ typedef enum {
     MSK_HAND_BACK, /* the engine shuts down; another one continues */
     MSK_CLAIM_LOST,
     MSK_CANCELLED, /* the notification was ended from outside, such as by an operator */
+    MSK_HELD,      /* a wish or the records forbid its next act */
 } MskStop;
+
+/* What has happened to an instance. */
+typedef enum {
+    MSK_INCIDENT_DOWN,        /* its process died, or its guest crashed */
+    MSK_INCIDENT_IMPAIRED,    /* it runs, but its guest agent or a disk fails */
+    MSK_INCIDENT_HOST_BOOTED, /* it went down with its host */
+} MskIncident;
 
 /* The names under which Python Masakari stores the progress of a kind of recovery. */
 typedef struct {
@@ -43,8 +51,14 @@ typedef struct MskRecovery {
     MskClaimRef ref;
     char *request_id; /* of all requests to the cloud */
     int64_t claimed_mono_us;
-    MskHost *host; /* whose monitor reported, or that is reported; with its segment */
-    MskTriage triage;
+    MskHost *host;    /* whose monitor reported, or that is reported; with its segment */
+    MskTriage triage; /* says which record it works on */
+
+    /* From that record, when the attempt began. */
+    bool is_attempt; /* the record had work for it, and gets its result */
+    MskWallTime failed_at;
+    MskInstanceRecord *instance; /* (nullable) */
+    MskIncident incident;
     const MskRecoveryNames *names;
     const MskRecoveryFlow *tasks; /* built-in tasks and hooks, as configured */
     GHashTable *earlier_hooks;    /* (nullable) name to MskProgressState + 1, in earlier attempts */
@@ -54,6 +68,7 @@ typedef struct MskRecovery {
     GMutex lock; /* guards the fields below */
     GCond changed;
     MskStop stop;
+    const char *held_for;      /* (static) (nullable) */
     MskFlowProgress *progress; /* (nullable) */
     int64_t last_event_us;
     bool progress_changed;
@@ -63,10 +78,13 @@ typedef struct MskRecovery {
 
     bool ended;
     MskNotificationStatus status;
-    bool reverted;      /* the work was given up, or there was none */
-    const char *reason; /* (static) for the log */
-    char *message;      /* (nullable) for users */
-    bool try_again;     /* after the second attempt too, until the notification expires */
+    bool reverted;       /* the work was given up, or there was none */
+    const char *reason;  /* (static) for the log */
+    char *message;       /* (nullable) for users */
+    bool try_again;      /* after the second attempt too */
+    bool has_open_moves; /* of a host */
+    bool has_found_it_alive;
+    MskWallTime next_attempt; /* as its record has planned it; 0: none */
 } MskRecovery;
 
 /** msk_recovery_new: @claim: (transfer full), of the engine @engine_uuid. */
@@ -76,6 +94,12 @@ void msk_recovery_free(MskRecovery *self);
 
 /** msk_recovery_stop: msk_dispatch() returns soon. The first reason counts. Any thread. */
 void msk_recovery_stop(MskRecovery *self, MskStop why);
+/** msk_recovery_hold: stops the attempt; its record keeps the work. @reason: (static) */
+void msk_recovery_hold(MskRecovery *self, const char *reason);
+
+/** msk_recovery_end_if_held: once its threads have returned, so that it can store its end. */
+void msk_recovery_end_if_held(MskRecovery *self);
+
 bool msk_recovery_is_stopped(MskRecovery *self);
 MskStop msk_recovery_why_stopped(MskRecovery *self);
 

@@ -16,6 +16,10 @@
 /* and by less than this where those of monitor, database and engine are seen to agree. */
 #define MSK_SYNCED_SKEW_US MSK_SECONDS(5)
 
+/* Between the attempts after the second, the pause doubles between these two. */
+#define MSK_FIRST_RETRY_US   MSK_SECONDS(120)
+#define MSK_LONGEST_RETRY_US MSK_SECONDS(3600)
+
 /* ---- an instance ----------------------------------------------------------------------------- */
 
 /* A monitor sees a QEMU process end before libvirt does, and a request that got no answer can
@@ -37,8 +41,6 @@
 #define MSK_FIRST_BACK_OFF_US   INT64_C(250000)
 #define MSK_LONGEST_BACK_OFF_US MSK_SECONDS(5)
 
-/* An instance that crashes sooner than this after each restart is in a crash loop. */
-#define MSK_CRASH_LOOP_US MSK_SECONDS(60)
 /* From the third restart on, the pause before a start doubles between these two. */
 #define MSK_FIRST_RESTART_PAUSE_US   MSK_SECONDS(1)
 #define MSK_LONGEST_RESTART_PAUSE_US MSK_SECONDS(300)
@@ -75,8 +77,8 @@
 /* A host of which Nova lists no service is given up sooner than hold_timeout: its name may be
  * wrong. */
 #define MSK_NO_SERVICE_US MSK_SECONDS(30)
-/* Nova needs a minute to show a host down, so a few seconds more do not matter. */
-#define MSK_FALSE_ALARM_POLL_US MSK_SECONDS(2)
+/* A returning host that is missing again waits this long for the list of its instances. */
+#define MSK_EMPTY_POLL_US MSK_SECONDS(2)
 /* The inventory queries each plain KVM host every two seconds; this allows for one missed turn. */
 #define MSK_PROBE_AGE_US MSK_SECONDS(5)
 /* A plain KVM host that was removed may be gone for good, and its tombstones stay until it answers.

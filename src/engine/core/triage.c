@@ -8,46 +8,37 @@
 
 #include "compute/compute.h"
 
-/* The event of the notifications that the engine stores itself; see
- * store/records/instance_records.h.
- */
+/* The event of the receipts that the engine stores for instances which have waited. */
 #define OWN           "RECOVERY"
 #define AFTER_BOOT    "START_AFTER_HOST_BOOT"
 #define AFTER_CRASH   "RESTART_AFTER_CRASH"
 #define AFTER_ERRORS  "RESTART_AFTER_IO_ERRORS"
 #define RESUME_PAUSED "RESUME_AFTER_IO_ERRORS"
 
-#define RECOVER(what, instead)                                                                     \
-    {                                                                                              \
-        .kind = MSK_TRIAGE_RECOVER_INSTANCE, .incident = (what), .notice = (instead)               \
-    }
-#define NOTE(what, of_host)                                                                        \
-    {                                                                                              \
-        .kind = MSK_TRIAGE_NOTE_INSTANCE, .notice = (what), .host_report = (of_host)               \
-    }
-
-/* The notifications about an instance that are acted upon. */
+/* The notifications about an instance that say something. Any other is only a sign of life. */
 static const struct {
     const char *event;
     const char *vir_domain_event;
-    MskTriage triage;
+    MskTriageKind kind;
+    MskDownNotice notice;
 } instance_events[] = {
-    {"LIFECYCLE", "STOPPED_FAILED", RECOVER(MSK_INCIDENT_DOWN, MSK_NOTICE_CRASHED)},
-    {"LIFECYCLE", "STOPPED_CRASHED", RECOVER(MSK_INCIDENT_DOWN, MSK_NOTICE_CRASHED)},
-    {"LIFECYCLE", "CRASHED_PANICKED", RECOVER(MSK_INCIDENT_DOWN, MSK_NOTICE_CRASHED)},
-    {"QEMU_GUEST_AGENT_ERROR", "STOPPED_FAILED", RECOVER(MSK_INCIDENT_IMPAIRED, MSK_NOTICE_NONE)},
-    {"IO_ERROR", MSK_VM_EVENT_HAD_IO_ERRORS,
-     RECOVER(MSK_INCIDENT_IMPAIRED, MSK_NOTICE_HAD_IO_ERRORS)},
-
-    {"LIFECYCLE", MSK_VM_EVENT_HOST_STOPPING, NOTE(MSK_NOTICE_HOST_STOPPING, MSK_REPORT_NONE)},
-    {"LIFECYCLE", MSK_VM_EVENT_HOST_BOOTED, NOTE(MSK_NOTICE_HOST_BOOTED, MSK_REPORT_BACK)},
-    {"IO_ERROR", MSK_VM_EVENT_STORAGE_FAILED, NOTE(MSK_NOTICE_STORAGE_FAILED, MSK_REPORT_NONE)},
-    {"IO_ERROR", MSK_VM_EVENT_STORAGE_RESTORED, NOTE(MSK_NOTICE_STORAGE_RESTORED, MSK_REPORT_NONE)},
-
-    {OWN, AFTER_BOOT, RECOVER(MSK_INCIDENT_HOST_BOOTED, MSK_NOTICE_HOST_BOOTED)},
-    {OWN, AFTER_CRASH, RECOVER(MSK_INCIDENT_DOWN, MSK_NOTICE_CRASHED)},
-    {OWN, AFTER_ERRORS, RECOVER(MSK_INCIDENT_IMPAIRED, MSK_NOTICE_NONE)},
-    {OWN, RESUME_PAUSED, {.kind = MSK_TRIAGE_RESUME_INSTANCE}},
+    {"LIFECYCLE", "STOPPED_FAILED", MSK_TRIAGE_RECOVER_INSTANCE, MSK_NOTICE_CRASHED},
+    {"LIFECYCLE", "STOPPED_CRASHED", MSK_TRIAGE_RECOVER_INSTANCE, MSK_NOTICE_CRASHED},
+    {"LIFECYCLE", "CRASHED_PANICKED", MSK_TRIAGE_RECOVER_INSTANCE, MSK_NOTICE_PANICKED},
+    {"QEMU_GUEST_AGENT_ERROR", "STOPPED_FAILED", MSK_TRIAGE_RECOVER_INSTANCE, MSK_NOTICE_HANGS},
+    {"IO_ERROR", MSK_VM_EVENT_HAD_IO_ERRORS, MSK_TRIAGE_RECOVER_INSTANCE, MSK_NOTICE_HAD_IO_ERRORS},
+    {"LIFECYCLE", MSK_VM_EVENT_HOST_STOPPING, MSK_TRIAGE_NOTE_INSTANCE, MSK_NOTICE_HOST_STOPPING},
+    {"LIFECYCLE", MSK_VM_EVENT_HOST_BOOTED, MSK_TRIAGE_NOTE_INSTANCE, MSK_NOTICE_HOST_BOOTED},
+    {"IO_ERROR", MSK_VM_EVENT_STORAGE_FAILED, MSK_TRIAGE_NOTE_INSTANCE, MSK_NOTICE_STORAGE_FAILED},
+    {"IO_ERROR", MSK_VM_EVENT_STORAGE_RESTORED, MSK_TRIAGE_NOTE_INSTANCE,
+     MSK_NOTICE_STORAGE_RESTORED},
+    {"LIFECYCLE", "STOPPED_DESTROYED", MSK_TRIAGE_END, MSK_NOTICE_STOPPED},
+    {"LIFECYCLE", "STOPPED_SHUTDOWN", MSK_TRIAGE_END, MSK_NOTICE_STOPPED},
+    /* These are noted only when an operator retries one whose record has come to rest. */
+    {OWN, AFTER_BOOT, MSK_TRIAGE_RECOVER_INSTANCE, MSK_NOTICE_LEFT_BEHIND},
+    {OWN, AFTER_CRASH, MSK_TRIAGE_RECOVER_INSTANCE, MSK_NOTICE_PANICKED},
+    {OWN, AFTER_ERRORS, MSK_TRIAGE_RECOVER_INSTANCE, MSK_NOTICE_HAD_IO_ERRORS},
+    {OWN, RESUME_PAUSED, MSK_TRIAGE_RECOVER_INSTANCE, MSK_NOTICE_STORAGE_RESTORED},
 };
 
 #define NO_PROCESSES "Processes are not recovered with compute_driver libvirt."
@@ -88,28 +79,29 @@ is_any_case(const char *text, const char *word)
 }
 
 static MskTriage
-triage_instance(const json_t *payload)
+triage_instance(const MskNotification *notification, const json_t *payload)
 {
     const char *event = text_of(payload, "event");
     const char *vir_domain_event = text_of(payload, "vir_domain_event");
-    const char *instance_uuid = text_of(payload, "instance_uuid");
+    MskTriage triage = end(MSK_NOTIFICATION_IGNORED, NULL, "its event asks for no recovery");
 
     for (size_t i = 0; i < G_N_ELEMENTS(instance_events); i++) {
         if (!is(event, instance_events[i].event) ||
             !is(vir_domain_event, instance_events[i].vir_domain_event)) {
             continue;
         }
-        if (instance_uuid == NULL) {
+        triage.instance_uuid = msk_notification_instance(notification);
+        if (triage.instance_uuid == NULL) {
             return end(MSK_NOTIFICATION_IGNORED, NULL, "the payload names no instance_uuid");
         }
-        MskTriage triage = instance_events[i].triage;
-
-        triage.instance_uuid = g_strdup(instance_uuid);
+        triage.kind = instance_events[i].kind;
+        triage.notice = instance_events[i].notice;
         triage.is_about_wait = triage.kind == MSK_TRIAGE_NOTE_INSTANCE || is(event, OWN) ||
                                triage.notice == MSK_NOTICE_HAD_IO_ERRORS;
-        return triage;
     }
-    return end(MSK_NOTIFICATION_IGNORED, NULL, "its event asks for no recovery");
+    triage.host_report = is(event, OWN) ? MSK_REPORT_NONE : MSK_REPORT_ALIVE;
+    triage.sign = triage.notice == MSK_NOTICE_HOST_BOOTED ? MSK_SIGN_BOOT : MSK_SIGN_MONITOR;
+    return triage;
 }
 
 static MskTriage
@@ -155,7 +147,8 @@ triage_host(const MskNotification *notification, const json_t *payload)
                                             end_of_second(notification->meta.created_at_us))};
     } else {
         triage = triage_started_or_stopped(event);
-        triage.host_report = is_any_case(event, "STARTED") ? MSK_REPORT_BACK : MSK_REPORT_NONE;
+        triage.host_report = is_any_case(event, "STARTED") ? MSK_REPORT_ALIVE : MSK_REPORT_NONE;
+        triage.sign = MSK_SIGN_CLUSTER;
     }
     return triage;
 }
@@ -197,11 +190,13 @@ msk_notification_triage(const MskNotification *notification, bool segment_enable
     if (!json_is_object(payload)) {
         triage = end(MSK_NOTIFICATION_IGNORED, NULL, "its payload is not a JSON object");
     } else if (is(notification->type, "VM")) {
-        triage = triage_instance(payload);
+        triage = triage_instance(notification, payload);
     } else if (is(notification->type, "COMPUTE_HOST")) {
         triage = triage_host(notification, payload);
     } else if (is(notification->type, "PROCESS")) {
         triage = triage_process(payload, has_services);
+        triage.host_report = MSK_REPORT_ALIVE;
+        triage.sign = MSK_SIGN_MONITOR;
     } else {
         triage = end(MSK_NOTIFICATION_IGNORED, NULL, "its type is not known");
     }
@@ -214,6 +209,7 @@ msk_need_payload(MskDownNeed need, const char *instance_uuid)
 {
     static const char *const names[] = {
         [MSK_NEED_RESUME] = RESUME_PAUSED,
+        [MSK_NEED_RESTART_AFTER_HANG] = AFTER_CRASH,
         [MSK_NEED_RESTART_AFTER_CRASH] = AFTER_CRASH,
         [MSK_NEED_RESTART_AFTER_ERRORS] = AFTER_ERRORS,
         [MSK_NEED_START_AFTER_BOOT] = AFTER_BOOT,
@@ -223,6 +219,21 @@ msk_need_payload(MskDownNeed need, const char *instance_uuid)
                                      instance_uuid, "vir_domain_event", names[need]);
 
     return json_dumps(payload, 0);
+}
+
+bool
+msk_triage_asks_for_recovery(const MskTriage *self)
+{
+    return self->kind != MSK_TRIAGE_END && self->kind != MSK_TRIAGE_NOTE_INSTANCE;
+}
+
+char *
+msk_triage_subject(const MskTriage *self, const char *host_uuid)
+{
+    g_autofree char *uuid =
+        g_ascii_strdown(self->instance_uuid != NULL ? self->instance_uuid : host_uuid, -1);
+
+    return g_strconcat(self->instance_uuid != NULL ? "instance " : "host ", uuid, NULL);
 }
 
 void
@@ -235,64 +246,4 @@ MskNotificationStatus
 msk_notification_end_status(MskNotificationStatus outcome, int64_t attempt)
 {
     return outcome == MSK_NOTIFICATION_ERROR && attempt > 1 ? MSK_NOTIFICATION_FAILED : outcome;
-}
-
-int64_t
-msk_notification_time(const MskNotification *self)
-{
-    return MIN(self->generated_time_us, self->meta.created_at_us);
-}
-
-bool
-msk_notification_is_of_instance(const MskNotification *self, const char *instance_uuid)
-{
-    json_t *payload = json_loads(self->payload, 0, NULL);
-    bool same = is(self->type, "VM") && is(text_of(payload, "instance_uuid"), instance_uuid);
-
-    json_decref(payload);
-    return same;
-}
-
-static bool
-is_lifecycle_event(const MskNotification *self, const char *const *details)
-{
-    json_auto_t *payload = json_loads(self->payload, 0, NULL);
-    const char *detail = text_of(payload, "vir_domain_event");
-
-    return is(text_of(payload, "event"), "LIFECYCLE") && detail != NULL &&
-           g_strv_contains(details, detail);
-}
-
-bool
-msk_notification_tells_of_stop(const MskNotification *self)
-{
-    static const char *const details[] = {"STOPPED_DESTROYED", "STOPPED_SHUTDOWN", NULL};
-
-    return is_lifecycle_event(self, details);
-}
-
-bool
-msk_notification_tells_of_death(const MskNotification *self)
-{
-    static const char *const details[] = {"STOPPED_FAILED", "STOPPED_CRASHED",
-                                          MSK_VM_EVENT_HOST_BOOTED, NULL};
-
-    return is_lifecycle_event(self, details);
-}
-
-bool
-msk_flow_started_instance_since(const MskFlowProgress *flow, int64_t since_us)
-{
-    for (unsigned i = 0; i < flow->tasks->len; i++) {
-        const MskTaskProgress *task = g_ptr_array_index(flow->tasks, i);
-
-        if (is(task->name, "StartInstanceTask") && task->state == MSK_PROGRESS_SUCCESS &&
-            task->details->len > 0) {
-            const MskProgressDetail *last =
-                g_ptr_array_index(task->details, task->details->len - 1);
-
-            return last->timestamp_us > since_us;
-        }
-    }
-    return false;
 }

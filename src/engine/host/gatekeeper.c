@@ -2,162 +2,114 @@
 #include "engine/host/gatekeeper.h"
 
 #include "engine/core/engine_metrics.h"
+#include "engine/core/records.h"
 #include "engine/core/time_limits.h"
 #include "engine/host/gates.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/host_fencing.h"
-#include "engine/host/host_update.h"
+#include "engine/host/life_check.h"
+#include "engine/host/next_step.h"
 
 typedef struct {
     MskEvacuation *evacuation;
     MskRecovery *recovery;
-    const MskHostBackend *backend;
     MskHostView view;
-    MskLife life;
+    MskLifeCheck check;
 
-    /* Times on msk_now_us(). */
-    int64_t reported_us;   /* of the last notification, by the database's clock, */
-    int64_t watched_us;    /* and since when signs of life contradict it */
-    int64_t patient_us;    /* since when hold_timeout counts */
     const MskGate *holder; /* (nullable) the gate that is closed */
-    int64_t noted_us;      /* when its reason was last stored */
+    MskMonoTime noted_at;  /* when its reason was last stored */
+    MskMonoTime patient_since;
 
     MskDevices devices;
-    int64_t devices_read_us;
-    MskProof proof;        /* of the engine's own fencing */
+    MskMonoTime devices_read_at;
     char *fencing_failure; /* (nullable) */
-    int64_t fencing_ended_us;
+    MskMonoTime fencing_ended_at;
 } Keeper;
 
-static const MskHostSettings *
-settings_of(const Keeper *self)
+static int64_t
+elapsed_us(MskMonoTime since)
 {
-    return &self->evacuation->settings;
+    return msk_now_us() - since.mono_us;
 }
 
-/* @time_us: on msk_now_us(), or 0. */
-static int64_t
-to_database_time(const Keeper *self, int64_t time_us)
+static MskMonoTime
+now(void)
 {
-    return time_us != 0 ? self->view.now_us - (self->view.seen_us - time_us) : 0;
+    return (MskMonoTime){msk_now_us()};
 }
 
 /* ---- the facts --------------------------------------------------------------------------- */
 
 static bool
-is_report_fresh(const Keeper *self)
+check_life(Keeper *self, int64_t max_age_us)
 {
-    return self->view.now_us - self->view.status->reported_us < MSK_PROOF_FRESH_US;
+    MskRecovery *recovery = self->recovery;
+
+    return MSK_RECOVERY_RETRY(recovery, msk_check_life, recovery->context, &recovery->ref,
+                              recovery->host, &self->evacuation->settings, max_age_us, &self->view,
+                              &self->check) == MSK_STORE_DONE;
 }
 
-static MskProof
-latest_proof(const Keeper *self)
+static MskGateFacts
+facts_of(const Keeper *self)
 {
-    MskProof stored = msk_host_proof(self->view.status);
+    const MskRecoveryContext *context = self->recovery->context;
+    const MskHostRecord *record = self->view.status;
+    MskProof proof = msk_host_proof(record);
 
-    return self->proof.when_us > stored.when_us ? self->proof : stored;
+    return (MskGateFacts){
+        .settings = &self->evacuation->settings,
+        .view = &self->view,
+        .proof = msk_proof_holds(&proof, 0, self->view.now.us) ? proof : (MskProof){0},
+        .may_be_dumping = proof.kind == MSK_PROOF_CRASH_DUMP,
+        .heartbeat_us = context->host_backend->heartbeat_us,
+        .life = self->check.life,
+        .is_report_fresh = msk_is_later(record->evidence.fresh_until, self->view.now),
+        .devices = elapsed_us(self->devices_read_at) > MSK_DEVICES_AGE_US ? MSK_DEVICES_UNREAD
+                                                                          : self->devices,
+        .fencing_failure = self->fencing_failure,
+        .is_fencing_due = elapsed_us(self->fencing_ended_at) >= MSK_FENCE_AGAIN_US,
+        .falls_back = context->settings->fence_fallback,
+    };
 }
 
-static int64_t
-last_alive_us(const Keeper *self)
-{
-    return MAX(self->view.status->alive_us, to_database_time(self, self->life.alive_after_us));
-}
-
-static MskProof
-proof_that_holds(const Keeper *self)
-{
-    MskProof latest = latest_proof(self);
-
-    return msk_proof_holds(&latest, last_alive_us(self), self->view.now_us) ? latest
-                                                                            : (MskProof){0};
-}
-
-static bool
-may_be_dumping(const Keeper *self)
-{
-    MskProof latest = latest_proof(self);
-
-    return latest.kind == MSK_PROOF_CRASH_DUMP && latest.when_us > last_alive_us(self);
-}
-
-static bool
-has_fresh_proof(const Keeper *self)
-{
-    MskProof proof = proof_that_holds(self);
-
-    return proof.kind != MSK_PROOF_NONE && msk_proof_is_fresh(&proof, self->view.now_us);
-}
-
-static void
-read_life(Keeper *self, int64_t max_age_us)
-{
-    self->life =
-        self->backend->liveness(self->recovery->context, self->evacuation->host, max_age_us);
-}
-
-/* A host that comes with fresh proof is evacuated without another question. */
+/* A host that comes with fresh proof is evacuated without another question. One that is held gets a
+ * check as soon as its record has a new loss, so that the next heartbeat is known to be later. */
 static bool
 read_facts(Keeper *self)
 {
     if (!msk_evacuation_read_view(self->evacuation, &self->view)) {
         return false;
     }
-    if (self->view.status != NULL && (self->holder != NULL || !has_fresh_proof(self))) {
-        read_life(self, self->holder != NULL ? self->holder->life_poll_us : MSK_GATE_POLL_US);
-        if (!msk_evacuation_read_view(self->evacuation, &self->view)) { /* that took time */
-            return false;
+    if (self->view.status == NULL) {
+        return true;
+    }
+    MskProof proof = msk_host_proof(self->view.status);
+
+    if (self->holder == NULL) {
+        return (proof.kind != MSK_PROOF_NONE && msk_proof_is_fresh(&proof, self->view.now.us)) ||
+               check_life(self, MSK_GATE_POLL_US);
+    }
+    bool is_new_loss = self->view.watched_since.mono_us != self->check.watched_since.mono_us;
+
+    return check_life(self, is_new_loss ? elapsed_us(self->view.watched_since)
+                                        : self->holder->life_poll_us);
+}
+
+/* Returns: (nullable) the first gate that is not open. */
+static const MskGate *
+ask_gates(const Keeper *self, MskGateAnswer *ret)
+{
+    MskGateFacts facts = facts_of(self);
+
+    for (size_t i = 0; i < msk_n_gates; i++) {
+        *ret = msk_gates[i].check(&facts);
+        if (ret->position != MSK_GATE_OPEN) {
+            return &msk_gates[i];
         }
+        msk_gate_answer_clear(ret);
     }
-    if (self->view.status != NULL && self->view.status->reported_us != self->reported_us) {
-        self->watched_us = self->reported_us != 0 ? msk_now_us() : self->watched_us;
-        self->reported_us = self->view.status->reported_us;
-    }
-    if (msk_now_us() - self->devices_read_us > MSK_DEVICES_AGE_US) {
-        self->devices = MSK_DEVICES_UNREAD;
-    }
-    return true;
-}
-
-static MskGateFacts
-facts_of(const Keeper *self)
-{
-    return (MskGateFacts){
-        .settings = settings_of(self),
-        .view = &self->view,
-        .proof = proof_that_holds(self),
-        .may_be_dumping = may_be_dumping(self),
-        .heartbeat_us = self->backend->heartbeat_us,
-        .life = self->life,
-        .is_report_fresh = is_report_fresh(self),
-        .devices = self->devices,
-        .fencing_failure = self->fencing_failure,
-        .is_fencing_due = msk_now_us() - self->fencing_ended_us >= MSK_FENCE_AGAIN_US,
-        .falls_back = self->recovery->context->settings->fence_fallback,
-    };
-}
-
-static bool
-has_given_sign(const Keeper *self)
-{
-    return self->life.alive_after_us >= self->watched_us && self->life.signs != MSK_SIGNS_STOPPED &&
-           self->life.verdict != MSK_LIFE_DEAD && self->life.verdict != MSK_LIFE_UNREACHABLE &&
-           !has_fresh_proof(self);
-}
-
-static bool
-has_monitor_seen_it_back(const Keeper *self, const MskHostRecord *status)
-{
-    return status->alive_us > self->reported_us;
-}
-
-/* Right after its notification a host may still be shutting down, or be cut off from its cluster
- * only. It is fenced then, although it gives signs of life. */
-static bool
-is_alive(const Keeper *self)
-{
-    return has_given_sign(self) &&
-           (!is_report_fresh(self) || has_monitor_seen_it_back(self, self->view.status));
+    return NULL;
 }
 
 /* ---- a closed gate ----------------------------------------------------------------------- */
@@ -171,56 +123,65 @@ set_holder(Keeper *self, const MskGate *gate)
 }
 
 typedef struct {
-    const Keeper *keeper;
+    const MskGate *gate;
     const MskGateAnswer *answer;
 } Hold;
 
 static bool
-store_hold(MskHostChange *change, void *data)
+store_hold(MskRecordChange *change, void *data)
 {
     const Hold *hold = data;
-    const MskGate *gate = hold->keeper->holder;
-    MskHostRecord *status = change->status;
+    MskHostRecord *record = change->host;
 
-    if (gate == msk_gate_find("fencing")) {
+    if (!msk_host_state_is_failed(record->state) || record->wish.maintenance) {
+        return false;
+    }
+    if (hold->gate == msk_gate_find("fencing")) {
         (void) msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, "nothing proves yet that it is off");
     }
-    if (gate == msk_gate_find("storm") && status->release == MSK_RELEASE_NONE) {
-        status->release = MSK_RELEASE_REQUIRED;
+    if (hold->gate == msk_gate_find("storm")) {
+        record->evidence.is_in_storm = true;
     }
-    msk_host_add_proof(status, &hold->keeper->proof);
-    msk_host_record_wait(status, gate->name, hold->answer->reason, hold->answer->until_us);
+    msk_host_record_wait(record, hold->gate->name, hold->answer->reason, hold->answer->until);
     return true;
 }
 
-/* A hold is recorded as an event once. The reason in the host's status is updated at a limited
+/* A hold is recorded as an event once. The reason in the host's record is updated at a limited
  * rate, because in a storm every further failure changes the reason of all held hosts. */
 static bool
 note_hold(Keeper *self, const MskGate *gate, const MskGateAnswer *answer)
 {
-    const MskHostRecord *status = self->view.status;
+    const MskHostRecord *record = self->view.status;
 
     if (gate != self->holder) {
         set_holder(self, gate);
         msk_recovery_event(self->recovery, MSK_EVENT_GATE_HELD,
                            MSK_DETAILS("gate", gate->name, "reason", answer->reason));
-    } else if (status->waits_for != NULL && (g_strcmp0(status->wait_reason, answer->reason) == 0 ||
-                                             msk_now_us() - self->noted_us < MSK_HOLD_NOTE_US)) {
+    } else if (record->waits_for != NULL && (g_strcmp0(record->wait_reason, answer->reason) == 0 ||
+                                             elapsed_us(self->noted_at) < MSK_HOLD_NOTE_US)) {
         return true;
     }
-    self->noted_us = msk_now_us();
-    return msk_host_update(self->recovery, store_hold, &(Hold){self, answer}, NULL);
+    self->noted_at = now();
+    return msk_recovery_change(self->recovery, store_hold, &(Hold){gate, answer}, NULL);
 }
 
 static bool
 is_out_of_patience(const Keeper *self)
 {
-    int64_t limit_us = settings_of(self)->hold_timeout_us;
+    int64_t limit_us = self->evacuation->settings.hold_timeout_us;
 
-    if (self->life.verdict == MSK_LIFE_NO_SERVICE) {
+    if (self->check.life.verdict == MSK_LIFE_NO_SERVICE) {
         limit_us = MIN(limit_us, MSK_NO_SERVICE_US);
     }
-    return msk_now_us() - self->patient_us >= limit_us;
+    return elapsed_us(self->patient_since) >= limit_us;
+}
+
+/* A host that still answers when the engine gives up fencing it is not shutting down. */
+static bool
+end_freshness(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    change->host->evidence.fresh_until = (MskRecordTime){0};
+    return true;
 }
 
 static MskOutcome
@@ -242,14 +203,28 @@ read_devices(Keeper *self)
     MskFencePlan *plan = msk_host_fence_plan(self->recovery, &error);
 
     self->devices = plan != NULL || error != NULL ? MSK_DEVICES_SOME : MSK_DEVICES_NONE;
-    self->devices_read_us = msk_now_us();
+    self->devices_read_at = now();
     if (error != NULL) {
         g_free(self->fencing_failure);
         self->fencing_failure = g_strdup_printf("Host '%s' cannot be fenced: %s",
                                                 self->evacuation->host, error->message);
-        self->fencing_ended_us = msk_now_us();
+        self->fencing_ended_at = now();
     }
     return plan;
+}
+
+static bool
+store_proof(MskRecordChange *change, void *data)
+{
+    MskProof *proof = data;
+
+    proof->when_us = change->now.us;
+    msk_liveness_add_proof(change->host, proof);
+    /* Its monitor may have reported it back just before it lost its power. */
+    if (!change->host->wish.maintenance) {
+        (void) msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, "it was fenced");
+    }
+    return true;
 }
 
 static bool
@@ -263,46 +238,55 @@ fence(Keeper *self)
     if (self->fencing_failure == NULL) {
         msk_recovery_event(self->recovery, MSK_EVENT_FENCING, NULL);
         set_holder(self, NULL); /* so that a failure is told */
-        if (!msk_host_input(self->recovery, MSK_INPUT_NEEDS_PROOF,
-                            "its fence agents are running")) {
-            return false;
-        }
     }
     g_clear_pointer(&self->fencing_failure, g_free);
-    self->proof =
-        msk_host_fence(self->evacuation, plan, self->view.status->proof_us, &self->fencing_failure);
-    self->fencing_ended_us = msk_now_us();
-    self->proof.when_us =
-        self->proof.kind != MSK_PROOF_NONE ? to_database_time(self, self->fencing_ended_us) : 0;
-    return !msk_recovery_is_stopped(self->recovery);
+    MskProof proof = msk_host_fence(self->evacuation, plan, self->view.status->evidence.proof_at,
+                                    &self->fencing_failure);
+
+    self->fencing_ended_at = now();
+    if (proof.kind == MSK_PROOF_NONE) {
+        return msk_recovery_pause(self->recovery,
+                                  self->fencing_failure == NULL ? MSK_HOST_TABLE_AGE_US : 0);
+    }
+    set_holder(self, NULL);
+    return msk_recovery_change(self->recovery, store_proof, &proof, NULL);
 }
 
 /* ---- all gates are open ------------------------------------------------------------------ */
 
 typedef struct {
-    const MskProof *proof;
+    const MskHostRecord *seen;
     const char *cause;
+    bool is_stored;
 } Opening;
 
+/* The gates have judged a copy of the record, so any sign of life since then counts. */
 static bool
-store_opening(MskHostChange *change, void *data)
+store_opening(MskRecordChange *change, void *data)
 {
-    const Opening *opening = data;
+    Opening *opening = data;
+    MskHostRecord *record = change->host;
 
-    (void) msk_host_apply(change, MSK_INPUT_OFF, opening->cause); /* a later attempt is there */
-    msk_host_record_wait(change->status, NULL, NULL, 0);
-    msk_host_add_proof(change->status, opening->proof);
-    change->status->off_us = change->now_us;
-    return true;
+    opening->is_stored = !msk_host_is_alive(record) && !record->wish.maintenance &&
+                         !record->wish.is_cancelled && record->state == opening->seen->state &&
+                         record->evidence.alive_at.us == opening->seen->evidence.alive_at.us;
+    if (opening->is_stored) {
+        (void) msk_host_apply(change, MSK_INPUT_OFF, opening->cause); /* a later attempt is there */
+        msk_host_record_wait(record, NULL, NULL, (MskWallTime){0});
+        record->evidence.off_at = change->now;
+    }
+    return opening->is_stored;
 }
 
+/* Returns: RETRY_LATER if the record has changed meanwhile. */
 static MskOutcome
-pass(Keeper *self, const MskGateFacts *facts)
+pass(Keeper *self)
 {
+    MskGateFacts facts = facts_of(self);
     g_autofree char *cause = NULL;
 
     for (size_t i = 0; i < msk_n_gates; i++) {
-        g_auto(MskGateAnswer) answer = msk_gates[i].check(facts);
+        g_auto(MskGateAnswer) answer = msk_gates[i].check(&facts);
 
         if (answer.reason != NULL) {
             msk_recovery_event(self->recovery, MSK_EVENT_GATE_OPEN,
@@ -311,139 +295,71 @@ pass(Keeper *self, const MskGateFacts *facts)
             cause = g_steal_pointer(&answer.reason);
         }
     }
+    Opening opening = {self->view.status, cause, facts.settings->dry_run};
+
     msk_evacuation_set_off(self->evacuation, msk_now_us());
-    return settings_of(self)->dry_run || msk_host_update(self->recovery, store_opening,
-                                                         &(Opening){&facts->proof, cause}, NULL)
-               ? MSK_DONE
-               : MSK_STOPPED;
+    if (!facts.settings->dry_run &&
+        !msk_recovery_change(self->recovery, store_opening, &opening, NULL)) {
+        return MSK_STOPPED;
+    }
+    msk_host_table_expire(self->recovery->context->hosts);
+    return opening.is_stored ? MSK_DONE : MSK_RETRY_LATER;
 }
 
-/* Returns: (nullable) the first gate that is not open. */
-static const MskGate *
-ask_gates(const MskGateFacts *facts, MskGateAnswer *ret)
-{
-    for (size_t i = 0; i < msk_n_gates; i++) {
-        *ret = msk_gates[i].check(facts);
-        if (ret->position != MSK_GATE_OPEN) {
-            return &msk_gates[i];
-        }
-        msk_gate_answer_clear(ret);
-    }
-    return NULL;
-}
+/* ---- the loop ---------------------------------------------------------------------------- */
 
 static MskOutcome
 wait_at_gates(Keeper *self)
 {
-    bool goes_on = true;
+    bool is_rechecked = false;
 
-    while (goes_on && read_facts(self)) {
-        if (self->view.status == NULL || is_alive(self)) {
+    for (bool goes_on = true; goes_on && read_facts(self);) {
+        const MskHostRecord *record = self->view.status;
+
+        if (record == NULL || record->evidence.absence != MSK_ABSENCE_FAILED) {
             return MSK_HOST_ALIVE;
         }
-        MskGateFacts facts = facts_of(self);
-        g_auto(MskGateAnswer) answer = {0};
-        const MskGate *gate = ask_gates(&facts, &answer);
+        const MskHostFacts facts = {record, &self->evacuation->settings, self->view.now, true};
+        MskHostStep next = msk_host_next_step(&facts);
 
-        if (gate == NULL) {
-            return pass(self, &facts);
+        if (next.action != MSK_HOST_RECOVER) {
+            msk_recovery_hold(self->recovery,
+                              next.text != NULL ? next.text : "its record has changed");
+            break;
         }
-        if (answer.position == MSK_GATE_NEEDS_DEVICES) {
+        g_auto(MskGateAnswer) answer = {0};
+        const MskGate *gate = ask_gates(self, &answer);
+        bool is_dangerous = gate == NULL || answer.position == MSK_GATE_NEEDS_FENCING;
+
+        /* While it was held, its signs of life were read only now and then. */
+        if (is_dangerous && self->holder != NULL && !is_rechecked) {
+            goes_on = check_life(self, 0);
+            is_rechecked = true;
+            continue;
+        }
+        if (gate == NULL) {
+            MskOutcome outcome = pass(self);
+
+            if (outcome != MSK_RETRY_LATER) {
+                return outcome;
+            }
+        } else if (answer.position == MSK_GATE_NEEDS_DEVICES) {
             msk_fence_plan_free(read_devices(self));
         } else if (answer.position == MSK_GATE_NEEDS_FENCING) {
             goes_on = fence(self);
         } else if (!note_hold(self, gate, &answer)) {
             break;
-        } else if (gate->gives_up && is_out_of_patience(self)) {
-            return has_given_sign(self) ? MSK_HOST_ALIVE : give_up(self, gate, &answer);
-        } else {
+        } else if (!gate->gives_up || !is_out_of_patience(self)) {
             goes_on = msk_recovery_pause(self->recovery, MSK_GATE_POLL_US);
-            self->patient_us = gate->gives_up ? self->patient_us : msk_now_us();
+            self->patient_since = gate->gives_up ? self->patient_since : now();
+        } else if (msk_life_check_has_sign(&self->check) && record->evidence.fresh_until.us != 0) {
+            goes_on = msk_recovery_change(self->recovery, end_freshness, NULL, NULL);
+        } else {
+            return give_up(self, gate, &answer);
         }
+        is_rechecked = false;
     }
     return MSK_STOPPED;
-}
-
-/* ---- a false alarm ----------------------------------------------------------------------- */
-
-static bool
-store_suspicion(MskHostChange *change, void *data)
-{
-    (void) msk_host_apply(change, MSK_INPUT_REPORTED, "its heartbeats have stopped after all");
-    msk_host_adopt(change->status, data);
-    return true;
-}
-
-/*
- * A monitor reports a host only once, until it has seen the host in its cluster again. So if the
- * host dies before that, no second notification comes, and this recovery has to notice by itself.
- * That takes a backend with heartbeats.
- *
- * Returns: RETRY_LATER when the host is suspect again.
- */
-static MskOutcome
-watch_after_false_alarm(Keeper *self, const MskHostRecord *status)
-{
-    if (self->backend->heartbeat_us == 0 || self->recovery->claim->attempt > 1 ||
-        status->state == MSK_HOST_RETURNING) {
-        return MSK_HOST_ALIVE;
-    }
-    while (!is_out_of_patience(self)) {
-        g_autoptr(MskHostRecord) now = NULL;
-
-        if (MSK_RECOVERY_STORE(self->recovery, msk_store_host_record, self->recovery->host->uuid,
-                               &now) != MSK_STORE_DONE ||
-            now == NULL) {
-            return MSK_STOPPED;
-        }
-        read_life(self, MSK_FALSE_ALARM_POLL_US);
-        if (msk_host_state_is_failed(now->state) || self->life.verdict == MSK_LIFE_DEAD) {
-            return msk_host_update(self->recovery, store_suspicion, self->recovery, NULL)
-                       ? MSK_RETRY_LATER
-                       : MSK_STOPPED;
-        }
-        if (has_monitor_seen_it_back(self, now)) {
-            break;
-        }
-        if (!msk_recovery_pause(self->recovery, MSK_FALSE_ALARM_POLL_US)) {
-            return MSK_STOPPED;
-        }
-    }
-    return MSK_HOST_ALIVE;
-}
-
-static bool
-store_sign_of_life(MskHostChange *change, void *data)
-{
-    const Keeper *self = data;
-
-    /* A proof that has come meanwhile is not thrown away. */
-    return change->status->proof_us <= to_database_time(self, self->life.alive_after_us) &&
-           msk_host_apply(change, MSK_INPUT_ALIVE, "it gives signs of life");
-}
-
-static MskOutcome
-decide(Keeper *self)
-{
-    for (;;) {
-        g_autoptr(MskHostRecord) status = NULL;
-        MskOutcome outcome = wait_at_gates(self);
-
-        set_holder(self, NULL);
-        if (outcome != MSK_HOST_ALIVE) {
-            return outcome;
-        }
-        if (!msk_host_update(self->recovery, store_sign_of_life, self, &status)) {
-            return MSK_STOPPED;
-        }
-        if (!msk_host_state_is_failed(status->state)) {
-            outcome = watch_after_false_alarm(self, status);
-            if (outcome != MSK_RETRY_LATER) {
-                return outcome;
-            }
-        }
-        self->watched_us = self->patient_us = msk_now_us();
-    }
 }
 
 MskOutcome
@@ -451,12 +367,11 @@ msk_wait_at_gates(MskEvacuation *evacuation)
 {
     Keeper self = {.evacuation = evacuation,
                    .recovery = evacuation->recovery,
-                   .backend = evacuation->recovery->context->host_backend,
-                   .life = {.reason = "it was not asked yet"},
-                   .watched_us = msk_now_us(),
-                   .patient_us = msk_now_us()};
-    MskOutcome outcome = decide(&self);
+                   .check = {.life = {.reason = "it was not asked yet"}},
+                   .patient_since = now()};
+    MskOutcome outcome = wait_at_gates(&self);
 
+    set_holder(&self, NULL);
     msk_host_view_clear(&self.view);
     g_free(self.fencing_failure);
     return outcome;

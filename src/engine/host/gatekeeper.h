@@ -9,8 +9,8 @@
 /**
  * msk_wait_at_gates: Blocks.
  *
- * Returns: DONE: the host is off and evacuating, or this is a dry run. HOST_ALIVE: it has given a
- *   sign of life, and its state says so. RETRY_LATER: a gate has stayed closed, and the recovery
+ * Returns: DONE: the host is off and evacuating, or this is a dry run. HOST_ALIVE: its record no
+ *   longer says that it has failed. RETRY_LATER: a gate has stayed closed, and the recovery
  *   has ended. STOPPED.
  */
 MskOutcome msk_wait_at_gates(MskEvacuation *evacuation);

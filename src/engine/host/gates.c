@@ -16,7 +16,7 @@ msk_gate_answer_clear(MskGateAnswer *self)
 }
 
 static MskGateAnswer G_GNUC_PRINTF(3, 4)
-    answer(MskGatePosition position, int64_t until_us, const char *format, ...)
+    answer(MskGatePosition position, int64_t until_wall_us, const char *format, ...)
 {
     va_list arguments;
 
@@ -24,7 +24,7 @@ static MskGateAnswer G_GNUC_PRINTF(3, 4)
     char *reason = g_strdup_vprintf(format, arguments);
 
     va_end(arguments);
-    return (MskGateAnswer){position, reason, until_us};
+    return (MskGateAnswer){position, reason, {until_wall_us}};
 }
 
 static const char *
@@ -40,8 +40,9 @@ check_paused(const MskGateFacts *facts)
 {
     const MskHostView *view = facts->view;
 
-    return view->pause != NULL ? answer(MSK_GATE_CLOSED, view->paused_until_us, "%s", view->pause)
-                               : quietly_open;
+    return view->pause != NULL
+               ? answer(MSK_GATE_CLOSED, view->paused_until.wall_us, "%s", view->pause)
+               : quietly_open;
 }
 
 static MskGateAnswer
@@ -61,28 +62,29 @@ check_armed(const MskGateFacts *facts)
 static bool
 is_past_limits(const MskHostRecord *status)
 {
-    return status->state != MSK_HOST_SUSPECT || status->release == MSK_RELEASE_GRANTED;
+    return status->state != MSK_HOST_SUSPECT || status->wish.is_released;
 }
 
 static MskGateAnswer
 check_storm(const MskGateFacts *facts)
 {
     const MskHostView *view = facts->view;
-    bool in_segment = view->segment.storm_until_us >= view->all.storm_until_us;
+    bool in_segment = !msk_is_later(view->all.storm_until, view->segment.storm_until);
     const MskFailureCount *count = in_segment ? &view->segment : &view->all;
+    int64_t until_us = msk_to_wall(count->storm_until, view->status->ahead_us).wall_us;
     bool needs_release = facts->settings->storm_needs_release;
 
     if (is_past_limits(view->status) || facts->proof.kind == MSK_PROOF_CONFIRMED) {
         return quietly_open;
     }
-    if (count->storm_until_us == 0) {
-        return needs_release && view->status->release == MSK_RELEASE_REQUIRED
+    if (until_us == 0) {
+        return needs_release && (view->is_in_storm || view->status->evidence.is_in_storm)
                    ? answer(MSK_GATE_CLOSED, 0,
                             "the host failed together with many others, and [host_failure] "
                             "storm_needs_release holds it until an operator releases it")
                    : quietly_open;
     }
-    g_autofree char *until = msk_datetime_format_sql(count->storm_until_us);
+    g_autofree char *until = msk_datetime_format_sql(until_us);
     g_autofree char *end =
         needs_release ? g_strdup("The gate stays closed until an operator releases the host")
                       : g_strdup_printf("The gate opens by itself at %.19s UTC; hosts that are "
@@ -90,7 +92,7 @@ check_storm(const MskGateFacts *facts)
                                         until);
 
     return answer(
-        MSK_GATE_CLOSED, needs_release ? 0 : count->storm_until_us,
+        MSK_GATE_CLOSED, needs_release ? 0 : until_us,
         "%u of %u hosts of %s failed within [host_failure] storm_window, more than %u "
         "%%, which suggests a network fault. %s",
         count->n_failed, count->n_hosts, in_segment ? "the failover segment" : "all segments",
@@ -106,7 +108,10 @@ check_rate(const MskGateFacts *facts)
     if (is_past_limits(view->status) || limit == 0 || view->n_ahead < limit) {
         return quietly_open;
     }
-    return answer(MSK_GATE_CLOSED, view->n_ahead == limit ? view->rate_free_us : 0,
+    return answer(MSK_GATE_CLOSED,
+                  view->n_ahead == limit
+                      ? msk_to_wall(view->rate_free_at, view->status->ahead_us).wall_us
+                      : 0,
                   "%u other hosts were evacuated within [host_failure] storm_window or come first, "
                   "and rate_limit is %u",
                   view->n_ahead, limit);
@@ -136,7 +141,7 @@ static bool
 has_fresh_proof(const MskGateFacts *facts)
 {
     return facts->proof.kind != MSK_PROOF_NONE &&
-           msk_proof_is_fresh(&facts->proof, facts->view->now_us);
+           msk_proof_is_fresh(&facts->proof, facts->view->now.us);
 }
 
 static bool
@@ -202,6 +207,11 @@ check_fencing(const MskGateFacts *facts)
 {
     bool has_heartbeats = facts->heartbeat_us > 0;
 
+    if (facts->life.is_undecided) {
+        return answer(MSK_GATE_CLOSED, 0,
+                      "the compute service of host '%s' has changed, which may be a heartbeat",
+                      host_of(facts));
+    }
     if (has_fresh_proof(facts)) {
         return open_by_proof(facts);
     }
@@ -234,14 +244,14 @@ check_fencing(const MskGateFacts *facts)
     return (MskGateAnswer){.position = MSK_GATE_NEEDS_FENCING};
 }
 
-/* A monitor reports a boot before nova-compute has sent its first heartbeat. */
+/* Its own monitors can be heard while its nova-compute is not. */
 static bool
 has_just_come_back(const MskGateFacts *facts)
 {
-    const MskHostRecord *status = facts->view->status;
+    const MskHostEvidence *evidence = &facts->view->status->evidence;
 
-    return status->alive_us > status->reported_us &&
-           facts->view->now_us - status->alive_us < facts->settings->heartbeat_age_us;
+    return msk_is_later(evidence->alive_at, evidence->missing_since) &&
+           msk_age_us(evidence->alive_at, facts->view->now) < facts->settings->heartbeat_age_us;
 }
 
 static MskGateAnswer

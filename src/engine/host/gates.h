@@ -43,8 +43,8 @@ typedef enum {
 
 typedef struct {
     MskGatePosition position;
-    char *reason;     /* (owned) for people; NULL for an open gate with nothing to tell */
-    int64_t until_us; /* when it opens by itself, by the database's clock; 0: not known */
+    char *reason;      /* (owned) for people; NULL for an open gate with nothing to tell */
+    MskWallTime until; /* when it opens by itself; 0: not known */
 } MskGateAnswer;
 
 void msk_gate_answer_clear(MskGateAnswer *self);

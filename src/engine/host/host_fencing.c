@@ -4,6 +4,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "base/error.h"
+#include "engine/core/permit.h"
 #include "engine/core/time_limits.h"
 #include "fence/fence_file.h"
 #include "fence/fence_host.h"
@@ -16,7 +18,7 @@ typedef struct {
     MskEvacuation *evacuation;
     MskFenceRequest request;
     MskHostView view;
-    int64_t known_proof_us; /* of the proof that the host had before */
+    MskRecordTime known_proof; /* of the proof that the host had before */
     _Atomic bool is_cancelled;
     MskProof proof;
     GError *error;
@@ -53,12 +55,11 @@ wait_for_next_run(int64_t delay_us, void *data)
     Fencing *self = data;
     MskRecovery *recovery = self->evacuation->recovery;
     int64_t until_us = msk_now_us() + delay_us;
-    MskComputeCall unused;
 
     while (!self->is_cancelled && msk_now_us() < until_us &&
            msk_recovery_pause(recovery, MIN(until_us - msk_now_us(), MSK_HOST_TABLE_AGE_US))) {
     }
-    return !self->is_cancelled && msk_recovery_may_change(recovery, &unused);
+    return !self->is_cancelled && !msk_recovery_is_stopped(recovery);
 }
 
 static void
@@ -75,7 +76,7 @@ run_agents(void *data, G_GNUC_UNUSED unsigned i)
 {
     Fencing *self = data;
 
-    if (!msk_fence_host(&self->request, &self->proof, &self->error)) {
+    if (!msk_act_fence(self->evacuation->recovery, &self->request, &self->proof, &self->error)) {
         self->proof = (MskProof){0};
     }
 }
@@ -89,18 +90,20 @@ cancel_if_pointless(void *data)
 
     (void) msk_host_table_view(evacuation->recovery->context->hosts, evacuation->recovery->host,
                                &evacuation->settings, &self->view, NULL); /* else the last counts */
-    if (msk_recovery_is_stopped(evacuation->recovery) || view->pause != NULL ||
-        (view->status != NULL && view->status->proof_us > self->known_proof_us)) {
+    if (msk_recovery_is_stopped(evacuation->recovery) ||
+        (view->now.us != 0 &&
+         (msk_evacuation_rule(evacuation, view, MSK_FOR_FENCING).kind != MSK_ALLOWED ||
+          msk_is_later(view->status->evidence.proof_at, self->known_proof)))) {
         self->is_cancelled = true;
         (void) eventfd_write(self->request.cancel_fd, 1); /* else the agent runs to its limit */
     }
 }
 
 MskProof
-msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, int64_t known_proof_us,
+msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, MskRecordTime known_proof,
                char **ret_failure)
 {
-    Fencing self = {.evacuation = evacuation, .known_proof_us = known_proof_us};
+    Fencing self = {.evacuation = evacuation, .known_proof = known_proof};
 
     self.request = (MskFenceRequest){
         .plan = plan,
@@ -112,7 +115,7 @@ msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, int64_t know
         .data = &self,
     };
     msk_recovery_each(evacuation->recovery, 1, 1, run_agents, cancel_if_pointless, &self);
-    if (self.error != NULL && !self.is_cancelled) {
+    if (self.error != NULL && !self.is_cancelled && self.error->code != MSK_ERROR_CONFLICT) {
         *ret_failure = g_strdup(self.error->message);
     }
     (void) close(self.request.cancel_fd); /* nothing is lost by a failure */

@@ -12,10 +12,10 @@
 MskFencePlan *msk_host_fence_plan(MskRecovery *recovery, GError **error);
 
 /**
- * msk_host_fence: The agents are killed when an operator pauses the recovery, when proof comes from
+ * msk_host_fence: The agents are killed when the permit would be refused, when proof comes from
  * elsewhere, and when the recovery is stopped.
- * @known_proof_us: the time of the proof that is stored already, or 0.
+ * @known_proof: the time of the proof that is stored already, or 0.
  * @ret_failure: (out) (transfer full) set if the agents have ended without proof.
  */
-MskProof msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, int64_t known_proof_us,
-                        char **ret_failure);
+MskProof msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan,
+                        MskRecordTime known_proof, char **ret_failure);

@@ -2,124 +2,158 @@
 #include "engine/host/host_recovery.h"
 
 #include "engine/core/hooks.h"
+#include "engine/core/records.h"
 #include "engine/core/time_limits.h"
 #include "engine/host/gatekeeper.h"
 #include "engine/host/host_backend.h"
-#include "engine/host/host_update.h"
+#include "engine/host/life_check.h"
+#include "engine/host/next_step.h"
 #include "engine/move/move_round.h"
 #include "engine/move/recovery_method.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
 
-/* ---- the notification -------------------------------------------------------------------- */
-
-static const char *
-cause_of(const MskRecovery *recovery)
-{
-    return recovery->triage.proof.kind == MSK_PROOF_CONFIRMED ? "an operator says that it is off"
-                                                              : "a monitor reported it as failed";
-}
-
-static void
-apply_failure(MskHostChange *change, const MskRecovery *recovery, MskHostInput input,
-              const char *cause)
-{
-    MskHostRecord *status = change->status;
-    int64_t time_us = msk_notification_time(recovery->claim->notification);
-    bool is_new = !msk_host_state_is_failed(status->state) || status->state == MSK_HOST_DOWN;
-
-    (void) msk_host_apply(change, input, cause); /* the state may say so already */
-    status->reported_us = is_new ? time_us : MAX(status->reported_us, time_us);
-    /* The proof in an old notification is older than what has become of the host since. */
-    if (recovery->claim->attempt == 1) {
-        msk_host_add_proof(status, &recovery->triage.proof);
-    }
-}
-
-static bool
-store_report(MskHostChange *change, void *data)
-{
-    const MskRecovery *recovery = data;
-    MskHostRecord *status = change->status;
-
-    if (recovery->triage.host_report == MSK_REPORT_BACK) {
-        status->alive_us =
-            MAX(status->alive_us, msk_notification_time(recovery->claim->notification));
-    } else if (recovery->triage.host_report == MSK_REPORT_UNCONFIRMED) {
-        /* A recovery that is running has its own ways to get proof. */
-        if (status->recovery_status == MSK_NOTIFICATION_RUNNING || status->state == MSK_HOST_DOWN) {
-            return false;
-        }
-        apply_failure(change, recovery, MSK_INPUT_NEEDS_PROOF, "its cluster has lost it");
-        if (status->state == MSK_HOST_FENCING) {
-            msk_host_record_wait(status, "fencing",
-                                 "the cluster has not confirmed that the host is off", 0);
-        }
-    } else if (status->state != MSK_HOST_DOWN) {
-        apply_failure(change, recovery,
-                      status->state == MSK_HOST_FENCING ? MSK_INPUT_NEEDS_PROOF
-                                                        : MSK_INPUT_REPORTED,
-                      cause_of(recovery));
-    }
-    return true;
-}
-
-bool
-msk_host_note_report(MskRecovery *recovery)
-{
-    return recovery->triage.host_report == MSK_REPORT_NONE ||
-           msk_host_update(recovery, store_report, recovery, NULL);
-}
+/* ---- the record, before and after -------------------------------------------------------- */
 
 typedef enum {
     START_AT_GATES,
     START_OFF,        /* an engine that has died a moment ago had passed the gates */
+    START_ALIVE,      /* only moves that have begun are followed to their end */
     START_EVACUATED,  /* there is nothing left to do */
-    START_SUPERSEDED, /* the host was reported again, and that notification is responsible */
+    START_HELD,       /* by the operator */
+    START_SUPERSEDED, /* the host was reported again, and that notification is its receipt */
 } Start;
 
 typedef struct {
     const MskRecovery *recovery;
     Start start;
-    int64_t off_age_us;
+    const char *hold; /* (static) of START_HELD */
 } Beginning;
 
-static Start
-choose_start(const MskHostChange *change, const MskClaim *claim)
-{
-    const MskHostRecord *status = change->status;
-    const MskNotification *notification = claim->notification;
-    bool is_ours = g_strcmp0(status->notification_uuid, notification->uuid) == 0;
-
-    if (status->state == MSK_HOST_DOWN &&
-        (is_ours ? claim->taken_over : notification->meta.created_at_us <= status->since_us)) {
-        return START_EVACUATED;
-    }
-    if (!is_ours && claim->attempt > 1 &&
-        status->reported_us > msk_notification_time(notification) &&
-        status->notification_uuid != NULL) {
-        return START_SUPERSEDED;
-    }
-    return is_ours && claim->taken_over && status->state == MSK_HOST_EVACUATING &&
-                   change->now_us - status->off_us < MSK_TAKE_OVER_US
-               ? START_OFF
-               : START_AT_GATES;
-}
-
 static bool
-store_beginning(MskHostChange *change, void *data)
+store_beginning(MskRecordChange *change, void *data)
 {
     Beginning *self = data;
+    const MskClaim *claim = self->recovery->claim;
+    MskHostRecord *record = change->host;
+    MskHostSettings settings = msk_records_settings(self->recovery->context, record);
+    MskHostStep next = msk_host_advance(change, &settings, true);
+    bool is_ours = g_strcmp0(record->notification_uuid, claim->notification->uuid) == 0;
 
-    self->start = choose_start(change, self->recovery->claim);
-    self->off_age_us = MAX(change->now_us - change->status->off_us, 0);
-    if (self->start != START_AT_GATES) {
+    self->hold = next.text;
+    if (next.action == MSK_HOST_HOLD && !msk_host_is_alive(record) &&
+        record->state != MSK_HOST_DOWN) {
+        self->start = START_HELD;
+    } else if (record->state == MSK_HOST_DOWN) {
+        self->start = START_EVACUATED;
+    } else if (!is_ours && claim->attempt > 1 && record->notification_uuid != NULL &&
+               !msk_host_is_alive(record)) {
+        self->start = START_SUPERSEDED;
+    } else if (next.action != MSK_HOST_RECOVER || msk_host_is_alive(record)) {
+        self->start = START_ALIVE;
+    } else {
+        bool has_just_passed = is_ours && claim->taken_over &&
+                               record->state == MSK_HOST_EVACUATING &&
+                               msk_age_us(record->evidence.off_at, change->now) < MSK_TAKE_OVER_US;
+
+        self->start = has_just_passed ? START_OFF : START_AT_GATES;
+    }
+    if (self->start == START_AT_GATES) {
+        (void) msk_host_apply(change, MSK_INPUT_REPORTED, "a monitor reported it as failed");
+    }
+    if (self->start == START_AT_GATES && !is_ours) {
+        g_free(record->notification_uuid);
+        record->notification_uuid = g_strdup(claim->notification->uuid);
+        msk_attempts_begin_anew(&record->attempts);
+    }
+    return true;
+}
+
+bool
+msk_end_host_attempt(MskRecordChange *change, void *data)
+{
+    MskRecovery *recovery = data;
+    MskHostRecord *record = change->host;
+
+    recovery->next_attempt = (MskWallTime){0};
+    if (g_strcmp0(record->notification_uuid, recovery->ref.notification_uuid) != 0) {
         return false;
     }
-    apply_failure(change, self->recovery, MSK_INPUT_REPORTED, cause_of(self->recovery));
-    msk_host_adopt(change->status, self->recovery);
+    record->has_open_moves = recovery->has_open_moves && !msk_host_record_is_at_rest(record);
+    g_clear_pointer(&record->failure, g_free);
+    if (recovery->status == MSK_NOTIFICATION_FINISHED && !record->has_open_moves) {
+        record->attempts.n_failed = 0;
+        return true;
+    }
+    /* A failure that has begun since the host was found alive does not wait. */
+    bool is_new_failure = recovery->has_found_it_alive && !msk_host_is_alive(record);
+
+    record->failure = g_strdup(recovery->message);
+    msk_attempts_note_end(&record->attempts, recovery, change->now);
+    record->attempts.next = is_new_failure ? (MskRecordTime){0} : record->attempts.next;
+    recovery->next_attempt = msk_to_wall(record->attempts.next, record->ahead_us);
     return true;
+}
+
+typedef struct {
+    const MskMove *move;
+    MskWallTime failed_at;
+} Fate;
+
+static bool
+store_fate(MskRecordChange *change, void *data)
+{
+    const Fate *fate = data;
+    const MskMoveRow *row = fate->move->row;
+    MskInstanceRecord *record = change->instance;
+    const MskInstanceNotice notice = {.kind = MSK_NOTICE_LEFT_BEHIND,
+                                      .happened_at = change->now,
+                                      .generated_at = fate->failed_at};
+
+    if (row->status == MSK_MOVE_SUCCEEDED) {
+        if (record->state != MSK_DOWN_RECOVERING && record->need != MSK_NEED_RESTART_AFTER_CRASH) {
+            msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
+        }
+        return true;
+    }
+    if (!msk_down_was_lost_with_host(record) || record->state == MSK_DOWN_HOST_STOPPING) {
+        msk_instance_record_note(record, &notice, change->now);
+    }
+    if (record->state == MSK_DOWN_WAITING && row->status == MSK_MOVE_FAILED) {
+        g_free(record->reason);
+        record->reason = g_strdup(row->message);
+    }
+    return true;
+}
+
+/* An instance that should run and was not moved gets a record, so that it is shown, and is started
+ * if its host comes back. Returns: false when the recovery was stopped. */
+static bool
+store_fates(const MskEvacuation *self)
+{
+    MskRecovery *recovery = self->recovery;
+    g_autoptr(GPtrArray) down = NULL;
+    bool goes_on = self->moves->len == 0 ||
+                   MSK_RECOVERY_STORE(recovery, msk_store_down_list, recovery->host->uuid, &down) ==
+                       MSK_STORE_DONE;
+
+    for (unsigned i = 0; goes_on && down != NULL && i < self->moves->len; i++) {
+        const MskMove *move = &g_array_index(self->moves, MskMove, i);
+        const MskMoveRow *row = move->row;
+        const MskRecordScope scope = {.host_uuid = recovery->host->uuid,
+                                      .instance_uuid = row->instance_uuid};
+        bool should_run = row->wanted != MSK_WANTED_UNKNOWN
+                              ? row->wanted == MSK_WANTED_RUNNING
+                              : move->instance != NULL && move->instance->should_run;
+        bool is_due = row->status == MSK_MOVE_SUCCEEDED
+                          ? msk_down_find(down, row->instance_uuid) != NULL
+                          : row->status != MSK_MOVE_IGNORED && should_run;
+
+        goes_on = !is_due || msk_recovery_change_in(recovery, &scope, store_fate,
+                                                    &(Fate){move, recovery->failed_at}, NULL);
+    }
+    return goes_on;
 }
 
 /* ---- the steps --------------------------------------------------------------------------- */
@@ -213,17 +247,6 @@ run_last_hooks(MskEvacuation *self)
     return run_hooks(self, MSK_FLOW_MAX_TASKS);
 }
 
-static bool
-is_any_ongoing(const MskEvacuation *self)
-{
-    for (unsigned i = 0; i < self->rows->len; i++) {
-        if (((const MskMoveRow *) g_ptr_array_index(self->rows, i))->status == MSK_MOVE_ONGOING) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* @gates: DONE or HOST_ALIVE. Moves that an earlier engine has begun are followed to their end even
  * if the host lives again; no new one begins then. */
 static MskOutcome
@@ -232,7 +255,7 @@ evacuate(MskEvacuation *self, MskOutcome gates)
     static MskOutcome (*const steps[])(MskEvacuation *) = {plan, move, run_last_hooks};
     MskOutcome outcome = gates == MSK_DONE ? isolate(self) : gates;
 
-    if (outcome == MSK_HOST_ALIVE && is_any_ongoing(self)) {
+    if (outcome == MSK_HOST_ALIVE && msk_evacuation_has_open_moves(self)) {
         self->is_alive = true;
         outcome = MSK_DONE;
     }
@@ -289,6 +312,27 @@ has_excluded(const MskEvacuation *self)
     return false;
 }
 
+typedef struct {
+    MskHostInput input;
+    const char *cause;
+} Ending;
+
+static bool
+store_ending(MskRecordChange *change, void *data)
+{
+    const Ending *ending = data;
+    MskHostRecord *record = change->host;
+
+    /* A host that is returning has been seen alive since, and may have instances again. */
+    if (record->state != MSK_HOST_RETURNING) {
+        (void) msk_host_apply(change, ending->input, ending->cause);
+    }
+    if (ending->input == MSK_INPUT_DRY_RUN) {
+        record->attempts.next = MSK_NEVER_AGAIN;
+    }
+    return true;
+}
+
 static void
 end_evacuated(MskEvacuation *self)
 {
@@ -300,7 +344,8 @@ end_evacuated(MskEvacuation *self)
                          : has_moves          ? "every instance was evacuated"
                                               : "no instance had to be evacuated";
 
-    if (msk_host_input(self->recovery, MSK_INPUT_EVACUATED, reason)) {
+    if (msk_recovery_change(self->recovery, store_ending, &(Ending){MSK_INPUT_EVACUATED, reason},
+                            NULL)) {
         finish(self->recovery, evacuates && !has_moves && self->recovery->next_hook == 0, reason);
     }
 }
@@ -309,30 +354,31 @@ static void
 end_dry_run(MskEvacuation *self)
 {
     if ((!has_task(self, MSK_HOST_TASK_PREPARE) || msk_round_plan(self) == MSK_DONE) &&
-        msk_host_input(self->recovery, MSK_INPUT_DRY_RUN, "[host_failure] dry_run is set")) {
+        msk_recovery_change(self->recovery, store_ending,
+                            &(Ending){MSK_INPUT_DRY_RUN, "[host_failure] dry_run is set"}, NULL)) {
         msk_recovery_event(self->recovery, MSK_EVENT_DRY_RUN, NULL);
         finish(self->recovery, true, "a dry run: nothing was evacuated");
     }
 }
 
-/* The API accepts the next notification of a host whose recovery has failed, so this one needs no
- * further attempt. */
+/* That is no failure, unless Nova has still to end an evacuation. */
 static void
 end_alive(MskEvacuation *self)
 {
-    bool had_begun = self->off_since_us != 0 || self->rows->len > 0;
+    bool had_begun = self->off_us != 0 || self->rows->len > 0;
+    bool is_open = msk_evacuation_has_open_moves(self);
 
-    if (!msk_host_input(self->recovery, MSK_INPUT_ALIVE, "it gives signs of life")) {
-        return;
-    }
     (void) msk_evacuation_fail(
-        self, MSK_NEVER, MSK_EVENT_NOT_RECOVERED,
+        self, is_open ? MSK_RETRY_LATER : MSK_NEVER, MSK_EVENT_NOT_RECOVERED,
         had_begun ? "it was started while it was recovered. The instances that are left there were "
                     "not evacuated, as they may be running."
                   : "it is alive, so nothing was evacuated.",
-        "The host is running. If it has booted, the instances that ran there are started again; "
-        "'masakari-status hosts' shows those that still wait.");
-    self->recovery->status = MSK_NOTIFICATION_FAILED;
+        NULL);
+    self->recovery->has_found_it_alive = true;
+    if (!is_open) {
+        self->recovery->status = MSK_NOTIFICATION_FINISHED;
+        self->recovery->reason = "the host is alive";
+    }
 }
 
 /* ---- the recovery ------------------------------------------------------------------------ */
@@ -357,22 +403,28 @@ begin_progress(MskEvacuation *self)
 }
 
 static MskOutcome
-pass_gates(MskEvacuation *self, const Beginning *beginning)
+pass_gates(MskEvacuation *self, Start start, const MskRecordChanged *begun)
 {
-    const MskRecoveryContext *context = self->recovery->context;
+    MskRecovery *recovery = self->recovery;
+    g_auto(MskHostView) view = {0};
+    MskLifeCheck first; /* to compare later ones with */
 
-    if (beginning->start == START_AT_GATES || self->settings.dry_run) {
-        return msk_wait_at_gates(self);
+    if (start != START_OFF) {
+        return start == START_ALIVE ? MSK_HOST_ALIVE : msk_wait_at_gates(self);
     }
-    msk_evacuation_set_off(self, msk_now_us() - beginning->off_age_us);
-    (void) context->host_backend->liveness(context, self->host, 0); /* to compare later ones with */
-    return MSK_DONE;
+    msk_evacuation_set_off(self,
+                           msk_now_us() - msk_age_us(begun->host->evidence.off_at, begun->now));
+    return MSK_RECOVERY_RETRY(recovery, msk_check_life, recovery->context, &recovery->ref,
+                              recovery->host, &self->settings, 0, &view, &first) == MSK_STORE_DONE
+               ? MSK_DONE
+               : MSK_STOPPED;
 }
 
 static void
-recover(MskEvacuation *self, const Beginning *beginning)
+recover(MskEvacuation *self, Start start, const MskRecordChanged *begun)
 {
-    MskOutcome outcome = pass_gates(self, beginning);
+    MskRecovery *recovery = self->recovery;
+    MskOutcome outcome = start == START_HELD ? MSK_STOPPED : pass_gates(self, start, begun);
 
     if (outcome == MSK_DONE && self->settings.dry_run) {
         end_dry_run(self);
@@ -381,8 +433,10 @@ recover(MskEvacuation *self, const Beginning *beginning)
     if (outcome == MSK_DONE || outcome == MSK_HOST_ALIVE) {
         outcome = evacuate(self, outcome);
     }
-    if (!unlock_rest(self)) {
-        self->recovery->ended = false;
+    msk_recovery_end_if_held(recovery);
+    recovery->has_open_moves = msk_evacuation_has_open_moves(self);
+    if (!unlock_rest(self) || (!msk_recovery_is_stopped(recovery) && !store_fates(self))) {
+        recovery->ended = false;
     } else if (outcome == MSK_DONE) {
         end_evacuated(self);
     } else if (outcome == MSK_HOST_ALIVE) {
@@ -394,13 +448,18 @@ void
 msk_recover_host(MskRecovery *recovery)
 {
     g_auto(MskEvacuation) self;
-    g_autoptr(MskHostRecord) status = NULL;
+    g_auto(MskRecordChanged) begun = {0};
     Beginning beginning = {.recovery = recovery};
 
     msk_evacuation_init(&self, recovery);
-    if (!msk_host_update(recovery, store_beginning, &beginning, &status) ||
+    if (!msk_recovery_change(recovery, store_beginning, &beginning, &begun) ||
         !begin_progress(&self)) {
         return;
+    }
+    recovery->is_attempt = true;
+    recovery->failed_at = msk_to_wall(begun.host->evidence.missing_since, begun.host->ahead_us);
+    if (beginning.start == START_HELD) {
+        msk_recovery_hold(recovery, beginning.hold);
     }
     if (beginning.start == START_EVACUATED) {
         finish(recovery, self.rows->len == 0, "the host has been evacuated already");
@@ -408,8 +467,8 @@ msk_recover_host(MskRecovery *recovery)
         (void) msk_recovery_end(
             recovery, MSK_NOTIFICATION_FAILED, true, "it is superseded",
             g_strdup_printf("Host '%s' was reported again: see notification %s.", self.host,
-                            status->notification_uuid));
+                            begun.host->notification_uuid));
     } else {
-        recover(&self, &beginning);
+        recover(&self, beginning.start, &begun);
     }
 }

@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * host_recovery: the recovery of a failed host, with Nova and without.
+ * host_recovery: one attempt to recover a failed host, with Nova and without.
  *
  *   gates ─▶ proof ─▶ isolate ─▶ plan ─▶ move each instance ─▶ finish
  *
@@ -10,11 +10,10 @@
  */
 
 #include "engine/core/recovery.h"
+#include "store/records/record_change.h"
 
 /** msk_recover_host: Blocks until the recovery has ended, or was stopped. */
 void msk_recover_host(MskRecovery *recovery);
 
-/** msk_host_note_report: stores what the notification says of its host: that it is back, that its
- *  fencing failed, or that it is off. For one that starts no recovery, or waits for another.
- *  Returns: false when the recovery was stopped. */
-bool msk_host_note_report(MskRecovery *recovery);
+/** msk_end_host_attempt: the changer that stores what has come of it. */
+bool msk_end_host_attempt(MskRecordChange *change, void *recovery);

@@ -5,25 +5,32 @@
 
 #include "base/task.h"
 #include "engine/core/time_limits.h"
-#include "engine/core/triage.h"
 #include "engine/host/gates.h"
+#include "engine/host/liveness.h"
 #include "store/records/pauses.h"
 
 /* A host that is taken for dead. The strings belong to the overview. */
 typedef struct {
     const char *host_uuid;
     const char *segment_uuid;
-    int64_t reported_us;
-    bool is_in_line; /* for an evacuation, and only the gates for all hosts keep it waiting */
+    MskRecordTime missing_since;
+    bool has_left_service; /* so the size of its segment does not count it */
+    bool is_in_line;       /* for an evacuation, and only the gates for all hosts keep it waiting */
 } Failure;
+
+typedef struct {
+    MskRecordTime loss;
+    MskMonoTime since;
+} Watch;
 
 struct MskHostTable {
     MskStore *store;
     _Atomic bool is_expired;
     MskLimit one_reads; /* protects what follows */
     MskHostOverview overview;
-    GArray *failures; /* Failure, the latest first */
-    int64_t read_us;  /* on msk_now_us() */
+    GArray *failures;    /* Failure, the latest first */
+    GHashTable *watches; /* a host's uuid to its Watch */
+    int64_t read_us;     /* on msk_now_us() */
 };
 
 void
@@ -51,6 +58,7 @@ msk_host_table_free(MskHostTable *self)
 {
     msk_host_overview_clear(&self->overview);
     g_array_unref(self->failures);
+    g_clear_pointer(&self->watches, g_hash_table_unref);
     g_free(self);
 }
 
@@ -68,45 +76,49 @@ compare_failures(const void *a, const void *b)
     const Failure *left = a;
     const Failure *right = b;
 
-    if (left->reported_us != right->reported_us) {
-        return left->reported_us > right->reported_us ? -1 : 1;
+    if (left->missing_since.us != right->missing_since.us) {
+        return msk_is_later(left->missing_since, right->missing_since) ? -1 : 1;
     }
     return strcmp(left->host_uuid, right->host_uuid);
 }
 
-/* Notifications that no engine has looked at yet count too. Otherwise the first hosts of a storm
- * would pass the gate. */
 static void
 list_failures(MskHostTable *self)
 {
-    g_autoptr(GHashTable) listed = g_hash_table_new(g_str_hash, g_str_equal);
-
     g_array_set_size(self->failures, 0);
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
         const MskGate *gate = msk_gate_find(status->waits_for);
-        Failure failure = {
-            status->host->uuid, status->host->failover_segment_id, status->reported_us,
-            status->recovery_status == MSK_NOTIFICATION_RUNNING &&
-                status->state < MSK_HOST_EVACUATING && (gate == NULL || gate->keeps_place)};
+        Failure failure = {status->host->uuid, status->host->failover_segment_id,
+                           status->evidence.missing_since, status->host->on_maintenance,
+                           status->attempts.is_claimed && status->state < MSK_HOST_EVACUATING &&
+                               (gate == NULL || gate->keeps_place)};
 
-        if (msk_host_state_is_failed(status->state)) {
-            g_array_append_val(self->failures, failure);
-            (void) g_hash_table_add(listed, status->host->uuid);
-        }
-    }
-    for (unsigned i = 0; i < self->overview.waiting->len; i++) {
-        const MskNotification *one = g_ptr_array_index(self->overview.waiting, i);
-        g_auto(MskTriage) triage = msk_notification_triage(one, true, false);
-        Failure failure = {one->source_host_uuid, one->failover_segment_uuid,
-                           msk_notification_time(one), true};
-
-        if (triage.kind == MSK_TRIAGE_RECOVER_HOST &&
-            g_hash_table_add(listed, one->source_host_uuid)) {
+        if (msk_host_state_is_failed(status->state) && !status->wish.maintenance) {
             g_array_append_val(self->failures, failure);
         }
     }
     g_array_sort(self->failures, compare_failures);
+}
+
+static void
+list_watches(MskHostTable *self)
+{
+    g_autoptr(GHashTable) before = self->watches;
+
+    self->watches = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    for (unsigned i = 0; i < self->overview.troubled->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
+        const Watch *old = before != NULL ? g_hash_table_lookup(before, status->host->uuid) : NULL;
+        Watch watch = {msk_liveness_loss(status), {self->read_us}};
+
+        /* The loss goes back when a sign of life voids a proof. */
+        if (old != NULL && !msk_is_later(watch.loss, old->loss)) {
+            watch.since = old->since;
+        }
+        (void) g_hash_table_insert(self->watches, g_strdup(status->host->uuid),
+                                   g_memdup2(&watch, sizeof watch)); /* each host once */
+    }
 }
 
 static MskStoreResult
@@ -126,32 +138,47 @@ refresh(MskHostTable *self, GError **error)
     self->overview = overview;
     self->read_us = msk_now_us();
     list_failures(self);
+    list_watches(self);
     return MSK_STORE_DONE;
 }
 
 /* ---- one host ---------------------------------------------------------------------------- */
 
-/* @segment_uuid: (nullable) NULL for all hosts. One host may always fail. */
+/* The share is of the hosts that were in service when the failures began. One host may always fail.
+ * @segment_uuid: (nullable) NULL for all hosts. */
 static MskFailureCount
 count_failures(const MskHostTable *self, const char *segment_uuid, unsigned percent,
-               int64_t window_us, int64_t now_us)
+               int64_t window_us, MskHostView *view)
 {
+    MskRecordTime own = view->status != NULL ? view->status->evidence.missing_since : view->now;
+    g_autoptr(GArray) times = g_array_new(FALSE, FALSE, sizeof(MskRecordTime));
     MskFailureCount count = {.n_hosts = segment_uuid != NULL
                                             ? GPOINTER_TO_UINT(g_hash_table_lookup(
                                                   self->overview.segment_sizes, segment_uuid))
                                             : self->overview.n_hosts};
-    uint64_t n_allowed = percent > 0 ? MAX((uint64_t) count.n_hosts * percent / 100, 1) : UINT_MAX;
 
     for (unsigned i = 0; i < self->failures->len; i++) {
         const Failure *failure = &g_array_index(self->failures, Failure, i);
 
-        if (failure->reported_us + window_us <= now_us ||
-            (segment_uuid != NULL && g_strcmp0(failure->segment_uuid, segment_uuid) != 0)) {
-            continue;
+        if (msk_age_us(failure->missing_since, own) < window_us &&
+            (segment_uuid == NULL || g_strcmp0(failure->segment_uuid, segment_uuid) == 0)) {
+            g_array_append_val(times, failure->missing_since);
+            count.n_hosts += failure->has_left_service ? 1 : 0;
+            count.n_failed += msk_age_us(failure->missing_since, view->now) < window_us ? 1 : 0;
         }
-        if (count.n_failed++ == n_allowed) {
-            count.storm_until_us = failure->reported_us + window_us;
-        }
+    }
+    uint64_t n_allowed = percent > 0 ? MAX((uint64_t) count.n_hosts * percent / 100, 1) : UINT_MAX;
+
+    if (count.n_failed > n_allowed) {
+        count.storm_until = msk_time_add(g_array_index(times, MskRecordTime, n_allowed), window_us);
+    }
+    for (unsigned i = 0; i + n_allowed < times->len; i++) {
+        MskRecordTime last = g_array_index(times, MskRecordTime, i);
+        MskRecordTime first = g_array_index(times, MskRecordTime, i + n_allowed);
+
+        view->is_in_storm = view->is_in_storm || (msk_age_us(first, last) < window_us &&
+                                                  msk_age_us(own, last) < window_us &&
+                                                  msk_age_us(first, own) < window_us);
     }
     return count;
 }
@@ -171,12 +198,13 @@ count_ahead(const MskHostTable *self, const char *host_uuid, int64_t window_us, 
     }
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
         const MskHostRecord *other = g_ptr_array_index(self->overview.troubled, i);
-        int64_t free_us = other->evacuating_us + window_us;
+        MskRecordTime free_at = msk_time_add(other->evacuating_at, window_us);
 
-        if (free_us > view->now_us && !g_str_equal(other->host->uuid, host_uuid)) {
+        if (msk_is_later(free_at, view->now) && !g_str_equal(other->host->uuid, host_uuid)) {
             view->n_ahead++;
-            view->rate_free_us =
-                view->rate_free_us != 0 ? MIN(view->rate_free_us, free_us) : free_us;
+            if (view->rate_free_at.us == 0 || msk_is_later(view->rate_free_at, free_at)) {
+                view->rate_free_at = free_at;
+            }
         }
     }
 }
@@ -211,7 +239,7 @@ count_evacuating(const MskHostTable *self, const char *host_uuid, MskHostView *v
         int order = strcmp(other->host->uuid, host_uuid);
 
         if (order != 0 && other->state == MSK_HOST_EVACUATING && other->waits_for == NULL &&
-            other->recovery_status == MSK_NOTIFICATION_RUNNING) {
+            other->attempts.is_claimed) {
             view->n_evacuating_others++;
             view->n_evacuating_earlier += order < 0 ? 1 : 0;
         }
@@ -224,8 +252,10 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
     const char *segment = host->failover_segment_id;
     const MskPause *pause = msk_pause_find(self->overview.pauses, segment);
     int64_t seen_us = msk_now_us();
-    MskHostView view = {.now_us = self->overview.now_us + seen_us - self->read_us,
-                        .seen_us = seen_us};
+    const Watch *watch = g_hash_table_lookup(self->watches, host->uuid);
+    MskHostView view = {.now = msk_time_add(self->overview.now, seen_us - self->read_us),
+                        .read_at = {seen_us},
+                        .watched_since = watch != NULL ? watch->since : (MskMonoTime){seen_us}};
 
     for (unsigned i = 0; i < self->overview.troubled->len && view.status == NULL; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
@@ -242,12 +272,12 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
                                      pause->segment != NULL
                                          ? " (resume with --segment to leave other pauses in force)"
                                          : "");
-        view.paused_until_us = pause->until_us;
+        view.paused_until.wall_us = pause->until_us;
     }
     view.segment = count_failures(self, segment, settings->storm_segment_percent,
-                                  settings->storm_window_us, view.now_us);
+                                  settings->storm_window_us, &view);
     view.all =
-        count_failures(self, NULL, settings->storm_percent, settings->storm_window_us, view.now_us);
+        count_failures(self, NULL, settings->storm_percent, settings->storm_window_us, &view);
     view.n_without_storage = count_without_storage(self, segment);
     count_ahead(self, host->uuid, settings->storm_window_us, &view);
     count_evacuating(self, host->uuid, &view);
@@ -280,7 +310,8 @@ msk_host_table_list_failed(MskHostTable *self, int64_t max_age_us, GPtrArray **r
         const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
 
         if (msk_host_state_is_failed(status->state) &&
-            self->overview.now_us - status->reported_us < max_age_us) {
+            msk_age_us(msk_later_of(status->evidence.missing_since, status->evidence.reported_at),
+                       self->overview.now) < max_age_us) {
             g_ptr_array_add(*ret, g_strdup(status->host->name));
         }
     }

@@ -5,7 +5,6 @@
  * host_table: the engine's copy of the states of the failed hosts, and of the pauses. All its
  * recoveries share one poll of the database, so a hundred that are held cost no more than one.
  *
- * Times are by the database's clock, the only one that all engines and operators have in common.
  * Threads: any.
  */
 
@@ -18,21 +17,23 @@ typedef struct MskHostTable MskHostTable;
 typedef struct {
     unsigned n_failed;
     unsigned n_hosts;
-    int64_t storm_until_us; /* when no more than the allowed share is left; 0: that is so now */
+    MskRecordTime storm_until; /* when no more than the allowed share is left; 0: that is so now */
 } MskFailureCount;
 
 /* What the table says about one host, at one moment. */
 typedef struct {
-    int64_t now_us;
-    int64_t seen_us;       /* the same moment on msk_now_us() */
-    MskHostRecord *status; /* (nullable) NULL while it is in service or on maintenance */
-    char *pause;           /* (nullable) who has paused its recovery, for people */
-    int64_t paused_until_us;
+    MskRecordTime now;
+    MskMonoTime read_at;       /* the same moment */
+    MskHostRecord *status;     /* (nullable) NULL while it is at rest */
+    MskMonoTime watched_since; /* when this engine first read its present loss; see liveness.h */
+    char *pause;               /* (nullable) who has paused its recovery, for people */
+    MskWallTime paused_until;
+    bool is_in_storm; /* too many hosts failed around its own failure, however long ago */
     MskFailureCount segment;
     MskFailureCount all;
     unsigned n_without_storage; /* other living hosts of the segment whose storage has failed */
     unsigned n_ahead;           /* hosts whose evacuation began within the window, or comes first */
-    int64_t rate_free_us;       /* when the oldest of these evacuations leaves the window; or 0 */
+    MskRecordTime rate_free_at; /* when the oldest of these evacuations leaves the window; or 0 */
     unsigned n_evacuating_others;  /* hosts whose instances are being moved now, */
     unsigned n_evacuating_earlier; /* and those of them that come before this one */
 } MskHostView;

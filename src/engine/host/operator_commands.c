@@ -4,16 +4,17 @@
 #include <stdarg.h>
 
 #include "base/error.h"
+#include "engine/core/records.h"
 #include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"
-#include "engine/host/transitions.h"
-#include "store/tables/notification_rows.h"
+#include "engine/host/liveness.h"
+#include "engine/host/next_step.h"
+#include "store/records/host_states.h"
 
 typedef struct {
     const MskOperator *who;
     GError *refusal;
-    MskProof proof;
-    bool needs_notification;
+    const char *instance_uuid; /* (nullable) */
 } Command;
 
 /* @format: follows "host NAME ". Returns: false. */
@@ -41,16 +42,13 @@ say(const MskOperator *self, const MskHostRecord *status, const char *text)
 }
 
 static bool
-store(const MskHost *host, MskHostChanger changer, Command *command, GError **error)
+store(const MskHost *host, MskRecordChanger changer, Command *command, GError **error)
 {
-    const MskRecoveryContext *context = command->who->context;
-    g_auto(MskHostChanged) changed = {0};
+    const MskRecordScope scope = {.host_uuid = host->uuid, .instance_uuid = command->instance_uuid};
     MskStoreResult result =
-        msk_store_host_change(context->store, NULL, host->uuid, changer, command, &changed, error);
+        msk_records_change(command->who->context, NULL, &scope, changer, command, NULL, error);
 
-    if (result == MSK_STORE_DONE) {
-        msk_host_announce(context, &changed);
-    } else if (result == MSK_STORE_IN_USE) {
+    if (result == MSK_STORE_IN_USE) {
         g_propagate_error(error, g_steal_pointer(&command->refusal));
     } else if (result == MSK_STORE_NOT_FOUND) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -62,7 +60,7 @@ store(const MskHost *host, MskHostChanger changer, Command *command, GError **er
 
 /* Begins a transaction of a command, which may run more than once. */
 static GError **
-begin(MskHostChange *change, Command *command)
+begin(MskRecordChange *change, Command *command)
 {
     change->user = command->who->user;
     g_clear_error(&command->refusal);
@@ -105,11 +103,11 @@ wait_for_sign(const MskOperator *self, const MskHostRecord *status, int64_t sinc
 /* ---- confirm-off ------------------------------------------------------------------------- */
 
 static bool
-can_be_confirmed(const MskHostRecord *status, int64_t now_us, GError **error)
+can_be_confirmed(const MskHostRecord *status, MskRecordTime now, GError **error)
 {
     MskProof proof = msk_host_proof(status);
 
-    if (status->state == MSK_HOST_MAINTENANCE) {
+    if (status->wish.maintenance) {
         return refuse(status, error,
                       "is on maintenance, so it is not recovered. To have it evacuated, end that "
                       "first with 'masakari-manage host maintenance'");
@@ -122,7 +120,7 @@ can_be_confirmed(const MskHostRecord *status, int64_t now_us, GError **error)
                       status->host->segment->name);
     }
     if (msk_host_state_is_failed(status->state) && proof.kind == MSK_PROOF_CONFIRMED &&
-        msk_proof_holds(&proof, status->alive_us, now_us) && msk_proof_is_fresh(&proof, now_us)) {
+        !status->wish.is_cancelled && msk_proof_is_fresh(&proof, now.us)) {
         return refuse(status, error,
                       "was already confirmed off by %s; 'masakari-status hosts' shows its recovery",
                       proof.source);
@@ -135,7 +133,7 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
 {
     int64_t since_us = msk_now_us();
 
-    if (!can_be_confirmed(status, g_get_real_time(), error)) {
+    if (!can_be_confirmed(status, (MskRecordTime){g_get_real_time() + status->ahead_us}, error)) {
         return false;
     }
     MskLife life = read_life(self, status);
@@ -158,57 +156,42 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
     return true;
 }
 
-static bool
-store_confirmation(MskHostChange *change, void *data)
+/* The operator has acted, so a recovery that was cancelled or waits for its next attempt goes on.
+ */
+static void
+go_on(MskHostRecord *record)
 {
-    Command *command = data;
-    MskHostRecord *status = change->status;
-
-    if (!can_be_confirmed(status, change->now_us, begin(change, command))) {
-        return false;
-    }
-    if (!msk_host_state_is_failed(status->state)) {
-        (void) msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, "an operator says that it is off");
-    }
-    command->proof = msk_proof_make(MSK_PROOF_CONFIRMED, change->user, change->now_us);
-    command->needs_notification = status->notification_uuid == NULL;
-    change->retry_now = status->recovery_status != MSK_NOTIFICATION_RUNNING;
-    msk_host_add_proof(status, &command->proof);
-    g_ptr_array_add(change->events, msk_event_new(MSK_EVENT_CONFIRMED_OFF, NULL));
-    return true;
+    record->wish.is_cancelled = false;
+    record->attempts.next = (MskRecordTime){0};
 }
 
-/* As a host monitor would. */
-static bool
-report(const MskOperator *self, const MskHost *host, const MskProof *proof, GError **error)
+static void
+advance(const Command *command, MskRecordChange *change)
 {
-    g_autoptr(MskNotification) notification = g_new0(MskNotification, 1);
-    json_auto_t *payload = json_pack("{s:s, s:s, s:s}", "event", "STOPPED", "cluster_status",
-                                     "OFFLINE", "host_status", "NORMAL");
+    MskHostSettings settings = msk_records_settings(command->who->context, change->host);
 
-    msk_proof_to_payload(proof, payload);
-    notification->type = g_strdup("COMPUTE_HOST");
-    notification->payload = json_dumps(payload, 0);
-    notification->generated_time_us = proof->when_us;
-    MskStoreResult result =
-        msk_store_notification_create(self->context->store, host->name, 0, notification, error);
+    (void) msk_host_advance(change, &settings, false); /* an engine takes further steps */
+}
 
-    if (result != MSK_STORE_DONE && result != MSK_STORE_FAILED) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "host %s has just been changed by another operator, and no recovery was "
-                    "started; see 'masakari-status hosts'",
-                    host->name);
+static bool
+store_confirmation(MskRecordChange *change, void *data)
+{
+    if (!can_be_confirmed(change->host, change->now, begin(change, data))) {
+        return false;
     }
-    return result == MSK_STORE_DONE;
+    MskProof proof = msk_proof_make(MSK_PROOF_CONFIRMED, change->user, change->now.us);
+
+    msk_liveness_add_proof(change->host, &proof);
+    go_on(change->host);
+    advance(data, change);
+    msk_record_change_add_event(change, MSK_EVENT_CONFIRMED_OFF, NULL);
+    return true;
 }
 
 bool
 msk_confirm_off(const MskOperator *self, const MskHost *host, GError **error)
 {
-    Command command = {.who = self};
-
-    return store(host, store_confirmation, &command, error) &&
-           (!command.needs_notification || report(self, host, &command.proof, error));
+    return store(host, store_confirmation, &(Command){.who = self}, error);
 }
 
 /* ---- release ----------------------------------------------------------------------------- */
@@ -216,26 +199,26 @@ msk_confirm_off(const MskOperator *self, const MskHost *host, GError **error)
 bool
 msk_check_release(const MskHostRecord *status, GError **error)
 {
-    if (status->state != MSK_HOST_SUSPECT) {
+    if (msk_host_record_shown_state(status) != MSK_HOST_SUSPECT) {
         return refuse(status, error,
                       "is in state %s, and only a suspect host can be held by the storm, storage "
                       "and rate gates; 'masakari-status hosts' shows what it waits for",
-                      msk_host_state_name(status->state));
+                      msk_host_state_name(msk_host_record_shown_state(status)));
     }
-    return status->release != MSK_RELEASE_GRANTED ||
+    return !status->wish.is_released || status->wish.is_cancelled ||
            refuse(status, error,
                   "was already released; 'masakari-status hosts' shows what it waits for");
 }
 
 static bool
-store_release(MskHostChange *change, void *data)
+store_release(MskRecordChange *change, void *data)
 {
-    if (!msk_check_release(change->status, begin(change, data))) {
+    if (!msk_check_release(change->host, begin(change, data))) {
         return false;
     }
-    change->status->release = MSK_RELEASE_GRANTED;
-    change->retry_now = change->status->recovery_status != MSK_NOTIFICATION_RUNNING;
-    g_ptr_array_add(change->events, msk_event_new(MSK_EVENT_RELEASED, NULL));
+    change->host->wish.is_released = true;
+    go_on(change->host);
+    msk_record_change_add_event(change, MSK_EVENT_RELEASED, NULL);
     return true;
 }
 
@@ -245,15 +228,66 @@ msk_release(const MskOperator *self, const MskHost *host, GError **error)
     return store(host, store_release, &(Command){.who = self}, error);
 }
 
+/* ---- give up ----------------------------------------------------------------------------- */
+
+static bool
+store_giving_up(MskRecordChange *change, void *data)
+{
+    GError **refusal = begin(change, data);
+    const MskHostRecord *host = change->host;
+    MskInstanceRecord *record = change->instance;
+
+    if (record->state == MSK_AT_REST) {
+        return refuse(host, refusal, "no longer has instance %s waiting; nothing was changed",
+                      record->uuid);
+    }
+    if (record->attempts.is_claimed) {
+        return refuse(host, refusal,
+                      "is recovering instance %s now. To stop that and give the instance up, run: "
+                      "masakari-manage recovery cancel %s",
+                      record->uuid, record->notification_uuid);
+    }
+    if (msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN &&
+        !host->wish.is_cancelled && !msk_attempts_are_over(&host->attempts)) {
+        return refuse(host, refusal,
+                      "is still being recovered, which would move instance %s. Stop or delete the "
+                      "instance, or end that recovery with 'masakari-manage recovery cancel'",
+                      record->uuid);
+    }
+    g_autofree char *reason = g_strconcat(change->user, " has given it up", NULL);
+
+    msk_record_change_add_event(change, MSK_EVENT_LEFT_OFF,
+                                MSK_DETAILS("instance", record->uuid, "reason", reason));
+    msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
+    return true;
+}
+
+bool
+msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, GError **error)
+{
+    g_autoptr(MskHostRecord) host = NULL;
+    MskStoreResult result =
+        msk_store_host_record(self->context->store, record->host_uuid, &host, error);
+
+    if (result == MSK_STORE_NOT_FOUND) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "the host of instance %s was removed, so it is not recovered any more",
+                    record->uuid);
+    }
+    return result == MSK_STORE_DONE &&
+           store(host->host, store_giving_up,
+                 &(Command){.who = self, .instance_uuid = record->uuid}, error);
+}
+
 /* ---- return ------------------------------------------------------------------------------ */
 
 static bool
 can_return(const MskHostRecord *status, GError **error)
 {
-    if (status->state == MSK_HOST_IN_SERVICE) {
+    if (msk_host_record_is_at_rest(status) && !status->wish.maintenance) {
         return refuse(status, error, "is already in service; nothing was changed");
     }
-    return status->recovery_status != MSK_NOTIFICATION_RUNNING ||
+    return !status->attempts.is_claimed ||
            refuse(status, error,
                   "is being recovered. Wait for that to end, or run: masakari-manage recovery "
                   "cancel %s",
@@ -261,25 +295,37 @@ can_return(const MskHostRecord *status, GError **error)
 }
 
 static bool
-store_sign_of_life(MskHostChange *change, void *data)
+store_sign_of_life(MskRecordChange *change, void *data)
 {
-    if (!can_return(change->status, begin(change, data))) {
+    if (!can_return(change->host, begin(change, data))) {
         return false;
     }
-    change->status->alive_us = change->now_us;
-    (void) msk_host_apply(change, MSK_INPUT_ALIVE, "it gives signs of life"); /* or it was known */
+    msk_liveness_add_sign(change->host, MSK_SIGN_OPERATOR, change->now);
+    if (msk_host_state_is_failed(change->host->state)) {
+        (void) msk_host_apply(change, MSK_INPUT_ALIVE, msk_sign_text(MSK_SIGN_OPERATOR));
+    }
     return true;
 }
 
 static bool
-store_return(MskHostChange *change, void *data)
+store_return(MskRecordChange *change, void *data)
 {
     GError **refusal = begin(change, data);
+    MskHostRecord *record = change->host;
     g_autofree char *cause = g_strconcat(change->user, " took it back", NULL);
 
-    return can_return(change->status, refusal) &&
-           (msk_host_apply(change, MSK_INPUT_RESTORED, cause) ||
-            refuse(change->status, refusal, "has failed again; see 'masakari-status hosts'"));
+    if (!msk_host_is_alive(record)) {
+        return refuse(record, refusal, "has failed again; see 'masakari-status hosts'");
+    }
+    if (record->attempts.is_claimed) {
+        return can_return(record, refusal);
+    }
+    (void) msk_host_apply(change, MSK_INPUT_RESTORED, cause); /* or it was in service */
+    msk_host_record_forget_failure(record);
+    if (record->wish.maintenance) {
+        msk_record_change_set_maintenance(change, false, cause);
+    }
+    return true;
 }
 
 static bool
@@ -323,7 +369,7 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
         return false;
     }
     MskLife life = read_life(self, status);
-    bool is_up = life.verdict == MSK_LIFE_UP && !msk_host_state_is_failed(status->state);
+    bool is_up = life.verdict == MSK_LIFE_UP && msk_host_is_alive(status);
 
     if (!is_up && !wait_for_sign(self, status, since_us, &life)) {
         return refuse(status, error,
@@ -334,10 +380,7 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
     if (!store(status->host, store_sign_of_life, &command, error)) {
         return false;
     }
-    /* A false alarm has ended with that. */
-    bool is_back = (status->state == MSK_HOST_SUSPECT || status->state == MSK_HOST_FENCING) &&
-                   status->state_if_alive == MSK_HOST_IN_SERVICE;
-
-    return is_back ||
-           (restore(self, status, error) && store(status->host, store_return, &command, error));
+    /* After a false alarm the engine has changed nothing that would have to be undone. */
+    return (!status->host->on_maintenance || restore(self, status, error)) &&
+           store(status->host, store_return, &command, error);
 }

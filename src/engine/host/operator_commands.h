@@ -13,6 +13,7 @@
 
 #include "engine/core/context.h"
 #include "store/records/host_record.h"
+#include "store/records/instance_record.h"
 
 typedef struct {
     const MskRecoveryContext *context;
@@ -24,11 +25,14 @@ typedef struct {
 /** msk_check_confirm_off: whether the command applies, and the host shows no sign of life. With
  *  Nova that can take 20 s. */
 bool msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GError **error);
-/** msk_confirm_off: stores the proof, and starts the host's recovery unless one is running. */
+/** msk_confirm_off: stores the proof. The next attempt for the host is due at once. */
 bool msk_confirm_off(const MskOperator *self, const MskHost *host, GError **error);
 
 bool msk_check_release(const MskHostRecord *status, GError **error);
 bool msk_release(const MskOperator *self, const MskHost *host, GError **error);
+
+/** msk_give_up_instance: ends the record of an instance that waits. */
+bool msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, GError **error);
 
 /** msk_return_host: takes all steps that bring a living host back into service. */
 bool msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error);

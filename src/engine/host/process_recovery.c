@@ -3,7 +3,8 @@
 
 #include "base/error.h"
 #include "engine/core/hooks.h"
-#include "engine/host/host_update.h"
+#include "engine/core/records.h"
+#include "store/records/host_states.h"
 
 #define MIN_POLL_US INT64_C(100000)
 
@@ -49,22 +50,46 @@ back_off(Process *self, unsigned task, const MskComputeCall *call, const GError 
     return msk_recovery_back_off(self->recovery, &self->n_failures, call, error);
 }
 
-/* The host may be out of service for another reason already. */
-static bool
-store_failure(MskHostChange *change, void *data)
+bool
+msk_end_process_attempt(MskRecordChange *change, void *data)
 {
-    if (msk_host_apply(change, MSK_INPUT_SERVICE_DIED, "its nova-compute has stopped")) {
-        msk_host_adopt(change->status, data);
+    MskRecovery *recovery = data;
+    MskHostRecord *record = change->host;
+
+    if (record->state != MSK_HOST_DEGRADED ||
+        g_strcmp0(record->notification_uuid, recovery->ref.notification_uuid) != 0) {
+        return false;
+    }
+    if (recovery->status == MSK_NOTIFICATION_FINISHED) {
+        record->attempts = (MskAttempts){.next = MSK_NEVER_AGAIN};
+    } else {
+        msk_attempts_note_end(&record->attempts, recovery, change->now);
     }
     return true;
 }
 
-/* Whether an operator has cleared on_maintenance since an earlier attempt has set it. */
+/* A host that is out of service for another reason gets its service disabled too.
+ * Returns: false when the recovery has ended, or was stopped. */
 static bool
-is_back_in_service(const MskRecovery *recovery)
+is_needed(MskRecovery *recovery)
 {
-    return recovery->claim->attempt > 1 && !recovery->claim->taken_over &&
-           !recovery->host->on_maintenance;
+    g_autoptr(MskHostRecord) record = NULL;
+
+    if (MSK_RECOVERY_STORE(recovery, msk_store_host_record, recovery->host->uuid, &record) !=
+            MSK_STORE_DONE ||
+        record == NULL) {
+        msk_recovery_hold(recovery, "its host was removed");
+        return false;
+    }
+    if (record->evidence.service_failed_at.us == 0) {
+        return msk_recovery_end(recovery, MSK_NOTIFICATION_FINISHED, true,
+                                "skipped: the host was taken back into service since", NULL);
+    }
+    recovery->is_attempt = true;
+    if (record->wish.maintenance) {
+        msk_recovery_hold(recovery, "its host is on maintenance");
+    }
+    return !msk_recovery_is_stopped(recovery);
 }
 
 static bool
@@ -152,13 +177,8 @@ msk_recover_process(MskRecovery *recovery)
                         msk_now_us() +
                         recovery->context->settings->wait_period_after_service_update_us};
 
-    if (is_back_in_service(recovery)) {
-        (void) msk_recovery_end(recovery, MSK_NOTIFICATION_FINISHED, true,
-                                "skipped: the host was taken back into service since", NULL);
-        return;
-    }
-    if (msk_host_update(recovery, store_failure, recovery, NULL) &&
-        msk_recovery_begin(recovery, &names, MSK_FLOW_PROCESS) && run_hooks(&self, TASK_DISABLE) &&
+    if (is_needed(recovery) && msk_recovery_begin(recovery, &names, MSK_FLOW_PROCESS) &&
+        run_hooks(&self, TASK_DISABLE) &&
         (!msk_recovery_flow_has(recovery->tasks, TASK_DISABLE) || disable(&self)) &&
         run_hooks(&self, TASK_CONFIRM) &&
         (!msk_recovery_flow_has(recovery->tasks, TASK_CONFIRM) || confirm(&self)) &&

@@ -12,6 +12,10 @@
  */
 
 #include "engine/core/recovery.h"
+#include "store/records/record_change.h"
 
 /** msk_recover_process: Blocks until the recovery has ended, or was stopped. */
 void msk_recover_process(MskRecovery *recovery);
+
+/** msk_end_process_attempt: the changer that stores what has come of it. */
+bool msk_end_process_attempt(MskRecordChange *change, void *recovery);

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "base/number.h"
 #include "engine/core/hooks.h"
-#include "engine/instance/instance_history.h"
 
 #define POLL_FRACTION 16 /* the end of an operation is noticed this part of its duration late */
 
@@ -107,8 +106,8 @@ msk_attempt_finish(MskAttempt *self, const char *reason)
     }
 }
 
-static void
-skip(MskAttempt *self, const char *why)
+void
+msk_attempt_skip(MskAttempt *self, const char *why)
 {
     msk_recovery_event(self->recovery, MSK_EVENT_SKIPPED, MSK_DETAILS("reason", why));
     (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_FINISHED, true,
@@ -129,7 +128,7 @@ fail(MskAttempt *self, MskRetry retry, const char *reason)
 {
     /* After a power cut, storage and networks can come up long after a host. */
     self->recovery->try_again =
-        retry == MSK_RETRY_UNTIL_EXPIRED || self->facts.incident == MSK_INCIDENT_HOST_BOOTED;
+        retry == MSK_RETRY_UNTIL_DONE || self->facts.incident == MSK_INCIDENT_HOST_BOOTED;
     (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_ERROR, true, reason,
                             g_strdup_printf("Recovery of instance '%s' failed: %s%s%s", self->uuid,
                                             reason, self->failure != NULL ? ": " : ".",
@@ -153,9 +152,9 @@ static void
 give_up(MskAttempt *self, MskObserved observed)
 {
     if (observed == MSK_OBSERVED_UNKNOWN) {
-        fail(self, MSK_RETRY_UNTIL_EXPIRED, "the cloud did not answer in time");
+        fail(self, MSK_RETRY_UNTIL_DONE, "the cloud did not answer in time");
     } else if (observed == MSK_OBSERVED_UNVERIFIED) {
-        fail(self, MSK_RETRY_UNTIL_EXPIRED, "it is not known whether the instance is running");
+        fail(self, MSK_RETRY_UNTIL_DONE, "it is not known whether the instance is running");
     } else {
         if (self->server->task_state != NULL) {
             g_free(self->failure);
@@ -164,8 +163,26 @@ give_up(MskAttempt *self, MskObserved observed)
                                 "restart nova-compute on the host that carries it out",
                                 self->server->task_state);
         }
-        msk_attempt_fail_phase(self, MSK_RETRY_UNTIL_EXPIRED);
+        msk_attempt_fail_phase(self, MSK_RETRY_UNTIL_DONE);
     }
+}
+
+/* ---- requests ---------------------------------------------------------------------------- */
+
+MskActResult
+msk_attempt_act(MskAttempt *self, MskActKind kind, bool has_intent, MskComputeCall *ret_call,
+                GError **error)
+{
+    const MskAct act = {.kind = kind,
+                        .purpose = msk_purpose_of_need(self->recovery->instance->need),
+                        .instance_uuid = self->uuid,
+                        .place = self->observation.is_elsewhere ? self->server->host : NULL,
+                        .restart = has_intent ? &self->state : NULL,
+                        .until_us = self->valid_until_us};
+
+    self->valid_until_us = 0;
+    self->polled_since_us = msk_now_us();
+    return msk_act(self->recovery, &act, ret_call, error);
 }
 
 /* ---- observe and decide ------------------------------------------------------------------ */
@@ -189,7 +206,7 @@ msk_attempt_read_record(MskAttempt *self)
 }
 
 /* A recovery that has begun goes on, so that it leaves no instance stopped. After a boot,
- * instance/restart_queue.c has selected the instances. */
+ * next_step.c has selected the instances. */
 static bool
 is_enabled(const MskAttempt *self)
 {
@@ -205,9 +222,10 @@ is_enabled(const MskAttempt *self)
 static MskObserved
 observe(MskAttempt *self)
 {
+    self->facts.age_us = ABS(g_get_real_time() - self->facts.failed_at.wall_us);
     MskInstanceQuery query = {
         .server = self->server,
-        .believed_before_us = msk_restart_believed_before(&self->facts, g_get_real_time()),
+        .believed_before_us = msk_restart_believed_before(&self->facts),
         .stopped_by_recovery = self->state.own_stop != MSK_OWN_STOP_NONE,
         .started_by_recovery = self->n_starts > 0,
     };
@@ -215,49 +233,62 @@ observe(MskAttempt *self)
     return self->backend->observe(self->recovery, &query, &self->observation);
 }
 
-/* On another host than the one that sent the notification the instance may not have failed at all,
- * so any orderly stop since it came there counts. */
+/* Whether a monitor has seen an orderly stop since the failure. On another host than the one that
+ * reported the failure the instance may not have failed at all, so any stop since it came there
+ * counts. @host: (nullable) */
+static bool
+read_shutdown_on(MskAttempt *self, const char *host)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+    int64_t started_us = self->observation.started_us;
+    int64_t since_us =
+        host == NULL ? MAX(self->shutdown_after_us, started_us - MSK_CLOCK_SKEW_US)
+                     : MIN(MAX(self->shutdown_after_us, self->facts.failed_at.wall_us), started_us);
+
+    if (!msk_recovery_read_instance(self->recovery, host, self->uuid, &record)) {
+        return false;
+    }
+    self->facts.shut_down = record != NULL && record->stopped_at.wall_us > MAX(since_us, 0);
+    return true;
+}
+
 static bool
 read_shutdown(MskAttempt *self, MskObserved observed)
 {
-    MskRecovery *recovery = self->recovery;
-    bool *ret = &self->facts.shut_down;
     bool is_untouched =
         observed == MSK_OBSERVED_AS_NOTIFIED && self->state.own_stop == MSK_OWN_STOP_NONE;
 
-    *ret = false;
+    self->facts.shut_down = false;
     if ((observed != MSK_OBSERVED_FAILED_OR_SHUT_DOWN && !is_untouched) ||
         self->shutdown_after_us == INT64_MAX) {
         return true;
     }
     if (!self->observation.is_elsewhere) {
-        return msk_instance_was_shut_down(recovery, recovery->host->name, self->shutdown_after_us,
-                                          ret);
+        return read_shutdown_on(self, NULL);
     }
-    int64_t since_us = MIN(self->shutdown_after_us, self->observation.started_us);
-
-    return msk_instance_was_shut_down(recovery, self->server->host, since_us, ret) &&
-           (*ret || self->server->hypervisor == NULL ||
-            msk_instance_was_shut_down(recovery, self->server->hypervisor, since_us, ret));
+    return read_shutdown_on(self, self->server->host) &&
+           (self->facts.shut_down || self->server->hypervisor == NULL ||
+            read_shutdown_on(self, self->server->hypervisor));
 }
 
-/* A late notification can come from a host that the instance has left. dispatch.c has checked only
- * the storage of that host. Returns: false when the recovery has ended, or was stopped. */
+/* A late notification can come from a host that the instance has left. The record of its present
+ * host then takes care of it. Returns: false when the recovery has ended, or was stopped. */
 static bool
 check_storage_elsewhere(MskAttempt *self)
 {
-    bool is_lost = false;
+    g_autoptr(MskInstanceRecord) there = NULL;
 
     if (!self->observation.is_elsewhere || self->server == NULL || self->server->host == NULL) {
         return true;
     }
-    if (!msk_instance_has_lost_storage(self->recovery, self->server->host, &is_lost)) {
+    if (!msk_recovery_read_instance(self->recovery, self->server->host, self->uuid, &there)) {
         return false;
     }
-    if (is_lost) {
-        skip(self, "it is on another host now, and waits there for its storage");
+    if (there != NULL && there->state == MSK_DOWN_STORAGE_FAILED) {
+        msk_attempt_skip(self, "it is on another host now, and waits there for its storage");
+        return false;
     }
-    return !is_lost;
+    return true;
 }
 
 /* Returns: false when the recovery has ended, or was stopped. */
@@ -285,19 +316,19 @@ conclude(MskAttempt *self, MskRestart decision)
     case MSK_RESTART_DONE:
         return MSK_VERDICT_RUNNING;
     case MSK_RESTART_NOT_NEEDED:
-        skip(self, self->observation.why);
+        msk_attempt_skip(self, self->observation.why);
         break;
     case MSK_RESTART_STOPPED:
-        skip(self, "it was stopped on purpose");
+        msk_attempt_skip(self, "it was stopped on purpose");
         break;
     case MSK_RESTART_PAUSED:
         ignore(self);
         break;
     case MSK_RESTART_DELETED:
-        skip(self, "it was deleted");
+        msk_attempt_skip(self, "it was deleted");
         break;
     case MSK_RESTART_FORBIDDEN:
-        fail(self, MSK_RETRY_UNTIL_EXPIRED, "it is not known whether its owner has stopped it");
+        fail(self, MSK_RETRY_UNTIL_DONE, "it is not known whether its owner has stopped it");
         break;
     case MSK_RESTART_MISSING:
         fail(self, MSK_RETRY_ONCE, "the cloud does not know the instance");
@@ -322,7 +353,7 @@ msk_attempt_decide(MskAttempt *self)
         bool has_answered = msk_attempt_read_record(self);
 
         if (!is_enabled(self)) {
-            skip(self, "it is not Ha_Enabled");
+            msk_attempt_skip(self, "it is not Ha_Enabled");
             return MSK_VERDICT_ENDED;
         }
         MskObserved observed = has_answered ? observe(self) : MSK_OBSERVED_UNKNOWN;

@@ -8,7 +8,7 @@
  * The functions that wait return false when the recovery was stopped meanwhile.
  */
 
-#include "engine/core/recovery.h"
+#include "engine/core/permit.h"
 #include "engine/instance/restart_decision.h"
 
 /* The built-in tasks of the flow, in the order of the phases. */
@@ -21,8 +21,8 @@ typedef enum {
 } MskVerdict;
 
 /* No monitor sends an accepted notification again, so after a failure whose cause can pass the
- * recovery is tried until the notification expires. */
-typedef enum { MSK_RETRY_ONCE, MSK_RETRY_UNTIL_EXPIRED } MskRetry;
+ * recovery is tried until it succeeds. */
+typedef enum { MSK_RETRY_ONCE, MSK_RETRY_UNTIL_DONE } MskRetry;
 
 typedef struct {
     MskRecovery *recovery;
@@ -30,7 +30,7 @@ typedef struct {
     const char *uuid;
     MskInstanceState state;
     MskRestartFacts facts;
-    /* An orderly stop counts after this: the notification, or the last start. INT64_MAX while
+    /* An orderly stop counts after this: 0, or the last start by the wall clock. INT64_MAX while
      * the operator's programs are expected to stop the instance. */
     int64_t shutdown_after_us;
     unsigned n_restarts; /* in a row, by earlier recoveries */
@@ -62,6 +62,11 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskAttempt, msk_attempt_clear)
  */
 MskVerdict msk_attempt_decide(MskAttempt *self);
 
+/** msk_attempt_act: a request for the instance, where it is now. It uses the last decision up.
+ *  @has_intent: stores the attempt's state with the permit. */
+MskActResult msk_attempt_act(MskAttempt *self, MskActKind kind, bool has_intent,
+                             MskComputeCall *ret_call, GError **error);
+
 /** msk_attempt_read_record: into @server, which is NULL when there is none.
  *  Returns: false, with the error of the observation set, when there was no answer. */
 bool msk_attempt_read_record(MskAttempt *self);
@@ -83,5 +88,8 @@ bool msk_attempt_run_hooks(MskAttempt *self, unsigned before);
 void msk_attempt_note_failure(MskAttempt *self, const GError *error);
 /** msk_attempt_fail_phase: the instance did not stop, or did not start, in time. */
 void msk_attempt_fail_phase(MskAttempt *self, MskRetry retry);
+/** msk_attempt_skip: the instance is not to be restarted. */
+void msk_attempt_skip(MskAttempt *self, const char *why);
+
 /** msk_attempt_finish: runs the last hooks first. @reason: (static) */
 void msk_attempt_finish(MskAttempt *self, const char *reason);

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "engine/core/hooks.h"
 #include "engine/instance/attempt.h"
-#include "engine/instance/instance_history.h"
 #include "store/records/claims.h"
 
 #define LOG_NAME "masakari.engine.manager"
@@ -26,12 +25,6 @@ settings_of(const MskAttempt *self)
     return self->recovery->context->settings;
 }
 
-static MskServerRef
-ref_of(const MskAttempt *self)
-{
-    return (MskServerRef){.uuid = self->uuid, .host = self->recovery->host->name};
-}
-
 static bool
 has_task(const MskAttempt *self, unsigned task)
 {
@@ -47,23 +40,16 @@ is_off(const MskServer *server)
 /* ---- requests ---------------------------------------------------------------------------- */
 
 static bool
-save_state(MskAttempt *self)
+store_state(MskRecordChange *change, void *data)
 {
-    return MSK_RECOVERY_STORE(self->recovery, msk_store_claim_save_instance, &self->recovery->ref,
-                              self->state) == MSK_STORE_DONE;
+    change->instance->restart = *(const MskInstanceState *) data;
+    return change->instance->state != MSK_AT_REST;
 }
 
-/* A request uses the decision up, and is not sent once that has expired. */
 static bool
-prepare_call(MskAttempt *self, MskComputeCall *ret)
+save_state(MskAttempt *self)
 {
-    if (!msk_recovery_may_change(self->recovery, ret)) {
-        return false;
-    }
-    ret->until_us = MIN(ret->until_us, self->valid_until_us);
-    self->valid_until_us = 0;
-    self->polled_since_us = msk_now_us();
-    return true;
+    return msk_recovery_change(self->recovery, store_state, &self->state, NULL);
 }
 
 /* @error: (nullable) */
@@ -92,36 +78,41 @@ take_as_dropped(MskAttempt *self, const char *verb)
 }
 
 /* Nova stops no instance that has a task, or whose resize waits to be confirmed. */
-static bool
+static MskActResult
 reset_state_if_needed(MskAttempt *self, MskComputeCall *call, GError **error)
 {
+    int64_t valid_until_us = self->valid_until_us;
+
     if (self->server->task_state != NULL) {
         msk_recovery_event(self->recovery, MSK_EVENT_TASK_ABANDONED,
                            MSK_DETAILS("task", self->server->task_state));
     } else if (self->server->vm_state == MSK_VM_RESIZED) {
         msk_recovery_event(self->recovery, MSK_EVENT_RESIZE_ABANDONED, NULL);
     } else {
-        return true;
+        return MSK_ACT_SENT;
     }
-    return msk_compute_reset_state(self->recovery->context->compute, call, self->uuid,
-                                   MSK_VM_ACTIVE, error);
+    MskActResult result = msk_attempt_act(self, MSK_ACT_RESET_TO_ACTIVE, false, call, error);
+
+    if (result == MSK_ACT_SENT) {
+        self->valid_until_us = valid_until_us; /* the stop rests on the same decision */
+    }
+    return result;
 }
 
 static Request
 request_stop(MskAttempt *self)
 {
     MskOwnStop before = self->state.own_stop;
-    MskServerRef ref = ref_of(self);
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
+    MskActResult result = reset_state_if_needed(self, &call, &error);
 
-    self->state.own_stop = MAX(before, MSK_OWN_STOP_REQUESTED);
-    if (!save_state(self) || !prepare_call(self, &call)) {
-        return REQUEST_FINAL;
+    if (result == MSK_ACT_SENT) {
+        self->state.own_stop = MAX(before, MSK_OWN_STOP_REQUESTED);
+        result = msk_attempt_act(self, MSK_ACT_STOP, true, &call, &error);
     }
-    if (reset_state_if_needed(self, &call, &error) &&
-        msk_compute_stop_server(self->recovery->context->compute, &call, &ref, &error)) {
-        return take_answer(self, &call, NULL);
+    if (result != MSK_ACT_FAILED) {
+        return result == MSK_ACT_SENT ? take_answer(self, &call, NULL) : REQUEST_FINAL;
     }
     if (error->code == MSK_ERROR_CONFLICT) {
         msk_recovery_event(self->recovery, MSK_EVENT_STOP_CONFLICT, NULL);
@@ -136,16 +127,15 @@ request_stop(MskAttempt *self)
 static Request
 request_start(MskAttempt *self)
 {
-    MskServerRef ref = ref_of(self);
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
+    MskActResult result = msk_attempt_act(self, MSK_ACT_START, true, &call, &error);
 
-    if (!prepare_call(self, &call)) {
-        return REQUEST_FINAL;
-    }
-    if (msk_compute_start_server(self->recovery->context->compute, &call, &ref, &error)) {
+    if (result == MSK_ACT_SENT) {
         self->n_starts++;
-        self->shutdown_after_us = MAX(self->facts.generated_us, g_get_real_time());
+        self->shutdown_after_us = g_get_real_time();
+    } else if (result != MSK_ACT_FAILED) {
+        return REQUEST_FINAL;
     }
     return take_answer(self, &call, error);
 }
@@ -190,7 +180,7 @@ continue_stop(MskAttempt *self, Request last)
         msk_recovery_event(self->recovery, MSK_EVENT_STOPPING, NULL);
         msk_attempt_start_clock(self, settings_of(self)->wait_period_after_power_off_us);
     } else if (msk_attempt_is_late(self)) {
-        msk_attempt_fail_phase(self, MSK_RETRY_UNTIL_EXPIRED);
+        msk_attempt_fail_phase(self, MSK_RETRY_UNTIL_DONE);
         return REQUEST_FINAL;
     } else if (last == REQUEST_ACCEPTED) {
         return take_as_dropped(self, "stop");
@@ -248,7 +238,7 @@ continue_start(MskAttempt *self, Request last)
 {
     if (last != REQUEST_NONE && msk_attempt_is_late(self)) {
         /* A dropped request may be due to an outage of libvirtd; a refusal has a lasting cause. */
-        msk_attempt_fail_phase(self, self->observation.request_failed ? MSK_RETRY_UNTIL_EXPIRED
+        msk_attempt_fail_phase(self, self->observation.request_failed ? MSK_RETRY_UNTIL_DONE
                                                                       : MSK_RETRY_ONCE);
         return REQUEST_FINAL;
     }
@@ -273,11 +263,11 @@ start_instance(MskAttempt *self)
         return MSK_PHASE_ENDED;
     }
     if (self->n_starts == MAX_STARTS) {
-        msk_attempt_fail_phase(self, MSK_RETRY_UNTIL_EXPIRED);
+        msk_attempt_fail_phase(self, MSK_RETRY_UNTIL_DONE);
         return MSK_PHASE_ENDED;
     }
     self->facts.restarting = true;
-    if (!pause_in_crash_loop(self) || !save_state(self)) {
+    if (!pause_in_crash_loop(self)) {
         return MSK_PHASE_ENDED;
     }
     msk_recovery_event(self->recovery, MSK_EVENT_STARTING, NULL);
@@ -307,13 +297,10 @@ clear_error_state(MskAttempt *self)
     if (self->server->vm_state != MSK_VM_ERROR) {
         return REQUEST_NONE;
     }
-    if (!prepare_call(self, &call)) {
-        return REQUEST_FINAL;
-    }
     msk_recovery_event(self->recovery, MSK_EVENT_ERROR_CLEARED, NULL);
-    (void) msk_compute_reset_state(self->recovery->context->compute, &call, self->uuid,
-                                   MSK_VM_ACTIVE, &error); /* it runs in either case */
-    return take_answer(self, &call, error);
+    MskActResult result = msk_attempt_act(self, MSK_ACT_RESET_TO_ACTIVE, false, &call, &error);
+
+    return result != MSK_ACT_STOPPED ? take_answer(self, &call, error) : REQUEST_FINAL;
 }
 
 static MskInstancePhase
@@ -344,8 +331,8 @@ static bool
 begin(MskAttempt *self)
 {
     const MskClaim *claim = self->recovery->claim;
-    MskInstanceState saved = claim->instance;
-    MskInstanceHistory history = {0};
+    const MskInstanceRecord *record = self->recovery->instance;
+    MskInstanceState saved = record->restart;
 
     if (!msk_attempt_begin(self)) {
         return false;
@@ -358,16 +345,12 @@ begin(MskAttempt *self)
             return false;
         }
     }
-    if (!msk_instance_history_read(self->recovery, &history)) {
-        return false;
-    }
-    self->facts = (MskRestartFacts){.incident = self->recovery->triage.incident,
-                                    .generated_us = claim->notification->generated_time_us,
-                                    .received_us = claim->notification->meta.created_at_us,
-                                    .superseded = history.superseded,
+    self->facts = (MskRestartFacts){.incident = self->recovery->incident,
+                                    .failed_at = record->failed_at,
+                                    .clocks_agree = record->clocks_agree,
+                                    .superseded = record->is_superseded,
                                     .restarting = saved.phase != MSK_PHASE_STOP};
-    self->shutdown_after_us = claim->notification->generated_time_us;
-    self->n_restarts = history.n_restarts;
+    self->n_restarts = record->n_restarts;
     return true;
 }
 

@@ -7,14 +7,15 @@
 static bool
 request(MskAttempt *self, bool paused)
 {
-    MskServerRef ref = {.uuid = self->uuid, .host = self->recovery->host->name};
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
+    MskActResult result =
+        msk_attempt_act(self, paused ? MSK_ACT_PAUSE : MSK_ACT_UNPAUSE, false, &call, &error);
 
-    if (!msk_recovery_may_change(self->recovery, &call)) {
+    if (result == MSK_ACT_STOPPED) {
         return false;
     }
-    if (!msk_compute_set_paused(self->recovery->context->compute, &call, &ref, paused, &error)) {
+    if (result == MSK_ACT_FAILED) {
         msk_attempt_note_failure(self, error);
     }
     self->n_starts += paused ? 0 : 1;

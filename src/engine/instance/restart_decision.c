@@ -2,23 +2,20 @@
 #include "engine/instance/restart_decision.h"
 
 int64_t
-msk_restart_believed_before(const MskRestartFacts *facts, int64_t now_us)
+msk_restart_believed_before(const MskRestartFacts *facts)
 {
-    int64_t age_us = ABS(now_us - facts->generated_us);
+    int64_t failed_us = facts->failed_at.wall_us;
 
     if (facts->superseded || facts->restarting || facts->incident == MSK_INCIDENT_HOST_BOOTED) {
         return 0;
     }
     /* The hypervisor can answer for a crash, so any doubt is left to it. */
     if (facts->incident == MSK_INCIDENT_DOWN) {
-        return age_us <= MSK_CLOCK_SKEW_US ? facts->generated_us - MSK_CLOCK_SKEW_US : 0;
+        return facts->age_us <= MSK_CLOCK_SKEW_US ? failed_us - MSK_CLOCK_SKEW_US : 0;
     }
     /* A guest that hangs is running for the hypervisor. Only the clocks can tell whether it is
      * still the same guest, so they are trusted as far as possible. */
-    bool clocks_agree = age_us <= MSK_SYNCED_SKEW_US &&
-                        ABS(facts->received_us - facts->generated_us) <= MSK_SYNCED_SKEW_US;
-
-    return facts->generated_us - (clocks_agree ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US);
+    return failed_us - (facts->clocks_agree ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US);
 }
 
 /* Whether the QEMU process may have ended without libvirt having noticed it yet. */

@@ -3,7 +3,7 @@
 
 /*
  * restart_decision: whether an instance is restarted. The rules are pure functions of what
- * the backend has observed (instance_backend.h) and of the other notifications.
+ * the backend has observed (instance_backend.h) and of the instance's record.
  *
  * 1. The owner's last action stands, and so does an orderly stop after the failure.
  * 2. A notification from the instance's own host is believed, unless the instance was started or
@@ -14,19 +14,20 @@
  * 5. What could not be read is unknown, and nothing is started on it.
  */
 
-#include "engine/core/triage.h"
+#include "engine/core/recovery.h"
 #include "engine/instance/instance_backend.h"
 #include "engine/core/time_limits.h"
 
 /* What a recovery knows of the failure, and of what has happened since. */
 typedef struct {
     MskIncident incident;
-    int64_t generated_us; /* of the notification, by the monitor's clock */
-    int64_t received_us;  /* the same, by the database's clock */
-    bool superseded;      /* other notifications show that the QEMU process has ended since */
-    bool restarting;      /* this recovery has seen the instance off, and has begun to start it */
-    bool shut_down;       /* a monitor saw an orderly stop afterwards */
-    int64_t steady_us;    /* for how long the same state has been observed */
+    MskWallTime failed_at; /* by the monitor's clock, to be compared with Nova's action log */
+    bool clocks_agree;     /* see MskInstanceRecord */
+    int64_t age_us;        /* of the failure */
+    bool superseded;       /* the QEMU process that failed has ended since */
+    bool restarting;       /* this recovery has seen the instance off, and has begun to start it */
+    bool shut_down;        /* a monitor saw an orderly stop afterwards */
+    int64_t steady_us;     /* for how long the same state has been observed */
 } MskRestartFacts;
 
 typedef enum {
@@ -45,9 +46,8 @@ typedef enum {
     MSK_RESTART_MISSING,
 } MskRestart;
 
-/** msk_restart_believed_before: rule 2. @now_us: by the engine's clock.
- *  Returns: MskInstanceQuery.believed_before_us. */
-int64_t msk_restart_believed_before(const MskRestartFacts *facts, int64_t now_us);
+/** msk_restart_believed_before: rule 2. Returns: MskInstanceQuery.believed_before_us. */
+int64_t msk_restart_believed_before(const MskRestartFacts *facts);
 
 /** msk_restart_decide: the other rules. */
 MskRestart msk_restart_decide(MskObserved observed, const MskRestartFacts *facts);

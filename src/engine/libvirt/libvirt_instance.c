@@ -56,7 +56,7 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
                         (self->server->stop_reason == MSK_STOP_FAILURE &&
                          (tombstone == MSK_TOMBSTONE_NONE || tombstone == MSK_TOMBSTONE_MIGRATED));
 
-    if (!has_run_here || self->recovery->triage.incident == MSK_INCIDENT_HOST_BOOTED) {
+    if (!has_run_here || self->recovery->incident == MSK_INCIDENT_HOST_BOOTED) {
         return moved(self->details, "it belongs to another host");
     }
     if (home != NULL && home->segment_uuid != NULL && !home->is_off &&
@@ -192,7 +192,7 @@ observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObserva
         return MSK_OBSERVED_STOPPED_BY_OWNER;
     }
     /* libvirtd forgets the reason when it is restarted. */
-    bool may_be_shut_down = recovery->triage.incident == MSK_INCIDENT_HOST_BOOTED ||
+    bool may_be_shut_down = recovery->incident == MSK_INCIDENT_HOST_BOOTED ||
                             (reason == MSK_STOP_UNKNOWN && !query->stopped_by_recovery);
 
     return confirm(recovery, query,
@@ -221,7 +221,7 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
         return MSK_OBSERVED_BUSY;
     }
     /* libvirt refutes a crash, but cannot see that a guest hangs. */
-    if (recovery->triage.incident == MSK_INCIDENT_IMPAIRED && query->believed_before_us != 0) {
+    if (recovery->incident == MSK_INCIDENT_IMPAIRED && query->believed_before_us != 0) {
         return confirm(recovery, query, MSK_OBSERVED_AS_NOTIFIED, details);
     }
     details->why = "it is running";

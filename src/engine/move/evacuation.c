@@ -2,9 +2,10 @@
 #include "engine/move/evacuation.h"
 
 #include "engine/core/engine_metrics.h"
+#include "engine/core/records.h"
 #include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"
-#include "engine/host/host_update.h"
+#include "engine/host/life_check.h"
 
 static void
 load_settings(MskEvacuation *self)
@@ -29,7 +30,7 @@ msk_evacuation_init(MskEvacuation *self, MskRecovery *recovery)
 void
 msk_evacuation_clear(MskEvacuation *self)
 {
-    msk_engine_count_gate(self->is_paused ? "paused" : NULL, NULL);
+    msk_engine_count_gate(self->gate, NULL);
     g_clear_pointer(&self->rows, g_ptr_array_unref);
     g_clear_pointer(&self->instances, g_ptr_array_unref);
     g_clear_pointer(&self->moves, g_array_unref);
@@ -61,7 +62,6 @@ msk_evacuation_read_view(MskEvacuation *self, MskHostView *view)
 void
 msk_evacuation_set_off(MskEvacuation *self, int64_t time_us)
 {
-    self->off_since_us = time_us;
     self->off_us = time_us;
 }
 
@@ -71,7 +71,8 @@ has_stayed_off(const MskEvacuation *self, const MskLife *life)
 {
     int64_t heartbeat_us = self->recovery->context->host_backend->heartbeat_us;
 
-    if (life->verdict == MSK_LIFE_UNREACHABLE || life->verdict == MSK_LIFE_NO_SERVICE) {
+    if (life->verdict == MSK_LIFE_UNREACHABLE || life->verdict == MSK_LIFE_NO_SERVICE ||
+        life->is_undecided) {
         return false;
     }
     return life->silent_since_us <= self->off_us || life->verdict == MSK_LIFE_DEAD ||
@@ -80,72 +81,100 @@ has_stayed_off(const MskEvacuation *self, const MskLife *life)
 }
 
 static bool
-store_off(MskHostChange *change, G_GNUC_UNUSED void *data)
+store_off(MskRecordChange *change, G_GNUC_UNUSED void *data)
 {
-    change->status->off_us = change->now_us;
+    change->host->evidence.off_at = change->now;
     return true;
 }
 
-static MskOutcome
-check_off(MskEvacuation *self)
+MskRuling
+msk_evacuation_rule(const MskEvacuation *self, const MskHostView *view, MskPurpose purpose)
 {
-    const MskRecoveryContext *context = self->recovery->context;
-    bool is_turned_off =
-        context->host_backend->heartbeat_us > 0 && self->settings.heartbeat_age_us == 0;
+    if (view->status == NULL) {
+        return (MskRuling){.kind = MSK_REFUTED};
+    }
+    MskHostSettings settings = msk_records_settings(self->recovery->context, view->status);
 
-    if (self->is_alive) {
-        return MSK_HOST_ALIVE;
-    }
-    if (msk_now_us() - self->off_us < MSK_STILL_OFF_US || is_turned_off) {
-        return MSK_DONE;
-    }
-    MskLife life = context->host_backend->liveness(context, self->host, MSK_GATE_POLL_US);
+    return msk_rule(&(MskRulingFacts){.purpose = purpose,
+                                      .settings = &settings,
+                                      .host = view->status,
+                                      .is_paused = view->pause != NULL});
+}
 
-    if (life.alive_after_us >= self->off_since_us) {
-        self->is_alive = true;
-        return MSK_HOST_ALIVE;
+static bool
+store_hold(MskRecordChange *change, void *data)
+{
+    const MskHostRecord *wait = data;
+
+    msk_host_record_wait(change->host, wait->waits_for, wait->wait_reason, wait->wait_until);
+    return true;
+}
+
+static bool
+note_hold(MskEvacuation *self, MskHostView *view, const MskRuling *ruling)
+{
+    const char *gate = ruling->kind == MSK_DEFERRED ? ruling->gate : NULL;
+    const char *reason = view->pause != NULL ? view->pause : ruling->reason;
+
+    if (g_strcmp0(gate, self->gate) == 0 || view->status == NULL) {
+        return true;
     }
-    if (!has_stayed_off(self, &life)) {
-        return MSK_RETRY_LATER;
-    }
-    self->off_us = life.checked_us;
-    return msk_host_update(self->recovery, store_off, NULL, NULL) ? MSK_DONE : MSK_STOPPED;
+    msk_engine_count_gate(self->gate, gate);
+    msk_recovery_event(self->recovery, gate != NULL ? MSK_EVENT_GATE_HELD : MSK_EVENT_GATE_OPEN,
+                       MSK_DETAILS("gate", gate != NULL ? gate : self->gate, "reason",
+                                   gate != NULL ? reason : "the pause has ended"));
+    self->gate = gate;
+    msk_host_record_wait(view->status, gate, gate != NULL ? reason : NULL, view->paused_until);
+    return msk_recovery_change(self->recovery, store_hold, view->status, NULL);
 }
 
 static MskOutcome
-check_pause(MskEvacuation *self)
+check(MskEvacuation *self)
 {
+    MskRecovery *recovery = self->recovery;
     g_auto(MskHostView) view = {0};
+    MskLifeCheck seen;
+    bool is_turned_off =
+        recovery->context->host_backend->heartbeat_us > 0 && self->settings.heartbeat_age_us == 0;
+    bool is_due =
+        !self->is_alive && !is_turned_off && msk_now_us() - self->off_us >= MSK_STILL_OFF_US;
 
-    if (!read_view(self, &view)) {
+    if (is_due ? MSK_RECOVERY_RETRY(recovery, msk_check_life, recovery->context, &recovery->ref,
+                                    recovery->host, &self->settings, MSK_GATE_POLL_US, &view,
+                                    &seen) != MSK_STORE_DONE
+               : !read_view(self, &view)) {
         return MSK_STOPPED;
     }
-    const char *gate = view.pause != NULL ? "paused" : NULL;
+    MskRuling ruling = msk_evacuation_rule(self, &view, MSK_FOR_EVACUATION);
 
-    if (self->is_paused != (gate != NULL)) {
-        msk_engine_count_gate(self->is_paused ? "paused" : NULL, gate);
-        self->is_paused = gate != NULL;
-        msk_recovery_event(self->recovery, gate != NULL ? MSK_EVENT_GATE_HELD : MSK_EVENT_GATE_OPEN,
-                           MSK_DETAILS("gate", "paused", "reason",
-                                       gate != NULL ? view.pause : "the pause has ended"));
-        if (!msk_host_hold(self->recovery, gate, view.pause, view.paused_until_us)) {
+    if (ruling.kind == MSK_FORBIDDEN) {
+        msk_recovery_hold(recovery, ruling.reason);
+    }
+    if (ruling.kind == MSK_FORBIDDEN || !note_hold(self, &view, &ruling)) {
+        return MSK_STOPPED;
+    }
+    self->is_alive = self->is_alive || ruling.kind == MSK_REFUTED;
+    if (self->is_alive) {
+        return MSK_HOST_ALIVE;
+    }
+    if (is_due && !has_stayed_off(self, &seen.life)) {
+        return MSK_RETRY_LATER;
+    }
+    if (is_due) {
+        self->off_us = seen.life.checked_us;
+        if (!msk_recovery_change(recovery, store_off, NULL, NULL)) {
             return MSK_STOPPED;
         }
     }
-    return self->is_paused ? MSK_RETRY_LATER : MSK_DONE;
+    return ruling.kind == MSK_DEFERRED ? MSK_RETRY_LATER : MSK_DONE;
 }
 
 MskOutcome
 msk_evacuation_check(MskEvacuation *self)
 {
     msk_limit_enter(&self->one_checks);
-    MskOutcome outcome = check_pause(self);
+    MskOutcome outcome = check(self);
 
-    if (outcome != MSK_STOPPED) {
-        MskOutcome off = check_off(self);
-
-        outcome = off != MSK_DONE ? off : outcome;
-    }
     msk_limit_leave(&self->one_checks);
     return msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : outcome;
 }

@@ -9,6 +9,7 @@
  */
 
 #include "engine/core/recovery.h"
+#include "engine/core/wishes.h"
 #include "engine/host/host_table.h"
 #include "engine/move/pace.h"
 #include "engine/plan/shared_plan.h"
@@ -65,11 +66,10 @@ typedef struct {
     bool has_waited_in_vain; /* for a higher priority; later moves do not wait for that again */
 
     /* Whether the host is still off. Times are on msk_now_us(). */
-    MskLimit one_checks;  /* protects what follows */
-    int64_t off_since_us; /* when the gates opened */
-    int64_t off_us;       /* when it was last checked */
+    MskLimit one_checks; /* protects what follows */
+    int64_t off_us;      /* when it was last checked */
     bool is_alive;
-    bool is_paused;
+    const char *gate; /* (static) (nullable) under which a wish holds it */
 } MskEvacuation;
 
 void msk_evacuation_init(MskEvacuation *self, MskRecovery *recovery);
@@ -79,6 +79,10 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskEvacuation, msk_evacuation_clear)
 /** msk_evacuation_read_view: also reloads the settings. Not while moves run.
  *  Returns: false when the recovery was stopped. */
 bool msk_evacuation_read_view(MskEvacuation *self, MskHostView *view);
+
+/** msk_evacuation_rule: what the permit would say, by @view. */
+MskRuling msk_evacuation_rule(const MskEvacuation *self, const MskHostView *view,
+                              MskPurpose purpose);
 
 /** msk_evacuation_set_off: the host was known to be off at @time_us. */
 void msk_evacuation_set_off(MskEvacuation *self, int64_t time_us);
@@ -109,7 +113,7 @@ void msk_evacuation_note_speed(MskEvacuation *self, bool is_slow);
 
 /**
  * msk_evacuation_fail: ends the recovery, with the text of an event as its message.
- * @outcome: RETRY_LATER has it retried until the notification expires.
+ * @outcome: RETRY_LATER has it retried for as long as it takes.
  * @kind: has the detail "reason". @remedy: (nullable)
  *
  * Returns: @outcome.

@@ -2,6 +2,7 @@
 #include "engine/nova/late_target.h"
 
 #include "base/error.h"
+#include "engine/core/permit.h"
 #include "engine/core/time_limits.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/instance_actions.h"
@@ -42,9 +43,10 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
                     uuid, failed->dest_host, uuid, uuid);
         return true;
     }
-    MskComputeCall call = msk_job_call(job);
+    const MskAct reset = {
+        .kind = MSK_ACT_RESET_TO_ACTIVE, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};
 
-    if (!msk_compute_reset_state(compute, &call, uuid, MSK_VM_ACTIVE, error)) {
+    if (!msk_job_act(job, NULL, &reset, error)) {
         return false;
     }
     log_info("Instance %s runs on host %s, and its state in Nova is active again: host %s had "

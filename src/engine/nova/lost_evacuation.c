@@ -2,10 +2,10 @@
 #include "engine/nova/lost_evacuation.h"
 
 #include "base/error.h"
+#include "engine/core/records.h"
 #include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"
-#include "engine/host/transitions.h"
-#include "engine/instance/instance_history.h"
+#include "engine/host/liveness.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/nova_survey.h"
@@ -99,7 +99,9 @@ has_failed_target(MskRecovery *recovery, const MskMigration *migration, char **r
         }
         if (!is_off) {
             living = name;
-        } else if (status->evacuating_us + MSK_SYNCED_SKEW_US >= migration->created_us) {
+        } else if (msk_to_wall(status->evacuating_at, status->ahead_us).wall_us +
+                       MSK_SYNCED_SKEW_US >=
+                   migration->created_us) {
             failed = name;
         }
     }
@@ -112,12 +114,13 @@ has_failed_target(MskRecovery *recovery, const MskMigration *migration, char **r
 static bool
 has_lost_its_process(MskRecovery *recovery, const MskMigration *migration)
 {
-    int64_t reported_us = 0;
+    g_autoptr(MskInstanceRecord) there = NULL;
 
-    return msk_instance_find_death(recovery, migration->dest_host, migration->instance_uuid,
-                                   migration->created_us - MSK_SYNCED_SKEW_US, &reported_us) &&
-           reported_us != 0 &&
-           read_heartbeat(recovery, migration->dest_host, false) > reported_us + MSK_CLOCK_SKEW_US;
+    return msk_recovery_read_instance(recovery, migration->dest_host, migration->instance_uuid,
+                                      &there) &&
+           there != NULL && there->died_at.wall_us > migration->created_us - MSK_SYNCED_SKEW_US &&
+           read_heartbeat(recovery, migration->dest_host, false) >
+               there->died_at.wall_us + MSK_CLOCK_SKEW_US;
 }
 
 /* @ret_target: (out) (transfer full) (nullable) */
@@ -138,7 +141,7 @@ find_evidence(MskRecovery *recovery, const MskMigration *migration, char **ret_t
         return stays_off(recovery, migration->dest_host, target) ? MSK_LOSS_NOT_TAKEN
                                                                  : MSK_LOSS_NONE;
     }
-    if (target->evacuating_us > migration->updated_us) {
+    if (msk_to_wall(target->evacuating_at, target->ahead_us).wall_us > migration->updated_us) {
         return MSK_LOSS_TARGET_DIED;
     }
     return has_lost_its_process(recovery, migration) ? MSK_LOSS_QEMU_DIED : MSK_LOSS_NONE;

@@ -71,7 +71,7 @@ static bool
 is_compute_down(MskRecovery *recovery, const MskServer *server, const MskObservation *details)
 {
     return (g_strcmp0(server->host_status, "DOWN") == 0 &&
-            recovery->triage.incident != MSK_INCIDENT_HOST_BOOTED) ||
+            recovery->incident != MSK_INCIDENT_HOST_BOOTED) ||
            (details->heartbeat_us != 0 &&
             read_heartbeat(recovery, server) == details->heartbeat_us);
 }
@@ -146,7 +146,7 @@ is_paused_by_owner(const MskServer *server)
 static int64_t
 earliest_failure_us(const MskRecovery *recovery)
 {
-    return recovery->claim->notification->generated_time_us - MSK_CLOCK_SKEW_US;
+    return recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;
 }
 
 static MskOwnerWish
@@ -180,9 +180,8 @@ is_stuck_without_qemu(const MskRecovery *recovery, const MskServer *server,
     const char *task = server->task_state;
     /* An operation that began after the crash may just be slow. */
     bool began_before_crash =
-        recovery->triage.incident == MSK_INCIDENT_DOWN &&
-        msk_last_operation_us(actions) <=
-            recovery->claim->notification->generated_time_us + MSK_CLOCK_SKEW_US;
+        recovery->incident == MSK_INCIDENT_DOWN &&
+        msk_last_operation_us(actions) <= recovery->failed_at.wall_us + MSK_CLOCK_SKEW_US;
 
     if (server->vm_state == MSK_VM_ERROR && msk_has_last_request_failed(actions)) {
         return true; /* two operations have collided, and both have failed */
@@ -231,9 +230,8 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
         return is_affected ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN : MSK_OBSERVED_MOVED;
     }
     /* A guest that hangs goes on hanging in another QEMU process. */
-    int64_t started_us = recovery->triage.incident == MSK_INCIDENT_IMPAIRED
-                             ? msk_last_start_us(actions)
-                             : details->started_us;
+    int64_t started_us = recovery->incident == MSK_INCIDENT_IMPAIRED ? msk_last_start_us(actions)
+                                                                     : details->started_us;
 
     if (is_here && started_us < query->believed_before_us) {
         return MSK_OBSERVED_AS_NOTIFIED;

@@ -2,6 +2,7 @@
 #include "engine/nova/nova_move.h"
 
 #include "base/error.h"
+#include "engine/core/permit.h"
 #include "engine/core/time_limits.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/instance_actions.h"
@@ -308,8 +309,7 @@ is_wanted_on(Move *self)
     return msk_server_is_being_stopped(self->record.server) || was_lost_with_host(self)
                ? msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
                      MSK_WISH_STOPPED
-               : msk_was_found_dead_since(
-                     actions, recovery->claim->notification->generated_time_us - MSK_CLOCK_SKEW_US);
+               : msk_was_found_dead_since(actions, recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US);
 }
 
 /* Saved before a request on the old host, so that an engine that takes over knows what may have
@@ -356,23 +356,36 @@ leave_place(Move *self)
     }
 }
 
-static bool
+static MskActResult
 send(const Move *self, MskEvacuationStep step, MskComputeCall *call, GError **error)
 {
-    MskCompute *compute = self->recovery->context->compute;
-    const char *uuid = self->row->instance_uuid;
+    MskAct act = {.kind = MSK_ACT_RESET_TO_ERROR,
+                  .purpose = self->facts.source == MSK_SOURCE_OFF ? MSK_FOR_EVACUATION
+                                                                  : MSK_FOR_LOST_EVACUATION,
+                  .instance_uuid = self->row->instance_uuid,
+                  .until_us = self->fresh_us};
 
     if (step == MSK_STEP_LOCK) {
-        return msk_compute_set_locked(compute, call, uuid, true, error);
+        if (!msk_recovery_may_change(self->recovery, call)) {
+            return MSK_ACT_STOPPED;
+        }
+        call->until_us = MIN(call->until_us, self->fresh_us);
+        return msk_compute_set_locked(self->recovery->context->compute, call, act.instance_uuid,
+                                      true, error)
+                   ? MSK_ACT_SENT
+                   : MSK_ACT_FAILED;
     }
     if (step == MSK_STEP_EVACUATE) {
-        return msk_compute_evacuate(compute, call, uuid, self->target, error);
+        act.kind = MSK_ACT_EVACUATE;
+        act.place = self->target;
+        act.move = self->row;
+    } else if (step != MSK_STEP_RESET) {
+        act.kind = step == MSK_STEP_STOP   ? MSK_ACT_STOP
+                   : step == MSK_STEP_MARK ? MSK_ACT_RESET_TO_ERROR
+                                           : MSK_ACT_RESET_TO_ACTIVE;
+        act.purpose = MSK_FOR_CLEANUP;
     }
-    if (step == MSK_STEP_STOP) {
-        return msk_compute_stop_server(compute, call, &(MskServerRef){.uuid = uuid}, error);
-    }
-    return msk_compute_reset_state(
-        compute, call, uuid, step == MSK_STEP_MARK_ACTIVE ? MSK_VM_ACTIVE : MSK_VM_ERROR, error);
+    return msk_act(self->recovery, &act, call, error);
 }
 
 /* What the request has changed is read again, but for a lock. */
@@ -427,14 +440,14 @@ request(Move *self, MskEvacuationStep step)
     bool is_for_old_host =
         step == MSK_STEP_LOCK || step == MSK_STEP_RESET || step == MSK_STEP_EVACUATE;
     MskOutcome outcome = is_for_old_host ? begin(self) : MSK_DONE;
-    MskComputeCall call;
+    MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
 
     if (outcome == MSK_HOST_ALIVE && self->facts.source == MSK_SOURCE_OFF) {
         self->facts.source = MSK_SOURCE_ALIVE;
         return MSK_DONE; /* the step is decided again */
     }
-    if (outcome == MSK_STOPPED || !msk_recovery_may_change(self->recovery, &call)) {
+    if (outcome == MSK_STOPPED) {
         return MSK_STOPPED;
     }
     if (step == MSK_STEP_EVACUATE && self->facts.source == MSK_SOURCE_OFF &&
@@ -449,10 +462,14 @@ request(Move *self, MskEvacuationStep step)
     if (msk_now_us() >= self->fresh_us) {
         return MSK_DONE; /* it has waited, and reads the server again */
     }
-    call.until_us = MIN(call.until_us, self->fresh_us);
     int64_t sent_us = msk_now_us();
-    bool is_sent = send(self, step, &call, &error);
+    MskActResult result = send(self, step, &call, &error);
+    bool is_sent = result == MSK_ACT_SENT;
 
+    if (result == MSK_ACT_REFUSED || result == MSK_ACT_STOPPED) {
+        self->deadline_us += MSK_GATE_POLL_US;
+        return pause_for(self, MSK_GATE_POLL_US); /* then it finds out why */
+    }
     if (msk_now_us() - sent_us > MSK_SLOW_REQUEST_US ||
         (!is_sent && error->code == MSK_ERROR_UNAVAILABLE)) {
         msk_evacuation_note_speed(self->evacuation, true);

@@ -120,21 +120,25 @@ msk_survey_add_host(MskSurvey *self, const MskHost *host, MskHostState state)
 /* Room is kept for a host that is still at the gates, but not for one that is held there for good.
  */
 static bool
-has_waiting_instances(const MskHostRecord *status, int64_t now_us, int64_t hold_timeout_us)
+has_waiting_instances(const MskHostRecord *status, MskRecordTime now, int64_t hold_timeout_us)
 {
-    if (status->state == MSK_HOST_SUSPECT || status->state == MSK_HOST_FENCING ||
-        (status->state == MSK_HOST_EVACUATING && status->waits_for != NULL)) {
-        return now_us - status->reported_us < hold_timeout_us;
+    const MskHostEvidence *evidence = &status->evidence;
+
+    if (status->wish.maintenance || status->wish.is_cancelled) {
+        return false;
     }
-    return status->state == MSK_HOST_EVACUATING &&
-           (status->recovery_status != MSK_NOTIFICATION_FAILED || status->retry_us != 0);
+    if (msk_host_state_is_undecided(status->state) ||
+        (status->state == MSK_HOST_EVACUATING && status->waits_for != NULL)) {
+        return msk_age_us(msk_later_of(evidence->missing_since, evidence->reported_at), now) <
+               hold_timeout_us;
+    }
+    return status->state == MSK_HOST_EVACUATING && !msk_attempts_are_over(&status->attempts);
 }
 
 MskStoreResult
 msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context, GError **error)
 {
     int64_t hold_timeout_us = msk_engine_settings_host(context->settings, NULL, 0).hold_timeout_us;
-    g_autoptr(GHashTable) reported = g_hash_table_new(g_str_hash, g_str_equal);
     g_auto(MskHostOverview) overview = {0};
     g_autoptr(GPtrArray) statuses = NULL;
 
@@ -142,20 +146,12 @@ msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context, GError
         msk_store_host_records(context->store, NULL, &statuses, error) != MSK_STORE_DONE) {
         return MSK_STORE_FAILED;
     }
-    for (unsigned i = 0; i < overview.waiting->len; i++) { /* no engine has begun with these yet */
-        const MskNotification *one = g_ptr_array_index(overview.waiting, i);
-        g_auto(MskTriage) triage = msk_notification_triage(one, true, false);
-
-        if (triage.kind == MSK_TRIAGE_RECOVER_HOST) {
-            g_hash_table_add(reported, one->source_host_uuid);
-        }
-    }
     for (unsigned i = 0; i < statuses->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(statuses, i);
-        MskTarget *host = msk_survey_add_host(self, status->host, status->state);
+        MskTarget *host =
+            msk_survey_add_host(self, status->host, msk_host_record_shown_state(status));
 
-        host->is_failed = has_waiting_instances(status, overview.now_us, hold_timeout_us) ||
-                          (host->is_in_service && g_hash_table_contains(reported, host->uuid));
+        host->is_failed = has_waiting_instances(status, overview.now, hold_timeout_us);
     }
     return MSK_STORE_DONE;
 }

@@ -42,24 +42,21 @@ bool msk_store_check_schema(MskDb *db, GError **error);
 /** msk_store_segment_in_use: 1 when a host of the segment has a notification that is new, running
  *  or error; 0 when none has; -1 with @error. */
 int msk_store_segment_in_use(MskDb *db, const char *segment_uuid, GError **error);
-/** msk_store_follow_maintenance: changes the host's state, before the API sets on_maintenance. */
+/** msk_store_follow_maintenance: changes the host's wish, before the API sets on_maintenance. */
 bool msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance,
                                   GError **error);
-/** msk_store_read_host_record: as msk_store_host_record; frees what *@ret held before. */
-MskStoreResult msk_store_read_host_record(MskDb *db, const char *host_uuid, MskHostRecord **ret,
-                                          GError **error);
-bool msk_store_write_host_record(MskDb *db, const MskHostRecord *status, GError **error);
+/** msk_store_offer_target: a host can take instances now, so evacuations that wait are due. */
+bool msk_store_offer_target(MskDb *db, GError **error);
+
+/** msk_store_keep_refused: the evidence of a notification that the API answers with 409. */
+bool msk_store_keep_refused(MskDb *db, const char *host_uuid, const MskNotification *refused,
+                            GError **error);
+
 bool msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wanted, bool locked,
                                 GError **error);
 bool msk_store_write_event(MskDb *db, const MskEvent *event, GError **error);
 /** msk_store_read_pauses: Returns: (nullable) (element-type MskPause) those that are in force. */
 GPtrArray *msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error);
-/** msk_store_read_down_counts: Returns: (nullable) a host's uuid to its MskDownCount. */
-GHashTable *msk_store_read_down_counts(MskDb *db, GError **error);
-/** msk_store_add_instance_notification: one of the engine's own, which the API's checks are not
- * for. Returns: (transfer full) (nullable) its uuid. */
-char *msk_store_add_instance_notification(MskDb *db, const MskHost *host, const char *payload,
-                                          int64_t generated_us, GError **error);
 /**
  * msk_store_read_placement: what the record of an instance on plain KVM hosts allows.
  * @ret_host_uuid: (out) (transfer full) the one host on which it may start; NULL if it was deleted.
@@ -69,8 +66,17 @@ char *msk_store_add_instance_notification(MskDb *db, const MskHost *host, const 
  */
 MskStoreResult msk_store_read_placement(MskDb *db, const char *instance_uuid, char **ret_host_uuid,
                                         bool *ret_should_run, GError **error);
+
+/** msk_store_add_notification: one of the engine's own, which the API's checks are not for.
+ *  Returns: (transfer full) (nullable) its uuid. */
+char *msk_store_add_notification(MskDb *db, const MskHost *host, const char *type,
+                                 const char *payload, int64_t generated_us, GError **error);
+
 /** msk_store_check_claim: @ref: (nullable) DONE while it is still its owner's, else LOST. */
 MskStoreResult msk_store_check_claim(MskDb *db, const MskClaimRef *ref, GError **error);
+/** msk_store_peek_claim: the same in a transaction that only reads. */
+MskStoreResult msk_store_peek_claim(MskDb *db, const MskClaimRef *ref, GError **error);
+
 /** msk_store_write_flow: msk_store_progress_save within a transaction, the claim checked. */
 bool msk_store_write_flow(MskDb *db, const char *notification_uuid, const char *book,
                           const MskFlowProgress *flow, GError **error);

@@ -296,20 +296,21 @@ test_a_claim_is_found_again(void)
         setup(&world, way);
         ASSERT_DONE(msk_store_engine_register(world.store, ENGINE, "a", LEASE_MS, error));
         post_vm(world.store, "h1", "known", g_get_real_time(), NULL);
-        ASSERT_DONE(msk_store_claim_new(world.store, ENGINE, 10, &known, error));
+        ASSERT_DONE(msk_store_claim_new(world.store, ENGINE, 10, NULL, &known, error));
         const MskClaim *kept = g_ptr_array_index(known, 0);
         const char *const known_uuids[] = {kept->notification->uuid, NULL};
         MskClaimRef ref = claim_ref(kept, ENGINE);
 
         post_vm(world.store, "h1", "stray", g_get_real_time(), NULL);
         spoil(way);
-        MskStoreResult result = msk_store_claim_new(world.store, ENGINE, 10, &claims, &failure);
+        MskStoreResult result =
+            msk_store_claim_new(world.store, ENGINE, 10, NULL, &claims, &failure);
 
         check_told(result, failure);
         g_assert_cmpint(claims == NULL, ==, net.stays_away);
         if (net.stays_away) {
             ASSERT_DONE(msk_store_claim_release_strays(world.store, ENGINE, known_uuids, error));
-            ASSERT_DONE(msk_store_claim_new(world.store, ENGINE, 10, &claims, error));
+            ASSERT_DONE(msk_store_claim_new(world.store, ENGINE, 10, NULL, &claims, error));
             ASSERT_DONE(
                 msk_store_claim_take_over(world.store, ENGINE, none, NULL, 10, &strays, error));
             g_assert_cmpuint(strays->len, ==, net.commits ? 1 : 0);
@@ -347,17 +348,17 @@ test_an_end_and_a_registration_are_told_once_more(void)
         ASSERT_DONE(msk_store_engine_register(world.store, ENGINE, "a", LEASE_MS, error));
         g_assert_cmpint(count(&world, "SELECT COUNT(*) FROM masakari_c_engines"), ==, 1);
         post_vm(world.store, "h1", "i", g_get_real_time(), NULL);
-        ASSERT_DONE(msk_store_claim_new(world.store, ENGINE, 10, &claims, error));
+        ASSERT_DONE(msk_store_claim_new(world.store, ENGINE, 10, NULL, &claims, error));
         MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
 
         spoil(way);
-        result = msk_store_claim_finish(world.store, &ref, MSK_NOTIFICATION_FINISHED, NULL, 0, NULL,
+        result = msk_store_claim_finish(world.store, &ref, MSK_NOTIFICATION_FINISHED, NULL, NULL,
                                         NULL, &failure);
         check_told(result, failure);
-        ASSERT_DONE(msk_store_claim_finish(world.store, &ref, MSK_NOTIFICATION_FINISHED, NULL, 0,
-                                           NULL, NULL, error));
-        ASSERT_RESULT(msk_store_claim_finish(world.store, &ref, MSK_NOTIFICATION_ERROR, NULL, 0,
-                                             NULL, NULL, error),
+        ASSERT_DONE(msk_store_claim_finish(world.store, &ref, MSK_NOTIFICATION_FINISHED, NULL, NULL,
+                                           NULL, error));
+        ASSERT_RESULT(msk_store_claim_finish(world.store, &ref, MSK_NOTIFICATION_ERROR, NULL, NULL,
+                                             NULL, error),
                       MSK_STORE_LOST);
         clear(&world);
     }
@@ -376,7 +377,7 @@ test_a_write_may_be_lost_twice(void)
         post_vm(world.store, "h1", "i", g_get_real_time(), NULL);
         spoil(way);
         net.drops = 2;
-        ASSERT_DONE(msk_store_claim_new(world.store, ENGINE, 10, &claims, error));
+        ASSERT_DONE(msk_store_claim_new(world.store, ENGINE, 10, NULL, &claims, error));
         g_assert_cmpuint(net.drops, ==, 0);
         g_assert_cmpuint(claims->len, ==, 1);
         MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
@@ -470,15 +471,15 @@ test_a_token_without_its_work_tells_nothing(void)
         g_assert_cmpint(count(&world, "SELECT COUNT(*) FROM masakari_c_engines"), ==, 1);
         post_vm(world.store, "h1", "i", g_get_real_time(), NULL);
         net.kept_alone = true;
-        ASSERT_DONE(msk_store_claim_new(world.store, ENGINE, 10, &claims, error));
+        ASSERT_DONE(msk_store_claim_new(world.store, ENGINE, 10, NULL, &claims, error));
         g_assert_false(net.kept_alone);
         g_assert_cmpuint(claims->len, ==, 1);
         MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
 
         spoil(way);
         net.kept_alone = true;
-        ASSERT_DONE(msk_store_claim_finish(world.store, &ref, MSK_NOTIFICATION_FINISHED, NULL, 0,
-                                           NULL, NULL, error));
+        ASSERT_DONE(msk_store_claim_finish(world.store, &ref, MSK_NOTIFICATION_FINISHED, NULL, NULL,
+                                           NULL, error));
         g_assert_false(net.kept_alone);
         g_assert_cmpint(count(&world, "SELECT COUNT(*) FROM notifications n JOIN masakari_c_claims "
                                       "c ON c.notification_uuid = n.notification_uuid WHERE "

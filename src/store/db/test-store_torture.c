@@ -101,9 +101,9 @@ add_rows(World *self)
     ASSERT_DONE(msk_store_engine_register(store, ENGINE, "a", 3600000, error));
     ASSERT_DONE(msk_store_engine_register(store, SLEEPER, "b", 3600000, error));
     post_vm(store, "h1", "old", G_USEC_PER_SEC, NULL);
-    ASSERT_DONE(msk_store_claim_new(store, SLEEPER, 1, &orphans, error));
+    ASSERT_DONE(msk_store_claim_new(store, SLEEPER, 1, NULL, &orphans, error));
     post_vm(store, "h1", "claimed", g_get_real_time(), NULL);
-    ASSERT_DONE(msk_store_claim_new(store, ENGINE, 1, &claims, error));
+    ASSERT_DONE(msk_store_claim_new(store, ENGINE, 1, NULL, &claims, error));
     MskClaim *claim = g_ptr_array_index(claims, 0);
 
     self->claimed = g_strdup(claim->notification->uuid);
@@ -317,7 +317,7 @@ claim_new(World *self, GError **error)
 {
     g_autoptr(GPtrArray) claims = NULL;
 
-    return msk_store_claim_new(self->store, ENGINE, 10, &claims, error);
+    return msk_store_claim_new(self->store, ENGINE, 10, NULL, &claims, error);
 }
 
 static MskStoreResult
@@ -379,7 +379,7 @@ finish(World *self, GError **error)
 {
     g_autoptr(MskFlowProgress) flow = make_flow();
 
-    return msk_store_claim_finish(self->store, &self->ref, MSK_NOTIFICATION_FINISHED, "well", 0,
+    return msk_store_claim_finish(self->store, &self->ref, MSK_NOTIFICATION_FINISHED, "well",
                                   "instance:recovery", flow, error);
 }
 

@@ -3,16 +3,10 @@
 
 #include "store/db/store_private.h"
 #include "store/records/claims.h"
+#include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
 /* What an engine writes while it recovers a notification, and the end of that. */
-
-static const char *const phase_names[] = {
-    [MSK_PHASE_STOP] = "stop", [MSK_PHASE_START] = "start", [MSK_PHASE_CONFIRM] = "confirm"};
-
-static const char *const own_stop_names[] = {[MSK_OWN_STOP_NONE] = "none",
-                                             [MSK_OWN_STOP_REQUESTED] = "requested",
-                                             [MSK_OWN_STOP_UNANSWERED] = "unanswered"};
 
 static MskStoreResult
 check_lease(MskDb *db, const char *engine_uuid, GError **error)
@@ -24,8 +18,8 @@ check_lease(MskDb *db, const char *engine_uuid, GError **error)
     return found == 0 ? MSK_STORE_LOST : msk_store_result_of(found);
 }
 
-MskStoreResult
-msk_store_check_claim(MskDb *db, const MskClaimRef *ref, GError **error)
+static MskStoreResult
+check_claim(MskDb *db, const MskClaimRef *ref, const char *lock, GError **error)
 {
     if (ref == NULL) {
         return MSK_STORE_DONE;
@@ -35,7 +29,7 @@ msk_store_check_claim(MskDb *db, const MskClaimRef *ref, GError **error)
     }
     g_autofree char *sql = g_strconcat("SELECT 1 FROM masakari_c_claims WHERE notification_uuid = "
                                        "? AND engine_uuid = ? AND epoch = ? AND state = 'active'",
-                                       db->driver->for_update, NULL);
+                                       lock, NULL);
     int64_t one = 0;
     int found = msk_db_number(db, sql,
                               MSK_DB_ARGS(MSK_DB_T(ref->notification_uuid),
@@ -43,6 +37,18 @@ msk_store_check_claim(MskDb *db, const MskClaimRef *ref, GError **error)
                               &one, error);
 
     return found > 0 ? MSK_STORE_DONE : found == 0 ? MSK_STORE_LOST : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_check_claim(MskDb *db, const MskClaimRef *ref, GError **error)
+{
+    return check_claim(db, ref, db->driver->for_update, error);
+}
+
+MskStoreResult
+msk_store_peek_claim(MskDb *db, const MskClaimRef *ref, GError **error)
+{
+    return check_claim(db, ref, "", error);
 }
 
 bool
@@ -119,48 +125,16 @@ msk_store_claim_is_held(MskStore *self, const MskClaimRef *ref, const char *subj
     return msk_store_look(self, check_free, &(Write){.ref = ref, .value = subject}, error);
 }
 
-MskInstanceState
-msk_claim_read_instance(MskDbStatement *row, int first)
-{
-    return (MskInstanceState){
-        (MskInstancePhase) MSK_ROWS_INDEX(phase_names, msk_db_text(row, first)),
-        (MskOwnStop) MSK_ROWS_INDEX(own_stop_names, msk_db_text(row, first + 1))};
-}
-
 bool
-msk_claim_save_instance(MskDb *db, const char *notification_uuid, MskInstanceState state,
-                        GError **error)
+msk_store_hold_if_free(MskDb *db, const char *notification_uuid, const char *subject, bool *ret,
+                       GError **error)
 {
-    g_assert(state.phase < G_N_ELEMENTS(phase_names));
-    return msk_db_run(
-        db, "UPDATE masakari_c_claims SET phase = ?, own_stop = ? WHERE notification_uuid = ?",
-        MSK_DB_ARGS(MSK_DB_T(phase_names[state.phase]), MSK_DB_T(own_stop_names[state.own_stop]),
-                    MSK_DB_T(notification_uuid)),
-        NULL, error);
-}
+    const MskClaimRef ref = {.notification_uuid = notification_uuid};
+    MskStoreResult result = check_free(db, &(Write){.ref = &ref, .value = subject}, error);
 
-typedef struct {
-    const MskClaimRef *ref;
-    MskInstanceState state;
-} Save;
-
-static MskStoreResult
-save_work(MskDb *db, void *data, GError **error)
-{
-    const Save *save = data;
-    MskStoreResult result = msk_store_check_claim(db, save->ref, error);
-
-    return result != MSK_STORE_DONE ||
-                   msk_claim_save_instance(db, save->ref->notification_uuid, save->state, error)
-               ? result
-               : MSK_STORE_FAILED;
-}
-
-MskStoreResult
-msk_store_claim_save_instance(MskStore *self, const MskClaimRef *ref, MskInstanceState state,
-                              GError **error)
-{
-    return msk_store_write(self, save_work, &(Save){ref, state}, error);
+    *ret = result == MSK_STORE_DONE;
+    return *ret ? msk_claim_set(db, notification_uuid, "subject", subject, error)
+                : result == MSK_STORE_BUSY;
 }
 
 /* ---- handed back ------------------------------------------------------------------------- */
@@ -244,31 +218,11 @@ msk_claim_end(MskDb *db, const char *notification_uuid, const char *from, const 
 }
 
 bool
-msk_claim_retry_at(MskDb *db, const char *notification_uuid, int64_t at_us, GError **error)
-{
-    return msk_db_run(db, "UPDATE masakari_c_claims SET retry_at = ? WHERE notification_uuid = ?",
-                      MSK_DB_ARGS(MSK_DB_I(at_us), MSK_DB_T(notification_uuid)), NULL, error);
-}
-
-bool
-msk_claim_retry_now(MskDb *db, const char *notification_uuid, GError **error)
-{
-    return msk_db_run(db,
-                      "UPDATE notifications SET status = 'failed' WHERE notification_uuid = ? AND "
-                      "deleted = 0",
-                      MSK_DB_ARGS(MSK_DB_T(notification_uuid)), NULL, error) &&
-           msk_claim_retry_at(db, notification_uuid, 1, error);
-}
-
-bool
-msk_claim_cancel_retry(MskDb *db, const char *notification_uuid, GError **error)
+msk_claim_end_error(MskDb *db, const char *notification_uuid, GError **error)
 {
     return msk_db_run(db,
                       "UPDATE notifications SET status = 'failed' WHERE notification_uuid = ? AND "
                       "status = 'error'",
-                      MSK_DB_ARGS(MSK_DB_T(notification_uuid)), NULL, error) &&
-           msk_db_run(db,
-                      "UPDATE masakari_c_claims SET retry_at = NULL WHERE notification_uuid = ?",
                       MSK_DB_ARGS(MSK_DB_T(notification_uuid)), NULL, error);
 }
 
@@ -276,7 +230,6 @@ typedef struct {
     const MskClaimRef *ref;
     const char *status;
     const char *message;
-    int64_t next_try_us;
     const char *book;
     const MskFlowProgress *flow;
     bool ended_by_others; /* set in the transaction */
@@ -317,23 +270,19 @@ finish_work(MskDb *db, void *data, GError **error)
     if (!ended) {
         return MSK_STORE_DONE; /* commit the end of the claim, which frees its subject */
     }
-    return (finish->flow == NULL ||
-            msk_store_write_flow(db, uuid, finish->book, finish->flow, error)) &&
-                   (finish->next_try_us == 0 ||
-                    msk_claim_retry_at(db, uuid, finish->next_try_us, error))
+    return finish->flow == NULL || msk_store_write_flow(db, uuid, finish->book, finish->flow, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
 
 MskStoreResult
 msk_store_claim_finish(MskStore *self, const MskClaimRef *ref, MskNotificationStatus status,
-                       const char *message, int64_t next_try_us, const char *book,
-                       const MskFlowProgress *flow, GError **error)
+                       const char *message, const char *book, const MskFlowProgress *flow,
+                       GError **error)
 {
     Finish finish = {.ref = ref,
                      .status = msk_notification_status_name(status),
                      .message = message,
-                     .next_try_us = next_try_us,
                      .book = book,
                      .flow = flow};
 

@@ -7,8 +7,7 @@
  *
  *   state      active: engine_uuid recovers it now; released: it has handed it back; ended
  *   subject    what it works on, such as "instance <uuid>"; no other claim may hold that
- *   retry_at   when a notification that has failed is claimed again
- *   phase, own_stop   see MskInstanceState
+ *   is_noted   whether the notification has been applied to the records
  *
  *   claim_take.c        an engine gets notifications
  *   claim_rows.c        what it writes while it works on them, and their end
@@ -23,16 +22,9 @@
 /** msk_claim_set: @column: a text of the claim. */
 bool msk_claim_set(MskDb *db, const char *notification_uuid, const char *column, const char *value,
                    GError **error);
-/** msk_claim_retry_at: the notification, which has failed, is claimed again at @at_us. */
-bool msk_claim_retry_at(MskDb *db, const char *notification_uuid, int64_t at_us, GError **error);
-/** msk_claim_retry_now: the same at once, for a notification that has ended in any way. */
-bool msk_claim_retry_now(MskDb *db, const char *notification_uuid, GError **error);
-/** msk_claim_cancel_retry: a notification that waits for another attempt gets none. */
-bool msk_claim_cancel_retry(MskDb *db, const char *notification_uuid, GError **error);
-bool msk_claim_save_instance(MskDb *db, const char *notification_uuid, MskInstanceState state,
-                             GError **error);
-/** msk_claim_read_instance: of the columns phase and own_stop, from column @first on. */
-MskInstanceState msk_claim_read_instance(MskDbStatement *row, int first);
+/** msk_claim_end_error: a notification in the status error is not claimed again. */
+bool msk_claim_end_error(MskDb *db, const char *notification_uuid, GError **error);
+
 /** msk_claim_end: ends the claim, and the notification if its status is one of @from, such as
  *  "'new', 'running'". @message: (nullable) NULL leaves the row's. @ret: whether it was. */
 bool msk_claim_end(MskDb *db, const char *notification_uuid, const char *from, const char *status,

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/db/store_private.h"
 #include "store/records/claim_rows.h"
+#include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
 #include "base/error.h"
 #include "store/records/claims.h"
 
-/* claim_take: gives an engine notifications to recover: new ones, those due for a retry, and those
- * of dead engines. */
+/* claim_take: gives an engine notifications to recover: new ones, those in error, those
+ * of dead engines, and the receipts of records that are due. */
 
 typedef struct Request Request;
 
@@ -20,6 +21,8 @@ struct Request {
     int64_t min_age_us; /* of errors */
     const char *const *dead_engines; /* (nullable) of a takeover, as in store.h */
     const GPtrArray *expired;        /* the same */
+    bool is_noted;                   /* by the end of the transaction */
+    MskIntake *intake;               /* (nullable) of new ones */
     int64_t now_us;                  /* the database's time, set in the transaction */
     GPtrArray *claims;               /* the result */
 };
@@ -65,22 +68,6 @@ find_errors(MskDb *db, const Request *request, GError **error)
         error);
 }
 
-/* Written so that only the index on the subject applies: the ended claims and the failed
- * notifications are the whole history. */
-#define HAS_FAILED                                                                                 \
-    MSK_DB_UNINDEXED("c.state") " = 'ended' AND " MSK_DB_UNINDEXED("n.status") " = 'failed'"
-
-static GPtrArray *
-find_due(MskDb *db, const Request *request, GError **error)
-{
-    return msk_rows_read_texts(
-        db,
-        "SELECT n.notification_uuid FROM masakari_c_claims c CROSS JOIN notifications n ON "
-        "n.notification_uuid = c.notification_uuid WHERE c.retry_at <= ? AND " HAS_FAILED
-        " AND n.deleted = 0 ORDER BY c.retry_at LIMIT ?",
-        MSK_DB_ARGS(MSK_DB_I(request->now_us), MSK_DB_I(request->max)), error);
-}
-
 /* For a claim c: its engine is no longer registered, or has released it. */
 #define IS_ABANDONED                                                                               \
     "(c.state = 'released' OR (c.state = 'active' AND NOT EXISTS "                                 \
@@ -124,10 +111,15 @@ find_waiting(MskDb *db, Request *request, GPtrArray **ret, GError **error)
 static MskStoreResult
 peek_work(MskDb *db, void *data, GError **error)
 {
+    Request *request = data;
     g_autoptr(GPtrArray) uuids = NULL;
-    MskStoreResult result = find_waiting(db, data, &uuids, error);
+    MskStoreResult result = find_waiting(db, request, &uuids, error);
 
-    return result == MSK_STORE_DONE && uuids->len == 0 ? MSK_STORE_NOT_FOUND : result;
+    if (result != MSK_STORE_DONE || uuids->len > 0) {
+        return result;
+    }
+    return request->intake != NULL ? msk_store_result_of(msk_store_has_refused_reports(db, error))
+                                   : MSK_STORE_NOT_FOUND;
 }
 
 /* ---- claims ------------------------------------------------------------------------------ */
@@ -154,7 +146,7 @@ begin(MskDb *db, const Request *request, const char *uuid, bool *ret, GError **e
     if (!msk_db_run(db,
                     "UPDATE masakari_c_claims SET engine_uuid = ?, epoch = epoch + 1, "
                     "state = 'active', claimed_at = ?, attempt = attempt + 1, ended_at = NULL, "
-                    "retry_at = NULL, subject = NULL WHERE notification_uuid = ?",
+                    "subject = NULL WHERE notification_uuid = ?",
                     MSK_DB_ARGS(engine, MSK_DB_I(request->now_us), MSK_DB_T(uuid)), &changed,
                     error)) {
         return false;
@@ -165,10 +157,10 @@ begin(MskDb *db, const Request *request, const char *uuid, bool *ret, GError **e
     /* One that has no claim and is not new was tried once by a Python engine. */
     return msk_db_run(db,
                       "INSERT INTO masakari_c_claims (notification_uuid, engine_uuid, epoch, "
-                      "attempt, state, claimed_at) VALUES (?, ?, 1, ?, 'active', ?)",
+                      "attempt, state, claimed_at, is_noted) VALUES (?, ?, 1, ?, 'active', ?, ?)",
                       MSK_DB_ARGS(MSK_DB_T(uuid), engine,
                                   MSK_DB_I(g_str_equal(request->status, "new") ? 1 : 2),
-                                  MSK_DB_I(request->now_us)),
+                                  MSK_DB_I(request->now_us), MSK_DB_I(request->is_noted)),
                       NULL, error);
 }
 
@@ -191,7 +183,8 @@ add_claim(MskDb *db, Request *request, const char *uuid, GError **error)
     g_autoptr(MskClaim) claim = g_new0(MskClaim, 1);
     g_autoptr(MskDbStatement) row = msk_db_query(
         db,
-        "SELECT epoch, attempt, phase, own_stop FROM masakari_c_claims WHERE notification_uuid = ?",
+        "SELECT epoch, attempt, phase, own_stop, is_noted FROM masakari_c_claims WHERE "
+        "notification_uuid = ?",
         MSK_DB_ARGS(MSK_DB_T(uuid)), error);
 
     if (row == NULL || msk_db_step(row, error) < 0) {
@@ -199,7 +192,8 @@ add_claim(MskDb *db, Request *request, const char *uuid, GError **error)
     }
     claim->epoch = msk_db_int(row, 0);
     claim->attempt = msk_db_int(row, 1);
-    claim->instance = msk_claim_read_instance(row, 2);
+    claim->legacy = msk_rows_read_restart(row, 2);
+    claim->is_noted = msk_db_int(row, 4) != 0;
     claim->taken_over = request->status == NULL;
 
     MskStoreResult result = msk_store_read_notification(db, uuid, &claim->notification, error);
@@ -235,7 +229,10 @@ claim_work(MskDb *db, void *data, GError **error)
             result = MSK_STORE_FAILED;
         }
     }
-    return result;
+    return result != MSK_STORE_DONE || request->intake == NULL ||
+                   msk_store_note_evidence(db, request->claims, true, request->intake, error)
+               ? result
+               : MSK_STORE_FAILED;
 }
 
 /* Engines poll every two seconds, and mostly nothing is waiting; @peek finds that out without a
@@ -257,10 +254,15 @@ claim(MskStore *self, MskStoreWork peek, MskStoreWork work, Request *request, GP
 }
 
 MskStoreResult
-msk_store_claim_new(MskStore *self, const char *engine_uuid, unsigned max, GPtrArray **ret,
-                    GError **error)
+msk_store_claim_new(MskStore *self, const char *engine_uuid, unsigned max, MskIntake *intake,
+                    GPtrArray **ret, GError **error)
 {
-    Request request = {.engine_uuid = engine_uuid, .max = max, .find = find_new, .status = "new"};
+    Request request = {.engine_uuid = engine_uuid,
+                       .max = max,
+                       .find = find_new,
+                       .status = "new",
+                       .is_noted = intake != NULL,
+                       .intake = intake};
 
     return claim(self, peek_work, claim_work, &request, ret, error);
 }
@@ -278,14 +280,31 @@ msk_store_claim_error(MskStore *self, const char *engine_uuid, int64_t min_age_s
     return claim(self, peek_work, claim_work, &request, ret, error);
 }
 
-MskStoreResult
-msk_store_claim_retry(MskStore *self, const char *engine_uuid, unsigned max, GPtrArray **ret,
-                      GError **error)
+MskClaim *
+msk_store_claim_receipt(MskDb *db, const char *engine_uuid, const MskHost *host, const char *uuid,
+                        const MskReceipt *receipt, GError **error)
 {
-    Request request = {
-        .engine_uuid = engine_uuid, .max = max, .find = find_due, .status = "failed"};
+    g_autoptr(MskNotification) old = NULL;
+    g_autoptr(GPtrArray) claims = g_ptr_array_new_with_free_func(free_claim);
+    g_autofree char *made = NULL;
+    Request request = {.engine_uuid = engine_uuid, .is_noted = true, .claims = claims};
+    bool is_ours = false;
 
-    return claim(self, peek_work, claim_work, &request, ret, error);
+    if (!db->driver->now_us(db, &request.now_us, error) ||
+        (uuid != NULL && msk_store_read_notification(db, uuid, &old, error) == MSK_STORE_FAILED)) {
+        return NULL;
+    }
+    /* One that is running without a claim belongs to a Python engine. */
+    if (old == NULL || old->status == MSK_NOTIFICATION_RUNNING) {
+        g_clear_pointer(&old, msk_notification_free);
+        uuid = made = msk_store_add_notification(db, host, receipt->type, receipt->payload,
+                                                 receipt->generated_at.wall_us, error);
+    }
+    request.status = old != NULL ? msk_notification_status_name(old->status) : "new";
+    return uuid != NULL && begin(db, &request, uuid, &is_ours, error) &&
+                   add_claim(db, &request, uuid, error)
+               ? g_ptr_array_steal_index(claims, 0)
+               : NULL;
 }
 
 /* ---- takeover ---------------------------------------------------------------------------- */

@@ -3,6 +3,7 @@
 
 /* claims: how engines share the notifications. */
 
+#include "store/records/instance_record.h"
 #include "store/db/store.h"
 #include "store/records/lease_watch.h"
 #include "store/tables/notification.h"
@@ -28,34 +29,15 @@ typedef struct {
     int64_t stamp;         /* changes with each renewal; 0: not registered */
 } MskEngineRecord;
 
-typedef enum {
-    MSK_PHASE_STOP,
-    MSK_PHASE_START,
-    MSK_PHASE_CONFIRM,
-    MSK_PHASE_ENDED, /* never stored */
-} MskInstancePhase;
-
-/* Neither Nova nor libvirt can tell the engine's stop from an operator's. */
-typedef enum {
-    MSK_OWN_STOP_NONE,
-    MSK_OWN_STOP_REQUESTED,
-    MSK_OWN_STOP_UNANSWERED, /* it may take effect late, even after the next start */
-} MskOwnStop;
-
-/* What the recovery of an instance stores before each request, for a later attempt and for an
- * engine that takes over. */
-typedef struct {
-    MskInstancePhase phase;
-    MskOwnStop own_stop;
-} MskInstanceState;
-
 typedef struct {
     MskNotification *notification; /* as it is now: running */
     int64_t epoch;                 /* from 1; one more at each change of the owner */
     int64_t attempt;               /* from 1; one more when an error row was claimed again */
     bool taken_over;               /* another engine may have begun the recovery */
     int64_t waited_us;             /* since it was reported, by the database's clock */
-    MskInstanceState instance;     /* what msk_store_claim_save_instance() saved last */
+    bool is_noted;                 /* its notification has been applied to the records */
+    bool holds_subject;            /* see msk_store_claim_hold() */
+    MskInstanceState legacy;       /* what an engine of 0.3.0 or earlier had saved in the claim */
 } MskClaim;
 
 /** msk_claim_free: @self: (nullable) */
@@ -68,6 +50,8 @@ typedef struct {
     const char *engine_uuid;
     int64_t epoch;
 } MskClaimRef;
+
+typedef struct MskIntake MskIntake; /* see record_change.h */
 
 /** msk_store_engine_register: @uuid: new for each start of an engine; @host: for display. */
 MskStoreResult msk_store_engine_register(MskStore *self, const char *uuid, const char *host,
@@ -88,30 +72,33 @@ MskStoreResult msk_store_engine_list(MskStore *self, GPtrArray **ret,
 /**
  * msk_store_claim_new:
  * @max: at most so many.
+ * @intake: (nullable) applies them, and those that the API has refused, to the records in the same
+ *   transaction.
  * @ret: (out) (transfer full) (element-type MskClaim) oldest first; empty when nothing waits.
  *
  * Claims notifications of status new. When nothing waits it only reads, without any lock.
  * Returns: DONE, LOST.
  */
 MskStoreResult msk_store_claim_new(MskStore *self, const char *engine_uuid, unsigned max,
-                                   GPtrArray **ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+                                   MskIntake *intake, GPtrArray **ret,
+                                   GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_claim_error: as msk_store_claim_new, but claims those of status error that have been
  *  so for @min_age_s seconds. */
 MskStoreResult msk_store_claim_error(MskStore *self, const char *engine_uuid, int64_t min_age_s,
                                      unsigned max, GPtrArray **ret,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
-/** msk_store_claim_retry: as msk_store_claim_new, but claims those of status failed whose next try
- *  is due. */
-MskStoreResult msk_store_claim_retry(MskStore *self, const char *engine_uuid, unsigned max,
-                                     GPtrArray **ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
-/** msk_store_retry_now: the notification is tried again at once. DONE, NOT_FOUND, IN_USE (it has
- *  not ended). */
+/** msk_store_retry_now: the record whose receipt it is gets its next attempt at once. Any other
+ *  notification is claimed and noted again. Returns: DONE, NOT_FOUND, IN_USE (it has not ended),
+ *  ON_MAINTENANCE (its host is), DUPLICATE (its host has been evacuated, or was reported again). */
 MskStoreResult msk_store_retry_now(MskStore *self, const char *notification_uuid,
                                    GError **error) G_GNUC_WARN_UNUSED_RESULT;
-/** msk_store_cancel: the notification ends as failed, and is not tried again. An engine that works
- *  on it stops. DONE, NOT_FOUND. */
+
+/** msk_store_cancel: the notification ends as failed, and an engine that works on it stops. The
+ *  record whose receipt it is gets no further attempt. Returns: DONE, NOT_FOUND, DUPLICATE (there
+ * was nothing to cancel). */
 MskStoreResult msk_store_cancel(MskStore *self, const char *notification_uuid, const char *message,
                                 GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 /** msk_store_list_cancelled: @ret: (element-type char*) the notifications that this engine has
  *  claimed, and that were ended from outside. Returns: DONE. */
 MskStoreResult msk_store_list_cancelled(MskStore *self, const char *engine_uuid, GPtrArray **ret,
@@ -146,10 +133,6 @@ MskStoreResult msk_store_claim_hold(MskStore *self, const MskClaimRef *ref, cons
  */
 MskStoreResult msk_store_claim_is_held(MskStore *self, const MskClaimRef *ref, const char *subject,
                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
-/** msk_store_claim_save_instance: Returns: DONE, LOST. When DONE it survives a power cut. */
-MskStoreResult msk_store_claim_save_instance(MskStore *self, const MskClaimRef *ref,
-                                             MskInstanceState state,
-                                             GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /**
  * msk_store_claim_release_strays: hands back what @engine_uuid has claimed without knowing: claims
  * whose answer was lost. They are taken over like those of a dead engine, by this one or another.
@@ -168,12 +151,10 @@ MskStoreResult msk_store_claim_release(MskStore *self, const MskClaimRef *ref,
  * msk_store_claim_finish:
  * @status: finished, ignored, failed or error.
  * @message: (nullable) NULL leaves the row's message as it is.
- * @next_try_us: since the epoch: one of status failed is claimed again then; 0: never.
  * @book, @flow: (nullable) saved in the same transaction, see msk_store_progress_save.
  * Returns: DONE, LOST.
  */
 MskStoreResult msk_store_claim_finish(MskStore *self, const MskClaimRef *ref,
                                       MskNotificationStatus status, const char *message,
-                                      int64_t next_try_us, const char *book,
-                                      const MskFlowProgress *flow,
+                                      const char *book, const MskFlowProgress *flow,
                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/db/store_private.h"
 #include "store/records/claims.h"
+#include "store/records/record_clock.h"
 
 static int64_t
 lease_until(int64_t now_us, int64_t lease_ms)
@@ -19,13 +20,13 @@ static MskStoreResult
 renew_work(MskDb *db, void *data, GError **error)
 {
     const Engine *engine = data;
-    int64_t now_us = 0;
+    MskRecordClock clock;
     int64_t changed = 0;
 
-    if (!db->driver->now_us(db, &now_us, error)) {
+    if (!msk_record_clock_read(db, &clock, error)) {
         return MSK_STORE_FAILED;
     }
-    int64_t until_us = lease_until(now_us, engine->lease_ms);
+    int64_t until_us = lease_until(clock.wall.wall_us, engine->lease_ms);
 
     /* A renewal changes the stamp, also when the clock was set back to the very same moment. */
     if (!msk_db_run(db,
@@ -36,7 +37,10 @@ renew_work(MskDb *db, void *data, GError **error)
                     &changed, error)) {
         return MSK_STORE_FAILED;
     }
-    return changed == 1 ? MSK_STORE_DONE : MSK_STORE_LOST;
+    if (changed != 1) {
+        return MSK_STORE_LOST;
+    }
+    return msk_record_clock_save(db, &clock, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
 /* Idempotent, because an engine repeats the call if the answer was lost. */
@@ -51,13 +55,13 @@ register_work(MskDb *db, void *data, GError **error)
         return result;
     }
     return db->driver->now_us(db, &now_us, error) &&
-                   msk_db_run(db,
-                              "INSERT INTO masakari_c_engines (uuid, host, started_at, "
-                              "lease_until, engine_format) VALUES (?, ?, ?, ?, 3)",
-                              MSK_DB_ARGS(MSK_DB_T(engine->uuid), MSK_DB_T(engine->host),
-                                          MSK_DB_I(now_us),
-                                          MSK_DB_I(lease_until(now_us, engine->lease_ms))),
-                              NULL, error)
+                   msk_db_run(
+                       db,
+                       "INSERT INTO masakari_c_engines (uuid, host, started_at, "
+                       "lease_until, engine_format, record_format) VALUES (?, ?, ?, ?, 3, 4)",
+                       MSK_DB_ARGS(MSK_DB_T(engine->uuid), MSK_DB_T(engine->host), MSK_DB_I(now_us),
+                                   MSK_DB_I(lease_until(now_us, engine->lease_ms))),
+                       NULL, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }

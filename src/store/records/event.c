@@ -94,6 +94,12 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
     [MSK_EVENT_STORAGE_RESTORED] = {"storage_restored",
                                     "The storage of instance {instance} on host {host} works again",
                                     NO_TASK, 0},
+    [MSK_EVENT_IMPOSSIBLE_TIME] =
+        {"impossible_time",
+         "Notification {notification} of host {host} is dated {time}, which is far from the time "
+         "of "
+         "its arrival. It counts nevertheless; check the clock of its sender",
+         NO_TASK, 0},
     [MSK_EVENT_STALE_COPY] =
         {"stale_copy",
          "Instance {instance} ran on host {host} and on host {target} at the "

@@ -106,6 +106,7 @@ typedef enum {
     /* Any recovery. */
     MSK_EVENT_HOOK,
     MSK_EVENT_REMEDY,
+    MSK_EVENT_IMPOSSIBLE_TIME,
     MSK_N_EVENT_KINDS, /* keep last */
 } MskEventKind;
 

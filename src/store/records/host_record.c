@@ -26,30 +26,105 @@ msk_host_state_is_failed(MskHostState state)
            state == MSK_HOST_DOWN;
 }
 
-void
-msk_host_record_enter(MskHostRecord *self, MskHostState state, const char *cause, int64_t now_us)
+bool
+msk_host_state_is_undecided(MskHostState state)
 {
-    self->state = state;
-    self->since_us = now_us;
+    return state == MSK_HOST_SUSPECT || state == MSK_HOST_FENCING;
+}
+
+MskHostState
+msk_host_record_shown_state(const MskHostRecord *self)
+{
+    return self->wish.maintenance ? MSK_HOST_MAINTENANCE : self->state;
+}
+
+bool
+msk_host_record_is_at_rest(const MskHostRecord *self)
+{
+    return self->state == MSK_HOST_IN_SERVICE && self->evidence.absence == MSK_ABSENCE_NONE &&
+           self->evidence.standing_report == MSK_ABSENCE_NONE &&
+           self->evidence.service_failed_at.us == 0;
+}
+
+/* The API refuses notifications of a host with on_maintenance. That of a suspect host may be a
+ * false alarm, and a later one may bring the proof that it is off, so the flag stays as it was. */
+static void
+follow_flag(MskHostRecord *self)
+{
+    MskHostState state =
+        msk_host_state_is_undecided(self->state) ? self->state_if_alive : self->state;
+
+    self->host->on_maintenance = self->wish.maintenance || state != MSK_HOST_IN_SERVICE;
+}
+
+static void
+set_cause(MskHostRecord *self, const char *cause, MskRecordTime now)
+{
+    self->since = now;
     g_free(self->cause);
     self->cause = g_strdup(cause);
-    msk_host_record_wait(self, NULL, NULL, 0);
-    /* The API refuses notifications of a host on maintenance. That of a suspect host may be a
-     * false alarm, and a later one may bring the proof that it is off. */
-    if (state != MSK_HOST_SUSPECT && state != MSK_HOST_FENCING) {
-        self->host->on_maintenance = state != MSK_HOST_IN_SERVICE;
+    msk_host_record_wait(self, NULL, NULL, (MskWallTime){0});
+}
+
+void
+msk_host_record_enter(MskHostRecord *self, MskHostState state, const char *cause, MskRecordTime now)
+{
+    self->state = state;
+    if (!self->wish.maintenance) {
+        set_cause(self, cause, now);
     }
+    follow_flag(self);
+}
+
+void
+msk_host_record_set_maintenance(MskHostRecord *self, bool on_maintenance, MskRecordTime now)
+{
+    self->wish.maintenance = on_maintenance;
+    if (!on_maintenance) {
+        self->wish.is_cancelled = false;
+        self->attempts.next = (MskRecordTime){0};
+        self->state_if_alive = MSK_HOST_IN_SERVICE;
+        if (self->state == MSK_HOST_EVACUATING) {
+            self->state = MSK_HOST_SUSPECT;
+        } else if (self->state != MSK_HOST_IN_SERVICE &&
+                   !msk_host_state_is_undecided(self->state)) {
+            self->state = MSK_HOST_IN_SERVICE;
+            msk_host_record_forget_failure(self);
+        }
+    }
+    set_cause(self,
+              on_maintenance ? "an operator set on_maintenance"
+                             : "an operator cleared on_maintenance",
+              now);
+    follow_flag(self);
+}
+
+void
+msk_host_record_forget_proof(MskHostRecord *self)
+{
+    g_clear_pointer(&self->evidence.proof_kind, g_free);
+    g_clear_pointer(&self->evidence.proof_source, g_free);
+    self->evidence.proof_at = (MskRecordTime){0};
+}
+
+void
+msk_host_record_forget_failure(MskHostRecord *self)
+{
+    msk_host_record_forget_proof(self);
+    self->evidence = (MskHostEvidence){.alive_at = self->evidence.alive_at,
+                                       .alive_source = self->evidence.alive_source};
+    self->has_open_moves = false;
 }
 
 void
 msk_host_record_wait(MskHostRecord *self, const char *waits_for, const char *reason,
-                     int64_t until_us)
+                     MskWallTime until)
 {
     g_free(self->waits_for);
     g_free(self->wait_reason);
     self->waits_for = g_strdup(waits_for);
     self->wait_reason = g_strdup(reason);
-    self->wait_until_us = until_us;
+    self->wait_until = until;
 }
 
 MskHostRecord *
@@ -58,13 +133,13 @@ msk_host_record_copy(const MskHostRecord *self)
     MskHostRecord *copy = g_memdup2(self, sizeof *self);
 
     copy->host = msk_host_copy(self->host);
+    copy->evidence.proof_kind = g_strdup(self->evidence.proof_kind);
+    copy->evidence.proof_source = g_strdup(self->evidence.proof_source);
     copy->cause = g_strdup(self->cause);
     copy->notification_uuid = g_strdup(self->notification_uuid);
-    copy->proof_kind = g_strdup(self->proof_kind);
-    copy->proof_source = g_strdup(self->proof_source);
+    copy->failure = g_strdup(self->failure);
     copy->waits_for = g_strdup(self->waits_for);
     copy->wait_reason = g_strdup(self->wait_reason);
-    copy->recovery_message = g_strdup(self->recovery_message);
     return copy;
 }
 
@@ -75,12 +150,11 @@ msk_host_record_free(MskHostRecord *self)
         return;
     }
     msk_host_free(self->host);
+    msk_host_record_forget_proof(self);
     g_free(self->cause);
     g_free(self->notification_uuid);
-    g_free(self->proof_kind);
-    g_free(self->proof_source);
+    g_free(self->failure);
     g_free(self->waits_for);
     g_free(self->wait_reason);
-    g_free(self->recovery_message);
     g_free(self);
 }

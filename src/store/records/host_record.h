@@ -2,60 +2,99 @@
 #pragma once
 
 /*
- * host_record: the state of a host, and what is known about its present failure.
- * engine/host/transitions.c says which state follows which.
+ * host_record: all that is known of a host, in three independent parts.
  *
- * Times are microseconds since the epoch, by the database's clock; 0 is never.
+ *   wish      what the operator wants. The engine never changes it.
+ *   evidence  what anybody has seen of the host; engine/host/liveness.c weighs it.
+ *   state     how far its recovery has got; engine/host/next_step.c says what follows.
+ *
  * Plain data; the owner of the struct owns its strings.
  */
 
+#include "store/records/attempts.h"
 #include "store/tables/host.h"
-#include "store/tables/notification_status.h"
 
 typedef enum {
     MSK_HOST_IN_SERVICE,
     MSK_HOST_SUSPECT,     /* reported as failed; the gates decide */
     MSK_HOST_FENCING,     /* waiting for proof that it is off */
     MSK_HOST_EVACUATING,  /* it is off; its instances are being moved, or wait for room */
-    MSK_HOST_DOWN,        /* nothing is left to move */
+    MSK_HOST_DOWN,        /* nothing that should run is left on it */
     MSK_HOST_RETURNING,   /* it is up again, but not yet in service */
     MSK_HOST_DEGRADED,    /* nova-compute is dead, the instances run */
-    MSK_HOST_MAINTENANCE, /* set by an operator */
+    MSK_HOST_MAINTENANCE, /* only of msk_host_record_shown_state(): maintenance is a wish */
     MSK_N_HOST_STATES,    /* keep last */
 } MskHostState;
 
-/* Whether the storm, storage and rate gates apply to the present failure. */
+typedef struct {
+    bool maintenance;
+    /* These two apply to the present failure. */
+    bool is_cancelled;
+    bool is_released; /* from the storm, storage and rate gates */
+} MskHostWish;
+
+/* Why a host is taken to be missing. A later one is the stronger reason. */
 typedef enum {
-    MSK_RELEASE_NONE,
-    MSK_RELEASE_REQUIRED, /* the storm gate holds it until an operator decides */
-    MSK_RELEASE_GRANTED,
-} MskRelease;
+    MSK_ABSENCE_NONE,
+    MSK_ABSENCE_SILENT,      /* its signs of life have stopped, and nobody has reported it */
+    MSK_ABSENCE_UNCONFIRMED, /* its cluster has lost it, and could not fence it */
+    MSK_ABSENCE_FAILED,      /* a monitor or an operator says so */
+} MskAbsence;
+
+typedef enum {
+    MSK_SIGN_BACKEND,  /* a heartbeat of its nova-compute, or an answer of its libvirt daemon */
+    MSK_SIGN_MONITOR,  /* a notification from one of its own monitors */
+    MSK_SIGN_BOOT,     /* its instance monitor has seen it boot */
+    MSK_SIGN_CLUSTER,  /* a host monitor has seen it join its cluster */
+    MSK_SIGN_ENGINE,   /* an engine runs on it */
+    MSK_SIGN_OPERATOR, /* an operator has taken it back */
+} MskSign;
 
 typedef struct {
-    MskHost *host; /* with its segment */
+    MskRecordTime alive_at; /* its last known sign of life */
+    MskSign alive_source;
+
+    MskAbsence absence;
+    MskRecordTime missing_since;
+    bool is_in_storm; /* it went missing together with too many others */
+
+    /* The last word of its cluster. A monitor reports a host only once until it has joined again,
+     * so that word stands while other signs of life outweigh it. */
+    MskAbsence standing_report;
+    MskRecordTime reported_at;
+    MskRecordTime fresh_until; /* until then the host cannot have booted since that report */
+
+    char *proof_kind;   /* (nullable) see fence/proof.h */
+    char *proof_source; /* (nullable) */
+    MskRecordTime proof_at;
+    MskRecordTime off_at; /* when its recovery last checked that it is off */
+
+    MskRecordTime service_failed_at; /* its nova-compute, which has not reported since */
+} MskHostEvidence;
+
+typedef struct {
+    MskHost *host;    /* with its segment */
+    bool is_stored;   /* otherwise all of this follows from the table hosts */
+    bool is_outdated; /* a Python API has changed on_maintenance since it was stored */
+    int64_t ahead_us; /* for msk_to_wall() */
+
+    MskHostWish wish;
+    MskHostEvidence evidence;
+
     MskHostState state;
-    int64_t since_us;
+    MskRecordTime since;         /* of the state that is shown */
     char *cause;                 /* (nullable) human-readable */
     MskHostState state_if_alive; /* of suspect and fencing: where a false alarm leads */
-    int64_t alive_us;            /* its last known sign of life */
+    MskRecordTime evacuating_at; /* when its last evacuation began */
+    bool has_open_moves;         /* Nova may still be working on some, or has lost them */
 
-    char *notification_uuid; /* (nullable) of its last failure */
-    int64_t reported_us;
-    int64_t evacuating_us; /* when its evacuation began */
-    int64_t off_us;        /* when its recovery last checked that it is off */
-    char *proof_kind;      /* (nullable) see fence/proof.h */
-    char *proof_source;    /* (nullable) */
-    int64_t proof_us;
-    MskRelease release;
+    MskAttempts attempts;
+    char *notification_uuid; /* (nullable) the receipt of its last recovery */
+    char *failure;           /* (nullable) why the last attempt has failed */
 
-    char *waits_for;       /* (nullable) the name of a gate, or "return" */
-    char *wait_reason;     /* (nullable) human-readable */
-    int64_t wait_until_us; /* when the wait ends by itself */
-
-    /* Of that notification. Changes to these are not stored. */
-    MskNotificationStatus recovery_status; /* finished if there is none */
-    char *recovery_message;                /* (nullable) */
-    int64_t retry_us;                      /* of one that has failed */
+    char *waits_for;        /* (nullable) the name of a gate, or "return" */
+    char *wait_reason;      /* (nullable) human-readable */
+    MskWallTime wait_until; /* when the wait ends by itself */
 } MskHostRecord;
 
 /** msk_host_state_name: Returns: (static) as stored, and as operators and metrics see it. */
@@ -64,15 +103,33 @@ const char *msk_host_state_name(MskHostState state);
 /** msk_host_state_is_failed: whether a host in this state is treated as dead. */
 bool msk_host_state_is_failed(MskHostState state);
 
+/** msk_host_state_is_undecided: whether a host in this state has yet to pass the gates. */
+bool msk_host_state_is_undecided(MskHostState state);
+
+/** msk_host_record_shown_state: Returns: maintenance while the operator wishes that. */
+MskHostState msk_host_record_shown_state(const MskHostRecord *self);
+
+/** msk_host_record_is_at_rest: whether the engine has nothing to do or to watch for it. */
+bool msk_host_record_is_at_rest(const MskHostRecord *self);
+
 /** msk_host_record_enter: sets the state, ends any wait, and makes on_maintenance follow. */
 void msk_host_record_enter(MskHostRecord *self, MskHostState state, const char *cause,
-                           int64_t now_us);
+                           MskRecordTime now);
+
+/** msk_host_record_set_maintenance: an operator has set or cleared on_maintenance. Clearing it also
+ *  says that the host is repaired, which ends no recovery that has instances to move. */
+void msk_host_record_set_maintenance(MskHostRecord *self, bool on_maintenance, MskRecordTime now);
+
+/** msk_host_record_forget_failure: all evidence of a failure; the host is known to be well. */
+void msk_host_record_forget_failure(MskHostRecord *self);
+void msk_host_record_forget_proof(MskHostRecord *self);
 
 /** msk_host_record_wait: @waits_for, @reason: (nullable) NULL ends the wait. */
 void msk_host_record_wait(MskHostRecord *self, const char *waits_for, const char *reason,
-                          int64_t until_us);
+                          MskWallTime until);
 
 MskHostRecord *msk_host_record_copy(const MskHostRecord *self);
+
 /** msk_host_record_free: @self: (nullable) */
 void msk_host_record_free(MskHostRecord *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskHostRecord, msk_host_record_free)

@@ -1,124 +1,84 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/records/instance_records.h"
 
-#include <string.h>
-
-#include "store/db/store_private.h"
+#include "store/records/record_change.h"
+#include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
+#define COLUMNS                                                                                    \
+    "host_uuid, instance_uuid, state, need, since, reason, reported_at, failed_at, clocks_agree, " \
+    "is_superseded, has_left, stopped_at, died_at, notification_uuid, n_failed_attempts, "         \
+    "next_attempt_at, turn_at, started_at, n_restarts, phase, own_stop"
+#define N_COLUMNS  21
+#define IS_CLAIMED MSK_HAS_OPEN_CLAIM("d.notification_uuid")
 #define SELECT                                                                                     \
-    "SELECT d.instance_uuid, d.host_uuid, d.state, d.need, d.since, d.failed_at, d.reason, "       \
-    "d.notification_uuid, n.status, c.retry_at FROM masakari_c_down_instances d LEFT JOIN "        \
-    "notifications n ON n.notification_uuid = d.notification_uuid LEFT JOIN masakari_c_claims c "  \
-    "ON c.notification_uuid = n.notification_uuid"
-#define IS_UNCHANGED " WHERE host_uuid = ? AND instance_uuid = ? AND state = ? AND since = ?"
-
-static const char *const state_names[] = {
-    [MSK_DOWN_HOST_STOPPING] = "host_stopping",
-    [MSK_DOWN_STORAGE_FAILED] = "storage_failed",
-    [MSK_DOWN_WAITING] = "waiting",
-    [MSK_DOWN_RECOVERING] = "recovering",
-};
+    "SELECT " COLUMNS ", CASE WHEN " IS_CLAIMED " THEN 1 ELSE 0 END, " MSK_SELECT_CLOCK_AHEAD      \
+    " FROM masakari_c_instance_records d WHERE "
+#define IS_DOWN "d.state IN ('host_stopping', 'storage_failed', 'waiting', 'recovering')"
 
 static const char *const need_names[] = {
     [MSK_NEED_RESUME] = "resume",
-    [MSK_NEED_RESTART_AFTER_ERRORS] = "restart_after_errors",
+    [MSK_NEED_RESTART_AFTER_HANG] = "restart_after_hang",
     [MSK_NEED_RESTART_AFTER_CRASH] = "restart_after_crash",
+    [MSK_NEED_RESTART_AFTER_ERRORS] = "restart_after_errors",
     [MSK_NEED_START_AFTER_BOOT] = "start_after_boot",
     [MSK_NEED_AUTOSTART] = "autostart",
 };
-
-static const struct {
-    MskDownState state;
-    MskDownNeed need;
-    bool ends_outage;  /* otherwise an instance whose storage has failed stays in that state */
-    bool needs_outage; /* it changes no other instance */
-} notices[] = {
-    [MSK_NOTICE_HOST_STOPPING] = {MSK_DOWN_HOST_STOPPING, MSK_NEED_START_AFTER_BOOT, false, false},
-    [MSK_NOTICE_HOST_BOOTED] = {MSK_DOWN_WAITING, MSK_NEED_START_AFTER_BOOT, false, false},
-    [MSK_NOTICE_AUTOSTART_DUE] = {MSK_DOWN_WAITING, MSK_NEED_AUTOSTART, false, false},
-    [MSK_NOTICE_STORAGE_FAILED] = {MSK_DOWN_STORAGE_FAILED, MSK_NEED_RESUME, false, false},
-    [MSK_NOTICE_STORAGE_RESTORED] = {MSK_DOWN_WAITING, MSK_NEED_RESUME, true, false},
-    [MSK_NOTICE_HAD_IO_ERRORS] = {MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_ERRORS, true, true},
-    [MSK_NOTICE_HAD_IO_ERRORS_BEFORE] = {MSK_DOWN_STORAGE_FAILED, MSK_NEED_RESTART_AFTER_ERRORS,
-                                         false, true},
-    [MSK_NOTICE_CRASHED] = {MSK_DOWN_STORAGE_FAILED, MSK_NEED_RESTART_AFTER_CRASH, false, true},
-};
-
-void
-msk_instance_record_free(MskInstanceRecord *self)
-{
-    if (self != NULL) {
-        g_free(self->uuid);
-        g_free(self->host_uuid);
-        g_free(self->reason);
-        g_free(self->notification_uuid);
-        g_free(self);
-    }
-}
-
-const char *
-msk_down_state_name(MskDownState state)
-{
-    return state_names[state];
-}
-
-const char *
-msk_down_describe(const MskInstanceRecord *self)
-{
-    static const char *const texts[] = {
-        [MSK_DOWN_HOST_STOPPING] = "its host is shutting down; it is started when the host is back",
-        [MSK_DOWN_STORAGE_FAILED] = ("its storage has failed; it is resumed or restarted when the "
-                                     "storage works again"),
-        [MSK_DOWN_WAITING] = "it waits for its turn",
-        [MSK_DOWN_RECOVERING] = "it is being recovered",
-    };
-
-    return self->reason != NULL ? self->reason : texts[self->state];
-}
-
-const MskInstanceRecord *
-msk_down_find(const GPtrArray *rows, const char *uuid)
-{
-    for (unsigned i = 0; i < rows->len; i++) {
-        const MskInstanceRecord *row = g_ptr_array_index(rows, i);
-
-        if (g_ascii_strcasecmp(row->uuid, uuid) == 0) {
-            return row;
-        }
-    }
-    return NULL;
-}
-
-bool
-msk_down_was_lost_with_host(const MskInstanceRecord *self)
-{
-    return self != NULL && self->need >= MSK_NEED_START_AFTER_BOOT &&
-           (self->state != MSK_DOWN_RECOVERING ||
-            self->recovery_status != MSK_NOTIFICATION_FINISHED);
-}
+static const char *const phase_names[] = {
+    [MSK_PHASE_STOP] = "stop", [MSK_PHASE_START] = "start", [MSK_PHASE_CONFIRM] = "confirm"};
+static const char *const own_stop_names[] = {[MSK_OWN_STOP_NONE] = "none",
+                                             [MSK_OWN_STOP_REQUESTED] = "requested",
+                                             [MSK_OWN_STOP_UNANSWERED] = "unanswered"};
 
 /* ---- reading ----------------------------------------------------------------------------- */
+
+static MskDownState
+state_from_name(const char *name)
+{
+    MskDownState state = MSK_DOWN_HOST_STOPPING;
+
+    while (state < MSK_AT_REST && g_strcmp0(name, msk_down_state_name(state)) != 0) {
+        state++;
+    }
+    return state;
+}
+
+MskInstanceState
+msk_rows_read_restart(MskDbStatement *row, int first)
+{
+    return (MskInstanceState){
+        (MskInstancePhase) MSK_ROWS_INDEX(phase_names, msk_db_text(row, first)),
+        (MskOwnStop) MSK_ROWS_INDEX(own_stop_names, msk_db_text(row, first + 1))};
+}
 
 static void *
 read_row(MskDbStatement *row)
 {
     MskInstanceRecord *self = g_new0(MskInstanceRecord, 1);
-    const char *status = msk_db_text(row, 8);
+    int column = 0;
 
-    self->recovery_status =
-        status != NULL ? msk_rows_read_status(status) : MSK_NOTIFICATION_FINISHED;
-    self->is_retried =
-        self->recovery_status == MSK_NOTIFICATION_ERROR ||
-        (self->recovery_status == MSK_NOTIFICATION_FAILED && msk_db_int(row, 9) != 0);
-    self->uuid = msk_db_dup(row, 0);
-    self->host_uuid = msk_db_dup(row, 1);
-    self->state = (MskDownState) MSK_ROWS_INDEX(state_names, msk_db_text(row, 2));
-    self->need = (MskDownNeed) MSK_ROWS_INDEX(need_names, msk_db_text(row, 3));
-    self->since_us = msk_db_int(row, 4);
-    self->failed_us = msk_db_int(row, 5);
-    self->reason = msk_db_dup(row, 6);
-    self->notification_uuid = msk_rows_dup_key(row, 7);
+    self->host_uuid = msk_db_dup(row, column++);
+    self->uuid = msk_db_dup(row, column++);
+    self->state = state_from_name(msk_db_text(row, column++));
+    self->need = (MskDownNeed) MSK_ROWS_INDEX(need_names, msk_db_text(row, column++));
+    self->since.us = msk_db_int(row, column++);
+    self->reason = msk_db_dup(row, column++);
+    self->reported_at.us = msk_db_int(row, column++);
+    self->failed_at.wall_us = msk_db_int(row, column++);
+    self->clocks_agree = msk_db_int(row, column++) != 0;
+    self->is_superseded = msk_db_int(row, column++) != 0;
+    self->has_left = msk_db_int(row, column++) != 0;
+    self->stopped_at.wall_us = msk_db_int(row, column++);
+    self->died_at.wall_us = msk_db_int(row, column++);
+    self->notification_uuid = msk_rows_dup_key(row, column++);
+    self->attempts.n_failed = (unsigned) msk_db_int(row, column++);
+    self->attempts.next.us = msk_db_int(row, column++);
+    self->turn_at.us = msk_db_int(row, column++);
+    self->started_at.us = msk_db_int(row, column++);
+    self->n_restarts = (unsigned) msk_db_int(row, column++);
+    self->restart = msk_rows_read_restart(row, column);
+    self->attempts.is_claimed = msk_db_int(row, N_COLUMNS) != 0;
+    self->ahead_us = msk_db_int(row, N_COLUMNS + 1);
     return self;
 }
 
@@ -129,30 +89,100 @@ read_rows(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values,
                          (GDestroyNotify) msk_instance_record_free, error);
 }
 
+MskInstanceRecord *
+msk_store_read_instance_record(MskDb *db, const char *host_uuid, const char *uuid, GError **error)
+{
+    g_autofree char *folded = msk_store_fold_uuid(uuid);
+    g_autoptr(GPtrArray) found =
+        read_rows(db, SELECT "d.host_uuid = ? AND d.instance_uuid = ?",
+                  MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(folded)), error);
+
+    if (found == NULL) {
+        return NULL;
+    }
+    return found->len > 0 ? g_ptr_array_steal_index(found, 0)
+                          : msk_instance_record_new(host_uuid, folded);
+}
+
+GPtrArray *
+msk_store_read_instances_of_receipt(MskDb *db, const char *notification_uuid, GError **error)
+{
+    return read_rows(db, SELECT "d.notification_uuid = ?", MSK_DB_ARGS(MSK_DB_T(notification_uuid)),
+                     error);
+}
+
+GPtrArray *
+msk_store_read_unclaimed_turns(MskDb *db, GError **error)
+{
+    return read_rows(db, SELECT "d.state = 'recovering' AND NOT " IS_CLAIMED " ORDER BY d.since",
+                     MSK_DB_NO_ARGS, error);
+}
+
 typedef struct {
+    const char *sql;
     const char *host_uuid; /* (nullable) */
+    const char *uuid;
     GPtrArray *rows;
-} List;
+    MskInstanceRecord *row;
+} Query;
 
 static MskStoreResult
 list_work(MskDb *db, void *data, GError **error)
 {
-    List *list = data;
+    Query *query = data;
 
-    g_clear_pointer(&list->rows, g_ptr_array_unref);
-    list->rows = list->host_uuid != NULL ? read_rows(db, SELECT " WHERE d.host_uuid = ?",
-                                                     MSK_DB_ARGS(MSK_DB_T(list->host_uuid)), error)
-                                         : read_rows(db, SELECT, MSK_DB_NO_ARGS, error);
-    return list->rows != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+    g_clear_pointer(&query->rows, g_ptr_array_unref);
+    query->rows = read_rows(db, query->sql, &(MskDbValue){MSK_DB_TEXT, 0, query->host_uuid},
+                            query->host_uuid != NULL ? 1 : 0, error);
+    return query->rows != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+list(MskStore *self, const char *sql, const char *host_uuid, GPtrArray **ret, GError **error)
+{
+    Query query = {.sql = sql, .host_uuid = host_uuid};
+    MskStoreResult result = msk_store_look(self, list_work, &query, error);
+
+    return msk_rows_hand_over_list(result, ret, query.rows);
 }
 
 MskStoreResult
 msk_store_down_list(MskStore *self, const char *host_uuid, GPtrArray **ret, GError **error)
 {
-    List list = {.host_uuid = host_uuid};
-    MskStoreResult result = msk_store_look(self, list_work, &list, error);
+    return list(self,
+                host_uuid != NULL ? SELECT "d.host_uuid = ? AND d.state <> 'at_rest'"
+                                  : SELECT IS_DOWN " ORDER BY d.host_uuid, d.instance_uuid",
+                host_uuid, ret, error);
+}
 
-    return msk_rows_hand_over_list(result, ret, list.rows);
+MskStoreResult
+msk_store_instance_records(MskStore *self, const char *host_uuid, GPtrArray **ret, GError **error)
+{
+    return list(self, SELECT "d.host_uuid = ?", host_uuid, ret, error);
+}
+
+static MskStoreResult
+get_work(MskDb *db, void *data, GError **error)
+{
+    Query *query = data;
+
+    msk_instance_record_free(query->row);
+    query->row = msk_store_read_instance_record(db, query->host_uuid, query->uuid, error);
+    return query->row != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_instance_record(MskStore *self, const char *host_uuid, const char *uuid,
+                          MskInstanceRecord **ret, GError **error)
+{
+    Query query = {.host_uuid = host_uuid, .uuid = uuid};
+    MskStoreResult result = msk_store_look(self, get_work, &query, error);
+
+    if (result == MSK_STORE_DONE) {
+        *ret = g_steal_pointer(&query.row);
+    }
+    msk_instance_record_free(query.row);
+    return result;
 }
 
 static void
@@ -169,12 +199,14 @@ GHashTable *
 msk_store_read_down_counts(MskDb *db, GError **error)
 {
     g_autoptr(GHashTable) hosts = g_hash_table_new_full(g_str_hash, g_str_equal, NULL, free_count);
-    g_autoptr(MskDbStatement) row = msk_db_query(
-        db,
-        "SELECT h.uuid, h.failover_segment_id, d.state, COUNT(*) FROM masakari_c_down_instances d "
-        "CROSS JOIN hosts h ON h.uuid = d.host_uuid WHERE h.deleted = 0 GROUP BY h.uuid, "
-        "h.failover_segment_id, d.state",
-        MSK_DB_NO_ARGS, error);
+    g_autoptr(MskDbStatement) row =
+        msk_db_query(db,
+                     "SELECT h.uuid, h.failover_segment_id, d.state, COUNT(*) FROM "
+                     "masakari_c_instance_records d "
+                     "CROSS JOIN hosts h ON h.uuid = d.host_uuid WHERE h.deleted = 0 AND " IS_DOWN
+                     " GROUP BY h.uuid, "
+                     "h.failover_segment_id, d.state",
+                     MSK_DB_NO_ARGS, error);
     int more = row != NULL ? msk_db_step(row, error) : -1;
 
     for (; more == 1; more = msk_db_step(row, error)) {
@@ -186,8 +218,7 @@ msk_store_read_down_counts(MskDb *db, GError **error)
             count->segment_uuid = msk_db_dup(row, 1);
             (void) g_hash_table_insert(hosts, count->host_uuid, count);
         }
-        count->counts[MSK_ROWS_INDEX(state_names, msk_db_text(row, 2))] +=
-            (unsigned) msk_db_int(row, 3);
+        count->counts[state_from_name(msk_db_text(row, 2))] += (unsigned) msk_db_int(row, 3);
     }
     return more == 0 ? g_steal_pointer(&hosts) : NULL;
 }
@@ -195,180 +226,95 @@ msk_store_read_down_counts(MskDb *db, GError **error)
 /* ---- writing ----------------------------------------------------------------------------- */
 
 typedef struct {
-    const MskClaimRef *ref;
-    MskStoreWork write;
-    const char *host_uuid;
-    const char *uuid;
-    MskDownNotice notice;
-    int64_t time_us;
-    const MskInstanceRecord *row;
-    const char *text;
-    const MskEvent *event;
-    int64_t now_us;
-} Change;
+    MskDbValue of[N_COLUMNS];
+} Values;
 
-static MskStoreResult
-change_work(MskDb *db, void *data, GError **error)
+static Values
+values_of(const MskInstanceRecord *self, const char *reason)
 {
-    Change *change = data;
-    MskStoreResult result = msk_store_check_claim(db, change->ref, error);
-
-    if (result != MSK_STORE_DONE) {
-        return result;
-    }
-    return db->driver->now_us(db, &change->now_us, error) ? change->write(db, data, error)
-                                                          : MSK_STORE_FAILED;
+    g_assert(self->restart.phase < G_N_ELEMENTS(phase_names));
+    return (Values){{
+        MSK_DB_T(self->host_uuid),
+        MSK_DB_T(self->uuid),
+        MSK_DB_T(msk_down_state_name(self->state)),
+        MSK_DB_T(need_names[self->need]),
+        MSK_DB_I(self->since.us),
+        MSK_DB_T(reason),
+        MSK_DB_I(self->reported_at.us),
+        MSK_DB_I(self->failed_at.wall_us),
+        MSK_DB_I(self->clocks_agree),
+        MSK_DB_I(self->is_superseded),
+        MSK_DB_I(self->has_left),
+        MSK_DB_I(self->stopped_at.wall_us),
+        MSK_DB_I(self->died_at.wall_us),
+        msk_rows_key(self->notification_uuid),
+        MSK_DB_I(self->attempts.n_failed),
+        MSK_DB_I(self->attempts.next.us),
+        MSK_DB_I(self->turn_at.us),
+        MSK_DB_I(self->started_at.us),
+        MSK_DB_I(self->n_restarts),
+        MSK_DB_T(phase_names[self->restart.phase]),
+        MSK_DB_T(own_stop_names[self->restart.own_stop]),
+    }};
 }
 
-static MskStoreResult
-write_notice(MskDb *db, void *data, GError **error)
+bool
+msk_store_write_instance_record(MskDb *db, const MskInstanceRecord *before,
+                                const MskInstanceRecord *self, GError **error)
 {
-    const Change *change = data;
-    g_autoptr(GPtrArray) found =
-        read_rows(db, SELECT " WHERE d.host_uuid = ? AND d.instance_uuid = ?",
-                  MSK_DB_ARGS(MSK_DB_T(change->host_uuid), MSK_DB_T(change->uuid)), error);
+    if (before != NULL && msk_rows_are_equal(values_of(before, before->reason).of,
+                                             values_of(self, self->reason).of, N_COLUMNS)) {
+        return true;
+    }
+    g_autofree char *reason =
+        self->reason != NULL ? msk_db_shorten(self->reason, MSK_DB_MAX_TEXT) : NULL;
+    Values values = values_of(self, reason);
 
-    if (found == NULL) {
-        return MSK_STORE_FAILED;
-    }
-    const MskInstanceRecord *old = found->len > 0 ? g_ptr_array_index(found, 0) : NULL;
-    bool is_outage = old != NULL && old->state == MSK_DOWN_STORAGE_FAILED;
-    MskInstanceRecord row = {.state = notices[change->notice].state,
-                             .need = notices[change->notice].need,
-                             .since_us = change->now_us,
-                             .failed_us = change->time_us};
-
-    if (notices[change->notice].needs_outage && !is_outage) {
-        return MSK_STORE_NOT_FOUND;
-    }
-    if (is_outage && !notices[change->notice].ends_outage) {
-        row.state = old->state;
-        row.since_us = old->since_us;
-    }
-    if (old != NULL && old->state != MSK_DOWN_RECOVERING && old->need > row.need) {
-        row.need = old->need;
-        /* After another boot, stops before that boot are not the owner's. */
-        row.failed_us = change->notice == MSK_NOTICE_HOST_BOOTED ? row.failed_us : old->failed_us;
-    }
     return msk_db_run(db,
-                      "REPLACE INTO masakari_c_down_instances (host_uuid, instance_uuid, state, "
-                      "need, since, failed_at, notification_uuid) VALUES (?, ?, ?, ?, ?, ?, '')",
-                      MSK_DB_ARGS(MSK_DB_T(change->host_uuid), MSK_DB_T(change->uuid),
-                                  MSK_DB_T(state_names[row.state]), MSK_DB_T(need_names[row.need]),
-                                  MSK_DB_I(row.since_us), MSK_DB_I(row.failed_us)),
-                      NULL, error)
-               ? MSK_STORE_DONE
-               : MSK_STORE_FAILED;
+                      "REPLACE INTO masakari_c_instance_records (" COLUMNS ") VALUES (?, ?, ?, ?, "
+                      "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                      values.of, N_COLUMNS, NULL, error);
 }
 
-/* The API also accepts a uuid with braces or a prefix. That names no instance of Nova or libvirt.
- */
+static bool
+note(MskRecordChange *change, void *data)
+{
+    MskInstanceNotice *notice = data;
+
+    notice->happened_at = change->now;
+    notice->received_at = change->wall;
+    msk_instance_record_note(change->instance, notice, change->now);
+    return true;
+}
+
 MskStoreResult
 msk_store_down_note(MskStore *self, const MskClaimRef *ref, const char *host_uuid, const char *uuid,
                     MskDownNotice notice, int64_t time_us, GError **error)
 {
-    g_autofree char *folded = msk_store_fold_uuid(uuid);
-    Change change = {.ref = ref,
-                     .write = write_notice,
-                     .host_uuid = host_uuid,
-                     .uuid = folded,
-                     .notice = notice,
-                     .time_us = time_us};
+    const MskRecordScope scope = {.host_uuid = host_uuid, .instance_uuid = uuid};
+    MskInstanceNotice seen = {.kind = notice, .generated_at = {time_us}};
+    g_auto(MskRecordChanged) changed = {0};
 
-    return strlen(uuid) <= MSK_ROWS_UUID_LENGTH ? msk_store_write(self, change_work, &change, error)
-                                                : MSK_STORE_NOT_FOUND;
+    return msk_store_record_change(self, ref, &scope, note, &seen, &changed, error);
 }
 
 static MskStoreResult
-result_of_change(bool done, int64_t n_changed)
+expire_work(MskDb *db, void *data, GError **error)
 {
-    return !done ? MSK_STORE_FAILED : n_changed > 0 ? MSK_STORE_DONE : MSK_STORE_IN_USE;
-}
+    MskRecordClock clock;
 
-static MskStoreResult
-write_release(MskDb *db, void *data, GError **error)
-{
-    const Change *change = data;
-    const MskInstanceRecord *row = change->row;
-    g_autoptr(MskHostRecord) status = NULL;
-    MskStoreResult result = msk_store_read_host_record(db, row->host_uuid, &status, error);
-    int64_t n_changed = 0;
-
-    if (result != MSK_STORE_DONE || status == NULL) {
-        return result;
-    }
-    if (msk_host_state_is_failed(status->state) || status->state == MSK_HOST_MAINTENANCE) {
-        return MSK_STORE_IN_USE;
-    }
-    g_autofree char *notification =
-        msk_store_add_instance_notification(db, status->host, change->text, row->failed_us, error);
-
-    status->alive_us = change->now_us;
-    bool done =
-        notification != NULL && msk_store_write_host_record(db, status, error) &&
-        msk_db_run(db,
-                   "UPDATE masakari_c_down_instances SET state = 'recovering', reason = "
-                   "NULL, notification_uuid = ?, since = ?" IS_UNCHANGED,
-                   MSK_DB_ARGS(MSK_DB_T(notification), MSK_DB_I(change->now_us),
-                               MSK_DB_T(row->host_uuid), MSK_DB_T(row->uuid),
-                               MSK_DB_T(state_names[MSK_DOWN_WAITING]), MSK_DB_I(row->since_us)),
-                   &n_changed, error);
-
-    return result_of_change(done, n_changed);
-}
-
-MskStoreResult
-msk_store_down_release(MskStore *self, const MskClaimRef *ref, const MskInstanceRecord *row,
-                       const char *payload, GError **error)
-{
-    Change change = {.ref = ref, .write = write_release, .row = row, .text = payload};
-
-    return msk_store_write(self, change_work, &change, error);
-}
-
-static MskStoreResult
-write_removal(MskDb *db, void *data, GError **error)
-{
-    const Change *change = data;
-    const MskInstanceRecord *row = change->row;
-    int64_t n_changed = 0;
-    bool done = msk_db_run(db, "DELETE FROM masakari_c_down_instances" IS_UNCHANGED,
-                           MSK_DB_ARGS(MSK_DB_T(row->host_uuid), MSK_DB_T(row->uuid),
-                                       MSK_DB_T(state_names[row->state]), MSK_DB_I(row->since_us)),
-                           &n_changed, error) &&
-                (change->event == NULL || msk_store_write_event(db, change->event, error));
-
-    return result_of_change(done, n_changed);
-}
-
-MskStoreResult
-msk_store_down_remove(MskStore *self, const MskClaimRef *ref, const MskInstanceRecord *row,
-                      const MskEvent *event, GError **error)
-{
-    Change change = {.ref = ref, .write = write_removal, .row = row, .event = event};
-
-    return msk_store_write(self, change_work, &change, error);
-}
-
-static MskStoreResult
-write_reason(MskDb *db, void *data, GError **error)
-{
-    const Change *change = data;
-
-    return msk_db_run(db,
-                      "UPDATE masakari_c_down_instances SET reason = ? WHERE host_uuid = ? AND "
-                      "state = 'waiting'",
-                      MSK_DB_ARGS(MSK_DB_T(change->text), MSK_DB_T(change->host_uuid)), NULL, error)
+    return msk_record_clock_read(db, &clock, error) &&
+                   msk_db_run(db,
+                              "DELETE FROM masakari_c_instance_records WHERE state = 'at_rest' AND "
+                              "since < ?",
+                              MSK_DB_ARGS(MSK_DB_I(clock.now.us - *(const int64_t *) data)), NULL,
+                              error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
 
 MskStoreResult
-msk_store_down_explain(MskStore *self, const MskClaimRef *ref, const char *host_uuid,
-                       const char *reason, GError **error)
+msk_store_instance_records_expire(MskStore *self, int64_t age_us, GError **error)
 {
-    g_autofree char *text = reason != NULL ? msk_db_shorten(reason, MSK_DB_MAX_TEXT) : NULL;
-    Change change = {.ref = ref, .write = write_reason, .host_uuid = host_uuid, .text = text};
-
-    return msk_store_write(self, change_work, &change, error);
+    return msk_store_write(self, expire_work, &age_us, error);
 }

@@ -89,11 +89,11 @@ add_record(MskKvmHost *self, const MskHostRecord *record, int64_t now_us)
     g_free(self->name);
     self->name = g_strdup(host->name);
     self->segment_uuid = g_strdup(host->failover_segment_id);
-    self->on_maintenance = record->state == MSK_HOST_MAINTENANCE;
+    self->on_maintenance = record->wish.maintenance;
     self->is_protected = !self->on_maintenance && host->segment != NULL && host->segment->enabled;
     self->is_suspected = record->state == MSK_HOST_SUSPECT || record->state == MSK_HOST_FENCING;
     self->is_off = record->state == MSK_HOST_EVACUATING || record->state == MSK_HOST_DOWN;
-    self->state_age_us = now_us - record->since_us;
+    self->state_age_us = now_us - msk_to_wall(record->since, record->ahead_us).wall_us;
 }
 
 static void

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/records/moves.h"
 
-#include "store/db/store_private.h"
+#include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
 #define SELECT                                                                                     \
@@ -49,7 +49,8 @@ typedef struct {
 } Save;
 
 static bool
-save_vmove(MskDb *db, const Save *save, const MskMoveRow *row, GError **error)
+save_vmove(MskDb *db, const char *notification_uuid, const char *source_host, const MskMoveRow *row,
+           GError **error)
 {
     int64_t one = 0;
     int known = msk_db_number(db, "SELECT 1 FROM vmoves WHERE uuid = ?",
@@ -70,11 +71,10 @@ save_vmove(MskDb *db, const Save *save, const MskMoveRow *row, GError **error)
            msk_db_run(db, sql,
                       MSK_DB_ARGS(MSK_DB_T(now), MSK_DB_T(row->instance_uuid),
                                   MSK_DB_T(row->instance_name != NULL ? row->instance_name : ""),
-                                  MSK_DB_T(save->source_host), MSK_DB_T(row->dest_host),
-                                  MSK_DB_T(start), MSK_DB_T(end),
-                                  MSK_DB_T(status_names[row->status]),
+                                  MSK_DB_T(source_host), MSK_DB_T(row->dest_host), MSK_DB_T(start),
+                                  MSK_DB_T(end), MSK_DB_T(status_names[row->status]),
                                   MSK_DB_T(msk_move_has_ended(row) ? row->message : NULL),
-                                  MSK_DB_T(row->uuid), MSK_DB_T(save->ref->notification_uuid)),
+                                  MSK_DB_T(row->uuid), MSK_DB_T(notification_uuid)),
                       NULL, error);
 }
 
@@ -88,6 +88,14 @@ msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wanted, 
         error);
 }
 
+bool
+msk_store_write_move(MskDb *db, const char *notification_uuid, const char *source_host,
+                     const MskMoveRow *row, GError **error)
+{
+    return save_vmove(db, notification_uuid, source_host, row, error) &&
+           msk_store_write_move_state(db, row->uuid, row->wanted, row->locked, error);
+}
+
 static MskStoreResult
 save_work(MskDb *db, void *data, GError **error)
 {
@@ -95,10 +103,8 @@ save_work(MskDb *db, void *data, GError **error)
     MskStoreResult result = msk_store_check_claim(db, save->ref, error);
 
     for (size_t i = 0; result == MSK_STORE_DONE && i < save->n_rows; i++) {
-        const MskMoveRow *row = save->rows[i];
-
-        if (!save_vmove(db, save, row, error) ||
-            !msk_store_write_move_state(db, row->uuid, row->wanted, row->locked, error)) {
+        if (!msk_store_write_move(db, save->ref->notification_uuid, save->source_host,
+                                  save->rows[i], error)) {
             result = MSK_STORE_FAILED;
         }
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/db/store_private.h"
 #include "store/records/claim_rows.h"
 #include "store/records/claims.h"
+#include "store/records/record_rows.h"
 #include "store/tables/notification_rows.h"
 #include "store/tables/rows.h"
 
@@ -11,57 +11,127 @@
 /* One transaction expires at most so many, to hold the lock shortly. */
 #define EXPIRE_BATCH 500
 
-/* ---- tried again ------------------------------------------------------------------------- */
+/* ---- the record of a receipt ------------------------------------------------------------- */
 
 typedef struct {
     const char *uuid;
     const char *message;
 } Command;
 
-/* Whether an engine still works on it, which may not know yet that it was cancelled: 1, 0, -1 with
- * @error. @ret_known: whether there is a claim; a Python engine leaves none. */
-static int
-is_claimed(MskDb *db, const char *uuid, bool *ret_known, GError **error)
-{
-    int64_t claimed = 0;
-    int found = msk_db_number(db,
-                              "SELECT CASE WHEN state = 'ended' THEN 0 ELSE 1 END FROM "
-                              "masakari_c_claims WHERE notification_uuid = ?",
-                              MSK_DB_ARGS(MSK_DB_T(uuid)), &claimed, error);
+/* A notification, and what waits for it. */
+typedef struct {
+    MskNotification *notification;
+    MskHostRecord *host;         /* (nullable) it was removed */
+    bool is_hosts;               /* the host's recovery has not ended, and this is its receipt */
+    MskInstanceRecord *instance; /* (nullable) whose receipt it is */
+} Receipt;
 
-    *ret_known = found > 0;
-    return found < 0 ? -1 : claimed != 0;
+static void
+clear_receipt(Receipt *self)
+{
+    msk_notification_free(self->notification);
+    msk_host_record_free(self->host);
+    msk_instance_record_free(self->instance);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Receipt, clear_receipt)
+
+static MskStoreResult
+read_receipt(MskDb *db, const char *uuid, Receipt *self, GError **error)
+{
+    MskStoreResult result = msk_store_read_notification(db, uuid, &self->notification, error);
+
+    if (result != MSK_STORE_DONE || self->notification == NULL) {
+        return result;
+    }
+    g_autoptr(GPtrArray) instances =
+        msk_store_read_instances_of_receipt(db, self->notification->uuid, error);
+
+    if (instances == NULL || msk_store_read_host_record(db, self->notification->source_host_uuid,
+                                                        &self->host, error) == MSK_STORE_FAILED) {
+        return MSK_STORE_FAILED;
+    }
+    const MskHostRecord *host = self->host;
+
+    self->instance = instances->len > 0 ? g_ptr_array_steal_index(instances, 0) : NULL;
+    self->is_hosts = host != NULL &&
+                     g_strcmp0(host->notification_uuid, self->notification->uuid) == 0 &&
+                     (msk_host_state_is_undecided(host->state) ||
+                      host->state == MSK_HOST_EVACUATING || host->has_open_moves ||
+                      (host->state == MSK_HOST_DEGRADED &&
+                       (host->attempts.is_claimed || host->attempts.n_failed > 0)));
+    return MSK_STORE_DONE;
+}
+
+/* The next attempt is due at once, and has the same receipt. */
+static void
+make_due(MskAttempts *attempts)
+{
+    attempts->n_failed = MAX(attempts->n_failed, 1);
+    attempts->next = (MskRecordTime){0};
+}
+
+static bool
+write_host(MskDb *db, const MskHostRecord *before, bool is_cancelled, GError **error)
+{
+    g_autoptr(MskHostRecord) host = msk_host_record_copy(before);
+
+    host->wish.is_cancelled = is_cancelled;
+    make_due(&host->attempts);
+    return msk_store_write_host_record(db, before, host, error);
+}
+
+/* ---- tried again ------------------------------------------------------------------------- */
+
+static bool
+note_again(MskDb *db, const char *uuid, GError **error)
+{
+    return msk_db_run(db, "UPDATE notifications SET status = 'error' WHERE notification_uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error) &&
+           msk_db_run(db,
+                      "UPDATE masakari_c_claims SET ended_at = 0, is_noted = 0 WHERE "
+                      "notification_uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error);
 }
 
 static MskStoreResult
 retry_work(MskDb *db, void *data, GError **error)
 {
-    const Command *command = data;
-    MskDbValue uuid = MSK_DB_T(command->uuid);
-    bool known = false;
-    g_autoptr(MskNotification) notification = NULL;
-    MskStoreResult result = msk_store_read_notification(db, command->uuid, &notification, error);
+    g_auto(Receipt) receipt = {0};
+    MskStoreResult result = read_receipt(db, ((const Command *) data)->uuid, &receipt, error);
+    const MskNotification *notification = receipt.notification;
+    const MskHostRecord *host = receipt.host;
+    int64_t one = 0;
 
-    if (result != MSK_STORE_DONE) {
+    if (result != MSK_STORE_DONE || notification == NULL) {
         return result;
     }
-    if (notification->status == MSK_NOTIFICATION_NEW ||
-        notification->status == MSK_NOTIFICATION_RUNNING) {
-        return MSK_STORE_IN_USE;
-    }
-    int claimed = is_claimed(db, command->uuid, &known, error);
+    /* An engine may not know yet that the notification was cancelled. */
+    int claimed = msk_db_number(
+        db, "SELECT 1 FROM masakari_c_claims WHERE notification_uuid = ? AND state <> 'ended'",
+        MSK_DB_ARGS(MSK_DB_T(notification->uuid)), &one, error);
 
-    if (claimed != 0) {
-        return claimed > 0 ? MSK_STORE_IN_USE : MSK_STORE_FAILED;
+    if (claimed != 0 || notification->status == MSK_NOTIFICATION_NEW ||
+        notification->status == MSK_NOTIFICATION_RUNNING) {
+        return claimed < 0 ? MSK_STORE_FAILED : MSK_STORE_IN_USE;
     }
-    return (known || msk_db_run(db,
-                                "INSERT INTO masakari_c_claims (notification_uuid, engine_uuid, "
-                                "epoch, attempt, state, claimed_at) VALUES (?, '', 1, 1, 'ended', "
-                                "0)",
-                                MSK_DB_ARGS(uuid), NULL, error)) &&
-                   msk_claim_retry_now(db, command->uuid, error)
-               ? MSK_STORE_DONE
-               : MSK_STORE_FAILED;
+    /* A Python engine sets on_maintenance itself, and leaves no record. */
+    if (host != NULL && host->wish.maintenance && host->is_stored) {
+        return MSK_STORE_ON_MAINTENANCE;
+    }
+    bool done = false;
+
+    if (receipt.is_hosts) {
+        done = write_host(db, host, false, error);
+    } else if (receipt.instance != NULL) {
+        make_due(&receipt.instance->attempts);
+        done = msk_store_write_instance_record(db, NULL, receipt.instance, error);
+    } else if (host != NULL && msk_host_state_is_failed(host->state) &&
+               g_str_equal(notification->type, "COMPUTE_HOST")) {
+        return MSK_STORE_DUPLICATE;
+    } else {
+        done = note_again(db, notification->uuid, error);
+    }
+    return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
 MskStoreResult
@@ -74,27 +144,46 @@ msk_store_retry_now(MskStore *self, const char *notification_uuid, GError **erro
 
 /* ---- cancelled --------------------------------------------------------------------------- */
 
+static bool
+give_up(MskDb *db, MskInstanceRecord *instance, GError **error)
+{
+    MskRecordClock clock;
+
+    if (!msk_record_clock_read(db, &clock, error)) {
+        return false;
+    }
+    msk_instance_record_enter(instance, MSK_AT_REST, NULL, clock.now);
+    return msk_store_write_instance_record(db, NULL, instance, error);
+}
+
 static MskStoreResult
 cancel_work(MskDb *db, void *data, GError **error)
 {
     const Command *command = data;
-    MskDbValue uuid = MSK_DB_T(command->uuid);
-    g_autoptr(MskNotification) notification = NULL;
-    MskStoreResult result = msk_store_read_notification(db, command->uuid, &notification, error);
+    g_auto(Receipt) receipt = {0};
+    MskStoreResult result = read_receipt(db, command->uuid, &receipt, error);
 
-    if (result != MSK_STORE_DONE) {
+    if (result != MSK_STORE_DONE || receipt.notification == NULL) {
         return result;
+    }
+    MskNotificationStatus status = receipt.notification->status;
+    bool is_hosts = receipt.is_hosts && !receipt.host->wish.is_cancelled;
+
+    if (status != MSK_NOTIFICATION_NEW && status != MSK_NOTIFICATION_RUNNING &&
+        status != MSK_NOTIFICATION_ERROR && !is_hosts && receipt.instance == NULL) {
+        return MSK_STORE_DUPLICATE;
     }
     g_autofree char *now = msk_store_now_text(db, error);
 
     return now != NULL &&
                    msk_db_run(db,
                               "UPDATE notifications SET status = 'failed', message = ?, "
-                              "updated_at = ? WHERE notification_uuid = ? AND status IN ('new', "
-                              "'running', 'error', 'failed') AND deleted = 0",
-                              MSK_DB_ARGS(MSK_DB_T(command->message), MSK_DB_T(now), uuid), NULL,
-                              error) &&
-                   msk_claim_cancel_retry(db, command->uuid, error)
+                              "updated_at = ? WHERE notification_uuid = ?",
+                              MSK_DB_ARGS(MSK_DB_T(command->message), MSK_DB_T(now),
+                                          MSK_DB_T(receipt.notification->uuid)),
+                              NULL, error) &&
+                   (!is_hosts || write_host(db, receipt.host, true, error)) &&
+                   (receipt.instance == NULL || give_up(db, receipt.instance, error))
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
@@ -164,11 +253,9 @@ find_expired(MskDb *db, void *data, GError **error)
         "'error') AND generated_time < ? AND deleted = 0 AND NOT EXISTS (SELECT 1 FROM "
         "masakari_c_claims c WHERE c.notification_uuid = n.notification_uuid AND "
         "c.state <> 'ended' AND c.claimed_at >= ?) AND NOT EXISTS (SELECT 1 FROM "
-        "masakari_c_down_instances d WHERE d.host_uuid = n.source_host_uuid AND "
-        "d.notification_uuid = n.notification_uuid AND d.since >= ?) ORDER BY id LIMIT ?",
-        MSK_DB_ARGS(MSK_DB_T(before), MSK_DB_I(before_us), MSK_DB_I(before_us),
-                    MSK_DB_I(EXPIRE_BATCH)),
-        error);
+        "masakari_c_instance_records d WHERE d.notification_uuid = n.notification_uuid) "
+        "ORDER BY id LIMIT ?",
+        MSK_DB_ARGS(MSK_DB_T(before), MSK_DB_I(before_us), MSK_DB_I(EXPIRE_BATCH)), error);
     return expire->uuids != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 

@@ -12,6 +12,13 @@
 
 #define MAX_DEPENDENTS 4
 
+/* The next attempt of a recovery has the same receipt, and needs its moves. */
+#define IS_AWAITED                                                                                 \
+    "(EXISTS (SELECT 1 FROM masakari_c_host_states r WHERE r.host_uuid = "                         \
+    "notifications.source_host_uuid AND r.notification_uuid = notifications.notification_uuid "    \
+    "AND r.is_watched = 1 AND r.n_failed_attempts > 0) OR EXISTS (SELECT 1 FROM "                  \
+    "masakari_c_instance_records d WHERE d.notification_uuid = notifications.notification_uuid))"
+
 /* Rows of another table that are removed with a row. @column: has that row's key, and an index. */
 typedef struct {
     const char *table;
@@ -31,7 +38,7 @@ static const struct {
      "uuid",
      "deleted_at < ?",
      "deleted_at, id",
-     {{"masakari_c_host_states", "host_uuid"}, {"masakari_c_down_instances", "host_uuid"}}},
+     {{"masakari_c_host_states", "host_uuid"}, {"masakari_c_instance_records", "host_uuid"}}},
     {"vmoves",
      "uuid",
      "deleted_at < ? OR NOT EXISTS (SELECT 1 FROM notifications n WHERE n.notification_uuid = "
@@ -42,7 +49,7 @@ static const struct {
      "notification_uuid",
      "updated_at < ? AND status IN ('finished', 'failed', 'ignored') AND NOT EXISTS (SELECT 1 FROM "
      "masakari_c_claims c WHERE c.notification_uuid = notifications.notification_uuid AND "
-     "c.state <> 'ended')",
+     "c.state <> 'ended') AND NOT " IS_AWAITED,
      "status, id",
      {{"masakari_c_claims", "notification_uuid"},
       {"masakari_c_reserved_hosts", "notification_uuid"},

@@ -66,13 +66,13 @@ test_new_notifications_are_claimed_once_oldest_first(void)
     g_autoptr(GPtrArray) two = NULL;
     g_autoptr(GPtrArray) one = NULL;
 
-    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE_A, 10, &nothing, error));
+    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE_A, 10, NULL, &nothing, error));
     g_assert_cmpuint(nothing->len, ==, 0);
     post(fixture.store, "1");
     post(fixture.store, "2");
     post(fixture.store, "3");
-    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE_A, 2, &two, error));
-    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE_B, 2, &one, error));
+    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE_A, 2, NULL, &two, error));
+    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE_B, 2, NULL, &one, error));
     g_assert_cmpuint(two->len, ==, 2);
     g_assert_cmpuint(one->len, ==, 1);
 
@@ -99,7 +99,8 @@ test_an_unknown_engine_has_lost(void)
 
     setup(&fixture);
     post(fixture.store, "1");
-    ASSERT_RESULT(msk_store_claim_new(fixture.store, engine, 1, &claims, error), MSK_STORE_LOST);
+    ASSERT_RESULT(msk_store_claim_new(fixture.store, engine, 1, NULL, &claims, error),
+                  MSK_STORE_LOST);
     ASSERT_RESULT(msk_store_claim_error(fixture.store, engine, 0, 1, &claims, error),
                   MSK_STORE_LOST);
     ASSERT_RESULT(msk_store_claim_take_over(fixture.store, engine, NULL, NULL, 1, &claims, error),
@@ -114,7 +115,7 @@ claim_one(MskStore *store, const char *engine)
 {
     g_autoptr(GPtrArray) claims = NULL;
 
-    ASSERT_DONE(msk_store_claim_new(store, engine, 1, &claims, error));
+    ASSERT_DONE(msk_store_claim_new(store, engine, 1, NULL, &claims, error));
     g_assert_cmpuint(claims->len, ==, 1);
     return g_ptr_array_steal_index(claims, 0);
 }
@@ -134,14 +135,14 @@ test_only_the_owner_finishes_and_only_once(void)
 
     stale.epoch--;
     ASSERT_RESULT(msk_store_claim_finish(fixture.store, &stranger, MSK_NOTIFICATION_FINISHED, NULL,
-                                         0, NULL, NULL, error),
+                                         NULL, NULL, error),
                   MSK_STORE_LOST);
-    ASSERT_RESULT(msk_store_claim_finish(fixture.store, &stale, MSK_NOTIFICATION_FINISHED, NULL, 0,
+    ASSERT_RESULT(msk_store_claim_finish(fixture.store, &stale, MSK_NOTIFICATION_FINISHED, NULL,
                                          NULL, NULL, error),
                   MSK_STORE_LOST);
     ASSERT_DONE(msk_store_claim_finish(fixture.store, &owner, MSK_NOTIFICATION_IGNORED, "because",
-                                       0, NULL, NULL, error));
-    ASSERT_RESULT(msk_store_claim_finish(fixture.store, &owner, MSK_NOTIFICATION_FINISHED, NULL, 0,
+                                       NULL, NULL, error));
+    ASSERT_RESULT(msk_store_claim_finish(fixture.store, &owner, MSK_NOTIFICATION_FINISHED, NULL,
                                          NULL, NULL, error),
                   MSK_STORE_LOST);
     ASSERT_RESULT(msk_store_claim_release(fixture.store, &owner, error), MSK_STORE_LOST);
@@ -165,7 +166,7 @@ test_error_rows_are_claimed_once_more(void)
 
     ASSERT_DONE(msk_store_claim_hold(fixture.store, &first, "instance 1", error));
     ASSERT_DONE(msk_store_claim_save_instance(fixture.store, &first, STARTING, error));
-    ASSERT_DONE(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_ERROR, NULL, 0, NULL,
+    ASSERT_DONE(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_ERROR, NULL, NULL,
                                        NULL, error));
     ASSERT_DONE(msk_store_claim_error(fixture.store, ENGINE_B, 60, 10, &early, error));
     g_assert_cmpuint(early->len, ==, 0);
@@ -192,7 +193,7 @@ test_an_error_of_the_future_is_tried_at_once(void)
     MskClaimRef first = claim_ref(claim, ENGINE_A);
     g_autoptr(GPtrArray) again = NULL;
 
-    ASSERT_DONE(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_ERROR, NULL, 0, NULL,
+    ASSERT_DONE(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_ERROR, NULL, NULL,
                                        NULL, error));
     run_sql(&fixture, "UPDATE masakari_c_claims SET ended_at = ended_at + 3600000000");
     ASSERT_DONE(msk_store_claim_error(fixture.store, ENGINE_B, 60, 10, &again, error));
@@ -312,10 +313,10 @@ test_claims_of_the_dead_are_taken_over(void)
             g_assert_cmpint(mine->attempt, ==, 1);
             assert_is_starting(mine);
             ASSERT_RESULT(msk_store_claim_finish(fixture.store, &old, MSK_NOTIFICATION_FINISHED,
-                                                 NULL, 0, NULL, NULL, error),
+                                                 NULL, NULL, NULL, error),
                           MSK_STORE_LOST);
             ASSERT_DONE(msk_store_claim_finish(fixture.store, &ref, MSK_NOTIFICATION_FINISHED, NULL,
-                                               0, NULL, NULL, error));
+                                               NULL, NULL, error));
         }
         if (i == DEAD_BY_LIST || i == EXPIRED) {
             ASSERT_RESULT(msk_store_engine_renew(fixture.store, ENGINE_A, LEASE_MS, error),
@@ -323,7 +324,7 @@ test_claims_of_the_dead_are_taken_over(void)
         }
         if (alive) {
             ASSERT_DONE(msk_store_claim_finish(fixture.store, &old, MSK_NOTIFICATION_FINISHED, NULL,
-                                               0, NULL, NULL, error));
+                                               NULL, NULL, error));
         }
     }
     fixture_clear(&fixture);
@@ -363,7 +364,7 @@ test_a_subject_is_held_by_one_claim(void)
 
     ASSERT_RESULT(msk_store_claim_hold(fixture.store, &first, "instance 7", error), MSK_STORE_LOST);
     ASSERT_DONE(msk_store_claim_finish(fixture.store, &successor, MSK_NOTIFICATION_FINISHED, NULL,
-                                       0, NULL, NULL, error));
+                                       NULL, NULL, error));
     ASSERT_DONE(msk_store_claim_hold(fixture.store, &second, "instance 7", error));
     fixture_clear(&fixture);
 }
@@ -395,7 +396,7 @@ check_subject_of_a_row_that_others_ended(bool dead)
         g_assert_cmpuint(taken->len, ==, 0);
     } else {
         ASSERT_RESULT(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_FINISHED, NULL,
-                                             0, NULL, NULL, error),
+                                             NULL, NULL, error),
                       MSK_STORE_LOST);
     }
     g_assert_cmpint(status_of(fixture.store, one->notification->uuid, NULL), ==,
@@ -438,8 +439,8 @@ test_old_notifications_expire(void)
     g_assert_cmpstr(g_ptr_array_index(uuids, 0), ==, old->uuid);
     g_assert_cmpint(status_of(fixture.store, old->uuid, NULL), ==, MSK_NOTIFICATION_FAILED);
     g_assert_cmpint(status_of(fixture.store, fresh->uuid, NULL), ==, MSK_NOTIFICATION_NEW);
-    ASSERT_RESULT(msk_store_claim_finish(fixture.store, &ref, MSK_NOTIFICATION_FINISHED, NULL, 0,
-                                         NULL, NULL, error),
+    ASSERT_RESULT(msk_store_claim_finish(fixture.store, &ref, MSK_NOTIFICATION_FINISHED, NULL, NULL,
+                                         NULL, error),
                   MSK_STORE_LOST);
     ASSERT_DONE(msk_store_notification_expire(fixture.store, 90, &none, error));
     g_assert_cmpuint(none->len, ==, 0);
@@ -465,7 +466,7 @@ race(void *data)
     while (empty < 2) {
         g_autoptr(GPtrArray) claims = NULL;
 
-        ASSERT_DONE(msk_store_claim_new(racer->store, racer->engine, 3, &claims, error));
+        ASSERT_DONE(msk_store_claim_new(racer->store, racer->engine, 3, NULL, &claims, error));
         empty = claims->len == 0 ? empty + 1 : 0;
         for (unsigned i = 0; i < claims->len; i++) {
             const MskClaim *claim = g_ptr_array_index(claims, i);
@@ -473,7 +474,7 @@ race(void *data)
 
             g_ptr_array_add(racer->uuids, g_strdup(claim->notification->uuid));
             ASSERT_DONE(msk_store_claim_finish(racer->store, &ref, MSK_NOTIFICATION_FINISHED, NULL,
-                                               0, NULL, NULL, error));
+                                               NULL, NULL, error));
         }
     }
     return NULL;
@@ -529,7 +530,7 @@ test_failed_rows_are_claimed_when_they_are_due(void)
 
     ASSERT_DONE(msk_store_claim_save_instance(fixture.store, &first, STARTING, error));
     ASSERT_DONE(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_FAILED, "no room",
-                                       later_us, NULL, NULL, error));
+                                       NULL, NULL, error));
     ASSERT_DONE(msk_store_claim_retry(fixture.store, ENGINE_B, 10, &early, error));
     g_assert_cmpuint(early->len, ==, 0);
     ASSERT_DONE(msk_store_retry_now(fixture.store, first.notification_uuid, error));
@@ -545,8 +546,8 @@ test_failed_rows_are_claimed_when_they_are_due(void)
     ASSERT_RESULT(msk_store_retry_now(fixture.store, first.notification_uuid, error),
                   MSK_STORE_IN_USE);
     /* One that is given up for good is not due again. */
-    ASSERT_DONE(msk_store_claim_finish(fixture.store, &again, MSK_NOTIFICATION_FAILED, NULL, 0,
-                                       NULL, NULL, error));
+    ASSERT_DONE(msk_store_claim_finish(fixture.store, &again, MSK_NOTIFICATION_FAILED, NULL, NULL,
+                                       NULL, error));
     ASSERT_DONE(msk_store_claim_retry(fixture.store, ENGINE_B, 10, &none, error));
     g_assert_cmpuint(none->len, ==, 0);
     fixture_clear(&fixture);
@@ -571,7 +572,7 @@ test_a_cancelled_row_stays_failed(void)
     ASSERT_DONE(msk_store_list_cancelled(fixture.store, ENGINE_A, &cancelled, error));
     g_assert_cmpuint(cancelled->len, ==, 1);
     g_assert_cmpstr(g_ptr_array_index(cancelled, 0), ==, first.notification_uuid);
-    ASSERT_RESULT(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_FINISHED, NULL, 0,
+    ASSERT_RESULT(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_FINISHED, NULL,
                                          NULL, NULL, error),
                   MSK_STORE_LOST);
     ASSERT_DONE(msk_store_claim_retry(fixture.store, ENGINE_B, 10, &none, error));

@@ -188,7 +188,7 @@ test_events_are_saved_with_the_progress(Fixture *self, G_GNUC_UNUSED const void 
 
     post_vm(self->store, "h1", "vm", g_get_real_time(), NULL);
     ASSERT_DONE(msk_store_engine_register(self->store, ENGINE, "a", 60000, error));
-    ASSERT_DONE(msk_store_claim_new(self->store, ENGINE, 1, &claims, error));
+    ASSERT_DONE(msk_store_claim_new(self->store, ENGINE, 1, NULL, &claims, error));
     MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
 
     g_ptr_array_add(flow->new_events, msk_event_new(MSK_EVENT_STOPPING, NULL));

@@ -90,7 +90,7 @@ poll_as_an_idle_engine(MskStore *store, G_GNUC_UNUSED unsigned n_old)
     GPtrArray *rows = NULL;
 
     ASSERT_DONE(msk_store_engine_register(store, ENGINE, "ctl1", LEASE_MS, error));
-    ASSERT_DONE(msk_store_claim_new(store, ENGINE, PAGE, &rows, error));
+    ASSERT_DONE(msk_store_claim_new(store, ENGINE, PAGE, NULL, &rows, error));
     drop(&rows);
     ASSERT_DONE(msk_store_claim_error(store, ENGINE, 0, PAGE, &rows, error));
     drop(&rows);

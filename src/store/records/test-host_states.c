@@ -37,7 +37,7 @@ set_up(World *self, G_GNUC_UNUSED const void *data)
     self->host = make_host(self->store, segment->uuid, "h1");
     ASSERT_DONE(msk_store_engine_register(self->store, ENGINE, "a", 60000, error));
     g_assert_cmpint(report(self, "h1", "{}"), ==, MSK_STORE_DONE);
-    ASSERT_DONE(msk_store_claim_new(self->store, ENGINE, 1, &self->claims, error));
+    ASSERT_DONE(msk_store_claim_new(self->store, ENGINE, 1, NULL, &self->claims, error));
     self->ref = claim_ref(g_ptr_array_index(self->claims, 0), ENGINE);
 }
 
@@ -103,8 +103,7 @@ count_events(const World *self)
 static void
 finish(const World *self, MskNotificationStatus status, int64_t next_try_us)
 {
-    ASSERT_DONE(msk_store_claim_finish(self->store, &self->ref, status, "why", next_try_us, NULL,
-                                       NULL, error));
+    ASSERT_DONE(msk_store_claim_finish(self->store, &self->ref, status, "why", NULL, NULL, error));
 }
 
 static unsigned

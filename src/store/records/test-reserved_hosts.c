@@ -33,7 +33,7 @@ set_up(World *self, G_GNUC_UNUSED const void *data)
     ASSERT_DONE(msk_store_engine_register(self->store, ENGINE, "a", 60000, error));
     post_vm(self->store, "h1", "vm1", g_get_real_time(), NULL);
     post_vm(self->store, "h1", "vm2", g_get_real_time(), NULL);
-    ASSERT_DONE(msk_store_claim_new(self->store, ENGINE, 2, &self->claims, error));
+    ASSERT_DONE(msk_store_claim_new(self->store, ENGINE, 2, NULL, &self->claims, error));
     for (size_t i = 0; i < G_N_ELEMENTS(self->refs); i++) {
         self->refs[i] = claim_ref(g_ptr_array_index(self->claims, i), ENGINE);
     }

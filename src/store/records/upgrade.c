@@ -64,23 +64,19 @@ convert_claim(MskDb *db, char **row, GError **error)
 {
     g_auto(GStrv) parts = g_strsplit(row[2], " ", -1);
     const char *const *words = (const char *const *) parts;
-    MskInstanceState state = {MSK_PHASE_STOP, MSK_OWN_STOP_NONE};
-
-    if (g_strv_contains(words, "starting")) {
-        state.phase = MSK_PHASE_START;
-    } else if (g_strv_contains(words, "confirming")) {
-        state.phase = MSK_PHASE_CONFIRM;
-    }
-    if (g_strv_contains(words, "stop-unsure")) {
-        state.own_stop = MSK_OWN_STOP_UNANSWERED;
-    } else if (g_strv_contains(words, "stop-ordered") || g_strv_contains(words, "stopped-before")) {
-        state.own_stop = MSK_OWN_STOP_REQUESTED;
-    }
+    const char *phase = g_strv_contains(words, "starting")     ? "start"
+                        : g_strv_contains(words, "confirming") ? "confirm"
+                                                               : "stop";
+    bool is_stopped =
+        g_strv_contains(words, "stop-ordered") || g_strv_contains(words, "stopped-before");
+    const char *own_stop = g_strv_contains(words, "stop-unsure") ? "unanswered"
+                           : is_stopped                          ? "requested"
+                                                                 : "none";
     bool is_retried = g_strcmp0(row[1], "retry") == 0 && g_strv_length(parts) > 1;
 
-    return msk_claim_save_instance(db, row[0], state, error) &&
-           (!is_retried ||
-            msk_claim_retry_at(db, row[0], g_ascii_strtoll(words[1], NULL, 10), error));
+    return msk_claim_set(db, row[0], "phase", phase, error) &&
+           msk_claim_set(db, row[0], "own_stop", own_stop, error) &&
+           (!is_retried || msk_claim_set(db, row[0], "retry_at", words[1], error));
 }
 
 /* ---- moves ------------------------------------------------------------------------------- */
@@ -128,30 +124,32 @@ convert_move(MskDb *db, char **row, GError **error)
 
 /* Each host that is out of service, with its last failure. */
 #define HOSTS                                                                                      \
-    "SELECT h.uuid, n.notification_uuid, " MOVES_BEGAN ", c.subject, c.saved_state FROM hosts h "  \
+    "SELECT h.uuid, n.notification_uuid, " MOVES_BEGAN                                             \
+    ", c.subject, c.saved_state, CAST(h.updated_at AS CHAR) FROM hosts h "                         \
     "JOIN notifications n ON n.id = " LAST_FAILURE " JOIN masakari_c_claims c ON "                 \
     "c.notification_uuid = n.notification_uuid WHERE h.deleted = 0 AND "                           \
-    "(h.on_maintenance = 1 OR c.subject = 'returning')"
+    "(h.on_maintenance = 1 OR c.subject = 'returning') AND h.uuid NOT IN (SELECT host_uuid FROM "  \
+    "masakari_c_host_states)"
 
 /* The second release noted the engine's maintenance in masakari_c_reserved_hosts, with the columns
  * swapped. With the first, the host must not have been changed since its recovery.
  * Returns: 1, 0, or -1 with @error. */
 static int
-was_set_by_engine(MskDb *db, const MskHostRecord *status, GError **error)
+was_set_by_engine(MskDb *db, const MskNotification *failure, const char *changed, GError **error)
 {
     int64_t ended_us = 0;
     int noted =
         msk_db_number(db, "SELECT 1 FROM masakari_c_reserved_hosts WHERE notification_uuid = ?",
-                      MSK_DB_ARGS(MSK_DB_T(status->host->uuid)), &ended_us, error);
+                      MSK_DB_ARGS(MSK_DB_T(failure->source_host_uuid)), &ended_us, error);
 
     if (noted != 0) {
         return noted;
     }
     if (msk_db_number(db, "SELECT ended_at FROM masakari_c_claims WHERE notification_uuid = ?",
-                      MSK_DB_ARGS(MSK_DB_T(status->notification_uuid)), &ended_us, error) < 0) {
+                      MSK_DB_ARGS(MSK_DB_T(failure->uuid)), &ended_us, error) < 0) {
         return -1;
     }
-    return ended_us == 0 || status->host->meta.updated_at_us <= ended_us;
+    return ended_us == 0 || changed == NULL || msk_db_parse_time(changed) <= ended_us;
 }
 
 /* Earlier engines set on_maintenance before they asked the gates, so only moves show that a host
@@ -168,37 +166,43 @@ state_after(const MskNotification *failure, bool has_moves, bool is_returning)
     return has_moves ? MSK_HOST_EVACUATING : MSK_HOST_SUSPECT;
 }
 
+/* Writes the row as 0.3.0 had it; a later step converts that. */
 static bool
 convert_host(MskDb *db, char **row, GError **error)
 {
-    g_autoptr(MskHostRecord) status = NULL;
     g_autoptr(MskNotification) failure = NULL;
     const char *moves_began = row[2];
     bool is_returning = g_strcmp0(row[3], "returning") == 0;
 
-    if (msk_store_read_host_record(db, row[0], &status, error) != MSK_STORE_DONE ||
-        msk_store_read_notification(db, row[1], &failure, error) != MSK_STORE_DONE) {
-        return false;
-    }
-    if (status->notification_uuid != NULL || g_strcmp0(row[4], "returned") == 0) {
+    if (g_strcmp0(row[4], "returned") == 0) {
         return true;
     }
-    status->notification_uuid = g_strdup(row[1]);
-    int by_engine = is_returning ? 1 : was_set_by_engine(db, status, error);
+    if (msk_store_read_notification(db, row[1], &failure, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    int by_engine = is_returning ? 1 : was_set_by_engine(db, failure, row[5], error);
 
     if (by_engine <= 0) {
         return by_engine == 0;
     }
-    msk_host_record_enter(status, state_after(failure, moves_began != NULL, is_returning),
-                          "it failed before the upgrade to this release",
-                          failure->meta.created_at_us);
-    /* It may have been fenced, or its compute service disabled. */
-    status->state_if_alive = MSK_HOST_RETURNING;
-    status->reported_us = failure->meta.created_at_us;
-    status->evacuating_us = moves_began != NULL ? msk_db_parse_time(moves_began) : 0;
+    MskHostState state = state_after(failure, moves_began != NULL, is_returning);
+    MskDbValue failed = MSK_DB_I(failure->meta.created_at_us);
+
+    /* A false alarm leads to returning: it may have been fenced, or its compute service disabled.
+     */
     return msk_db_run(db, "UPDATE hosts SET on_maintenance = 1 WHERE uuid = ?",
                       MSK_DB_ARGS(MSK_DB_T(row[0])), NULL, error) &&
-           msk_store_write_host_record(db, status, error);
+           msk_db_run(
+               db,
+               "INSERT INTO masakari_c_host_states (host_uuid, state, since, cause, "
+               "state_if_alive, notification_uuid, reported_at, evacuating_at, alive_at, "
+               "off_at, proof_at, release_state, wait_until) VALUES (?, ?, ?, 'it failed "
+               "before the upgrade to this release', 'returning', ?, ?, ?, 0, 0, 0, 'none', "
+               "0)",
+               MSK_DB_ARGS(MSK_DB_T(row[0]), MSK_DB_T(msk_host_state_name(state)), failed,
+                           MSK_DB_T(row[1]), failed,
+                           MSK_DB_I(moves_began != NULL ? msk_db_parse_time(moves_began) : 0)),
+               NULL, error);
 }
 
 /* auto_return counts these events, also of hosts that are in service now. */
@@ -247,7 +251,7 @@ convert(MskDb *db, GError **error)
 {
     static const Conversion conversions[] = {{CLAIMS, 3, convert_claim},
                                              {MOVES, 2, convert_move},
-                                             {HOSTS, 5, convert_host},
+                                             {HOSTS, 6, convert_host},
                                              {EVACUATIONS, 3, convert_evacuation}};
     /* The emptied tables and columns stay, as the API and masakari-manage of earlier releases name
      * them. */
@@ -272,7 +276,7 @@ convert(MskDb *db, GError **error)
 bool
 msk_upgrade_prepare_step(MskDb *db, const MskMigration *step, GError **error)
 {
-    if (g_str_has_suffix(step->name, "-states")) {
+    if (g_str_has_suffix(step->name, "-states") || g_str_has_suffix(step->name, "-records")) {
         return retire_old_engines(db, error);
     }
     return !g_str_has_suffix(step->name, "-converted") || convert(db, error);

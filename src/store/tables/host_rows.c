@@ -140,6 +140,9 @@ create_work(MskDb *db, void *data, GError **error)
                     MSK_DB_I(wanted->on_maintenance)),
         error);
 
+    if (result == MSK_STORE_DONE && !msk_store_offer_target(db, error)) {
+        return MSK_STORE_FAILED;
+    }
     return result != MSK_STORE_DONE
                ? result
                : msk_rows_find(db, &msk_hosts_table, &change->key, &change->written, error);

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/tables/notification.h"
 
+#include <jansson.h>
+#include <string.h>
+
+#define UUID_LENGTH 36
+
 MskNotification *
 msk_notification_copy(const MskNotification *self)
 {
@@ -37,4 +42,23 @@ msk_notification_free(MskNotification *self)
         msk_notification_clear(self);
         g_free(self);
     }
+}
+
+char *
+msk_notification_instance(const MskNotification *self)
+{
+    json_auto_t *payload =
+        g_strcmp0(self->type, "VM") == 0 ? json_loads(self->payload, 0, NULL) : NULL;
+    const char *text = json_string_value(json_object_get(payload, "instance_uuid"));
+
+    if (text == NULL) {
+        return NULL;
+    }
+    const char *colon = strrchr(text, ':');
+    const char *uuid = colon != NULL ? colon + 1 : text;
+
+    uuid += strspn(uuid, "{");
+    size_t length = strcspn(uuid, "}");
+
+    return length <= UUID_LENGTH ? g_strndup(uuid, length) : NULL;
 }

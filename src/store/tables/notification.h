@@ -22,6 +22,11 @@ typedef struct {
     char *message;               /* (nullable) */
 } MskNotification;
 
+/** msk_notification_instance: Returns: (transfer full) (nullable) the uuid that the payload of a VM
+ *  notification names, without the braces or the prefix that the API accepts. NULL if it is too
+ * long for one. */
+char *msk_notification_instance(const MskNotification *self);
+
 /** msk_notification_copy: Returns: (transfer full) */
 MskNotification *msk_notification_copy(const MskNotification *self);
 /** msk_notification_clear: frees the strings and zeroes the struct. */

@@ -17,6 +17,8 @@ typedef struct {
     const char *uuid;
     json_t *payload; /* of @wanted, parsed */
     MskNotification *made;
+    bool is_repost;         /* of the very same notification, which tells nothing new */
+    MskStoreResult refusal; /* DONE if there is none */
 } Create;
 
 /* The columns of the query in check(). */
@@ -141,7 +143,7 @@ ended_before(MskDb *db, const Create *create, MskDbStatement *row, GError **erro
 
 /* Decides from the host's row and the possible duplicates. */
 static MskStoreResult
-judge(MskDb *db, const Create *create, MskDbStatement *row, GError **error)
+judge(MskDb *db, Create *create, MskDbStatement *row, GError **error)
 {
     int more = 1;
 
@@ -153,6 +155,7 @@ judge(MskDb *db, const Create *create, MskDbStatement *row, GError **error)
             continue;
         }
         if (same_generated_time(create, row)) {
+            create->is_repost = true;
             return MSK_STORE_DUPLICATE; /* the same notification, however wrong its clock is */
         }
         int ended = ended_before(db, create, row, error);
@@ -176,15 +179,16 @@ since_us(const Create *create)
 /*
  * Whether notifications of host h are refused. That is so while it is on maintenance, unless the
  * engine has set that and the host can still lose instances: its recovery has failed, it has been
- * reported again, or only its nova-compute has died. A host that has failed may also say that it
- * has booted or has its storage back. Its values: the type of the new notification, and whether it
- * says so.
+ * reported again, it is returning, or only its nova-compute has died. A host that has failed may
+ * also say that it has booted or has its storage back. Its values: the type of the new
+ * notification, and whether it says so.
  */
 #define CLOSED                                                                                     \
     "CASE WHEN h.on_maintenance = 1 AND NOT EXISTS (SELECT 1 FROM masakari_c_host_states r "       \
     "LEFT JOIN notifications f ON f.notification_uuid = r.notification_uuid WHERE r.host_uuid = "  \
-    "h.uuid AND r.state NOT IN ('in_service', 'maintenance') AND (f.status = 'failed' OR "         \
-    "r.state IN ('suspect', 'fencing') OR (r.state = 'degraded' AND ? <> 'PROCESS') OR ? = 1)) "   \
+    "h.uuid AND r.state NOT IN ('in_service', 'maintenance') AND r.maintenance = 0 AND "           \
+    "r.shown_maintenance = 1 AND (f.status = 'failed' OR r.state IN ('suspect', 'fencing') OR "    \
+    "r.state = 'returning' OR (r.state = 'degraded' AND ? <> 'PROCESS') OR ? = 1)) "               \
     "THEN 1 ELSE 0 END"
 
 static bool
@@ -267,14 +271,14 @@ insert(MskDb *db, const Create *create, MskNotification *row, GError **error)
 }
 
 char *
-msk_store_add_instance_notification(MskDb *db, const MskHost *host, const char *payload,
-                                    int64_t generated_us, GError **error)
+msk_store_add_notification(MskDb *db, const MskHost *host, const char *type, const char *payload,
+                           int64_t generated_us, GError **error)
 {
     g_autofree char *uuid = new_uuid(generated_us);
     g_autoptr(MskNotification) wanted = g_new0(MskNotification, 1);
     g_autoptr(MskNotification) row = g_new0(MskNotification, 1);
 
-    wanted->type = g_strdup("VM");
+    wanted->type = g_strdup(type);
     wanted->payload = g_strdup(payload);
     wanted->generated_time_us = generated_us;
     row->source_host_uuid = g_strdup(host->uuid);
@@ -291,8 +295,16 @@ create_work(MskDb *db, void *data, GError **error)
 
     msk_notification_free(create->made); /* of an attempt before */
     create->made = g_new0(MskNotification, 1);
+    create->is_repost = false;
     MskStoreResult result = check(db, create, create->made, error);
 
+    create->refusal = result;
+    if (result == MSK_STORE_ON_MAINTENANCE ||
+        (result == MSK_STORE_DUPLICATE && !create->is_repost)) {
+        return msk_store_keep_refused(db, create->made->source_host_uuid, create->wanted, error)
+                   ? MSK_STORE_DONE
+                   : MSK_STORE_FAILED;
+    }
     return result == MSK_STORE_DONE ? insert(db, create, create->made, error) : result;
 }
 
@@ -316,6 +328,7 @@ msk_store_notification_create(MskStore *self, const char *host_name, int64_t dup
     MskStoreResult result = msk_store_write(self, create_work, &create, error);
 
     json_decref(create.payload);
+    result = result == MSK_STORE_DONE ? create.refusal : result;
     if (result == MSK_STORE_DONE) {
         int64_t generated_time_us = notification->generated_time_us;
 

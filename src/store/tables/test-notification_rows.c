@@ -188,13 +188,13 @@ test_what_fails_again_after_its_recovery_is_another_incident(void)
         if (rows[i].end != OPEN) {
             g_autoptr(GPtrArray) claims = NULL;
 
-            ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, &claims, error));
+            ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, NULL, &claims, error));
             MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
 
             if (rows[i].end != MSK_NOTIFICATION_RUNNING) {
                 ASSERT_DONE(msk_store_claim_finish(fixture.store, &ref,
-                                                   (MskNotificationStatus) rows[i].end, NULL, 0,
-                                                   NULL, NULL, error));
+                                                   (MskNotificationStatus) rows[i].end, NULL, NULL,
+                                                   NULL, error));
             }
         }
         g_assert_cmpint(
@@ -209,11 +209,11 @@ finish_new_notification(MskStore *store)
 {
     g_autoptr(GPtrArray) claims = NULL;
 
-    ASSERT_DONE(msk_store_claim_new(store, ENGINE, 1, &claims, error));
+    ASSERT_DONE(msk_store_claim_new(store, ENGINE, 1, NULL, &claims, error));
     MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
 
     ASSERT_DONE(
-        msk_store_claim_finish(store, &ref, MSK_NOTIFICATION_FINISHED, NULL, 0, NULL, NULL, error));
+        msk_store_claim_finish(store, &ref, MSK_NOTIFICATION_FINISHED, NULL, NULL, NULL, error));
 }
 
 static void
@@ -322,7 +322,7 @@ test_lists_are_filtered(void)
     setup(&fixture);
     ASSERT_DONE(msk_store_host_get_by_name(fixture.store, "h1", &host, error));
     post(fixture.store, "h1", "VM", "{\"i\": 1}", base_us);
-    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, &claims, error));
+    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, NULL, &claims, error));
     post(fixture.store, "h1", "PROCESS", "{\"i\": 2}", base_us + 10 * SECOND);
     post(fixture.store, "h2", "VM", "{\"i\": 3}", base_us + 20 * SECOND);
 
@@ -527,7 +527,7 @@ test_maintenance_of_an_engine_counts_after_a_success_only(void)
             if (result != MSK_STORE_DONE) {
                 break;
             }
-            ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, &claims, error));
+            ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, NULL, &claims, error));
             MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
 
             bool is_of_host = strcmp(rows[i].first, "COMPUTE_HOST") == 0;
@@ -538,9 +538,8 @@ test_maintenance_of_an_engine_counts_after_a_success_only(void)
                 g_assert_cmpint(post(fixture.store, "h1", "VM", "{}", 1), ==,
                                 MSK_STORE_ON_MAINTENANCE);
             }
-            ASSERT_DONE(msk_store_claim_finish(fixture.store, &ref,
-                                               (MskNotificationStatus) rows[i].end, NULL, 0, NULL,
-                                               NULL, error));
+            ASSERT_DONE(msk_store_claim_finish(
+                fixture.store, &ref, (MskNotificationStatus) rows[i].end, NULL, NULL, NULL, error));
         }
         g_assert_cmpint(
             post(fixture.store, "h1", rows[i].next, "{\"x\": 1}", g_get_real_time() + 3 * SECOND),
@@ -576,12 +575,12 @@ test_maintenance_of_an_operator_counts(void)
         ASSERT_DONE(msk_store_host_get_by_name(fixture.store, "h1", &host, error));
         g_assert_cmpint(post(fixture.store, "h1", "COMPUTE_HOST", "{}", g_get_real_time()), ==,
                         MSK_STORE_DONE);
-        ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, &claims, error));
+        ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, NULL, &claims, error));
         MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
 
         enter_state(fixture.store, &ref, host->uuid, rows[i].state);
-        ASSERT_DONE(msk_store_claim_finish(fixture.store, &ref, MSK_NOTIFICATION_FAILED, NULL,
-                                           rows[i].next_try_us, NULL, NULL, error));
+        ASSERT_DONE(msk_store_claim_finish(fixture.store, &ref, MSK_NOTIFICATION_FAILED, NULL, NULL,
+                                           NULL, error));
         if (rows[i].was_cleared) {
             set_maintenance(fixture.store, host->uuid, false);
         }

@@ -34,7 +34,7 @@ work_init(Work *self)
 
     ASSERT_DONE(msk_store_engine_register(self->store, ENGINE, "a", 60000, error));
     post_vm(self->store, "h1", "vm", g_get_real_time(), NULL);
-    ASSERT_DONE(msk_store_claim_new(self->store, ENGINE, 1, &self->claims, error));
+    ASSERT_DONE(msk_store_claim_new(self->store, ENGINE, 1, NULL, &self->claims, error));
     self->ref = claim_ref(g_ptr_array_index(self->claims, 0), ENGINE);
 }
 
@@ -182,7 +182,7 @@ test_a_flow_reads_back_as_it_was_last_saved(void)
     msk_task_progress_add(start, STOPPED_US + 1, 0.25, "na\303\257ve \"quoted\"\n");
     start->state = MSK_PROGRESS_FAILURE;
     flow->state = MSK_PROGRESS_REVERTED;
-    ASSERT_DONE(msk_store_claim_finish(work.store, &work.ref, MSK_NOTIFICATION_ERROR, NULL, 0, BOOK,
+    ASSERT_DONE(msk_store_claim_finish(work.store, &work.ref, MSK_NOTIFICATION_ERROR, NULL, BOOK,
                                        flow, error));
     ASSERT_RESULT(msk_store_progress_save(work.store, &work.ref, BOOK, flow, error),
                   MSK_STORE_LOST);

@@ -35,7 +35,7 @@ test_open_notifications_are_counted_by_status(void)
     post_vm(fixture.store, "h1", "one", g_get_real_time(), NULL);
     post_vm(fixture.store, "h1", "two", g_get_real_time(), NULL);
     post_vm(fixture.store, "h1", "three", g_get_real_time(), NULL);
-    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, &claims, error));
+    ASSERT_DONE(msk_store_claim_new(fixture.store, ENGINE, 1, NULL, &claims, error));
     g_usleep(1100000); /* created_at has whole seconds */
     ASSERT_DONE(msk_store_queue_figures(fixture.store, figures, error));
     g_assert_cmpint(figures[MSK_NOTIFICATION_NEW].count, ==, 2);

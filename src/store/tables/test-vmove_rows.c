@@ -23,7 +23,7 @@ world_init(World *self)
 
     ASSERT_DONE(msk_store_engine_register(self->fixture.store, ENGINE, "a", 60000, error));
     post_vm(self->fixture.store, "h1", "vm", g_get_real_time(), NULL);
-    ASSERT_DONE(msk_store_claim_new(self->fixture.store, ENGINE, 1, &self->claims, error));
+    ASSERT_DONE(msk_store_claim_new(self->fixture.store, ENGINE, 1, NULL, &self->claims, error));
     self->ref = claim_ref(g_ptr_array_index(self->claims, 0), ENGINE);
 }
 

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/core/intake.h"
+
+#include "base/datetime.h"
+#include "engine/core/records.h"
+#include "engine/core/time_limits.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/liveness.h"
+#include "engine/host/next_step.h"
+
+/* Upstream's columns keep whole seconds. */
+#define ROUNDING_US MSK_SECONDS(1)
+
+typedef struct {
+    MskRecordChange *change;
+    const MskEngineIntake *intake;
+    const MskNotification *notification;
+    const MskClaim
+        *claim; /* (nullable) NULL if it asks for nothing: it was refused or is ignored */
+    MskTriage triage;
+
+    MskRecordTime arrived_at;
+    MskRecordTime generated_at; /* by the monitor's clock, and no later than its arrival */
+    bool is_late;
+    bool is_impossible; /* its time: in the future, or before any spool would hold it */
+} Report;
+
+static void
+read_times(Report *self)
+{
+    const MskRecordChange *change = self->change;
+    int64_t created_us = self->notification->meta.created_at_us;
+    int64_t lateness_us = created_us - self->notification->generated_time_us;
+    int64_t waited_us = MAX(change->wall.wall_us - created_us, 0);
+
+    self->arrived_at = msk_time_add(change->now, -MAX(waited_us - ROUNDING_US, 0));
+    self->generated_at = msk_time_add(change->now, -waited_us - MAX(lateness_us, 0));
+    self->generated_at.us = MAX(self->generated_at.us, 1);
+    self->is_late = lateness_us > MSK_SYNCED_SKEW_US;
+    self->is_impossible = lateness_us < -MSK_CLOCK_SKEW_US ||
+                          lateness_us > self->intake->context->settings->expiry_age_us;
+}
+
+/* ---- the host ---------------------------------------------------------------------------- */
+
+/* Returns: the time of a notification that is not late, which comes after @before in any case. */
+static MskRecordTime
+arrival_after(const Report *self, MskRecordTime before)
+{
+    return msk_later_of(self->arrived_at, msk_time_add(before, 1));
+}
+
+static void
+add_sign(const Report *self)
+{
+    MskHostRecord *record = self->change->host;
+    MskSign source = self->triage.sign;
+
+    /* A monitor's last notification can be on its way while its host dies. */
+    bool is_dated = !self->is_impossible && (self->is_late || source == MSK_SIGN_MONITOR);
+
+    msk_liveness_add_sign(record, source,
+                          is_dated ? self->generated_at
+                                   : arrival_after(self, record->evidence.reported_at));
+}
+
+static void
+add_failure(const Report *self, MskAbsence kind)
+{
+    const MskRecordChange *change = self->change;
+    MskHostRecord *record = change->host;
+    MskRecordTime at =
+        self->is_late ? self->generated_at : arrival_after(self, record->evidence.alive_at);
+    MskProof proof = self->triage.proof;
+
+    proof.when_us = MIN(change->now.us - (change->wall.wall_us - proof.when_us), at.us);
+    msk_liveness_add_report(record, kind, at, &proof, self->claim != NULL);
+}
+
+/* A notification that asks for a recovery becomes the receipt of its next attempt. */
+static void
+take_as_receipt(const Report *self)
+{
+    MskHostRecord *record = self->change->host;
+
+    record->wish.is_cancelled = false;
+    if (!record->attempts.is_claimed) {
+        g_free(record->notification_uuid);
+        record->notification_uuid = g_strdup(self->notification->uuid);
+        record->attempts = (MskAttempts){.is_claimed = true};
+    }
+}
+
+static void
+note_host(const Report *self)
+{
+    const MskRecoveryContext *context = self->intake->context;
+    MskHostRecord *record = self->change->host;
+    MskTriageKind kind = self->triage.kind;
+
+    /* A Python engine sets on_maintenance when it begins, and leaves its failure in error. */
+    if (!record->is_stored && record->wish.maintenance && self->claim != NULL &&
+        self->claim->attempt > 1 && self->claim->epoch == 1 &&
+        (kind == MSK_TRIAGE_RECOVER_HOST || kind == MSK_TRIAGE_RECOVER_PROCESS)) {
+        record->wish.maintenance = false;
+        record->state = kind == MSK_TRIAGE_RECOVER_HOST ? MSK_HOST_RETURNING : MSK_HOST_DEGRADED;
+    }
+    if (self->triage.host_report == MSK_REPORT_ALIVE) {
+        add_sign(self);
+    } else if (self->triage.host_report != MSK_REPORT_NONE) {
+        add_failure(self, self->triage.host_report == MSK_REPORT_FAILED ? MSK_ABSENCE_FAILED
+                                                                        : MSK_ABSENCE_UNCONFIRMED);
+    }
+    if (kind == MSK_TRIAGE_RECOVER_PROCESS) {
+        record->evidence.service_failed_at = self->change->now;
+    }
+    if (!msk_host_is_alive(record) && msk_engine_runs_on(context, record->host)) {
+        msk_liveness_add_sign(
+            record, MSK_SIGN_ENGINE,
+            msk_later_of(self->change->now, msk_time_add(msk_liveness_loss(record), 1)));
+    }
+    bool has_work = kind == MSK_TRIAGE_RECOVER_HOST
+                        ? !msk_host_is_alive(record) && record->state != MSK_HOST_DOWN
+                        : kind == MSK_TRIAGE_RECOVER_PROCESS && msk_host_is_alive(record) &&
+                              record->state != MSK_HOST_RETURNING;
+
+    if (self->claim != NULL && has_work) {
+        take_as_receipt(self);
+    }
+    MskHostSettings settings = msk_records_settings(context, record);
+
+    (void) msk_host_advance(self->change, &settings, false); /* the caller takes further steps */
+}
+
+/* ---- the instance ------------------------------------------------------------------------ */
+
+static void
+note_instance(const Report *self)
+{
+    const MskNotification *notification = self->notification;
+    MskInstanceRecord *record = self->change->instance;
+    int64_t created_us = notification->meta.created_at_us;
+    bool is_stale = self->is_impossible && self->is_late;
+    bool asks = self->claim != NULL && self->triage.kind == MSK_TRIAGE_RECOVER_INSTANCE;
+    const MskInstanceNotice notice = {
+        .kind = self->triage.notice,
+        .happened_at = self->generated_at,
+        .generated_at = {self->is_impossible && !is_stale ? created_us
+                                                          : notification->generated_time_us},
+        .received_at = {created_us},
+        .clocks_agree = ABS(created_us - notification->generated_time_us) <= MSK_SYNCED_SKEW_US &&
+                        ABS(self->intake->engine_time.wall_us - self->change->wall.wall_us) <=
+                            MSK_SYNCED_SKEW_US,
+        .notification_uuid = asks ? notification->uuid : NULL,
+    };
+
+    /* Nothing can check later whether a guest still hangs; its monitor says so again if it does. */
+    if (notice.kind == MSK_NOTICE_HANGS && (!asks || is_stale)) {
+        return;
+    }
+    /* A monitor repeats what was refused, with its original time. */
+    if (self->claim == NULL && record->state != MSK_AT_REST &&
+        record->failed_at.wall_us == notice.generated_at.wall_us) {
+        return;
+    }
+    msk_instance_record_note(record, &notice, self->change->now);
+    if (asks && self->claim->attempt + self->claim->epoch > 2) {
+        record->restart = self->claim->legacy;
+    }
+}
+
+/* ---- a notification ---------------------------------------------------------------------- */
+
+static bool
+note(MskRecordChange *change, void *data)
+{
+    MskEvidence *evidence = data;
+    const MskEngineIntake *intake = evidence->data;
+    const MskNotification *notification = evidence->notification;
+    const MskSegment *segment = change->host->host->segment;
+    g_auto(MskTriage) triage =
+        msk_notification_triage(notification, true, intake->context->host_backend->has_services);
+    Report report = {.change = change,
+                     .intake = intake,
+                     .notification = notification,
+                     .claim = segment == NULL || segment->enabled ? evidence->claim : NULL,
+                     .triage = triage};
+    const char *receipt = change->instance != NULL ? change->instance->notification_uuid
+                                                   : change->host->notification_uuid;
+
+    /* `db sync` has made the record from what an earlier release knew of this notification. */
+    if (evidence->claim != NULL && g_strcmp0(receipt, notification->uuid) == 0 &&
+        (change->instance != NULL || !msk_host_record_is_at_rest(change->host))) {
+        return false;
+    }
+    read_times(&report);
+    if (report.is_impossible) {
+        g_autofree char *time = msk_datetime_format_rest(notification->generated_time_us);
+
+        msk_record_change_add_event(
+            change, MSK_EVENT_IMPOSSIBLE_TIME,
+            MSK_DETAILS("notification",
+                        notification->uuid != NULL ? notification->uuid : "(refused)", "time",
+                        time));
+    }
+    note_host(&report);
+    if (change->instance != NULL) {
+        note_instance(&report);
+    }
+    if (report.claim != NULL && msk_triage_asks_for_recovery(&triage)) {
+        evidence->subject = msk_triage_subject(&triage, change->host->host->uuid);
+    }
+    return true;
+}
+
+void
+msk_engine_intake_init(MskEngineIntake *self, const MskRecoveryContext *context)
+{
+    *self = (MskEngineIntake){.store = {.changer = note, .data = self},
+                              .context = context,
+                              .engine_time = {g_get_real_time()}};
+}
+
+void
+msk_engine_intake_announce(const MskEngineIntake *self)
+{
+    for (unsigned i = 0; self->store.changes != NULL && i < self->store.changes->len; i++) {
+        msk_records_announce(self->context,
+                             &g_array_index(self->store.changes, MskRecordChanged, i));
+    }
+}
+
+void
+msk_engine_intake_clear(MskEngineIntake *self)
+{
+    msk_intake_clear(&self->store);
+}

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/core/permit.h"
+
+#include "base/error.h"
+#include "engine/host/host_table.h"
+#include "engine/host/next_step.h"
+#include "store/records/pauses.h"
+
+/* ---- the transaction --------------------------------------------------------------------- */
+
+typedef struct {
+    const MskRecoveryContext *context;
+    const MskAct *act;
+    const MskRecovery *recovery; /* (nullable) NULL for a job */
+    MskRuling ruling;
+    bool is_by_place; /* the ruling is about another host than the recovery's */
+    char *host;       /* the name of the host whose record was read */
+} Permit;
+
+static bool
+is_restart(MskPurpose purpose)
+{
+    return purpose == MSK_FOR_RESTART || purpose == MSK_FOR_BOOT || purpose == MSK_FOR_AUTOSTART;
+}
+
+static MskRuling
+forbid(const char *reason)
+{
+    return (MskRuling){.kind = MSK_FORBIDDEN, .reason = reason};
+}
+
+static MskRuling
+rule(Permit *self, const MskRecordChange *change)
+{
+    const MskAct *act = self->act;
+    const MskHostRecord *host = change->host;
+    const MskHostRecord *place = change->place;
+    MskHostSettings settings = msk_records_settings(self->context, host);
+    MskRulingFacts facts = {
+        .purpose = act->purpose,
+        .settings = &settings,
+        .host = host,
+        .instance = change->instance,
+        .is_paused = change->pauses != NULL &&
+                     msk_pause_find(change->pauses, host->host->failover_segment_id) != NULL,
+        .is_own_host = msk_engine_runs_on(self->context, host->host),
+    };
+
+    self->is_by_place = false;
+    if (act->purpose == MSK_FOR_CLEANUP) {
+        return msk_rule(&facts);
+    }
+    if (self->recovery != NULL && !g_str_equal(host->host->name, self->recovery->host->name)) {
+        return forbid("its host was renamed");
+    }
+    if (is_restart(act->purpose) && self->recovery != NULL &&
+        change->instance->state != MSK_DOWN_RECOVERING) {
+        return forbid(change->instance->state == MSK_AT_REST ? "an operator has given it up"
+                      : change->instance->state == MSK_DOWN_STORAGE_FAILED
+                          ? "its storage has failed"
+                          : "it waits for its host");
+    }
+    if (is_restart(act->purpose) && act->place != NULL) {
+        self->is_by_place = true;
+        facts.host = place;
+        facts.instance = change->instance_there;
+        return place != NULL ? msk_rule(&facts) : (MskRuling){.kind = MSK_ALLOWED};
+    }
+    MskRuling ruling = msk_rule(&facts);
+
+    if (ruling.kind == MSK_ALLOWED && place != NULL && place->wish.maintenance) {
+        self->is_by_place = true;
+        return forbid("that host is on maintenance");
+    }
+    return ruling;
+}
+
+static void
+record_intent(const MskAct *act, MskRecordChange *change)
+{
+    MskInstanceRecord *instance = change->instance;
+
+    change->move = act->move;
+    if (act->purpose == MSK_FOR_FENCING) {
+        (void) msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, "its fence agents are running");
+    }
+    if (act->restart != NULL) {
+        instance->restart = *act->restart;
+    }
+    /* This start answers every failure that is known by now. */
+    if (act->restart != NULL && act->kind == MSK_ACT_START) {
+        instance->started_at = change->now;
+        instance->is_superseded = true;
+        instance->stopped_at = (MskWallTime){0};
+    }
+}
+
+static bool
+decide(MskRecordChange *change, void *data)
+{
+    Permit *self = data;
+
+    g_free(self->host);
+    self->host = g_strdup(change->host->host->name);
+    self->ruling = rule(self, change);
+    if (self->ruling.kind == MSK_ALLOWED) {
+        record_intent(self->act, change);
+    }
+    return self->ruling.kind == MSK_ALLOWED;
+}
+
+static MskRecordScope
+scope_of(const MskAct *act, const char *host_uuid)
+{
+    return (MskRecordScope){
+        .host_uuid = host_uuid,
+        .instance_uuid = is_restart(act->purpose) ? act->instance_uuid : NULL,
+        .place = act->purpose != MSK_FOR_CLEANUP ? act->place : NULL,
+        .with_pauses = act->purpose <= MSK_FOR_LOST_EVACUATION,
+        .is_read_only =
+            act->restart == NULL && act->move == NULL && act->purpose != MSK_FOR_FENCING,
+    };
+}
+
+/* Returns: SENT if the act may be carried out with @ret_call. */
+static MskActResult
+ask(MskRecovery *recovery, const MskAct *act, MskComputeCall *ret_call, GError **error)
+{
+    const MskRecordScope scope = scope_of(act, recovery->host->uuid);
+    Permit permit = {.context = recovery->context, .act = act, .recovery = recovery};
+    bool has_answer = msk_recovery_may_change(recovery, ret_call) &&
+                      msk_recovery_change_in(recovery, &scope, decide, &permit, NULL);
+
+    g_free(permit.host);
+    if (!has_answer) {
+        return MSK_ACT_STOPPED;
+    }
+    if (permit.ruling.kind == MSK_ALLOWED) {
+        return MSK_ACT_SENT;
+    }
+    if (is_restart(act->purpose) || (permit.ruling.kind == MSK_FORBIDDEN && !permit.is_by_place)) {
+        recovery->try_again = permit.is_by_place; /* no step watches that other host for it */
+        msk_recovery_hold(recovery, permit.ruling.reason);
+        return MSK_ACT_STOPPED;
+    }
+    if (permit.is_by_place) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "Host '%s' cannot take the instance: %s",
+                    act->place, permit.ruling.reason);
+        return MSK_ACT_FAILED;
+    }
+    msk_host_table_expire(recovery->context->hosts);
+    return MSK_ACT_REFUSED;
+}
+
+/* ---- the acts ---------------------------------------------------------------------------- */
+
+static bool
+send(MskCompute *compute, const MskAct *act, const char *own_host, MskComputeCall *call,
+     GError **error)
+{
+    const char *uuid = act->instance_uuid;
+    const MskServerRef ref = {.uuid = uuid, .host = act->place != NULL ? act->place : own_host};
+
+    call->until_us = act->until_us != 0 ? MIN(call->until_us, act->until_us) : call->until_us;
+    switch (act->kind) {
+    case MSK_ACT_STOP:
+        return msk_compute_stop_server(compute, call, &ref, error);
+    case MSK_ACT_START:
+        return msk_compute_start_server(compute, call, &ref, error);
+    case MSK_ACT_PAUSE:
+    case MSK_ACT_UNPAUSE:
+        return msk_compute_set_paused(compute, call, &ref, act->kind == MSK_ACT_PAUSE, error);
+    case MSK_ACT_RESET_TO_ACTIVE:
+        return msk_compute_reset_state(compute, call, uuid, MSK_VM_ACTIVE, error);
+    case MSK_ACT_RESET_TO_ERROR:
+        return msk_compute_reset_state(compute, call, uuid, MSK_VM_ERROR, error);
+    case MSK_ACT_EVACUATE:
+        return msk_compute_evacuate(compute, call, uuid, act->place, error);
+    case MSK_ACT_DEFINE:
+        return msk_compute_define_guest(compute, call, &ref, act->definition, error);
+    case MSK_ACT_UNDEFINE:
+        return msk_compute_undefine_guest(compute, call, &ref, error);
+    }
+    g_assert_not_reached();
+}
+
+MskActResult
+msk_act(MskRecovery *recovery, const MskAct *act, MskComputeCall *ret_call, GError **error)
+{
+    MskActResult result = ask(recovery, act, ret_call, error);
+
+    if (result != MSK_ACT_SENT) {
+        return result;
+    }
+    return send(recovery->context->compute, act, recovery->host->name, ret_call, error)
+               ? MSK_ACT_SENT
+               : MSK_ACT_FAILED;
+}
+
+bool
+msk_job_act(const MskJob *job, const char *host_uuid, const MskAct *act, GError **error)
+{
+    const MskRecordScope scope = scope_of(act, host_uuid);
+    Permit permit = {.context = job->context, .act = act};
+    MskComputeCall call = msk_job_call(job);
+    MskStoreResult result =
+        host_uuid == NULL && act->purpose == MSK_FOR_CLEANUP
+            ? MSK_STORE_DONE
+            : msk_records_change(job->context, &job->lease, &scope, decide, &permit, NULL, error);
+    g_autofree char *host = permit.host;
+
+    if (result != MSK_STORE_DONE && result != MSK_STORE_FAILED) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "instance %s is left alone, as %s",
+                    act->instance_uuid,
+                    result == MSK_STORE_IN_USE ? permit.ruling.reason
+                    : result == MSK_STORE_LOST ? "the lease of this engine has expired"
+                                               : "its host was removed");
+    }
+    return result == MSK_STORE_DONE && send(job->context->compute, act, host, &call, error);
+}
+
+typedef struct {
+    MskRecovery *recovery;
+    const MskFenceRequest *request;
+} Fencing;
+
+static bool
+wait_for_permit(int64_t delay_us, void *data)
+{
+    const Fencing *self = data;
+    const MskAct act = {.purpose = MSK_FOR_FENCING};
+    MskComputeCall unused;
+
+    return self->request->wait(delay_us, self->request->data) &&
+           ask(self->recovery, &act, &unused, NULL) == MSK_ACT_SENT;
+}
+
+static void
+pass_line_on(bool is_warning, const char *line, void *data)
+{
+    const Fencing *self = data;
+
+    self->request->log(is_warning, line, self->request->data);
+}
+
+bool
+msk_act_fence(MskRecovery *recovery, const MskFenceRequest *request, MskProof *ret, GError **error)
+{
+    Fencing fencing = {recovery, request};
+    MskFenceRequest guarded = *request;
+
+    guarded.wait = wait_for_permit;
+    guarded.log = pass_line_on;
+    guarded.data = &fencing;
+    return msk_fence_host(&guarded, ret, error);
+}

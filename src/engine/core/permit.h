@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * permit: the only way to the fence agents, and to the requests that stop, start or move an
+ * instance. tools/layers.txt names those functions, and lint refuses them anywhere else.
+ *
+ * One transaction checks the claim, reads the records and the pauses as they are now, asks
+ * wishes.h, and stores the intent. Only then is the request sent, while the engine's lease lasts.
+ *
+ * Threads: any thread of a recovery or a job. The functions block.
+ */
+
+#include "engine/core/records.h"
+#include "engine/core/wishes.h"
+#include "fence/fence_host.h"
+
+typedef enum {
+    MSK_ACT_STOP,
+    MSK_ACT_START,
+    MSK_ACT_PAUSE,
+    MSK_ACT_UNPAUSE,
+    MSK_ACT_RESET_TO_ACTIVE,
+    MSK_ACT_RESET_TO_ERROR,
+    MSK_ACT_EVACUATE,
+    MSK_ACT_DEFINE,
+    MSK_ACT_UNDEFINE,
+} MskActKind;
+
+typedef struct {
+    MskActKind kind;
+    MskPurpose purpose;
+    const char *instance_uuid;
+    /* (nullable) The name of the host that carries it out, if that is not the recovery's own: where
+     * the instance is now, or the target of its move. */
+    const char *place;
+    const char *definition; /* of DEFINE */
+
+    /* The intent, for an engine that takes over. */
+    const MskInstanceState *restart; /* (nullable) */
+    const MskMoveRow *move;          /* (nullable) */
+
+    int64_t until_us; /* when the facts on which it rests expire, on msk_now_us(); 0: never */
+} MskAct;
+
+typedef enum {
+    MSK_ACT_SENT,
+    MSK_ACT_FAILED,  /* with an error; also if the place may not be used */
+    MSK_ACT_REFUSED, /* for now, or because the host is alive: msk_evacuation_check() says which */
+    MSK_ACT_STOPPED, /* the recovery was stopped, or a wish has ended its attempt */
+} MskActResult;
+
+/** msk_act: @ret_call: (out) what the request has come to. */
+MskActResult msk_act(MskRecovery *recovery, const MskAct *act, MskComputeCall *ret_call,
+                     GError **error);
+
+/** msk_job_act: the same for a job. @host_uuid: (nullable) NULL for a clean-up in Nova, which no
+ *  record concerns. @error: %MSK_ERROR_UNAVAILABLE if it is not allowed now. */
+bool msk_job_act(const MskJob *job, const char *host_uuid, const MskAct *act, GError **error);
+
+/** msk_act_fence: as msk_fence_host(). Each run of an agent needs the permit anew; the first one
+ *  makes the host `fencing`. */
+bool msk_act_fence(MskRecovery *recovery, const MskFenceRequest *request, MskProof *ret,
+                   GError **error);

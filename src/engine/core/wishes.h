@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * wishes: whether a dangerous act is allowed, by the operator's wishes and the records. Pure. The
+ * permit asks this before each act, and the next step asks it before it gives an instance its turn.
+ * docs/reference/engine.md has the table.
+ */
+
+#include "engine/core/engine_settings.h"
+#include "store/records/host_record.h"
+#include "store/records/instance_record.h"
+
+/* What an act is for. */
+typedef enum {
+    MSK_FOR_FENCING,
+    MSK_FOR_EVACUATION,      /* it takes an instance from its host, or starts it on another */
+    MSK_FOR_LOST_EVACUATION, /* the same for one that its old host cannot run any more */
+    MSK_FOR_BOOT,            /* it starts an instance that went down with its host */
+    MSK_FOR_AUTOSTART,       /* the same, in place of libvirt */
+    MSK_FOR_RESTART,         /* it restarts or resumes an instance where it is */
+    MSK_FOR_CLEANUP,         /* it completes or undoes an act that was allowed */
+} MskPurpose;
+
+typedef enum {
+    MSK_ALLOWED,
+    MSK_DEFERRED,  /* the recovery waits, under the name of a gate */
+    MSK_FORBIDDEN, /* the attempt ends, and the record keeps the work */
+    MSK_REFUTED,   /* the host is alive */
+} MskRulingKind;
+
+typedef struct {
+    MskRulingKind kind;
+    const char *reason; /* (static) (nullable) for people */
+    const char *gate;   /* (static) of DEFERRED */
+} MskRuling;
+
+typedef struct {
+    MskPurpose purpose;
+    const MskHostSettings *settings;
+    /* The host that is fenced or evacuated, or on which the instance is restarted. */
+    const MskHostRecord *host;
+    const MskInstanceRecord *instance; /* (nullable) on that host */
+    bool is_paused;
+    bool is_own_host; /* this engine runs on it */
+} MskRulingFacts;
+
+MskRuling msk_rule(const MskRulingFacts *facts);
+
+/** msk_purpose_of_need: Returns: what the acts for an instance with this need are for. */
+MskPurpose msk_purpose_of_need(MskDownNeed need);

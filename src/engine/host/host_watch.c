@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#define LOG_NAME "masakari.engine.manager"
+
+#include "engine/host/host_watch.h"
+
+#include "base/log.h"
+#include "engine/core/records.h"
+#include "engine/core/time_limits.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/life_check.h"
+#include "engine/host/next_step.h"
+#include "store/records/event_rows.h"
+
+#define MAX_DOUBLINGS 10
+#define MAX_STEPS     4 /* of a backend, in one job */
+
+typedef struct {
+    MskHost *host;
+    int64_t interval_us;
+    bool has_waiting_instances;
+} Subject;
+
+static void
+free_subject(void *data)
+{
+    Subject *self = data;
+
+    msk_host_free(self->host);
+    g_free(self);
+}
+
+typedef struct {
+    const MskJob *job;
+    const MskHostSettings *settings;
+    const MskHostView *view;
+    const MskHostRecord *record;
+} Watch;
+
+/* ---- storing ----------------------------------------------------------------------------- */
+
+typedef struct {
+    const MskHostRecord *seen;
+    MskHostInput input; /* MSK_N_HOST_INPUTS: only the wait changes */
+    const char *text;   /* the cause, or the reason of the wait */
+    MskWallTime until;
+} Update;
+
+static bool
+apply_update(MskRecordChange *change, void *data)
+{
+    const Update *update = data;
+    MskHostRecord *record = change->host;
+
+    if (record->state != update->seen->state || record->since.us != update->seen->since.us ||
+        record->evidence.absence != update->seen->evidence.absence ||
+        msk_liveness_loss(record).us != msk_liveness_loss(update->seen).us ||
+        record->wish.maintenance || record->attempts.is_claimed) {
+        return false;
+    }
+    if (update->input == MSK_N_HOST_INPUTS) {
+        msk_host_record_wait(record, MSK_WAITS_FOR_RETURN, update->text, update->until);
+        return true;
+    }
+    return msk_host_apply(change, update->input, update->text);
+}
+
+/* What fails is tried again by the next job. */
+static bool
+store(const Watch *self, MskHostInput input, const char *text, MskWallTime until)
+{
+    const MskRecordScope scope = {.host_uuid = self->record->host->uuid};
+    g_autoptr(GError) error = NULL;
+    MskStoreResult result =
+        msk_records_change(self->job->context, &self->job->lease, &scope, apply_update,
+                           &(Update){self->record, input, text, until}, NULL, &error);
+
+    msk_outage_log_add(self->job->context->outages, result, error);
+    return result == MSK_STORE_DONE;
+}
+
+/* @reason: (transfer full) */
+static void
+note_wait(const Watch *self, MskLogLevel level, char *reason, MskWallTime until)
+{
+    if (g_strcmp0(self->record->wait_reason, reason) != 0 &&
+        store(self, MSK_N_HOST_INPUTS, reason, until)) {
+        MSK_LOG_AT(level, "Host %s is not back in service yet: %s", self->record->host->name,
+                   reason);
+    }
+    g_free(reason);
+}
+
+/* ---- taking a host back ------------------------------------------------------------------ */
+
+static void
+restore(const Watch *self)
+{
+    const MskHostRecord *record = self->record;
+    const MskRestoreRequest request = {.status = record, .job = self->job};
+    MskRestore result = MSK_RESTORE_STEP;
+
+    for (unsigned i = 0; i < MAX_STEPS && result == MSK_RESTORE_STEP; i++) {
+        g_autofree char *text = NULL;
+
+        result = self->job->context->host_backend->restore(&request, &text);
+        if (result == MSK_RESTORE_STEP) {
+            log_info("Host %s: %s", record->host->name, text);
+        } else if (result != MSK_RESTORE_DONE) {
+            note_wait(self, result == MSK_RESTORE_REFUSED ? MSK_LOG_WARNING : MSK_LOG_INFO,
+                      g_steal_pointer(&text), (MskWallTime){0});
+        }
+    }
+    if (result == MSK_RESTORE_DONE) {
+        (void) store(self, MSK_INPUT_RESTORED,
+                     record->state == MSK_HOST_DEGRADED
+                         ? "its nova-compute reports again"
+                         : "it was taken back by [host_failure] auto_return",
+                     (MskWallTime){0});
+    }
+}
+
+/* The more often a host has failed, the longer it has to live first. */
+static void
+return_automatically(const Watch *self)
+{
+    const MskHostSettings *settings = self->settings;
+    const MskHostRecord *record = self->record;
+    MskWallTime window =
+        msk_to_wall(msk_time_add(self->view->now, -settings->return_window_us), record->ahead_us);
+    int64_t n_failures = 0;
+
+    if (msk_store_events_count(self->job->context->store, record->host->uuid,
+                               MSK_EVENT_HOST_EVACUATING, window.wall_us, &n_failures,
+                               NULL) != MSK_STORE_DONE) {
+        return; /* the engine logs that the database does not answer */
+    }
+    int64_t needed_us = settings->return_after_us << CLAMP(n_failures - 1, 0, MAX_DOUBLINGS);
+    MskRecordTime due = msk_time_add(record->since, needed_us);
+
+    if (n_failures > settings->return_max_failures) {
+        note_wait(self, MSK_LOG_WARNING,
+                  g_strdup_printf("it failed %d times within auto_return_window, more than "
+                                  "[host_failure] auto_return_max_failures, so an operator has to "
+                                  "take it back",
+                                  (int) n_failures),
+                  (MskWallTime){0});
+    } else if (msk_is_later(due, self->view->now)) {
+        note_wait(
+            self, MSK_LOG_INFO,
+            g_strdup_printf("auto_return takes it back once it has lived for %" G_GINT64_FORMAT
+                            " s without a break",
+                            needed_us / G_USEC_PER_SEC),
+            msk_to_wall(due, record->ahead_us));
+    } else {
+        restore(self);
+    }
+}
+
+/* ---- a returning host that is missing again ---------------------------------------------- */
+
+static void
+check_empty(const Watch *self)
+{
+    const MskRecoveryContext *context = self->job->context;
+    MskComputeCall call = {0};
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) instances =
+        context->host_backend->instances(context, &call, self->record->host->name, &error);
+    bool is_empty = !((const Subject *) self->job->data)->has_waiting_instances;
+
+    if (instances == NULL) {
+        note_wait(self, MSK_LOG_WARNING,
+                  g_strconcat("it is missing again, and its instances cannot be listed: ",
+                              error->message, NULL),
+                  (MskWallTime){0});
+        return;
+    }
+    for (unsigned i = 0; i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+
+        is_empty = is_empty && !(instance->should_run &&
+                                 (instance->is_marked || self->settings->evacuate_all_instances));
+    }
+    (void) store(self, is_empty ? MSK_INPUT_EVACUATED : MSK_INPUT_NEEDS_PROOF,
+                 is_empty ? "its signs of life have stopped again"
+                          : "it is missing again, with instances that should run",
+                 (MskWallTime){0});
+}
+
+/* ---- one check --------------------------------------------------------------------------- */
+
+static void
+check_host(const MskJob *job)
+{
+    const Subject *subject = job->data;
+    const MskRecoveryContext *context = job->context;
+    MskHostSettings settings = msk_engine_settings_host(
+        context->settings, subject->host->failover_segment_id, g_get_real_time());
+    g_auto(MskHostView) view = {0};
+    g_autoptr(GError) error = NULL;
+    MskLifeCheck check;
+    MskStoreResult result = msk_check_life(context, &job->lease, subject->host, &settings,
+                                           subject->interval_us / 2, &view, &check, &error);
+
+    msk_outage_log_add(context->outages, result, error);
+    if (result != MSK_STORE_DONE || view.status == NULL || view.status->attempts.is_claimed) {
+        return;
+    }
+    const Watch self = {job, &settings, &view, view.status};
+    const MskHostFacts facts = {.record = view.status, .settings = &settings, .now = view.now};
+    MskHostAction action = msk_host_next_step(&facts).action;
+
+    if (action == MSK_HOST_CHECK_EMPTY) {
+        check_empty(&self);
+    } else if (action == MSK_HOST_RESTORE) {
+        restore(&self);
+    } else if (action == MSK_HOST_AUTO_RETURN && check.life.signs == MSK_SIGNS_STEADY) {
+        return_automatically(&self);
+    }
+}
+
+/* A host can be down for months, and each check lists all of Nova's compute services. */
+static int64_t
+interval_of(const MskHostRecord *record, const MskHostSettings *settings, MskHostAction action)
+{
+    if (action == MSK_HOST_CHECK_EMPTY) {
+        return MSK_EMPTY_POLL_US;
+    }
+    if (record->state == MSK_HOST_DEGRADED) {
+        return MSK_RETURN_POLL_US / 2;
+    }
+    return settings->auto_return ? MIN(settings->return_after_us / 10, MSK_RETURN_POLL_US)
+                                 : MSK_RETURN_POLL_US;
+}
+
+bool
+msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOverview *overview,
+               const MskHostRecord *record)
+{
+    MskHostSettings settings = msk_records_settings(context, record);
+    const MskHostFacts facts = {.record = record, .settings = &settings, .now = overview->now};
+    MskHostAction action = msk_host_next_step(&facts).action;
+
+    if (record->is_outdated || action == MSK_HOST_ENTER || action == MSK_HOST_RECOVER ||
+        action == MSK_HOST_DISABLE_SERVICE) {
+        return true;
+    }
+    g_autofree char *key = g_strconcat("watch of ", record->host->uuid, NULL);
+    const MskDownCount *down = g_hash_table_lookup(overview->down, record->host->uuid);
+    int64_t interval_us = interval_of(record, &settings, action);
+
+    if (action != MSK_HOST_REST && !record->attempts.is_claimed &&
+        msk_jobs_is_due(jobs, key, interval_us)) {
+        Subject subject = {msk_host_copy(record->host), MAX(interval_us, MSK_GATE_POLL_US),
+                           down != NULL};
+
+        msk_jobs_start(jobs, key, check_host, g_memdup2(&subject, sizeof subject), free_subject);
+    }
+    return false;
+}
+
+/* ---- an attempt begins ------------------------------------------------------------------- */
+
+/* As a monitor would have posted it. */
+static char *
+describe_failure(const MskHostRecord *record)
+{
+    json_auto_t *payload = json_pack("{s:s, s:s, s:s}", "event", "STOPPED", "cluster_status",
+                                     "OFFLINE", "host_status", "NORMAL");
+    MskProof proof = msk_host_proof(record);
+
+    if (proof.kind != MSK_PROOF_NONE) {
+        proof.when_us = msk_to_wall(record->evidence.proof_at, record->ahead_us).wall_us;
+        msk_proof_to_payload(&proof, payload);
+    }
+    return json_dumps(payload, 0);
+}
+
+bool
+msk_begin_host_attempt(MskRecordChange *change, void *context)
+{
+    MskHostSettings settings = msk_records_settings(context, change->host);
+    MskHostAction action = msk_host_advance(change, &settings, false).action;
+
+    if (action == MSK_HOST_RECOVER) {
+        change->receipt =
+            (MskReceipt){"COMPUTE_HOST", describe_failure(change->host), change->wall};
+    } else if (action == MSK_HOST_DISABLE_SERVICE) {
+        change->receipt = (MskReceipt){
+            "PROCESS",
+            g_strdup("{\"event\": \"STOPPED\", \"process_name\": \"" MSK_NOVA_COMPUTE "\"}"),
+            change->wall};
+    }
+    return true;
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/life_check.h"
+
+#include "engine/core/records.h"
+#include "engine/core/time_limits.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/next_step.h"
+
+typedef struct {
+    const MskLifeCheck *check;
+    MskRecordTime loss; /* to which the check refers */
+    bool is_own_host;
+    bool is_in_storm;
+} Finding;
+
+static bool
+add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
+{
+    if (self->is_own_host && !msk_host_is_alive(record)) {
+        msk_liveness_add_sign(record, MSK_SIGN_ENGINE,
+                              msk_later_of(now, msk_time_add(msk_liveness_loss(record), 1)));
+        return true;
+    }
+    bool joins_storm = self->is_in_storm && msk_host_state_is_undecided(record->state) &&
+                       !record->evidence.is_in_storm && !record->wish.is_released;
+
+    record->evidence.is_in_storm = record->evidence.is_in_storm || joins_storm;
+    if (msk_liveness_loss(record).us != self->loss.us ||
+        (self->is_own_host && !msk_life_check_has_sign(self->check))) {
+        return joins_storm;
+    }
+    return msk_liveness_add_check(record, self->check) || joins_storm;
+}
+
+static bool
+store_finding(MskRecordChange *change, void *data)
+{
+    const Finding *finding = data;
+
+    if (!add_finding(change->host, finding, change->now)) {
+        return false;
+    }
+    (void) msk_host_advance(change, finding->check->settings, false); /* the caller goes on */
+    return true;
+}
+
+MskStoreResult
+msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref, const MskHost *host,
+               const MskHostSettings *settings, int64_t max_age_us, MskHostView *view,
+               MskLifeCheck *ret, GError **error)
+{
+    const MskHostBackend *backend = context->host_backend;
+    const MskRecordScope scope = {.host_uuid = host->uuid};
+
+    /* The table notes since when this engine knows of the loss, so it is read first. */
+    if (msk_host_table_view(context->hosts, host, settings, view, error) != MSK_STORE_DONE) {
+        return MSK_STORE_FAILED;
+    }
+    MskLife life = backend->liveness(context, host->name, max_age_us);
+
+    if (msk_now_us() - view->read_at.mono_us >= MSK_HOST_TABLE_AGE_US &&
+        msk_host_table_view(context->hosts, host, settings, view, error) != MSK_STORE_DONE) {
+        return MSK_STORE_FAILED;
+    }
+    *ret = (MskLifeCheck){.life = life,
+                          .has_heartbeats = backend->heartbeat_us > 0,
+                          .settings = settings,
+                          .watched_since = view->watched_since,
+                          .read_at = view->read_at,
+                          .now = view->now};
+    if (view->status == NULL) {
+        return MSK_STORE_DONE;
+    }
+    Finding finding = {ret, msk_liveness_loss(view->status), msk_engine_runs_on(context, host),
+                       view->is_in_storm};
+
+    /* Mostly nothing is new, and the view's copy of the record shows that without a transaction. */
+    if (!add_finding(view->status, &finding, view->now)) {
+        return MSK_STORE_DONE;
+    }
+    MskStoreResult result =
+        msk_records_change(context, ref, &scope, store_finding, &finding, NULL, error);
+
+    msk_host_table_expire(context->hosts);
+    return result == MSK_STORE_FAILED || result == MSK_STORE_LOST
+               ? result
+               : msk_host_table_view(context->hosts, host, settings, view, error);
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* life_check: asks the backend for a host's signs of life, and stores what they change. */
+
+#include "engine/core/context.h"
+#include "engine/host/host_table.h"
+#include "engine/host/liveness.h"
+
+/**
+ * msk_check_life: Blocks.
+ * @max_age_us: an earlier answer of the backend will do.
+ * @view: (inout) the host afterwards, as of msk_host_table_view().
+ * @ret: (out) what the backend has seen.
+ *
+ * Returns: DONE, FAILED, LOST.
+ */
+MskStoreResult msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref,
+                              const MskHost *host, const MskHostSettings *settings,
+                              int64_t max_age_us, MskHostView *view, MskLifeCheck *ret,
+                              GError **error);

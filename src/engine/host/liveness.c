@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/liveness.h"
+
+bool
+msk_host_is_alive(const MskHostRecord *record)
+{
+    return record->evidence.absence == MSK_ABSENCE_NONE;
+}
+
+static MskRecordTime
+host_loss(const MskHostRecord *record)
+{
+    const MskHostEvidence *evidence = &record->evidence;
+
+    return msk_later_of(msk_later_of(evidence->missing_since, evidence->reported_at),
+                        msk_later_of(evidence->proof_at, record->evacuating_at));
+}
+
+MskRecordTime
+msk_liveness_loss(const MskHostRecord *record)
+{
+    return msk_later_of(host_loss(record), record->evidence.service_failed_at);
+}
+
+/* ---- signs of life ----------------------------------------------------------------------- */
+
+static bool
+outweighs(const MskHostRecord *record, MskSign source, MskRecordTime at)
+{
+    bool may_be_dying = (source == MSK_SIGN_BACKEND || source == MSK_SIGN_MONITOR) &&
+                        record->state != MSK_HOST_EVACUATING && record->state != MSK_HOST_DOWN &&
+                        !msk_is_later(at, record->evidence.fresh_until);
+
+    return msk_is_later(at, host_loss(record)) && !may_be_dying;
+}
+
+void
+msk_liveness_add_sign(MskHostRecord *record, MskSign source, MskRecordTime at)
+{
+    MskHostEvidence *evidence = &record->evidence;
+
+    if (outweighs(record, source, at)) {
+        evidence->absence = MSK_ABSENCE_NONE;
+    }
+    if (source == MSK_SIGN_CLUSTER && msk_is_later(at, evidence->reported_at)) {
+        evidence->standing_report = MSK_ABSENCE_NONE;
+    }
+    if (msk_is_later(at, evidence->proof_at)) {
+        msk_host_record_forget_proof(record);
+    }
+    if (msk_is_later(at, evidence->alive_at)) {
+        evidence->alive_at = at;
+        evidence->alive_source = source;
+    }
+}
+
+const char *
+msk_sign_text(MskSign source)
+{
+    static const char *const texts[] = {
+        [MSK_SIGN_BACKEND] = "it gives signs of life",
+        [MSK_SIGN_MONITOR] = "one of its own monitors has posted a notification",
+        [MSK_SIGN_BOOT] = "its instance monitor has seen it boot",
+        [MSK_SIGN_CLUSTER] = "it has joined its cluster again",
+        [MSK_SIGN_ENGINE] = "a masakari-engine is running on it",
+        [MSK_SIGN_OPERATOR] = "it gives signs of life",
+    };
+
+    return texts[source];
+}
+
+/* ---- reports and proof ------------------------------------------------------------------- */
+
+static void
+go_missing(MskHostEvidence *evidence, MskAbsence kind, MskRecordTime at)
+{
+    if (evidence->absence == MSK_ABSENCE_NONE) {
+        evidence->missing_since = at;
+        evidence->fresh_until = (MskRecordTime){0};
+    }
+    evidence->absence = MAX(evidence->absence, kind);
+}
+
+MskProof
+msk_host_proof(const MskHostRecord *record)
+{
+    const MskHostEvidence *evidence = &record->evidence;
+
+    return evidence->proof_kind != NULL
+               ? msk_proof_make(msk_proof_kind_from_name(evidence->proof_kind),
+                                evidence->proof_source, evidence->proof_at.us)
+               : (MskProof){0};
+}
+
+void
+msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof)
+{
+    MskHostEvidence *evidence = &record->evidence;
+    MskRecordTime at = {proof->when_us};
+
+    if (proof->kind != MSK_PROOF_NONE &&
+        msk_is_later(at, msk_later_of(evidence->proof_at, evidence->alive_at))) {
+        msk_host_record_forget_proof(record);
+        evidence->proof_kind = g_strdup(msk_proof_kind_name(proof->kind));
+        evidence->proof_source = g_strdup(proof->source);
+        evidence->proof_at = at;
+        go_missing(evidence, MSK_ABSENCE_FAILED, at);
+    }
+}
+
+/* A report that is dated before the last sign of life is not dropped, because its monitor's clock
+ * may be behind. It is not fresh, so the host is watched before anything is done. */
+void
+msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at,
+                        const MskProof *proof, bool is_accepted)
+{
+    MskHostEvidence *evidence = &record->evidence;
+    bool was_alive = msk_host_is_alive(record);
+    bool is_old = !msk_is_later(at, evidence->alive_at);
+    bool is_repeated = evidence->standing_report >= kind;
+    bool has_proof = proof->kind != MSK_PROOF_NONE && proof->when_us > evidence->alive_at.us;
+    bool has_lived_since = is_old || is_repeated || (proof->kind != MSK_PROOF_NONE && !has_proof);
+
+    if (is_repeated && was_alive && !has_proof && (is_old || !is_accepted)) {
+        return; /* signs of life have outweighed it already */
+    }
+    bool is_first = was_alive || evidence->absence < kind;
+
+    go_missing(evidence, kind, at);
+    if (is_first || is_accepted) {
+        evidence->reported_at = msk_later_of(evidence->reported_at, at);
+        evidence->fresh_until =
+            has_lived_since
+                ? evidence->fresh_until
+                : msk_later_of(evidence->fresh_until, msk_time_add(at, MSK_PROOF_FRESH_US));
+    }
+    if (!is_old || evidence->alive_source != MSK_SIGN_CLUSTER) {
+        evidence->standing_report = MAX(evidence->standing_report, kind);
+    }
+    msk_liveness_add_proof(record, proof);
+}
+
+/* ---- what the backend sees --------------------------------------------------------------- */
+
+/* Both times are this engine's own, so no step of a wall clock can make an old sign look new. */
+bool
+msk_life_check_has_sign(const MskLifeCheck *check)
+{
+    const MskLife *life = &check->life;
+
+    return life->alive_after_us >= check->watched_since.mono_us &&
+           life->signs != MSK_SIGNS_STOPPED && life->verdict != MSK_LIFE_DEAD &&
+           life->verdict != MSK_LIFE_UNREACHABLE;
+}
+
+static MskRecordTime
+last_heard(const MskLifeCheck *check)
+{
+    return check->life.alive_after_us != 0
+               ? msk_time_add(check->now, check->life.alive_after_us - check->read_at.mono_us)
+               : (MskRecordTime){0};
+}
+
+static bool
+add_answer(MskHostRecord *record, const MskLifeCheck *check)
+{
+    MskHostEvidence *evidence = &record->evidence;
+    MskRecordTime loss = msk_liveness_loss(record);
+    MskRecordTime at = msk_later_of(last_heard(check), msk_time_add(loss, 1));
+    /* One heartbeat may have been on its way when nova-compute died. */
+    bool is_service_back =
+        evidence->service_failed_at.us != 0 && check->life.signs == MSK_SIGNS_STEADY;
+    bool is_news = !msk_host_is_alive(record) && (outweighs(record, MSK_SIGN_BACKEND, at) ||
+                                                  !msk_is_later(evidence->alive_at, loss));
+
+    if (is_service_back) {
+        evidence->service_failed_at = (MskRecordTime){0};
+    }
+    if (is_news) {
+        msk_liveness_add_sign(record, MSK_SIGN_BACKEND, at);
+    }
+    return is_service_back || is_news;
+}
+
+static bool
+add_silence(MskHostRecord *record, const MskLifeCheck *check)
+{
+    MskHostEvidence *evidence = &record->evidence;
+    bool is_returning = record->state == MSK_HOST_RETURNING;
+    bool is_reported = evidence->standing_report != MSK_ABSENCE_NONE;
+    bool is_dead = check->life.verdict == MSK_LIFE_DEAD;
+    bool has_stopped = is_dead || (check->life.signs == MSK_SIGNS_STOPPED &&
+                                   (is_returning || !check->has_heartbeats));
+
+    /* A dead nova-compute explains the silence of a living host. */
+    if (!has_stopped || evidence->service_failed_at.us != 0) {
+        return false;
+    }
+    /* So does a boot, until the backend has heard the host for the first time. */
+    bool was_heard = evidence->alive_source == MSK_SIGN_BACKEND ||
+                     msk_is_later(last_heard(check), evidence->alive_at);
+    bool is_overdue = is_reported && msk_age_us(evidence->alive_at, check->now) >=
+                                         check->settings->heartbeat_age_us;
+    MskAbsence before = evidence->absence;
+
+    if (before == MSK_ABSENCE_NONE && (is_returning || is_reported) && (was_heard || is_overdue)) {
+        go_missing(evidence, MSK_ABSENCE_SILENT, check->now);
+    }
+    /* Its cluster and Nova agree. After a long time the monitor's notification of its return may
+     * have been lost, so the report no longer justifies a fencing. */
+    if (evidence->absence == MSK_ABSENCE_SILENT && is_dead &&
+        evidence->standing_report == MSK_ABSENCE_FAILED &&
+        msk_age_us(evidence->reported_at, evidence->missing_since) <
+            check->settings->hold_timeout_us) {
+        evidence->absence = MSK_ABSENCE_FAILED;
+    }
+    return evidence->absence != before;
+}
+
+bool
+msk_liveness_add_check(MskHostRecord *record, const MskLifeCheck *check)
+{
+    return msk_life_check_has_sign(check) ? add_answer(record, check) : add_silence(record, check);
+}

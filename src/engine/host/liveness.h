@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * liveness: whether a host is alive. Everything that is seen of a host passes these functions into
+ * its record, and msk_host_is_alive() is the only answer. Pure.
+ *
+ * The later word counts: a report or a proof makes a host missing, and a later sign of life makes
+ * it alive again. There are two exceptions.
+ *
+ * - A host that is shutting down, or is cut off from its cluster only, still has heartbeats and
+ *   monitors. So for 30 s after its failure these do not outweigh the report, although they void
+ *   every earlier proof. Its boot, its return to the cluster and an engine on it count at once.
+ * - Silence makes a host missing only if no monitor would report it: it is returning, or its
+ * cluster has lost it already.
+ */
+
+#include "engine/core/engine_settings.h"
+#include "engine/host/life.h"
+#include "fence/proof.h"
+#include "store/records/host_record.h"
+
+bool msk_host_is_alive(const MskHostRecord *record);
+
+/** msk_liveness_loss: Returns: the time of the last evidence against the host or its nova-compute.
+ * A sign of life counts only if it is later. */
+MskRecordTime msk_liveness_loss(const MskHostRecord *record);
+
+void msk_liveness_add_sign(MskHostRecord *record, MskSign source, MskRecordTime at);
+
+/** msk_liveness_add_report: @proof: may be none; its time is that of the records.
+ *  @is_accepted: by the API. A refused one may be one of many repetitions. */
+void msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at,
+                             const MskProof *proof, bool is_accepted);
+
+/** msk_liveness_add_proof: unless a sign of life or another proof is later. */
+void msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof);
+
+/** msk_host_proof: Returns: the stored proof, which may have expired. Its time is that of the
+ *  records. */
+MskProof msk_host_proof(const MskHostRecord *record);
+
+/* What the backend has seen. */
+typedef struct {
+    MskLife life;
+    bool has_heartbeats;
+    const MskHostSettings *settings;
+    MskMonoTime watched_since; /* when this engine first read the record's present loss */
+    MskMonoTime read_at;       /* one moment, on both clocks */
+    MskRecordTime now;
+} MskLifeCheck;
+
+/** msk_life_check_has_sign: whether the host has certainly lived since its loss, and still may. */
+bool msk_life_check_has_sign(const MskLifeCheck *check);
+
+/** msk_liveness_add_check: Returns: whether it has changed the record. */
+bool msk_liveness_add_check(MskHostRecord *record, const MskLifeCheck *check);
+
+/** msk_sign_text: Returns: (static) for people, such as "it has joined its cluster again". */
+const char *msk_sign_text(MskSign source);

@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/next_step.h"
+
+#include "engine/host/liveness.h"
+
+/* ---- the next step ----------------------------------------------------------------------- */
+
+static MskHostStep
+enter_by(MskHostInput input, const char *cause)
+{
+    return (MskHostStep){MSK_HOST_ENTER, input, cause};
+}
+
+static MskHostStep
+step(MskHostAction action)
+{
+    return (MskHostStep){.action = action};
+}
+
+static MskHostStep
+hold(const char *reason)
+{
+    return (MskHostStep){.action = MSK_HOST_HOLD, .text = reason};
+}
+
+static MskHostStep
+attempt_when_due(const MskHostFacts *facts, MskHostAction action)
+{
+    if (facts->record->wish.is_cancelled) {
+        return hold("an operator has cancelled its recovery");
+    }
+    return step(facts->has_claim || msk_attempts_are_due(&facts->record->attempts, facts->now)
+                    ? action
+                    : MSK_HOST_WATCH);
+}
+
+/* in_service, degraded or returning, and missing. */
+static MskHostStep
+begin_failure(const MskHostFacts *facts)
+{
+    const MskHostRecord *record = facts->record;
+
+    if (facts->settings->dry_run && msk_attempts_are_over(&record->attempts)) {
+        return hold("[host_failure] dry_run is set");
+    }
+    if (record->evidence.absence == MSK_ABSENCE_FAILED) {
+        return enter_by(MSK_INPUT_REPORTED, g_strcmp0(record->evidence.proof_kind, "confirmed") == 0
+                                                ? "an operator says that it is off"
+                                                : "a monitor reported it as failed");
+    }
+    if (record->state == MSK_HOST_RETURNING && !record->has_open_moves) {
+        return step(MSK_HOST_CHECK_EMPTY); /* a repaired host may well be switched off again */
+    }
+    return enter_by(MSK_INPUT_NEEDS_PROOF, record->evidence.absence == MSK_ABSENCE_SILENT
+                                               ? "its signs of life have stopped"
+                                               : "its cluster has lost it");
+}
+
+static MskHostStep
+step_in_service(const MskHostFacts *facts)
+{
+    if (facts->record->evidence.service_failed_at.us != 0) {
+        return enter_by(MSK_INPUT_SERVICE_DIED, "its nova-compute has stopped");
+    }
+    return step(MSK_HOST_WATCH); /* its cluster has lost it, and will not report it again */
+}
+
+static MskHostStep
+step_degraded(const MskHostFacts *facts)
+{
+    if (facts->record->evidence.service_failed_at.us == 0) {
+        return step(MSK_HOST_RESTORE);
+    }
+    return attempt_when_due(facts, MSK_HOST_DISABLE_SERVICE);
+}
+
+/* The engine fences no host on silence alone, nor one that its cluster is still trying to fence. */
+static MskHostStep
+step_undecided(const MskHostFacts *facts)
+{
+    if (facts->record->evidence.absence != MSK_ABSENCE_FAILED) {
+        return step(MSK_HOST_WATCH);
+    }
+    return attempt_when_due(facts, MSK_HOST_RECOVER);
+}
+
+static MskHostStep
+step_evacuating(const MskHostFacts *facts)
+{
+    if (facts->settings->dry_run) {
+        return hold("[host_failure] dry_run is set");
+    }
+    return attempt_when_due(facts, MSK_HOST_RECOVER);
+}
+
+/* Nova goes on with an evacuation, or loses it, whether or not its source is back. */
+static MskHostStep
+step_returning(const MskHostFacts *facts)
+{
+    if (facts->record->has_open_moves && !facts->record->wish.is_cancelled) {
+        return attempt_when_due(facts, MSK_HOST_RECOVER);
+    }
+    return step(facts->settings->auto_return ? MSK_HOST_AUTO_RETURN : MSK_HOST_WATCH);
+}
+
+MskHostStep
+msk_host_next_step(const MskHostFacts *facts)
+{
+    const MskHostRecord *record = facts->record;
+    bool is_failed = msk_host_state_is_failed(record->state);
+    bool is_alive = msk_host_is_alive(record);
+
+    if (msk_host_record_is_at_rest(record)) {
+        return step(MSK_HOST_REST);
+    }
+    if (is_failed && is_alive) {
+        return enter_by(MSK_INPUT_ALIVE, msk_sign_text(record->evidence.alive_source));
+    }
+    if (record->wish.maintenance) {
+        return hold("it is on maintenance");
+    }
+    if (record->host->segment != NULL && !record->host->segment->enabled) {
+        return hold("its failover segment is disabled");
+    }
+    if (!is_failed && !is_alive) {
+        return begin_failure(facts);
+    }
+    switch (record->state) {
+    case MSK_HOST_IN_SERVICE:
+        return step_in_service(facts);
+    case MSK_HOST_DEGRADED:
+        return step_degraded(facts);
+    case MSK_HOST_SUSPECT:
+    case MSK_HOST_FENCING:
+        return step_undecided(facts);
+    case MSK_HOST_EVACUATING:
+        return step_evacuating(facts);
+    case MSK_HOST_DOWN:
+        return step(MSK_HOST_WATCH);
+    case MSK_HOST_RETURNING:
+        return step_returning(facts);
+    case MSK_HOST_MAINTENANCE:
+    case MSK_N_HOST_STATES:
+        break;
+    }
+    g_assert_not_reached();
+}
+
+/* ---- which state follows which ----------------------------------------------------------- */
+
+/* The state that the host had before it went missing. */
+#define AS_BEFORE MSK_N_HOST_STATES
+
+/* An input that has no row for a state leaves the host in that state. */
+static const struct {
+    MskHostState from;
+    MskHostInput input;
+    MskHostState to;
+} transitions[] = {
+    {MSK_HOST_IN_SERVICE, MSK_INPUT_REPORTED, MSK_HOST_SUSPECT},
+    {MSK_HOST_IN_SERVICE, MSK_INPUT_NEEDS_PROOF, MSK_HOST_FENCING},
+    {MSK_HOST_IN_SERVICE, MSK_INPUT_SERVICE_DIED, MSK_HOST_DEGRADED},
+
+    {MSK_HOST_SUSPECT, MSK_INPUT_NEEDS_PROOF, MSK_HOST_FENCING},
+    {MSK_HOST_SUSPECT, MSK_INPUT_OFF, MSK_HOST_EVACUATING},
+    {MSK_HOST_SUSPECT, MSK_INPUT_ALIVE, AS_BEFORE},
+    {MSK_HOST_SUSPECT, MSK_INPUT_DRY_RUN, AS_BEFORE},
+
+    {MSK_HOST_FENCING, MSK_INPUT_REPORTED, MSK_HOST_SUSPECT}, /* another attempt: all gates again */
+    {MSK_HOST_FENCING, MSK_INPUT_OFF, MSK_HOST_EVACUATING},
+    {MSK_HOST_FENCING, MSK_INPUT_ALIVE, AS_BEFORE},
+    {MSK_HOST_FENCING, MSK_INPUT_DRY_RUN, AS_BEFORE},
+
+    {MSK_HOST_EVACUATING, MSK_INPUT_EVACUATED, MSK_HOST_DOWN},
+    {MSK_HOST_EVACUATING, MSK_INPUT_ALIVE, MSK_HOST_RETURNING},
+
+    {MSK_HOST_DOWN, MSK_INPUT_ALIVE, MSK_HOST_RETURNING},
+
+    {MSK_HOST_RETURNING, MSK_INPUT_REPORTED, MSK_HOST_SUSPECT},
+    {MSK_HOST_RETURNING, MSK_INPUT_NEEDS_PROOF, MSK_HOST_FENCING},
+    {MSK_HOST_RETURNING, MSK_INPUT_EVACUATED, MSK_HOST_DOWN},
+    {MSK_HOST_RETURNING, MSK_INPUT_RESTORED, MSK_HOST_IN_SERVICE},
+
+    {MSK_HOST_DEGRADED, MSK_INPUT_REPORTED, MSK_HOST_SUSPECT},
+    {MSK_HOST_DEGRADED, MSK_INPUT_NEEDS_PROOF, MSK_HOST_FENCING},
+    {MSK_HOST_DEGRADED, MSK_INPUT_RESTORED, MSK_HOST_IN_SERVICE},
+};
+
+static void
+enter(MskRecordChange *change, MskHostState state, const char *cause)
+{
+    MskHostRecord *record = change->host;
+    bool is_new_failure =
+        msk_host_state_is_undecided(state) && !msk_host_state_is_undecided(record->state);
+
+    if (is_new_failure) {
+        record->state_if_alive = record->state;
+        record->evidence.is_in_storm = false;
+        record->evidence.off_at = (MskRecordTime){0};
+    }
+    if (is_new_failure || state == MSK_HOST_DEGRADED) {
+        record->wish.is_cancelled = false;
+        record->wish.is_released = false;
+        g_clear_pointer(&record->failure, g_free);
+        if (!record->has_open_moves) { /* those belong to the last receipt */
+            record->attempts.n_failed = 0;
+        }
+        if (!record->attempts.is_claimed && record->attempts.n_failed == 0) {
+            g_clear_pointer(&record->notification_uuid, g_free);
+        }
+    }
+    if (is_new_failure || state == MSK_HOST_DEGRADED || state == MSK_HOST_RETURNING) {
+        record->attempts.next = (MskRecordTime){0};
+    }
+    if (state == MSK_HOST_EVACUATING) {
+        record->evacuating_at = change->now;
+        record->host->reserved = false;
+    }
+    msk_record_change_enter(change, state, cause);
+    if (state == MSK_HOST_FENCING && record->evidence.absence != MSK_ABSENCE_FAILED) {
+        msk_host_record_wait(record, "fencing",
+                             record->evidence.absence == MSK_ABSENCE_SILENT
+                                 ? "the host is silent, and no monitor has reported it"
+                                 : "the cluster has not confirmed that the host is off",
+                             (MskWallTime){0});
+    }
+}
+
+bool
+msk_host_apply(MskRecordChange *change, MskHostInput input, const char *cause)
+{
+    MskHostRecord *record = change->host;
+
+    for (size_t i = 0; i < G_N_ELEMENTS(transitions); i++) {
+        if (transitions[i].from == record->state && transitions[i].input == input) {
+            if (input == MSK_INPUT_RESTORED) {
+                msk_host_record_forget_failure(record);
+            }
+            enter(change,
+                  transitions[i].to == AS_BEFORE ? record->state_if_alive : transitions[i].to,
+                  cause);
+            return true;
+        }
+    }
+    return false;
+}
+
+MskHostStep
+msk_host_advance(MskRecordChange *change, const MskHostSettings *settings, bool has_claim)
+{
+    const MskHostFacts facts = {change->host, settings, change->now, has_claim};
+    MskHostStep next = msk_host_next_step(&facts);
+
+    while (next.action == MSK_HOST_ENTER && msk_host_apply(change, next.input, next.text)) {
+        next = msk_host_next_step(&facts);
+    }
+    return next;
+}

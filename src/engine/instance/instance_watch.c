@@ -1,0 +1,468 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#define LOG_NAME "masakari.engine.manager"
+
+#include "engine/instance/instance_watch.h"
+
+#include "base/error.h"
+#include "base/log.h"
+#include "engine/core/records.h"
+#include "engine/core/time_limits.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/liveness.h"
+#include "engine/instance/next_step.h"
+
+#define MAX_STARTS   10u /* on one host at a time; more would only compete for its disks */
+#define POLL_DIVISOR 60  /* a host that is ready is noticed this part of the wait late */
+
+typedef struct {
+    char *host_uuid;
+    MskRecordTime now; /* one moment, on both clocks */
+    MskMonoTime read_at;
+    bool checks_departures; /* it lists the instances even if none could get its turn */
+} Subject;
+
+typedef struct {
+    const MskJob *job;
+    const Subject *subject;
+    MskHostSettings settings;
+    MskHostRecord *host;
+    GPtrArray *records;   /* MskInstanceRecord */
+    GPtrArray *instances; /* (nullable) MskInstance, in the order of their start */
+    GError *list_error;   /* (nullable) */
+    GPtrArray *queue;     /* MskInstanceRecord: those that may get their turn */
+    bool has_life;
+    MskLife life;
+} Watch;
+
+static void
+clear_watch(Watch *self)
+{
+    msk_host_record_free(self->host);
+    g_clear_pointer(&self->queue, g_ptr_array_unref);
+    g_clear_pointer(&self->records, g_ptr_array_unref);
+    g_clear_pointer(&self->instances, g_ptr_array_unref);
+    g_clear_error(&self->list_error);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Watch, clear_watch)
+
+static MskRecordTime
+record_time_of(const Watch *self, int64_t mono_us)
+{
+    return msk_time_add(self->subject->now, mono_us - self->subject->read_at.mono_us);
+}
+
+static int64_t
+age_of(const Watch *self, MskRecordTime time)
+{
+    return msk_age_us(time, record_time_of(self, msk_now_us()));
+}
+
+/* ---- the facts --------------------------------------------------------------------------- */
+
+static bool
+list_instances(Watch *self)
+{
+    const MskRecoveryContext *context = self->job->context;
+    MskComputeCall call = {0};
+
+    if (self->instances == NULL && self->list_error == NULL) {
+        self->instances = context->host_backend->instances(context, &call, self->host->host->name,
+                                                           &self->list_error);
+        if (self->instances != NULL) {
+            msk_plan_sort(self->instances);
+        }
+    }
+    return self->instances != NULL;
+}
+
+/* Returns: (nullable). @ret_place: (out) (nullable) in the order of their start. */
+static const MskInstance *
+find_instance(const Watch *self, const char *uuid, unsigned *ret_place)
+{
+    for (unsigned i = 0; self->instances != NULL && i < self->instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(self->instances, i);
+
+        if (g_ascii_strcasecmp(instance->uuid, uuid) == 0) {
+            if (ret_place != NULL) {
+                *ret_place = i;
+            }
+            return instance;
+        }
+    }
+    return NULL;
+}
+
+/* Plain KVM hosts list only what would be evacuated, so one that is missing there is asked for. So
+ * is one that gets no further attempt, which somebody else may have repaired. */
+static MskWhereabouts
+locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *instance)
+{
+    MskCompute *compute = self->job->context->compute;
+    MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
+    bool is_parked = record->state == MSK_DOWN_WAITING && msk_attempts_are_over(&record->attempts);
+    MskWhereabouts listed = instance != NULL ? MSK_WHERE_LISTED : MSK_WHERE_UNLISTED;
+    g_autoptr(GError) error = NULL;
+
+    if (instance != NULL && !is_parked) {
+        return listed;
+    }
+    if (instance == NULL && self->host->state == MSK_HOST_DOWN) {
+        return MSK_WHERE_GONE;
+    }
+    g_autoptr(MskServer) server = msk_compute_get_server(compute, NULL, &ref, &error);
+
+    if (server == NULL) {
+        return g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND) ? MSK_WHERE_GONE : listed;
+    }
+    if (instance == NULL && g_strcmp0(server->host, ref.host) != 0) {
+        return MSK_WHERE_GONE;
+    }
+    /* A guest that hangs runs for its hypervisor, and Nova's record lags that. */
+    bool runs = is_parked && server->vm_state == MSK_VM_ACTIVE &&
+                record->need != MSK_NEED_RESTART_AFTER_HANG &&
+                record->need != MSK_NEED_RESTART_AFTER_ERRORS;
+
+    if (runs && (!self->job->context->host_backend->has_services ||
+                 (msk_compute_is_running(compute, NULL, record->uuid, &runs, &error) && runs))) {
+        return MSK_WHERE_RUNS;
+    }
+    return instance == NULL && !msk_server_is_marked(server, self->settings.ha_key)
+               ? MSK_WHERE_NOT_MARKED
+               : listed;
+}
+
+static MskHostAnswer
+ask_host(Watch *self, const MskInstanceRecord *record)
+{
+    const MskRecoveryContext *context = self->job->context;
+
+    if (!self->has_life) {
+        self->life =
+            context->host_backend->liveness(context, self->host->host->name,
+                                            CLAMP(age_of(self, record->since) / POLL_DIVISOR,
+                                                  MSK_GATE_POLL_US, MSK_RETURN_POLL_US));
+        self->has_life = true;
+    }
+    return self->life.alive_after_us != 0 &&
+                   !msk_is_later(record->reported_at,
+                                 record_time_of(self, self->life.alive_after_us))
+               ? MSK_HOST_ANSWERS
+               : MSK_HOST_SILENT;
+}
+
+static MskInstanceStep
+next_step(Watch *self, const MskInstanceRecord *record)
+{
+    MskInstanceFacts facts = {.record = record,
+                              .host = self->host,
+                              .settings = &self->settings,
+                              .expiry_age_us = self->job->context->settings->expiry_age_us,
+                              .now = record_time_of(self, msk_now_us())};
+    bool needs_list = self->subject->checks_departures && record->state < MSK_DOWN_RECOVERING;
+
+    for (;;) {
+        if (needs_list && list_instances(self)) {
+            facts.instance = find_instance(self, record->uuid, NULL);
+            facts.where = locate(self, record, facts.instance);
+        } else if (needs_list && !self->subject->checks_departures) {
+            return (MskInstanceStep){MSK_INSTANCE_WAIT, self->list_error->message};
+        }
+        MskInstanceStep next = msk_instance_next_step(&facts);
+
+        needs_list = next.action == MSK_INSTANCE_NEEDS_LIST && !self->subject->checks_departures;
+        if (next.action == MSK_INSTANCE_NEEDS_SIGN && !self->subject->checks_departures) {
+            facts.host_answer = ask_host(self, record);
+        } else if (!needs_list) {
+            return next;
+        }
+    }
+}
+
+/* ---- one step ---------------------------------------------------------------------------- */
+
+typedef struct {
+    const Watch *watch;
+    const MskInstanceRecord *seen;
+    MskInstanceStep step;
+} Update;
+
+static void
+give_turn(const Watch *self, MskRecordChange *change)
+{
+    MskInstanceRecord *record = change->instance;
+    const MskInstance *instance = find_instance(self, record->uuid, NULL);
+
+    /* A guest that was given errors may have been paused as well, and has to go on even if the
+     * options do not let it be restarted. */
+    if (record->need == MSK_NEED_RESTART_AFTER_ERRORS && instance != NULL &&
+        !instance->is_restarted) {
+        record->need = MSK_NEED_RESUME;
+    }
+    /* From now on the instance may run there, so no earlier proof of fencing holds. */
+    if (record->need >= MSK_NEED_START_AFTER_BOOT && msk_host_is_alive(change->host)) {
+        msk_liveness_add_sign(change->host, MSK_SIGN_BACKEND, change->now);
+    }
+    record->turn_at = change->now;
+    msk_instance_record_enter(record, MSK_DOWN_RECOVERING, NULL, change->now);
+}
+
+static void
+close_record(MskRecordChange *change, const char *reason)
+{
+    MskHostRecord *host = change->host;
+
+    if (reason != NULL) {
+        msk_record_change_add_event(
+            change, MSK_EVENT_LEFT_OFF,
+            MSK_DETAILS("instance", change->instance->uuid, "reason", reason));
+    }
+    /* It may be the instance at which the evacuation of its host had given up. */
+    if (host->state == MSK_HOST_EVACUATING && msk_attempts_are_over(&host->attempts)) {
+        host->attempts.next = (MskRecordTime){0};
+    }
+    msk_instance_record_enter(change->instance, MSK_AT_REST, NULL, change->now);
+}
+
+static bool
+apply_update(MskRecordChange *change, void *data)
+{
+    const Update *update = data;
+    MskInstanceRecord *record = change->instance;
+
+    if (record->state != update->seen->state || record->since.us != update->seen->since.us ||
+        record->reported_at.us != update->seen->reported_at.us || record->attempts.is_claimed) {
+        return false;
+    }
+    if (update->step.action == MSK_INSTANCE_TAKE_TURN) {
+        give_turn(update->watch, change);
+    } else if (update->step.action == MSK_INSTANCE_CLOSE) {
+        close_record(change, update->step.reason);
+    } else if (update->step.action == MSK_INSTANCE_FOLLOW) {
+        record->has_left = true;
+        record->attempts.next =
+            record->attempts.n_failed == 0 ? change->now : record->attempts.next;
+    } else {
+        g_free(record->reason);
+        record->reason = g_strdup(update->step.reason);
+    }
+    return true;
+}
+
+/* What fails is tried again by the next job. */
+static bool
+store(const Watch *self, const MskInstanceRecord *record, MskInstanceAction action,
+      const char *reason)
+{
+    const MskRecoveryContext *context = self->job->context;
+    const MskRecordScope scope = {.host_uuid = record->host_uuid, .instance_uuid = record->uuid};
+    Update update = {self, record, {action, reason}};
+    g_autoptr(GError) error = NULL;
+    MskStoreResult result =
+        msk_records_change(context, &self->job->lease, &scope, apply_update, &update, NULL, &error);
+
+    msk_outage_log_add(context->outages, result, error);
+    if (result == MSK_STORE_DONE && action == MSK_INSTANCE_TAKE_TURN) {
+        context->wake(context->wake_data);
+    }
+    return result == MSK_STORE_DONE;
+}
+
+static void
+take_step(Watch *self, MskInstanceRecord *record)
+{
+    MskInstanceStep next = next_step(self, record);
+    bool may_get_turn = !self->subject->checks_departures;
+
+    if (next.action == MSK_INSTANCE_QUEUE && may_get_turn) {
+        g_ptr_array_add(self->queue, record);
+    } else if (next.action == MSK_INSTANCE_CLOSE || next.action == MSK_INSTANCE_FOLLOW ||
+               (next.action == MSK_INSTANCE_TAKE_TURN && may_get_turn)) {
+        (void) store(self, record, next.action, next.reason); /* or the next job does it */
+    } else if (next.action == MSK_INSTANCE_WAIT && next.reason != NULL && may_get_turn &&
+               g_strcmp0(record->reason, next.reason) != 0 &&
+               store(self, record, next.action, next.reason)) {
+        log_info("Instance %s of host %s waits: %s", record->uuid, self->host->host->name,
+                 next.reason);
+    }
+}
+
+/* ---- whose turn it is -------------------------------------------------------------------- */
+
+static bool
+has_same_rank(const MskInstance *one, const MskInstance *other)
+{
+    return one->is_marked == other->is_marked && one->priority == other->priority;
+}
+
+/* An instance waits for those of a higher priority, unless they hang. */
+static void
+serve_after_boot(const Watch *self)
+{
+    const MskInstance *first = NULL;
+    unsigned n_starting = 0;
+
+    for (unsigned i = 0; i < self->instances->len && n_starting < MAX_STARTS; i++) {
+        const MskInstance *instance = g_ptr_array_index(self->instances, i);
+        const MskInstanceRecord *record = msk_down_find(self->records, instance->uuid);
+
+        if (record == NULL || record->need < MSK_NEED_START_AFTER_BOOT) {
+            continue;
+        }
+        bool is_starting = record->state == MSK_DOWN_RECOVERING &&
+                           age_of(self, record->turn_at) < MSK_START_TURN_US;
+
+        if (!is_starting && !g_ptr_array_find(self->queue, record, NULL)) {
+            continue;
+        }
+        first = first != NULL ? first : instance;
+        if (!has_same_rank(first, instance) ||
+            (!is_starting && !store(self, record, MSK_INSTANCE_TAKE_TURN, NULL))) {
+            return;
+        }
+        n_starting++;
+    }
+}
+
+static bool
+is_restart(const MskInstanceRecord *record)
+{
+    return record->need > MSK_NEED_RESUME && record->need < MSK_NEED_START_AFTER_BOOT;
+}
+
+static bool
+is_before(const Watch *self, const MskInstanceRecord *one, const MskInstanceRecord *other)
+{
+    unsigned places[] = {UINT_MAX, UINT_MAX};
+
+    (void) find_instance(self, one->uuid, &places[0]); /* an unlisted one comes last */
+    (void) find_instance(self, other->uuid, &places[1]);
+    return places[0] != places[1] ? places[0] < places[1] : strcmp(one->uuid, other->uuid) < 0;
+}
+
+/* Guests that boot together would overload a storage that has only just come back. */
+static void
+serve_after_outage(const Watch *self)
+{
+    const MskInstanceRecord *next = NULL;
+
+    for (unsigned i = 0; i < self->records->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(self->records, i);
+
+        if (is_restart(record) && age_of(self, record->turn_at) < MSK_RESTART_PACE_US) {
+            return;
+        }
+        if (is_restart(record) && g_ptr_array_find(self->queue, record, NULL) &&
+            (next == NULL || is_before(self, record, next))) {
+            next = record;
+        }
+    }
+    if (next != NULL) {
+        (void) store(self, next, MSK_INSTANCE_TAKE_TURN, NULL); /* or the next job does it */
+    }
+}
+
+/* ---- one job ----------------------------------------------------------------------------- */
+
+/* Each instance has its own notification, and priorities need them all. */
+static bool
+is_gathering(const Watch *self)
+{
+    for (unsigned i = 0; i < self->records->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(self->records, i);
+
+        if (record->state == MSK_DOWN_WAITING && record->attempts.n_failed == 0 &&
+            age_of(self, record->since) < MSK_GATHER_US) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+run_job(const MskJob *job)
+{
+    const Subject *subject = job->data;
+    const MskRecoveryContext *context = job->context;
+    g_auto(Watch) self = {.job = job, .subject = subject, .queue = g_ptr_array_new()};
+    g_autoptr(GError) error = NULL;
+    MskStoreResult result =
+        msk_store_instance_records(context->store, subject->host_uuid, &self.records, &error);
+
+    if (result == MSK_STORE_DONE) {
+        result = msk_store_host_record(context->store, subject->host_uuid, &self.host, &error);
+    }
+    msk_outage_log_add(context->outages, result, error);
+    if (result != MSK_STORE_DONE || (!subject->checks_departures && is_gathering(&self))) {
+        return;
+    }
+    self.settings = msk_records_settings(context, self.host);
+    for (unsigned i = 0; i < self.records->len; i++) {
+        take_step(&self, g_ptr_array_index(self.records, i));
+    }
+    if (self.queue->len > 0) {
+        serve_after_boot(&self);
+        serve_after_outage(&self);
+    }
+}
+
+static void
+free_subject(void *data)
+{
+    Subject *self = data;
+
+    g_free(self->host_uuid);
+    g_free(self);
+}
+
+static void
+start_job(MskJobs *jobs, const MskHostOverview *overview, const char *host_uuid,
+          bool checks_departures)
+{
+    g_autofree char *key =
+        g_strconcat(checks_departures ? "departures from " : "restarts on ", host_uuid, NULL);
+
+    if (msk_jobs_is_due(jobs, key, checks_departures ? MSK_DEPARTURE_POLL_US : 0)) {
+        Subject subject = {g_strdup(host_uuid), overview->now, {msk_now_us()}, checks_departures};
+
+        msk_jobs_start(jobs, key, run_job, g_memdup2(&subject, sizeof subject), free_subject);
+    }
+}
+
+void
+msk_watch_instances(MskJobs *jobs, const MskHostOverview *overview)
+{
+    GHashTableIter iter;
+    void *value = NULL;
+
+    g_hash_table_iter_init(&iter, overview->down);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        const MskDownCount *host = value;
+        unsigned n_waiting = host->counts[MSK_DOWN_WAITING];
+
+        if (n_waiting > 0) {
+            start_job(jobs, overview, host->host_uuid, false);
+        }
+        if (n_waiting + host->counts[MSK_DOWN_HOST_STOPPING] +
+                host->counts[MSK_DOWN_STORAGE_FAILED] >
+            0) {
+            start_job(jobs, overview, host->host_uuid, true);
+        }
+    }
+}
+
+bool
+msk_begin_instance_attempt(MskRecordChange *change, void *context)
+{
+    const MskInstanceRecord *record = change->instance;
+    MskHostSettings settings = msk_records_settings(context, change->host);
+    const MskInstanceFacts facts = {
+        .record = record, .host = change->host, .settings = &settings, .now = change->now};
+
+    if (record->state != MSK_DOWN_RECOVERING ||
+        msk_instance_next_step(&facts).action != MSK_INSTANCE_RECOVER) {
+        return false;
+    }
+    change->receipt =
+        (MskReceipt){"VM", msk_need_payload(record->need, record->uuid), record->failed_at};
+    return true;
+}

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/instance/next_step.h"
+
+#include "engine/core/wishes.h"
+
+#define NOT_MARKED "it is not marked, and [host_failure] evacuate_all_instances is false"
+
+static MskInstanceStep
+step(MskInstanceAction action, const char *reason)
+{
+    return (MskInstanceStep){action, reason};
+}
+
+/* ---- whether it is still wanted ---------------------------------------------------------- */
+
+/* An instance can crash during its migration or evacuation, and then is down on its new host. */
+static MskInstanceStep
+step_when_gone(const MskInstanceRecord *record)
+{
+    if (record->need != MSK_NEED_RESTART_AFTER_CRASH || record->state != MSK_DOWN_WAITING ||
+        msk_attempts_are_over(&record->attempts)) {
+        return step(MSK_INSTANCE_CLOSE, NULL);
+    }
+    return step(record->has_left ? MSK_INSTANCE_WAIT : MSK_INSTANCE_FOLLOW, NULL);
+}
+
+/* Returns: WAIT if what the backend says changes nothing. */
+static MskInstanceStep
+step_by_whereabouts(const MskInstanceFacts *facts)
+{
+    const MskInstanceRecord *record = facts->record;
+    bool is_of_host = record->need >= MSK_NEED_START_AFTER_BOOT;
+    bool is_by_options =
+        record->state == MSK_DOWN_WAITING && record->need == MSK_NEED_START_AFTER_BOOT;
+
+    switch (facts->where) {
+    case MSK_WHERE_NOT_ASKED:
+        break;
+    case MSK_WHERE_GONE:
+        return step_when_gone(record);
+    case MSK_WHERE_RUNS:
+        return step(MSK_INSTANCE_CLOSE, NULL);
+    case MSK_WHERE_NOT_MARKED:
+    case MSK_WHERE_UNLISTED:
+        if (is_of_host) { /* a crash or a storage outage concerns unlisted instances too */
+            bool is_told = is_by_options && facts->where == MSK_WHERE_NOT_MARKED &&
+                           !facts->settings->evacuate_all_instances;
+
+            return step(MSK_INSTANCE_CLOSE, is_told ? NOT_MARKED : NULL);
+        }
+        break;
+    case MSK_WHERE_LISTED:
+        if (is_by_options && !facts->instance->is_marked &&
+            !facts->settings->evacuate_all_instances) {
+            return step(MSK_INSTANCE_CLOSE, NOT_MARKED);
+        }
+        break;
+    }
+    return step(MSK_INSTANCE_WAIT, NULL);
+}
+
+/* ---- the states -------------------------------------------------------------------------- */
+
+static MskInstanceStep
+step_host_stopping(const MskInstanceFacts *facts)
+{
+    /* The host has not shut down after all, or has come back without its monitor. */
+    bool is_forgotten = msk_host_record_is_at_rest(facts->host) && !facts->host->wish.maintenance &&
+                        msk_age_us(facts->record->since, facts->now) > facts->expiry_age_us;
+
+    return step(is_forgotten ? MSK_INSTANCE_CLOSE : MSK_INSTANCE_WAIT, NULL);
+}
+
+static MskInstanceStep
+step_waiting(const MskInstanceFacts *facts)
+{
+    const MskInstanceRecord *record = facts->record;
+    bool is_of_host = record->need >= MSK_NEED_START_AFTER_BOOT;
+    const MskRulingFacts act = {.purpose = msk_purpose_of_need(record->need),
+                                .settings = facts->settings,
+                                .host = facts->host};
+    MskRuling ruling = record->has_left ? (MskRuling){.kind = MSK_ALLOWED} : msk_rule(&act);
+
+    if (ruling.kind != MSK_ALLOWED) {
+        /* The reason that its evacuation has left says more. */
+        bool is_explained = facts->host->state == MSK_HOST_EVACUATING && record->reason != NULL &&
+                            !facts->host->wish.maintenance;
+
+        return step(MSK_INSTANCE_WAIT, is_explained ? NULL : ruling.reason);
+    }
+    if (record->need == MSK_NEED_START_AFTER_BOOT && !facts->settings->restart_after_boot) {
+        return step(MSK_INSTANCE_CLOSE, "[host_failure] restart_after_boot is false");
+    }
+    if (is_of_host && facts->host->has_open_moves && !facts->host->wish.is_cancelled &&
+        facts->instance != NULL && facts->instance->is_leaving) {
+        return step(MSK_INSTANCE_WAIT, "Nova has not ended its evacuation");
+    }
+    if (!msk_attempts_are_due(&record->attempts, facts->now)) {
+        return step(MSK_INSTANCE_WAIT, NULL);
+    }
+    if (!is_of_host && (record->attempts.n_failed > 0 || record->has_left)) {
+        return step(MSK_INSTANCE_TAKE_TURN, NULL);
+    }
+    if (is_of_host && facts->host_answer != MSK_HOST_ANSWERS) {
+        return facts->host_answer == MSK_HOST_NOT_ASKED
+                   ? step(MSK_INSTANCE_NEEDS_SIGN, NULL)
+                   : step(MSK_INSTANCE_WAIT, "its host has booted, and its nova-compute or libvirt "
+                                             "daemon has not answered since");
+    }
+    if (facts->where == MSK_WHERE_NOT_ASKED) {
+        return step(MSK_INSTANCE_NEEDS_LIST, NULL);
+    }
+    return step(record->need == MSK_NEED_RESUME ? MSK_INSTANCE_TAKE_TURN : MSK_INSTANCE_QUEUE,
+                NULL);
+}
+
+MskInstanceStep
+msk_instance_next_step(const MskInstanceFacts *facts)
+{
+    const MskInstanceRecord *record = facts->record;
+
+    if (record->state == MSK_AT_REST) {
+        return step(MSK_INSTANCE_REST, NULL);
+    }
+    if (record->state == MSK_DOWN_RECOVERING) {
+        return step(record->attempts.is_claimed ? MSK_INSTANCE_WAIT : MSK_INSTANCE_RECOVER, NULL);
+    }
+    MskInstanceStep next = step_by_whereabouts(facts);
+
+    if (next.action != MSK_INSTANCE_WAIT || record->state == MSK_DOWN_STORAGE_FAILED) {
+        return next;
+    }
+    return record->state == MSK_DOWN_HOST_STOPPING ? step_host_stopping(facts)
+                                                   : step_waiting(facts);
+}

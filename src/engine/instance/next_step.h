@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * next_step: what happens next to an instance, and so whether it will be started. Pure.
+ *
+ * The engine asks this for every record that is not at rest. Once an instance has its turn,
+ * restart_decision.h has the last word: it checks with Nova or libvirt that the instance is still
+ * down, and that its owner still wants it to run.
+ */
+
+#include "engine/core/engine_settings.h"
+#include "engine/plan/planner.h"
+#include "store/records/host_record.h"
+#include "store/records/instance_record.h"
+
+/* What the backend says of the instance. */
+typedef enum {
+    MSK_WHERE_NOT_ASKED,
+    MSK_WHERE_LISTED,     /* on its host, with MskInstanceFacts.instance */
+    MSK_WHERE_RUNS,       /* the same, and its hypervisor says that it runs */
+    MSK_WHERE_NOT_MARKED, /* on its host, which lists only marked ones */
+    MSK_WHERE_UNLISTED,   /* not in the list for another reason */
+    MSK_WHERE_GONE,       /* it was moved or deleted */
+} MskWhereabouts;
+
+typedef enum { MSK_HOST_NOT_ASKED, MSK_HOST_SILENT, MSK_HOST_ANSWERS } MskHostAnswer;
+
+typedef struct {
+    const MskInstanceRecord *record;
+    const MskHostRecord *host;
+    const MskHostSettings *settings;
+    int64_t expiry_age_us;
+    MskRecordTime now;
+
+    MskWhereabouts where;
+    const MskInstance *instance; /* (nullable) */
+    MskHostAnswer host_answer;   /* since the instance began to wait */
+} MskInstanceFacts;
+
+typedef enum {
+    MSK_INSTANCE_REST,
+    MSK_INSTANCE_WAIT,       /* with a reason, or for the one that the record has */
+    MSK_INSTANCE_NEEDS_LIST, /* ask again with the whereabouts */
+    MSK_INSTANCE_NEEDS_SIGN, /* ask again with the host's answer */
+    MSK_INSTANCE_CLOSE,      /* with a reason if it stays down */
+    MSK_INSTANCE_FOLLOW,     /* note that it has left its host; it is recovered where it is */
+    MSK_INSTANCE_QUEUE,      /* it gets its turn by priority, among those of its host */
+    MSK_INSTANCE_TAKE_TURN,  /* at once */
+    MSK_INSTANCE_RECOVER,    /* an attempt of instance_work.h */
+} MskInstanceAction;
+
+typedef struct {
+    MskInstanceAction action;
+    const char *reason; /* (static) (nullable) */
+} MskInstanceStep;
+
+MskInstanceStep msk_instance_next_step(const MskInstanceFacts *facts);

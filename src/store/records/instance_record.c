@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/records/instance_record.h"
+
+/* An instance that fails sooner than this after each restart is in a crash loop. */
+#define CRASH_LOOP_US (INT64_C(60) * G_USEC_PER_SEC)
+
+static const struct {
+    MskDownState state;
+    MskDownNeed need;
+    bool ends_outage; /* otherwise an instance whose storage has failed stays in that state */
+    bool is_death;    /* of its QEMU process */
+} notices[] = {
+    [MSK_NOTICE_CRASHED] = {MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_CRASH, false, true},
+    [MSK_NOTICE_PANICKED] = {MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_CRASH, false, false},
+    [MSK_NOTICE_HANGS] = {MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_HANG, false, false},
+    [MSK_NOTICE_HOST_STOPPING] = {MSK_DOWN_HOST_STOPPING, MSK_NEED_START_AFTER_BOOT, false, false},
+    [MSK_NOTICE_HOST_BOOTED] = {MSK_DOWN_WAITING, MSK_NEED_START_AFTER_BOOT, false, true},
+    [MSK_NOTICE_AUTOSTART_DUE] = {MSK_DOWN_WAITING, MSK_NEED_AUTOSTART, false, false},
+    [MSK_NOTICE_LEFT_BEHIND] = {MSK_DOWN_WAITING, MSK_NEED_START_AFTER_BOOT, false, false},
+    [MSK_NOTICE_STORAGE_FAILED] = {MSK_DOWN_STORAGE_FAILED, MSK_NEED_RESUME, false, false},
+    [MSK_NOTICE_STORAGE_RESTORED] = {MSK_DOWN_WAITING, MSK_NEED_RESUME, true, false},
+    [MSK_NOTICE_HAD_IO_ERRORS] = {MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_ERRORS, true, false},
+};
+
+MskInstanceRecord *
+msk_instance_record_new(const char *host_uuid, const char *uuid)
+{
+    MskInstanceRecord *self = g_new0(MskInstanceRecord, 1);
+
+    self->uuid = g_strdup(uuid);
+    self->host_uuid = g_strdup(host_uuid);
+    self->state = MSK_AT_REST;
+    return self;
+}
+
+MskInstanceRecord *
+msk_instance_record_copy(const MskInstanceRecord *self)
+{
+    MskInstanceRecord *copy = g_memdup2(self, sizeof *self);
+
+    copy->uuid = g_strdup(self->uuid);
+    copy->host_uuid = g_strdup(self->host_uuid);
+    copy->reason = g_strdup(self->reason);
+    copy->notification_uuid = g_strdup(self->notification_uuid);
+    return copy;
+}
+
+void
+msk_instance_record_free(MskInstanceRecord *self)
+{
+    if (self != NULL) {
+        g_free(self->uuid);
+        g_free(self->host_uuid);
+        g_free(self->reason);
+        g_free(self->notification_uuid);
+        g_free(self);
+    }
+}
+
+void
+msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const char *reason,
+                          MskRecordTime now)
+{
+    g_autofree char *before = self->reason;
+
+    self->state = state;
+    self->since = now;
+    self->reason = g_strdup(reason);
+    if (state == MSK_AT_REST) {
+        g_clear_pointer(&self->notification_uuid, g_free);
+        self->attempts = (MskAttempts){0};
+        self->restart = (MskInstanceState){0};
+    }
+}
+
+/* What was needed before is still needed, unless a recovery has taken care of it since. A guest
+ * that hangs has been started since it crashed. */
+static bool
+keeps_need(const MskInstanceRecord *self, MskDownNeed need)
+{
+    return self->state != MSK_AT_REST && self->need > need &&
+           (need == MSK_NEED_RESUME ||
+            (self->state != MSK_DOWN_RECOVERING && self->need >= MSK_NEED_RESTART_AFTER_ERRORS));
+}
+
+static void
+note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecordTime now)
+{
+    bool is_of_host = notices[notice->kind].need >= MSK_NEED_START_AFTER_BOOT;
+
+    /* Python monitors post each event by itself, so a stop can overtake the failure before it. */
+    if (is_of_host || notice->generated_at.wall_us >= self->stopped_at.wall_us) {
+        self->stopped_at = (MskWallTime){0};
+    }
+    if (msk_age_us(self->started_at, now) > CRASH_LOOP_US) {
+        self->n_restarts = 0;
+    }
+    self->reported_at = now;
+    self->failed_at = notice->generated_at;
+    self->clocks_agree = notice->clocks_agree;
+    self->is_superseded = !is_of_host && (msk_is_later(self->started_at, notice->happened_at) ||
+                                          self->stopped_at.wall_us != 0);
+    self->has_left = false;
+    self->restart.phase = MSK_PHASE_STOP;
+}
+
+void
+msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notice,
+                         MskRecordTime now)
+{
+    MskDownState state = notices[notice->kind].state;
+    MskDownNeed need = notices[notice->kind].need;
+    bool is_outage = self->state == MSK_DOWN_STORAGE_FAILED;
+
+    if (notice->kind == MSK_NOTICE_STOPPED) {
+        self->stopped_at = notice->generated_at;
+        self->is_superseded = true;
+        self->since = self->state == MSK_AT_REST ? now : self->since;
+        return;
+    }
+    /* A guest without its disks does not answer, and goes on when they are back. */
+    if (notice->kind == MSK_NOTICE_NONE || (notice->kind == MSK_NOTICE_HANGS && is_outage)) {
+        return;
+    }
+    if (notices[notice->kind].is_death) {
+        self->died_at = notice->received_at;
+    }
+    if (need != MSK_NEED_RESUME || self->state == MSK_AT_REST) {
+        note_failure(self, notice, now);
+    }
+    self->need = keeps_need(self, need) ? self->need : need;
+    if (is_outage && !notices[notice->kind].ends_outage) {
+        return;
+    }
+    /* The attempt that is under way finds out at its end whether it has answered this too. */
+    if (self->state == MSK_DOWN_RECOVERING && state == MSK_DOWN_WAITING &&
+        notice->notification_uuid == NULL) {
+        return;
+    }
+    msk_attempts_begin_anew(&self->attempts);
+    if (notice->notification_uuid != NULL && !is_outage) {
+        state = MSK_DOWN_RECOVERING;
+        g_free(self->notification_uuid);
+        self->notification_uuid = g_strdup(notice->notification_uuid);
+        self->attempts.is_claimed = true;
+    }
+    msk_instance_record_enter(self, state, NULL, now);
+}
+
+const char *
+msk_down_state_name(MskDownState state)
+{
+    static const char *const names[] = {
+        [MSK_DOWN_HOST_STOPPING] = "host_stopping",
+        [MSK_DOWN_STORAGE_FAILED] = "storage_failed",
+        [MSK_DOWN_WAITING] = "waiting",
+        [MSK_DOWN_RECOVERING] = "recovering",
+        [MSK_AT_REST] = "at_rest",
+    };
+
+    return names[state];
+}
+
+const char *
+msk_down_describe(const MskInstanceRecord *self)
+{
+    static const char *const texts[] = {
+        [MSK_DOWN_HOST_STOPPING] = "its host is shutting down; it is started when the host is back",
+        [MSK_DOWN_STORAGE_FAILED] = ("its storage has failed; it is resumed or restarted when the "
+                                     "storage works again"),
+        [MSK_DOWN_WAITING] = "it waits for its turn",
+        [MSK_DOWN_RECOVERING] = "it is being recovered",
+        [MSK_AT_REST] = "it needs no recovery",
+    };
+
+    return self->reason != NULL ? self->reason : texts[self->state];
+}
+
+const MskInstanceRecord *
+msk_down_find(const GPtrArray *rows, const char *uuid)
+{
+    for (unsigned i = 0; i < rows->len; i++) {
+        const MskInstanceRecord *row = g_ptr_array_index(rows, i);
+
+        if (g_ascii_strcasecmp(row->uuid, uuid) == 0) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
+bool
+msk_down_was_lost_with_host(const MskInstanceRecord *self)
+{
+    return self != NULL && self->state != MSK_AT_REST && self->need >= MSK_NEED_START_AFTER_BOOT;
+}

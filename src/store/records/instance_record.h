@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * instance_record: what is known of an instance on a host, and how a monitor's notice changes that.
+ * engine/instance/next_step.c says what follows from it.
+ *
+ *   host_stopping ── the host has booted ─▶ waiting ── its turn ─▶ recovering ─▶ at rest
+ *   storage_failed ─ the storage works ───▶    ▲                      │
+ *                                              └── a failed attempt ──┘
+ *
+ * A record that is not at rest ends only when the instance runs, when its owner has stopped or
+ * deleted it, or when the operator does not want it back. One at rest remembers the last stop and
+ * start for a day, for notifications that come late.
+ *
+ * Plain data; the owner of the struct owns its strings.
+ */
+
+#include "store/records/attempts.h"
+
+#include <glib.h>
+
+typedef enum {
+    MSK_DOWN_HOST_STOPPING, /* it ran when its host began to shut down */
+    MSK_DOWN_STORAGE_FAILED,
+    MSK_DOWN_WAITING,    /* for its host, for the operator, for its turn or for its next attempt */
+    MSK_DOWN_RECOVERING, /* it has its turn */
+    MSK_N_DOWN_STATES,   /* the number of states above */
+    MSK_AT_REST = MSK_N_DOWN_STATES,
+} MskDownState;
+
+/* What will bring it back. A later one includes those before it. */
+typedef enum {
+    MSK_NEED_RESUME,
+    MSK_NEED_RESTART_AFTER_HANG,
+    MSK_NEED_RESTART_AFTER_CRASH,
+    MSK_NEED_RESTART_AFTER_ERRORS,
+    MSK_NEED_START_AFTER_BOOT,
+    MSK_NEED_AUTOSTART, /* the same, in place of libvirt's autostart: no option turns it off */
+} MskDownNeed;
+
+typedef enum {
+    MSK_PHASE_STOP,
+    MSK_PHASE_START,
+    MSK_PHASE_CONFIRM,
+    MSK_PHASE_ENDED, /* never stored */
+} MskInstancePhase;
+
+/* Neither Nova nor libvirt can tell the engine's stop from an operator's. */
+typedef enum {
+    MSK_OWN_STOP_NONE,
+    MSK_OWN_STOP_REQUESTED,
+    MSK_OWN_STOP_UNANSWERED, /* it may take effect late, even after the next start */
+} MskOwnStop;
+
+/* What a restart stores before each request, for a later attempt and for an engine that takes over.
+ */
+typedef struct {
+    MskInstancePhase phase;
+    MskOwnStop own_stop;
+} MskInstanceState;
+
+typedef struct {
+    char *uuid;
+    char *host_uuid;
+    int64_t ahead_us; /* for msk_to_wall() */
+
+    MskDownState state;
+    MskDownNeed need;
+    MskRecordTime since; /* in this state */
+    char *reason;        /* (nullable) why it still waits, for people */
+
+    /* What was seen of it. */
+    MskRecordTime reported_at; /* when its last failure was noted */
+    MskWallTime failed_at;     /* that failure by its monitor's clock, for Nova's action log */
+    bool clocks_agree;         /* those of monitor, database and engine did then */
+    bool is_superseded;        /* the QEMU process of that failure has ended, or was replaced */
+    bool has_left;             /* it is no longer on this host */
+    MskWallTime stopped_at;    /* an orderly stop since that failure and since the last start */
+    MskWallTime died_at;       /* when the death of its QEMU process was last reported */
+
+    /* What was done for it. */
+    MskAttempts attempts;
+    char *notification_uuid; /* (nullable) the receipt of its recovery */
+    MskInstanceState restart;
+    MskRecordTime turn_at;    /* when it last got its turn after a wait */
+    MskRecordTime started_at; /* when the engine last requested its start */
+    unsigned n_restarts;      /* in a row, each soon followed by the next failure */
+} MskInstanceRecord;
+
+/* What a monitor or the engine has seen. The table in instance_record.c says what follows. */
+typedef enum {
+    MSK_NOTICE_NONE,
+    MSK_NOTICE_STOPPED, /* in good order, by its guest or by a request */
+    MSK_NOTICE_CRASHED,
+    MSK_NOTICE_PANICKED, /* its guest has; the QEMU process may still be there */
+    MSK_NOTICE_HANGS,
+    MSK_NOTICE_HOST_STOPPING,
+    MSK_NOTICE_HOST_BOOTED,
+    MSK_NOTICE_AUTOSTART_DUE,
+    MSK_NOTICE_LEFT_BEHIND, /* by the evacuation of its host */
+    MSK_NOTICE_STORAGE_FAILED,
+    MSK_NOTICE_STORAGE_RESTORED,
+    MSK_NOTICE_HAD_IO_ERRORS, /* and its storage works again */
+} MskDownNotice;
+
+typedef struct {
+    MskDownNotice kind;
+    MskRecordTime happened_at;
+    MskWallTime generated_at; /* the same by the monitor's clock */
+    MskWallTime received_at;
+    bool clocks_agree;
+    /* (nullable) A notification that asks for a recovery. The instance gets its turn at once. */
+    const char *notification_uuid;
+} MskInstanceNotice;
+
+/** msk_instance_record_new: Returns: one at rest, of an instance of which nothing is known. */
+MskInstanceRecord *msk_instance_record_new(const char *host_uuid, const char *uuid);
+MskInstanceRecord *msk_instance_record_copy(const MskInstanceRecord *self);
+void msk_instance_record_free(MskInstanceRecord *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskInstanceRecord, msk_instance_record_free)
+
+/** msk_instance_record_note: Pure. Notices must come in the order in which they were posted. */
+void msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notice,
+                              MskRecordTime now);
+
+/** msk_instance_record_enter: @reason: (nullable). A record that comes to rest forgets its
+ *  attempts. */
+void msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const char *reason,
+                               MskRecordTime now);
+
+/** msk_down_state_name: Returns: (static) as stored, and as operators and metrics see it. */
+const char *msk_down_state_name(MskDownState state);
+
+/** msk_down_describe: Returns: (static, or owned by @self) why it is down, for people. */
+const char *msk_down_describe(const MskInstanceRecord *self);
+
+/** msk_down_find: @rows: (element-type MskInstanceRecord) Returns: (nullable) */
+const MskInstanceRecord *msk_down_find(const GPtrArray *rows, const char *uuid);
+
+/** msk_down_was_lost_with_host: whether it ran until its host shut down or crashed, whatever Nova
+ *  or libvirt say of it now. @self: (nullable) */
+bool msk_down_was_lost_with_host(const MskInstanceRecord *self);

@@ -1,0 +1,313 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/records/record_change.h"
+
+#include "store/records/claim_rows.h"
+#include "store/records/record_rows.h"
+
+bool
+msk_rows_are_equal(const MskDbValue *one, const MskDbValue *other, size_t n_values)
+{
+    for (size_t i = 0; i < n_values; i++) {
+        if (one[i].number != other[i].number || g_strcmp0(one[i].text, other[i].text) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void
+msk_record_changed_clear(MskRecordChanged *self)
+{
+    msk_host_record_free(self->host);
+    msk_instance_record_free(self->instance);
+    g_clear_pointer(&self->events, g_ptr_array_unref);
+    msk_claim_free(self->claim);
+    *self = (MskRecordChanged){0};
+}
+
+void
+msk_record_change_add_event(MskRecordChange *self, MskEventKind kind, const char *const *details)
+{
+    g_ptr_array_add(self->events, msk_event_new(kind, details));
+}
+
+static void
+add_state_event(MskRecordChange *self, MskHostState before)
+{
+    MskHostState state = msk_host_record_shown_state(self->host);
+
+    if (state != before) {
+        msk_record_change_add_event(
+            self, (MskEventKind) (MSK_EVENT_HOST_IN_SERVICE + state),
+            MSK_DETAILS("from", msk_host_state_name(before), "cause", self->host->cause));
+    }
+}
+
+void
+msk_record_change_enter(MskRecordChange *self, MskHostState state, const char *cause)
+{
+    MskHostState before = msk_host_record_shown_state(self->host);
+
+    msk_host_record_enter(self->host, state, cause, self->now);
+    add_state_event(self, before);
+}
+
+void
+msk_record_change_set_maintenance(MskRecordChange *self, bool on_maintenance, const char *cause)
+{
+    MskHostState before = msk_host_record_shown_state(self->host);
+
+    msk_host_record_set_maintenance(self->host, on_maintenance, self->now);
+    if (cause != NULL) {
+        g_free(self->host->cause);
+        self->host->cause = g_strdup(cause);
+    }
+    add_state_event(self, before);
+}
+
+/* ---- writing ----------------------------------------------------------------------------- */
+
+static bool
+write_events(MskDb *db, const MskRecordChange *change, GError **error)
+{
+    for (unsigned i = 0; i < change->events->len; i++) {
+        MskEvent *event = g_ptr_array_index(change->events, i);
+        bool is_of_instance = msk_event_get(event, "instance") != NULL;
+
+        event->at_us = change->wall.wall_us;
+        event->host_uuid = g_strdup(change->host->host->uuid);
+        event->notification_uuid =
+            is_of_instance ? NULL : g_strdup(change->host->notification_uuid);
+        msk_event_set(event, "host", change->host->host->name);
+        msk_event_set(event, "user", change->user);
+        if (!msk_store_write_event(db, event, error)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool
+write_host_row(MskDb *db, const MskHost *host, GError **error)
+{
+    g_autofree char *now = msk_store_now_text(db, error);
+
+    return now != NULL &&
+           msk_db_run(db,
+                      "UPDATE hosts SET updated_at = ?, on_maintenance = ?, reserved = ? WHERE "
+                      "id = ?",
+                      MSK_DB_ARGS(MSK_DB_T(now), MSK_DB_I(host->on_maintenance),
+                                  MSK_DB_I(host->reserved), MSK_DB_I(host->meta.id)),
+                      NULL, error);
+}
+
+bool
+msk_store_offer_target(MskDb *db, GError **error)
+{
+    return msk_db_run(db,
+                      "UPDATE masakari_c_host_states SET next_attempt_at = 0 WHERE state = "
+                      "'evacuating' AND next_attempt_at > 0 AND next_attempt_at < ?",
+                      MSK_DB_ARGS(MSK_DB_I(MSK_NEVER_AGAIN.us)), NULL, error);
+}
+
+/* A host that is back in service can take instances that wait for room. Its own receipt gets no
+ * further attempt, and in the status error it would keep its segment from being changed. */
+static bool
+follow_return(MskDb *db, const MskHostRecord *before, const MskHostRecord *host, GError **error)
+{
+    return msk_host_record_shown_state(host) != MSK_HOST_IN_SERVICE ||
+           (msk_host_record_shown_state(before) == MSK_HOST_IN_SERVICE && !host->is_outdated) ||
+           (msk_store_offer_target(db, error) &&
+            (host->notification_uuid == NULL ||
+             msk_claim_end_error(db, host->notification_uuid, error)));
+}
+
+static bool
+begin_attempt(MskDb *db, const MskClaimRef *ref, MskRecordChange *change, MskClaim **ret,
+              GError **error)
+{
+    MskInstanceRecord *instance = change->instance;
+    MskAttempts *attempts = instance != NULL ? &instance->attempts : &change->host->attempts;
+    char **uuid =
+        instance != NULL ? &instance->notification_uuid : &change->host->notification_uuid;
+
+    *ret = msk_store_claim_receipt(db, ref->engine_uuid, change->host->host,
+                                   attempts->n_failed > 0 ? *uuid : NULL, &change->receipt, error);
+    if (*ret == NULL) {
+        return false;
+    }
+    g_free(*uuid);
+    *uuid = g_strdup((*ret)->notification->uuid);
+    attempts->is_claimed = true;
+    return true;
+}
+
+/* ---- the transaction --------------------------------------------------------------------- */
+
+/* What is only read. */
+typedef struct {
+    MskHostRecord *place;
+    MskInstanceRecord *instance_there;
+    GPtrArray *pauses;
+    MskHostRecord *host_before;
+    MskInstanceRecord *instance_before;
+} Surroundings;
+
+static void
+clear_surroundings(Surroundings *self)
+{
+    msk_host_record_free(self->place);
+    msk_instance_record_free(self->instance_there);
+    g_clear_pointer(&self->pauses, g_ptr_array_unref);
+    msk_host_record_free(self->host_before);
+    msk_instance_record_free(self->instance_before);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Surroundings, clear_surroundings)
+
+static bool
+read_scope(MskDb *db, const MskRecordScope *scope, MskWallTime wall, MskRecordChanged *records,
+           Surroundings *around, GError **error)
+{
+    const char *uuid = scope->instance_uuid;
+
+    around->host_before = msk_host_record_copy(records->host);
+    if (uuid != NULL) {
+        records->instance = msk_store_read_instance_record(db, scope->host_uuid, uuid, error);
+        if (records->instance == NULL) {
+            return false;
+        }
+        around->instance_before = msk_instance_record_copy(records->instance);
+    }
+    if (scope->place != NULL && msk_store_read_host_record_by_name(db, scope->place, &around->place,
+                                                                   error) == MSK_STORE_FAILED) {
+        return false;
+    }
+    if (around->place != NULL && uuid != NULL &&
+        (around->instance_there =
+             msk_store_read_instance_record(db, around->place->host->uuid, uuid, error)) == NULL) {
+        return false;
+    }
+    return !scope->with_pauses ||
+           (around->pauses = msk_store_read_pauses(db, wall.wall_us, error)) != NULL;
+}
+
+MskStoreResult
+msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *ref,
+                         const MskRecordScope *scope, MskRecordChanger changer, void *data,
+                         MskRecordChanged *ret, GError **error)
+{
+    g_auto(Surroundings) around = {0};
+
+    msk_record_changed_clear(ret);
+    MskStoreResult result = msk_store_read_host_record(db, scope->host_uuid, &ret->host, error);
+
+    if (result != MSK_STORE_DONE || !read_scope(db, scope, clock->wall, ret, &around, error)) {
+        return result != MSK_STORE_DONE ? result : MSK_STORE_FAILED;
+    }
+    ret->events = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free);
+    ret->now = clock->now = msk_time_add(clock->now, 1);
+    MskRecordChange change = {.host = ret->host,
+                              .instance = ret->instance,
+                              .now = clock->now,
+                              .wall = clock->wall,
+                              .place = around.place,
+                              .instance_there = around.instance_there,
+                              .pauses = around.pauses,
+                              .events = ret->events};
+    bool is_changed = changer(&change, data);
+    g_autofree char *payload = change.receipt.payload;
+
+    if (!is_changed || scope->is_read_only) {
+        return is_changed ? MSK_STORE_DONE : MSK_STORE_IN_USE;
+    }
+    const MskHost *host = ret->host->host;
+
+    ret->is_visible = host->on_maintenance != around.host_before->host->on_maintenance ||
+                      host->reserved != around.host_before->host->reserved;
+    bool done =
+        (payload == NULL || begin_attempt(db, ref, &change, &ret->claim, error)) &&
+        msk_store_write_host_record(db, around.host_before, ret->host, error) &&
+        (!ret->is_visible || write_host_row(db, host, error)) &&
+        (ret->instance == NULL ||
+         msk_store_write_instance_record(db, around.instance_before, ret->instance, error)) &&
+        (change.move == NULL ||
+         msk_store_write_move(db, ref->notification_uuid, host->name, change.move, error)) &&
+        follow_return(db, around.host_before, ret->host, error) && write_events(db, &change, error);
+
+    return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+typedef struct {
+    const MskClaimRef *ref;
+    const MskRecordScope *scope;
+    MskRecordChanger changer;
+    void *data;
+    MskRecordChanged result;
+} Change;
+
+static MskStoreResult
+change_work(MskDb *db, void *data, GError **error)
+{
+    Change *self = data;
+    MskRecordClock clock;
+    uint64_t n_writes = db->n_writes;
+    MskStoreResult result = self->scope->is_read_only ? msk_store_peek_claim(db, self->ref, error)
+                                                      : msk_store_check_claim(db, self->ref, error);
+
+    if (result != MSK_STORE_DONE || !msk_record_clock_read(db, &clock, error)) {
+        return result != MSK_STORE_DONE ? result : MSK_STORE_FAILED;
+    }
+    result = msk_store_change_records(db, &clock, self->ref, self->scope, self->changer, self->data,
+                                      &self->result, error);
+    return result != MSK_STORE_DONE || db->n_writes == n_writes ||
+                   msk_record_clock_save(db, &clock, error)
+               ? result
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_record_change(MskStore *self, const MskClaimRef *ref, const MskRecordScope *scope,
+                        MskRecordChanger changer, void *data, MskRecordChanged *ret, GError **error)
+{
+    Change change = {.ref = ref, .scope = scope, .changer = changer, .data = data};
+    MskStoreResult result = scope->is_read_only
+                                ? msk_store_read(self, change_work, &change, error)
+                                : msk_store_write(self, change_work, &change, error);
+
+    if (result == MSK_STORE_DONE || result == MSK_STORE_IN_USE) {
+        *ret = change.result;
+    } else {
+        msk_record_changed_clear(&change.result);
+    }
+    return result;
+}
+
+/* ---- the operator's maintenance ---------------------------------------------------------- */
+
+static bool
+set_maintenance(MskRecordChange *change, void *data)
+{
+    MskHostRecord *record = change->host;
+    bool on_maintenance = *(const bool *) data;
+    bool has_work = msk_host_state_is_failed(record->state) && record->state != MSK_HOST_DOWN &&
+                    !record->wish.is_cancelled && !msk_attempts_are_over(&record->attempts);
+
+    /* A form sends all fields again. That must not end a recovery that has instances to move. */
+    if (on_maintenance == record->host->on_maintenance &&
+        (!on_maintenance || record->wish.maintenance || has_work)) {
+        return false;
+    }
+    msk_record_change_set_maintenance(change, on_maintenance, NULL);
+    return true;
+}
+
+bool
+msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance, GError **error)
+{
+    const MskRecordScope scope = {.host_uuid = host_uuid};
+    Change change = {.scope = &scope, .changer = set_maintenance, .data = &on_maintenance};
+    MskStoreResult result = change_work(db, &change, error);
+
+    msk_record_changed_clear(&change.result);
+    return result != MSK_STORE_FAILED;
+}
