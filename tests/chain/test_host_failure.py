@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Everything at once, with nothing posted by hand: a host loses power, Corosync misses it,
 Pacemaker fences it, the host monitor reports it, Nova evacuates, and the guest goes on counting."""
+import contextlib
 import copy
+import time
 
 import pytest
 
@@ -9,6 +11,9 @@ from kit.chain import LIMIT_S
 from kit.chain_instance import RUNNING, Instance
 from kit.host import wait_until
 from kit.services import Services
+
+CONCURRENT_EVACUATIONS = 4  # two for each host that can take instances
+STILL_OFF_CHECK_S = 25  # the engine checks every 20 s that a host is still off
 
 
 def test_a_guest_goes_on_counting_on_another_host_after_a_power_cut(chain):
@@ -40,6 +45,78 @@ def test_a_guest_goes_on_counting_on_another_host_after_a_power_cut(chain):
         # The host that returns still has the domain's definition, and must not disturb the guest.
         instance.settle(RUNNING, quiet_s=3)
         assert instance.disk.writer() == writer
+
+
+def n_evacuations(chain, instances):
+    return sum(len(chain.nova.evacuations(each.id, "cmp3")) for each in instances)
+
+
+@pytest.mark.full
+def test_a_host_is_disabled_during_its_evacuation_returns_and_dies_again(chain):
+    note = "bad memory, ticket 1234"
+    with contextlib.ExitStack() as stack:
+        instances = [stack.enter_context(Instance(chain, f"twice-{i}", "cmp3"))
+                     for i in range(CONCURRENT_EVACUATIONS + 1)]
+        writers = {each: each.disk.writer() for each in instances}
+        try:
+            # The targets hang, so that the last instance has to wait for its turn.
+            with (chain.hosts["cmp1"].frozen("nova-compute"),
+                  chain.hosts["cmp2"].frozen("nova-compute")):
+                chain.power_cut("cmp3")
+                wait_until(lambda: n_evacuations(chain, instances), LIMIT_S, "an evacuation", 0.5)
+                chain.nova.call("PUT", f"/os-services/{chain.nova.services()['cmp3']['id']}",
+                                {"status": "disabled", "disabled_reason": note})
+                time.sleep(STILL_OFF_CHECK_S)
+                assert n_evacuations(chain, instances) < len(instances)
+            assert "cmp3" not in [each.wait_restarted(writers[each]) for each in instances]
+            chain.wait_state("cmp3", "down")
+            assert n_evacuations(chain, instances) == len(instances)
+            assert chain.nova.services()["cmp3"]["disabled_reason"] == note
+            writers = {each: each.disk.writer() for each in instances}
+
+            chain.boot_host("cmp3")
+            chain.wait_state("cmp3", "returning")
+            assert note in chain.masakari.manage("host", "return", "cmp3").stdout
+            chain.wait_in_service("cmp3")
+            moved, *others = instances
+            moved.request("os-migrateLive", {"host": "cmp3", "block_migration": "auto"},
+                          as_admin=True)
+            moved.wait_record("on cmp3", lambda now: now.host == "cmp3")
+            moved.wait_running()
+
+            chain.power_cut("cmp3")
+            assert moved.wait_restarted(writers[moved]) != "cmp3"
+            chain.wait_state("cmp3", "down")
+        finally:
+            if not chain.cluster.is_on("cmp3"):
+                chain.boot_host("cmp3")
+            chain.take_back("cmp3")
+        for each in instances:
+            each.settle(RUNNING, quiet_s=3)
+        assert [each.disk.writer() for each in others] == [writers[each] for each in others]
+
+
+@pytest.mark.full
+def test_an_evacuation_is_lost_while_its_source_boots(chain):
+    """The new QEMU dies before nova-compute has seen it run, so Nova waits for ever."""
+    with Instance(chain, "lost-and-back", "cmp3") as instance:
+        cut = chain.power_cut("cmp3")
+        try:
+            (target, _), = wait_until(instance.qemus, LIMIT_S, "the new QEMU", 0.03)
+            with chain.hosts[target].frozen("nova-compute"):
+                instance.wait_event("started", cut)
+                instance.kill_qemu(target)
+                wait_until(lambda: chain.cluster[target].virsh("domstate", instance.id) != "running",
+                           LIMIT_S, "libvirt to notice the crash", 0.1)
+            chain.boot_host("cmp3")
+            instance.wait_migration("completed")
+            instance.settle(RUNNING, quiet_s=3, extra_s=LIMIT_S)
+            assert instance.record.host not in ("cmp3", target)
+        finally:
+            if not chain.cluster.is_on("cmp3"):
+                chain.boot_host("cmp3")
+            chain.take_back("cmp3")
+        chain.wait_state("cmp3", "in_service")
 
 
 @pytest.mark.full

@@ -86,6 +86,7 @@ def test_the_target_of_an_evacuation_dies(chain, moment):
             writer, qemus = instance.disk.writer(), instance.qemus()
         if moment == "rebuilding":
             instance.settle(RUNNING)
-        else:  # cmp2 has taken the old request now
-            instance.wait_record("in error", lambda now: now.vm_state == "error")
+        else:  # cmp2 has taken the old request now, which spoils Nova's record
+            chain.engine.wait_log(instance.id, "its state in Nova is active again")
+            instance.wait_idle("active")
         assert (instance.disk.writer(), instance.qemus()) == (writer, qemus)
