@@ -147,7 +147,7 @@ decide_accepted(const MskEvacuationFacts *facts, char **ret_reason)
 static bool
 needs_lock(const MskEvacuationFacts *facts)
 {
-    return !facts->server->locked && !facts->cannot_lock;
+    return !facts->server->locked && !facts->skips_lock;
 }
 
 /* The server is not reset before this evacuation: without a task it could be started on the source

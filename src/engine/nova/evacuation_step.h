@@ -56,7 +56,7 @@ typedef struct {
     bool is_slow;           /* half of its time is gone */
     bool is_late;           /* its deadline has passed */
     bool has_settled;       /* a running rebuild has had time to end or show up */
-    bool cannot_lock;       /* Nova refuses that: it is evacuated without a lock */
+    bool skips_lock;        /* it was locked once, or Nova refuses that */
     bool is_stopping;       /* on its new host: a stop was requested */
 } MskEvacuationFacts;
 

@@ -280,18 +280,22 @@ msk_loss_text(MskLoss self)
     return texts[self];
 }
 
-static bool
-was_target(const GPtrArray *migrations, const char *uuid, const char *host)
+/* Returns: the id of the last evacuation of the server to @host that has failed; 0 for none, and
+ * INT64_MAX if one has not ended, as that host may have its domain. */
+static int64_t
+last_failure(const GPtrArray *migrations, const char *uuid, const char *host)
 {
+    int64_t last_id = 0;
+
     for (unsigned i = 0; i < migrations->len; i++) {
         const MskMigration *one = g_ptr_array_index(migrations, i);
 
         if (one->state != MSK_MIGRATION_DONE && g_str_equal(one->instance_uuid, uuid) &&
             g_strcmp0(one->dest_host, host) == 0) {
-            return true;
+            last_id = MAX(last_id, one->state == MSK_MIGRATION_FAILED ? one->id : INT64_MAX);
         }
     }
-    return false;
+    return last_id;
 }
 
 const char *
@@ -300,15 +304,21 @@ msk_evacuation_other_target(const MskSurvey *survey, const GPtrArray *migrations
 {
     const MskTarget *first = g_hash_table_lookup(survey->by_name, lost->dest_host);
     const MskTarget *best = NULL;
+    int64_t best_id = INT64_MAX;
 
     for (unsigned i = 0; first != NULL && i < survey->cloud.hosts->len; i++) {
         const MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
 
-        if (host->is_usable && g_strcmp0(host->zone, first->zone) == 0 &&
-            !was_target(migrations, lost->instance_uuid, host->name) &&
-            (best == NULL ||
+        if (!host->is_usable || g_strcmp0(host->zone, first->zone) != 0) {
+            continue;
+        }
+        int64_t id = last_failure(migrations, lost->instance_uuid, host->name);
+
+        if (id < best_id ||
+            (id == best_id && best != NULL &&
              host->free.of[MSK_AMOUNT_MEMORY_MIB] > best->free.of[MSK_AMOUNT_MEMORY_MIB])) {
             best = host;
+            best_id = id;
         }
     }
     return best != NULL ? best->name : NULL;

@@ -71,8 +71,9 @@ const char *msk_loss_text(MskLoss self);
  * exclude one. Pure.
  * @migrations: (element-type MskMigration) of the failed host.
  *
- * Returns: (nullable) the name of the usable host with the most free memory that is in the zone of
- *   @lost's target, and that no evacuation of the server has had as its target.
+ * Returns: (nullable) the name of a usable host in the zone of @lost's target, to which the server
+ *   has no open evacuation: the one with the most free memory that was not tried yet, or else the
+ *   one that was tried longest ago.
  */
 const char *msk_evacuation_other_target(const MskSurvey *survey, const GPtrArray *migrations,
                                         const MskMigration *lost);

@@ -38,6 +38,7 @@ typedef struct {
     int64_t fresh_us;      /* requests may rest on the record until then */
     int64_t changed_us;    /* a record that was read before this is out of date */
     int64_t remembered_us; /* the read_us of the record from which row->wanted is */
+    int64_t locked_us;     /* 0: not by this move */
     int64_t deadline_us;
 } Move;
 
@@ -388,13 +389,14 @@ send(const Move *self, MskEvacuationStep step, MskComputeCall *call, GError **er
     return msk_act(self->recovery, &act, call, error);
 }
 
-/* What the request has changed is read again, but for a lock. */
+/* What the request has changed is read again; for a lock see do_step(). */
 static void
 on_sent(Move *self, MskEvacuationStep step)
 {
     g_clear_pointer(&self->row->message, g_free);
     if (step == MSK_STEP_LOCK) {
-        self->record.server->locked = true;
+        self->facts.skips_lock = true;
+        self->locked_us = msk_now_us();
         return;
     }
     self->changed_us = msk_now_us();
@@ -422,7 +424,7 @@ on_refused(Move *self, MskEvacuationStep step, const MskComputeCall *call, const
     g_free(self->row->message);
     self->row->message = g_strdup(error->message);
     if (step == MSK_STEP_LOCK && error->code != MSK_ERROR_UNAVAILABLE) {
-        self->facts.cannot_lock = true;
+        self->facts.skips_lock = true;
     }
     if (step == MSK_STEP_EVACUATE && call->effect_unknown) {
         self->facts.phase = MSK_EVACUATION_UNANSWERED;
@@ -669,9 +671,14 @@ do_step(Move *self)
 {
     g_autofree char *reason = NULL;
     MskEvacuationStep step = msk_evacuation_next(&self->facts, &reason);
+    bool moves_it = step == MSK_STEP_RESET || step == MSK_STEP_EVACUATE;
 
-    if ((step == MSK_STEP_RESET || step == MSK_STEP_EVACUATE) && !self->has_place) {
+    if (moves_it && !self->has_place) {
         return enter_place(self);
+    }
+    if (moves_it && self->record.read_us < self->locked_us - MSK_BEFORE_LOCK_US) {
+        self->changed_us = self->locked_us; /* its owner had time to stop it before the lock */
+        return MSK_DONE;
     }
     switch (step) {
     case MSK_STEP_WAIT:

@@ -27,7 +27,7 @@ static const Case cases[] = {
      MSK_STEP_READ_MIGRATIONS},
     {"it comes first to lock it", {WANTED(RUNNING)}, "h1", MSK_VM_ACTIVE, NULL, "m", MSK_STEP_LOCK},
     {"it cannot be locked",
-     {WANTED(RUNNING), .cannot_lock = true},
+     {WANTED(RUNNING), .skips_lock = true},
      "h1",
      MSK_VM_ACTIVE,
      NULL,
