@@ -209,7 +209,7 @@ store_end(MskRecovery *self)
         g_autofree char *next = msk_datetime_format_sql(self->next_attempt.wall_us);
         g_autofree char *message = self->message;
 
-        self->message = g_strdup_printf("%s%s Next try: %.19s UTC.", message,
+        self->message = g_strdup_printf("%s%s" MSK_NEXT_TRY "%.19s UTC.", message,
                                         g_str_has_suffix(message, ".") ? "" : ".", next);
     }
     if (self->progress != NULL) {

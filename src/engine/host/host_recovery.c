@@ -444,6 +444,19 @@ recover(MskEvacuation *self, Start start, const MskRecordChanged *begun)
     }
 }
 
+/* A host that was back for a moment, without joining its cluster, has failed when it was reported.
+ */
+static MskWallTime
+failure_time(const MskHostRecord *record)
+{
+    const MskHostEvidence *evidence = &record->evidence;
+    bool was_reported_before = evidence->standing_report == MSK_ABSENCE_FAILED &&
+                               msk_is_later(evidence->missing_since, evidence->reported_at);
+
+    return msk_to_wall(was_reported_before ? evidence->reported_at : evidence->missing_since,
+                       record->ahead_us);
+}
+
 void
 msk_recover_host(MskRecovery *recovery)
 {
@@ -457,7 +470,7 @@ msk_recover_host(MskRecovery *recovery)
         return;
     }
     recovery->is_attempt = true;
-    recovery->failed_at = msk_to_wall(begun.host->evidence.missing_since, begun.host->ahead_us);
+    recovery->failed_at = failure_time(begun.host);
     if (beginning.start == START_HELD) {
         msk_recovery_hold(recovery, beginning.hold);
     }

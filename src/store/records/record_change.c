@@ -122,6 +122,53 @@ follow_return(MskDb *db, const MskHostRecord *before, const MskHostRecord *host,
              msk_claim_end_error(db, host->notification_uuid, error)));
 }
 
+/* A receipt that announces its next attempt gets none once the record has another, or has no work.
+ */
+static bool
+withdraw_next_try(MskDb *db, const char *receipt, const MskAttempts *before, bool is_kept,
+                  GError **error)
+{
+    g_autoptr(MskNotification) notification = NULL;
+
+    if (receipt == NULL || before->n_failed == 0 || before->is_claimed || is_kept) {
+        return true;
+    }
+    MskStoreResult result = msk_store_read_notification(db, receipt, &notification, error);
+    char *announcement = notification != NULL && notification->message != NULL
+                             ? g_strrstr(notification->message, MSK_NEXT_TRY)
+                             : NULL;
+
+    if (announcement == NULL) {
+        return result != MSK_STORE_FAILED;
+    }
+    *announcement = '\0';
+    return msk_db_run(db, "UPDATE notifications SET message = ? WHERE notification_uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_T(notification->message), MSK_DB_T(receipt)), NULL, error);
+}
+
+static bool
+follow_host_receipt(MskDb *db, const MskHostRecord *before, const MskHostRecord *host,
+                    GError **error)
+{
+    bool is_kept = g_strcmp0(before->notification_uuid, host->notification_uuid) == 0 &&
+                   (host->state == before->state || msk_host_state_is_failed(host->state) ||
+                    host->has_open_moves);
+
+    return withdraw_next_try(db, before->notification_uuid, &before->attempts, is_kept, error);
+}
+
+/* @before, @instance: (nullable) */
+static bool
+follow_instance_receipt(MskDb *db, const MskInstanceRecord *before,
+                        const MskInstanceRecord *instance, GError **error)
+{
+    return before == NULL || withdraw_next_try(db, before->notification_uuid, &before->attempts,
+                                               g_strcmp0(before->notification_uuid,
+                                                         instance->notification_uuid) == 0 &&
+                                                   instance->attempts.n_failed > 0,
+                                               error);
+}
+
 static bool
 begin_attempt(MskDb *db, const MskClaimRef *ref, MskRecordChange *change, MskClaim **ret,
               GError **error)
@@ -232,7 +279,10 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
          msk_store_write_instance_record(db, around.instance_before, ret->instance, error)) &&
         (change.move == NULL ||
          msk_store_write_move(db, ref->notification_uuid, host->name, change.move, error)) &&
-        follow_return(db, around.host_before, ret->host, error) && write_events(db, &change, error);
+        follow_return(db, around.host_before, ret->host, error) &&
+        follow_host_receipt(db, around.host_before, ret->host, error) &&
+        follow_instance_receipt(db, around.instance_before, ret->instance, error) &&
+        write_events(db, &change, error);
 
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }

@@ -22,6 +22,9 @@ typedef struct {
     bool is_read_only;
 } MskRecordScope;
 
+/* Begins the last sentence of a failed receipt whose record has planned another attempt. */
+#define MSK_NEXT_TRY " Next try: "
+
 /* The notification that the engine stores for work that no open notification asks for. */
 typedef struct {
     const char *type;
