@@ -19,7 +19,7 @@ engine = static_library('engine',
   'nova/evacuation_step.c', 'nova/heartbeats.c', 'nova/instance_actions.c', 'nova/late_target.c',
   'nova/lost_evacuation.c', 'nova/nova_host.c', 'nova/nova_instance.c', 'nova/nova_move.c',
   'nova/nova_survey.c', 'nova/server_poller.c', 'plan/forecast.c', 'plan/instance_rules.c',
-  'plan/planner.c', 'plan/reasons.c', 'plan/shared_plan.c', 'plan/survey.c',
+  'plan/planner.c', 'plan/reasons.c', 'plan/room_watch.c', 'plan/shared_plan.c', 'plan/survey.c',
   include_directories: inc, dependencies: engine_dependencies)
 engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependencies)
 

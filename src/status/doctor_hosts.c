@@ -5,6 +5,7 @@
 #include "status/doctor.h"
 
 #include "engine/host/gates.h"
+#include "engine/host/liveness.h"
 #include "status/host_advice.h"
 #include "store/records/host_states.h"
 #include "store/records/pauses.h"
@@ -16,6 +17,7 @@ msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
 {
     g_auto(MskHostOverview) overview = {0};
     g_auto(MskNames) others = {0};
+    g_auto(MskNames) missing = {0};
     unsigned n_held = 0;
 
     if (msk_store_host_overview(store, &overview, NULL) != MSK_STORE_DONE) {
@@ -43,7 +45,16 @@ msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
                            advice.waits_for);
         } else if (advice.instances_wait) {
             msk_names_add(&others, "%s", status->host->name);
+        } else if (status->wish.maintenance && status->state != MSK_HOST_DOWN &&
+                   !msk_host_is_alive(status)) {
+            msk_names_add(&missing, "%s", status->host->name);
         }
+    }
+    if (missing.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "recoveries",
+                       "start them before you end their maintenance, unless they are to be fenced "
+                       "and evacuated",
+                       "hosts on maintenance are missing: %s", msk_names_text(&missing));
     }
     if (others.n > 0) {
         msk_doctor_add(findings, MSK_FINDING_PROBLEM, "recoveries", "run: masakari-status hosts",

@@ -12,6 +12,7 @@
 #include "engine/host/host_watch.h"
 #include "engine/instance/instance_watch.h"
 #include "engine/plan/forecast.h"
+#include "engine/plan/room_watch.h"
 #include "store/records/lease_watch.h"
 #include "store/tables/notification_rows.h"
 
@@ -53,6 +54,7 @@ struct MskEngine {
     MskLeaseWatch *leases;  /* of the other engines */
     GPtrArray *dead_leases; /* (nullable) (element-type MskLease) */
     MskJobs *jobs;
+    GHashTable *without_room; /* see msk_watch_room() */
 
     _Atomic int64_t lease_until_us;
     GMutex lock; /* guards the fields below */
@@ -473,6 +475,7 @@ take_next_steps(MskEngine *self)
         }
     }
     msk_watch_instances(self->jobs, &overview);
+    msk_watch_room(self->jobs, &overview, self->without_room);
     msk_engine_count_down(&overview);
     msk_forecast_start_job(&self->context, self->jobs);
     /* This reads every host, so it is done less often while none is troubled. */
@@ -647,6 +650,7 @@ msk_engine_new(const char *host, const char *locks_dir, const MskConfig *config,
     self->host = g_strdup(host);
     self->locks_dir = g_strdup(locks_dir);
     self->works = g_ptr_array_new();
+    self->without_room = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     self->leases = msk_lease_watch_new(LEASE_MS * INT64_C(1000));
     g_mutex_init(&self->lock);
     g_cond_init(&self->changed);
@@ -682,6 +686,7 @@ msk_engine_free(MskEngine *self)
     g_clear_pointer(&self->dead_leases, g_ptr_array_unref);
     g_ptr_array_unref(self->works);
     msk_jobs_free(self->jobs);
+    g_hash_table_unref(self->without_room);
     msk_backends_close(&self->context);
     msk_host_table_free(self->context.hosts);
     msk_plan_cache_free(self->context.plans);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/core/engine_metrics.h"
 
+#include "engine/host/liveness.h"
 #include "store/records/claims.h"
 #include "store/records/pauses.h"
 #include "store/tables/notification_rows.h"
@@ -16,6 +17,7 @@ enum {
     HELD,
     RETURNED,
     HOSTS,
+    MISSING,
     PAUSED,
     DOWN,
     STALE_COPIES,
@@ -74,12 +76,16 @@ const MskMetricFamily msk_engine_metrics[] = {
                .type = MSK_METRIC_GAUGE,
                .help = "Hosts of all failover segments, by state",
                .labels = {"state"}},
+    [MISSING] = {.name = "masakari_hosts_missing",
+                 .type = MSK_METRIC_GAUGE,
+                 .help = "Hosts that are missing, and that maintenance, a disabled segment or a "
+                         "dry run keeps from being recovered"},
     [PAUSED] = {.name = "masakari_recovery_paused_seconds",
                 .type = MSK_METRIC_GAUGE,
                 .help = "Age of the oldest pause of host recoveries; 0 when there is none"},
     [DOWN] = {.name = "masakari_instances_down",
               .type = MSK_METRIC_GAUGE,
-              .help = "Instances that wait for their host to boot or for their storage, by state",
+              .help = "Instances that should run and wait for their recovery, by state",
               .labels = {"state"}},
     [STALE_COPIES] =
         {.name = "masakari_stale_copies_stopped_total",
@@ -209,11 +215,21 @@ msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES], const MskHostOve
 {
     const MskPause *oldest =
         overview->pauses->len > 0 ? g_ptr_array_index(overview->pauses, 0) : NULL;
+    unsigned n_missing = 0;
 
     for (unsigned i = 0; i < MSK_N_HOST_STATES; i++) {
         msk_metric_set(&msk_engine_metrics[HOSTS], (double) counts[i],
                        msk_host_state_name((MskHostState) i), NULL);
     }
+    for (unsigned i = 0; i < overview->troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(overview->troubled, i);
+
+        n_missing += !msk_host_is_alive(host) && host->state != MSK_HOST_DOWN &&
+                             !msk_host_state_is_failed(msk_host_record_shown_state(host))
+                         ? 1
+                         : 0;
+    }
+    msk_metric_set(&msk_engine_metrics[MISSING], n_missing, NULL, NULL);
     msk_metric_set(&msk_engine_metrics[PAUSED],
                    oldest != NULL ? seconds(overview->wall.wall_us - oldest->since_us) : 0, NULL,
                    NULL);

@@ -114,11 +114,7 @@ note_host(const Report *self)
     if (kind == MSK_TRIAGE_RECOVER_PROCESS) {
         record->evidence.service_failed_at = self->change->now;
     }
-    if (!msk_host_is_alive(record) && msk_engine_runs_on(context, record->host)) {
-        msk_liveness_add_sign(
-            record, MSK_SIGN_ENGINE,
-            msk_later_of(self->change->now, msk_time_add(msk_liveness_loss(record), 1)));
-    }
+    (void) msk_vouch_for_own_host(context, record, self->change->now); /* mostly it is another */
     bool has_work = kind == MSK_TRIAGE_RECOVER_HOST
                         ? !msk_host_is_alive(record) && record->state != MSK_HOST_DOWN
                         : kind == MSK_TRIAGE_RECOVER_PROCESS && msk_host_is_alive(record) &&

@@ -9,6 +9,7 @@
 #include "engine/core/time_limits.h"
 #include "engine/core/versioned_events.h"
 #include "engine/host/host_table.h"
+#include "engine/host/liveness.h"
 #include "store/tables/host_rows.h"
 
 void
@@ -118,4 +119,15 @@ msk_engine_runs_on(const MskRecoveryContext *context, const MskHost *host)
 {
     return context->host != NULL && (msk_host_name_equal(context->host, host->name) ||
                                      msk_host_name_equal(g_get_host_name(), host->name));
+}
+
+bool
+msk_vouch_for_own_host(const MskRecoveryContext *context, MskHostRecord *record, MskRecordTime now)
+{
+    if (msk_host_is_alive(record) || !msk_engine_runs_on(context, record->host)) {
+        return false;
+    }
+    msk_liveness_add_sign(record, MSK_SIGN_ENGINE,
+                          msk_later_of(now, msk_time_add(msk_liveness_loss(record), 1)));
+    return true;
 }

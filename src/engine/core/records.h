@@ -44,3 +44,8 @@ MskHostSettings msk_records_settings(const MskRecoveryContext *context,
 
 /** msk_engine_runs_on: whether this engine runs on that host. */
 bool msk_engine_runs_on(const MskRecoveryContext *context, const MskHost *host);
+
+/** msk_vouch_for_own_host: adds this engine's sign of life if its host is missing. Returns: whether
+ *  it has. */
+bool msk_vouch_for_own_host(const MskRecoveryContext *context, MskHostRecord *record,
+                            MskRecordTime now);

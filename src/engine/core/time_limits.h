@@ -94,6 +94,10 @@
 
 /* Groups and room only improve a recovery, so it goes on without them after this time. */
 #define MSK_SURVEY_US MSK_SECONDS(15)
+/* Each check for room lists the instances of the failed hosts, and what Placement has free. */
+#define MSK_ROOM_POLL_US MSK_SECONDS(60)
+/* Another engine reads the records every two seconds, and one of its polls may fail. */
+#define MSK_ENGINE_SIGN_US MSK_SECONDS(5)
 /* Hosts are rarely added, and one whose room is not known only counts as having enough. */
 #define MSK_HYPERVISORS_AGE_US MSK_SECONDS(3600)
 /* Hosts that fail together pass their gates within this time, and share one plan. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/gatekeeper.h"
 
+#include "base/host_name.h"
 #include "engine/core/engine_metrics.h"
 #include "engine/core/records.h"
 #include "engine/core/time_limits.h"
@@ -227,9 +228,33 @@ store_proof(MskRecordChange *change, void *data)
     return true;
 }
 
+/* An engine on the host vouches for it as soon as it reads the record. Its lease only shows that it
+ * has lived a few seconds ago. */
+static bool
+may_hear_from_engine(const Keeper *self)
+{
+    g_autoptr(GPtrArray) engines = NULL;
+    bool is_there = false;
+
+    if (elapsed_us(self->view.watched_since) >= MSK_ENGINE_SIGN_US ||
+        MSK_RECOVERY_STORE(self->recovery, msk_store_engine_list, &engines) != MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; engines != NULL && i < engines->len; i++) {
+        const MskEngineRecord *engine = g_ptr_array_index(engines, i);
+
+        is_there = is_there || (engine->lease_left_ms > 0 &&
+                                msk_host_name_equal(engine->host, self->evacuation->host));
+    }
+    return is_there;
+}
+
 static bool
 fence(Keeper *self)
 {
+    if (may_hear_from_engine(self)) {
+        return msk_recovery_pause(self->recovery, MSK_GATE_POLL_US);
+    }
     g_autoptr(MskFencePlan) plan = read_devices(self);
 
     if (plan == NULL) {

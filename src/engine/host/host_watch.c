@@ -242,7 +242,8 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     MskHostAction action = msk_host_next_step(&facts).action;
 
     if (record->is_outdated || action == MSK_HOST_ENTER || action == MSK_HOST_RECOVER ||
-        action == MSK_HOST_DISABLE_SERVICE) {
+        action == MSK_HOST_DISABLE_SERVICE ||
+        (!msk_host_is_alive(record) && msk_engine_runs_on(context, record->host))) {
         return true;
     }
     g_autofree char *key = g_strconcat("watch of ", record->host->uuid, NULL);
@@ -280,6 +281,8 @@ bool
 msk_begin_host_attempt(MskRecordChange *change, void *context)
 {
     MskHostSettings settings = msk_records_settings(context, change->host);
+
+    (void) msk_vouch_for_own_host(context, change->host, change->now); /* mostly it is another */
     MskHostAction action = msk_host_advance(change, &settings, false).action;
 
     if (action == MSK_HOST_RECOVER) {

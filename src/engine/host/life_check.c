@@ -9,16 +9,14 @@
 typedef struct {
     const MskLifeCheck *check;
     MskRecordTime loss; /* to which the check refers */
-    bool is_own_host;
+    const MskRecoveryContext *context;
     bool is_in_storm;
 } Finding;
 
 static bool
 add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
 {
-    if (self->is_own_host && !msk_host_is_alive(record)) {
-        msk_liveness_add_sign(record, MSK_SIGN_ENGINE,
-                              msk_later_of(now, msk_time_add(msk_liveness_loss(record), 1)));
+    if (msk_vouch_for_own_host(self->context, record, now)) {
         return true;
     }
     bool joins_storm = self->is_in_storm && msk_host_state_is_undecided(record->state) &&
@@ -26,7 +24,8 @@ add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
 
     record->evidence.is_in_storm = record->evidence.is_in_storm || joins_storm;
     if (msk_liveness_loss(record).us != self->loss.us ||
-        (self->is_own_host && !msk_life_check_has_sign(self->check))) {
+        (msk_engine_runs_on(self->context, record->host) &&
+         !msk_life_check_has_sign(self->check))) {
         return joins_storm;
     }
     return msk_liveness_add_check(record, self->check) || joins_storm;
@@ -71,8 +70,7 @@ msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref, const 
     if (view->status == NULL) {
         return MSK_STORE_DONE;
     }
-    Finding finding = {ret, msk_liveness_loss(view->status), msk_engine_runs_on(context, host),
-                       view->is_in_storm};
+    Finding finding = {ret, msk_liveness_loss(view->status), context, view->is_in_storm};
 
     /* Mostly nothing is new, and the view's copy of the record shows that without a transaction. */
     if (!add_finding(view->status, &finding, view->now)) {

@@ -186,7 +186,7 @@ msk_store_moves_list_open(MskStore *self, GPtrArray **ret, GError **error)
     return list_moves(self,
                       SELECT
                       "t.status IN ('pending', 'ongoing') AND t.notification_uuid IN (SELECT "
-                      "notification_uuid FROM notifications WHERE status = ? AND deleted = 0) "
+                      "notification_uuid FROM masakari_c_claims WHERE state IN (?, 'released')) "
                       "ORDER BY t.id",
-                      "running", ret, error);
+                      "active", ret, error);
 }

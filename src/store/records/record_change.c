@@ -110,6 +110,18 @@ msk_store_offer_target(MskDb *db, GError **error)
                       MSK_DB_ARGS(MSK_DB_I(MSK_NEVER_AGAIN.us)), NULL, error);
 }
 
+static MskStoreResult
+offer_work(MskDb *db, G_GNUC_UNUSED void *data, GError **error)
+{
+    return msk_store_offer_target(db, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_evacuations_due(MskStore *self, GError **error)
+{
+    return msk_store_write(self, offer_work, NULL, error);
+}
+
 /* A host that is back in service can take instances that wait for room. Its own receipt gets no
  * further attempt, and in the status error it would keep its segment from being changed. */
 static bool

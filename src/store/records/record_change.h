@@ -92,6 +92,9 @@ MskStoreResult msk_store_record_change(MskStore *self, const MskClaimRef *ref,
                                        void *data, MskRecordChanged *ret,
                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+/** msk_store_evacuations_due: those that wait for their next attempt get it now. Returns: DONE. */
+MskStoreResult msk_store_evacuations_due(MskStore *self, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 /* ---- notifications as evidence --------------------------------------------------------------- */
 
 typedef struct {
