@@ -419,6 +419,7 @@ attend_to(SimHost *host)
                chance(0.3)) {
         operator_releases(host);
     } else if ((g_strcmp0(record->waits_for, "fencing") == 0 && host->fence != SIM_FENCE_WORKS) ||
+               (cloud.has_python_api && record->state == MSK_HOST_DEGRADED) ||
                (g_strcmp0(record->waits_for, "heartbeat") == 0 && !has_living_peer(host))) {
         if (host->holds_us[SIM_HOLD_CANCELLED] == 0 && chance(0.3)) {
             operator_confirms_off(host);

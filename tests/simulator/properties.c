@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "simulation.h"
+#include "store/records/instance_records.h"
 
 /* A request may have been permitted just before the operator's command. */
 #define COMMAND_US (2 * SECOND)
@@ -87,8 +88,8 @@ find_sign_of_life(const SimHost *host)
 /*
  * 3. Nothing is done that the operator's wish forbids.
  */
-#define MOVES  (1u << SIM_ACT_FENCE | 1u << SIM_ACT_EVACUATE)
-#define STARTS (1u << SIM_ACT_START_AFTER_BOOT)
+#define MOVES  (1u << SIM_ACT_FENCE | 1u << SIM_ACT_EVACUATE | 1u << SIM_ACT_EVACUATE_AGAIN)
+#define STARTS (1u << SIM_ACT_START_AFTER_BOOT | 1u << SIM_ACT_AUTOSTART)
 #define ALL    (MOVES | STARTS | 1u << SIM_ACT_RESTART)
 
 static const struct {
@@ -99,7 +100,7 @@ static const struct {
     [SIM_HOLD_SEGMENT] = {ALL, "its segment is disabled"},
     [SIM_HOLD_REMOVED] = {ALL, "it is in no segment"},
     [SIM_HOLD_DISARMED] = {MOVES | STARTS, "armed is false"},
-    [SIM_HOLD_DRY_RUN] = {MOVES | STARTS, "dry_run is set"},
+    [SIM_HOLD_DRY_RUN] = {MOVES | 1u << SIM_ACT_START_AFTER_BOOT, "dry_run is set"},
     [SIM_HOLD_PAUSE] = {MOVES, "the recovery is paused"},
     [SIM_HOLD_CANCELLED] = {MOVES, "its recovery was cancelled"},
     [SIM_HOLD_STORM] = {MOVES, "it failed in a storm, and was not released"},
@@ -112,9 +113,11 @@ check_act(SimAct act, const SimHost *host)
         [SIM_ACT_FENCE] = "fence",
         [SIM_ACT_EVACUATE] = "evacuate",
         [SIM_ACT_START_AFTER_BOOT] = "start a server after the boot of",
+        [SIM_ACT_EVACUATE_AGAIN] = "repeat an evacuation from",
+        [SIM_ACT_AUTOSTART] = "start a server with autostart on",
         [SIM_ACT_RESTART] = "restart a server on",
     };
-    const char *reason = (MOVES & 1u << act) != 0 ? find_sign_of_life(host) : NULL;
+    const char *reason = act <= SIM_ACT_EVACUATE ? find_sign_of_life(host) : NULL;
 
     for (size_t i = 0; i < G_N_ELEMENTS(holds); i++) {
         if ((holds[i].forbids & 1u << act) != 0 && has_lasted(host->holds_us[i], COMMAND_US)) {
@@ -129,7 +132,10 @@ check_act(SimAct act, const SimHost *host)
 void
 check_restart(const SimServer *server, const SimHost *host)
 {
-    check_act(server->lost_with == host ? SIM_ACT_START_AFTER_BOOT : SIM_ACT_RESTART, host);
+    check_act(server->lost_with != host ? SIM_ACT_RESTART
+              : server->has_autostart   ? SIM_ACT_AUTOSTART
+                                        : SIM_ACT_START_AFTER_BOOT,
+              host);
 }
 
 /* A compute service that the operator has disabled stays so, with the operator's reason. */
@@ -152,7 +158,8 @@ check_service_change(SimHost *host, const MskServiceChange *change)
  * 4. A notification ends as finished only if the engine has seen, after its last request, that each
  *    server is as it should be. One that has died on its new host since is another notification's,
  *    as is one that had died before its host, if its monitor could still report it. One that
- *    its owner has stopped since is the owner's. A resume answers only for the pause.
+ *    its owner has stopped since is the owner's. A resume answers only for the pause. A host that
+ *    has come back leaves its servers to their records, which show them as down.
  */
 static bool
 is_of_another(const SimServer *server, const MskNotification *notification)
@@ -164,7 +171,7 @@ is_of_another(const SimServer *server, const MskNotification *notification)
 }
 
 void
-check_finished(const MskNotification *notification)
+check_finished(const MskNotification *notification, const GPtrArray *down)
 {
     g_autofree char *request = g_strconcat("req-", notification->uuid, NULL);
 
@@ -173,7 +180,9 @@ check_finished(const MskNotification *notification)
 
         if (g_strcmp0(server->requested_by, request) == 0 &&
             server->seen_us <= server->requested_us && !is_of_another(server, notification) &&
-            server->wish != SIM_WISH_DELETED && !server->is_given_up) {
+            server->wish != SIM_WISH_DELETED && !server->is_given_up &&
+            !(g_str_equal(notification->type, "COMPUTE_HOST") &&
+              msk_down_find(down, server->uuid) != NULL)) {
             sim_fail("finished, and nobody has seen how %s is", server->uuid);
         }
     }

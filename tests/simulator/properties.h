@@ -23,8 +23,10 @@
 typedef enum {
     SIM_ACT_FENCE,
     SIM_ACT_EVACUATE,
+    SIM_ACT_EVACUATE_AGAIN, /* what Nova has lost has left its source, even if that is back */
     SIM_ACT_START_AFTER_BOOT,
-    SIM_ACT_RESTART, /* a stop, start or resume after a crash, a hang or a storage outage */
+    SIM_ACT_AUTOSTART, /* the same, in the place of libvirt */
+    SIM_ACT_RESTART,   /* a stop, start or resume after a crash, a hang or a storage outage */
 } SimAct;
 
 /** check_request: an engine's request to @what the server is about to be carried out. */
@@ -37,8 +39,9 @@ void check_act(SimAct act, const SimHost *host);
 void check_restart(const SimServer *server, const SimHost *host);
 /** check_service_change: an engine's request is about to be carried out. */
 void check_service_change(SimHost *host, const MskServiceChange *change);
-/** check_finished: a notification was ended as finished. */
-void check_finished(const MskNotification *notification);
+/** check_finished: a notification was ended as finished.
+ *  @down: (element-type MskInstanceRecord) */
+void check_finished(const MskNotification *notification, const GPtrArray *down);
 
 /** sim_find_unsettled: Returns: (transfer full) (nullable) what is not yet as it has to become. */
 char *sim_find_unsettled(void);

@@ -555,7 +555,7 @@ rebuild_on(const Job *job, SimHost *target)
         }
         return false;
     }
-    if (server->n_failed_launches > 0) {
+    if (server->n_failed_launches > 0 && server->vm_state != MSK_VM_STOPPED) {
         fail_launch(server, target);
         return false;
     }
@@ -591,6 +591,7 @@ evacuate_later(void *data)
     server->allocated_on |= bit(server->host);
     server->host = target;
     server->n_evacuations++;
+    server->has_lost_evacuation = false;
     if (before == MSK_VM_STOPPED) {
         set_state(server, MSK_VM_STOPPED);
     } else {
@@ -877,7 +878,10 @@ request(MskComputeCall *call, Request *request, GError **error)
     g_autofree char *what = g_strdup_printf("%s %s", names[request->what], whom);
 
     if (request->server != NULL && request->what == EVACUATE) {
-        check_act(SIM_ACT_EVACUATE, request->server->host);
+        request->server->has_lost_evacuation =
+            request->server->has_lost_evacuation || request->server->is_evacuation_lost;
+        check_act(request->server->has_lost_evacuation ? SIM_ACT_EVACUATE_AGAIN : SIM_ACT_EVACUATE,
+                  request->server->host);
     } else if (request->server != NULL && (request->what == STOP || request->what == START) &&
                request->server->wish != SIM_WISH_OFF) {
         check_restart(request->server, request->server->host);

@@ -112,17 +112,19 @@ typedef struct {
     unsigned size;    /* in virtual processors */
     bool is_excluded; /* by its metadata */
     bool has_vtpm;
+    bool has_autostart;
     MskGroupPolicy policy; /* all servers with the same hard policy are one group */
     SimHost *claimed;      /* (nullable) the target of its evacuation, once that is chosen */
     SimHost *shown_on; /* (nullable) it was evacuated, and Nova shows it at rest on this host yet */
 
     unsigned job; /* counts what was begun to be done to it */
     bool evacuating;
-    bool is_evacuation_lost; /* Nova still shows it, and it cannot start the server any more */
-    unsigned left_on;        /* a bit for each host that has its domain from such an evacuation */
-    unsigned allocated_on;   /* a bit for each host where Placement keeps an old allocation */
-    bool has_stuck_start;    /* nova-compute still waits to see a QEMU process run that has died */
-    SimHost *migrating_to;   /* (nullable) */
+    bool is_evacuation_lost;  /* Nova still shows it, and it cannot start the server any more */
+    bool has_lost_evacuation; /* there was such a one, and none has ended since */
+    unsigned left_on;         /* a bit for each host that has its domain from such an evacuation */
+    unsigned allocated_on;    /* a bit for each host where Placement keeps an old allocation */
+    bool has_stuck_start;     /* nova-compute still waits to see a QEMU process run that has died */
+    SimHost *migrating_to;    /* (nullable) */
 
     /* What goes wrong with it. */
     bool no_valid_host; /* the scheduler finds none */

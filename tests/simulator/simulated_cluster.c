@@ -8,6 +8,8 @@
 #define LONGEST_PAUSE_US (15 * SECOND)
 /* Failures that are reported within this time are within storm_window for every engine. */
 #define STORM_US (30 * SECOND)
+/* An engine that takes over from another one needs this long. */
+#define SEEN_US (20 * SECOND)
 
 typedef enum { STARTED, STOPPED, UNCONFIRMED } Kind;
 
@@ -25,6 +27,7 @@ typedef struct {
     bool is_sending;
     int64_t failed_us; /* when it was reported while it was in service; 0: it is back */
     bool was_held;     /* since before that, so that no engine can have begun its recovery */
+    bool is_storm_seen;
 } Member;
 
 static Member members[SIM_MAX_HOSTS];
@@ -75,6 +78,23 @@ note_storm(const SimHost *last)
     }
 }
 
+/* A storm is one for as long as its hosts are missing together, so an engine has to see that. */
+static void
+end_unseen_storm(void)
+{
+    int64_t engine_us = sim_engine_since_us(NULL);
+
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        int64_t *since_us = &cloud.hosts[i].holds_us[SIM_HOLD_STORM];
+
+        if (!members[i].is_storm_seen &&
+            (engine_us == 0 || sim_now_us() - MAX(engine_us, *since_us) < SEEN_US)) {
+            *since_us = 0;
+        }
+        members[i].is_storm_seen = *since_us != 0;
+    }
+}
+
 static void
 note_report(SimHost *host, Kind kind, bool was_in_service)
 {
@@ -86,6 +106,7 @@ note_report(SimHost *host, Kind kind, bool was_in_service)
         host->holds_us[SIM_HOLD_STORM] = 0;
         host->holds_us[SIM_HOLD_CANCELLED] = 0;
         member->failed_us = 0;
+        end_unseen_storm();
         return;
     }
     host->reported_gone_us = sim_now_us();

@@ -802,6 +802,7 @@ void
 sim_guest_set_autostart(SimServer *server)
 {
     domain_of(server, server->host)->autostart = MSK_AUTOSTART_ON;
+    server->has_autostart = true;
 }
 
 static void

@@ -343,8 +343,11 @@ __wrap_msk_store_claim_finish(MskStore *self, const MskClaimRef *ref, MskNotific
         SimMachine *engine = sim_enter(&outside);
         g_autoptr(MskNotification) notification = sim_notification(ref->notification_uuid);
 
+        g_autoptr(GPtrArray) down = NULL;
+
+        g_assert_cmpint(msk_store_down_list(self, NULL, &down, NULL), ==, MSK_STORE_DONE);
         (void) sim_enter(engine);
-        check_finished(notification);
+        check_finished(notification, down);
     }
     return result;
 }

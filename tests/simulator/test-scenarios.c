@@ -38,6 +38,7 @@ static struct {
     unsigned n_checks; /* that are still to be made */
     char **end;
     bool fragile;
+    bool has_engine_on_host;
 } plan;
 
 static unsigned n_faults = 1;
@@ -175,6 +176,8 @@ happen_to_host(SimHost *host, const char *what)
         host->full = strcmp(what, "fills") == 0;
     } else if (strcmp(what, "reported") == 0) {
         g_free(sim_report_host(host, false, sim_now_us()));
+    } else if (strcmp(what, "fence-hangs") == 0 || strcmp(what, "fence-works") == 0) {
+        host->fence = strcmp(what, "fence-hangs") == 0 ? SIM_FENCE_HANGS : SIM_FENCE_WORKS;
     } else if (strcmp(what, "missed") == 0) {
         g_free(sim_report_host_missed(host));
     } else if (strcmp(what, "fails") == 0) {
@@ -490,6 +493,8 @@ read_line(char **words)
         add_program(words);
     } else if (strcmp(word, "fence-fails") == 0) {
         sim_add_fence_device(&cloud.hosts[0], number);
+    } else if (strcmp(word, "engine-on-host") == 0) {
+        plan.has_engine_on_host = true;
     } else if (strcmp(word, "slots") == 0) {
         plan.slots = number;
     } else if (strcmp(word, "silent") == 0) {
@@ -622,7 +627,11 @@ static void
 start_engines(void)
 {
     sim_start_engine(0);
-    sim_start_engine(60 * SECOND);
+    if (plan.has_engine_on_host) {
+        sim_start_engine_on(&cloud.hosts[0]);
+    } else {
+        sim_start_engine(60 * SECOND);
+    }
 }
 
 static void
@@ -733,8 +742,8 @@ int
 main(int argc, char **argv)
 {
     static const char *const files[] = {
-        "operator_edits", "lost_evacuations", "boots", "storage",   "gates",  "hosts",
-        "instances",      "libvirt_hosts",    "plans", "processes", "returns"};
+        "signs_of_life", "operator_edits", "lost_evacuations", "boots", "storage",   "gates",
+        "hosts",         "instances",      "libvirt_hosts",    "plans", "processes", "returns"};
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {

@@ -77,6 +77,8 @@
 /* A host of which Nova lists no service is given up sooner than hold_timeout: its name may be
  * wrong. */
 #define MSK_NO_SERVICE_US MSK_SECONDS(30)
+/* The fence devices of a silent host are asked this often whether it is off. */
+#define MSK_POWER_POLL_US MSK_SECONDS(30)
 /* A returning host that is missing again waits this long for the list of its instances. */
 #define MSK_EMPTY_POLL_US MSK_SECONDS(2)
 /* The inventory queries each plain KVM host every two seconds; this allows for one missed turn. */

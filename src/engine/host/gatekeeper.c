@@ -201,7 +201,7 @@ static MskFencePlan *
 read_devices(Keeper *self)
 {
     g_autoptr(GError) error = NULL;
-    MskFencePlan *plan = msk_host_fence_plan(self->recovery, &error);
+    MskFencePlan *plan = msk_host_fence_plan(self->recovery->context, self->recovery->host, &error);
 
     self->devices = plan != NULL || error != NULL ? MSK_DEVICES_SOME : MSK_DEVICES_NONE;
     self->devices_read_at = now();

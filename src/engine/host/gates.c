@@ -202,6 +202,16 @@ is_renewable(const MskGateFacts *facts)
            !(facts->may_be_dumping && facts->heartbeat_us > 0);
 }
 
+/* Its own monitors can be heard while its nova-compute is not. */
+static bool
+has_just_come_back(const MskGateFacts *facts)
+{
+    const MskHostEvidence *evidence = &facts->view->status->evidence;
+
+    return msk_is_later(evidence->alive_at, evidence->missing_since) &&
+           msk_age_us(evidence->alive_at, facts->view->now) < facts->settings->heartbeat_age_us;
+}
+
 static MskGateAnswer
 check_fencing(const MskGateFacts *facts)
 {
@@ -238,20 +248,11 @@ check_fencing(const MskGateFacts *facts)
     if (facts->settings->dry_run) {
         return answer(MSK_GATE_OPEN, 0, "Dry run: host '%s' would be fenced now", host_of(facts));
     }
-    if (!facts->is_report_fresh && !has_stayed_silent(facts)) {
+    if (!facts->is_report_fresh &&
+        (!has_stayed_silent(facts) || (has_heartbeats && has_just_come_back(facts)))) {
         return watch_longer(facts);
     }
     return (MskGateAnswer){.position = MSK_GATE_NEEDS_FENCING};
-}
-
-/* Its own monitors can be heard while its nova-compute is not. */
-static bool
-has_just_come_back(const MskGateFacts *facts)
-{
-    const MskHostEvidence *evidence = &facts->view->status->evidence;
-
-    return msk_is_later(evidence->alive_at, evidence->missing_since) &&
-           msk_age_us(evidence->alive_at, facts->view->now) < facts->settings->heartbeat_age_us;
 }
 
 static MskGateAnswer

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "engine/core/permit.h"
 #include "engine/core/time_limits.h"
+#include "engine/host/life_check.h"
 #include "fence/fence_file.h"
 #include "fence/fence_host.h"
 #include "store/tables/host_rows.h"
@@ -19,6 +20,7 @@ typedef struct {
     MskFenceRequest request;
     MskHostView view;
     MskRecordTime known_proof; /* of the proof that the host had before */
+    MskMonoTime checked_at;    /* for signs of life */
     _Atomic bool is_cancelled;
     MskProof proof;
     GError *error;
@@ -27,26 +29,22 @@ typedef struct {
 static GPtrArray *
 list_host_names(const void *data, GError **error)
 {
-    const MskRecovery *recovery = data;
+    const MskRecoveryContext *context = data;
     g_autoptr(GPtrArray) hosts = NULL;
 
-    if (msk_store_host_list(recovery->context->store, NULL, NULL, &hosts, error) !=
-        MSK_STORE_DONE) {
+    if (msk_store_host_list(context->store, NULL, NULL, &hosts, error) != MSK_STORE_DONE) {
         return NULL;
     }
     return msk_host_list_names(hosts);
 }
 
 MskFencePlan *
-msk_host_fence_plan(MskRecovery *recovery, GError **error)
+msk_host_fence_plan(const MskRecoveryContext *context, const MskHost *host, GError **error)
 {
-    const MskHost *host = recovery->host;
-    const MskFenceHost wanted = {host->name, host->control_attributes, list_host_names, recovery};
+    const MskFenceHost wanted = {host->name, host->control_attributes, list_host_names, context};
     MskFencePlan *plan = NULL;
 
-    return msk_fence_file_load(recovery->context->settings->fence_file, &wanted, &plan, error)
-               ? plan
-               : NULL;
+    return msk_fence_file_load(context->settings->fence_file, &wanted, &plan, error) ? plan : NULL;
 }
 
 static bool
@@ -81,6 +79,23 @@ run_agents(void *data, G_GNUC_UNUSED unsigned i)
     }
 }
 
+/* An agent can hang for minutes, and the next one must not fence a host that has lived since. */
+static void
+check_life_when_due(Fencing *self)
+{
+    MskRecovery *recovery = self->evacuation->recovery;
+    MskLifeCheck unused;
+
+    if (msk_now_us() - self->checked_at.mono_us >= MSK_FENCE_AGAIN_US &&
+        self->view.status != NULL &&
+        !msk_is_later(self->view.status->evidence.fresh_until, self->view.now)) {
+        (void) msk_check_life(recovery->context, &recovery->ref, recovery->host,
+                              &self->evacuation->settings, MSK_GATE_POLL_US, &self->view, &unused,
+                              NULL); /* else the next check finds it */
+        self->checked_at = (MskMonoTime){msk_now_us()};
+    }
+}
+
 static void
 cancel_if_pointless(void *data)
 {
@@ -88,6 +103,7 @@ cancel_if_pointless(void *data)
     MskEvacuation *evacuation = self->evacuation;
     const MskHostView *view = &self->view;
 
+    check_life_when_due(self);
     (void) msk_host_table_view(evacuation->recovery->context->hosts, evacuation->recovery->host,
                                &evacuation->settings, &self->view, NULL); /* else the last counts */
     if (msk_recovery_is_stopped(evacuation->recovery) ||
@@ -103,7 +119,8 @@ MskProof
 msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, MskRecordTime known_proof,
                char **ret_failure)
 {
-    Fencing self = {.evacuation = evacuation, .known_proof = known_proof};
+    Fencing self = {
+        .evacuation = evacuation, .known_proof = known_proof, .checked_at = {msk_now_us()}};
 
     self.request = (MskFenceRequest){
         .plan = plan,
@@ -122,4 +139,37 @@ msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, MskRecordTim
     g_clear_error(&self.error);
     msk_host_view_clear(&self.view);
     return self.proof;
+}
+
+static bool
+sleep_between_queries(int64_t delay_us, G_GNUC_UNUSED void *data)
+{
+    GMutex lock = {0};
+    GCond never = {0};
+
+    g_mutex_lock(&lock);
+    (void) msk_task_wait(&never, &lock, msk_now_us() + delay_us); /* nobody wakes it */
+    g_mutex_unlock(&lock);
+    return true;
+}
+
+MskProof
+msk_host_query_power(const MskRecoveryContext *context, const MskHost *host)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, host, &error);
+    const MskFenceRequest request = {.plan = plan,
+                                     .host = host->name,
+                                     .agents_dir = context->settings->fence_agents_dir,
+                                     .cancel_fd = -1,
+                                     .wait = sleep_between_queries};
+    g_autofree char *said = NULL;
+    MskProof proof = {0};
+
+    if (error != NULL || (plan != NULL && msk_fence_query_power(&request, &proof, &said) ==
+                                              MSK_FENCE_POWER_UNKNOWN)) {
+        log_warning("Host %s is silent, and its fence devices do not say whether it is off: %s",
+                    host->name, error != NULL ? error->message : said);
+    }
+    return proof;
 }

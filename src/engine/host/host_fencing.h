@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* host_fencing: runs the fence agents of a recovery's host. Blocks. */
+/* host_fencing: runs the fence agents of a host. Blocks. */
 
 #include "engine/move/evacuation.h"
 #include "fence/fence_plan.h"
@@ -9,7 +9,11 @@
 
 /** msk_host_fence_plan: Returns: (transfer full) (nullable) NULL without @error if the host has no
  *  fence device. */
-MskFencePlan *msk_host_fence_plan(MskRecovery *recovery, GError **error);
+MskFencePlan *msk_host_fence_plan(const MskRecoveryContext *context, const MskHost *host,
+                                  GError **error);
+
+/** msk_host_query_power: switches nothing. Returns: proof if its devices say that it is off. */
+MskProof msk_host_query_power(const MskRecoveryContext *context, const MskHost *host);
 
 /**
  * msk_host_fence: The agents are killed when the permit would be refused, when proof comes from

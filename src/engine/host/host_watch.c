@@ -7,6 +7,7 @@
 #include "engine/core/records.h"
 #include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"
+#include "engine/host/host_fencing.h"
 #include "engine/host/life_check.h"
 #include "engine/host/next_step.h"
 #include "store/records/event_rows.h"
@@ -187,6 +188,55 @@ check_empty(const Watch *self)
                  (MskWallTime){0});
 }
 
+/* ---- a host that is silent, and that no monitor reports ---------------------------------- */
+
+typedef struct {
+    MskProof proof;
+    MskRecordTime loss; /* when the query began */
+} Power;
+
+static bool
+store_power(MskRecordChange *change, void *data)
+{
+    Power *power = data;
+
+    if (change->host->evidence.absence != MSK_ABSENCE_SILENT ||
+        msk_liveness_loss(change->host).us != power->loss.us) {
+        return false;
+    }
+    power->proof.when_us = change->now.us;
+    msk_liveness_add_proof(change->host, &power->proof);
+    return true;
+}
+
+/* A job of its own, because a device can take minutes to fail. */
+static void
+query_power(const MskJob *job)
+{
+    const MskHostRecord *record = job->data;
+    const MskRecordScope scope = {.host_uuid = record->host->uuid};
+    Power power = {msk_host_query_power(job->context, record->host), msk_liveness_loss(record)};
+    g_autoptr(GError) error = NULL;
+
+    if (power.proof.kind != MSK_PROOF_NONE) {
+        MskStoreResult result = msk_records_change(job->context, &job->lease, &scope, store_power,
+                                                   &power, NULL, &error);
+
+        msk_outage_log_add(job->context->outages, result, error);
+    }
+}
+
+static void
+start_power_query(MskJobs *jobs, const MskHostRecord *record)
+{
+    g_autofree char *key = g_strconcat("power of ", record->host->uuid, NULL);
+
+    if (msk_jobs_is_due(jobs, key, MSK_POWER_POLL_US)) {
+        msk_jobs_start(jobs, key, query_power, msk_host_record_copy(record),
+                       (GDestroyNotify) msk_host_record_free);
+    }
+}
+
 /* ---- one check --------------------------------------------------------------------------- */
 
 static void
@@ -250,6 +300,9 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     const MskDownCount *down = g_hash_table_lookup(overview->down, record->host->uuid);
     int64_t interval_us = interval_of(record, &settings, action);
 
+    if (action == MSK_HOST_QUERY_POWER) {
+        start_power_query(jobs, record);
+    }
     if (action != MSK_HOST_REST && !record->attempts.is_claimed &&
         msk_jobs_is_due(jobs, key, interval_us)) {
         Subject subject = {msk_host_copy(record->host), MAX(interval_us, MSK_GATE_POLL_US),

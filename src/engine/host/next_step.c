@@ -78,6 +78,9 @@ step_degraded(const MskHostFacts *facts)
 static MskHostStep
 step_undecided(const MskHostFacts *facts)
 {
+    if (facts->record->evidence.absence == MSK_ABSENCE_SILENT) {
+        return step(MSK_HOST_QUERY_POWER);
+    }
     if (facts->record->evidence.absence != MSK_ABSENCE_FAILED) {
         return step(MSK_HOST_WATCH);
     }

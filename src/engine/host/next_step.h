@@ -34,6 +34,7 @@ typedef enum {
     MSK_HOST_RECOVER,         /* an attempt of host_recovery.h */
     MSK_HOST_DISABLE_SERVICE, /* an attempt of process_recovery.h */
     MSK_HOST_CHECK_EMPTY,     /* EVACUATED if nothing should run there, otherwise NEEDS_PROOF */
+    MSK_HOST_QUERY_POWER,     /* watch it, and ask its fence devices whether it is off */
     MSK_HOST_RESTORE,         /* take it back into service */
     MSK_HOST_AUTO_RETURN,     /* the same, once it has lived for long enough */
 } MskHostAction;

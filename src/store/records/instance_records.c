@@ -151,7 +151,9 @@ msk_store_down_list(MskStore *self, const char *host_uuid, GPtrArray **ret, GErr
 {
     return list(self,
                 host_uuid != NULL ? SELECT "d.host_uuid = ? AND d.state <> 'at_rest'"
-                                  : SELECT IS_DOWN " ORDER BY d.host_uuid, d.instance_uuid",
+                                  : SELECT IS_DOWN
+                    " AND EXISTS (SELECT 1 FROM hosts h WHERE h.uuid = d.host_uuid AND h.deleted = "
+                    "0) ORDER BY d.host_uuid, d.instance_uuid",
                 host_uuid, ret, error);
 }
 
