@@ -62,7 +62,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} instances have been waiting to be started for 15 minutes"
-          description: masakari-status hosts shows what they wait for.
+          description: >-
+            masakari-status hosts shows what they wait for. If one is to stay down, run
+            masakari-manage instance give-up.
       - alert: MasakariInstanceRanTwice
         expr: sum(increase(masakari_stale_copies_stopped_total[1h])) > 0
         labels: {severity: critical}
@@ -89,7 +91,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A recovery ({{ $labels.type }}) has failed
-          description: The message of the notification says why; error is tried once more, failed is not.
+          description: >-
+            The message of the notification says why, and when the next attempt is due.
+            masakari-status hosts shows what is still down.
       - alert: MasakariMovesFail
         expr: >-
           sum((masakari_moves_total{status="failed"} unless masakari_moves_total offset 10m)

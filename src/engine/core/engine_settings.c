@@ -25,12 +25,13 @@ static const MskOption options[] = {
             "or libvirt is unreachable, before the recovery fails."),
     SECONDS("wait_period_after_power_on", "60", 0, "How long an instance may take to start."),
     SECONDS("process_unfinished_notifications_interval", "120", 1,
-            "The delay before a recovery that ended in status error is retried once. Notifications "
-            "in status new are processed immediately."),
+            "The delay between the first attempt of a recovery, if it fails, and the second. "
+            "Notifications in status new are processed immediately."),
     SECONDS("check_expired_notifications_interval", "600", 1,
             "How often the engine checks for expired notifications."),
     SECONDS("notifications_expired_interval", "86400", 1,
-            "The age at which an unfinished notification expires and is set to failed."),
+            "The age at which an unfinished notification expires and is set to failed. The "
+            "recovery does not expire: what is still down gets a new notification."),
     {.group = "instance_failure",
      .name = "process_all_instances",
      .type = MSK_OPTION_BOOL,
@@ -181,8 +182,9 @@ static const MskOption host_options[] = {
                 "Nova's service_down_time. Other hosts are evacuated once Nova shows them as down. "
                 "0 disables the heartbeat check."),
     OWN_SECONDS("hold_timeout", "600",
-                "How long the compute service of a host that was reported as failed may keep "
-                "sending heartbeats before the recovery is given up."),
+                "How long an attempt waits for proof that a failed host is off, before it fails "
+                "and is retried. With Nova, also how long after a false alarm the host is "
+                "recovered without another notification if it falls silent."),
     OWN_SECONDS(
         "storm_window", "300",
         "How long a failure counts for storm_segment_percent, storm_percent and rate_limit."),
@@ -190,7 +192,8 @@ static const MskOption host_options[] = {
             "While more than this share of a failover segment's hosts have failed within "
             "storm_window, none of them is fenced or evacuated, as that suggests a network fault. "
             "When the window has passed, hosts that are still silent are recovered; see "
-            "storm_needs_release. One host may always fail. 0 turns it off."),
+            "storm_needs_release. Only hosts that were in service count, and one host may always "
+            "fail. 0 turns it off."),
     PERCENT("storm_percent", "50",
             "As storm_segment_percent, for the hosts of all failover segments together."),
     {.group = "host_failure",
@@ -200,9 +203,9 @@ static const MskOption host_options[] = {
      .own = true,
      .is_mutable = true,
      .help =
-         "Whether a host that the storm gate has held stays held until an operator runs "
-         "'masakari-manage recovery release', or the host gives a sign of life. Otherwise the gate "
-         "opens by itself after storm_window."},
+         "Whether a host that failed in a storm, also during a pause, stays held until an operator "
+         "runs 'masakari-manage recovery release', or the host gives a sign of life. Otherwise the "
+         "storm gate opens by itself after storm_window."},
     {.group = "host_failure",
      .name = "rate_limit",
      .type = MSK_OPTION_INT,
@@ -220,9 +223,9 @@ static const MskOption host_options[] = {
      .initial = "true",
      .own = true,
      .is_mutable = true,
-     .help = "Whether failed hosts are recovered. While false, their recoveries are held, and they "
-             "continue when it is true again. Evacuations that have started are completed. To "
-             "disable one failover segment, set its 'enabled' to false."},
+     .help = "Whether failed hosts are recovered. While false, no host is fenced, and no further "
+             "instance is evacuated or started after a boot. That work continues when it is true "
+             "again. To disable one failover segment, set its 'enabled' to false."},
     {.group = "host_failure",
      .name = "disarmed_until",
      .type = MSK_OPTION_INT,
@@ -242,8 +245,8 @@ static const MskOption host_options[] = {
      .own = true,
      .is_mutable = true,
      .help = "Failover segments whose host recoveries are held until a given time, as UUID:TIME "
-             "pairs, with TIME as in disarmed_until. Their notifications wait, whereas those of a "
-             "disabled segment are ignored."},
+             "pairs, with TIME as in disarmed_until. Crashed instances are still restarted, unlike "
+             "in a disabled segment."},
     {.group = "host_failure",
      .name = "auto_return",
      .type = MSK_OPTION_BOOL,
@@ -285,7 +288,8 @@ static const MskOption host_options[] = {
      .type = MSK_OPTION_BOOL,
      .initial = "false",
      .own = true,
-     .help = "Whether the recovery of a host only reports what it would do."},
+     .help = "Whether the recovery of a host only reports what it would do, and no instance is "
+             "started after a boot. What is still down when this is turned off is recovered then."},
     {.group = "process_failure",
      .name = "service_disable_reason",
      .type = MSK_OPTION_STRING,
@@ -316,7 +320,8 @@ static const MskOption fence_options[] = {
      .own = true,
      .help = "Whether a host whose fencing is not confirmed is evacuated once its compute service "
              "is known to be down, like a host without fence devices. Otherwise the recovery is "
-             "held while fencing is retried, and is given up after [host_failure] hold_timeout."},
+             "held while fencing is retried, and the attempt fails after [host_failure] "
+             "hold_timeout."},
 };
 
 void
