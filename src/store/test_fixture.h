@@ -13,6 +13,7 @@
 #include "store/db/store_private.h"
 #include "store/records/claims.h"
 #include "store/records/host_states.h"
+#include "store/records/record_change.h"
 #include "store/tables/host_rows.h"
 #include "store/tables/notification_rows.h"
 #include "store/tables/segment_rows.h"
@@ -224,31 +225,69 @@ claim_ref(const MskClaim *claim, const char *engine_uuid)
         g_assert_cmpint(assert_result, ==, (wanted));                                              \
     } while (0)
 
-/* Any state of an instance's recovery but the first. */
+#define INSTANCE "cccccccc-0000-4000-8000-00000000000c"
+
+/* Any state of an instance's restart but the first. */
 #define STARTING ((MskInstanceState){MSK_PHASE_START, MSK_OWN_STOP_REQUESTED})
 
+G_GNUC_UNUSED static bool
+apply_starting(MskRecordChange *change, void *data)
+{
+    const MskClaimRef *ref = data;
+
+    msk_instance_record_enter(change->instance, MSK_DOWN_RECOVERING, NULL, change->now);
+    change->instance->restart = STARTING;
+    g_free(change->instance->notification_uuid);
+    change->instance->notification_uuid = g_strdup(ref->notification_uuid);
+    return true;
+}
+
+/* A write under a claim: INSTANCE is STARTING, and the claim's notification is its receipt. */
+G_GNUC_UNUSED static MskStoreResult
+save_starting(MskStore *store, MskClaimRef ref, const char *host_uuid, GError **error)
+{
+    const MskRecordScope scope = {.host_uuid = host_uuid, .instance_uuid = INSTANCE};
+    g_auto(MskRecordChanged) changed = {0};
+
+    return msk_store_record_change(store, &ref, &scope, apply_starting, &ref, &changed, error);
+}
+
+G_GNUC_UNUSED static const char *
+host_of(const MskClaim *claim)
+{
+    return claim->notification->source_host_uuid;
+}
+
 typedef struct {
-    MskHostState state;
+    MskHostState state;            /* maintenance sets the wish; any other state clears it */
     const char *notification_uuid; /* (nullable) */
 } Entry;
 
 G_GNUC_UNUSED static bool
-apply_entry(MskHostChange *change, void *data)
+apply_entry(MskRecordChange *change, void *data)
 {
     const Entry *entry = data;
+    MskHostRecord *record = change->host;
+    bool is_maintenance = entry->state == MSK_HOST_MAINTENANCE;
 
-    msk_host_record_enter(change->status, entry->state, "a test", change->now_us);
-    g_free(change->status->notification_uuid);
-    change->status->notification_uuid = g_strdup(entry->notification_uuid);
+    if (is_maintenance != record->wish.maintenance) {
+        msk_record_change_set_maintenance(change, is_maintenance, "a test");
+    }
+    if (!is_maintenance && entry->state != record->state) {
+        msk_record_change_enter(change, entry->state, "a test");
+    }
+    g_free(record->notification_uuid);
+    record->notification_uuid = g_strdup(entry->notification_uuid);
     return true;
 }
 
-/* @ref: (nullable) its notification becomes the host's. */
+/* @ref: (nullable) its notification becomes the host's receipt. */
 G_GNUC_UNUSED static void
 enter_state(MskStore *store, const MskClaimRef *ref, const char *host_uuid, MskHostState state)
 {
-    g_auto(MskHostChanged) changed = {0};
+    g_auto(MskRecordChanged) changed = {0};
     Entry entry = {state, ref != NULL ? ref->notification_uuid : NULL};
 
-    ASSERT_DONE(msk_store_host_change(store, ref, host_uuid, apply_entry, &entry, &changed, error));
+    ASSERT_DONE(msk_store_record_change(store, ref, &(MskRecordScope){.host_uuid = host_uuid},
+                                        apply_entry, &entry, &changed, error));
 }

@@ -54,7 +54,7 @@ test_hosts_and_pauses(void)
 {
     const int64_t counts[MSK_N_HOST_STATES] = {[MSK_HOST_IN_SERVICE] = 7, [MSK_HOST_DOWN] = 2};
     MskPause pause = {.since_us = 10 * SECOND};
-    g_auto(MskHostOverview) overview = {.now_us = 100 * SECOND, .pauses = g_ptr_array_new()};
+    g_auto(MskHostOverview) overview = {.wall = {100 * SECOND}, .pauses = g_ptr_array_new()};
 
     g_ptr_array_add(overview.pauses, &pause);
     msk_metrics_start(msk_engine_metrics, msk_n_engine_metrics);

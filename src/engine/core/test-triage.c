@@ -55,13 +55,16 @@ describe(const MskTriage *triage)
 {
     if (triage->kind == MSK_TRIAGE_RECOVER_INSTANCE) {
         g_assert_cmpstr(triage->instance_uuid, ==, U);
-        return g_strdup(triage->incident == MSK_INCIDENT_DOWN ? "down" : "impaired");
+        return g_strdup(triage->notice == MSK_NOTICE_CRASHED ||
+                                triage->notice == MSK_NOTICE_PANICKED
+                            ? "down"
+                            : "impaired");
     }
     if (triage->kind == MSK_TRIAGE_RECOVER_HOST) {
         return g_strdup("host");
     }
     g_assert_nonnull(triage->reason);
-    g_assert_null(triage->instance_uuid);
+    g_assert_cmpstr(triage->instance_uuid, ==, triage->notice == MSK_NOTICE_STOPPED ? U : NULL);
     return g_strconcat(msk_notification_status_name(triage->status),
                        triage->message != NULL ? "+" : "", NULL);
 }
@@ -128,7 +131,7 @@ test_what_is_said_about_the_host(void)
          MSK_REPORT_FAILED, MSK_PROOF_UNSPECIFIED},
         {"{\"event\": \"STOPPED\", \"host_status\": \"UNKNOWN\", \"fenced\": true}",
          MSK_REPORT_UNCONFIRMED, MSK_PROOF_NONE},
-        {"{\"event\": \"STARTED\", \"host_status\": \"NORMAL\"}", MSK_REPORT_BACK, MSK_PROOF_NONE},
+        {"{\"event\": \"STARTED\", \"host_status\": \"NORMAL\"}", MSK_REPORT_ALIVE, MSK_PROOF_NONE},
         {"{\"event\": \"STARTED\", \"host_status\": \"UNKNOWN\"}", MSK_REPORT_NONE, MSK_PROOF_NONE},
         {"{\"event\": \"STOPPED\"}", MSK_REPORT_NONE, MSK_PROOF_NONE},
     };
@@ -208,30 +211,10 @@ test_is_of_instance(void)
         g_autofree char *payload = g_strdup(rows[i].payload);
         MskNotification notification = {.type = type, .payload = payload};
 
-        g_assert_cmpint(msk_notification_is_of_instance(&notification, U), ==, rows[i].same);
+        g_autofree char *instance = msk_notification_instance(&notification);
+
+        g_assert_cmpint(g_strcmp0(instance, U) == 0, ==, rows[i].same);
     }
-}
-
-static void
-test_started_since(void)
-{
-    g_autoptr(MskFlowProgress) flow = msk_flow_progress_new("instance_recovery_engine");
-
-    g_assert_false(msk_flow_started_instance_since(flow, 100));
-    msk_task_progress_add(msk_flow_progress_task(flow, "StopInstanceTask"), 500, 1.0, "stopped");
-    msk_flow_progress_task(flow, "StopInstanceTask")->state = MSK_PROGRESS_SUCCESS;
-    g_assert_false(msk_flow_started_instance_since(flow, 100));
-
-    MskTaskProgress *start = msk_flow_progress_task(flow, "StartInstanceTask");
-
-    start->state = MSK_PROGRESS_SUCCESS;
-    g_assert_false(msk_flow_started_instance_since(flow, 100));
-    msk_task_progress_add(start, 90, 0.0, "starting");
-    msk_task_progress_add(start, 101, 1.0, "started");
-    g_assert_true(msk_flow_started_instance_since(flow, 100));
-    g_assert_false(msk_flow_started_instance_since(flow, 101));
-    start->state = MSK_PROGRESS_REVERTED;
-    g_assert_false(msk_flow_started_instance_since(flow, 100));
 }
 
 int
@@ -243,7 +226,7 @@ main(int argc, char **argv)
     g_test_add_func("/triage/message_of_a_disabled_segment", test_message_of_a_disabled_segment);
     g_test_add_func("/triage/end_status", test_end_status);
     g_test_add_func("/triage/is_of_instance", test_is_of_instance);
-    g_test_add_func("/triage/started_since", test_started_since);
+
     g_test_add_func("/triage/host_report", test_what_is_said_about_the_host);
     g_test_add_func("/triage/proof_in_the_same_second",
                     test_a_proof_is_not_older_than_an_answer_in_its_second);

@@ -41,6 +41,7 @@ enum {
     JUST_BACK = 1 << 27, /* says a monitor */
     BACK_LONG_AGO = 1 << 28,
     DUMPING = 1 << 29,
+    UNDECIDED = 1 << 30, /* its service has changed, which may be a heartbeat */
 };
 
 typedef struct {
@@ -73,20 +74,19 @@ describe_host(World *self, unsigned flags)
     self->status = (MskHostRecord){
         .host = &self->host, .state = flags & IN_FENCING ? MSK_HOST_FENCING : MSK_HOST_SUSPECT};
     if (flags & (JUST_BACK | BACK_LONG_AGO)) {
-        self->status.alive_us = NOW_US - MSK_SECONDS(flags & JUST_BACK ? 5 : 61);
+        self->status.evidence.alive_at.us = NOW_US - MSK_SECONDS(flags & JUST_BACK ? 5 : 61);
     }
-    if (flags & (WAS_HELD | RELEASED)) {
-        self->status.release = flags & RELEASED ? MSK_RELEASE_GRANTED : MSK_RELEASE_REQUIRED;
-    }
+    self->status.wish.is_released = flags & RELEASED;
+    self->status.evidence.is_in_storm = flags & WAS_HELD;
     self->view = (MskHostView){
-        .now_us = NOW_US,
+        .now = {NOW_US},
         .status = &self->status,
         .pause = flags & PAUSED ? pause : NULL,
-        .paused_until_us = UNTIL_US,
-        .segment = {3, 4, flags & SEGMENT_STORM ? UNTIL_US : 0},
-        .all = {7, 9, flags & CLOUD_STORM ? UNTIL_US : 0},
+        .paused_until = {UNTIL_US},
+        .segment = {3, 4, {flags & SEGMENT_STORM ? UNTIL_US : 0}},
+        .all = {7, 9, {flags & CLOUD_STORM ? UNTIL_US : 0}},
         .n_ahead = (flags & ONE_AHEAD ? 1U : 0U) + (flags & TWO_AHEAD ? 2U : 0U),
-        .rate_free_us = UNTIL_US,
+        .rate_free_at = {UNTIL_US},
         .n_without_storage =
             (flags & ONE_WITHOUT_STORAGE ? 1U : 0U) + (flags & TWO_WITHOUT_STORAGE ? 2U : 0U),
     };
@@ -113,6 +113,7 @@ world_init(World *self, unsigned flags, MskProofKind proof)
         .heartbeat_us = flags & LIBVIRT ? 0 : MSK_NOVA_HEARTBEAT_US,
         .life = {.verdict = verdict_of(flags),
                  .reason = "seen so",
+                 .is_undecided = flags & UNDECIDED,
                  .checked_us = flags & SILENT ? MSK_NOVA_HEARTBEAT_US : 1},
         .is_report_fresh = !(flags & STALE_REPORT),
         .devices = flags & DEVICES ? MSK_DEVICES_SOME : MSK_DEVICES_NONE,
@@ -200,6 +201,8 @@ static const struct {
     {DEVICES | FENCING_FAILED | FALLS_BACK | DEAD, NONE, PASSES},
     {DEVICES | FENCING_FAILED | FALLS_BACK, NONE, HELD("heartbeat", "seen so")},
     {DEVICES | DRY_RUN, NONE, PASSES},
+    {DEVICES | DEAD | UNDECIDED, NONE, HELD("fencing", "may be a heartbeat")},
+    {UNDECIDED, CONFIRMED, HELD("fencing", "may be a heartbeat")},
 
     {LIBVIRT | DEAD, NONE, HELD("fencing", "no fence device")},
     {LIBVIRT, MSK_PROOF_WATCHDOG, PASSES},
@@ -234,7 +237,7 @@ test_which_gate_holds(void)
         g_test_message("case %zu: %s", i, answer.reason != NULL ? answer.reason : "");
         g_assert_cmpstr(gate, ==, cases[i].gate);
         g_assert_cmpint(answer.position, ==, cases[i].position);
-        g_assert_cmpint(answer.until_us, ==, cases[i].until_us);
+        g_assert_cmpint(answer.until.wall_us, ==, cases[i].until_us);
         if (cases[i].position == MSK_GATE_CLOSED) {
             g_assert_true(answer.reason != NULL && strstr(answer.reason, cases[i].reason) != NULL);
             closed |= 1U << (msk_gate_find(gate) - msk_gates);
@@ -260,7 +263,7 @@ test_nothing_passes_without_evidence(void)
         const char *gate = ask(&world, &answer);
 
         if (gate == NULL || answer.position == MSK_GATE_NEEDS_FENCING) {
-            g_assert_cmphex(flags & (PAUSED | DISARMED), ==, 0);
+            g_assert_cmphex(flags & (PAUSED | DISARMED | UNDECIDED), ==, 0);
             g_assert_false(gate != NULL && (flags & DRY_RUN));
         }
         if (gate == NULL && !(flags & DRY_RUN)) {

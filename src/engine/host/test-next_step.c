@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/transitions.h"
+#include "engine/host/next_step.h"
 
 #include <string.h>
 
+#include "engine/host/liveness.h"
+
 /* In the order of MskHostState: in_service, suspect, fencing, evacuating, down, returning,
- * degraded (G), maintenance. */
-static const char letters[] = "ISFEDRGM";
+ * degraded (G). */
+static const char letters[] = "ISFEDRG";
+
+#define N_STATES MSK_HOST_MAINTENANCE /* which is a wish */
 
 static MskHostRecord *
 status_in(MskHostState state)
@@ -14,14 +18,26 @@ status_in(MskHostState state)
 
     status->host = g_new0(MskHost, 1);
     status->host->reserved = true;
-    msk_host_record_enter(status, state, "before", 1);
+    msk_host_record_enter(status, state, "before", (MskRecordTime){1});
     return status;
 }
 
 static bool
 apply(MskHostRecord *status, MskHostInput input, int64_t now_us)
 {
-    return msk_host_apply(&(MskHostChange){.status = status, .now_us = now_us}, input, "after");
+    g_autoptr(GPtrArray) events = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free);
+
+    return msk_host_apply(&(MskRecordChange){.host = status, .now = {now_us}, .events = events},
+                          input, "after");
+}
+
+static MskHostStep
+advance(MskHostRecord *status, int64_t now_us)
+{
+    g_autoptr(GPtrArray) events = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free);
+
+    return msk_host_advance(&(MskRecordChange){.host = status, .now = {now_us}, .events = events},
+                            &(MskHostSettings){0}, false);
 }
 
 static void
@@ -29,7 +45,7 @@ add_proof(MskHostRecord *status, MskProofKind kind, int64_t when_us)
 {
     MskProof proof = msk_proof_make(kind, "source", when_us);
 
-    msk_host_add_proof(status, &proof);
+    msk_liveness_add_proof(status, &proof);
 }
 
 static void
@@ -37,25 +53,25 @@ test_every_state_with_every_input(void)
 {
     /* The next state from each one, in the order of the letters; "." stays. */
     static const char *const table[MSK_N_HOST_INPUTS] = {
-        [MSK_INPUT_REPORTED] = "S.S.SSSS", [MSK_INPUT_NEEDS_PROOF] = "FF...FF.",
-        [MSK_INPUT_OFF] = ".EE.....",      [MSK_INPUT_EVACUATED] = "...D....",
-        [MSK_INPUT_ALIVE] = ".IIRR...",    [MSK_INPUT_SILENT] = ".....D..",
-        [MSK_INPUT_DRY_RUN] = ".II.....",  [MSK_INPUT_SERVICE_DIED] = "G.......",
-        [MSK_INPUT_RESTORED] = ".....III",
+        [MSK_INPUT_REPORTED] = "S.S..SS",     [MSK_INPUT_NEEDS_PROOF] = "FF...FF",
+        [MSK_INPUT_OFF] = ".EE....",          [MSK_INPUT_EVACUATED] = "...D.D.",
+        [MSK_INPUT_ALIVE] = ".IIRR..",        [MSK_INPUT_DRY_RUN] = ".II....",
+        [MSK_INPUT_SERVICE_DIED] = "G......", [MSK_INPUT_RESTORED] = ".....II",
     };
 
-    g_assert_cmpuint(strlen(letters), ==, MSK_N_HOST_STATES);
+    g_assert_cmpuint(strlen(letters), ==, N_STATES);
     for (MskHostInput input = 0; input < MSK_N_HOST_INPUTS; input++) {
         g_assert_nonnull(table[input]);
-        for (MskHostState from = 0; from < MSK_N_HOST_STATES; from++) {
+        for (MskHostState from = 0; from < N_STATES; from++) {
             g_autoptr(MskHostRecord) status = status_in(from);
             bool stays = table[input][from] == '.';
 
             g_test_message("%s, input %d", msk_host_state_name(from), (int) input);
-            msk_host_record_wait(status, "storm", "reason", 9);
+            status->evidence.absence = MSK_ABSENCE_FAILED;
+            msk_host_record_wait(status, "storm", "reason", (MskWallTime){9});
             g_assert_cmpint(apply(status, input, 2), ==, !stays);
             g_assert_cmpint(letters[status->state], ==, stays ? letters[from] : table[input][from]);
-            g_assert_cmpint(status->since_us, ==, stays ? 1 : 2);
+            g_assert_cmpint(status->since.us, ==, stays ? 1 : 2);
             g_assert_cmpstr(status->cause, ==, stays ? "before" : "after");
             g_assert_cmpstr(status->waits_for, ==, stays ? "storm" : NULL);
         }
@@ -73,20 +89,24 @@ test_where_a_false_alarm_leads(void)
         {MSK_HOST_IN_SERVICE, false, MSK_HOST_IN_SERVICE},
         {MSK_HOST_IN_SERVICE, true, MSK_HOST_DEGRADED},
         {MSK_HOST_DEGRADED, false, MSK_HOST_DEGRADED},
-        {MSK_HOST_DOWN, false, MSK_HOST_RETURNING},
+        {MSK_HOST_RETURNING, false, MSK_HOST_RETURNING},
         {MSK_HOST_RETURNING, true, MSK_HOST_RETURNING},
-        {MSK_HOST_MAINTENANCE, true, MSK_HOST_MAINTENANCE},
+
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
         g_autoptr(MskHostRecord) status = status_in(rows[i].from);
 
         g_test_message("row %zu", i);
-        g_assert_true(apply(status, MSK_INPUT_REPORTED, 2));
+        status->evidence.service_failed_at.us = rows[i].from == MSK_HOST_DEGRADED;
+        msk_liveness_add_report(status, MSK_ABSENCE_FAILED, (MskRecordTime){2}, &(MskProof){0},
+                                true);
+        g_assert_cmpint(advance(status, 2).action, ==, MSK_HOST_RECOVER);
         if (rows[i].service_dies) {
-            g_assert_false(apply(status, MSK_INPUT_SERVICE_DIED, 3));
+            status->evidence.service_failed_at.us = 3;
         }
-        g_assert_true(apply(status, MSK_INPUT_ALIVE, 4));
+        msk_liveness_add_sign(status, MSK_SIGN_CLUSTER, (MskRecordTime){4});
+        g_assert_cmpint(advance(status, 4).action, !=, MSK_HOST_RECOVER);
         g_assert_cmpint(status->state, ==, rows[i].to);
         g_assert_cmpint(status->host->on_maintenance, ==, rows[i].to != MSK_HOST_IN_SERVICE);
         g_assert_true(status->host->reserved);
@@ -98,7 +118,7 @@ test_proof_and_release_belong_to_one_failure(void)
 {
     g_autoptr(MskHostRecord) status = status_in(MSK_HOST_FENCING);
 
-    status->release = MSK_RELEASE_GRANTED;
+    status->wish.is_released = true;
     add_proof(status, MSK_PROOF_CONFIRMED, 20);
     add_proof(status, MSK_PROOF_REBOOTED, 10);
     add_proof(status, MSK_PROOF_NONE, 30);
@@ -108,22 +128,19 @@ test_proof_and_release_belong_to_one_failure(void)
     g_assert_cmpint(proof.kind, ==, MSK_PROOF_CONFIRMED);
     g_assert_cmpint(proof.when_us, ==, 20);
     g_assert_cmpstr(proof.source, ==, "source");
-    g_assert_cmpint(status->release, ==, MSK_RELEASE_GRANTED);
+    g_assert_true(status->wish.is_released);
 
     g_assert_true(apply(status, MSK_INPUT_OFF, 50));
     g_assert_true(apply(status, MSK_INPUT_EVACUATED, 60));
-    status->off_us = 50;
-    g_assert_true(apply(status, MSK_INPUT_REPORTED, 70)); /* another failure */
+    status->evidence.off_at.us = 50;
+    msk_liveness_add_sign(status, MSK_SIGN_BOOT, (MskRecordTime){65});
+    g_assert_cmpint(advance(status, 65).action, ==, MSK_HOST_WATCH);
+    msk_liveness_add_report(status, MSK_ABSENCE_FAILED, (MskRecordTime){70}, &(MskProof){0}, true);
+    g_assert_cmpint(advance(status, 70).action, ==, MSK_HOST_RECOVER); /* another failure */
     g_assert_cmpint(msk_host_proof(status).kind, ==, MSK_PROOF_NONE);
-    g_assert_cmpint(status->release, ==, MSK_RELEASE_NONE);
-    g_assert_cmpint(status->off_us, ==, 0);
-    g_assert_cmpint(status->reported_us, ==, 70);
-}
-
-static bool
-is_undecided(MskHostState state)
-{
-    return state == MSK_HOST_SUSPECT || state == MSK_HOST_FENCING;
+    g_assert_false(status->wish.is_released);
+    g_assert_cmpint(status->evidence.off_at.us, ==, 0);
+    g_assert_cmpint(status->evidence.reported_at.us, ==, 70);
 }
 
 static void
@@ -131,16 +148,16 @@ check_step(const MskHostRecord *status, MskHostState before, MskHostInput input,
 {
     if (status->state == MSK_HOST_EVACUATING && before != MSK_HOST_EVACUATING) {
         g_assert_cmpint(input, ==, MSK_INPUT_OFF);
-        g_assert_true(is_undecided(before));
-        g_assert_cmpint(status->evacuating_us, ==, now_us);
+        g_assert_true(msk_host_state_is_undecided(before));
+        g_assert_cmpint(status->evacuating_at.us, ==, now_us);
         g_assert_false(status->host->reserved);
     }
     if (input == MSK_INPUT_ALIVE) {
         g_assert_false(msk_host_state_is_failed(status->state));
-        g_assert_cmpint(msk_host_proof(status).kind, ==, MSK_PROOF_NONE);
     }
-    if (!is_undecided(status->state)) {
-        g_assert_cmpint(status->host->on_maintenance, ==, status->state != MSK_HOST_IN_SERVICE);
+    if (!msk_host_state_is_undecided(status->state)) {
+        g_assert_cmpint(status->host->on_maintenance, ==,
+                        status->state != MSK_HOST_IN_SERVICE || status->wish.maintenance);
     }
 }
 
@@ -152,9 +169,10 @@ test_random_histories(void)
 
     for (unsigned history = 0; history < 200; history++) {
         bool by_operator = history % 4 == 0;
-        g_autoptr(MskHostRecord) status =
-            status_in(by_operator ? MSK_HOST_MAINTENANCE : MSK_HOST_IN_SERVICE);
-        bool must_be_restored = by_operator;
+        g_autoptr(MskHostRecord) status = status_in(MSK_HOST_IN_SERVICE);
+        bool must_be_restored = false;
+
+        msk_host_record_set_maintenance(status, by_operator, (MskRecordTime){1});
 
         for (int64_t now_us = 2; now_us < 100; now_us++) {
             MskHostInput input = (MskHostInput) g_rand_int_range(random, 0, MSK_N_HOST_INPUTS);
@@ -165,8 +183,9 @@ test_random_histories(void)
 
             g_assert_cmpint(has_changed, ==, status->state != before);
             check_step(status, before, input, now_us);
+            g_assert_cmpint(status->wish.maintenance, ==, by_operator);
             /* A host whose service was disabled never slips back into service. */
-            if (has_changed && !is_undecided(status->state) &&
+            if (has_changed && !msk_host_state_is_undecided(status->state) &&
                 status->state != MSK_HOST_IN_SERVICE) {
                 must_be_restored = true;
             } else if (has_changed && input == MSK_INPUT_RESTORED) {
@@ -176,16 +195,16 @@ test_random_histories(void)
             seen |= 1U << status->state;
         }
     }
-    g_assert_cmpuint(seen, ==, (1U << MSK_N_HOST_STATES) - 1);
+    g_assert_cmpuint(seen, ==, (1U << N_STATES) - 1);
 }
 
 int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
-    g_test_add_func("/transitions/table", test_every_state_with_every_input);
-    g_test_add_func("/transitions/false_alarm", test_where_a_false_alarm_leads);
-    g_test_add_func("/transitions/one_failure", test_proof_and_release_belong_to_one_failure);
-    g_test_add_func("/transitions/random_histories", test_random_histories);
+    g_test_add_func("/next_step/table", test_every_state_with_every_input);
+    g_test_add_func("/next_step/false_alarm", test_where_a_false_alarm_leads);
+    g_test_add_func("/next_step/one_failure", test_proof_and_release_belong_to_one_failure);
+    g_test_add_func("/next_step/random_histories", test_random_histories);
     return g_test_run();
 }

@@ -11,30 +11,28 @@ test_which_notification_is_believed(void)
     static const struct {
         const char *what;
         MskRestartFacts facts;
-        int received_s;
-        int now_s;
+        int age_s;
         int before_s;
     } cases[] = {
-        {"a fresh crash", {0}, 1000, 1001, 940},
-        {"a crash of a minute ago", {0}, 1000, 1060, 940},
-        {"an older crash", {0}, 1000, 1061, 0},
-        {"a crash from the future", {0}, 900, 900, 0},
-        {"its process has ended since", {.superseded = true}, 1000, 1001, 0},
-        {"this recovery starts it", {.restarting = true}, 1000, 1001, 0},
-        {"a fresh hang", {.incident = HANG}, 1000, 1005, 995},
-        {"an old hang", {.incident = HANG}, 1000, 5000, 940},
-        {"a hang, and the database's clock differs", {.incident = HANG}, 1006, 1001, 940},
-        {"what hung has ended since", {.incident = HANG, .superseded = true}, 1000, 1001, 0},
+        {"a fresh crash", {0}, 1, 940},
+        {"a crash of a minute ago", {0}, 60, 940},
+        {"an older crash", {0}, 61, 0},
+        {"its process has ended since", {.superseded = true}, 1, 0},
+        {"this recovery starts it", {.restarting = true}, 1, 0},
+        {"its host has booted", {.incident = MSK_INCIDENT_HOST_BOOTED}, 1, 0},
+        {"a fresh hang", {.incident = HANG, .clocks_agree = true}, 5, 995},
+        {"a hang whose turn comes late", {.incident = HANG, .clocks_agree = true}, 4000, 995},
+        {"a hang, and the clocks differ", {.incident = HANG}, 1, 940},
+        {"what hung has ended since", {.incident = HANG, .superseded = true}, 1, 0},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
         MskRestartFacts facts = cases[i].facts;
 
         g_test_message("%s", cases[i].what);
-        facts.generated_us = MSK_SECONDS(GENERATED_S);
-        facts.received_us = MSK_SECONDS(cases[i].received_s);
-        g_assert_cmpint(msk_restart_believed_before(&facts, MSK_SECONDS(cases[i].now_s)), ==,
-                        MSK_SECONDS(cases[i].before_s));
+        facts.failed_at.wall_us = MSK_SECONDS(GENERATED_S);
+        facts.age_us = MSK_SECONDS(cases[i].age_s);
+        g_assert_cmpint(msk_restart_believed_before(&facts), ==, MSK_SECONDS(cases[i].before_s));
     }
 }
 

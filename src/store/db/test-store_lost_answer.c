@@ -319,7 +319,7 @@ test_a_claim_is_found_again(void)
             g_assert_cmpuint(claims->len, ==, 1);
         }
         /* The one it knew of is its own still, and nothing waits any more. */
-        ASSERT_DONE(msk_store_claim_save_instance(world.store, &ref, STARTING, error));
+        ASSERT_DONE(save_starting(world.store, ref, host_of(kept), error));
         ASSERT_DONE(
             msk_store_claim_take_over(world.store, ENGINE, none, NULL, 10, &nothing, error));
         g_assert_cmpuint(nothing->len, ==, 0);
@@ -382,7 +382,7 @@ test_a_write_may_be_lost_twice(void)
         g_assert_cmpuint(claims->len, ==, 1);
         MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE);
 
-        ASSERT_DONE(msk_store_claim_save_instance(world.store, &ref, STARTING, error));
+        ASSERT_DONE(save_starting(world.store, ref, host_of(g_ptr_array_index(claims, 0)), error));
         clear(&world);
     }
 }

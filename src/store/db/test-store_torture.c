@@ -346,7 +346,7 @@ hold(World *self, GError **error)
 static MskStoreResult
 save_state(World *self, GError **error)
 {
-    return msk_store_claim_save_instance(self->store, &self->ref, STARTING, error);
+    return save_starting(self->store, self->ref, self->host->uuid, error);
 }
 
 static MskStoreResult
@@ -437,11 +437,12 @@ set_maintenance(World *self, GError **error)
 static MskStoreResult
 change_host(World *self, GError **error)
 {
-    g_auto(MskHostChanged) changed = {0};
+    g_auto(MskRecordChanged) changed = {0};
     Entry entry = {MSK_HOST_MAINTENANCE, self->claimed};
 
-    return msk_store_host_change(self->store, &self->ref, self->host->uuid, apply_entry, &entry,
-                                 &changed, error);
+    return msk_store_record_change(self->store, &self->ref,
+                                   &(MskRecordScope){.host_uuid = self->host->uuid}, apply_entry,
+                                   &entry, &changed, error);
 }
 
 static MskStoreResult
@@ -533,7 +534,7 @@ static const struct {
     {"claim_error", claim_error},
     {"claim_take_over", take_over},
     {"claim_hold", hold},
-    {"claim_save_instance", save_state},
+    {"instance_change", save_state},
     {"claim_release", release},
     {"claim_release_strays", release_strays},
     {"claim_finish", finish},

@@ -38,11 +38,17 @@ status_of(MskStore *store, const char *uuid, char **ret_message)
     return notification->status;
 }
 
+/* The new owner of @claim finds how far the restart had got. */
 static void
-assert_is_starting(const MskClaim *claim)
+assert_is_starting(MskStore *store, const MskClaim *claim)
 {
-    g_assert_cmpint(claim->instance.phase, ==, STARTING.phase);
-    g_assert_cmpint(claim->instance.own_stop, ==, STARTING.own_stop);
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    ASSERT_DONE(msk_store_instance_record(store, host_of(claim), INSTANCE, &record, error));
+    g_assert_cmpstr(record->notification_uuid, ==, claim->notification->uuid);
+    g_assert_true(record->attempts.is_claimed);
+    g_assert_cmpint(record->restart.phase, ==, STARTING.phase);
+    g_assert_cmpint(record->restart.own_stop, ==, STARTING.own_stop);
 }
 
 /* What another program does to the tables. */
@@ -85,8 +91,8 @@ test_new_notifications_are_claimed_once_oldest_first(void)
     g_assert_cmpint(first->epoch, ==, 1);
     g_assert_cmpint(first->attempt, ==, 1);
     g_assert_false(first->taken_over);
-    g_assert_cmpint(first->instance.phase, ==, MSK_PHASE_STOP);
-    g_assert_cmpint(first->instance.own_stop, ==, MSK_OWN_STOP_NONE);
+    g_assert_cmpint(first->legacy.phase, ==, MSK_PHASE_STOP);
+    g_assert_cmpint(first->legacy.own_stop, ==, MSK_OWN_STOP_NONE);
     fixture_clear(&fixture);
 }
 
@@ -165,7 +171,7 @@ test_error_rows_are_claimed_once_more(void)
     g_autoptr(GPtrArray) again = NULL;
 
     ASSERT_DONE(msk_store_claim_hold(fixture.store, &first, "instance 1", error));
-    ASSERT_DONE(msk_store_claim_save_instance(fixture.store, &first, STARTING, error));
+    ASSERT_DONE(save_starting(fixture.store, first, host_of(claim), error));
     ASSERT_DONE(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_ERROR, NULL, NULL,
                                        NULL, error));
     ASSERT_DONE(msk_store_claim_error(fixture.store, ENGINE_B, 60, 10, &early, error));
@@ -178,7 +184,7 @@ test_error_rows_are_claimed_once_more(void)
     g_assert_cmpint(second->epoch, ==, 2);
     g_assert_cmpint(second->attempt, ==, 2);
     g_assert_false(second->taken_over);
-    assert_is_starting(second);
+    assert_is_starting(fixture.store, second);
     fixture_clear(&fixture);
 }
 
@@ -284,7 +290,7 @@ test_claims_of_the_dead_are_taken_over(void)
         g_autoptr(MskClaim) claim = claim_one(fixture.store, ENGINE_A);
         MskClaimRef old = claim_ref(claim, ENGINE_A);
 
-        ASSERT_DONE(msk_store_claim_save_instance(fixture.store, &old, STARTING, error));
+        ASSERT_DONE(save_starting(fixture.store, old, host_of(claim), error));
         char uuid_a[] = ENGINE_A;
         MskLease lease = {.uuid = uuid_a, .stamp = stamp_of(fixture.store, ENGINE_A)};
         bool alive = i == ALIVE || i == RENEWED;
@@ -311,7 +317,7 @@ test_claims_of_the_dead_are_taken_over(void)
             g_assert_true(mine->taken_over);
             g_assert_cmpint(mine->epoch, ==, 2);
             g_assert_cmpint(mine->attempt, ==, 1);
-            assert_is_starting(mine);
+            assert_is_starting(fixture.store, mine);
             ASSERT_RESULT(msk_store_claim_finish(fixture.store, &old, MSK_NOTIFICATION_FINISHED,
                                                  NULL, NULL, NULL, error),
                           MSK_STORE_LOST);
@@ -514,6 +520,34 @@ test_racing_engines_claim_each_once(void)
     fixture_clear(&fixture);
 }
 
+static bool
+give_up(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    change->instance->attempts.next = MSK_NEVER_AGAIN;
+    return true;
+}
+
+static bool
+begin_if_due(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    change->receipt = (MskReceipt){"VM", g_strdup("{}"), change->wall};
+    return change->instance->state != MSK_AT_REST &&
+           msk_attempts_are_due(&change->instance->attempts, change->now);
+}
+
+/* Returns: (nullable) the claim that ENGINE_B gets if INSTANCE is due. */
+static MskClaim *
+change_instance(MskStore *store, const char *host_uuid, MskRecordChanger changer)
+{
+    const MskRecordScope scope = {.host_uuid = host_uuid, .instance_uuid = INSTANCE};
+    g_auto(MskRecordChanged) changed = {0};
+    MskStoreResult result = msk_store_record_change(store, &(MskClaimRef){.engine_uuid = ENGINE_B},
+                                                    &scope, changer, NULL, &changed, NULL);
+
+    g_assert_true(result == MSK_STORE_DONE || result == MSK_STORE_IN_USE);
+    return g_steal_pointer(&changed.claim);
+}
+
 static void
 test_failed_rows_are_claimed_when_they_are_due(void)
 {
@@ -523,33 +557,23 @@ test_failed_rows_are_claimed_when_they_are_due(void)
     post(fixture.store, "1");
     g_autoptr(MskClaim) claim = claim_one(fixture.store, ENGINE_A);
     MskClaimRef first = claim_ref(claim, ENGINE_A);
-    int64_t later_us = g_get_real_time() + INT64_C(3600) * G_USEC_PER_SEC;
-    g_autoptr(GPtrArray) early = NULL;
-    g_autoptr(GPtrArray) due = NULL;
-    g_autoptr(GPtrArray) none = NULL;
 
-    ASSERT_DONE(msk_store_claim_save_instance(fixture.store, &first, STARTING, error));
+    ASSERT_DONE(save_starting(fixture.store, first, host_of(claim), error));
+    g_assert_null(change_instance(fixture.store, host_of(claim), give_up));
     ASSERT_DONE(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_FAILED, "no room",
                                        NULL, NULL, error));
-    ASSERT_DONE(msk_store_claim_retry(fixture.store, ENGINE_B, 10, &early, error));
-    g_assert_cmpuint(early->len, ==, 0);
+    g_assert_null(change_instance(fixture.store, host_of(claim), begin_if_due));
     ASSERT_DONE(msk_store_retry_now(fixture.store, first.notification_uuid, error));
-    ASSERT_DONE(msk_store_claim_retry(fixture.store, ENGINE_B, 10, &due, error));
-    g_assert_cmpuint(due->len, ==, 1);
+    g_autoptr(MskClaim) second = change_instance(fixture.store, host_of(claim), begin_if_due);
 
-    const MskClaim *second = g_ptr_array_index(due, 0);
-    MskClaimRef again = claim_ref(second, ENGINE_B);
-
+    g_assert_nonnull(second);
+    g_assert_cmpstr(second->notification->uuid, ==, first.notification_uuid);
     g_assert_cmpint(second->attempt, ==, 2);
-    assert_is_starting(second);
+    assert_is_starting(fixture.store, second);
     g_assert_cmpint(second->notification->status, ==, MSK_NOTIFICATION_RUNNING);
     ASSERT_RESULT(msk_store_retry_now(fixture.store, first.notification_uuid, error),
                   MSK_STORE_IN_USE);
-    /* One that is given up for good is not due again. */
-    ASSERT_DONE(msk_store_claim_finish(fixture.store, &again, MSK_NOTIFICATION_FAILED, NULL, NULL,
-                                       NULL, error));
-    ASSERT_DONE(msk_store_claim_retry(fixture.store, ENGINE_B, 10, &none, error));
-    g_assert_cmpuint(none->len, ==, 0);
+    g_assert_null(change_instance(fixture.store, host_of(claim), begin_if_due));
     fixture_clear(&fixture);
 }
 
@@ -567,6 +591,7 @@ test_a_cancelled_row_stays_failed(void)
     g_autoptr(GPtrArray) none = NULL;
     g_autofree char *message = NULL;
 
+    ASSERT_DONE(save_starting(fixture.store, first, host_of(claim), error));
     ASSERT_DONE(msk_store_cancel(fixture.store, first.notification_uuid, "not now", error));
     ASSERT_RESULT(msk_store_cancel(fixture.store, unknown, "not now", error), MSK_STORE_NOT_FOUND);
     ASSERT_DONE(msk_store_list_cancelled(fixture.store, ENGINE_A, &cancelled, error));
@@ -575,7 +600,8 @@ test_a_cancelled_row_stays_failed(void)
     ASSERT_RESULT(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_FINISHED, NULL,
                                          NULL, NULL, error),
                   MSK_STORE_LOST);
-    ASSERT_DONE(msk_store_claim_retry(fixture.store, ENGINE_B, 10, &none, error));
+    g_assert_null(change_instance(fixture.store, host_of(claim), begin_if_due));
+    ASSERT_DONE(msk_store_claim_error(fixture.store, ENGINE_B, 0, 10, &none, error));
     g_assert_cmpuint(none->len, ==, 0);
     g_assert_cmpint(status_of(fixture.store, first.notification_uuid, &message), ==,
                     MSK_NOTIFICATION_FAILED);

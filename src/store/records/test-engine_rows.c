@@ -102,8 +102,7 @@ test_leaving_releases_what_is_left(void)
     ASSERT_RESULT(msk_store_engine_renew(fixture.store, ENGINE_A, 60000, error), MSK_STORE_LOST);
     MskClaimRef ref = claim_ref(g_ptr_array_index(claims, 0), ENGINE_A);
 
-    ASSERT_RESULT(msk_store_claim_save_instance(fixture.store, &ref, STARTING, error),
-                  MSK_STORE_LOST);
+    ASSERT_RESULT(save_starting(fixture.store, ref, host->uuid, error), MSK_STORE_LOST);
     ASSERT_DONE(msk_store_claim_take_over(fixture.store, ENGINE_B, NULL, NULL, 5, &taken, error));
     g_assert_cmpuint(taken->len, ==, 1);
     fixture_clear(&fixture);

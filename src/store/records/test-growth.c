@@ -94,8 +94,7 @@ poll_as_an_idle_engine(MskStore *store, G_GNUC_UNUSED unsigned n_old)
     drop(&rows);
     ASSERT_DONE(msk_store_claim_error(store, ENGINE, 0, PAGE, &rows, error));
     drop(&rows);
-    ASSERT_DONE(msk_store_claim_retry(store, ENGINE, PAGE, &rows, error));
-    drop(&rows);
+
     ASSERT_DONE(msk_store_claim_take_over(store, ENGINE, NULL, NULL, PAGE, &rows, error));
     drop(&rows);
     ASSERT_DONE(msk_store_engine_list(store, &rows, error));

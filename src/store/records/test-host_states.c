@@ -67,15 +67,17 @@ assert_state(const World *self, MskHostState state, bool on_maintenance)
     g_auto(MskHostOverview) overview = {0};
     int64_t counts[MSK_N_HOST_STATES];
 
-    g_assert_cmpstr(msk_host_state_name(status->state), ==, msk_host_state_name(state));
+    g_assert_cmpstr(msk_host_state_name(msk_host_record_shown_state(status)), ==,
+                    msk_host_state_name(state));
     g_assert_cmpint(status->host->on_maintenance, ==, on_maintenance);
     ASSERT_DONE(
         msk_store_host_records(self->store, self->host->failover_segment_id, &of_segment, error));
     g_assert_cmpuint(of_segment->len, ==, 1);
-    g_assert_cmpint(((const MskHostRecord *) g_ptr_array_index(of_segment, 0))->state, ==, state);
+    g_assert_cmpint(msk_host_record_shown_state(g_ptr_array_index(of_segment, 0)), ==, state);
     ASSERT_DONE(msk_store_host_overview(self->store, &overview, error));
-    g_assert_cmpuint(overview.troubled->len, ==,
-                     state != MSK_HOST_IN_SERVICE && state != MSK_HOST_MAINTENANCE);
+    g_assert_cmpuint(overview.troubled->len, >=, !msk_host_record_is_at_rest(status));
+    g_assert_cmpuint(overview.troubled->len, <=,
+                     !msk_host_record_is_at_rest(status) || status->is_outdated);
     ASSERT_DONE(msk_store_host_counts(self->store, counts, error));
     for (MskHostState i = 0; i < MSK_N_HOST_STATES; i++) {
         g_assert_cmpint(counts[i], ==, (i == state) + (i == MSK_HOST_IN_SERVICE));
@@ -101,7 +103,7 @@ count_events(const World *self)
 }
 
 static void
-finish(const World *self, MskNotificationStatus status, int64_t next_try_us)
+finish(const World *self, MskNotificationStatus status)
 {
     ASSERT_DONE(msk_store_claim_finish(self->store, &self->ref, status, "why", NULL, NULL, error));
 }
@@ -110,11 +112,9 @@ static unsigned
 claim_again(const World *self)
 {
     g_autoptr(GPtrArray) errors = NULL;
-    g_autoptr(GPtrArray) retries = NULL;
 
     ASSERT_DONE(msk_store_claim_error(self->store, ENGINE, 0, 9, &errors, error));
-    ASSERT_DONE(msk_store_claim_retry(self->store, ENGINE, 9, &retries, error));
-    return errors->len + retries->len;
+    return errors->len;
 }
 
 /* ---- the engine -------------------------------------------------------------------------- */
@@ -124,13 +124,14 @@ test_each_state_comes_with_its_event(World *self, G_GNUC_UNUSED const void *data
 {
     assert_state(self, MSK_HOST_IN_SERVICE, false);
     for (MskHostState state = MSK_HOST_SUSPECT; state < MSK_N_HOST_STATES; state++) {
-        g_auto(MskHostChanged) changed = {0};
+        g_auto(MskRecordChanged) changed = {0};
         g_autoptr(GPtrArray) events = NULL;
         Entry entry = {state, self->ref.notification_uuid};
 
-        ASSERT_DONE(msk_store_host_change(self->store, &self->ref, self->host->uuid, apply_entry,
-                                          &entry, &changed, error));
-        g_assert_cmpint(changed.before, ==, state - 1);
+        ASSERT_DONE(msk_store_record_change(self->store, &self->ref,
+                                            &(MskRecordScope){.host_uuid = self->host->uuid},
+                                            apply_entry, &entry, &changed, error));
+
         g_assert_cmpint(changed.is_visible, ==, state == MSK_HOST_EVACUATING);
         g_assert_cmpuint(changed.events->len, ==, 1);
         assert_state(self, state, state >= MSK_HOST_EVACUATING);
@@ -142,64 +143,84 @@ test_each_state_comes_with_its_event(World *self, G_GNUC_UNUSED const void *data
         g_assert_cmpint(event->kind, ==, MSK_EVENT_HOST_IN_SERVICE + state);
         g_assert_cmpstr(event->host_uuid, ==, self->host->uuid);
         g_assert_cmpstr(msk_event_get(event, "host"), ==, "h1");
-        g_assert_cmpstr(msk_event_get(event, "from"), ==, msk_host_state_name(changed.before));
+        g_assert_cmpstr(msk_event_get(event, "from"), ==, msk_host_state_name(state - 1));
     }
 }
 
 /* @data: whether the change is to be stored. */
 static bool
-fill(MskHostChange *change, void *data)
+fill(MskRecordChange *change, void *data)
 {
-    MskHostRecord *status = change->status;
+    MskHostRecord *record = change->host;
 
-    msk_host_record_enter(status, MSK_HOST_FENCING, "cause " USERS_TEXT, 1);
-    msk_host_record_wait(status, "storm", "reason " USERS_TEXT, 2);
-    status->state_if_alive = MSK_HOST_DEGRADED;
-    status->alive_us = 3;
-    status->reported_us = 4;
-    status->evacuating_us = 5;
-    status->off_us = 6;
-    status->proof_kind = g_strdup("confirmed");
-    status->proof_source = g_strdup(USERS_TEXT);
-    status->proof_us = 7;
-    status->release = MSK_RELEASE_GRANTED;
-    status->host->reserved = true;
+    msk_record_change_enter(change, MSK_HOST_FENCING, "cause " USERS_TEXT);
+    msk_host_record_wait(record, "storm", "reason " USERS_TEXT, (MskWallTime){2});
+    record->since.us = 1;
+    record->state_if_alive = MSK_HOST_DEGRADED;
+    record->evacuating_at.us = 5;
+    record->has_open_moves = true;
+    record->wish = (MskHostWish){.is_cancelled = true, .is_released = true};
+    record->evidence = (MskHostEvidence){.alive_at = {3},
+                                         .alive_source = MSK_SIGN_ENGINE,
+                                         .absence = MSK_ABSENCE_SILENT,
+                                         .missing_since = {8},
+                                         .standing_report = MSK_ABSENCE_UNCONFIRMED,
+                                         .reported_at = {4},
+                                         .fresh_until = {9},
+                                         .proof_kind = g_strdup("confirmed"),
+                                         .proof_source = g_strdup(USERS_TEXT),
+                                         .proof_at = {7},
+                                         .off_at = {6},
+                                         .service_failed_at = {10}};
+    record->attempts = (MskAttempts){.n_failed = 11, .next = MSK_NEVER_AGAIN};
+    record->failure = g_strdup("failure " USERS_TEXT);
+    record->host->reserved = true;
     change->user = USERS_TEXT;
-    g_ptr_array_add(change->events, msk_event_new(MSK_EVENT_CONFIRMED_OFF, NULL));
+    msk_record_change_add_event(change, MSK_EVENT_CONFIRMED_OFF, NULL);
     return *(const bool *) data;
 }
 
 static void
 test_every_field_is_stored(World *self, G_GNUC_UNUSED const void *data)
 {
-    g_auto(MskHostChanged) changed = {0};
+    g_auto(MskRecordChanged) changed = {0};
 
-    ASSERT_DONE(msk_store_host_change(self->store, NULL, self->host->uuid, fill, &(bool){true},
-                                      &changed, error));
+    ASSERT_DONE(msk_store_record_change(self->store, NULL,
+                                        &(MskRecordScope){.host_uuid = self->host->uuid}, fill,
+                                        &(bool){true}, &changed, error));
     g_autoptr(MskHostRecord) read = read_status(self);
     g_autoptr(MskHostRecord) status = msk_host_record_copy(read);
-    g_autofree char *text = msk_event_text(g_ptr_array_index(changed.events, 0));
+    g_autofree char *text = msk_event_text(g_ptr_array_index(changed.events, 1));
 
     g_assert_cmpstr(text, ==, USERS_TEXT " confirmed that host h1 is off");
     g_assert_cmpuint(count_events(self), ==, 2);
     g_assert_true(changed.is_visible && status->host->reserved);
     g_assert_cmpstr(status->host->segment->name, ==, "segment");
-    g_assert_cmpint(status->since_us, ==, 1);
+    g_assert_cmpint(status->since.us, ==, 1);
     g_assert_cmpstr(status->cause, ==, "cause " USERS_TEXT);
     g_assert_cmpstr(status->waits_for, ==, "storm");
     g_assert_cmpstr(status->wait_reason, ==, "reason " USERS_TEXT);
-    g_assert_cmpint(status->wait_until_us, ==, 2);
+    g_assert_cmpint(status->wait_until.wall_us, ==, 2);
     g_assert_cmpint(status->state_if_alive, ==, MSK_HOST_DEGRADED);
-    g_assert_cmpint(status->alive_us, ==, 3);
-    g_assert_cmpint(status->reported_us, ==, 4);
-    g_assert_cmpint(status->evacuating_us, ==, 5);
-    g_assert_cmpint(status->off_us, ==, 6);
-    g_assert_cmpstr(status->proof_kind, ==, "confirmed");
-    g_assert_cmpstr(status->proof_source, ==, USERS_TEXT);
-    g_assert_cmpint(status->proof_us, ==, 7);
-    g_assert_cmpint(status->release, ==, MSK_RELEASE_GRANTED);
+    g_assert_cmpint(status->evidence.alive_at.us, ==, 3);
+    g_assert_cmpint(status->evidence.reported_at.us, ==, 4);
+    g_assert_cmpint(status->evacuating_at.us, ==, 5);
+    g_assert_cmpint(status->evidence.off_at.us, ==, 6);
+    g_assert_cmpstr(status->evidence.proof_kind, ==, "confirmed");
+    g_assert_cmpstr(status->evidence.proof_source, ==, USERS_TEXT);
+    g_assert_cmpint(status->evidence.proof_at.us, ==, 7);
+    g_assert_cmpint(status->evidence.alive_source, ==, MSK_SIGN_ENGINE);
+    g_assert_cmpint(status->evidence.absence, ==, MSK_ABSENCE_SILENT);
+    g_assert_cmpint(status->evidence.missing_since.us, ==, 8);
+    g_assert_cmpint(status->evidence.standing_report, ==, MSK_ABSENCE_UNCONFIRMED);
+    g_assert_cmpint(status->evidence.fresh_until.us, ==, 9);
+    g_assert_cmpint(status->evidence.service_failed_at.us, ==, 10);
+    g_assert_true(status->wish.is_released && status->wish.is_cancelled && status->has_open_moves);
+    g_assert_cmpuint(status->attempts.n_failed, ==, 11);
+    g_assert_true(msk_attempts_are_over(&status->attempts));
+    g_assert_cmpstr(status->failure, ==, "failure " USERS_TEXT);
     g_assert_null(status->notification_uuid);
-    g_assert_cmpint(status->recovery_status, ==, MSK_NOTIFICATION_FINISHED);
+    g_assert_false(status->attempts.is_claimed);
 }
 
 static void
@@ -221,12 +242,13 @@ test_a_refused_change_leaves_nothing(World *self, G_GNUC_UNUSED const void *data
 
     stale.epoch++;
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
-        g_auto(MskHostChanged) changed = {0};
+        g_auto(MskRecordChanged) changed = {0};
         bool is_wanted = rows[i].is_wanted;
 
         g_test_message("row %zu", i);
-        ASSERT_RESULT(msk_store_host_change(self->store, rows[i].ref, rows[i].host_uuid, fill,
-                                            &is_wanted, &changed, error),
+        ASSERT_RESULT(msk_store_record_change(self->store, rows[i].ref,
+                                              &(MskRecordScope){.host_uuid = rows[i].host_uuid},
+                                              fill, &is_wanted, &changed, error),
                       rows[i].result);
         assert_state(self, MSK_HOST_IN_SERVICE, false);
         g_assert_cmpuint(count_events(self), ==, 0);
@@ -240,23 +262,23 @@ test_the_overview_has_what_the_gates_need(World *self, G_GNUC_UNUSED const void 
     g_auto(MskHostOverview) after = {0};
 
     ASSERT_DONE(msk_store_host_overview(self->store, &before, error));
-    g_assert_cmpuint(before.waiting->len, ==, 1);
+    g_assert_cmpuint(before.troubled->len, ==, 0);
     g_assert_cmpuint(before.n_hosts, ==, 0); /* nobody needs the sizes */
     enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_SUSPECT);
     /* A later notification of a suspect host may bring the proof. */
     g_assert_cmpint(report(self, "h1", "{\"fenced\": true}"), ==, MSK_STORE_DONE);
     g_assert_cmpint(post_vm(self->store, "h2", "vm", g_get_real_time(), NULL), ==, MSK_STORE_DONE);
     ASSERT_DONE(msk_store_host_overview(self->store, &after, error));
-    g_assert_cmpuint(after.waiting->len, ==, 1);
-    const MskNotification *waiting = g_ptr_array_index(after.waiting, 0);
+    g_assert_cmpuint(after.troubled->len, ==, 1);
+    const MskHostRecord *suspect = g_ptr_array_index(after.troubled, 0);
 
-    g_assert_cmpstr(waiting->uuid, !=, self->ref.notification_uuid);
-    g_assert_cmpstr(waiting->failover_segment_uuid, ==, self->host->failover_segment_id);
+    g_assert_true(suspect->attempts.is_claimed);
+    g_assert_cmpstr(suspect->host->segment->uuid, ==, self->host->failover_segment_id);
     g_assert_cmpuint(after.n_hosts, ==, 2);
     g_assert_cmpuint(
         GPOINTER_TO_UINT(g_hash_table_lookup(after.segment_sizes, self->host->failover_segment_id)),
         ==, 1);
-    g_assert_cmpint(after.now_us, >=, before.now_us);
+    g_assert_cmpint(after.now.us, >, before.now.us);
 }
 
 /* ---- operators --------------------------------------------------------------------------- */
@@ -279,14 +301,15 @@ test_the_api_s_on_maintenance_changes_the_state(World *self, G_GNUC_UNUSED const
         {MSK_HOST_IN_SERVICE, MSK_HOST_MAINTENANCE, MSK_HOST_IN_SERVICE},
         {MSK_HOST_SUSPECT, MSK_HOST_MAINTENANCE, MSK_HOST_SUSPECT},
         {MSK_HOST_FENCING, MSK_HOST_MAINTENANCE, MSK_HOST_FENCING},
-        {MSK_HOST_EVACUATING, MSK_HOST_EVACUATING, MSK_HOST_IN_SERVICE},
+        /* Its instances still have to be moved, unless it gives a sign of life. */
+        {MSK_HOST_EVACUATING, MSK_HOST_EVACUATING, MSK_HOST_SUSPECT},
         {MSK_HOST_DOWN, MSK_HOST_MAINTENANCE, MSK_HOST_IN_SERVICE},
         {MSK_HOST_RETURNING, MSK_HOST_MAINTENANCE, MSK_HOST_IN_SERVICE},
         {MSK_HOST_DEGRADED, MSK_HOST_MAINTENANCE, MSK_HOST_IN_SERVICE},
         {MSK_HOST_MAINTENANCE, MSK_HOST_MAINTENANCE, MSK_HOST_IN_SERVICE},
     };
 
-    finish(self, MSK_NOTIFICATION_FAILED, 0);
+    finish(self, MSK_NOTIFICATION_FAILED);
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
         for (int is_set = 0; is_set <= 1; is_set++) {
             MskHostState to = is_set ? rows[i].if_set : rows[i].if_cleared;
@@ -322,48 +345,49 @@ test_on_maintenance_wins_over_the_row(World *self, G_GNUC_UNUSED const void *dat
 static void
 test_a_host_in_service_is_not_retried(World *self, G_GNUC_UNUSED const void *data)
 {
-    enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_EVACUATING);
-    finish(self, MSK_NOTIFICATION_FAILED, 5);
-    g_autoptr(MskHostRecord) status = read_status(self);
+    g_auto(MskRecordChanged) changed = {0};
+    Entry entry = {MSK_HOST_IN_SERVICE, self->ref.notification_uuid};
 
-    g_assert_cmpint(status->recovery_status, ==, MSK_NOTIFICATION_FAILED);
-    g_assert_cmpstr(status->recovery_message, ==, "why");
-    g_assert_cmpint(status->retry_us, ==, 5);
-    set_maintenance(self, false);
+    enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_DEGRADED);
+    finish(self, MSK_NOTIFICATION_ERROR);
+    ASSERT_DONE(msk_store_record_change(self->store, NULL,
+                                        &(MskRecordScope){.host_uuid = self->host->uuid},
+                                        apply_entry, &entry, &changed, error));
     g_assert_cmpuint(claim_again(self), ==, 0);
 }
 
 static void
-test_a_host_on_maintenance_gets_no_second_attempt(World *self, G_GNUC_UNUSED const void *data)
+test_a_host_on_maintenance_is_not_retried(World *self, G_GNUC_UNUSED const void *data)
 {
-    g_auto(MskHostChanged) changed = {0};
-    Entry entry = {MSK_HOST_MAINTENANCE, self->ref.notification_uuid};
-
     enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_FENCING);
-    finish(self, MSK_NOTIFICATION_ERROR, 0);
-    ASSERT_DONE(msk_store_host_change(self->store, NULL, self->host->uuid, apply_entry, &entry,
-                                      &changed, error));
+    finish(self, MSK_NOTIFICATION_FAILED);
+    set_maintenance(self, true);
+    ASSERT_RESULT(msk_store_retry_now(self->store, self->ref.notification_uuid, error),
+                  MSK_STORE_ON_MAINTENANCE);
     g_assert_cmpuint(claim_again(self), ==, 0);
 }
 
 static bool
-ask_for_retry(MskHostChange *change, G_GNUC_UNUSED void *data)
+begin_attempt(MskRecordChange *change, G_GNUC_UNUSED void *data)
 {
-    change->retry_now = true;
+    change->host->attempts.n_failed = 1;
+    change->receipt = (MskReceipt){"COMPUTE_HOST", g_strdup("{}"), change->wall};
     return true;
 }
 
 static void
 test_a_change_can_start_the_recovery_again(World *self, G_GNUC_UNUSED const void *data)
 {
-    g_auto(MskHostChanged) changed = {0};
+    g_auto(MskRecordChanged) changed = {0};
 
     enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_FENCING);
-    finish(self, MSK_NOTIFICATION_IGNORED, 0);
+    finish(self, MSK_NOTIFICATION_IGNORED);
     g_assert_cmpuint(claim_again(self), ==, 0);
-    ASSERT_DONE(msk_store_host_change(self->store, NULL, self->host->uuid, ask_for_retry, NULL,
-                                      &changed, error));
-    g_assert_cmpuint(claim_again(self), ==, 1);
+    ASSERT_DONE(msk_store_record_change(self->store, &(MskClaimRef){.engine_uuid = ENGINE},
+                                        &(MskRecordScope){.host_uuid = self->host->uuid},
+                                        begin_attempt, NULL, &changed, error));
+    g_assert_cmpstr(changed.claim->notification->uuid, ==, self->ref.notification_uuid);
+    g_assert_cmpint(changed.claim->attempt, ==, 2);
 }
 
 #define ADD(name) g_test_add("/host_states/" #name, World, NULL, set_up, test_##name, tear_down)
@@ -379,7 +403,7 @@ main(int argc, char **argv)
     ADD(the_api_s_on_maintenance_changes_the_state);
     ADD(on_maintenance_wins_over_the_row);
     ADD(a_host_in_service_is_not_retried);
-    ADD(a_host_on_maintenance_gets_no_second_attempt);
+    ADD(a_host_on_maintenance_is_not_retried);
     ADD(a_change_can_start_the_recovery_again);
     return g_test_run();
 }

@@ -3,7 +3,7 @@
 #include "store/tables/host_rows.h"
 #include "store/test_fixture.h"
 
-#define UUID "aaaaaaaa-0000-4000-8000-000000000001"
+#define ENGINE "aaaaaaaa-0000-4000-8000-000000000001"
 
 typedef struct {
     Fixture fixture;
@@ -18,6 +18,7 @@ set_up(World *self, G_GNUC_UNUSED const void *data)
     fixture_init(&self->fixture);
     self->segment = make_segment(self->fixture.store, "segment");
     self->host = make_host(self->fixture.store, self->segment->uuid, "h1");
+    ASSERT_DONE(msk_store_engine_register(self->fixture.store, ENGINE, "a", 60000, error));
 }
 
 static void
@@ -35,14 +36,31 @@ read_row(World *self)
 {
     g_clear_pointer(&self->rows, g_ptr_array_unref);
     ASSERT_DONE(msk_store_down_list(self->fixture.store, self->host->uuid, &self->rows, error));
-    return msk_down_find(self->rows, UUID);
+    return msk_down_find(self->rows, INSTANCE);
 }
 
 static MskStoreResult
 note(const World *self, MskDownNotice notice)
 {
-    return msk_store_down_note(self->fixture.store, NULL, self->host->uuid, UUID, notice,
+    return msk_store_down_note(self->fixture.store, NULL, self->host->uuid, INSTANCE, notice,
                                g_get_real_time(), NULL);
+}
+
+static MskStoreResult
+change(const World *self, MskRecordChanger changer, void *data)
+{
+    const MskRecordScope scope = {.host_uuid = self->host->uuid, .instance_uuid = INSTANCE};
+    g_auto(MskRecordChanged) changed = {0};
+
+    return msk_store_record_change(self->fixture.store, &(MskClaimRef){.engine_uuid = ENGINE},
+                                   &scope, changer, data, &changed, NULL);
+}
+
+static bool
+enter(MskRecordChange *change, void *data)
+{
+    msk_instance_record_enter(change->instance, *(const MskDownState *) data, "why", change->now);
+    return true;
 }
 
 static void
@@ -53,6 +71,8 @@ test_notices(World *self, G_GNUC_UNUSED const void *data)
         MskDownState state;
         MskDownNeed need;
     } cases[] = {
+        {{MSK_NOTICE_CRASHED}, MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_CRASH},
+        {{MSK_NOTICE_HAD_IO_ERRORS}, MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_ERRORS},
         {{MSK_NOTICE_HOST_STOPPING}, MSK_DOWN_HOST_STOPPING, MSK_NEED_START_AFTER_BOOT},
         {{MSK_NOTICE_HOST_STOPPING, MSK_NOTICE_HOST_BOOTED},
          MSK_DOWN_WAITING,
@@ -81,36 +101,46 @@ test_notices(World *self, G_GNUC_UNUSED const void *data)
 
         g_assert_cmpint(row->state, ==, cases[i].state);
         g_assert_cmpint(row->need, ==, cases[i].need);
-        ASSERT_DONE(msk_store_down_remove(self->fixture.store, NULL, row, NULL, error));
+        g_assert_cmpint(change(self, enter, &(MskDownState){MSK_AT_REST}), ==, MSK_STORE_DONE);
     }
-    g_assert_cmpint(note(self, MSK_NOTICE_CRASHED), ==, MSK_STORE_NOT_FOUND);
-    g_assert_cmpint(note(self, MSK_NOTICE_HAD_IO_ERRORS), ==, MSK_STORE_NOT_FOUND);
     g_assert_null(read_row(self));
 }
 
-static void
-test_one_engine_releases_a_row(World *self, G_GNUC_UNUSED const void *data)
+static bool
+begin_attempt(MskRecordChange *change, G_GNUC_UNUSED void *data)
 {
-    MskStore *store = self->fixture.store;
+    change->receipt = (MskReceipt){"VM", g_strdup("{}"), change->wall};
+    return msk_attempts_are_due(&change->instance->attempts, change->now);
+}
+
+static unsigned
+count_turns(const World *self)
+{
+    g_auto(MskHostOverview) overview = {0};
+
+    ASSERT_DONE(msk_store_host_overview(self->fixture.store, &overview, error));
+    return overview.turns->len;
+}
+
+static void
+test_one_engine_takes_a_turn(World *self, G_GNUC_UNUSED const void *data)
+{
     g_autoptr(GPtrArray) notifications = NULL;
-    g_autoptr(MskHostRecord) status = NULL;
 
     g_assert_cmpint(note(self, MSK_NOTICE_HOST_BOOTED), ==, MSK_STORE_DONE);
-    const MskInstanceRecord *row = read_row(self);
-
-    enter_state(store, NULL, self->host->uuid, MSK_HOST_SUSPECT);
-    ASSERT_RESULT(msk_store_down_release(store, NULL, row, "{}", error), MSK_STORE_IN_USE);
-    enter_state(store, NULL, self->host->uuid, MSK_HOST_RETURNING);
-    ASSERT_DONE(msk_store_down_release(store, NULL, row, "{}", error));
-    ASSERT_RESULT(msk_store_down_release(store, NULL, row, "{}", error), MSK_STORE_IN_USE);
-    ASSERT_RESULT(msk_store_down_remove(store, NULL, row, NULL, error), MSK_STORE_IN_USE);
-    ASSERT_DONE(msk_store_notification_list(store, NULL, NULL, &notifications, error));
+    g_assert_cmpuint(count_turns(self), ==, 0);
+    g_assert_cmpint(change(self, enter, &(MskDownState){MSK_DOWN_RECOVERING}), ==, MSK_STORE_DONE);
+    g_assert_cmpuint(count_turns(self), ==, 1);
+    g_assert_cmpint(change(self, begin_attempt, NULL), ==, MSK_STORE_DONE);
+    g_assert_cmpint(change(self, begin_attempt, NULL), ==, MSK_STORE_IN_USE);
+    g_assert_cmpuint(count_turns(self), ==, 0);
+    ASSERT_DONE(
+        msk_store_notification_list(self->fixture.store, NULL, NULL, &notifications, error));
     g_assert_cmpuint(notifications->len, ==, 1);
-    row = read_row(self);
-    g_assert_cmpint(row->state, ==, MSK_DOWN_RECOVERING);
-    g_assert_cmpint(row->recovery_status, ==, MSK_NOTIFICATION_NEW);
-    ASSERT_DONE(msk_store_host_record(store, self->host->uuid, &status, error));
-    g_assert_cmpint(status->alive_us, ==, row->since_us);
+    const MskNotification *receipt = g_ptr_array_index(notifications, 0);
+
+    g_assert_cmpint(receipt->status, ==, MSK_NOTIFICATION_RUNNING);
+    g_assert_cmpstr(read_row(self)->notification_uuid, ==, receipt->uuid);
 }
 
 static void
@@ -119,7 +149,7 @@ test_rows_are_counted_and_explained(World *self, G_GNUC_UNUSED const void *data)
     g_auto(MskHostOverview) overview = {0};
 
     g_assert_cmpint(note(self, MSK_NOTICE_HOST_BOOTED), ==, MSK_STORE_DONE);
-    ASSERT_DONE(msk_store_down_explain(self->fixture.store, NULL, self->host->uuid, "why", error));
+    g_assert_cmpint(change(self, enter, &(MskDownState){MSK_DOWN_WAITING}), ==, MSK_STORE_DONE);
     g_assert_cmpstr(msk_down_describe(read_row(self)), ==, "why");
     ASSERT_DONE(msk_store_host_overview(self->fixture.store, &overview, error));
     const MskDownCount *count = g_hash_table_lookup(overview.down, self->host->uuid);
@@ -133,10 +163,10 @@ int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
-    g_test_add("/down_instances/notices", World, NULL, set_up, test_notices, tear_down);
-    g_test_add("/down_instances/one_engine_releases_a_row", World, NULL, set_up,
-               test_one_engine_releases_a_row, tear_down);
-    g_test_add("/down_instances/rows_are_counted_and_explained", World, NULL, set_up,
+    g_test_add("/instance_records/notices", World, NULL, set_up, test_notices, tear_down);
+    g_test_add("/instance_records/one_engine_takes_a_turn", World, NULL, set_up,
+               test_one_engine_takes_a_turn, tear_down);
+    g_test_add("/instance_records/rows_are_counted_and_explained", World, NULL, set_up,
                test_rows_are_counted_and_explained, tear_down);
     return g_test_run();
 }

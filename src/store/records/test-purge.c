@@ -87,6 +87,7 @@ test_what_is_old_goes(Fixture *self, G_GNUC_UNUSED const void *data)
             "'u')");
     enter_state(self->store, NULL, "h2", MSK_HOST_DOWN);
     run_sql(self, "UPDATE masakari_c_host_states SET host_uuid = 'h1';"
+                  "UPDATE hosts SET on_maintenance = 0;"
                   "UPDATE masakari_c_events SET happened_at = 1");
     enter_state(self->store, NULL, "h2", MSK_HOST_DOWN);
     add_notification(self, "n1", "finished", OLD);

@@ -185,7 +185,7 @@ add_move(const World *self, const char *uuid, const char *notification_uuid, con
 
 /* ---- instances --------------------------------------------------------------------------- */
 
-typedef enum { TAKEN_OVER, SECOND_ATTEMPT, RETRIED, NOT_CLAIMED, N_WAYS } Way;
+typedef enum { TAKEN_OVER, SECOND_ATTEMPT, NOT_CLAIMED, N_WAYS } Way;
 
 static const struct {
     const char *status;
@@ -203,12 +203,12 @@ static const struct {
      {MSK_PHASE_START, MSK_OWN_STOP_UNANSWERED}},
     {"running", "confirming", TAKEN_OVER, {MSK_PHASE_CONFIRM, MSK_OWN_STOP_NONE}},
     {"error", "starting stop-ordered", SECOND_ATTEMPT, {MSK_PHASE_START, MSK_OWN_STOP_REQUESTED}},
-    {"failed", RETRY_DUE, RETRIED, {MSK_PHASE_STOP, MSK_OWN_STOP_NONE}},
+    {"failed", RETRY_DUE, SECOND_ATTEMPT, {MSK_PHASE_STOP, MSK_OWN_STOP_NONE}},
     {"failed",
      RETRY_DUE "starting stop-ordered",
-     RETRIED,
+     SECOND_ATTEMPT,
      {MSK_PHASE_START, MSK_OWN_STOP_REQUESTED}},
-    {"failed", RETRY_IN_2096 "starting", NOT_CLAIMED, {0}},
+    {"failed", RETRY_IN_2096 "starting", SECOND_ATTEMPT, {MSK_PHASE_START, MSK_OWN_STOP_NONE}},
     {"failed", "starting", NOT_CLAIMED, {0}},
     {"finished", "confirming", NOT_CLAIMED, {0}},
 };
@@ -252,7 +252,7 @@ check_instances(const World *self)
     ASSERT_DONE(
         msk_store_claim_take_over(store, ENGINE, NULL, NULL, 99, &claims[TAKEN_OVER], error));
     ASSERT_DONE(msk_store_claim_error(store, ENGINE, 0, 99, &claims[SECOND_ATTEMPT], error));
-    ASSERT_DONE(msk_store_claim_retry(store, ENGINE, 99, &claims[RETRIED], error));
+
     for (size_t i = 0; i < G_N_ELEMENTS(instances); i++) {
         g_autofree char *uuid = g_strdup_printf("vm%zu", i);
         const MskClaim *claim = find_claim(claims[instances[i].way], uuid);
@@ -262,13 +262,12 @@ check_instances(const World *self)
             g_assert_cmpint(find_claim(claims[way], uuid) != NULL, ==, way == instances[i].way);
         }
         if (claim != NULL) {
-            g_assert_cmpint(claim->instance.phase, ==, instances[i].state.phase);
-            g_assert_cmpint(claim->instance.own_stop, ==, instances[i].state.own_stop);
+            g_assert_false(claim->is_noted); /* so the engine makes its record */
+            g_assert_cmpint(claim->legacy.phase, ==, instances[i].state.phase);
+            g_assert_cmpint(claim->legacy.own_stop, ==, instances[i].state.own_stop);
         }
     }
-    g_assert_null(find_claim(claims[RETRIED], "cancelled"));
-    /* One instance and one host wait for a later attempt. */
-    g_assert_cmpint(count(self, "masakari_c_claims WHERE retry_at = 4000000000000000"), ==, 2);
+    g_assert_null(find_claim(claims[SECOND_ATTEMPT], "cancelled"));
     for (Way way = 0; way < NOT_CLAIMED; way++) {
         g_ptr_array_unref(claims[way]);
     }
@@ -402,19 +401,25 @@ check_hosts(const World *self)
         ASSERT_DONE(msk_store_events_count(self->fixture.store, hosts[i].name,
                                            MSK_EVENT_HOST_EVACUATING, REPORTED_US, &n_evacuations,
                                            error));
-        g_assert_cmpstr(msk_host_state_name(status->state), ==, msk_host_state_name(state));
+        g_assert_cmpstr(msk_host_state_name(msk_host_record_shown_state(status)), ==,
+                        msk_host_state_name(state));
         g_assert_cmpint(status->host->on_maintenance, ==, state != MSK_HOST_IN_SERVICE);
         g_assert_cmpint(n_evacuations, ==, hosts[i].n_evacuations);
         if (state == MSK_HOST_IN_SERVICE || state == MSK_HOST_MAINTENANCE) {
             continue;
         }
         g_assert_cmpstr(status->notification_uuid, ==, uuid);
-        g_assert_cmpint(status->reported_us, ==, REPORTED_US);
-        g_assert_cmpint(status->evacuating_us, ==, hosts[i].flags & HAS_MOVES ? MOVED_US : 0);
+        g_assert_cmpint(status->evidence.reported_at.us, ==, REPORTED_US);
+        g_assert_cmpint(status->evacuating_at.us, ==, hosts[i].flags & HAS_MOVES ? MOVED_US : 0);
         g_assert_cmpint(status->state_if_alive, ==, MSK_HOST_RETURNING);
+        /* One whose attempt has failed gets the next one at once. */
+        g_assert_cmpuint(status->attempts.n_failed, ==,
+                         g_str_equal(hosts[i].status, "failed") ||
+                             g_str_equal(hosts[i].status, "error"));
+        g_assert_cmpint(msk_attempts_are_over(&status->attempts), ==, state == MSK_HOST_DEGRADED);
         /* Nothing says that it is still off, so it is fenced again. */
-        g_assert_null(status->proof_kind);
-        g_assert_cmpint(status->off_us, ==, 0);
+        g_assert_null(status->evidence.proof_kind);
+        g_assert_cmpint(status->evidence.off_at.us, ==, 0);
     }
 }
 
