@@ -27,6 +27,52 @@ def test_a_host_dies_and_its_guest_lives_on():
         check_finished(it)
 
 
+def wait_state(it, name, state):
+    wait_until(lambda: it.state(name) == state, 180, f"{name} to be {state}", 0.5)
+
+
+def check_writing(disks):
+    """Each guest goes on writing."""
+    for disk in disks:
+        count = disk.count()
+        wait_until(lambda disk=disk, count=count: disk.count() > count, 60, f"writes on {disk.path}")
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("state", ["returning", "in_service"])
+def test_a_host_dies_returns_and_dies_again(state):
+    """Nothing is posted by hand. The second failure comes before or after an operator has taken the
+    host back."""
+    with GuestCluster() as it:
+        for name in it.cluster.names:
+            it.start_instance_monitor(name)
+        stays, returns = disks = [it.start_guest("h3", name) for name in ("stays", "returns")]
+        first = [disk.writer() for disk in disks]
+        wait_until(lambda: not it.domains("h3", "--autostart"), 60, "the engine to take autostart")
+        it.cluster.crash("h3")
+        for disk, writer in zip(disks, first):
+            disk.wait_writer(but=writer)
+        wait_state(it, "h3", "down")
+        second = [disk.writer() for disk in disks]
+
+        it.boot("h3")
+        wait_state(it, "h3", "returning")
+        wait_until(lambda: not it.domains("h3", "--all"), 60, "h3 to be cleaned", 0.2)
+        if state == "in_service":
+            it.engines.manage("host", "return", "h3")
+        it.migrate("returns", "h1" if "returns" in it.domains("h1") else "h2", "h3")
+        check_writing(disks)
+        assert [disk.writer() for disk in disks] == second
+        assert (it.domains("h3"), it.state("h3")) == (["returns"], state)
+
+        it.cluster.crash("h3")
+        returns.wait_writer(but=second[1], timeout=180)
+        wait_state(it, "h3", "down")
+        check_writing(disks)
+        assert stays.writer() == second[0]
+        assert sorted(it.domains("h1") + it.domains("h2")) == ["returns", "stays"]
+
+
 @pytest.mark.full
 def test_python_monitors_beside_ours():
     """As while a cloud moves over. They claim that a host is dead before it is fenced; its guest is
