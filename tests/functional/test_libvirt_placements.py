@@ -35,8 +35,8 @@ def notify(site, host, uuid, event, detail):
 
 
 def wait_at_rest(site):
-    wait_until(lambda: rows(site.services, "masakari_c_down_instances") == 0, 90,
-               "the engine to decide on the instance", 0.1)
+    down = "masakari_c_instance_records WHERE state <> 'at_rest'"
+    wait_until(lambda: rows(site.services, down) == 0, 90, "the engine to decide", 0.1)
 
 
 def add_again(site, name, segment):

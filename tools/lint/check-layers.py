@@ -7,12 +7,15 @@ import re
 import common
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+(["<])([^">]+)[">]')
+FUNCTION = re.compile(r'\bmsk_\w+')
+COMMENT = re.compile(r'/\*.*?\*/', re.DOTALL)
 
 
 class Rules:
     def __init__(self, root):
         self.level = {}
         self.libraries = []
+        self.guards = {}
         for number, line in enumerate(common.read(root, 'tools/layers.txt').splitlines(), 1):
             words = line.split('#')[0].split()
             if not words:
@@ -23,6 +26,8 @@ class Rules:
             elif kind == 'library' and ':' in rest:
                 at = rest.index(':')
                 self.libraries.append((rest[:at], set(rest[at + 1:])))
+            elif kind == 'guard' and rest[-2:-1] == [':']:
+                self.guards.update({function: rest[-1] for function in rest[:-2]})
             else:
                 raise SystemExit(f'tools/layers.txt:{number}: "{line}" is no row I know')
 
@@ -54,6 +59,15 @@ def outside_include(rules, folder, header):
     return None
 
 
+def guarded_calls(rules, name, line):
+    """What is wrong with the functions that a line of the file src/... names."""
+    for function in FUNCTION.findall(line):
+        caller = rules.guards.get(function)
+        if (caller is not None and name != f'src/{caller}' and '/test-' not in name and
+                rules.level[name.split('/')[1]] >= rules.level[caller.split('/')[0]]):
+            yield f'only {caller} may use {function}(): go through that file'
+
+
 def check(args):
     rules = Rules(args.root)
     for name in common.files(args.root, r'^src/.*\.[ch]$'):
@@ -62,7 +76,10 @@ def check(args):
             yield f'{name}:1: {folder}/ is in no row of tools/layers.txt'
             continue
         text = common.read(args.root, name)
-        for number, line in enumerate(text.splitlines(), 1):
+        code = COMMENT.sub(lambda comment: '\n' * comment[0].count('\n'), text)
+        for number, line in enumerate(code.splitlines(), 1):
+            for wrong in guarded_calls(rules, name, line):
+                yield f'{name}:{number}: {wrong}'
             found = INCLUDE.match(line)
             if found is None:
                 continue

@@ -2,6 +2,7 @@
 #include "engine/core/permit.h"
 
 #include "base/error.h"
+#include "engine/host/host_backend.h"
 #include "engine/host/host_table.h"
 #include "engine/host/next_step.h"
 #include "store/records/pauses.h"
@@ -27,6 +28,24 @@ static MskRuling
 forbid(const char *reason)
 {
     return (MskRuling){.kind = MSK_FORBIDDEN, .reason = reason};
+}
+
+/* Only its own host may start an instance, and only other hosts are cleaned of it. */
+static MskRuling
+rule_by_placement(const MskAct *act, MskPlacementView view)
+{
+    bool removes = act->purpose == MSK_FOR_CLEANUP && act->kind != MSK_ACT_DEFINE;
+    bool resumes = act->kind == MSK_ACT_PAUSE || act->kind == MSK_ACT_UNPAUSE;
+    const char *reason = NULL;
+
+    if (removes) {
+        reason = view.placed == MSK_PLACED_HERE ? "it belongs to that host by now" : NULL;
+    } else if (view.placed != MSK_PLACED_HERE && view.placed != MSK_PLACED_NOWHERE && !resumes) {
+        reason = "its record names another host, or it was deleted";
+    } else if (view.is_stopped && act->kind == MSK_ACT_START && act->purpose != MSK_FOR_RESTART) {
+        reason = "its owner has stopped it"; /* a crash shows that it was started since */
+    }
+    return (MskRuling){.kind = reason != NULL ? MSK_REFUTED : MSK_ALLOWED, .reason = reason};
 }
 
 static MskRuling
@@ -104,18 +123,24 @@ decide(MskRecordChange *change, void *data)
     self->host = g_strdup(change->host->host->name);
     self->ruling = rule(self, change);
     if (self->ruling.kind == MSK_ALLOWED) {
+        self->ruling = rule_by_placement(self->act, change->placement);
+    }
+    if (self->ruling.kind == MSK_ALLOWED) {
         record_intent(self->act, change);
     }
     return self->ruling.kind == MSK_ALLOWED;
 }
 
 static MskRecordScope
-scope_of(const MskAct *act, const char *host_uuid)
+scope_of(const MskRecoveryContext *context, const MskAct *act, const char *host_uuid)
 {
+    bool has_placement = context->host_backend->has_placements;
+
     return (MskRecordScope){
         .host_uuid = host_uuid,
         .instance_uuid = is_restart(act->purpose) ? act->instance_uuid : NULL,
-        .place = act->purpose != MSK_FOR_CLEANUP ? act->place : NULL,
+        .place = act->purpose != MSK_FOR_CLEANUP || has_placement ? act->place : NULL,
+        .placement_of = has_placement ? act->instance_uuid : NULL,
         .with_pauses = act->purpose <= MSK_FOR_LOST_EVACUATION,
         .is_read_only =
             act->restart == NULL && act->move == NULL && act->purpose != MSK_FOR_FENCING,
@@ -126,7 +151,7 @@ scope_of(const MskAct *act, const char *host_uuid)
 static MskActResult
 ask(MskRecovery *recovery, const MskAct *act, MskComputeCall *ret_call, GError **error)
 {
-    const MskRecordScope scope = scope_of(act, recovery->host->uuid);
+    const MskRecordScope scope = scope_of(recovery->context, act, recovery->host->uuid);
     Permit permit = {.context = recovery->context, .act = act, .recovery = recovery};
     bool has_answer = msk_recovery_may_change(recovery, ret_call) &&
                       msk_recovery_change_in(recovery, &scope, decide, &permit, NULL);
@@ -200,7 +225,7 @@ msk_act(MskRecovery *recovery, const MskAct *act, MskComputeCall *ret_call, GErr
 bool
 msk_job_act(const MskJob *job, const char *host_uuid, const MskAct *act, GError **error)
 {
-    const MskRecordScope scope = scope_of(act, host_uuid);
+    const MskRecordScope scope = scope_of(job->context, act, host_uuid);
     Permit permit = {.context = job->context, .act = act};
     MskComputeCall call = msk_job_call(job);
     MskStoreResult result =

@@ -26,7 +26,7 @@ typedef enum {
     MSK_ALLOWED,
     MSK_DEFERRED,  /* the recovery waits, under the name of a gate */
     MSK_FORBIDDEN, /* the attempt ends, and the record keeps the work */
-    MSK_REFUTED,   /* the host is alive */
+    MSK_REFUTED,   /* the host is alive, or the instance's placement says otherwise */
 } MskRulingKind;
 
 typedef struct {

@@ -32,6 +32,7 @@ typedef struct MskHostBackend {
     int64_t heartbeat_us;
     bool has_services;          /* hosts have a nova-compute that can fail by itself */
     bool chooses_targets;       /* otherwise the planner does */
+    bool has_placements;        /* the database, and not a cloud, says where an instance may run */
     unsigned threads_per_place; /* moves that are prepared for each one that is under way */
 
     void *(*open)(MskCompute *compute); /* Returns: the context's backend_data */

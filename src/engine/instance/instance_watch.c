@@ -150,6 +150,25 @@ ask_host(Watch *self, const MskInstanceRecord *record)
                : MSK_HOST_SILENT;
 }
 
+static bool
+read_placement(const Watch *self, const MskInstanceRecord *record, MskPlacementView *ret)
+{
+    const MskRecoveryContext *context = self->job->context;
+    g_auto(MskPlacements) rows = {0};
+    g_autoptr(GError) error = NULL;
+
+    if (!context->host_backend->has_placements || record->state >= MSK_DOWN_RECOVERING) {
+        return true;
+    }
+    if (msk_store_placements_of_instance(context->store, record->uuid, &rows, &error) !=
+        MSK_STORE_DONE) {
+        msk_outage_log_add(context->outages, MSK_STORE_FAILED, error);
+        return false;
+    }
+    *ret = msk_placements_view(&rows, record->host_uuid);
+    return true;
+}
+
 static MskInstanceStep
 next_step(Watch *self, const MskInstanceRecord *record)
 {
@@ -160,6 +179,9 @@ next_step(Watch *self, const MskInstanceRecord *record)
                               .now = record_time_of(self, msk_now_us())};
     bool needs_list = self->subject->checks_departures && record->state < MSK_DOWN_RECOVERING;
 
+    if (!read_placement(self, record, &facts.placement)) {
+        return (MskInstanceStep){MSK_INSTANCE_WAIT, NULL};
+    }
     for (;;) {
         if (needs_list && list_instances(self)) {
             facts.instance = find_instance(self, record->uuid, NULL);

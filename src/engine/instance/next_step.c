@@ -24,6 +24,40 @@ step_when_gone(const MskInstanceRecord *record)
     return step(record->has_left ? MSK_INSTANCE_WAIT : MSK_INSTANCE_FOLLOW, NULL);
 }
 
+/* On plain KVM hosts the placement outranks what a monitor has said. But an instance can fail on a
+ * host before the inventory has seen it arrive there; its attempt finds that out.
+ * Returns: WAIT without a reason if the placement changes nothing. */
+static MskInstanceStep
+step_by_placement(const MskInstanceFacts *facts)
+{
+    const MskInstanceRecord *record = facts->record;
+    bool waits = record->state == MSK_DOWN_WAITING;
+    bool waits_for_start = waits && record->need >= MSK_NEED_START_AFTER_BOOT;
+
+    switch (facts->placement.placed) {
+    case MSK_PLACED_NOWHERE:
+        break;
+    case MSK_PLACED_HERE:
+        if (waits_for_start && facts->placement.is_stopped) {
+            return step(MSK_INSTANCE_CLOSE, "its owner had stopped it");
+        }
+        break;
+    case MSK_PLACED_LEAVING:
+        if (waits && !msk_host_state_is_failed(facts->host->state)) {
+            return step(MSK_INSTANCE_WAIT, "its evacuation may have started it on another host");
+        }
+        break;
+    case MSK_PLACED_ELSEWHERE:
+        if (waits_for_start || facts->where == MSK_WHERE_GONE) {
+            return step(MSK_INSTANCE_CLOSE, NULL);
+        }
+        break;
+    case MSK_PLACED_LEFT:
+        return step(MSK_INSTANCE_CLOSE, NULL);
+    }
+    return step(MSK_INSTANCE_WAIT, NULL);
+}
+
 /* Returns: WAIT if what the backend says changes nothing. */
 static MskInstanceStep
 step_by_whereabouts(const MskInstanceFacts *facts)
@@ -125,8 +159,12 @@ msk_instance_next_step(const MskInstanceFacts *facts)
     if (record->state == MSK_DOWN_RECOVERING) {
         return step(record->attempts.is_claimed ? MSK_INSTANCE_WAIT : MSK_INSTANCE_RECOVER, NULL);
     }
-    MskInstanceStep next = step_by_whereabouts(facts);
+    MskInstanceStep next = step_by_placement(facts);
 
+    if (next.action != MSK_INSTANCE_WAIT || next.reason != NULL) {
+        return next;
+    }
+    next = step_by_whereabouts(facts);
     if (next.action != MSK_INSTANCE_WAIT || record->state == MSK_DOWN_STORAGE_FAILED) {
         return next;
     }

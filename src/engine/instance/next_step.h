@@ -13,6 +13,7 @@
 #include "engine/plan/planner.h"
 #include "store/records/host_record.h"
 #include "store/records/instance_record.h"
+#include "store/records/placements.h"
 
 /* What the backend says of the instance. */
 typedef enum {
@@ -33,6 +34,7 @@ typedef struct {
     int64_t expiry_age_us;
     MskRecordTime now;
 
+    MskPlacementView placement; /* on plain KVM hosts */
     MskWhereabouts where;
     const MskInstance *instance; /* (nullable) */
     MskHostAnswer host_answer;   /* since the instance began to wait */

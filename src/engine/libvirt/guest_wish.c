@@ -17,9 +17,16 @@ msk_guest_wish(const MskGuest *guest, MskGuestWish before, const MskInstanceReco
     if (guest->server->vm_state != MSK_VM_STOPPED || reason == MSK_STOP_FAILURE) {
         return MSK_GUEST_WANTED_RUNNING;
     }
+    if (record != NULL && record->restart.own_stop != MSK_OWN_STOP_NONE &&
+        record->restart.phase != MSK_PHASE_CONFIRM) {
+        return MSK_GUEST_WANTED_RUNNING; /* the engine has stopped it, in order to start it */
+    }
     /* The stop can be read before the monitor's notification of the shutdown has arrived. */
     if (reason != MSK_STOP_UNKNOWN) {
         return msk_is_host_stopping(record) ? MSK_GUEST_WANTED_RUNNING : MSK_GUEST_WANTED_STOPPED;
+    }
+    if (record != NULL && record->stopped_at.wall_us != 0 && !msk_is_host_stopping(record)) {
+        return MSK_GUEST_WANTED_STOPPED; /* a monitor has seen that */
     }
     /* libvirt has forgotten the reason. A monitor's list of what ran before a boot only fills a
      * gap in the record. */

@@ -13,15 +13,15 @@
 #define DRIFT_S    30
 
 MskBoot
-msk_boot_compare(const MskLastReading *last, int64_t uptime_s, int64_t now_us)
+msk_boot_compare(const MskLastReading *last, int64_t uptime_s, MskRecordTime now)
 {
-    int64_t expected_s = last->uptime_s + (now_us - last->uptime_read_us) / G_USEC_PER_SEC;
+    int64_t expected_s = last->uptime_s + msk_age_us(last->uptime_read_at, now) / G_USEC_PER_SEC;
 
     if (uptime_s < last->uptime_s - ROUNDING_S) {
         return MSK_BOOT_NEW;
     }
-    return last->uptime_read_us == 0 || ABS(uptime_s - expected_s) > DRIFT_S ? MSK_BOOT_POSSIBLE
-                                                                             : MSK_BOOT_SAME;
+    return last->uptime_read_at.us == 0 || ABS(uptime_s - expected_s) > DRIFT_S ? MSK_BOOT_POSSIBLE
+                                                                                : MSK_BOOT_SAME;
 }
 
 /* A transient domain does not survive its host. Returns: as queue_instance(). */
@@ -32,12 +32,11 @@ define_again(MskHostReading *reading, const MskPlacement *placement, bool *ret_i
         msk_guest_search(reading->context->compute, NULL, reading->hosts, reading->host,
                          placement->uuid, MSK_SEARCH_QUICK);
     MskServerRef ref = {.uuid = placement->uuid, .host = reading->host->name};
-    MskComputeCall call = msk_job_call(reading->job);
     g_autoptr(GError) error = NULL;
 
     *ret_is_defined = search.runs == NULL;
-    if (search.runs != NULL || msk_compute_define_guest(reading->context->compute, &call, &ref,
-                                                        placement->definition, &error)) {
+    if (search.runs != NULL ||
+        msk_reading_clean_up(reading, MSK_ACT_DEFINE, ref.uuid, placement->definition, &error)) {
         return true;
     }
     if (error->code == MSK_ERROR_UNAVAILABLE) {

@@ -51,6 +51,31 @@ msk_reading_stored(MskHostReading *self, MskStoreResult result, GError **error)
     return result == MSK_STORE_DONE;
 }
 
+MskVmState
+msk_reading_state(const MskHostReading *self, const char *uuid)
+{
+    MskServerRef ref = {.uuid = uuid, .host = self->host->name};
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskServer) server =
+        msk_compute_get_server(self->context->compute, NULL, &ref, &error);
+
+    if (server == NULL) {
+        log_debug("Instance %s is left to the next reading of host %s: %s", uuid, ref.host,
+                  error->message);
+    }
+    return server != NULL ? server->vm_state : MSK_VM_OTHER;
+}
+
+bool
+msk_reading_clean_up(const MskHostReading *self, MskActKind kind, const char *uuid,
+                     const char *definition, GError **error)
+{
+    const MskAct act = {
+        .kind = kind, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid, .definition = definition};
+
+    return msk_job_act(self->job, self->host->uuid, &act, error);
+}
+
 void
 msk_reading_event(MskHostReading *self, MskEventKind kind, bool is_error,
                   const char *const *details)

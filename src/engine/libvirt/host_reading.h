@@ -4,7 +4,7 @@
 /* host_reading: what one plain KVM host has now, beside what the database said just before. The
  * steps of inventory.c share it. It belongs to one thread. */
 
-#include "engine/core/jobs.h"
+#include "engine/core/permit.h"
 #include "store/records/event.h"
 #include "store/records/kvm_hosts.h"
 #include "store/records/placements.h"
@@ -43,6 +43,15 @@ bool msk_reading_stored(MskHostReading *self, MskStoreResult result, GError **er
             function((reading)->context->store, __VA_ARGS__, &store_error);                        \
         msk_reading_stored(reading, store_result, &store_error);                                   \
     })
+
+/** msk_reading_state: asks the host again, as the listing can be some seconds old. Blocks.
+ *  Returns: MSK_VM_OTHER without an answer. */
+MskVmState msk_reading_state(const MskHostReading *self, const char *uuid);
+
+/** msk_reading_clean_up: a request to the host, through the permit. Blocks.
+ *  @definition: (nullable) of DEFINE. @error: as of msk_job_act(). */
+bool msk_reading_clean_up(const MskHostReading *self, MskActKind kind, const char *uuid,
+                          const char *definition, GError **error);
 
 /** msk_reading_event: logs and stores an event of the host. @details: see MSK_DETAILS(). */
 void msk_reading_event(MskHostReading *self, MskEventKind kind, bool is_error,

@@ -92,6 +92,11 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
         .autostart = before != NULL && before->autostart && !is_autostart_done,
     };
 
+    /* A restart may have stopped and started it since the listing, and have closed its record. */
+    if (wish == MSK_GUEST_WANTED_RUNNING && after.wish != wish &&
+        msk_reading_state(reading, server->uuid) == MSK_VM_ACTIVE) {
+        after.wish = wish;
+    }
     if (before == NULL || msk_placement_differs(before, &after)) {
         MskPlacement *copy = msk_placement_copy(&after);
 
@@ -127,21 +132,19 @@ follow_placement(const Update *self, const MskPlacement *placement)
 static void
 undefine(MskHostReading *reading, const char *uuid)
 {
-    MskServerRef ref = {.uuid = uuid, .host = reading->host->name};
-    MskComputeCall call = msk_job_call(reading->job);
     MskTombstoneKind left = MSK_TOMBSTONE_NONE;
     g_autoptr(GError) error = NULL;
 
-    if (msk_compute_undefine_guest(reading->context->compute, &call, &ref, &error)) {
+    if (msk_reading_clean_up(reading, MSK_ACT_UNDEFINE, uuid, NULL, &error)) {
         log_info("Instance %s no longer belongs to host %s, and was undefined there", uuid,
-                 ref.host);
+                 reading->host->name);
     } else if (error->code == MSK_ERROR_UNAVAILABLE || error->code == MSK_ERROR_CONFLICT ||
                error->code == MSK_ERROR_NOT_FOUND) {
         return; /* the next reading shows what has become of it */
     } else {
         log_warning("Instance %s no longer belongs to host %s, and cannot be undefined there; do "
                     "not start it on that host: %s",
-                    uuid, ref.host, error->message);
+                    uuid, reading->host->name, error->message);
         left = MSK_TOMBSTONE_ABANDONED;
     }
     (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
@@ -255,10 +258,10 @@ static void
 follow_host(MskHostReading *reading, const MskNode *node, MskLastReading *ret)
 {
     const MskLastReading *last = &reading->host->last;
-    int64_t now_us = reading->hosts->now_us;
+    MskRecordTime now = reading->hosts->now;
     int64_t uptime_s = node != NULL ? node->uptime_s : 0;
     MskBoot boot = node != NULL || last->uptime_s == MSK_UPTIME_FENCED
-                       ? msk_boot_compare(last, uptime_s, now_us)
+                       ? msk_boot_compare(last, uptime_s, now)
                        : MSK_BOOT_SAME;
 
     if (boot != MSK_BOOT_SAME && !msk_boot_queue_instances(reading, boot)) {
@@ -267,7 +270,7 @@ follow_host(MskHostReading *reading, const MskNode *node, MskLastReading *ret)
     if (boot != MSK_BOOT_SAME ||
         uptime_s > last->uptime_s + last->uptime_s / UPTIME_LAG_DIVISOR + UPTIME_LAG_S) {
         ret->uptime_s = uptime_s;
-        ret->uptime_read_us = now_us;
+        ret->uptime_read_at = now;
     }
     /* After a boot, transient domains have been defined again. */
     if ((boot != MSK_BOOT_NEW || list_guests(reading)) && store_instances(reading)) {
@@ -376,9 +379,10 @@ store_reading(MskHostReading *self, MskLastReading *now, bool has_answered)
     if (!has_answered && last->outage == 0) {
         (void) MSK_READING_STORE(self, msk_store_kvm_host_unreachable, lease, host->uuid,
                                  self->problem);
-    } else if (has_answered && (last->outage != 0 || now->uptime_read_us != last->uptime_read_us ||
-                                now->read_after != last->read_after ||
-                                g_strcmp0(now->problem, last->problem) != 0)) {
+    } else if (has_answered &&
+               (last->outage != 0 || now->uptime_read_at.us != last->uptime_read_at.us ||
+                now->read_after != last->read_after ||
+                g_strcmp0(now->problem, last->problem) != 0)) {
         (void) MSK_READING_STORE(self, msk_store_kvm_host_read, lease, host, now);
     }
     if (host->segment_uuid == NULL) {
@@ -446,7 +450,7 @@ msk_inventory_start_jobs(const MskRecoveryContext *context, MskJobs *jobs)
         /* A host that was added under the name of a removed one inherits what that has left. */
         if ((!is_removed || msk_kvm_hosts_find_name(&all, host->name) == NULL) &&
             msk_jobs_is_due(jobs, key, is_removed ? MSK_REMOVED_HOST_POLL_US : 0)) {
-            Subject subject = {{all.now_us, g_ptr_array_ref(all.hosts)}, host};
+            Subject subject = {{all.now, g_ptr_array_ref(all.hosts)}, host};
 
             msk_jobs_start(jobs, key, run_job, g_memdup2(&subject, sizeof subject), free_subject);
         }

@@ -64,6 +64,7 @@ restore(const MskRestoreRequest *request, char **ret_text)
 }
 
 const MskHostBackend msk_libvirt_host_backend = {
+    .has_placements = true,
     .threads_per_place = 1,
     .open = open_probes,
     .close = close_probes,

@@ -295,30 +295,32 @@ choose(Move *self, const Try *try)
 
 /* ---- one try ----------------------------------------------------------------------------- */
 
-static void
-undefine(const Move *self, const MskServerRef *ref)
+static MskActResult
+act(const Move *self, MskActKind kind, const Try *try, const char *host, GError **error)
 {
+    const MskAct request = {
+        .kind = kind,
+        .purpose = kind == MSK_ACT_UNDEFINE ? MSK_FOR_CLEANUP : MSK_FOR_EVACUATION,
+        .instance_uuid = self->row->instance_uuid,
+        .place = host,
+        .definition = try->placement->definition,
+        .move = kind == MSK_ACT_DEFINE ? self->row : NULL,
+    };
     MskComputeCall call = {0};
-    g_autoptr(GError) error = NULL;
 
-    if (msk_recovery_may_change(self->recovery, &call) &&
-        !msk_compute_undefine_guest(self->recovery->context->compute, &call, ref, &error)) {
-        msk_recovery_failed(self->recovery, error);
-    }
+    return msk_act(self->recovery, &request, &call, error);
 }
 
-static bool
-define_and_start(const Move *self, const MskPlacement *placement, const MskServerRef *ref,
-                 GError **error)
+/* What is left there has a tombstone, so the inventory undefines it otherwise. */
+static void
+undefine(const Move *self, const Try *try, const char *host)
 {
-    MskCompute *compute = self->recovery->context->compute;
-    MskComputeCall call = {0};
+    g_autoptr(GError) error = NULL;
 
-    return msk_recovery_may_change(self->recovery, &call) &&
-           msk_compute_define_guest(compute, &call, ref, placement->definition, error) &&
-           (placement->wish != MSK_GUEST_WANTED_RUNNING ||
-            (msk_recovery_may_change(self->recovery, &call) &&
-             msk_compute_start_server(compute, &call, ref, error)));
+    if (act(self, MSK_ACT_UNDEFINE, try, host, &error) == MSK_ACT_FAILED &&
+        error->code != MSK_ERROR_NOT_FOUND) {
+        msk_recovery_failed(self->recovery, error);
+    }
 }
 
 static MskOutcome
@@ -329,24 +331,27 @@ bring_up(Move *self, Try *try, MskTarget *target)
     MskServerRef ref = {.uuid = row->instance_uuid, .host = sighting->host->name};
     g_autoptr(GError) error = NULL;
 
-    set_text(&row->dest_host, ref.host);
-    row->status = MSK_MOVE_ONGOING;
-    row->start_us = row->start_us > 0 ? row->start_us : g_get_real_time();
-    if (!msk_evacuation_save(self->evacuation, row)) {
-        return MSK_STOPPED;
-    }
     MskStoreResult result = store_target(self, try, target);
     MskGuestWish wish = try->placement->wish;
 
     if (result != MSK_STORE_DONE) {
         return try_again_unless_stopped(self, result);
     }
-    if (define_and_start(self, try->placement, &ref, &error)) { /* the next try finds it running */
-        return wish == MSK_GUEST_WANTED_RUNNING ? MSK_DONE
-                                                : succeed(self, try, sighting->host, wish);
+    set_text(&row->dest_host, ref.host);
+    row->status = MSK_MOVE_ONGOING;
+    row->start_us = row->start_us > 0 ? row->start_us : g_get_real_time();
+    MskActResult sent = act(self, MSK_ACT_DEFINE, try, ref.host, &error);
+
+    if (sent == MSK_ACT_SENT && wish != MSK_GUEST_WANTED_RUNNING) {
+        return succeed(self, try, sighting->host, wish);
     }
-    if (error == NULL) {
-        return MSK_STOPPED;
+    if (sent == MSK_ACT_SENT) {
+        sent = act(self, MSK_ACT_START, try, ref.host, &error);
+    }
+    if (sent != MSK_ACT_FAILED) { /* the next try finds it running, or finds what has changed */
+        return sent == MSK_ACT_SENT      ? MSK_DONE
+               : sent == MSK_ACT_REFUSED ? wait_a_moment(self)
+                                         : MSK_STOPPED;
     }
     set_text(&row->message, error->message);
     /* These can pass, such as a disk that the storage still has locked. */
@@ -359,7 +364,7 @@ bring_up(Move *self, Try *try, MskTarget *target)
     refuse(self, target);
     result = store_target(self, try, NULL);
     if (result == MSK_STORE_DONE && sighting->server == NULL) {
-        undefine(self, &ref);
+        undefine(self, try, ref.host);
     }
     return try_again_unless_stopped(self, result);
 }
@@ -418,6 +423,10 @@ try_once(Move *self)
                                        runs->host->name)
                      : find_blocker(&try);
 
+    if (blocker != NULL && runs == NULL && g_strcmp0(blocker, self->row->message) != 0) {
+        log_warning("Notification %s: instance %s waits: %s", self->recovery->ref.notification_uuid,
+                    self->row->instance_uuid, blocker);
+    }
     if (blocker != NULL) {
         set_text(&self->row->message, blocker);
     }

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "engine/core/time_limits.h"
+#include "engine/host/next_step.h"
 #include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.guests"
@@ -86,6 +87,26 @@ find_destination(const MskHostReading *reading, const MskGuestSearch *search,
     return ended;
 }
 
+static bool
+reopen_failure(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    return change->host->state == MSK_HOST_DOWN &&
+           msk_host_apply(change, MSK_INPUT_NEEDS_PROOF,
+                          "an instance may have been migrated to it");
+}
+
+/* A host that is down has nothing left that should run, so this one is no longer down. */
+static void
+recover_again(MskHostReading *reading, const MskKvmHost *host)
+{
+    const MskRecordScope scope = {.host_uuid = host->uuid};
+    GError *error = NULL;
+    MskStoreResult result = msk_records_change(reading->context, &reading->job->lease, &scope,
+                                               reopen_failure, NULL, NULL, &error);
+
+    (void) msk_reading_stored(reading, result, &error); /* IN_USE: it is not down */
+}
+
 bool
 msk_follow_departure(MskHostReading *reading, const MskPlacement *placement)
 {
@@ -97,8 +118,10 @@ msk_follow_departure(MskHostReading *reading, const MskPlacement *placement)
     g_auto(MskGuestSearch) search = search_for(reading, placement->uuid);
     const MskKvmHost *destination = find_destination(reading, &search, &rows);
 
-    if (destination != NULL) {
-        (void) store_move(reading, placement, destination, MSK_TOMBSTONE_MIGRATED);
+    if (destination != NULL &&
+        store_move(reading, placement, destination, MSK_TOMBSTONE_MIGRATED) &&
+        search.runs == NULL) {
+        recover_again(reading, destination);
     }
     return destination != NULL;
 }
@@ -177,27 +200,10 @@ msk_arrival_tombstone(const MskKvmHost *home, const MskSighting *sighting)
                                                                   : MSK_TOMBSTONE_ABANDONED;
 }
 
-/* The listing can be older than the answers of the other hosts. */
-static MskVmState
-read_state_again(const MskHostReading *reading, const char *uuid)
-{
-    MskServerRef ref = {.uuid = uuid, .host = reading->host->name};
-    g_autoptr(GError) error = NULL;
-    g_autoptr(MskServer) server =
-        msk_compute_get_server(reading->context->compute, NULL, &ref, &error);
-
-    if (server == NULL) {
-        log_debug("Host %s is read again for instance %s: %s", ref.host, uuid, error->message);
-    }
-    return server != NULL ? server->vm_state : MSK_VM_OTHER;
-}
-
 /* The other copy has run for longer, and is the one that users reach. */
 static void
 stop_stale_copy(MskHostReading *reading, const char *uuid, const MskKvmHost *home)
 {
-    MskServerRef ref = {.uuid = uuid, .host = reading->host->name};
-    MskComputeCall call = msk_job_call(reading->job);
     g_autoptr(GError) error = NULL;
 
     /* First, so that this stop does not pass for the owner's. */
@@ -205,14 +211,14 @@ stop_stale_copy(MskHostReading *reading, const char *uuid, const MskKvmHost *hom
                            reading->host->uuid, uuid, MSK_TOMBSTONE_EVACUATED)) {
         return;
     }
-    if (msk_compute_stop_server(reading->context->compute, &call, &ref, &error)) {
+    if (msk_reading_clean_up(reading, MSK_ACT_STOP, uuid, NULL, &error)) {
         msk_reading_event(reading, MSK_EVENT_STALE_COPY, true,
                           MSK_DETAILS("instance", uuid, "target", home->name));
     } else if (error->code != MSK_ERROR_CONFLICT && error->code != MSK_ERROR_NOT_FOUND) {
         msk_reading_problem(reading,
                             "instance %s also runs on host %s, which corrupts its disks. Stop it "
                             "on %s at once: %s",
-                            uuid, home->name, ref.host, error->message);
+                            uuid, home->name, reading->host->name, error->message);
     }
 }
 
@@ -224,13 +230,12 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
     MskTombstoneKind tombstone =
         msk_tombstone_find(reading->known.tombstones, here->uuid, placement->uuid);
 
-    /* The evacuation stores that itself, and a host that is not listed has only just been added. */
-    if (home == NULL || (home->is_off && g_strcmp0(placement->target_uuid, here->uuid) == 0)) {
+    if (home == NULL) { /* it has only just been added */
         return;
     }
     g_auto(MskGuestSearch) search = search_for(reading, placement->uuid);
     const MskSighting *at_home = msk_guest_search_find(&search, home->uuid);
-    MskVmState state = read_state_again(reading, placement->uuid);
+    MskVmState state = msk_reading_state(reading, placement->uuid);
 
     if (state == MSK_VM_STOPPED || state == MSK_VM_OTHER) {
         return;

@@ -14,6 +14,9 @@ test_a_monitor_only_fills_a_gap(void)
                                                .need = MSK_NEED_START_AFTER_BOOT};
     static const MskInstanceRecord crashed = {.state = MSK_DOWN_STORAGE_FAILED,
                                               .need = MSK_NEED_RESTART_AFTER_CRASH};
+    static const MskInstanceRecord hung = {.state = MSK_DOWN_RECOVERING,
+                                           .need = MSK_NEED_RESTART_AFTER_HANG,
+                                           .restart = {MSK_PHASE_START, MSK_OWN_STOP_REQUESTED}};
     static const struct {
         const char *name;
         MskStopReason reason;
@@ -25,6 +28,7 @@ test_a_monitor_only_fills_a_gap(void)
         {"its owner stops it", MSK_STOP_ORDERED, RUNNING, NULL, STOPPED},
         {"its owner stops it after a boot", MSK_STOP_ORDERED, RUNNING, &booted, STOPPED},
         {"its host has stopped it", MSK_STOP_ORDERED, STOPPED, &stopping, RUNNING},
+        {"the engine has stopped it", MSK_STOP_ORDERED, RUNNING, &hung, RUNNING},
         {"libvirtd was restarted", MSK_STOP_UNKNOWN, RUNNING, NULL, UNKNOWN},
         {"the same, after its crash", MSK_STOP_UNKNOWN, RUNNING, &crashed, RUNNING},
         {"the same, after its owner's stop", MSK_STOP_UNKNOWN, STOPPED, NULL, STOPPED},

@@ -27,11 +27,11 @@ test_a_boot_is_told_by_the_uptime(void)
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
         MskLastReading last = {.uptime_s = rows[i].stored_s,
-                               .uptime_read_us = READ_S * G_USEC_PER_SEC};
-        int64_t now_us = (READ_S + rows[i].clock_s) * G_USEC_PER_SEC;
+                               .uptime_read_at = {READ_S * G_USEC_PER_SEC}};
+        MskRecordTime now = {(READ_S + rows[i].clock_s) * G_USEC_PER_SEC};
 
         g_test_message("%s", rows[i].name);
-        g_assert_cmpint(msk_boot_compare(&last, rows[i].uptime_s, now_us), ==, rows[i].boot);
+        g_assert_cmpint(msk_boot_compare(&last, rows[i].uptime_s, now), ==, rows[i].boot);
     }
 }
 

@@ -10,6 +10,7 @@
 #include "store/records/claims.h"
 #include "store/records/host_record.h"
 #include "store/records/moves.h"
+#include "store/records/placements.h"
 
 /* One transaction's work. Any result but %MSK_STORE_DONE rolls it back. It may be run again from
  * its start, so it changes nothing but @db and its result in @data. */
@@ -57,15 +58,13 @@ bool msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wan
 bool msk_store_write_event(MskDb *db, const MskEvent *event, GError **error);
 /** msk_store_read_pauses: Returns: (nullable) (element-type MskPause) those that are in force. */
 GPtrArray *msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error);
-/**
- * msk_store_read_placement: what the record of an instance on plain KVM hosts allows.
- * @ret_host_uuid: (out) (transfer full) the one host on which it may start; NULL if it was deleted.
- * @ret_should_run: (out) false if its owner was seen to stop or delete it.
- *
- * Returns: DONE; NOT_FOUND if no host was seen to have it, as with Nova; FAILED.
- */
-MskStoreResult msk_store_read_placement(MskDb *db, const char *instance_uuid, char **ret_host_uuid,
-                                        bool *ret_should_run, GError **error);
+/** msk_store_read_placement: what the placement of an instance says about a host. */
+bool msk_store_read_placement(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                              MskPlacementView *ret, GError **error);
+/** msk_store_excuse_stop: the instance ran when its host began to shut down, so a stop that the
+ *  inventory has seen since was not its owner's. */
+bool msk_store_excuse_stop(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                           GError **error);
 
 /** msk_store_add_notification: one of the engine's own, which the API's checks are not for.
  *  Returns: (transfer full) (nullable) its uuid. */

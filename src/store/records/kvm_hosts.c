@@ -3,6 +3,7 @@
 
 #include "store/db/store_private.h"
 #include "store/records/host_states.h"
+#include "store/records/record_clock.h"
 #include "store/tables/rows.h"
 
 static void
@@ -59,7 +60,7 @@ read_row(MskDbStatement *row)
     self->uuid = msk_db_dup(row, 0);
     self->name = msk_db_dup(row, 1);
     self->last = (MskLastReading){.uptime_s = msk_db_int(row, 2),
-                                  .uptime_read_us = msk_db_int(row, 3),
+                                  .uptime_read_at = {msk_db_int(row, 3)},
                                   .outage = msk_db_int(row, 4),
                                   .read_after = msk_db_int(row, 5),
                                   .problem = msk_db_dup(row, 6)};
@@ -76,12 +77,17 @@ list_work(MskDb *db, void *data, GError **error)
                                  "SELECT host_uuid, name, uptime, uptime_read_at, outage, "
                                  "read_after, problem FROM masakari_c_host_readings ORDER BY name",
                                  MSK_DB_NO_ARGS, read_row, free_host, error);
-    return found->hosts != NULL && db->driver->now_us(db, &found->now_us, error) ? MSK_STORE_DONE
-                                                                                 : MSK_STORE_FAILED;
+    MskRecordClock clock;
+
+    if (found->hosts == NULL || !msk_record_clock_read(db, &clock, error)) {
+        return MSK_STORE_FAILED;
+    }
+    found->now = clock.now;
+    return MSK_STORE_DONE;
 }
 
 static void
-add_record(MskKvmHost *self, const MskHostRecord *record, int64_t now_us)
+add_record(MskKvmHost *self, const MskHostRecord *record, MskRecordTime now)
 {
     const MskHost *host = record->host;
 
@@ -91,9 +97,9 @@ add_record(MskKvmHost *self, const MskHostRecord *record, int64_t now_us)
     self->segment_uuid = g_strdup(host->failover_segment_id);
     self->on_maintenance = record->wish.maintenance;
     self->is_protected = !self->on_maintenance && host->segment != NULL && host->segment->enabled;
-    self->is_suspected = record->state == MSK_HOST_SUSPECT || record->state == MSK_HOST_FENCING;
     self->is_off = record->state == MSK_HOST_EVACUATING || record->state == MSK_HOST_DOWN;
-    self->state_age_us = now_us - msk_to_wall(record->since, record->ahead_us).wall_us;
+    self->is_suspected = !self->is_off && record->evidence.absence != MSK_ABSENCE_NONE;
+    self->state_age_us = msk_age_us(record->since, now);
 }
 
 static void
@@ -117,7 +123,7 @@ add_records(MskKvmHosts *self, const GPtrArray *records)
             host->uuid = g_strdup(record->host->uuid);
             g_ptr_array_add(self->hosts, host);
         }
-        add_record(host, record, self->now_us);
+        add_record(host, record, self->now);
         MskKvmHost *first = g_hash_table_lookup(first_of_segment, host->segment_uuid);
 
         if (first == NULL) {
@@ -182,12 +188,30 @@ result_of(bool done)
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
-/* The records of instances that waited for their start were the removed host's. Without the time of
- * its uptime, the next reading of the heir looks for such instances again. */
+/* What the heir's monitor has said of an instance is newer than the removed host's record of it. */
+static bool
+drop_outdated_records(MskDb *db, const char *heir, const char *removed, GError **error)
+{
+    g_autoptr(GPtrArray) uuids = msk_rows_read_texts(
+        db, "SELECT instance_uuid FROM masakari_c_instance_records WHERE host_uuid = ?",
+        MSK_DB_ARGS(MSK_DB_T(heir)), error);
+    bool done = uuids != NULL;
+
+    for (unsigned i = 0; done && i < uuids->len; i++) {
+        done = msk_db_run(
+            db, "DELETE FROM masakari_c_instance_records WHERE host_uuid = ? AND instance_uuid = ?",
+            MSK_DB_ARGS(MSK_DB_T(removed), MSK_DB_T(g_ptr_array_index(uuids, i))), NULL, error);
+    }
+    return done;
+}
+
+/* `db purge` may have removed the records of instances that waited for their start. Without the
+ * time of its uptime, the next reading of the heir looks for such instances again. */
 static bool
 inherit(MskDb *db, const char *heir, const char *removed, GError **error)
 {
     static const char *const transfers[] = {
+        "UPDATE masakari_c_instance_records SET host_uuid = ? WHERE host_uuid = ?",
         "UPDATE masakari_c_placements SET host_uuid = ?, version = version + 1 WHERE host_uuid = ?",
         ("UPDATE masakari_c_placements SET target_uuid = ?, version = version + 1 WHERE "
          "target_uuid = ?"),
@@ -201,6 +225,9 @@ inherit(MskDb *db, const char *heir, const char *removed, GError **error)
          "masakari_c_tombstones.host_uuid) OR host_uuid = ?"),
     };
 
+    if (!drop_outdated_records(db, heir, removed, error)) {
+        return false;
+    }
     for (size_t i = 0; i < G_N_ELEMENTS(transfers); i++) {
         if (!msk_db_run(db, transfers[i], MSK_DB_ARGS(MSK_DB_T(heir), MSK_DB_T(removed)), NULL,
                         error)) {
@@ -268,7 +295,7 @@ write_reading(MskDb *db, void *data, GError **error)
         db,
         "UPDATE masakari_c_host_readings SET uptime = ?, uptime_read_at = ?, outage = 0, "
         "read_after = ?, problem = ? WHERE host_uuid = ? AND uptime = ? AND outage = ?",
-        MSK_DB_ARGS(MSK_DB_I(reading->uptime_s), MSK_DB_I(reading->uptime_read_us),
+        MSK_DB_ARGS(MSK_DB_I(reading->uptime_s), MSK_DB_I(reading->uptime_read_at.us),
                     MSK_DB_I(reading->read_after), MSK_DB_T(change->problem),
                     MSK_DB_T(change->uuid), MSK_DB_I(change->before->uptime_s),
                     MSK_DB_I(change->before->outage)),
@@ -346,8 +373,9 @@ write_removal(MskDb *db, void *data, GError **error)
         db,
         "DELETE FROM masakari_c_host_readings WHERE host_uuid = ? AND NOT EXISTS (SELECT 1 FROM "
         "masakari_c_placements WHERE host_uuid = ? OR target_uuid = ?) AND NOT EXISTS (SELECT 1 "
-        "FROM masakari_c_tombstones WHERE host_uuid = ?)",
-        MSK_DB_ARGS(uuid, uuid, uuid, uuid), NULL, error));
+        "FROM masakari_c_tombstones WHERE host_uuid = ?) AND NOT EXISTS (SELECT 1 FROM "
+        "masakari_c_instance_records WHERE host_uuid = ? AND state <> 'at_rest')",
+        MSK_DB_ARGS(uuid, uuid, uuid, uuid, uuid), NULL, error));
 }
 
 MskStoreResult

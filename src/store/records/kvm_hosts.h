@@ -15,6 +15,7 @@
  * Every write is LOST unless @ref is valid.
  */
 
+#include "base/clocks.h"
 #include "store/records/claims.h"
 
 /* The stored uptime of a host that was fenced: whatever it has next is a new boot. */
@@ -22,10 +23,10 @@
 
 typedef struct {
     int64_t uptime_s;
-    int64_t uptime_read_us; /* when it had that uptime, by the database's clock; 0: not known */
-    int64_t outage;         /* the number of its present outage; 0: its libvirt daemon answers */
-    int64_t read_after;     /* the last outage, of any host, that began before it was read */
-    char *problem;          /* (nullable) what keeps its instances from being protected */
+    MskRecordTime uptime_read_at; /* when it had that uptime; 0: not known */
+    int64_t outage;     /* the number of its present outage; 0: its libvirt daemon answers */
+    int64_t read_after; /* the last outage, of any host, that began before it was read */
+    char *problem;      /* (nullable) what keeps its instances from being protected */
 } MskLastReading;
 
 typedef struct {
@@ -35,7 +36,7 @@ typedef struct {
     bool is_protected;    /* its segment is enabled, and no operator has put it on maintenance */
     bool on_maintenance;  /* by an operator */
     bool is_alone;        /* its segment has no other host */
-    bool is_suspected;    /* it was reported as failed, and that is not decided yet */
+    bool is_suspected;    /* it is missing, and not proved to be off */
     bool is_off;          /* it was proved to be off, and has not returned */
     int64_t state_age_us; /* for how long its record has been in its state */
     bool is_registered;   /* see msk_store_kvm_host_register() */
@@ -43,7 +44,7 @@ typedef struct {
 } MskKvmHost;
 
 typedef struct {
-    int64_t now_us;   /* by the database's clock */
+    MskRecordTime now;
     GPtrArray *hosts; /* MskKvmHost */
 } MskKvmHosts;
 
@@ -79,7 +80,7 @@ MskStoreResult msk_store_kvm_host_unreachable(MskStore *self, const MskClaimRef 
 MskStoreResult msk_store_kvm_host_fenced(MskStore *self, const MskClaimRef *ref, const char *uuid,
                                          GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_store_kvm_host_forget: removes the row of a removed host, unless a placement or a tombstone
- *  still names it. Returns: DONE. */
+/** msk_store_kvm_host_forget: removes the row of a removed host, unless a placement, a tombstone or
+ *  an instance that waits still names it. Returns: DONE. */
 MskStoreResult msk_store_kvm_host_forget(MskStore *self, const MskClaimRef *ref, const char *uuid,
                                          GError **error) G_GNUC_WARN_UNUSED_RESULT;

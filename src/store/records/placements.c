@@ -194,27 +194,41 @@ msk_store_placements_of_instance(MskStore *self, const char *uuid, MskPlacements
     return msk_store_read(self, list_work, &list, error);
 }
 
-MskStoreResult
-msk_store_read_placement(MskDb *db, const char *instance_uuid, char **ret_host_uuid,
-                         bool *ret_should_run, GError **error)
+MskPlacementView
+msk_placements_view(const MskPlacements *self, const char *host_uuid)
+{
+    const MskPlacement *placement = msk_placements_first(self);
+    MskPlacementView view = {MSK_PLACED_ELSEWHERE,
+                             placement != NULL && placement->wish == MSK_GUEST_WANTED_STOPPED};
+
+    if (placement == NULL && self->tombstones->len == 0) {
+        view.placed = MSK_PLACED_NOWHERE;
+    } else if (placement != NULL && g_strcmp0(placement->target_uuid, host_uuid) == 0) {
+        view.placed = MSK_PLACED_HERE;
+    } else if (placement != NULL && g_str_equal(placement->host_uuid, host_uuid)) {
+        view.placed = placement->target_uuid != NULL ? MSK_PLACED_LEAVING : MSK_PLACED_HERE;
+    }
+    for (unsigned i = 0; view.placed == MSK_PLACED_ELSEWHERE && i < self->tombstones->len; i++) {
+        const MskTombstone *tombstone = g_ptr_array_index(self->tombstones, i);
+
+        view.placed = g_str_equal(tombstone->host_uuid, host_uuid) ? MSK_PLACED_LEFT : view.placed;
+    }
+    return view;
+}
+
+bool
+msk_store_read_placement(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                         MskPlacementView *ret, GError **error)
 {
     g_autofree char *folded = msk_store_fold_uuid(instance_uuid);
     g_auto(MskPlacements) found = {0};
     List list = list_of_instance(folded, &found);
 
     if (list_work(db, &list, error) != MSK_STORE_DONE) {
-        return MSK_STORE_FAILED;
+        return false;
     }
-    const MskPlacement *placement = msk_placements_first(&found);
-
-    if (placement == NULL && found.tombstones->len == 0) {
-        return MSK_STORE_NOT_FOUND;
-    }
-    *ret_host_uuid = placement == NULL                ? NULL
-                     : placement->target_uuid != NULL ? g_strdup(placement->target_uuid)
-                                                      : g_strdup(placement->host_uuid);
-    *ret_should_run = placement != NULL && placement->wish != MSK_GUEST_WANTED_STOPPED;
-    return MSK_STORE_DONE;
+    *ret = msk_placements_view(&found, host_uuid);
+    return true;
 }
 
 /* ---- writing ----------------------------------------------------------------------------- */
@@ -280,6 +294,15 @@ write_change(MskDb *db, const MskPlacementChange *change, GError **error)
                write_placement(db, after, version + 1, error);
     }
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+bool
+msk_store_excuse_stop(MskDb *db, const char *instance_uuid, const char *host_uuid, GError **error)
+{
+    return msk_db_run(db,
+                      "UPDATE masakari_c_placements SET wish = 'running', version = version + 1 "
+                      "WHERE instance_uuid = ? AND host_uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid)), NULL, error);
 }
 
 typedef struct {

@@ -82,6 +82,23 @@ MskStoreResult msk_store_placements_of_instance(MskStore *self, const char *uuid
                                                 MskPlacements *ret,
                                                 GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+/* What the rows of an instance say about one host, for the next step and the permit. */
+typedef enum {
+    MSK_PLACED_NOWHERE, /* no host was seen to have it, as with Nova */
+    MSK_PLACED_HERE,    /* also as the target of its evacuation */
+    MSK_PLACED_LEAVING, /* its evacuation may have started it on another host */
+    MSK_PLACED_ELSEWHERE,
+    MSK_PLACED_LEFT, /* the same, or it was deleted, and this host has its tombstone */
+} MskPlaced;
+
+typedef struct {
+    MskPlaced placed;
+    bool is_stopped; /* by its owner */
+} MskPlacementView;
+
+/** msk_placements_view: @self: of one instance. Pure. */
+MskPlacementView msk_placements_view(const MskPlacements *self, const char *host_uuid);
+
 typedef struct {
     const MskPlacement *before; /* (nullable) as it was read; NULL for a new instance */
     const MskPlacement *after;  /* (nullable) NULL for a deleted one */

@@ -181,6 +181,16 @@ follow_instance_receipt(MskDb *db, const MskInstanceRecord *before,
                                                error);
 }
 
+/* @before, @instance: (nullable) */
+static bool
+follow_shutdown(MskDb *db, const MskInstanceRecord *before, const MskInstanceRecord *instance,
+                GError **error)
+{
+    return instance == NULL || instance->state != MSK_DOWN_HOST_STOPPING ||
+           before->state == MSK_DOWN_HOST_STOPPING ||
+           msk_store_excuse_stop(db, instance->uuid, instance->host_uuid, error);
+}
+
 static bool
 begin_attempt(MskDb *db, const MskClaimRef *ref, MskRecordChange *change, MskClaim **ret,
               GError **error)
@@ -207,6 +217,7 @@ begin_attempt(MskDb *db, const MskClaimRef *ref, MskRecordChange *change, MskCla
 typedef struct {
     MskHostRecord *place;
     MskInstanceRecord *instance_there;
+    MskPlacementView placement;
     GPtrArray *pauses;
     MskHostRecord *host_before;
     MskInstanceRecord *instance_before;
@@ -246,6 +257,14 @@ read_scope(MskDb *db, const MskRecordScope *scope, MskWallTime wall, MskRecordCh
              msk_store_read_instance_record(db, around->place->host->uuid, uuid, error)) == NULL) {
         return false;
     }
+    const char *acting = scope->place == NULL    ? scope->host_uuid
+                         : around->place != NULL ? around->place->host->uuid
+                                                 : "";
+
+    if (scope->placement_of != NULL &&
+        !msk_store_read_placement(db, scope->placement_of, acting, &around->placement, error)) {
+        return false;
+    }
     return !scope->with_pauses ||
            (around->pauses = msk_store_read_pauses(db, wall.wall_us, error)) != NULL;
 }
@@ -271,6 +290,7 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
                               .wall = clock->wall,
                               .place = around.place,
                               .instance_there = around.instance_there,
+                              .placement = around.placement,
                               .pauses = around.pauses,
                               .events = ret->events};
     bool is_changed = changer(&change, data);
@@ -291,6 +311,7 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
          msk_store_write_instance_record(db, around.instance_before, ret->instance, error)) &&
         (change.move == NULL ||
          msk_store_write_move(db, ref->notification_uuid, host->name, change.move, error)) &&
+        follow_shutdown(db, around.instance_before, ret->instance, error) &&
         follow_return(db, around.host_before, ret->host, error) &&
         follow_host_receipt(db, around.host_before, ret->host, error) &&
         follow_instance_receipt(db, around.instance_before, ret->instance, error) &&

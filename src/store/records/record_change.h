@@ -12,12 +12,14 @@
 #include "store/records/host_record.h"
 #include "store/records/instance_record.h"
 #include "store/records/moves.h"
+#include "store/records/placements.h"
 
 /* What the transaction reads. */
 typedef struct {
     const char *host_uuid;
     const char *instance_uuid; /* (nullable) */
     const char *place;         /* (nullable) the name of another host, which is only read */
+    const char *placement_of;  /* (nullable) an instance on plain KVM hosts; it is only read */
     bool with_pauses;
     bool is_read_only;
 } MskRecordScope;
@@ -40,7 +42,8 @@ typedef struct {
 
     const MskHostRecord *place;              /* (nullable) NULL if it is in no segment */
     const MskInstanceRecord *instance_there; /* (nullable) on @place */
-    const GPtrArray *pauses;                 /* (nullable) (element-type MskPause) */
+    MskPlacementView placement; /* about @place if there is one, otherwise about @host */
+    const GPtrArray *pauses;    /* (nullable) (element-type MskPause) */
 
     /* What else is stored. */
     GPtrArray *events;      /* (element-type MskEvent); a host's new state adds its own */

@@ -48,15 +48,13 @@ tombstone_on(const Fixture *fixture, const char *host_uuid)
 }
 
 static void
-assert_may_start(Fixture *fixture, MskStoreResult expected, const char *expected_host)
+assert_placed(Fixture *fixture, const char *host_uuid, MskPlaced expected)
 {
     g_autoptr(MskDb) db = fixture_db(fixture, MSK_DB_USE);
-    g_autofree char *host_uuid = NULL;
-    bool should_run = false;
+    MskPlacementView view;
 
-    ASSERT_RESULT(msk_store_read_placement(db, "GUEST", &host_uuid, &should_run, error), expected);
-    g_assert_cmpstr(host_uuid, ==, expected_host);
-    g_assert_cmpint(should_run, ==, expected_host != NULL);
+    g_assert_true(msk_store_read_placement(db, "GUEST", host_uuid, &view, NULL));
+    g_assert_cmpint(view.placed, ==, expected);
 }
 
 static void
@@ -65,16 +63,17 @@ test_one_host_may_start_an_instance(void)
     Fixture fixture;
 
     fixture_init(&fixture);
-    assert_may_start(&fixture, MSK_STORE_NOT_FOUND, NULL);
+    assert_placed(&fixture, "h1", MSK_PLACED_NOWHERE);
     place(&fixture, "h1", NULL);
-    assert_may_start(&fixture, MSK_STORE_DONE, "h1");
+    assert_placed(&fixture, "h1", MSK_PLACED_HERE);
     place(&fixture, "h1", "h2");
-    assert_may_start(&fixture, MSK_STORE_DONE, "h2");
+    assert_placed(&fixture, "h2", MSK_PLACED_HERE);
+    assert_placed(&fixture, "h1", MSK_PLACED_LEAVING);
     place(&fixture, "h1", "h3");
     g_assert_cmpint(tombstone_on(&fixture, "h1"), ==, MSK_TOMBSTONE_NONE);
     g_assert_cmpint(tombstone_on(&fixture, "h2"), ==, MSK_TOMBSTONE_EVACUATED);
     place(&fixture, "h3", NULL);
-    assert_may_start(&fixture, MSK_STORE_DONE, "h3");
+    assert_placed(&fixture, "h3", MSK_PLACED_HERE);
     g_assert_cmpint(tombstone_on(&fixture, "h1"), ==, MSK_TOMBSTONE_MIGRATED);
     g_assert_cmpint(tombstone_on(&fixture, "h3"), ==, MSK_TOMBSTONE_NONE);
     place(&fixture, "h2", NULL);
@@ -83,10 +82,11 @@ test_one_host_may_start_an_instance(void)
     place(&fixture, NULL, NULL);
     ASSERT_DONE(
         msk_store_tombstone_change(fixture.store, NULL, "h1", "guest", MSK_TOMBSTONE_NONE, error));
-    assert_may_start(&fixture, MSK_STORE_DONE, NULL);
+    assert_placed(&fixture, "h1", MSK_PLACED_ELSEWHERE);
+    assert_placed(&fixture, "h3", MSK_PLACED_LEFT);
     ASSERT_DONE(
         msk_store_tombstone_change(fixture.store, NULL, "h3", "guest", MSK_TOMBSTONE_NONE, error));
-    assert_may_start(&fixture, MSK_STORE_NOT_FOUND, NULL);
+    assert_placed(&fixture, "h1", MSK_PLACED_NOWHERE);
     fixture_clear(&fixture);
 }
 
@@ -111,7 +111,7 @@ test_an_outdated_change_is_refused(void)
     place(&fixture, "h2", NULL);
     ASSERT_RESULT(msk_store_placements_change(fixture.store, NULL, &change, 1, error),
                   MSK_STORE_IN_USE);
-    assert_may_start(&fixture, MSK_STORE_DONE, "h2");
+    assert_placed(&fixture, "h2", MSK_PLACED_HERE);
     fixture_clear(&fixture);
 }
 
@@ -146,7 +146,7 @@ test_a_host_that_is_added_again_inherits(void)
     g_assert_false(msk_kvm_hosts_find_name(&hosts, "h1")->is_registered);
     ASSERT_DONE(msk_store_kvm_host_register(fixture.store, NULL, first_again->uuid, error));
     ASSERT_DONE(msk_store_kvm_host_register(fixture.store, NULL, second_again->uuid, error));
-    assert_may_start(&fixture, MSK_STORE_DONE, second_again->uuid);
+    assert_placed(&fixture, second_again->uuid, MSK_PLACED_HERE);
     g_assert_cmpint(tombstone_on(&fixture, first_again->uuid), ==, MSK_TOMBSTONE_MIGRATED);
     g_assert_cmpint(tombstone_on(&fixture, first->uuid), ==, MSK_TOMBSTONE_NONE);
     ASSERT_DONE(msk_store_kvm_hosts(fixture.store, &hosts, error));
