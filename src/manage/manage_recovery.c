@@ -37,8 +37,8 @@ change_notification(MskManageCall *call, ChangeNotification change, const char *
                     uuid);
     } else if (result == MSK_STORE_ON_MAINTENANCE) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "the host of notification %s is on maintenance; nothing was changed. End that "
-                    "first with 'masakari-manage host maintenance'",
+                    "the host of notification %s is on maintenance, or its segment is disabled; "
+                    "nothing was changed. Its recovery goes on when that ends",
                     uuid);
     } else if (result == MSK_STORE_DUPLICATE) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,

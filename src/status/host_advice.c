@@ -62,6 +62,10 @@ advise_held(const MskHostRecord *status)
         return (MskHostAdvice){g_strdup("its failover segment to be enabled: the host is missing"),
                                "Start the host, or enable the segment", NULL, true};
     }
+    if (status->evidence.absence == MSK_ABSENCE_SILENT) {
+        return (MskHostAdvice){g_strdup("its first sign of life since it was evacuated"),
+                               "Start the host", NULL, false};
+    }
     return (MskHostAdvice){
         g_strdup("a masakari-engine without [host_failure] dry_run: the host is missing"),
         "Start the host, or turn dry_run off and reload masakari-engine", NULL, true};

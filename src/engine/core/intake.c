@@ -21,6 +21,7 @@ typedef struct {
 
     MskRecordTime arrived_at;
     MskRecordTime generated_at; /* by the monitor's clock, and no later than its arrival */
+    bool is_old;                /* it has been claimed before */
     bool is_late;
     bool is_impossible; /* its time: in the future, or before any spool would hold it */
 } Report;
@@ -36,7 +37,8 @@ read_times(Report *self)
     self->arrived_at = msk_time_add(change->now, -MAX(waited_us - ROUNDING_US, 0));
     self->generated_at = msk_time_add(change->now, -waited_us - MAX(lateness_us, 0));
     self->generated_at.us = MAX(self->generated_at.us, 1);
-    self->is_late = lateness_us > MSK_SYNCED_SKEW_US;
+    /* One that is noted again, or after an upgrade, has lost its place in the order. */
+    self->is_late = lateness_us > MSK_SYNCED_SKEW_US || self->is_old;
     self->is_impossible = lateness_us < -MSK_CLOCK_SKEW_US ||
                           lateness_us > self->intake->context->settings->expiry_age_us;
 }
@@ -83,7 +85,6 @@ take_as_receipt(const Report *self)
 {
     MskHostRecord *record = self->change->host;
 
-    record->wish.is_cancelled = false;
     if (!record->attempts.is_claimed) {
         g_free(record->notification_uuid);
         record->notification_uuid = g_strdup(self->notification->uuid);
@@ -154,13 +155,20 @@ note_instance(const Report *self)
     if (notice.kind == MSK_NOTICE_HANGS && (!asks || is_stale)) {
         return;
     }
-    /* A monitor repeats what was refused, with its original time. */
-    if (self->claim == NULL && record->state != MSK_AT_REST &&
-        record->failed_at.wall_us == notice.generated_at.wall_us) {
+    /* A monitor repeats what was refused with its original time, of which the accepted copy keeps
+     * whole seconds. Only an operator's retry takes up an instance that was given up. */
+    bool is_same_second =
+        record->failed_at.wall_us / G_USEC_PER_SEC == notice.generated_at.wall_us / G_USEC_PER_SEC;
+    bool is_failure =
+        notice.kind != MSK_NOTICE_STOPPED && notice.kind != MSK_NOTICE_STORAGE_RESTORED;
+
+    if (is_failure && ((self->claim == NULL && record->state != MSK_AT_REST &&
+                        record->failed_at.wall_us == notice.generated_at.wall_us) ||
+                       (record->is_given_up && is_same_second && !self->is_old))) {
         return;
     }
     msk_instance_record_note(record, &notice, self->change->now);
-    if (asks && self->claim->attempt + self->claim->epoch > 2) {
+    if (asks && self->is_old) {
         record->restart = self->claim->legacy;
     }
 }
@@ -180,7 +188,9 @@ note(MskRecordChange *change, void *data)
                      .intake = intake,
                      .notification = notification,
                      .claim = segment == NULL || segment->enabled ? evidence->claim : NULL,
-                     .triage = triage};
+                     .triage = triage,
+                     .is_old = evidence->claim != NULL &&
+                               evidence->claim->attempt + evidence->claim->epoch > 2};
     const char *receipt = change->instance != NULL ? change->instance->notification_uuid
                                                    : change->host->notification_uuid;
 

@@ -150,11 +150,24 @@ has_answer(const MskLife *life)
     return life->verdict != MSK_LIFE_UNREACHABLE && life->verdict != MSK_LIFE_NO_SERVICE;
 }
 
+/* Its own monitors can be heard while its nova-compute is not. */
+static bool
+has_just_come_back(const MskGateFacts *facts)
+{
+    const MskHostEvidence *evidence = &facts->view->status->evidence;
+
+    return msk_is_later(evidence->alive_at, evidence->missing_since) &&
+           msk_age_us(evidence->alive_at, facts->view->now) < facts->settings->heartbeat_age_us;
+}
+
 static bool
 has_stayed_silent(const MskGateFacts *facts)
 {
     const MskLife *life = &facts->life;
 
+    if (facts->heartbeat_us > 0 && has_just_come_back(facts)) {
+        return false;
+    }
     return life->verdict == MSK_LIFE_DEAD ||
            (has_answer(life) && life->checked_us - life->silent_since_us >= facts->heartbeat_us);
 }

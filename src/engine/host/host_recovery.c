@@ -80,7 +80,7 @@ msk_end_host_attempt(MskRecordChange *change, void *data)
     if (g_strcmp0(record->notification_uuid, recovery->ref.notification_uuid) != 0) {
         return false;
     }
-    record->has_open_moves = recovery->has_open_moves && !msk_host_record_is_at_rest(record);
+    record->has_open_moves = recovery->has_open_moves;
     g_clear_pointer(&record->failure, g_free);
     if (recovery->status == MSK_NOTIFICATION_FINISHED && !record->has_open_moves) {
         record->attempts.n_failed = 0;
@@ -116,6 +116,9 @@ store_fate(MskRecordChange *change, void *data)
             msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
         }
         return true;
+    }
+    if (record->is_given_up) {
+        return false;
     }
     if (!msk_down_was_lost_with_host(record) || record->state == MSK_DOWN_HOST_STOPPING) {
         msk_instance_record_note(record, &notice, change->now);

@@ -124,6 +124,13 @@ msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at
     if (is_repeated && was_alive && !has_proof && (is_old || !is_accepted)) {
         return; /* signs of life have outweighed it already */
     }
+    /* The host has certainly been up since, so its silence may be that of a nova-compute. */
+    bool is_refuted =
+        is_old && !has_proof && was_alive &&
+        (evidence->service_failed_at.us != 0 || (evidence->alive_source != MSK_SIGN_BACKEND &&
+                                                 evidence->alive_source != MSK_SIGN_MONITOR));
+
+    kind = is_refuted ? MSK_ABSENCE_UNCONFIRMED : kind;
     bool is_first = was_alive || evidence->absence < kind;
 
     go_missing(evidence, kind, at);

@@ -43,6 +43,10 @@ begin_failure(const MskHostFacts *facts)
     if (facts->settings->dry_run && msk_attempts_are_over(&record->attempts)) {
         return hold("[host_failure] dry_run is set");
     }
+    if (record->state == MSK_HOST_IN_SERVICE && record->evidence.absence == MSK_ABSENCE_SILENT &&
+        msk_attempts_are_over(&record->attempts)) {
+        return step(MSK_HOST_WATCH); /* it was taken back, empty, before it had booted */
+    }
     if (record->evidence.absence == MSK_ABSENCE_FAILED) {
         return enter_by(MSK_INPUT_REPORTED, g_strcmp0(record->evidence.proof_kind, "confirmed") == 0
                                                 ? "an operator says that it is off"
@@ -61,6 +65,9 @@ step_in_service(const MskHostFacts *facts)
 {
     if (facts->record->evidence.service_failed_at.us != 0) {
         return enter_by(MSK_INPUT_SERVICE_DIED, "its nova-compute has stopped");
+    }
+    if (facts->record->has_open_moves) {
+        return attempt_when_due(facts, MSK_HOST_RECOVER);
     }
     return step(MSK_HOST_WATCH); /* its cluster has lost it, and will not report it again */
 }

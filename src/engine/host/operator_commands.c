@@ -15,6 +15,7 @@ typedef struct {
     const MskOperator *who;
     GError *refusal;
     const char *instance_uuid; /* (nullable) */
+    bool is_last;              /* of its host that is down */
 } Command;
 
 /* @format: follows "host NAME ". Returns: false. */
@@ -258,7 +259,12 @@ store_giving_up(MskRecordChange *change, void *data)
 
     msk_record_change_add_event(change, MSK_EVENT_LEFT_OFF,
                                 MSK_DETAILS("instance", record->uuid, "reason", reason));
+    record->is_given_up = true;
     msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
+    if (((const Command *) data)->is_last && host->state == MSK_HOST_EVACUATING &&
+        !host->wish.is_cancelled && !host->has_open_moves) {
+        (void) msk_host_apply(change, MSK_INPUT_EVACUATED, "its last instance was given up");
+    }
     return true;
 }
 
@@ -266,6 +272,7 @@ bool
 msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, GError **error)
 {
     g_autoptr(MskHostRecord) host = NULL;
+    g_autoptr(GPtrArray) down = NULL;
     MskStoreResult result =
         msk_store_host_record(self->context->store, record->host_uuid, &host, error);
 
@@ -274,9 +281,13 @@ msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, G
                     "the host of instance %s was removed, so it is not recovered any more",
                     record->uuid);
     }
-    return result == MSK_STORE_DONE &&
-           store(host->host, store_giving_up,
-                 &(Command){.who = self, .instance_uuid = record->uuid}, error);
+    if (result != MSK_STORE_DONE || msk_store_down_list(self->context->store, record->host_uuid,
+                                                        &down, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    Command command = {.who = self, .instance_uuid = record->uuid, .is_last = down->len == 1};
+
+    return store(host->host, store_giving_up, &command, error);
 }
 
 /* ---- return ------------------------------------------------------------------------------ */
@@ -322,6 +333,7 @@ store_return(MskRecordChange *change, void *data)
     }
     (void) msk_host_apply(change, MSK_INPUT_RESTORED, cause); /* or it was in service */
     msk_host_record_forget_failure(record);
+    record->has_open_moves = false; /* the backend has checked that */
     if (record->wish.maintenance) {
         msk_record_change_set_maintenance(change, false, cause);
     }

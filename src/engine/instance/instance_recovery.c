@@ -237,9 +237,7 @@ static Request
 continue_start(MskAttempt *self, Request last)
 {
     if (last != REQUEST_NONE && msk_attempt_is_late(self)) {
-        /* A dropped request may be due to an outage of libvirtd; a refusal has a lasting cause. */
-        msk_attempt_fail_phase(self, self->observation.request_failed ? MSK_RETRY_UNTIL_DONE
-                                                                      : MSK_RETRY_ONCE);
+        msk_attempt_fail_phase(self, MSK_RETRY_UNTIL_DONE);
         return REQUEST_FINAL;
     }
     if (last == REQUEST_ACCEPTED) {

@@ -84,6 +84,11 @@ step_by_whereabouts(const MskInstanceFacts *facts)
         }
         break;
     case MSK_WHERE_LISTED:
+        if (record->state == MSK_DOWN_WAITING && record->need == MSK_NEED_RESTART_AFTER_CRASH &&
+            !facts->instance->is_restarted && record->restart.own_stop == MSK_OWN_STOP_NONE) {
+            return step(MSK_INSTANCE_CLOSE, "it is not marked, and [instance_failure] "
+                                            "process_all_instances is false");
+        }
         if (is_by_options && !facts->instance->is_marked &&
             !facts->settings->evacuate_all_instances) {
             return step(MSK_INSTANCE_CLOSE, NOT_MARKED);

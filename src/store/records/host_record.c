@@ -43,7 +43,7 @@ msk_host_record_is_at_rest(const MskHostRecord *self)
 {
     return self->state == MSK_HOST_IN_SERVICE && self->evidence.absence == MSK_ABSENCE_NONE &&
            self->evidence.standing_report == MSK_ABSENCE_NONE &&
-           self->evidence.service_failed_at.us == 0;
+           self->evidence.service_failed_at.us == 0 && !self->has_open_moves;
 }
 
 /* The API refuses notifications of a host with on_maintenance. That of a suspect host may be a
@@ -76,21 +76,37 @@ msk_host_record_enter(MskHostRecord *self, MskHostState state, const char *cause
     follow_flag(self);
 }
 
+/* A host that is missing stays so. If it is empty, that is only shown: the operator may well be
+ * powering it on. */
+static void
+take_back(MskHostRecord *self)
+{
+    MskHostEvidence *evidence = &self->evidence;
+
+    self->wish.is_cancelled = false;
+    self->attempts.next = (MskRecordTime){0};
+    self->state_if_alive = MSK_HOST_IN_SERVICE;
+    if (self->state == MSK_HOST_DOWN) {
+        MskRecordTime missing_since = evidence->missing_since;
+
+        msk_host_record_forget_failure(self);
+        evidence->absence = MSK_ABSENCE_SILENT;
+        evidence->missing_since = missing_since;
+        self->attempts.next = MSK_NEVER_AGAIN;
+    } else if (self->state != MSK_HOST_IN_SERVICE && evidence->absence == MSK_ABSENCE_NONE) {
+        msk_host_record_forget_failure(self);
+    }
+    if (!msk_host_state_is_undecided(self->state)) {
+        self->state = self->state == MSK_HOST_EVACUATING ? MSK_HOST_SUSPECT : MSK_HOST_IN_SERVICE;
+    }
+}
+
 void
 msk_host_record_set_maintenance(MskHostRecord *self, bool on_maintenance, MskRecordTime now)
 {
     self->wish.maintenance = on_maintenance;
     if (!on_maintenance) {
-        self->wish.is_cancelled = false;
-        self->attempts.next = (MskRecordTime){0};
-        self->state_if_alive = MSK_HOST_IN_SERVICE;
-        if (self->state == MSK_HOST_EVACUATING) {
-            self->state = MSK_HOST_SUSPECT;
-        } else if (self->state != MSK_HOST_IN_SERVICE &&
-                   !msk_host_state_is_undecided(self->state)) {
-            self->state = MSK_HOST_IN_SERVICE;
-            msk_host_record_forget_failure(self);
-        }
+        take_back(self);
     }
     set_cause(self,
               on_maintenance ? "an operator set on_maintenance"
@@ -113,7 +129,6 @@ msk_host_record_forget_failure(MskHostRecord *self)
     msk_host_record_forget_proof(self);
     self->evidence = (MskHostEvidence){.alive_at = self->evidence.alive_at,
                                        .alive_source = self->evidence.alive_source};
-    self->has_open_moves = false;
 }
 
 void

@@ -101,6 +101,7 @@ note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecord
     self->is_superseded = !is_of_host && (msk_is_later(self->started_at, notice->happened_at) ||
                                           self->stopped_at.wall_us != 0);
     self->has_left = false;
+    self->is_given_up = false;
     self->restart.phase = MSK_PHASE_STOP;
 }
 

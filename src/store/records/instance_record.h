@@ -70,6 +70,8 @@ typedef struct {
     MskRecordTime since; /* in this state */
     char *reason;        /* (nullable) why it still waits, for people */
 
+    bool is_given_up; /* by an operator, until its next failure */
+
     /* What was seen of it. */
     MskRecordTime reported_at; /* when its last failure was noted */
     MskWallTime failed_at;     /* that failure by its monitor's clock, for Nova's action log */

@@ -8,8 +8,8 @@
 #define COLUMNS                                                                                    \
     "host_uuid, instance_uuid, state, need, since, reason, reported_at, failed_at, clocks_agree, " \
     "is_superseded, has_left, stopped_at, died_at, notification_uuid, n_failed_attempts, "         \
-    "next_attempt_at, turn_at, started_at, n_restarts, phase, own_stop"
-#define N_COLUMNS  21
+    "next_attempt_at, turn_at, started_at, n_restarts, phase, own_stop, is_given_up"
+#define N_COLUMNS  22
 #define IS_CLAIMED MSK_HAS_OPEN_CLAIM("d.notification_uuid")
 #define SELECT                                                                                     \
     "SELECT " COLUMNS ", CASE WHEN " IS_CLAIMED " THEN 1 ELSE 0 END, " MSK_SELECT_CLOCK_AHEAD      \
@@ -77,6 +77,7 @@ read_row(MskDbStatement *row)
     self->started_at.us = msk_db_int(row, column++);
     self->n_restarts = (unsigned) msk_db_int(row, column++);
     self->restart = msk_rows_read_restart(row, column);
+    self->is_given_up = msk_db_int(row, column + 2) != 0;
     self->attempts.is_claimed = msk_db_int(row, N_COLUMNS) != 0;
     self->ahead_us = msk_db_int(row, N_COLUMNS + 1);
     return self;
@@ -257,6 +258,7 @@ values_of(const MskInstanceRecord *self, const char *reason)
         MSK_DB_I(self->n_restarts),
         MSK_DB_T(phase_names[self->restart.phase]),
         MSK_DB_T(own_stop_names[self->restart.own_stop]),
+        MSK_DB_I(self->is_given_up),
     }};
 }
 
@@ -274,7 +276,7 @@ msk_store_write_instance_record(MskDb *db, const MskInstanceRecord *before,
 
     return msk_db_run(db,
                       "REPLACE INTO masakari_c_instance_records (" COLUMNS ") VALUES (?, ?, ?, ?, "
-                      "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                      "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                       values.of, N_COLUMNS, NULL, error);
 }
 

@@ -115,7 +115,8 @@ retry_work(MskDb *db, void *data, GError **error)
         return claimed < 0 ? MSK_STORE_FAILED : MSK_STORE_IN_USE;
     }
     /* A Python engine sets on_maintenance itself, and leaves no record. */
-    if (host != NULL && host->wish.maintenance && host->is_stored) {
+    if (host != NULL && ((host->wish.maintenance && host->is_stored) ||
+                         (host->host->segment != NULL && !host->host->segment->enabled))) {
         return MSK_STORE_ON_MAINTENANCE;
     }
     bool done = false;
@@ -152,6 +153,7 @@ give_up(MskDb *db, MskInstanceRecord *instance, GError **error)
     if (!msk_record_clock_read(db, &clock, error)) {
         return false;
     }
+    instance->is_given_up = true;
     msk_instance_record_enter(instance, MSK_AT_REST, NULL, clock.now);
     return msk_store_write_instance_record(db, NULL, instance, error);
 }

@@ -77,6 +77,7 @@ CREATE TABLE IF NOT EXISTS masakari_c_instance_records (
     n_restarts BIGINT NOT NULL DEFAULT 0,
     phase VARCHAR(16),
     own_stop VARCHAR(16),
+    is_given_up INTEGER NOT NULL DEFAULT 0,
     PRIMARY KEY (host_uuid, instance_uuid)
 ) ENGINE=InnoDB;
 CREATE INDEX IF NOT EXISTS masakari_c_instance_records_state_idx
