@@ -7,10 +7,11 @@ import threading
 import pytest
 
 from fakes.nova import ModelNova
-from kit import upgrade
+from kit import upgrade, upgrade_states
 from kit.mariadb import MariaDb
 from kit.relay import Relay
 from kit.upgrade import MOMENTS, Upgrade
+from kit.upgrade_states import KVM_HOSTS, NOVA_HOSTS, ReleasedKvmHosts
 
 pytestmark = pytest.mark.xdist_group("upgrade")
 
@@ -43,6 +44,17 @@ def test_the_database_opens_whole(release, server):
     with ModelNova([f"cmp{number}" for number in range(1, 6)]) as nova, \
             Upgrade(nova, release, server) as site:
         upgrade.check_whole(site)
+
+
+def test_every_state_and_wait_is_kept(latest, server):
+    with ModelNova(NOVA_HOSTS) as nova, Upgrade(nova, latest, server) as site:
+        upgrade_states.check_every_state(site)
+
+
+@pytest.mark.full
+def test_every_state_and_wait_is_kept_without_openstack(latest, server):
+    with ReleasedKvmHosts(latest, KVM_HOSTS, server) as site:
+        upgrade_states.check_every_state_on_kvm(site)
 
 
 class Interrupter(Relay):

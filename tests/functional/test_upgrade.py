@@ -8,12 +8,11 @@ import subprocess
 import pytest
 
 from fakes.nova import ModelNova
-from kit import guest, released, upgrade
+from kit import guest, released, upgrade, upgrade_states
 from kit.host import BUILD, wait_until
-from kit.kvm_hosts import KvmHosts
 from kit.monitoring import Monitoring
-from kit.services import Services
 from kit.upgrade import MOMENTS, Upgrade
+from kit.upgrade_states import KVM_HOSTS, NOVA_HOSTS, ReleasedKvmHosts
 from test_engine import Site as KvmSite
 
 pytestmark = pytest.mark.plain_build
@@ -47,6 +46,11 @@ def test_the_database_opens_whole(release):
     with ModelNova([f"cmp{number}" for number in range(1, 6)]) as nova, \
             Upgrade(nova, release) as site:
         upgrade.check_whole(site)
+
+
+def test_every_state_and_wait_is_kept(latest):
+    with ModelNova(NOVA_HOSTS) as nova, Upgrade(nova, latest) as site:
+        upgrade_states.check_every_state(site)
 
 
 def test_an_interrupted_sync_is_run_again(release):
@@ -91,24 +95,19 @@ def test_a_half_done_restart_is_finished_once_without_openstack(release, moment)
         assert site.n_starts("fw") == 2
 
 
-class SecondRelease(Services):
-    """Its database and API are those of the second release; the first recovers no libvirt host."""
-
-    def db_sync(self, build=None):
-        super().db_sync(build or released.build(released.SECOND))
-
-    def api(self, **kwargs):
-        return super().api(build=released.build(released.SECOND), **kwargs)
+def test_every_state_and_wait_is_kept_without_openstack(latest):
+    with ReleasedKvmHosts(latest, KVM_HOSTS) as site:
+        upgrade_states.check_every_state_on_kvm(site)
 
 
-@pytest.mark.parametrize("release", [released.SECOND], indirect=True, ids=["c7f40e3"])
+# The first release recovers no libvirt host.
+@pytest.mark.parametrize(
+    "release", [released.SECOND, pytest.param(released.THIRD, marks=pytest.mark.full)],
+    indirect=True, ids=lambda commit: commit[:7])
 @pytest.mark.parametrize("moment", [pytest.param("before-start", marks=pytest.mark.full),
                                     "after-start"])
 def test_a_half_done_host_recovery_is_finished_once_without_openstack(release, moment):
-    site = KvmHosts()
-    site.services.stop()
-    site.services = SecondRelease()
-    with site:
+    with ReleasedKvmHosts(release, ("h1", "h2", "h3")) as site:
         first = site.engine(build=release, env=dying_at(moment))
         for name in "ab":
             site.guest("h1", name)
@@ -127,10 +126,14 @@ def test_a_half_done_host_recovery_is_finished_once_without_openstack(release, m
 
 # -- the instance monitor's files ------------------------------------------------------------------
 
+@pytest.mark.parametrize(
+    "release", [released.FIRST, *(pytest.param(commit, marks=pytest.mark.full)
+                                  for commit in released.RELEASES[1:])],
+    indirect=True, ids=lambda commit: commit[:7])
 @pytest.mark.parametrize("back", [False, True], ids=["upgrade", "way back"])
-def test_the_monitor_s_spool_and_memory_open_whole(old, back, host):
+def test_the_monitor_s_spool_and_memory_open_whole(release, back, host):
     """Reports that wait, and guests that die while no monitor runs."""
-    before, after = (BUILD, old) if back else (old, BUILD)
+    before, after = (BUILD, release) if back else (release, BUILD)
     host.libvirtd()
     uuids = {name: guest.new_uuid() for name in ("waits", "dies", "ordered", "lives")}
     for name, uuid in uuids.items():

@@ -11,13 +11,15 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 from fakes.nova import ModelNova
+from kit import released
 from kit.host import BUILD, wait_until
 from kit.monitoring import Monitoring
 from kit.recovery_site import Site
 from kit.services import Rest, free_port, program
 from kit.upgrade import PROCESS, Upgrade, has_all_of
 
-pytestmark = pytest.mark.plain_build
+pytestmark = [pytest.mark.plain_build, pytest.mark.parametrize(
+    "release", released.RELEASES, indirect=True, ids=lambda commit: commit[:7])]
 
 
 # Defaults that are meant to be others now. A host that was not heard of for 15 s was left while it
@@ -68,7 +70,9 @@ def usage(build, name):
 
 # Those of a command, not of the program.
 OF_COMMANDS = {"--age_in_days", "--max_rows", "--json", "--interval", "--notification", "--since",
-               "--until", "--output", "--only", "--shared-storage", "--timeout"}
+               "--until", "--output", "--only", "--shared-storage", "--timeout", "--all",
+               "--unprotected", "--control-attributes", "--description", "--for", "--reserved",
+               "--recovery-method", "--segment", "--service-type", "--type", "--yes"}
 
 
 @pytest.mark.parametrize("name", ["api", "engine", "instancemonitor", "manage", "status"])

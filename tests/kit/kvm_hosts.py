@@ -215,9 +215,11 @@ class KvmHosts:
             guest.firmware(name, uuid=uuid, metadata=metadata, devices=[disk.device(lock)]))
         if not start:
             self.hosts[host].virsh("destroy", name)
-        wait_until(lambda: guest_known(self.services, host, uuid) == int(start), 60,
-                   f"{name} to be known", 0.05)
+        wait_until(lambda: self._known(host, uuid) == int(start), 60, f"{name} to be known", 0.05)
         return uuid
+
+    def _known(self, host, uuid):
+        return guest_known(self.services, host, uuid)
 
     def autostarts(self, host):
         """The guests that libvirt starts when the host boots."""

@@ -245,7 +245,7 @@ def check_old_api(site: Upgrade) -> None:
 
 
 def check_retry(site: Upgrade) -> None:
-    """An evacuation that failed for lack of room is tried again, for what is left."""
+    """An evacuation that failed for lack of room is tried again by itself, for what is left."""
     nova = site.nova
     site.segment_of("auto", DEAD, "cmp2")
     nova.hosts["cmp2"].enabled = nova.hosts["cmp3"].enabled = False
@@ -256,7 +256,6 @@ def check_retry(site: Upgrade) -> None:
     site.convert()
     nova.hosts["cmp2"].enabled = True
     site.engine()
-    site.services.manage("recovery", "retry", report)
     site.end(report, ("finished",))
     for guest in guests:
         server = nova.servers[guest]

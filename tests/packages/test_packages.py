@@ -9,7 +9,6 @@ import types
 
 import pytest
 
-from kit import released
 from kit.booted import Site
 from kit.debian import Debian, IMAGES
 from kit.host import BUILD, KitError, ROOT, release_version, short_directory, tail, wait_until
@@ -270,15 +269,14 @@ def running_versions(machine):
     return [said.split()[1] if status == 0 else None for status, said in answers]
 
 
-def test_two_control_hosts_are_upgraded_while_notifications_arrive(debs, tmp_path):
+def test_two_control_hosts_are_upgraded_while_notifications_arrive(debs, latest, tmp_path):
     """The first one waits, because the engine of the second still holds a lease. The second one
     converts the database, and then the first one starts its new programs by itself."""
     release, packages = debs
     upgrade = f"cd {packages}; apt-get install -y ./*-c-common_* ./*-api_* ./*-engine_*"
-    old, new = "0.1.0", release_version()
+    old, new = "0.3.0", release_version()
     for name in ("common", "api", "engine"):
-        write_older(*packages.glob(f"masakari-c-{name}_*.deb"), released.build(released.SECOND),
-                    tmp_path)
+        write_older(*packages.glob(f"masakari-c-{name}_*.deb"), latest, tmp_path)
     with Site(debian(release), ["control1", "control2"], [packages, tmp_path]) as site:
         first, second = map(Machine, site.hosts.values())
         first.run(DATABASE_AND_NOVA)

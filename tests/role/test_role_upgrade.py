@@ -19,7 +19,7 @@ BIN = "/openstack/venvs/masakari-c-31.0.0/bin"
 
 def go_back(cloud):
     """Gives the control hosts the programs and an empty database of the previous release."""
-    old = released.build(released.SECOND)
+    old = released.build(released.RELEASES[-1])
     for host in (cloud.site[name] for name in HOSTS):
         host.run(["systemctl", "stop", *CONTROL])
         for name in [*CONTROL, "masakari-manage"]:
