@@ -46,7 +46,7 @@ class KvmHosts:
         self.dir = short_directory("kvm")
         self.names = names
         self.hosts = {}
-        self.services = Services()
+        self.services = Services(name="control")  # an engine never fences its own host
         self.segment = None
         self.agents = None
         self.twice = []
