@@ -14,7 +14,7 @@ from logs import Logs
 REPORTED = ("hostmonitor-*", re.compile(r"host (\S+) is reported as STOPPED"))
 HELD = ("masakari-engine", re.compile(r"Recovery of host \S+ is held: gate 'fencing'"))
 STARTED = ("masakari-engine", re.compile(r"Instance \S+ is now on host (\S+)"))
-SETTLED = ("masakari-engine", re.compile(r"Host (\S+) runs again"))
+SETTLED = ("masakari-engine", re.compile(r"no longer belongs to host (\S+), and was undefined"))
 HELD_S = 8  # how long the second host is watched: the engine retries the fencing meanwhile
 
 

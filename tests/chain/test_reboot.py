@@ -100,7 +100,7 @@ def test_an_orderly_reboot(chain, maintenance):
         if maintenance == "on":
             instance.settle(OFF, quiet_s=25)  # two heartbeats
             chain.masakari.manage("host", "maintenance", "cmp3", "off")
-        instance.settle(OFF if maintenance == "on" else RUNNING)
+        instance.settle(RUNNING)
         off.settle(OFF, quiet_s=3)
         assert instance.record.host == "cmp3"
         chain.wait_in_service("cmp3")

@@ -183,7 +183,7 @@ def test_no_program_of_a_host_that_lives_is_run():
         uuid = site.report()
         found = site.end(uuid)
         tasks = tasks_of(found)
-        assert found["status"] == "failed", found
+        assert found["status"] == "finished" and "it is alive" in found["message"], found
         assert not (site.services.dir / "before").exists()
         assert "exec:before" not in tasks, "only what was begun is shown"
         assert site.nova.evacuations(site.guest) == []

@@ -419,8 +419,10 @@ def test_the_engine_dies_between_an_order_and_its_records(site, event, moment):
     wait_until(lambda: first.popen.poll() is not None, what="the engine's death")
     with contextlib.closing(sqlite3.connect(site.services.dir / "masakari.sqlite",
                                             timeout=60)) as database:
-        rows = database.execute("SELECT phase, own_stop, state, epoch FROM masakari_c_claims"
-                                " WHERE notification_uuid = ?", [number]).fetchall()
+        rows = database.execute(
+            "SELECT r.phase, r.own_stop, c.state, c.epoch FROM masakari_c_instance_records r"
+            " JOIN masakari_c_claims c USING (notification_uuid) WHERE notification_uuid = ?",
+            [number]).fetchall()
     assert len(rows) == 1 and rows[0][2:] == ("active", 1)
     # A stop is ordered before a start is; both are on disk before they are given.
     if moment.endswith("stop"):
