@@ -59,3 +59,15 @@ def test_what_cannot_be_ordered_is_told():
             for wrong, said in (["7"], "not a notification UUID"), ([], "NOTIFICATION is missing"):
                 with pytest.raises(KitError, match=f"(?s)status 2:.*{said}"):
                     site.services.manage("recovery", order, *wrong)
+
+
+def test_a_command_without_effect_is_an_error():
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        site.engine()
+        report = site.report()
+        site.finish(report)
+        for order, said in ("retry", "is outdated"), ("cancel", "has ended"):
+            with pytest.raises(KitError, match=f"(?s)status 1:.*{said}.*nothing was changed"):
+                site.services.manage("recovery", order, report)
+        assert site.show(report)["status"] == "finished" and nova.evacuations(guest) == ["done"]

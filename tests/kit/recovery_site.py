@@ -20,6 +20,7 @@ from kit.services import Services
 
 TIMEOUT = 400
 HOST_GONE = {"event": "STOPPED", "host_status": "NORMAL", "cluster_status": "OFFLINE"}
+HOST_BACK = {"event": "STARTED", "host_status": "NORMAL", "cluster_status": "ONLINE"}
 OVER = ("finished", "error", "failed", "ignored")
 NO_STORMS = {"storm_segment_percent": 0, "storm_percent": 0}
 
@@ -41,11 +42,12 @@ class Reports:
                 "reserved": host in reserved}})
         return uuid
 
-    def post(self, kind, host, payload):
-        """A notification of now; returns its uuid."""
-        now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%f")
+    def post(self, kind, host, payload, age_s=0):
+        """A notification of now, or of so long ago; returns its uuid."""
+        when = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=age_s)
         made = self.rest.post("/notifications", {"notification": {
-            "type": kind, "hostname": host, "generated_time": now, "payload": payload}})
+            "type": kind, "hostname": host, "payload": payload,
+            "generated_time": when.strftime("%Y-%m-%dT%H:%M:%S.%f")}})
         return made["notification"]["notification_uuid"]
 
     def report(self, host="cmp1", guest=None):

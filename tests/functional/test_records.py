@@ -1,0 +1,301 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Whatever becomes of a notification, nothing that should run is forgotten, no living host is
+fenced, and nothing is done against the operator. Real programs, with a model Nova."""
+import contextlib
+import time
+
+import pytest
+
+from fakes.nova import ModelNova
+from kit.fencing import Machine
+from kit.host import KitError, wait_until
+from kit.recovery_site import HOST_BACK, HOST_GONE, Site, site_with
+from kit.services import Rest, free_port
+from test_fencing import FencedSite, check_untouched, living_host
+from test_host_commands import RACK, host_of, refused, status, wait_for
+from test_manage_inventory import done
+
+SOME_TURNS_S = 3  # the engine takes the next step of each record once a second
+YEAR_S = 365 * 86400
+
+
+def fail_for_lack_of_room(nova, site):
+    """Reports cmp1 while no host can take its instances. Returns the notification once it waits
+    for its third attempt, which is minutes away."""
+    nova.hosts["cmp2"].enabled = nova.hosts["cmp3"].enabled = False
+    report = site.report()
+    assert "Next try: " in site.end(report)["message"]
+    return report
+
+
+def boot_host(nova, site, guest):
+    """cmp1 has booted without its instance, and both of its monitors say so."""
+    nova.notice_crash(guest)
+    nova.start_host("cmp1")
+    site.post("COMPUTE_HOST", "cmp1", HOST_BACK)
+    site.post("VM", "cmp1", {"event": "LIFECYCLE", "instance_uuid": guest,
+                             "vir_domain_event": "HOST_BOOTED"})
+
+
+def waiting(site, name="cmp1"):
+    """The instances that `masakari-status hosts` lists as down."""
+    return [one["uuid"] for one in host_of(site, name)["down"]]
+
+
+# ---- nothing is forgotten --------------------------------------------------------------------
+
+def test_a_host_that_is_lost_in_maintenance_is_shown_and_recovered_afterwards():
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        site.engine()
+        done(site.services, "host maintenance cmp1 on")
+        assert host_of(site, "cmp1")["missing_since"] is None
+        with pytest.raises(KitError, match="409.*under maintenance"):
+            site.report()  # and it is not repeated, as by a Python monitor
+        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 60, "cmp1 to be missing", 0.3)
+        host = host_of(site, "cmp1")
+        assert host["state"] == "maintenance"
+        assert host["command"] == "masakari-manage host maintenance cmp1 off"
+        assert [line.split()[0] for line in status(site, "hosts").stdout.splitlines()
+                if line.endswith("(missing)")] == ["cmp1"]
+        time.sleep(SOME_TURNS_S)
+        assert nova.orders == []
+
+        done(site.services, "host maintenance cmp1 off")
+        wait_for(site, "cmp1", "down")
+        assert nova.evacuations(guest) == ["done"]
+
+
+def test_an_instance_that_crashes_in_maintenance_is_restarted_afterwards():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        guest = nova.boot("cmp1")
+        site.engine()
+        done(site.services, "host maintenance cmp1 on")
+        nova.crash(guest)
+        with pytest.raises(KitError, match="409.*under maintenance"):
+            site.report("cmp1", guest)
+        wait_until(lambda: waiting(site) == [guest], 60, "the instance to be listed", 0.3)
+        assert nova.orders == []
+        done(site.services, "host maintenance cmp1 off")
+        wait_until(lambda: nova.runs(guest), 60, "the instance to run")
+
+
+def test_a_returning_host_that_dies_with_an_instance_is_recovered():
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        site.engine()
+        fail_for_lack_of_room(nova, site)
+        boot_host(nova, site, guest)
+        wait_until(lambda: nova.runs(guest) and not waiting(site), 60, "the instance to run", 0.3)
+        assert host_of(site, "cmp1")["state"] == "returning"
+
+        nova.hosts["cmp2"].enabled = True
+        nova.kill_host("cmp1", ago_s=90)
+        site.post("COMPUTE_HOST", "cmp1", {**HOST_GONE, "host_status": "UNKNOWN"})
+        host = wait_for(site, "cmp1", "fencing", "fencing")
+        assert host["command"] == "masakari-manage host confirm-off cmp1"
+        assert nova.servers[guest].host == "cmp1"
+        done(site.services, "host confirm-off cmp1 --yes")
+        wait_for(site, "cmp1", "down")
+        assert nova.servers[guest].host == "cmp2" and nova.runs(guest)
+
+
+def test_a_purge_keeps_a_recovery_that_waits():
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        site.engine()
+        site.finish(site.report("cmp2", nova.boot("cmp2")))
+        report = fail_for_lack_of_room(nova, site)
+        time.sleep(1.1)  # notifications are stored with whole seconds
+        done(site.services, "db purge --age_in_days 0")
+        assert [one["notification_uuid"] for one in site.rest.notifications()] == [report]
+        assert waiting(site) == [guest]
+        nova.hosts["cmp2"].enabled = True
+        done(site.services, f"recovery retry {report}")
+        site.end(report, ("finished",))
+        assert nova.servers[guest].host == "cmp2"
+
+
+@pytest.mark.parametrize("age_s", [YEAR_S, -YEAR_S], ids=["past", "future"])
+def test_a_report_with_an_impossible_time_counts_and_is_named(age_s):
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        engine = site.engine()
+        report = site.post("COMPUTE_HOST", "cmp1", HOST_GONE, age_s)
+        wait_for(site, "cmp1", "down")
+        assert nova.evacuations(guest) == ["done"]
+        year = site.show(report)["generated_time"][:4]
+        engine.wait_log(f"Notification {report} of host cmp1 is dated {year}-", "check the clock")
+
+
+# ---- a living host is left alone -------------------------------------------------------------
+
+def test_a_spooled_report_does_not_fence_the_host_of_the_engine():
+    with living_host() as (site, nova):
+        site.services.options["DEFAULT"]["host"] = "cmp1"
+        site.devices(cmp1=site.agents.device(nova.machine))
+        site.segment_of("auto", "cmp1", "cmp2")
+        nova.kill_host("cmp1", ago_s=90)  # it has booted, and its nova-compute is not up yet
+        report = site.post("COMPUTE_HOST", "cmp1", HOST_GONE, age_s=80)
+        site.engine()
+        assert "it is alive" in site.finish(report)["message"]
+        time.sleep(SOME_TURNS_S)
+        assert site.agents.runs() == [] and host_of(site, "cmp1")["state"] == "in_service"
+        check_untouched(nova)
+
+
+def test_a_host_that_has_joined_its_cluster_again_is_not_evacuated():
+    """Its nova-compute has lost the message bus, and stays silent while the instance runs."""
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        nova.boot("cmp1")
+        site.engine()
+        nova.kill_host("cmp1")
+        report = site.report()
+        wait_for(site, "cmp1", "suspect", "heartbeat")
+        site.post("COMPUTE_HOST", "cmp1", HOST_BACK)
+        site.finish(report)
+        nova.kill_host("cmp1", ago_s=90)
+        time.sleep(SOME_TURNS_S)
+        assert nova.orders == [] and host_of(site, "cmp1")["state"] == "in_service"
+
+
+def test_after_a_false_alarm_a_dead_nova_compute_gets_no_host_fenced():
+    with living_host() as (site, nova):
+        site.devices(cmp1=site.agents.device(nova.machine))
+        site.segment_of("auto", "cmp1", "cmp2")
+        site.engine()
+        assert "it is alive" in site.finish(
+            site.post("COMPUTE_HOST", "cmp1", HOST_GONE, age_s=40))["message"]
+        nova.kill_host("cmp1")
+        site.finish(site.post("PROCESS", "cmp1", {"event": "STOPPED",
+                                                  "process_name": "nova-compute"}))
+        nova.kill_host("cmp1", ago_s=90)
+        asked = nova.calls["services"]
+        wait_until(lambda: nova.calls["services"] > asked, 60, "the engine to see the silence")
+        time.sleep(SOME_TURNS_S)
+        assert host_of(site, "cmp1")["state"] == "degraded"
+        assert site.agents.runs() == [] and nova.evacuations(nova.guest) == []
+
+
+def test_a_reboot_that_ends_well_counts_as_no_failure():
+    """The critical alert fires for each notification that ends in error or as failed."""
+    with ModelNova() as nova, Site(nova) as site:
+        port = free_port()
+        site.services.options["metrics"] = {"engine_port": port}
+        site.segment_of("auto", "cmp1", "cmp2")
+        guest = nova.boot("cmp1")
+        site.engine()
+        nova.kill_host("cmp1")
+        report = site.report()
+        wait_for(site, "cmp1", "suspect", "heartbeat")
+        boot_host(nova, site, guest)
+        site.finish(report)
+        wait_until(lambda: nova.runs(guest), 60, "the instance to run")
+
+        def counted():
+            page = Rest(port, prefix="").call("GET", "/metrics")[2].decode()
+            lines = [line for line in page.splitlines()
+                     if line.startswith("masakari_notifications_total")]
+            total = sum(int(line.split()[1]) for line in lines)
+            return lines if total == len(site.rest.notifications()) else None
+
+        lines = wait_until(counted, 60, "all notifications to be counted", 0.1)
+        assert all('status="finished"' in line for line in lines), lines
+        assert host_of(site, "cmp1")["state"] == "in_service" and nova.migrations == []
+
+
+# ---- the operator's wish holds ---------------------------------------------------------------
+
+def test_a_service_that_an_operator_has_disabled_stays_disabled():
+    with ModelNova() as nova, site_with(nova) as site:
+        site.services.options["host_failure"].update(auto_return="true", auto_return_after=1)
+        nova.boot("cmp1")
+        service = nova.hosts["cmp1"]
+        service.enabled, service.reason = False, "bad memory"
+        engine = site.engine()
+        site.finish(site.report())
+        nova.start_host("cmp1")
+        engine.wait_log("Host cmp1 is not back in service yet", "an operator has to return it")
+        assert not service.enabled and "bad memory" in service.reason
+        assert host_of(site, "cmp1")["state"] == "returning"
+
+
+def test_a_storm_during_a_pause_needs_its_release():
+    with contextlib.ExitStack() as stack:
+        nova = stack.enter_context(ModelNova((*RACK, "cmp4")))
+        site = stack.enter_context(FencedSite(nova))
+        machines = {name: stack.enter_context(Machine()) for name in RACK}
+        site.services.options["host_failure"] = {"storm_needs_release": "true", "storm_window": 4}
+        site.devices(**{name: site.agents.device(one) for name, one in machines.items()})
+        site.segment_of("auto", *RACK, "cmp4")
+        done(site.services, "recovery pause")
+        site.engine()
+        for name in RACK:
+            nova.kill_host(name, ago_s=90)
+        reports = {name: site.report(name) for name in RACK}
+        for name in RACK:
+            wait_for(site, name, "suspect", "paused")
+        time.sleep(5)  # the pause outlasts storm_window
+        done(site.services, "recovery resume")
+        for name in RACK:
+            assert wait_for(site, name, "suspect", "storm")["until"] is None
+        assert site.agents.runs() == []
+        done(site.services, "recovery release cmp2")
+        site.finish(reports["cmp2"])
+        assert [machines[name].runs() for name in RACK] == [True, False, True]
+
+
+def test_maintenance_outlasts_a_cancelled_recovery():
+    with living_host() as (site, nova):
+        site.devices(cmp1=site.agents.device(nova.machine))
+        site.segment_of("auto", "cmp1", "cmp2")
+        nova.kill_host("cmp1", ago_s=90)
+        engine = site.engine()
+        done(site.services, "recovery pause")
+        report = site.report()
+        wait_for(site, "cmp1", "suspect", "paused")
+        done(site.services, f"recovery cancel {report}")
+        done(site.services, "host maintenance cmp1 on")
+        done(site.services, "recovery resume")
+        engine.wait_log(f"Notification {report}", "cancelled")
+        with pytest.raises(KitError, match="409.*under maintenance"):
+            site.report()
+        time.sleep(SOME_TURNS_S)
+        assert "is on maintenance" in refused(site, f"recovery retry {report}")
+        assert host_of(site, "cmp1")["state"] == "maintenance" and site.agents.runs() == []
+        check_untouched(nova)
+
+
+def test_an_instance_that_was_given_up_is_not_started():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        given_up, wanted = nova.boot("cmp1"), nova.boot("cmp1")
+        site.engine()
+        assert "no instance with the UUID" in refused(site, f"instance give-up {given_up}")
+        done(site.services, "host maintenance cmp1 on")
+        for guest in (given_up, wanted):
+            nova.crash(guest)
+            with pytest.raises(KitError, match="409"):
+                site.report("cmp1", guest)
+        wait_until(lambda: len(waiting(site)) == 2, 60, "both instances to be listed", 0.3)
+        assert given_up in done(site.services, f"instance give-up {given_up}")
+        assert waiting(site) == [wanted]
+        assert "nothing was changed" in refused(site, f"instance give-up {given_up}")
+
+        done(site.services, "host maintenance cmp1 off")
+        wait_until(lambda: nova.runs(wanted) and not waiting(site), 60, "the other to run", 0.3)
+        assert {guest for _, guest in nova.orders} == {wanted}
+
+
+def test_an_instance_is_not_given_up_while_its_evacuation_is_retried():
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        site.engine()
+        report = fail_for_lack_of_room(nova, site)
+        assert "recovery cancel" in refused(site, f"instance give-up {guest}")
+        done(site.services, f"recovery cancel {report}")
+        assert waiting(site) == [guest]
+        done(site.services, f"instance give-up {guest}")
+        assert waiting(site) == []
