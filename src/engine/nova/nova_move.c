@@ -263,17 +263,26 @@ read_migrations(Move *self)
 
 /* ---- how the server is to be ------------------------------------------------------------- */
 
-/* nova-compute records the stops of a host that shuts down or has booted as if guests had powered
- * themselves off. */
+/* nova-compute records every end of a QEMU process that it did not ask for in the same way. The
+ * instance's record tells a guest that powered itself off from one that went down with its host. */
 static bool
-was_lost_with_host(const Move *self)
+is_wanted_by(const Move *self, const GPtrArray *actions)
 {
-    g_autoptr(GPtrArray) rows = NULL;
+    MskRecovery *recovery = self->recovery;
+    g_autoptr(MskInstanceRecord) record = NULL;
 
-    return MSK_RECOVERY_STORE(self->recovery, msk_store_down_list, self->recovery->host->uuid,
-                              &rows) == MSK_STORE_DONE &&
-           rows != NULL &&
-           msk_down_was_lost_with_host(msk_down_find(rows, self->row->instance_uuid));
+    if (!msk_recovery_read_instance(recovery, NULL, self->row->instance_uuid, &record)) {
+        return false;
+    }
+    if (msk_server_is_being_stopped(self->record.server) || msk_down_was_lost_with_host(record)) {
+        return msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
+               MSK_WISH_STOPPED;
+    }
+    bool was_shut_down = record != NULL && record->stopped_at.wall_us >
+                                               msk_last_start_or_move_us(actions) + G_USEC_PER_SEC;
+
+    return !was_shut_down &&
+           msk_was_found_dead_since(actions, recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US);
 }
 
 /* Whether a server that is off, or being stopped, is to run all the same: the recovery of an
@@ -304,13 +313,7 @@ is_wanted_on(Move *self)
                 msk_now_us() < self->deadline_us &&
                 msk_recovery_back_off(recovery, &n_tries, &call, error);
     }
-    if (actions == NULL) {
-        return false;
-    }
-    return msk_server_is_being_stopped(self->record.server) || was_lost_with_host(self)
-               ? msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
-                     MSK_WISH_STOPPED
-               : msk_was_found_dead_since(actions, recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US);
+    return actions != NULL && is_wanted_by(self, actions);
 }
 
 /* Saved before a request on the old host, so that an engine that takes over knows what may have
