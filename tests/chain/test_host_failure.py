@@ -13,7 +13,7 @@ from kit.host import wait_until
 from kit.services import Services
 
 CONCURRENT_EVACUATIONS = 4  # two for each host that can take instances
-STILL_OFF_CHECK_S = 25  # the engine checks every 20 s that a host is still off
+STILL_OFF_CHECK_S = 22  # the engine checks every 20 s that a host is still off
 
 
 def test_a_guest_goes_on_counting_on_another_host_after_a_power_cut(chain):
@@ -59,10 +59,13 @@ def test_a_host_is_disabled_during_its_evacuation_returns_and_dies_again(chain):
                      for i in range(CONCURRENT_EVACUATIONS + 1)]
         writers = {each: each.disk.writer() for each in instances}
         try:
-            # The targets hang, so that the last instance has to wait for its turn.
+            chain.power_cut("cmp3")
+            wait_until(lambda: chain.nova.services()["cmp3"]["forced_down"], LIMIT_S,
+                       "cmp3 to be forced down", 0.2)
+            # The targets hang, so that the last instance has to wait for its turn. After a minute
+            # Nova would show them down.
             with (chain.hosts["cmp1"].frozen("nova-compute"),
                   chain.hosts["cmp2"].frozen("nova-compute")):
-                chain.power_cut("cmp3")
                 wait_until(lambda: n_evacuations(chain, instances), LIMIT_S, "an evacuation", 0.5)
                 chain.nova.call("PUT", f"/os-services/{chain.nova.services()['cmp3']['id']}",
                                 {"status": "disabled", "disabled_reason": note})
