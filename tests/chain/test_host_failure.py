@@ -73,7 +73,8 @@ def test_a_host_is_disabled_during_its_evacuation_returns_and_dies_again(chain):
                 assert n_evacuations(chain, instances) < len(instances)
             assert "cmp3" not in [each.wait_restarted(writers[each]) for each in instances]
             chain.wait_state("cmp3", "down")
-            assert n_evacuations(chain, instances) == len(instances)
+            assert all(chain.nova.evacuations(each.id, "cmp3").count("done") == 1
+                       for each in instances)
             assert chain.nova.services()["cmp3"]["disabled_reason"] == note
             writers = {each: each.disk.writer() for each in instances}
 
