@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/move/move_round.h"
 
+#include "engine/core/records.h"
 #include "engine/host/host_backend.h"
 #include "engine/move/move_turn.h"
 
@@ -111,7 +112,17 @@ list_instances(MskEvacuation *self)
     }
 }
 
-/* A failed evacuation leaves an instance in error, so only that move knows how it was before. */
+static bool
+is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    return msk_recovery_read_instance(recovery, NULL, instance->uuid, &record) &&
+           msk_down_was_lost_with_host(record);
+}
+
+/* A reset or a failed evacuation leaves an instance in error, so only that move, and the record
+ * that it has left, know how it was before. */
 static MskWanted
 recall_wanted(Plan *self, const MskInstance *instance)
 {
@@ -121,6 +132,9 @@ recall_wanted(Plan *self, const MskInstance *instance)
 
     if (last != NULL && last->wanted != MSK_WANTED_UNKNOWN) {
         return last->status == MSK_MOVE_FAILED || !msk_move_has_ended(last) ? last->wanted : wanted;
+    }
+    if (instance->error != MSK_NOT_IN_ERROR && is_waiting_to_run(recovery, instance)) {
+        return MSK_WANTED_RUNNING;
     }
     if (instance->error != MSK_IN_ERROR_BY_MOVE ||
         (self->unfinished == NULL &&

@@ -116,11 +116,16 @@ has_lost_its_process(MskRecovery *recovery, const MskMigration *migration)
 {
     g_autoptr(MskInstanceRecord) there = NULL;
 
-    return msk_recovery_read_instance(recovery, migration->dest_host, migration->instance_uuid,
-                                      &there) &&
-           there != NULL && there->died_at.wall_us > migration->created_us - MSK_SYNCED_SKEW_US &&
-           read_heartbeat(recovery, migration->dest_host, false) >
-               there->died_at.wall_us + MSK_CLOCK_SKEW_US;
+    if (!msk_recovery_read_instance(recovery, migration->dest_host, migration->instance_uuid,
+                                    &there) ||
+        there == NULL) {
+        return false;
+    }
+    int64_t died_us = there->died_at.wall_us;
+    int64_t skew_us = there->clocks_agree ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US;
+
+    return died_us > migration->created_us - skew_us &&
+           read_heartbeat(recovery, migration->dest_host, false) > died_us + MSK_CLOCK_SKEW_US;
 }
 
 /* @ret_target: (out) (transfer full) (nullable) */
@@ -208,7 +213,10 @@ msk_evacuation_judge(MskRecovery *recovery, const GPtrArray *migrations, const c
             return (MskOpenVerdict){.open = MSK_OPEN_UNDER_WAY};
         }
         verdict.newest = one;
-        verdict.left_domain = loss == MSK_LOSS_QEMU_DIED ? one : verdict.left_domain;
+        if (loss == MSK_LOSS_QEMU_DIED ||
+            (loss == MSK_LOSS_TARGET_DIED && read_heartbeat(recovery, target, true) != 0)) {
+            verdict.left_domain = one;
+        }
         if (!was_stalled) {
             verdict.open = loss == MSK_LOSS_STALLED ? MSK_OPEN_STALLED : MSK_OPEN_LOST;
             verdict.loss = loss;

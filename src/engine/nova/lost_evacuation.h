@@ -40,7 +40,8 @@ typedef struct {
     MskLoss loss;
     char *target; /* of the one that is stalled, or else of the newest */
     const MskMigration *newest;
-    const MskMigration *left_domain; /* (nullable) the newest with MSK_LOSS_QEMU_DIED */
+    /* (nullable) The newest whose target may have kept the domain, and can be chosen again. */
+    const MskMigration *left_domain;
 } MskOpenVerdict;
 
 void msk_open_verdict_clear(MskOpenVerdict *self);
