@@ -215,16 +215,6 @@ is_renewable(const MskGateFacts *facts)
            !(facts->may_be_dumping && facts->heartbeat_us > 0);
 }
 
-/* Its own monitors can be heard while its nova-compute is not. */
-static bool
-has_just_come_back(const MskGateFacts *facts)
-{
-    const MskHostEvidence *evidence = &facts->view->status->evidence;
-
-    return msk_is_later(evidence->alive_at, evidence->missing_since) &&
-           msk_age_us(evidence->alive_at, facts->view->now) < facts->settings->heartbeat_age_us;
-}
-
 static MskGateAnswer
 check_fencing(const MskGateFacts *facts)
 {
