@@ -89,6 +89,9 @@ lose_knowledge(const SimHost *host)
             server->vm_state == MSK_VM_ACTIVE) {
             server->wish = SIM_WISH_OTHER;
         }
+        if (server->host == host && server->migrating_to != NULL && !cloud.is_libvirt) {
+            server->is_given_up = true;
+        }
         if (server->host == host && server->unseen_us != 0) {
             server->wish = SIM_WISH_OTHER;
             server->is_given_up = true;
@@ -143,6 +146,7 @@ start_engine_later(SimHost *host)
 static void
 follow_boot(SimHost *host)
 {
+    host->holds_us[SIM_HOLD_CANCELLED] = 0; /* that was for its last failure */
     sim_start_fault(join_later, host);
     if (host == site.engine_host) {
         sim_start_fault(start_engine_later, host);

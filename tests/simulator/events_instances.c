@@ -48,6 +48,11 @@ post(const Report *report)
     g_autofree char *uuid =
         sim_report_server(report->server, report->host, report->incident, report->happened_us);
 
+    /* Nothing can tell later whether the guest still hangs, and its monitor says so only once. */
+    if (uuid != NULL && report->incident == SIM_HANGS && report->server->hangs &&
+        report->host->holds_us[SIM_HOLD_SEGMENT] != 0) {
+        report->server->is_given_up = true;
+    }
     return uuid != NULL;
 }
 

@@ -270,6 +270,9 @@ set_maintenance(SimHost *host, bool by_python, bool is_on)
     g_autoptr(MskHostRecord) record = sim_host_status(host->name);
 
     sim_log("the operator sets on_maintenance of %s to %s", host->name, is_on ? "true" : "false");
+    if (!is_on) {
+        hold(host, SIM_HOLD_CANCELLED, false); /* its failures are to be recovered again */
+    }
     /* A form sends all fields again, so the same value need not be a wish. */
     hold(host, SIM_HOLD_MAINTENANCE,
          is_on && (!was_on || (record != NULL &&

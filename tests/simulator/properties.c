@@ -132,10 +132,10 @@ check_act(SimAct act, const SimHost *host)
 void
 check_restart(const SimServer *server, const SimHost *host)
 {
-    check_act(server->lost_with != host ? SIM_ACT_RESTART
-              : server->has_autostart   ? SIM_ACT_AUTOSTART
-                                        : SIM_ACT_START_AFTER_BOOT,
-              host);
+    bool is_reported = server->reported_life == server->life; /* as crashed, or as hanging */
+    SimAct after_boot = server->has_autostart ? SIM_ACT_AUTOSTART : SIM_ACT_START_AFTER_BOOT;
+
+    check_act(server->lost_with == host && !is_reported ? after_boot : SIM_ACT_RESTART, host);
 }
 
 /* A compute service that the operator has disabled stays so, with the operator's reason. */

@@ -451,6 +451,7 @@ set_duration(const char *word, const char *seconds)
                {"notice", &cloud.notice_us},
                {"evacuation", &cloud.evacuation_us},
                {"snapshot", &cloud.snapshot_us},
+               {"nova-ahead", &nova.clock_us},
                {"at-rest", &cloud.rest_us},
                {"service", &cloud.service_us},
                {"report-at", &plan.report_us},
@@ -742,8 +743,9 @@ int
 main(int argc, char **argv)
 {
     static const char *const files[] = {
-        "signs_of_life", "operator_edits", "lost_evacuations", "boots", "storage",   "gates",
-        "hosts",         "instances",      "libvirt_hosts",    "plans", "processes", "returns"};
+        "signs_of_life", "failed_moves", "operator_edits", "lost_evacuations", "boots",
+        "storage",       "gates",        "hosts",          "instances",        "libvirt_hosts",
+        "plans",         "processes",    "returns"};
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {

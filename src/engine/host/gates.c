@@ -251,8 +251,7 @@ check_fencing(const MskGateFacts *facts)
     if (facts->settings->dry_run) {
         return answer(MSK_GATE_OPEN, 0, "Dry run: host '%s' would be fenced now", host_of(facts));
     }
-    if (!facts->is_report_fresh &&
-        (!has_stayed_silent(facts) || (has_heartbeats && has_just_come_back(facts)))) {
+    if (!facts->is_report_fresh && !has_stayed_silent(facts)) {
         return watch_longer(facts);
     }
     return (MskGateAnswer){.position = MSK_GATE_NEEDS_FENCING};

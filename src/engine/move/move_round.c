@@ -442,19 +442,29 @@ consult_planner(MskEvacuation *self)
 
 /* ---- the moves --------------------------------------------------------------------------- */
 
+/* Even if its host lives, an instance that is on its way is followed, and one that was stopped is
+ * taken out of the error in which a failed move has left it. */
+static bool
+is_unfinished(const MskMove *move)
+{
+    MskWanted wanted = move->row->wanted;
+
+    return move->instance != NULL &&
+           (move->instance->is_leaving ||
+            (move->instance->error != MSK_NOT_IN_ERROR &&
+             (wanted == MSK_WANTED_STOPPED || wanted == MSK_WANTED_LEFT_OFF)));
+}
+
 static void
 run_move(MskEvacuation *self, MskMove *move)
 {
     MskMoveRow *row = move->row;
 
     if (row->status == MSK_MOVE_PENDING) {
-        bool is_leaving = move->instance != NULL && move->instance->is_leaving;
-
         move->outcome = msk_evacuation_check(self) == MSK_HOST_ALIVE
                             ? MSK_HOST_ALIVE
                             : msk_move_wait_for_turn(self, move);
-        /* An instance that is on its way is followed, even if its host lives. */
-        if (move->outcome != MSK_DONE && (move->outcome != MSK_HOST_ALIVE || !is_leaving)) {
+        if (move->outcome != MSK_DONE && (move->outcome != MSK_HOST_ALIVE || !is_unfinished(move))) {
             move->is_settled = move->outcome == MSK_HOST_ALIVE;
             return;
         }

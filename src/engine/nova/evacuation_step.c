@@ -150,6 +150,23 @@ needs_lock(const MskEvacuationFacts *facts)
     return !facts->server->locked && !facts->skips_lock;
 }
 
+/* Its owner cannot start a server that is in error. One that should run has a record for that. */
+static MskEvacuationStep
+decide_staying(const MskEvacuationFacts *facts, char **ret_reason)
+{
+    const MskServer *server = facts->server;
+    bool was_off = facts->wanted == MSK_WANTED_STOPPED || facts->wanted == MSK_WANTED_LEFT_OFF;
+
+    if (was_off && server->vm_state == MSK_VM_ERROR && server->task_state == NULL) {
+        return MSK_STEP_STOP_ON_SOURCE;
+    }
+    if (facts->is_stopping && msk_server_is_being_stopped(server)) {
+        return MSK_STEP_WAIT;
+    }
+    *ret_reason = g_strdup("The instance stays on its host, which is running again.");
+    return MSK_STEP_STAY;
+}
+
 /* The server is not reset before this evacuation: without a task it could be started on the source
  * in between. */
 static MskEvacuationStep
@@ -162,8 +179,7 @@ decide_on_living_source(const MskEvacuationFacts *facts, char **ret_reason)
                         (g_strcmp0(server->host_status, "MAINTENANCE") == 0);
 
     if (!is_stalled && !(facts->open == MSK_OPEN_LOST && msk_server_is_being_rebuilt(server))) {
-        *ret_reason = g_strdup("The instance stays on its host, which is running again.");
-        return MSK_STEP_STAY;
+        return decide_staying(facts, ret_reason);
     }
     if (facts->source == MSK_SOURCE_ALIVE) {
         return MSK_STEP_ASK_SOURCE;

@@ -69,9 +69,10 @@ typedef enum {
     MSK_STEP_RESET,
     MSK_STEP_EVACUATE,
     MSK_STEP_STOP,
-    MSK_STEP_MARK,        /* set its state to error, as it was */
-    MSK_STEP_MARK_ACTIVE, /* it runs, and Nova shows it as being rebuilt */
-    MSK_STEP_STAY,        /* on its host, which lives */
+    MSK_STEP_STOP_ON_SOURCE, /* a failed evacuation has left it in error there */
+    MSK_STEP_MARK,           /* set its state to error, as it was */
+    MSK_STEP_MARK_ACTIVE,    /* it runs, and Nova shows it as being rebuilt */
+    MSK_STEP_STAY,           /* on its host, which lives */
     MSK_STEP_SUCCEED,
     MSK_STEP_IGNORE,         /* with the reason */
     MSK_STEP_FAIL,           /* the same */

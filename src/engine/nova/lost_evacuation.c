@@ -5,6 +5,7 @@
 #include "engine/core/records.h"
 #include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"
+#include "engine/host/host_table.h"
 #include "engine/host/liveness.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/nova_state.h"
@@ -64,6 +65,50 @@ read_heartbeat(MskRecovery *recovery, const char *host, bool must_be_enabled)
                : 0;
 }
 
+/* Returns: how far Nova's clock is ahead of the database's at least, by the latest heartbeat.
+ * @status: of any host. */
+static int64_t
+read_nova_lead(MskRecovery *recovery, const MskHostRecord *status)
+{
+    const MskRecoveryContext *context = recovery->context;
+    MskComputeCall call = msk_recovery_read(recovery);
+    MskHostSettings settings = msk_records_settings(context, status);
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) services =
+        msk_compute_list_services(context->compute, &call, MSK_NOVA_COMPUTE, &error);
+    g_auto(MskHostView) view = {0};
+    int64_t lead_us = 0;
+
+    if (services == NULL || msk_host_table_view(context->hosts, status->host, &settings, &view,
+                                                &error) != MSK_STORE_DONE) {
+        msk_recovery_failed(recovery, error);
+        return 0;
+    }
+    int64_t now_us = msk_to_wall(view.now, status->ahead_us).wall_us;
+
+    for (unsigned i = 0; i < services->len; i++) {
+        const MskComputeService *service = g_ptr_array_index(services, i);
+
+        lead_us = MAX(lead_us, service->updated_us - now_us);
+    }
+    return MIN(lead_us, MSK_CLOCK_SKEW_US);
+}
+
+/* @time: by the database's clock. @nova_us: by Nova's, which is only asked for when it matters. */
+static bool
+is_after(MskRecovery *recovery, const MskHostRecord *status, MskWallTime time, int64_t nova_us)
+{
+    return time.wall_us > nova_us || (time.wall_us + MSK_CLOCK_SKEW_US > nova_us &&
+                                      time.wall_us + read_nova_lead(recovery, status) > nova_us);
+}
+
+static bool
+has_failed_since(MskRecovery *recovery, const MskHostRecord *status, int64_t nova_us)
+{
+    return is_after(recovery, status, msk_to_wall(status->evacuating_at, status->ahead_us),
+                    nova_us);
+}
+
 /* A migration names the scheduler's choice only once that host has taken the request. Until then
  * only Placement knows it. It also keeps the allocations on hosts that the server was evacuated
  * from earlier, so all must be off, and one must have failed since the request.
@@ -99,9 +144,7 @@ has_failed_target(MskRecovery *recovery, const MskMigration *migration, char **r
         }
         if (!is_off) {
             living = name;
-        } else if (msk_to_wall(status->evacuating_at, status->ahead_us).wall_us +
-                       MSK_SYNCED_SKEW_US >=
-                   migration->created_us) {
+        } else if (has_failed_since(recovery, status, migration->created_us - MSK_SYNCED_SKEW_US)) {
             failed = name;
         }
     }
@@ -109,23 +152,33 @@ has_failed_target(MskRecovery *recovery, const MskMigration *migration, char **r
     return living == NULL && failed != NULL;
 }
 
+/* Returns: when the QEMU process of @migration was reported to have died on its target, or 0. */
+static MskWallTime
+read_death(MskRecovery *recovery, const MskMigration *migration)
+{
+    g_autoptr(MskHostRecord) target =
+        migration->dest_host != NULL ? read_status(recovery, migration->dest_host) : NULL;
+    g_autoptr(MskInstanceRecord) there = NULL;
+
+    return target != NULL &&
+                   msk_recovery_read_instance(recovery, migration->dest_host,
+                                              migration->instance_uuid, &there) &&
+                   there != NULL &&
+                   is_after(recovery, target, there->died_at,
+                            migration->created_us - MSK_SYNCED_SKEW_US)
+               ? there->died_at
+               : (MskWallTime){0};
+}
+
 /* If nova-compute has seen the process run, it ends the evacuation as soon as it reaches the
  * conductor. A heartbeat shows that it has. */
 static bool
 has_lost_its_process(MskRecovery *recovery, const MskMigration *migration)
 {
-    g_autoptr(MskInstanceRecord) there = NULL;
+    MskWallTime died_at = read_death(recovery, migration);
 
-    if (!msk_recovery_read_instance(recovery, migration->dest_host, migration->instance_uuid,
-                                    &there) ||
-        there == NULL) {
-        return false;
-    }
-    int64_t died_us = there->died_at.wall_us;
-    int64_t skew_us = there->clocks_agree ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US;
-
-    return died_us > migration->created_us - skew_us &&
-           read_heartbeat(recovery, migration->dest_host, false) > died_us + MSK_CLOCK_SKEW_US;
+    return died_at.wall_us != 0 && read_heartbeat(recovery, migration->dest_host, false) >
+                                       died_at.wall_us + MSK_CLOCK_SKEW_US;
 }
 
 /* @ret_target: (out) (transfer full) (nullable) */
@@ -146,7 +199,7 @@ find_evidence(MskRecovery *recovery, const MskMigration *migration, char **ret_t
         return stays_off(recovery, migration->dest_host, target) ? MSK_LOSS_NOT_TAKEN
                                                                  : MSK_LOSS_NONE;
     }
-    if (msk_to_wall(target->evacuating_at, target->ahead_us).wall_us > migration->updated_us) {
+    if (has_failed_since(recovery, target, migration->updated_us)) {
         return MSK_LOSS_TARGET_DIED;
     }
     return has_lost_its_process(recovery, migration) ? MSK_LOSS_QEMU_DIED : MSK_LOSS_NONE;

@@ -710,6 +710,8 @@ do_step(Move *self)
     case MSK_STEP_STOP:
     case MSK_STEP_MARK:
         return restore_state(self, step);
+    case MSK_STEP_STOP_ON_SOURCE:
+        return request(self, MSK_STEP_STOP);
     case MSK_STEP_LOCK:
     case MSK_STEP_RESET:
     case MSK_STEP_MARK_ACTIVE:
