@@ -198,7 +198,7 @@ def test_libvirt_gets_its_autostart_back(site):
     site.guest("h1", "guest")
     site.hosts["h1"].virsh("autostart", "guest")
     wait_until(lambda: not site.autostarts("h1"), 60, "the engine to see to autostart")
-    site.change_host("h1", on_maintenance=True)
+    site.services.manage("host", "remove", "h1")
     wait_until(lambda: site.autostarts("h1") == ["guest"], 60, "autostart to be back")
 
 

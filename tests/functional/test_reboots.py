@@ -155,9 +155,11 @@ def test_a_drained_host_starts_nothing_at_its_boot(site):
     site.hosts["h1"].virsh("autostart", "stays")
     wait_until(lambda: not site.autostarts("h1"), 60, "the engine to take over the autostart")
     site.change_host("h1", on_maintenance=True)
-    wait_until(lambda: site.autostarts("h1") == ["stays"], 60, "libvirt to get its autostart back")
     site.crash("h1")
     site.boot("h1")
+    assert site.where("stays") == {"h1": "shut off"}
+    site.change_host("h1", on_maintenance=False)
+    wait_until(lambda: site.where("stays") == {"h1": "running"}, 60, "the engine to start it")
     assert site.where("guest") == {"h1": "shut off", "h2": "running"}
 
 

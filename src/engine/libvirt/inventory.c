@@ -76,7 +76,9 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
     /* Elsewhere a saved instance would begin anew. That is right only if its host has saved it. */
     bool is_protected = (!guest->saved || is_kept || msk_down_was_lost_with_host(record)) &&
                         (self->settings.evacuate_all_instances || is_marked);
-    bool is_autostart_done = is_protected && host->is_protected && !host->is_alone
+    /* A host that dies during its maintenance is evacuated when that ends, so the flag stays off.
+     */
+    bool is_autostart_done = is_protected && !host->is_alone
                                  ? msk_autostart_take(reading, guest)
                                  : msk_autostart_give_back(reading, guest);
     MskPlacement after = {

@@ -464,7 +464,8 @@ run_move(MskEvacuation *self, MskMove *move)
         move->outcome = msk_evacuation_check(self) == MSK_HOST_ALIVE
                             ? MSK_HOST_ALIVE
                             : msk_move_wait_for_turn(self, move);
-        if (move->outcome != MSK_DONE && (move->outcome != MSK_HOST_ALIVE || !is_unfinished(move))) {
+        if (move->outcome != MSK_DONE &&
+            (move->outcome != MSK_HOST_ALIVE || !is_unfinished(move))) {
             move->is_settled = move->outcome == MSK_HOST_ALIVE;
             return;
         }
