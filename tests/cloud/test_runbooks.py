@@ -72,12 +72,12 @@ def test_a_host_is_confirmed_off_retried_and_taken_back(cloud):
             assert "no other host is in service" in site.end(report, ("error", "failed"))["message"]
             assert nova.server(guest)["status"] == "ACTIVE"
 
-            nova.enable(OTHER)
-            retry, = commands("A recovery failed", uuid=report)
+            retry, _give_up = commands("A recovery failed", uuid=report)
             shown = overview(site)["hosts"][DEAD]
             assert (shown["state"], shown["command"].split()[1:]) == ("evacuating", retry)
             site.services.manage(*retry)
-            wait_until(lambda: site.is_over(report, ("finished",)), 400, "the second try")
+            nova.enable(OTHER)  # after the command, as the engine notices the room by itself
+            wait_until(lambda: site.is_over(report, ("finished",)), 400, "the next try")
             assert nova.server(guest)["OS-EXT-SRV-ATTR:host"] == OTHER
             assert overview(site)["hosts"][DEAD]["state"] == "down"
 
