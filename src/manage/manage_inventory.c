@@ -291,8 +291,8 @@ msk_manage_host_maintenance(MskManageCall *call, GError **error)
                               host->name, is_on ? "already" : "not");
     }
     changes->on_maintenance = is_on;
-    MskStoreResult result =
-        msk_inventory_host_update(inventory, host, changes, MSK_HOST_ON_MAINTENANCE, error);
+    MskStoreResult result = msk_inventory_host_update(
+        inventory, host, changes, MSK_HOST_ON_MAINTENANCE | MSK_HOST_EVEN_IN_USE, error);
 
     return is_done(inventory, result, host->segment, "host", host->name, error) &&
            msk_manage_record(call, error, "host maintenance %s %s", host->name,

@@ -150,6 +150,22 @@ def test_a_host_that_may_have_received_an_instance_is_named():
         wait_until(lambda: site.where("guest") == {"h2": "running"}, 120, "the guest on h2", 0.2)
 
 
+def test_a_silent_host_can_be_put_on_maintenance_during_the_evacuation():
+    with KvmHosts() as site:
+        engine = site.engine()
+        site.guest("h1", "guest")
+        engine.kill()
+        site.stop_libvirtd("h3")
+        site.crash("h1")
+        engine = site.engine()
+        report = site.report("h1")
+        engine.wait_log("masakari-manage host maintenance h3 on")
+        assert site.show(report)["status"] == "running"
+        site.services.manage("host", "maintenance", "h3", "on")
+        assert site.end(report)["status"] == "finished"
+        assert site.where("guest") == {"h2": "running"}
+
+
 def test_a_host_without_statistics_is_recorded_and_named(tmp_path):
     """libvirt's test driver has no statistics of its memory."""
     uuid = guest.new_uuid()

@@ -108,10 +108,11 @@ def test_bad_input_is_explained_and_changes_nothing(services):
 def test_a_segment_in_use_is_not_changed(services):
     notification = Reports(services.rest).report("cmp1.a")
     before = inventory(services)
-    for line in "host remove cmp1.b", "host maintenance cmp1.b on", "segment remove rack1 --yes":
+    for line in "host remove cmp1.b", "segment remove rack1 --yes":
         result = manage(services, line)
         assert result.returncode == 1 and f"recovery cancel {notification}" in result.stderr
     assert inventory(services) == before
+    assert "Host cmp1.b is on maintenance" in done(services, "host maintenance cmp1.b on")
     done(services, f"recovery cancel {notification}")
     assert done(services, "segment remove rack1 --yes") == "Removed segment rack1 with 2 hosts.\n"
 

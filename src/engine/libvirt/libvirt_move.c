@@ -77,6 +77,26 @@ read_record(const Move *self, Try *try)
     return true;
 }
 
+static char *
+describe_blocker(const MskSighting *sighting, bool is_target)
+{
+    const char *name = sighting->host->name;
+    GString *text = g_string_new(NULL);
+
+    g_string_printf(text,
+                    "Host '%s' does not say whether it runs the instance, which may have been %s "
+                    "there: %s. Start libvirtd on that host. If the host is off, run "
+                    "'masakari-manage host confirm-off %s'",
+                    name, is_target ? "started" : "migrated", sighting->error->message, name);
+    if (!is_target) {
+        g_string_append_printf(text,
+                               ". If you have checked that no QEMU process of the instance runs "
+                               "there, run 'masakari-manage host maintenance %s on'",
+                               name);
+    }
+    return g_string_free(text, FALSE);
+}
+
 /* Returns: (transfer full) (nullable) why the instance may be running on a host that is silent. */
 static char *
 find_blocker(const Try *try)
@@ -90,11 +110,7 @@ find_blocker(const Try *try)
                             msk_host_may_have_received(host, try->source);
 
         if (one->error != NULL && !host->is_off && (is_target || is_candidate)) {
-            return g_strdup_printf(
-                "Host '%s' does not say whether it runs the instance, which may have been %s "
-                "there: %s. Start libvirtd on that host, or if the host is off, run: "
-                "masakari-manage host confirm-off %s",
-                host->name, is_target ? "started" : "migrated", one->error->message, host->name);
+            return describe_blocker(one, is_target);
         }
     }
     return NULL;

@@ -203,7 +203,9 @@ update_work(MskDb *db, void *data, GError **error)
 {
     Change *change = data;
     g_autoptr(MskHost) row = NULL;
-    MskStoreResult result = find_unused(db, &change->key, &row, error);
+    MskStoreResult result = (change->fields & MSK_HOST_EVEN_IN_USE) != 0
+                                ? msk_rows_find(db, &msk_hosts_table, &change->key, &row, error)
+                                : find_unused(db, &change->key, &row, error);
 
     if (result != MSK_STORE_DONE) {
         return result;

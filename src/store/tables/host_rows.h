@@ -37,6 +37,9 @@ typedef enum {
     MSK_HOST_CONTROL_ATTRIBUTES = 1 << 2,
     MSK_HOST_RESERVED = 1 << 3,
     MSK_HOST_ON_MAINTENANCE = 1 << 4,
+    /* No field: the change is made although a notification of the segment is being processed. That
+     * is safe for maintenance, which the permit reads before every act. */
+    MSK_HOST_EVEN_IN_USE = 1 << 5,
 } MskHostFields;
 
 /** msk_store_host_update: as msk_store_segment_update, of the host with @host's uuid; a non-NULL
