@@ -25,12 +25,14 @@ engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependen
 
 foreach name : [
     'core/engine_lock', 'core/engine_metrics', 'core/engine_settings', 'core/recovery_flow',
-    'core/triage', 'core/versioned_events', 'host/gates', 'host/next_step',
+    'core/triage', 'core/versioned_events', 'core/wishes', 'host/gates', 'host/liveness',
+    'host/next_step', 'instance/next_step',
     'instance/restart_decision', 'libvirt/definition', 'libvirt/guest_wish', 'libvirt/host_boot',
     'move/pace', 'nova/evacuation_step', 'nova/heartbeats', 'nova/instance_actions',
     'plan/instance_rules', 'plan/planner']
   place = name.split('/')
-  test(place[1], executable('test-' + place[1], place[0] / 'test-@0@.c'.format(place[1]),
+  title = name == 'instance/next_step' ? name.underscorify() : place[1]
+  test(title, executable('test-' + title, place[0] / 'test-@0@.c'.format(place[1]),
       dependencies: engine_dep),
     protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'engine'], timeout: 180)
 endforeach

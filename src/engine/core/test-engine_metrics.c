@@ -54,8 +54,15 @@ test_hosts_and_pauses(void)
 {
     const int64_t counts[MSK_N_HOST_STATES] = {[MSK_HOST_IN_SERVICE] = 7, [MSK_HOST_DOWN] = 2};
     MskPause pause = {.since_us = 10 * SECOND};
-    g_auto(MskHostOverview) overview = {.wall = {100 * SECOND}, .pauses = g_ptr_array_new()};
+    g_auto(MskHostOverview) overview = {
+        .wall = {100 * SECOND}, .pauses = g_ptr_array_new(), .troubled = g_ptr_array_new()};
+    MskHostRecord records[] = {{.wish.maintenance = true, .evidence.absence = MSK_ABSENCE_FAILED},
+                               {.wish.maintenance = true},
+                               {.state = MSK_HOST_FENCING, .evidence.absence = MSK_ABSENCE_FAILED}};
 
+    for (size_t i = 0; i < G_N_ELEMENTS(records); i++) {
+        g_ptr_array_add(overview.troubled, &records[i]);
+    }
     g_ptr_array_add(overview.pauses, &pause);
     msk_metrics_start(msk_engine_metrics, msk_n_engine_metrics);
     msk_engine_count_hosts(counts, &overview);
@@ -67,6 +74,7 @@ test_hosts_and_pauses(void)
     g_assert_nonnull(strstr(text, "masakari_hosts{state=\"in_service\"} 7\n"));
     g_assert_nonnull(strstr(text, "masakari_hosts{state=\"down\"} 2\n"));
     g_assert_nonnull(strstr(text, "masakari_hosts{state=\"suspect\"} 0\n"));
+    g_assert_nonnull(strstr(text, "masakari_hosts_missing 1\n"));
     g_assert_nonnull(strstr(text, "masakari_recovery_paused_seconds 90\n"));
     g_assert_nonnull(strstr(text, "masakari_hosts_returned_total 1\n"));
 }

@@ -53,7 +53,7 @@ test_every_state_with_every_input(void)
 {
     /* The next state from each one, in the order of the letters; "." stays. */
     static const char *const table[MSK_N_HOST_INPUTS] = {
-        [MSK_INPUT_REPORTED] = "S.S..SS",     [MSK_INPUT_NEEDS_PROOF] = "FF...FF",
+        [MSK_INPUT_REPORTED] = "S.S..SS",     [MSK_INPUT_NEEDS_PROOF] = "FF..FFF",
         [MSK_INPUT_OFF] = ".EE....",          [MSK_INPUT_EVACUATED] = "...D.D.",
         [MSK_INPUT_ALIVE] = ".IIRR..",        [MSK_INPUT_DRY_RUN] = ".II....",
         [MSK_INPUT_SERVICE_DIED] = "G......", [MSK_INPUT_RESTORED] = ".....II",
@@ -198,6 +198,146 @@ test_random_histories(void)
     g_assert_cmpuint(seen, ==, (1U << N_STATES) - 1);
 }
 
+/* How a case differs from a living host of which nothing is wished. */
+enum {
+    FAILED = 1 << 0,
+    UNCONFIRMED = 1 << 1,
+    SILENT = 1 << 2,
+    SERVICE_DIED = 1 << 3,
+    STILL_REPORTED = 1 << 4,
+    OPEN_MOVES = 1 << 5,
+    MAINTENANCE = 1 << 6,
+    DISABLED = 1 << 7, /* its segment */
+    CANCELLED = 1 << 8,
+    DRY_RUN = 1 << 9,
+    AUTO_RETURN = 1 << 10,
+    CLAIMED = 1 << 11,
+    OWN_CLAIM = 1 << 12,
+    NOT_DUE = 1 << 13,
+    NO_ATTEMPT = 1 << 14,
+};
+
+/* Returns: the state that the host comes to, and in @ret what is then done. */
+static MskHostState
+settle(MskHostState state, unsigned flags, MskHostStep *ret)
+{
+    g_autoptr(MskHostRecord) record = status_in(state);
+    g_autoptr(GPtrArray) events = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free);
+    const MskHostSettings settings = {.dry_run = flags & DRY_RUN,
+                                      .auto_return = flags & AUTO_RETURN};
+    MskHostEvidence *evidence = &record->evidence;
+
+    record->host->segment = g_new0(MskSegment, 1);
+    record->host->segment->enabled = !(flags & DISABLED);
+    record->wish =
+        (MskHostWish){.maintenance = flags & MAINTENANCE, .is_cancelled = flags & CANCELLED};
+    record->has_open_moves = flags & OPEN_MOVES;
+    record->attempts.is_claimed = flags & (CLAIMED | OWN_CLAIM);
+    record->attempts.next =
+        flags & NO_ATTEMPT ? MSK_NEVER_AGAIN : (MskRecordTime){flags & NOT_DUE ? 11 : 10};
+    evidence->absence = flags & SILENT ? MSK_ABSENCE_SILENT : MSK_ABSENCE_NONE;
+    evidence->absence = flags & UNCONFIRMED ? MSK_ABSENCE_UNCONFIRMED : evidence->absence;
+    evidence->absence = flags & FAILED ? MSK_ABSENCE_FAILED : evidence->absence;
+    evidence->standing_report = flags & STILL_REPORTED ? MSK_ABSENCE_FAILED : MSK_ABSENCE_NONE;
+    evidence->service_failed_at.us = flags & SERVICE_DIED ? 5 : 0;
+    *ret = msk_host_advance(&(MskRecordChange){.host = record, .now = {10}, .events = events},
+                            &settings, flags & OWN_CLAIM);
+    g_assert_cmpint(record->wish.maintenance, ==, (flags & MAINTENANCE) != 0);
+    return record->state;
+}
+
+static void
+test_the_next_step_of_every_state(void)
+{
+    static const struct {
+        char from;
+        unsigned flags;
+        char to;
+        MskHostAction action;
+    } rows[] = {
+        {'I', 0, 'I', MSK_HOST_REST},
+        {'I', MAINTENANCE, 'I', MSK_HOST_REST},
+        {'I', STILL_REPORTED, 'I', MSK_HOST_WATCH},
+        {'I', FAILED, 'S', MSK_HOST_RECOVER},
+        {'I', FAILED | CANCELLED | NO_ATTEMPT, 'S', MSK_HOST_RECOVER}, /* of an earlier failure */
+        {'I', FAILED | MAINTENANCE, 'I', MSK_HOST_HOLD},
+        {'I', FAILED | DISABLED, 'I', MSK_HOST_HOLD},
+        {'I', FAILED | DRY_RUN, 'S', MSK_HOST_RECOVER},
+        {'I', FAILED | DRY_RUN | NO_ATTEMPT, 'I', MSK_HOST_HOLD}, /* it has told its plan */
+        {'I', UNCONFIRMED, 'F', MSK_HOST_WATCH},
+        {'I', SILENT, 'F', MSK_HOST_QUERY_POWER},
+        {'I', SILENT | NO_ATTEMPT, 'I', MSK_HOST_WATCH}, /* taken back before it has booted */
+        {'I', OPEN_MOVES, 'I', MSK_HOST_RECOVER},
+        {'I', SERVICE_DIED, 'G', MSK_HOST_DISABLE_SERVICE},
+        {'I', SERVICE_DIED | MAINTENANCE, 'I', MSK_HOST_HOLD},
+
+        {'S', 0, 'I', MSK_HOST_REST},
+        {'S', SERVICE_DIED, 'G', MSK_HOST_DISABLE_SERVICE},
+        {'S', FAILED | CLAIMED, 'S', MSK_HOST_WATCH},
+        {'S', FAILED | OWN_CLAIM | NOT_DUE, 'S', MSK_HOST_RECOVER},
+        {'S', FAILED | OWN_CLAIM | CANCELLED, 'S', MSK_HOST_HOLD},
+
+        {'F', MAINTENANCE, 'I', MSK_HOST_REST},
+        {'F', FAILED, 'F', MSK_HOST_RECOVER},
+        {'F', FAILED | NOT_DUE, 'F', MSK_HOST_WATCH},
+        {'F', FAILED | OWN_CLAIM | MAINTENANCE, 'F', MSK_HOST_HOLD},
+
+        {'E', FAILED, 'E', MSK_HOST_RECOVER},
+        {'E', FAILED | NO_ATTEMPT, 'E', MSK_HOST_WATCH},
+        {'E', FAILED | DRY_RUN, 'E', MSK_HOST_HOLD},
+        {'E', 0, 'R', MSK_HOST_WATCH},
+        {'E', OPEN_MOVES | NOT_DUE, 'R', MSK_HOST_RECOVER},
+
+        {'D', FAILED, 'D', MSK_HOST_WATCH},
+        {'D', AUTO_RETURN, 'R', MSK_HOST_AUTO_RETURN},
+
+        {'R', AUTO_RETURN | MAINTENANCE, 'R', MSK_HOST_HOLD},
+        {'R', AUTO_RETURN | OPEN_MOVES, 'R', MSK_HOST_RECOVER},
+        {'R', FAILED, 'S', MSK_HOST_RECOVER},
+        {'R', SILENT, 'R', MSK_HOST_CHECK_EMPTY},
+        {'R', SILENT | OPEN_MOVES, 'F', MSK_HOST_QUERY_POWER},
+
+        {'G', 0, 'G', MSK_HOST_RESTORE},
+        {'G', MAINTENANCE, 'G', MSK_HOST_HOLD},
+        {'G', SERVICE_DIED | NO_ATTEMPT, 'G', MSK_HOST_WATCH},
+        {'G', SERVICE_DIED | NO_ATTEMPT | FAILED, 'S', MSK_HOST_RECOVER},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        MskHostStep next;
+        MskHostState to =
+            settle((MskHostState) (strchr(letters, rows[i].from) - letters), rows[i].flags, &next);
+
+        g_test_message("row %zu", i);
+        g_assert_cmpint(letters[to], ==, rows[i].to);
+        g_assert_cmpint(next.action, ==, rows[i].action);
+    }
+}
+
+/* Whatever else is the case. */
+static void
+test_wishes_hold_and_no_failure_rests(void)
+{
+    for (MskHostState from = 0; from < N_STATES; from++) {
+        for (unsigned flags = 0; flags < 2 * NO_ATTEMPT; flags++) {
+            MskHostStep next;
+            MskHostState to = settle(from, flags, &next);
+            bool is_missing = flags & (FAILED | UNCONFIRMED | SILENT);
+
+            g_assert_cmpint(next.action, !=, MSK_HOST_ENTER); /* the table has a row for it */
+            g_assert_false(is_missing && next.action == MSK_HOST_REST);
+            g_assert_false(!is_missing && msk_host_state_is_failed(to));
+            g_assert_false(next.action == MSK_HOST_HOLD && next.text == NULL);
+            if (flags & (MAINTENANCE | DISABLED)) {
+                g_assert_true(next.action == MSK_HOST_HOLD || next.action == MSK_HOST_REST);
+            }
+            if (next.action == MSK_HOST_RECOVER && msk_host_state_is_undecided(to)) {
+                g_assert_true(flags & FAILED);
+            }
+        }
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -206,5 +346,7 @@ main(int argc, char **argv)
     g_test_add_func("/next_step/false_alarm", test_where_a_false_alarm_leads);
     g_test_add_func("/next_step/one_failure", test_proof_and_release_belong_to_one_failure);
     g_test_add_func("/next_step/random_histories", test_random_histories);
+    g_test_add_func("/next_step/every_state", test_the_next_step_of_every_state);
+    g_test_add_func("/next_step/whatever_else", test_wishes_hold_and_no_failure_rests);
     return g_test_run();
 }

@@ -51,7 +51,8 @@ on_new_connection(sqlite3 *connection, G_GNUC_UNUSED char **message,
     return SQLITE_OK;
 }
 
-/* One a minute in the year 2020, each with its ended claim, one move and one event. */
+/* One a minute in the year 2020, each with its ended claim, one move, one event, and the
+ * record of an instance that has come to rest within the last day. */
 static void
 add_history(const Fixture *fixture, unsigned n)
 {
@@ -69,7 +70,10 @@ add_history(const Fixture *fixture, unsigned n)
         "INSERT INTO vmoves (created_at, deleted, uuid, notification_uuid, instance_uuid, "
         "instance_name, status) SELECT at, 0, uuid, uuid, 'i', 'vm', 'succeeded' FROM old;"
         "INSERT INTO masakari_c_events (happened_at, kind, notification_uuid, host_uuid, "
-        "instance_uuid, details) SELECT n, 'started', uuid, 'h', 'i', '{}' FROM old",
+        "instance_uuid, details) SELECT n, 'started', uuid, 'h', 'i', '{}' FROM old;"
+        "INSERT INTO masakari_c_instance_records (host_uuid, instance_uuid, state, need, since, "
+        "reported_at, failed_at, notification_uuid) SELECT 'h', uuid, 'at_rest', 'resume', "
+        "4000000000000000, 1, 1, '' FROM old",
         n);
 
     g_assert_true(db->driver->script(db, sql, &error));
@@ -81,16 +85,26 @@ drop(GPtrArray **rows)
     g_clear_pointer(rows, g_ptr_array_unref);
 }
 
+static bool
+note_crash(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    msk_instance_record_note(change->instance, &(MskInstanceNotice){.kind = MSK_NOTICE_CRASHED},
+                             change->now);
+    return true;
+}
+
 static void
 poll_as_an_idle_engine(MskStore *store, G_GNUC_UNUSED unsigned n_old)
 {
     MskQueueFigure figures[MSK_N_NOTIFICATION_STATUSES];
     int64_t counts[MSK_N_HOST_STATES];
     g_auto(MskHostOverview) overview = {0};
+    g_auto(MskIntake) intake = {.changer = note_crash};
     GPtrArray *rows = NULL;
 
     ASSERT_DONE(msk_store_engine_register(store, ENGINE, "ctl1", LEASE_MS, error));
-    ASSERT_DONE(msk_store_claim_new(store, ENGINE, PAGE, NULL, &rows, error));
+    ASSERT_DONE(msk_store_engine_renew(store, ENGINE, LEASE_MS, error));
+    ASSERT_DONE(msk_store_claim_new(store, ENGINE, PAGE, &intake, &rows, error));
     drop(&rows);
     ASSERT_DONE(msk_store_claim_error(store, ENGINE, 0, PAGE, &rows, error));
     drop(&rows);
@@ -106,6 +120,34 @@ poll_as_an_idle_engine(MskStore *store, G_GNUC_UNUSED unsigned n_old)
     ASSERT_DONE(msk_store_queue_figures(store, figures, error));
     ASSERT_DONE(msk_store_host_overview(store, &overview, error));
     ASSERT_DONE(msk_store_host_counts(store, counts, error));
+    ASSERT_DONE(msk_store_instance_records_expire(store, G_TIME_SPAN_DAY, error));
+    ASSERT_DONE(msk_store_down_list(store, NULL, &rows, error));
+    drop(&rows);
+}
+
+/* A host is suspect and on maintenance, and its monitor repeats a crash. */
+static void
+poll_while_work_waits(MskStore *store, G_GNUC_UNUSED unsigned n_old)
+{
+    g_autoptr(MskSegment) segment = make_segment(store, "segment");
+    g_autoptr(MskHost) host = make_host(store, segment->uuid, "h1");
+    g_autoptr(MskHostRecord) record = NULL;
+    g_auto(MskIntake) intake = {.changer = note_crash};
+    g_auto(MskHostOverview) overview = {0};
+    GPtrArray *rows = NULL;
+
+    enter_state(store, NULL, host->uuid, MSK_HOST_SUSPECT);
+    enter_state(store, NULL, host->uuid, MSK_HOST_MAINTENANCE);
+    g_assert_cmpint(post_vm(store, "h1", INSTANCE, g_get_real_time(), NULL), ==,
+                    MSK_STORE_ON_MAINTENANCE);
+    ASSERT_DONE(msk_store_claim_new(store, ENGINE, PAGE, &intake, &rows, error));
+    drop(&rows);
+    ASSERT_DONE(msk_store_host_overview(store, &overview, error));
+    ASSERT_DONE(msk_store_host_record(store, host->uuid, &record, error));
+    ASSERT_DONE(msk_store_evacuations_due(store, error));
+    ASSERT_DONE(msk_store_instance_records(store, host->uuid, &rows, error));
+    g_assert_cmpuint(rows->len, ==, 1);
+    drop(&rows);
 }
 
 static void
@@ -192,6 +234,7 @@ test_growth(void)
         double max_ratio; /* for ten times the history */
     } cases[] = {
         {"an idle engine", poll_as_an_idle_engine, 1.1},
+        {"an engine with waiting work", poll_while_work_waits, 1.1},
         {"the moves of a notification", list_the_moves_of_one, 1.1},
         {"the events of a notification", list_the_events_of_one, 1.1},
         {"the notifications of a day", list_the_last_day, 1.1},

@@ -390,6 +390,103 @@ test_a_change_can_start_the_recovery_again(World *self, G_GNUC_UNUSED const void
     g_assert_cmpint(changed.claim->attempt, ==, 2);
 }
 
+static bool
+go_missing(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    change->host->evidence.absence = MSK_ABSENCE_FAILED;
+    return true;
+}
+
+static void
+report_failure(const World *self)
+{
+    g_auto(MskRecordChanged) changed = {0};
+
+    ASSERT_DONE(msk_store_record_change(self->store, NULL,
+                                        &(MskRecordScope){.host_uuid = self->host->uuid},
+                                        go_missing, NULL, &changed, error));
+}
+
+static void
+test_a_python_api_s_maintenance_is_a_wish(World *self, G_GNUC_UNUSED const void *data)
+{
+    enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_FENCING);
+    run_sql(self, "UPDATE hosts SET on_maintenance = 1 WHERE name = 'h1'");
+    assert_state(self, MSK_HOST_MAINTENANCE, true);
+    report_failure(self); /* any change of the engine keeps it */
+    assert_state(self, MSK_HOST_MAINTENANCE, true);
+    run_sql(self, "UPDATE hosts SET on_maintenance = 0");
+    assert_state(self, MSK_HOST_FENCING, false);
+}
+
+/* A host that is down has nothing on it to recover, so it is only shown as missing. */
+static void
+test_a_death_outlasts_the_maintenance(World *self, G_GNUC_UNUSED const void *data)
+{
+    finish(self, MSK_NOTIFICATION_FINISHED);
+    for (MskHostState state = 0; state < MSK_HOST_MAINTENANCE; state++) {
+        for (int by_python = 0; by_python <= 1; by_python++) {
+            g_test_message("%s, by Python: %d", msk_host_state_name(state), by_python);
+            run_sql(self, "DELETE FROM masakari_c_host_states");
+            enter_state(self->store, NULL, self->host->uuid, state);
+            enter_state(self->store, NULL, self->host->uuid, MSK_HOST_MAINTENANCE);
+            report_failure(self);
+            if (by_python) {
+                run_sql(self, "UPDATE hosts SET on_maintenance = 0");
+            } else {
+                set_maintenance(self, false);
+            }
+            g_autoptr(MskHostRecord) record = read_status(self);
+
+            g_assert_false(record->wish.maintenance);
+            g_assert_cmpint(record->evidence.absence, ==,
+                            state == MSK_HOST_DOWN ? MSK_ABSENCE_SILENT : MSK_ABSENCE_FAILED);
+        }
+    }
+}
+
+static void
+test_cancel_and_retry_change_the_record(World *self, G_GNUC_UNUSED const void *data)
+{
+    const char *uuid = self->ref.notification_uuid;
+
+    enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_EVACUATING);
+    ASSERT_RESULT(msk_store_retry_now(self->store, uuid, error), MSK_STORE_IN_USE);
+    ASSERT_RESULT(msk_store_retry_now(self->store, ENGINE, error), MSK_STORE_NOT_FOUND);
+    finish(self, MSK_NOTIFICATION_FAILED);
+    ASSERT_DONE(msk_store_cancel(self->store, uuid, "not now", error));
+    ASSERT_RESULT(msk_store_cancel(self->store, uuid, "not now", error), MSK_STORE_DUPLICATE);
+    g_autoptr(MskHostRecord) cancelled = read_status(self);
+
+    g_assert_true(cancelled->wish.is_cancelled);
+    assert_state(self, MSK_HOST_EVACUATING, true);
+    run_sql(self, "UPDATE masakari_c_host_states SET next_attempt_at = 4000000000000000");
+    ASSERT_DONE(msk_store_retry_now(self->store, uuid, error));
+    g_autoptr(MskHostRecord) retried = read_status(self);
+
+    g_assert_false(retried->wish.is_cancelled);
+    g_assert_true(msk_attempts_are_due(&retried->attempts, retried->since));
+    g_assert_cmpuint(claim_again(self), ==, 0); /* the record begins the attempt */
+}
+
+static void
+test_an_old_notification_is_only_evidence(World *self, G_GNUC_UNUSED const void *data)
+{
+    const char *uuid = self->ref.notification_uuid;
+    g_autoptr(GPtrArray) claims = NULL;
+
+    enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_DOWN);
+    finish(self, MSK_NOTIFICATION_FINISHED);
+    ASSERT_RESULT(msk_store_retry_now(self->store, uuid, error), MSK_STORE_DUPLICATE);
+    ASSERT_RESULT(msk_store_cancel(self->store, uuid, "not now", error), MSK_STORE_DUPLICATE);
+    set_maintenance(self, false);
+    ASSERT_DONE(msk_store_retry_now(self->store, uuid, error));
+    assert_state(self, MSK_HOST_IN_SERVICE, false);
+    ASSERT_DONE(msk_store_claim_error(self->store, ENGINE, 3600, 9, &claims, error));
+    g_assert_cmpuint(claims->len, ==, 1);
+    g_assert_false(((const MskClaim *) g_ptr_array_index(claims, 0))->is_noted);
+}
+
 #define ADD(name) g_test_add("/host_states/" #name, World, NULL, set_up, test_##name, tear_down)
 
 int
@@ -405,5 +502,9 @@ main(int argc, char **argv)
     ADD(a_host_in_service_is_not_retried);
     ADD(a_host_on_maintenance_is_not_retried);
     ADD(a_change_can_start_the_recovery_again);
+    ADD(a_python_api_s_maintenance_is_a_wish);
+    ADD(cancel_and_retry_change_the_record);
+    ADD(an_old_notification_is_only_evidence);
+    ADD(a_death_outlasts_the_maintenance);
     return g_test_run();
 }

@@ -118,6 +118,33 @@ test_what_is_old_goes(Fixture *self, G_GNUC_UNUSED const void *data)
 }
 
 static void
+test_awaited_receipts_stay(Fixture *self, G_GNUC_UNUSED const void *data)
+{
+    g_autoptr(MskSegment) segment = make_segment(self->store, "segment");
+    g_autoptr(MskHost) host = make_host(self->store, segment->uuid, "h1");
+
+    add_notification(self, "host", "failed", OLD);
+    add_notification(self, "instance", "failed", OLD);
+    add_notification(self, "earlier", "failed", OLD);
+    enter_state(self->store, NULL, host->uuid, MSK_HOST_EVACUATING);
+    ASSERT_DONE(
+        msk_store_down_note(self->store, NULL, host->uuid, INSTANCE, MSK_NOTICE_CRASHED, 1, error));
+    run_sql(self,
+            "UPDATE notifications SET source_host_uuid = (SELECT uuid FROM hosts);"
+            "UPDATE masakari_c_host_states SET notification_uuid = 'host', n_failed_attempts = 1;"
+            "UPDATE masakari_c_instance_records SET notification_uuid = 'instance';"
+            "INSERT INTO vmoves (uuid, notification_uuid, instance_uuid, instance_name, "
+            "deleted) VALUES ('v', 'host', 'i', 'x', 0)");
+    purge(self, 0, -1, (const int64_t[]){0, 0, 1, 0});
+    g_assert_cmpint(count(self, "notifications WHERE notification_uuid <> 'earlier'"), ==, 2);
+    g_assert_cmpint(count(self, "masakari_c_instance_records"), ==, 1);
+
+    enter_state(self->store, NULL, host->uuid, MSK_HOST_IN_SERVICE);
+    run_sql(self, "UPDATE masakari_c_host_states SET notification_uuid = 'host'");
+    purge(self, 0, -1, (const int64_t[]){0, 1, 1, 0});
+}
+
+static void
 add_many(const Fixture *self, unsigned n)
 {
     g_autoptr(GString) sql = g_string_new(
@@ -160,5 +187,7 @@ main(int argc, char **argv)
     g_test_init(&argc, &argv, NULL);
     g_test_add("/purge/what_is_old_goes", Fixture, NULL, set_up, test_what_is_old_goes, tear_down);
     g_test_add("/purge/rows_are_counted", Fixture, NULL, set_up, test_rows_are_counted, tear_down);
+    g_test_add("/purge/awaited_receipts_stay", Fixture, NULL, set_up, test_awaited_receipts_stay,
+               tear_down);
     return g_test_run();
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* The rows here are written as the engines of the first two releases wrote them. */
+/* The rows here are written as the engines of the earlier releases wrote them. */
 
 #include "store/records/event_rows.h"
 #include "store/records/kvm_hosts.h"
@@ -81,7 +81,8 @@ find_step(const char *suffix)
 static void
 world_init(World *self, int format)
 {
-    const MskMigration *end = find_step(format == 1 ? "-guests" : "-indexes");
+    static const char *const first_missing[] = {NULL, "-guests", "-indexes", "-records"};
+    const MskMigration *end = find_step(first_missing[format]);
 
     fixture_init_empty(&self->fixture);
     self->db = fixture_db(&self->fixture, MSK_DB_CREATE);
@@ -473,6 +474,149 @@ test_old_engines_have_to_stop(void)
     world_clear(&world);
 }
 
+/* ---- the states of 0.3.0 ----------------------------------------------------------------- */
+
+static const struct {
+    const char *state;
+    const char *status;  /* (nullable) of its notification */
+    const char *message; /* (nullable) */
+    bool on_maintenance;
+    MskHostState shown;
+    MskAbsence absence;
+} states[] = {
+    {"in_service", NULL, NULL, false, MSK_HOST_IN_SERVICE, MSK_ABSENCE_NONE},
+    {"maintenance", NULL, NULL, true, MSK_HOST_MAINTENANCE, MSK_ABSENCE_NONE},
+    {"suspect", "running", NULL, false, MSK_HOST_SUSPECT, MSK_ABSENCE_FAILED},
+    {"fencing", "error", NULL, false, MSK_HOST_FENCING, MSK_ABSENCE_FAILED},
+    {"fencing", NULL, NULL, false, MSK_HOST_FENCING, MSK_ABSENCE_UNCONFIRMED},
+    {"evacuating", "failed", "no room", true, MSK_HOST_EVACUATING, MSK_ABSENCE_FAILED},
+    {"evacuating", "failed", "Cancelled with masakari-manage.", true, MSK_HOST_EVACUATING,
+     MSK_ABSENCE_FAILED},
+    {"down", "finished", NULL, true, MSK_HOST_DOWN, MSK_ABSENCE_FAILED},
+    {"returning", "finished", NULL, true, MSK_HOST_RETURNING, MSK_ABSENCE_NONE},
+    {"degraded", "finished", NULL, true, MSK_HOST_DEGRADED, MSK_ABSENCE_NONE},
+    /* A Python API has changed on_maintenance. */
+    {"in_service", NULL, NULL, true, MSK_HOST_MAINTENANCE, MSK_ABSENCE_NONE},
+    {"maintenance", NULL, NULL, false, MSK_HOST_IN_SERVICE, MSK_ABSENCE_NONE},
+    {"fencing", "running", NULL, true, MSK_HOST_MAINTENANCE, MSK_ABSENCE_FAILED},
+    {"down", "finished", NULL, false, MSK_HOST_IN_SERVICE, MSK_ABSENCE_SILENT},
+};
+
+static void
+test_states_become_records(void)
+{
+    World world;
+
+    world_init(&world, 3);
+    for (size_t i = 0; i < G_N_ELEMENTS(states); i++) {
+        g_autofree char *name = g_strdup_printf("h%zu", i);
+
+        add_host(&world, name, states[i].on_maintenance, REPORTED);
+        if (states[i].status != NULL) {
+            add_notification(&world, name, name, "COMPUTE_HOST", HOST_STOPPED, states[i].status);
+            add_claim(&world, name, states[i].status, "", "");
+        }
+        if (states[i].message != NULL) {
+            run(&world, "UPDATE notifications SET message = '%s' WHERE notification_uuid = '%s'",
+                states[i].message, name);
+        }
+        run(&world,
+            "INSERT INTO masakari_c_host_states (host_uuid, state, since, state_if_alive, "
+            "notification_uuid, reported_at, evacuating_at, alive_at, off_at, proof_at, "
+            "release_state, wait_until) VALUES ('%s', '%s', 7, 'in_service', '%s', 5, 0, 0, 0, 0, "
+            "'required', 0)",
+            name, states[i].state, states[i].status != NULL ? name : "");
+    }
+    upgrade(&world, NOT_INTERRUPTED);
+    for (size_t i = 0; i < G_N_ELEMENTS(states); i++) {
+        g_autofree char *name = g_strdup_printf("h%zu", i);
+        g_autofree char *row = g_strdup_printf(
+            "masakari_c_host_states WHERE is_watched = 1 AND host_uuid = '%s'", name);
+        g_autoptr(MskHostRecord) record = NULL;
+        bool is_cancelled = states[i].message != NULL && states[i].message[0] == 'C';
+
+        g_test_message("row %zu", i);
+        ASSERT_DONE(msk_store_host_record(world.fixture.store, name, &record, error));
+        g_assert_cmpint(msk_host_record_shown_state(record), ==, states[i].shown);
+        g_assert_cmpint(record->host->on_maintenance, ==, states[i].on_maintenance);
+        g_assert_cmpint(record->evidence.absence, ==, states[i].absence);
+        g_assert_cmpint(record->wish.is_cancelled, ==, is_cancelled);
+        g_assert_cmpint(record->attempts.is_claimed, ==,
+                        g_strcmp0(states[i].status, "running") == 0);
+        g_assert_cmpint(count(&world, row), >=, !msk_host_record_is_at_rest(record));
+        if (states[i].absence != MSK_ABSENCE_NONE) {
+            g_assert_cmpint(record->evidence.missing_since.us, ==, 5);
+            g_assert_cmpint(record->evidence.fresh_until.us, ==, 0);
+            g_assert_cmpint(record->evidence.is_in_storm, ==,
+                            states[i].shown != MSK_HOST_IN_SERVICE);
+        }
+    }
+    world_clear(&world);
+}
+
+static void
+test_down_instances_become_records(void)
+{
+    static const struct {
+        const char *state;
+        const char *status; /* (nullable) of its notification */
+        bool is_retried;
+        MskDownState to;
+    } rows[] = {
+        {"host_stopping", NULL, false, MSK_DOWN_HOST_STOPPING},
+        {"storage_failed", NULL, false, MSK_DOWN_STORAGE_FAILED},
+        {"waiting", NULL, false, MSK_DOWN_WAITING},
+        {"recovering", "running", false, MSK_DOWN_RECOVERING},
+        {"recovering", "failed", true, MSK_DOWN_RECOVERING},
+        {"recovering", "failed", false, MSK_AT_REST},
+        {"recovering", "finished", false, MSK_AT_REST},
+    };
+    World world;
+    g_autoptr(GError) refusal = NULL;
+
+    world_init(&world, 3);
+    add_host(&world, "h", false, REPORTED);
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_autofree char *uuid = g_strdup_printf("%zu", i);
+
+        if (rows[i].status != NULL) {
+            add_notification(&world, uuid, "h", "VM", "{}", rows[i].status);
+            add_claim(&world, uuid, rows[i].status, "", "");
+            run(&world,
+                "UPDATE masakari_c_claims SET phase = 'start', own_stop = 'requested', retry_at = "
+                "NULLIF(%d, 0) WHERE notification_uuid = '%s'",
+                rows[i].is_retried, uuid);
+        }
+        run(&world,
+            "INSERT INTO masakari_c_down_instances VALUES ('h', '%s', '%s', 'start_after_boot', 7, "
+            "5, '%s', 'why')",
+            uuid, rows[i].state, rows[i].status != NULL ? uuid : "");
+    }
+    run(&world, "INSERT INTO masakari_c_engines (uuid, host, started_at, lease_until, "
+                "engine_format) VALUES ('old', 'ctl1', 1, 4000000000000000, 3)");
+    g_assert_false(sync_all(&world, &refusal));
+    g_assert_error(refusal, MSK_STORE_OLD_ENGINE, MSK_ERROR_CONFLICT);
+    run(&world, "UPDATE masakari_c_engines SET lease_until = 2");
+    upgrade(&world, NOT_INTERRUPTED);
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_autofree char *uuid = g_strdup_printf("%zu", i);
+        g_autoptr(MskInstanceRecord) record = NULL;
+
+        g_test_message("row %zu", i);
+        ASSERT_DONE(msk_store_instance_record(world.fixture.store, "h", uuid, &record, error));
+        g_assert_cmpint(record->state, ==, rows[i].to);
+        g_assert_cmpint(msk_down_was_lost_with_host(record), ==, rows[i].to != MSK_AT_REST);
+        g_assert_cmpint(record->failed_at.wall_us, ==, rows[i].to != MSK_AT_REST ? 5 : 0);
+        g_assert_cmpuint(record->attempts.n_failed, ==, rows[i].is_retried);
+        if (rows[i].to == MSK_DOWN_RECOVERING) {
+            g_assert_cmpstr(record->notification_uuid, ==, uuid);
+            g_assert_cmpint(record->restart.phase, ==, STARTING.phase);
+            g_assert_cmpint(record->restart.own_stop, ==, STARTING.own_stop);
+        }
+    }
+    world_clear(&world);
+}
+
 /* ---- plain KVM hosts --------------------------------------------------------------------- */
 
 static void
@@ -565,5 +709,7 @@ main(int argc, char **argv)
                          &(Variant){2, AFTER_CONVERSION}, test_everything_is_converted);
     g_test_add_func("/upgrade/old_engines_have_to_stop", test_old_engines_have_to_stop);
     g_test_add_func("/upgrade/guests_become_placements", test_guests_become_placements);
+    g_test_add_func("/upgrade/states_become_records", test_states_become_records);
+    g_test_add_func("/upgrade/down_instances_become_records", test_down_instances_become_records);
     return g_test_run();
 }

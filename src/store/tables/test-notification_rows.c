@@ -555,15 +555,15 @@ test_maintenance_of_an_operator_counts(void)
         MskHostState state;
         bool was_cleared;
         MskStoreResult wanted;
-        int64_t next_try_us;
+        bool is_tried_again;
     } rows[] = {
-        {MSK_HOST_EVACUATING, true, MSK_STORE_ON_MAINTENANCE, 0},
-        {MSK_HOST_FENCING, false, MSK_STORE_ON_MAINTENANCE, 0},
-        {MSK_HOST_DOWN, false, MSK_STORE_ON_MAINTENANCE, 0},
-        {MSK_HOST_DEGRADED, false, MSK_STORE_ON_MAINTENANCE, 0},
-        {MSK_HOST_EVACUATING, false, MSK_STORE_ON_MAINTENANCE, 0},
+        {MSK_HOST_EVACUATING, true, MSK_STORE_ON_MAINTENANCE, false},
+        {MSK_HOST_FENCING, false, MSK_STORE_ON_MAINTENANCE, false},
+        {MSK_HOST_DOWN, false, MSK_STORE_ON_MAINTENANCE, false},
+        {MSK_HOST_DEGRADED, false, MSK_STORE_ON_MAINTENANCE, false},
+        {MSK_HOST_EVACUATING, false, MSK_STORE_ON_MAINTENANCE, false},
         /* A form that sends all fields again does not end an evacuation that is tried again. */
-        {MSK_HOST_EVACUATING, false, MSK_STORE_DONE, 1},
+        {MSK_HOST_EVACUATING, false, MSK_STORE_DONE, true},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
@@ -581,6 +581,12 @@ test_maintenance_of_an_operator_counts(void)
         enter_state(fixture.store, &ref, host->uuid, rows[i].state);
         ASSERT_DONE(msk_store_claim_finish(fixture.store, &ref, MSK_NOTIFICATION_FAILED, NULL, NULL,
                                            NULL, error));
+        if (!rows[i].is_tried_again) {
+            g_autoptr(MskDb) db = fixture_db(&fixture, MSK_DB_USE);
+
+            g_assert_true(msk_db_run(db, "UPDATE masakari_c_host_states SET next_attempt_at = ?",
+                                     MSK_DB_ARGS(MSK_DB_I(MSK_NEVER_AGAIN.us)), NULL, NULL));
+        }
         if (rows[i].was_cleared) {
             set_maintenance(fixture.store, host->uuid, false);
         }
