@@ -205,7 +205,8 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
         msk_host_state_is_undecided(state) && !msk_host_state_is_undecided(record->state);
 
     if (is_new_failure) {
-        record->state_if_alive = record->state;
+        record->state_if_alive =
+            record->state == MSK_HOST_DOWN ? MSK_HOST_RETURNING : record->state;
         record->evidence.is_in_storm = false;
         record->evidence.off_at = (MskRecordTime){0};
     }
