@@ -110,7 +110,8 @@ def test_an_evacuation_is_lost_while_its_source_boots(chain):
             with chain.hosts[target].frozen("nova-compute"):
                 instance.wait_event("started", cut)
                 instance.kill_qemu(target)
-                wait_until(lambda: chain.cluster[target].virsh("domstate", instance.id) != "running",
+                node = chain.cluster[target]
+                wait_until(lambda: node.virsh("domstate", instance.id) != "running",
                            LIMIT_S, "libvirt to notice the crash", 0.1)
             chain.boot_host("cmp3")
             instance.wait_migration("completed")
