@@ -77,7 +77,10 @@
 /* A host of which Nova lists no service is given up sooner than hold_timeout: its name may be
  * wrong. */
 #define MSK_NO_SERVICE_US MSK_SECONDS(30)
-/* The fence devices of a silent host are asked this often whether it is off. */
+/* A silent host is left to its cluster for this long. The cluster may be power-cycling it, and its
+ * monitor waits 30 s for that before it reports the host. */
+#define MSK_REPORT_DUE_US MSK_SECONDS(45)
+/* After that its fence devices are asked this often whether it is off. */
 #define MSK_POWER_POLL_US MSK_SECONDS(30)
 /* A returning host that is missing again waits this long for the list of its instances. */
 #define MSK_EMPTY_POLL_US MSK_SECONDS(2)

@@ -300,7 +300,8 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     const MskDownCount *down = g_hash_table_lookup(overview->down, record->host->uuid);
     int64_t interval_us = interval_of(record, &settings, action);
 
-    if (action == MSK_HOST_QUERY_POWER) {
+    if (action == MSK_HOST_QUERY_POWER &&
+        msk_age_us(record->evidence.missing_since, overview->now) >= MSK_REPORT_DUE_US) {
         start_power_query(jobs, record);
     }
     if (action != MSK_HOST_REST && !record->attempts.is_claimed &&
