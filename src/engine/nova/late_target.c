@@ -24,8 +24,7 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
     bool runs = false;
 
     if (server == NULL || server->vm_state != MSK_VM_ERROR ||
-        !msk_server_is_being_rebuilt(server) || g_strcmp0(server->host_status, "DOWN") == 0 ||
-        g_strcmp0(server->host, failed->source_host) == 0) {
+        !msk_server_is_being_rebuilt(server) || g_strcmp0(server->host_status, "DOWN") == 0) {
         return server != NULL;
     }
     if (!msk_compute_is_running(compute, NULL, uuid, &runs, error)) {

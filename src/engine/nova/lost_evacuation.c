@@ -280,9 +280,8 @@ msk_evacuation_judge(MskRecovery *recovery, const GPtrArray *migrations, const c
     return verdict;
 }
 
-bool
-msk_evacuation_may_run_on_target(MskRecovery *recovery, const MskServer *server,
-                                 const GPtrArray *actions)
+MskOpenEvacuation
+msk_evacuation_find_open(MskRecovery *recovery, const MskServer *server, const GPtrArray *actions)
 {
     MskComputeCall call = msk_recovery_read(recovery);
     g_autoptr(GError) error = NULL;
@@ -291,13 +290,13 @@ msk_evacuation_may_run_on_target(MskRecovery *recovery, const MskServer *server,
 
     if (migrations == NULL) {
         msk_recovery_failed(recovery, error);
-        return error->code == MSK_ERROR_UNAVAILABLE;
+        return error->code == MSK_ERROR_UNAVAILABLE ? MSK_OPEN_UNDER_WAY : MSK_OPEN_LOST;
     }
     (void) msk_reopen_evacuations(migrations, actions, server->uuid); /* they are judged next */
     g_auto(MskOpenVerdict) verdict =
         msk_evacuation_judge(recovery, migrations, server->uuid, INT64_MAX);
 
-    return verdict.open == MSK_OPEN_UNDER_WAY || verdict.open == MSK_OPEN_STALLED;
+    return verdict.open;
 }
 
 char *

@@ -55,10 +55,10 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskOpenVerdict, msk_open_verdict_clear)
 MskOpenVerdict msk_evacuation_judge(MskRecovery *recovery, const GPtrArray *migrations,
                                     const char *uuid, int64_t last_old_id);
 
-/** msk_evacuation_may_run_on_target: whether an evacuation that Nova has not ended may have started
- *  @server elsewhere, or still can. Nova would start it on its old host all the same. */
-bool msk_evacuation_may_run_on_target(MskRecovery *recovery, const MskServer *server,
-                                      const GPtrArray *actions);
+/** msk_evacuation_find_open: the same for the evacuations of @server from the host on which Nova
+ *  shows it. Nova would start it there, even while it may be running on their target. */
+MskOpenEvacuation msk_evacuation_find_open(MskRecovery *recovery, const MskServer *server,
+                                           const GPtrArray *actions);
 
 /** msk_evacuation_find_dead_end: Returns: (transfer full) (nullable) a host that was reported as
  *  failed, and that the scheduler can still choose. An evacuation to it would be lost. */

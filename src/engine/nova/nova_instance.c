@@ -197,6 +197,23 @@ is_stuck_without_qemu(const MskRecovery *recovery, const MskServer *server,
            (g_str_equal(task, "resize_finish") && began_before_crash);
 }
 
+/* @server: has no task, or an old one. */
+static bool
+is_busy(MskRecovery *recovery, const MskServer *server, const GPtrArray *actions)
+{
+    bool has_task = server->task_state != NULL;
+
+    if (server->vm_state != MSK_VM_ERROR || server->host == NULL ||
+        !msk_is_last_operation_evacuation(actions)) {
+        return has_task && !is_stuck_without_qemu(recovery, server, actions);
+    }
+    MskOpenEvacuation open = msk_evacuation_find_open(recovery, server, actions);
+
+    /* A task without an evacuation is what a late target leaves, see late_target.h. The recovery of
+     * the host repeats a lost evacuation for as long as its task is there. */
+    return open != MSK_OPEN_NONE && (has_task || open != MSK_OPEN_LOST);
+}
+
 static MskObserved
 observe_stuck_task(MskRecovery *recovery, const MskServer *server, MskObservation *details)
 {
@@ -265,12 +282,7 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     if (server == NULL) {
         return MSK_OBSERVED_MISSING;
     }
-    if (server->task_state != NULL && !is_stuck_without_qemu(recovery, server, actions)) {
-        return MSK_OBSERVED_BUSY;
-    }
-    if (server->vm_state == MSK_VM_ERROR && server->host != NULL &&
-        msk_is_last_operation_evacuation(actions) &&
-        msk_evacuation_may_run_on_target(recovery, server, actions)) {
+    if (is_busy(recovery, server, actions)) {
         return MSK_OBSERVED_BUSY;
     }
     if (wish == MSK_WISH_STOPPED && !recovery->context->settings->restart_stopped_instances) {
