@@ -16,7 +16,7 @@ from kit.services import Services
 STORE_TESTS = ["db", "list_query", "segment_rows", "host_rows", "notification_rows", "engine_rows",
                "claim_rows", "progress_rows", "queue_rows", "vmove_rows", "reserved_hosts",
                "placements", "purge", "store", "store_lost_answer", "event", "host_states",
-               "pauses", "upgrade", "evidence", "record_clock"]
+               "instance_records", "pauses", "upgrade", "evidence", "record_clock"]
 # MySQL has no clusters of Galera, whose nodes a connection could wait for.
 NOT_OF_MYSQL = "/store/a_connection_waits_for_other_nodes_where_that_is_wanted"
 # Each beside the others.
