@@ -18,6 +18,7 @@ from typing import Any, Callable, Iterator
 from kit.host import BUILD, wait_until
 from kit.mariadb import MariaDb
 from kit.recovery_site import Site
+from kit.released import THIRD
 from kit.services import Services, program
 
 DEAD = "cmp1"
@@ -66,7 +67,8 @@ class Upgrade(Site):
         self.release, self.server = release, server
         self.api: Any = None
         # The constraint that keeps an old engine from registering, as the database names it.
-        self.refusal = "upgrade_masakari_engine" if server is None else "engine_format"
+        column = "record_format" if release.parent.name == THIRD[:7] else "engine_format"
+        self.refusal = "upgrade_masakari_engine" if server is None else column
         # An engine that takes over watches a host that was forced down for as long.
         self.services.options["host_failure"]["heartbeat_age"] = 3
         if server is not None:

@@ -174,14 +174,15 @@ def check_every_state(site: Upgrade) -> None:
         retried = _leave_waits(site, guests)
         before = convert(services, engine, site.release, site.server)
         nova.heal()
+        nova.hosts["retried"].libvirtd_up = True
         del services.options["DEFAULT"]["wait_period_after_power_off"]
         del services.options["DEFAULT"]["wait_period_after_power_on"]
         n_orders = len(nova.orders)
 
         site.engine()
         runs_on("recovering", "recovering")
-        wait_until(lambda: ("os-stop", guests["retried"]) in nova.orders[n_orders:], 120,
-                   "the next try that the old engine had planned")
+        runs_on("retried", "retried")
+        site.end(retried, ("finished",))
         time.sleep(QUIET_S)
         before["recovering"] = ("in_service", {})
         check_kept(before, shown(services))
@@ -192,7 +193,6 @@ def check_every_state(site: Upgrade) -> None:
         services.manage("recovery", "resume", "--segment", "paused")
         agents.order("refuse", False)
         nova.hosts["big"].memory = 16384
-        nova.hosts["retried"].libvirtd_up = True
         tell(site, "storage_failed", guests["storage_failed"], "STORAGE_RESTORED")
         for name in ("waiting", "degraded", "down"):
             nova.start_host(name)
@@ -201,10 +201,8 @@ def check_every_state(site: Upgrade) -> None:
         nova.crash(guests["in_service"])
         site.report("in_service", guests["in_service"])
 
-        for report in (reports["evacuating"], retried):
-            hurry(services, report)
+        hurry(services, reports["evacuating"])
         runs_on("too big", "big")
-        runs_on("retried", "retried")
         for name in ("in_service", "storage_failed", "waiting", "degraded", "maintenance"):
             runs_on(name, name)
         for name in ("suspect", "fencing", "evacuating", "host_stopping"):
