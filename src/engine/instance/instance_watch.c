@@ -131,6 +131,23 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
                : listed;
 }
 
+/* An answer between two notifications of one boot must not let the first instance overtake a second
+ * one of higher priority. So all of them wait for an answer after the last. */
+static MskRecordTime
+last_boot_report(const Watch *self)
+{
+    MskRecordTime last = {0};
+
+    for (unsigned i = 0; i < self->records->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(self->records, i);
+
+        if (record->state == MSK_DOWN_WAITING && record->need >= MSK_NEED_START_AFTER_BOOT) {
+            last = msk_later_of(last, record->reported_at);
+        }
+    }
+    return last;
+}
+
 static MskHostAnswer
 ask_host(Watch *self, const MskInstanceRecord *record)
 {
@@ -144,7 +161,7 @@ ask_host(Watch *self, const MskInstanceRecord *record)
         self->has_life = true;
     }
     return self->life.alive_after_us != 0 &&
-                   !msk_is_later(record->reported_at,
+                   !msk_is_later(last_boot_report(self),
                                  record_time_of(self, self->life.alive_after_us))
                ? MSK_HOST_ANSWERS
                : MSK_HOST_SILENT;
