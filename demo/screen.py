@@ -13,7 +13,7 @@ import textwrap
 import threading
 import time
 
-AXIS_MS = (1, 10, 100, 1000, 10000, 100000)
+AXIS_MS = (1, 10, 100, 1000, 10000)
 DECADE = 10  # columns for each factor of ten
 STYLES = {"bold": "1", "dim": "2", "red": "31", "green": "32", "cyan": "36"}
 
