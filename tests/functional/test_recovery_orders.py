@@ -39,9 +39,8 @@ def test_a_recovery_at_work_is_cancelled():
         with pytest.raises(KitError, match="(?s)status 1:.*is already being processed"):
             site.services.manage("recovery", "retry", report)
         site.services.manage("recovery", "cancel", report)
-        log = site.engines[0].log
-        wait_until(lambda: "its recovery stops" in log.read_text("utf-8"), 60,
-                   "the end of the recovery")
+        # The line depends on whether the engine's poll or the next permit sees it first.
+        site.engines[0].wait_log(f"Notification {report} was ", "cancelled", "stops")
         ordered = nova.calls["evacuate"]
         shown = site.show(report)
         assert (shown["status"], shown["message"]) == ("failed", CANCELLED)
