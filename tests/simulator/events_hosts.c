@@ -82,7 +82,8 @@ lose_knowledge(const SimHost *host)
                              server->wish == SIM_WISH_ON && server->lost_with == NULL &&
                              server->reported_life != server->life;
 
-        if (is_unreported && !cloud.is_libvirt) {
+        if (is_unreported && !cloud.is_libvirt && server->is_off) {
+            server->wish = SIM_WISH_OTHER;
             server->is_given_up = true;
         }
         if (server->host == host && server->powered_itself_off &&

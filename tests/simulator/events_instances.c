@@ -174,10 +174,12 @@ is_reachable(const SimHost *host)
     return !host->off && !host->libvirtd_down;
 }
 
+/* While its host shuts down, a stop looks like the host's. */
 static void
 stop_guest(SimServer *server)
 {
-    if (is_reachable(server->host) && server->copies != 0 && server->migrating_to == NULL) {
+    if (is_reachable(server->host) && server->copies != 0 && server->migrating_to == NULL &&
+        server->lost_with == NULL) {
         server->unseen_us = sim_now_us();
         sim_guest_stop(server);
         if (cloud.has_monitors) {

@@ -21,15 +21,7 @@ test('scenarios', executable('test-scenarios', 'test-scenarios.c',
 histories = executable('test-histories', 'test-histories.c', 'events.c', 'events_hosts.c',
   'events_instances.c', 'events_operator.c', 'events_services.c', 'properties_settled.c',
   'simulated_cluster.c', link_with: simulation, link_args: wrapped, dependencies: engine_dep)
-# The engine does not pass these kinds yet.
-left_out = [
-  'engine-on-host', 'python-api', 'host-dies-again', 'storm-needs-release', 'retry', 'cancel',
-  'purge', 'pause', 'disarm', 'dry-run', 'disable-segment', 'maintenance', 'python-maintenance',
-  'disable-service', 'force-down', 'rename', 'remove', 'clock-step', 'evacuate-by-hand',
-  'late-reports', 'false-alarm', 'storm']
-kinds = '--kinds=all,-' + ',-'.join(left_out)
-test('histories', histories,
-  args: [kinds + ',-migrate,-operation,-failed-launch,-power-cut', '--histories=30'],
+test('histories', histories, args: ['--histories=120'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
-test('libvirt-histories', histories, args: [kinds, '--libvirt', '--histories=40'],
+test('libvirt-histories', histories, args: ['--libvirt', '--histories=80'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

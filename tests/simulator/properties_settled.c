@@ -71,9 +71,9 @@ find_forgotten_server(void)
 }
 
 /*
- * 6. What `hosts` and `instances` show agrees with the truth. A dead host is shown as failed, and
- *    as down only if nothing that should run is left there. A living host is in service, unless the
- *    operator keeps it out. No server that runs is shown as down.
+ * 6. What `hosts` and `instances` show agrees with the truth. A dead host is shown as missing,
+ *    and as failed but not down while something that should run is left there. A living host is in
+ * service, unless the operator keeps it out. No server that runs is shown as down.
  */
 static bool
 has_server_to_start(const SimHost *host)
@@ -89,8 +89,10 @@ has_server_to_start(const SimHost *host)
 }
 
 static bool
-is_true_of(const SimHost *host, MskHostState state)
+is_true_of(const SimHost *host, const MskHostRecord *record)
 {
+    MskHostState state = msk_host_record_shown_state(record);
+
     if (!host->off) {
         return state == MSK_HOST_IN_SERVICE ||
                (!msk_host_state_is_failed(state) && state != MSK_HOST_MAINTENANCE &&
@@ -99,7 +101,7 @@ is_true_of(const SimHost *host, MskHostState state)
     if (has_server_to_start(host)) {
         return msk_host_state_is_failed(state) && state != MSK_HOST_DOWN;
     }
-    return msk_host_state_is_failed(state) || host->was_cancelled;
+    return record->evidence.absence != MSK_ABSENCE_NONE || host->was_cancelled;
 }
 
 static char *
@@ -109,7 +111,7 @@ find_false_host(const GPtrArray *records)
         const MskHostRecord *record = g_ptr_array_index(records, i);
         const SimHost *host = sim_find_host(record->host->name);
 
-        if (!is_true_of(host, msk_host_record_shown_state(record))) {
+        if (!is_true_of(host, record)) {
             return g_strdup_printf("%s is %s%s, and is shown as %s: %s", host->name,
                                    host->off ? "off" : "on",
                                    has_server_to_start(host) ? " with a server that is down" : "",

@@ -438,7 +438,7 @@ claim(SimServer *server, SimHost *target)
 {
     for (unsigned i = 0; server->policy == MSK_GROUP_ANTI_AFFINITY && i < cloud.n_servers; i++) {
         if (&cloud.servers[i] != server && cloud.servers[i].policy == server->policy &&
-            cloud.servers[i].claimed == target) {
+            cloud.servers[i].claimed == target && !cloud.servers[i].is_evacuation_lost) {
             sim_fail("%s and %s have to be apart, and both go to %s", server->uuid,
                      cloud.servers[i].uuid, target->name);
         }
@@ -483,6 +483,16 @@ fail_evacuation(const Job *job)
     }
 }
 
+/* In the first seconds after a boot, neither its heartbeats nor a monitor say otherwise. */
+static bool
+looks_dead(const SimHost *host)
+{
+    bool is_reported =
+        host->reported_back_us != 0 && sim_now_us() - host->reported_back_us > SIM_RACE_US;
+
+    return host->off || (cloud.is_history && host->n_beats_to_boot > 0 && !is_reported);
+}
+
 /* The request waits in RabbitMQ for as long as the target is dead. Returns: whether it goes on. */
 static bool
 wait_for_target(const Job *job, const SimHost *target)
@@ -490,7 +500,8 @@ wait_for_target(const Job *job, const SimHost *target)
     SimServer *server = job->server;
 
     while (!can_work(target) || target->n_beats_to_boot > 0) {
-        server->is_evacuation_lost = is_replaced(job) ? server->is_evacuation_lost : target->off;
+        server->is_evacuation_lost =
+            is_replaced(job) ? server->is_evacuation_lost : looks_dead(target);
         sim_sleep(SECOND);
     }
     if (is_replaced(job) && server->vm_state != MSK_VM_DELETED) {
@@ -1692,7 +1703,7 @@ migrate_later(void *data)
 void
 sim_migrate(SimServer *server, SimHost *target)
 {
-    /* See "What it leaves out" in README.md for the I/O errors. */
+    /* See "What no engine can know" in README.md for the I/O errors. */
     if (!may_change(server) || !sim_runs_where_shown(server) || server->host == target ||
         !has_room(target) || !can_work(target) || server->paused_by_storage ||
         server->had_io_errors) {
@@ -1719,6 +1730,7 @@ sim_power_off(SimHost *host)
     sim_monitor_host_goes_down(host);
     host->off = true;
     host->n_deaths++;
+    host->died_us = sim_now_us();
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         if ((cloud.servers[i].copies & bit(host)) != 0) {
             cloud.servers[i].copies &= ~bit(host);

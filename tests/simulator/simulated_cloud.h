@@ -40,6 +40,7 @@ typedef struct SimHost {
     int64_t clock_us;  /* how far the clock of its monitors is ahead of the API's */
     bool off;          /* without power */
     unsigned n_deaths;
+    int64_t died_us;   /* the last time, on sim_now_us() */
     bool compute_dead; /* only its nova-compute does not run */
     bool libvirtd_down;
     bool full;                /* takes no servers */

@@ -168,7 +168,7 @@ msk_host_query_power(const MskRecoveryContext *context, const MskHost *host)
 
     if (error != NULL || (plan != NULL && msk_fence_query_power(&request, &proof, &said) ==
                                               MSK_FENCE_POWER_UNKNOWN)) {
-        log_warning("Host %s is silent, and its fence devices do not say whether it is off: %s",
+        log_warning("Host %s is missing, and its fence devices do not say whether it is off: %s",
                     host->name, error != NULL ? error->message : said);
     }
     return proof;

@@ -188,7 +188,7 @@ check_empty(const Watch *self)
                  (MskWallTime){0});
 }
 
-/* ---- a host that is silent, and that no monitor reports ---------------------------------- */
+/* ---- a host that is missing, and is not to be fenced ------------------------------------- */
 
 typedef struct {
     MskProof proof;
@@ -200,8 +200,7 @@ store_power(MskRecordChange *change, void *data)
 {
     Power *power = data;
 
-    if (change->host->evidence.absence != MSK_ABSENCE_SILENT ||
-        msk_liveness_loss(change->host).us != power->loss.us) {
+    if (msk_host_is_alive(change->host) || msk_liveness_loss(change->host).us != power->loss.us) {
         return false;
     }
     power->proof.when_us = change->now.us;

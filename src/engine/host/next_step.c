@@ -85,11 +85,8 @@ step_degraded(const MskHostFacts *facts)
 static MskHostStep
 step_undecided(const MskHostFacts *facts)
 {
-    if (facts->record->evidence.absence == MSK_ABSENCE_SILENT) {
-        return step(MSK_HOST_QUERY_POWER);
-    }
     if (facts->record->evidence.absence != MSK_ABSENCE_FAILED) {
-        return step(MSK_HOST_WATCH);
+        return step(MSK_HOST_QUERY_POWER);
     }
     return attempt_when_due(facts, MSK_HOST_RECOVER);
 }

@@ -295,7 +295,10 @@ msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, G
 static bool
 can_return(const MskHostRecord *status, GError **error)
 {
-    if (msk_host_record_is_at_rest(status) && !status->wish.maintenance) {
+    MskHostRecord rejoined = *status;
+
+    rejoined.evidence.standing_report = MSK_ABSENCE_NONE; /* only its cluster can end that */
+    if (msk_host_record_is_at_rest(&rejoined) && !status->wish.maintenance) {
         return refuse(status, error, "is already in service; nothing was changed");
     }
     return !status->attempts.is_claimed ||

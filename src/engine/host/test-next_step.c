@@ -264,7 +264,7 @@ test_the_next_step_of_every_state(void)
         {'I', FAILED | DISABLED, 'I', MSK_HOST_HOLD},
         {'I', FAILED | DRY_RUN, 'S', MSK_HOST_RECOVER},
         {'I', FAILED | DRY_RUN | NO_ATTEMPT, 'I', MSK_HOST_HOLD}, /* it has told its plan */
-        {'I', UNCONFIRMED, 'F', MSK_HOST_WATCH},
+        {'I', UNCONFIRMED, 'F', MSK_HOST_QUERY_POWER},
         {'I', SILENT, 'F', MSK_HOST_QUERY_POWER},
         {'I', SILENT | NO_ATTEMPT, 'I', MSK_HOST_WATCH}, /* taken back before it has booted */
         {'I', OPEN_MOVES, 'I', MSK_HOST_RECOVER},

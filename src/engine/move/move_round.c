@@ -442,17 +442,20 @@ consult_planner(MskEvacuation *self)
 
 /* ---- the moves --------------------------------------------------------------------------- */
 
+static bool
+was_stopped(const MskMoveRow *row)
+{
+    return row->wanted == MSK_WANTED_STOPPED || row->wanted == MSK_WANTED_LEFT_OFF;
+}
+
 /* Even if its host lives, an instance that is on its way is followed, and one that was stopped is
  * taken out of the error in which a failed move has left it. */
 static bool
 is_unfinished(const MskMove *move)
 {
-    MskWanted wanted = move->row->wanted;
-
     return move->instance != NULL &&
            (move->instance->is_leaving ||
-            (move->instance->error != MSK_NOT_IN_ERROR &&
-             (wanted == MSK_WANTED_STOPPED || wanted == MSK_WANTED_LEFT_OFF)));
+            (move->instance->error != MSK_NOT_IN_ERROR && was_stopped(move->row)));
 }
 
 static void
@@ -476,7 +479,9 @@ run_move(MskEvacuation *self, MskMove *move)
     }
     move->is_settled = true; /* unless the backend knows better */
     move->outcome = backend_of(self)->move(self, move);
-    move->is_settled = move->is_settled && move->outcome != MSK_STOPPED;
+    /* No record remembers a stopped instance that is left in error, so its move stays open. */
+    move->is_settled = move->is_settled && move->outcome != MSK_STOPPED &&
+                       (move->outcome != MSK_RETRY_LATER || !was_stopped(row));
     if (msk_move_has_ended(row) && !move->is_held) {
         msk_plan_cache_note_move(self->recovery->context->plans, row->instance_uuid,
                                  row->status == MSK_MOVE_FAILED);

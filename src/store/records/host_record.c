@@ -90,6 +90,7 @@ take_back(MskHostRecord *self)
         MskRecordTime missing_since = evidence->missing_since;
 
         msk_host_record_forget_failure(self);
+        evidence->standing_report = MSK_ABSENCE_NONE;
         evidence->absence = MSK_ABSENCE_SILENT;
         evidence->missing_since = missing_since;
         self->attempts.next = MSK_NEVER_AGAIN;
@@ -128,7 +129,9 @@ msk_host_record_forget_failure(MskHostRecord *self)
 {
     msk_host_record_forget_proof(self);
     self->evidence = (MskHostEvidence){.alive_at = self->evidence.alive_at,
-                                       .alive_source = self->evidence.alive_source};
+                                       .alive_source = self->evidence.alive_source,
+                                       .standing_report = self->evidence.standing_report,
+                                       .reported_at = self->evidence.reported_at};
 }
 
 void

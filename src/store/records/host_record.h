@@ -120,7 +120,8 @@ void msk_host_record_enter(MskHostRecord *self, MskHostState state, const char *
  *  says that the host is repaired, which ends no recovery that has instances to move. */
 void msk_host_record_set_maintenance(MskHostRecord *self, bool on_maintenance, MskRecordTime now);
 
-/** msk_host_record_forget_failure: all evidence of a failure; the host is known to be well. */
+/** msk_host_record_forget_failure: the host is known to be well. The report of its cluster stands,
+ *  because until the host has joined again no monitor would report its next failure. */
 void msk_host_record_forget_failure(MskHostRecord *self);
 void msk_host_record_forget_proof(MskHostRecord *self);
 
