@@ -340,8 +340,8 @@ msk_loss_text(MskLoss self)
     return texts[self];
 }
 
-/* Returns: the id of the last evacuation of the server to @host that has failed; 0 for none, and
- * INT64_MAX if one has not ended, as that host may have its domain. */
+/* Returns: the id of the last evacuation of the server to @host that has failed or was lost, or 0.
+ * The target of a lost one may have no domain after all, so it gets its turn again too. */
 static int64_t
 last_failure(const GPtrArray *migrations, const char *uuid, const char *host)
 {
@@ -352,7 +352,7 @@ last_failure(const GPtrArray *migrations, const char *uuid, const char *host)
 
         if (one->state != MSK_MIGRATION_DONE && g_str_equal(one->instance_uuid, uuid) &&
             g_strcmp0(one->dest_host, host) == 0) {
-            last_id = MAX(last_id, one->state == MSK_MIGRATION_FAILED ? one->id : INT64_MAX);
+            last_id = MAX(last_id, one->id);
         }
     }
     return last_id;
