@@ -247,6 +247,52 @@ def test_a_storm_during_a_pause_needs_its_release():
         assert [machines[name].runs() for name in RACK] == [True, False, True]
 
 
+def test_a_storm_in_a_disabled_segment_is_held_as_a_whole():
+    hosts = [f"cmp{i}" for i in range(1, 21)]
+    with ModelNova(hosts) as nova, Site(nova) as site:
+        site.services.options["host_failure"] = {"storm_needs_release": "true"}
+        path = f"/segments/{site.segment_of('auto', *hosts)}"
+        site.rest.put(path, {"segment": {"enabled": False}})
+        site.engine()
+        for name in hosts[:15]:
+            nova.kill_host(name, ago_s=90)
+            with contextlib.suppress(KitError):
+                site.report(name)
+        wait_until(lambda: host_of(site, hosts[14])["missing_since"], 60, "all to be missing", 0.3)
+        site.rest.put(path, {"segment": {"enabled": True}})
+        for name in hosts[:15]:
+            wait_for(site, name, "suspect", "storm")
+
+
+def test_a_late_notification_from_the_host_itself_is_a_sign_of_life():
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        nova.kill_host("cmp1", ago_s=90)
+        done(site.services, "recovery pause")
+        site.engine()
+        report = site.post("COMPUTE_HOST", "cmp1", HOST_GONE, age_s=80)
+        wait_for(site, "cmp1", "suspect", "paused")
+        site.post("PROCESS", "cmp1", {"event": "STOPPED", "process_name": "nova-compute"}, age_s=85)
+        assert "is alive" in site.end(report)["message"]
+        done(site.services, "recovery resume")
+        time.sleep(SOME_TURNS_S)
+        assert not nova.evacuations(guest)
+
+
+def test_maintenance_through_the_api_holds_the_next_attempt():
+    with ModelNova() as nova, Site(nova) as site:
+        hosts = f"/segments/{site.segment_of('auto', 'cmp1')}/hosts"
+        nova.boot("cmp1")
+        nova.kill_host("cmp1", ago_s=90)
+        site.engine()
+        fail_for_lack_of_room(nova, site)
+        path = f"{hosts}/{site.rest.get(hosts)['hosts'][0]['uuid']}"
+        site.rest.put(path, {"host": {"on_maintenance": True, "type": "COMPUTE"}})
+        assert host_of(site, "cmp1")["state"] == "evacuating"  # as a form sends it
+        site.rest.put(path, {"host": {"on_maintenance": True}})
+        assert host_of(site, "cmp1")["state"] == "maintenance"
+
+
 def test_maintenance_outlasts_a_cancelled_recovery():
     with living_host() as (site, nova):
         site.devices(cmp1=site.agents.device(nova.machine))

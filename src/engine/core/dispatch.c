@@ -74,7 +74,7 @@ expiry_time(const MskRecovery *self)
 static bool
 is_expired(const MskRecovery *self)
 {
-    return self->claim->attempt == 1 && !self->claim->taken_over &&
+    return self->claim->attempt == 1 && !self->claim->taken_over && !self->claim->is_for_record &&
            g_get_real_time() > expiry_time(self);
 }
 

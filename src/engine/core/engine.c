@@ -50,6 +50,7 @@ struct MskEngine {
     int64_t polled_us;      /* the last poll for all kinds of work */
     int64_t counted_us;     /* when hosts were counted for the metrics */
     int64_t expired_us;     /* the last check for expired notifications */
+    bool may_have_backlog;  /* of new notifications */
     bool may_have_strays;   /* a claim failed, but may have been committed */
     MskLeaseWatch *leases;  /* of the other engines */
     GPtrArray *dead_leases; /* (nullable) (element-type MskLease) */
@@ -497,8 +498,10 @@ expire(MskEngine *self)
     int64_t age_s = self->settings.expiry_age_us / G_USEC_PER_SEC;
     g_autoptr(GPtrArray) uuids = NULL;
 
-    if (self->expired_us != 0 &&
-        msk_now_us() - self->expired_us < self->settings.expiry_check_interval_us) {
+    /* However old a notification is that waits, the records need its evidence. */
+    if (self->may_have_backlog ||
+        (self->expired_us != 0 &&
+         msk_now_us() - self->expired_us < self->settings.expiry_check_interval_us)) {
         return true;
     }
     self->expired_us = msk_now_us();
@@ -537,6 +540,7 @@ find_work(MskEngine *self)
         return;
     }
     self->polled_us = msk_now_us();
+    self->may_have_backlog = has_claimed || free_slots(self) == 0;
     for (size_t i = 0; i < G_N_ELEMENTS(steps) && keep_lease(self) && steps[i](self); i++) {
     }
 }

@@ -60,10 +60,14 @@ add_sign(const Report *self)
 
     /* A monitor's last notification can be on its way while its host dies. */
     bool is_dated = !self->is_impossible && (self->is_late || source == MSK_SIGN_MONITOR);
+    MskRecordTime at =
+        is_dated ? self->generated_at : arrival_after(self, record->evidence.reported_at);
 
-    msk_liveness_add_sign(record, source,
-                          is_dated ? self->generated_at
-                                   : arrival_after(self, record->evidence.reported_at));
+    /* However old it is, the host itself has just delivered it. */
+    if (source != MSK_SIGN_CLUSTER && !self->is_old) {
+        at = msk_later_of(at, msk_time_add(self->arrived_at, -MSK_IN_FLIGHT_US));
+    }
+    msk_liveness_add_sign(record, source, at);
 }
 
 static void
@@ -79,13 +83,14 @@ add_failure(const Report *self, MskAbsence kind)
     msk_liveness_add_report(record, kind, at, &proof, self->claim != NULL);
 }
 
-/* A notification that asks for a recovery becomes the receipt of its next attempt. */
+/* A notification that asks for a recovery becomes the receipt of its next attempt. But moves that
+ * are open belong to the last receipt, which has to end them. */
 static void
 take_as_receipt(const Report *self)
 {
     MskHostRecord *record = self->change->host;
 
-    if (!record->attempts.is_claimed) {
+    if (!record->attempts.is_claimed && !record->has_open_moves) {
         g_free(record->notification_uuid);
         record->notification_uuid = g_strdup(self->notification->uuid);
         record->attempts = (MskAttempts){.is_claimed = true};

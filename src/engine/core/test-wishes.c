@@ -61,25 +61,23 @@ static const struct {
     unsigned flags;
     const char *rulings;
 } table[] = {
-    /* clang-format off */
-    {0,            "......."},
-    {RELEASED,     "......."},
-    {MAINTENANCE,  "FFFFFF."},
-    {DISABLED,     "FFFFFF."},
-    {CANCELLED,    "FFF...."},
-    {PAUSED,       "DDD...."},
-    {DISARMED,     "DDDDD.."},
-    {DRY_RUN,      "DDDD..."},
-    {ALIVE,        "RR....."},
-    {OWN_HOST,     "RR....."},
-    {DEAD,         "...FFF."},
-    {UNCONFIRMED,  "R..FFF."},
+    {0, "......."},
+    {RELEASED, "......."},
+    {MAINTENANCE, "FFFFFF."},
+    {DISABLED, "FFFFFF."},
+    {CANCELLED, "FFF...."},
+    {PAUSED, "DDD...."},
+    {DISARMED, "DDDDD.."},
+    {DRY_RUN, "DDDD..."},
+    {ALIVE, "RR....."},
+    {OWN_HOST, "RR....."},
+    {DEAD, "...FFF."},
+    {UNCONFIRMED, "R..FFF."},
     {BEFORE_GATES, ".R.FFF."},
-    {NO_STORAGE,   "...FFF."},
+    {NO_STORAGE, "...FFF."},
     /* A recovery does not wait for the end of a pause when it is over anyway. */
-    {PAUSED | ALIVE,       "RRD...."},
+    {PAUSED | ALIVE, "RRD...."},
     {PAUSED | MAINTENANCE, "FFFFFF."},
-    /* clang-format on */
 };
 
 static void

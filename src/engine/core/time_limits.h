@@ -59,6 +59,9 @@
 
 /* ---- a host ---------------------------------------------------------------------------------- */
 
+/* The API stores a notification within this time after a monitor has sent it. */
+#define MSK_IN_FLIGHT_US MSK_SECONDS(30)
+
 /* An operator's command takes effect within the sum of these two. */
 #define MSK_GATE_POLL_US      MSK_SECONDS(1)
 #define MSK_HOST_TABLE_AGE_US INT64_C(500000)

@@ -93,8 +93,12 @@ list_failures(MskHostTable *self)
                            status->evidence.missing_since, status->host->on_maintenance,
                            status->attempts.is_claimed && status->state < MSK_HOST_EVACUATING &&
                                (gate == NULL || gate->keeps_place)};
+        /* When a segment is enabled, its missing hosts become suspect one after the other. */
+        bool is_about_to_fail = status->evidence.absence == MSK_ABSENCE_FAILED &&
+                                (status->host->segment == NULL || status->host->segment->enabled);
 
-        if (msk_host_state_is_failed(status->state) && !status->wish.maintenance) {
+        if ((msk_host_state_is_failed(status->state) || is_about_to_fail) &&
+            !status->wish.maintenance) {
             g_array_append_val(self->failures, failure);
         }
     }

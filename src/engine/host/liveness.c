@@ -124,6 +124,9 @@ msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at
     if (is_repeated && was_alive && !has_proof && (is_old || !is_accepted)) {
         return; /* signs of life have outweighed it already */
     }
+    if (!is_accepted && msk_host_record_awaits_boot(record)) {
+        return; /* it is of the failure that is over, and the host may be booting */
+    }
     /* The host has certainly been up since, so its silence may be that of a nova-compute. */
     bool is_refuted =
         is_old && !has_proof && was_alive &&

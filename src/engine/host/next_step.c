@@ -43,9 +43,8 @@ begin_failure(const MskHostFacts *facts)
     if (facts->settings->dry_run && msk_attempts_are_over(&record->attempts)) {
         return hold("[host_failure] dry_run is set");
     }
-    if (record->state == MSK_HOST_IN_SERVICE && record->evidence.absence == MSK_ABSENCE_SILENT &&
-        msk_attempts_are_over(&record->attempts)) {
-        return step(MSK_HOST_WATCH); /* it was taken back, empty, before it had booted */
+    if (msk_host_record_awaits_boot(record)) {
+        return step(MSK_HOST_WATCH);
     }
     if (record->evidence.absence == MSK_ABSENCE_FAILED) {
         return enter_by(MSK_INPUT_REPORTED, g_strcmp0(record->evidence.proof_kind, "confirmed") == 0

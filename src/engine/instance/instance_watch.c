@@ -93,13 +93,17 @@ find_instance(const Watch *self, const char *uuid, unsigned *ret_place)
 }
 
 /* Plain KVM hosts list only what would be evacuated, so one that is missing there is asked for. So
- * is one that gets no further attempt, which somebody else may have repaired. */
+ * is one that gets no attempt soon, which somebody else may have repaired. */
 static MskWhereabouts
 locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *instance)
 {
     MskCompute *compute = self->job->context->compute;
     MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
-    bool is_parked = record->state == MSK_DOWN_WAITING && msk_attempts_are_over(&record->attempts);
+    bool is_held = self->subject->checks_departures && msk_host_is_alive(self->host) &&
+                   !msk_host_state_is_failed(self->host->state) &&
+                   record->need >= MSK_NEED_START_AFTER_BOOT;
+    bool is_parked =
+        record->state == MSK_DOWN_WAITING && (is_held || msk_attempts_are_over(&record->attempts));
     MskWhereabouts listed = instance != NULL ? MSK_WHERE_LISTED : MSK_WHERE_UNLISTED;
     g_autoptr(GError) error = NULL;
 

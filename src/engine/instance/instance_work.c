@@ -2,6 +2,7 @@
 #include "engine/instance/instance_work.h"
 
 #include "engine/core/records.h"
+#include "engine/core/time_limits.h"
 #include "engine/instance/attempt.h"
 #include "engine/instance/instance_recovery.h"
 #include "engine/instance/instance_resume.h"
@@ -157,6 +158,10 @@ msk_end_instance_attempt(MskRecordChange *change, void *data)
         msk_attempts_note_end(&record->attempts, recovery, change->now);
         if (record->reported_at.us != before->reported_at.us) {
             record->attempts.next = (MskRecordTime){0};
+        }
+        /* The next step does not know the wishes for the host to which it has gone. */
+        if (recovery->held_for != NULL && record->has_left) {
+            record->attempts.next = msk_time_add(change->now, MSK_DEPARTURE_POLL_US);
         }
         recovery->next_attempt = msk_to_wall(record->attempts.next, record->ahead_us);
     }

@@ -45,7 +45,7 @@ bool msk_store_check_schema(MskDb *db, GError **error);
 int msk_store_segment_in_use(MskDb *db, const char *segment_uuid, GError **error);
 /** msk_store_follow_maintenance: changes the host's wish, before the API sets on_maintenance. */
 bool msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance,
-                                  GError **error);
+                                  bool is_only_field, GError **error);
 /** msk_store_offer_target: a host can take instances now, so evacuations that wait are due. */
 bool msk_store_offer_target(MskDb *db, GError **error);
 

@@ -295,16 +295,21 @@ msk_store_claim_receipt(MskDb *db, const char *engine_uuid, const MskHost *host,
         return NULL;
     }
     /* One that is running without a claim belongs to a Python engine. */
-    if (old == NULL || old->status == MSK_NOTIFICATION_RUNNING) {
+    if (old == NULL || old->status == MSK_NOTIFICATION_RUNNING ||
+        !g_str_equal(old->type, receipt->type)) {
         g_clear_pointer(&old, msk_notification_free);
         uuid = made = msk_store_add_notification(db, host, receipt->type, receipt->payload,
                                                  receipt->generated_at.wall_us, error);
     }
     request.status = old != NULL ? msk_notification_status_name(old->status) : "new";
-    return uuid != NULL && begin(db, &request, uuid, &is_ours, error) &&
-                   add_claim(db, &request, uuid, error)
-               ? g_ptr_array_steal_index(claims, 0)
-               : NULL;
+    if (uuid == NULL || !begin(db, &request, uuid, &is_ours, error) ||
+        !add_claim(db, &request, uuid, error)) {
+        return NULL;
+    }
+    MskClaim *claim = g_ptr_array_steal_index(claims, 0);
+
+    claim->is_for_record = true;
+    return claim;
 }
 
 /* ---- takeover ---------------------------------------------------------------------------- */

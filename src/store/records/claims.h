@@ -36,6 +36,7 @@ typedef struct {
     bool taken_over;               /* another engine may have begun the recovery */
     int64_t waited_us;             /* since it was reported, by the database's clock */
     bool is_noted;                 /* its notification has been applied to the records */
+    bool is_for_record;            /* a record has asked for this attempt, and no monitor */
     bool holds_subject;            /* see msk_store_claim_hold() */
     MskInstanceState legacy;       /* what an engine of 0.3.0 or earlier had saved in the claim */
 } MskClaim;

@@ -46,6 +46,13 @@ msk_host_record_is_at_rest(const MskHostRecord *self)
            self->evidence.service_failed_at.us == 0 && !self->has_open_moves;
 }
 
+bool
+msk_host_record_awaits_boot(const MskHostRecord *self)
+{
+    return self->state == MSK_HOST_IN_SERVICE && self->evidence.absence == MSK_ABSENCE_SILENT &&
+           msk_attempts_are_over(&self->attempts);
+}
+
 /* The API refuses notifications of a host with on_maintenance. That of a suspect host may be a
  * false alarm, and a later one may bring the proof that it is off, so the flag stays as it was. */
 static void

@@ -112,6 +112,9 @@ MskHostState msk_host_record_shown_state(const MskHostRecord *self);
 /** msk_host_record_is_at_rest: whether the engine has nothing to do or to watch for it. */
 bool msk_host_record_is_at_rest(const MskHostRecord *self);
 
+/** msk_host_record_awaits_boot: whether it was taken back, empty, and has not been heard since. */
+bool msk_host_record_awaits_boot(const MskHostRecord *self);
+
 /** msk_host_record_enter: sets the state, ends any wait, and makes on_maintenance follow. */
 void msk_host_record_enter(MskHostRecord *self, MskHostState state, const char *cause,
                            MskRecordTime now);

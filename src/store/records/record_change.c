@@ -367,17 +367,23 @@ msk_store_record_change(MskStore *self, const MskClaimRef *ref, const MskRecordS
 
 /* ---- the operator's maintenance ---------------------------------------------------------- */
 
+typedef struct {
+    bool on_maintenance;
+    bool is_only_field;
+} Request;
+
 static bool
 set_maintenance(MskRecordChange *change, void *data)
 {
+    const Request *request = data;
     MskHostRecord *record = change->host;
-    bool on_maintenance = *(const bool *) data;
+    bool on_maintenance = request->on_maintenance;
     bool has_work = msk_host_state_is_failed(record->state) && record->state != MSK_HOST_DOWN &&
                     !record->wish.is_cancelled && !msk_attempts_are_over(&record->attempts);
 
     /* A form sends all fields again. That must not end a recovery that has instances to move. */
     if (on_maintenance == record->host->on_maintenance &&
-        (!on_maintenance || record->wish.maintenance || has_work)) {
+        (!on_maintenance || record->wish.maintenance || (has_work && !request->is_only_field))) {
         return false;
     }
     msk_record_change_set_maintenance(change, on_maintenance, NULL);
@@ -385,10 +391,13 @@ set_maintenance(MskRecordChange *change, void *data)
 }
 
 bool
-msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance, GError **error)
+msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance,
+                             bool is_only_field, GError **error)
 {
     const MskRecordScope scope = {.host_uuid = host_uuid};
-    Change change = {.scope = &scope, .changer = set_maintenance, .data = &on_maintenance};
+    Change change = {.scope = &scope,
+                     .changer = set_maintenance,
+                     .data = &(Request){on_maintenance, is_only_field}};
     MskStoreResult result = change_work(db, &change, error);
 
     msk_record_changed_clear(&change.result);

@@ -211,10 +211,12 @@ update_work(MskDb *db, void *data, GError **error)
         return result;
     }
     g_autofree char *now = msk_store_now_text(db, error);
+    bool is_only_field =
+        (change->fields | MSK_HOST_EVEN_IN_USE) == (MSK_HOST_ON_MAINTENANCE | MSK_HOST_EVEN_IN_USE);
 
-    if (now == NULL ||
-        ((change->fields & MSK_HOST_ON_MAINTENANCE) != 0 &&
-         !msk_store_follow_maintenance(db, row->uuid, change->wanted->on_maintenance, error))) {
+    if (now == NULL || ((change->fields & MSK_HOST_ON_MAINTENANCE) != 0 &&
+                        !msk_store_follow_maintenance(db, row->uuid, change->wanted->on_maintenance,
+                                                      is_only_field, error))) {
         return MSK_STORE_FAILED;
     }
     if (merge(row, change->wanted, change->fields)) {
