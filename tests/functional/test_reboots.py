@@ -156,7 +156,7 @@ def test_a_drained_host_starts_nothing_at_its_boot(site):
     wait_until(lambda: not site.autostarts("h1"), 60, "the engine to take over the autostart")
     site.change_host("h1", on_maintenance=True)
     site.crash("h1")
-    site.boot("h1")
+    site.boot("h1", uptime_s=20)
     assert site.where("stays") == {"h1": "shut off"}
     site.change_host("h1", on_maintenance=False)
     wait_until(lambda: site.where("stays") == {"h1": "running"}, 60, "the engine to start it")
