@@ -35,7 +35,8 @@ def check_writing(disks):
     """Each guest goes on writing."""
     for disk in disks:
         count = disk.count()
-        wait_until(lambda disk=disk, count=count: disk.count() > count, 60, f"writes on {disk.path}")
+        wait_until(lambda disk=disk, count=count: disk.count() > count, 60,
+                   f"writes on {disk.path}")
 
 
 @pytest.mark.full

@@ -70,6 +70,20 @@ def test_an_instance_that_was_started_elsewhere_is_not_restarted(site, then):
                                    "h2": "running" if then == "runs" else "shut off"}
 
 
+def test_an_old_copy_that_is_off_does_not_keep_an_instance_from_its_evacuation(site):
+    engine = site.engine()
+    uuid = site.guest("h2", "guest")
+    engine.kill()
+    site.hosts["h2"].virsh("destroy", "guest")
+    site.hosts["h1"].start_guest(site.hosts["h2"].virsh("dumpxml", "--inactive", "guest"))
+    site.engine()
+    wait_until(lambda: guest_known(site.services, "h1", uuid), 60, "the guest to be known on h1")
+    wait_until(lambda: rows(site.services, "masakari_c_tombstones"), 60, "the old copy to be seen")
+    site.crash("h1")
+    assert site.end(site.report("h1"))["status"] == "finished"
+    assert site.where("guest") == {"h2": "running"}
+
+
 def test_a_monitors_list_does_not_start_what_its_owner_has_stopped(site):
     site.engine()
     uuid = site.guest("h1", "guest", start=False)

@@ -83,14 +83,13 @@ add_failure(const Report *self, MskAbsence kind)
     msk_liveness_add_report(record, kind, at, &proof, self->claim != NULL);
 }
 
-/* A notification that asks for a recovery becomes the receipt of its next attempt. But moves that
- * are open belong to the last receipt, which has to end them. */
+/* A notification that asks for a recovery becomes the receipt of its next attempt. */
 static void
 take_as_receipt(const Report *self)
 {
     MskHostRecord *record = self->change->host;
 
-    if (!record->attempts.is_claimed && !record->has_open_moves) {
+    if (!record->attempts.is_claimed) {
         g_free(record->notification_uuid);
         record->notification_uuid = g_strdup(self->notification->uuid);
         record->attempts = (MskAttempts){.is_claimed = true};

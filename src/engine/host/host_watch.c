@@ -122,7 +122,7 @@ restore(const Watch *self)
 
 /* The more often a host has failed, the longer it has to live first. */
 static void
-return_automatically(const Watch *self)
+return_automatically(const Watch *self, MskRecordTime heard_at)
 {
     const MskHostSettings *settings = self->settings;
     const MskHostRecord *record = self->record;
@@ -145,7 +145,7 @@ return_automatically(const Watch *self)
                                   "take it back",
                                   (int) n_failures),
                   (MskWallTime){0});
-    } else if (msk_is_later(due, self->view->now)) {
+    } else if (msk_is_later(due, heard_at)) {
         note_wait(
             self, MSK_LOG_INFO,
             g_strdup_printf("auto_return takes it back once it has lived for %" G_GINT64_FORMAT
@@ -264,7 +264,7 @@ check_host(const MskJob *job)
     } else if (action == MSK_HOST_RESTORE) {
         restore(&self);
     } else if (action == MSK_HOST_AUTO_RETURN && check.life.signs == MSK_SIGNS_STEADY) {
-        return_automatically(&self);
+        return_automatically(&self, msk_life_check_last_heard(&check));
     }
 }
 

@@ -163,8 +163,8 @@ msk_life_check_has_sign(const MskLifeCheck *check)
            life->verdict != MSK_LIFE_UNREACHABLE;
 }
 
-static MskRecordTime
-last_heard(const MskLifeCheck *check)
+MskRecordTime
+msk_life_check_last_heard(const MskLifeCheck *check)
 {
     return check->life.alive_after_us != 0
                ? msk_time_add(check->now, check->life.alive_after_us - check->read_at.mono_us)
@@ -176,7 +176,7 @@ add_answer(MskHostRecord *record, const MskLifeCheck *check)
 {
     MskHostEvidence *evidence = &record->evidence;
     MskRecordTime loss = msk_liveness_loss(record);
-    MskRecordTime at = msk_later_of(last_heard(check), msk_time_add(loss, 1));
+    MskRecordTime at = msk_later_of(msk_life_check_last_heard(check), msk_time_add(loss, 1));
     /* One heartbeat may have been on its way when nova-compute died. */
     bool is_service_back =
         evidence->service_failed_at.us != 0 && check->life.signs == MSK_SIGNS_STEADY;
@@ -208,7 +208,7 @@ add_silence(MskHostRecord *record, const MskLifeCheck *check)
     }
     /* So does a boot, until the backend has heard the host for the first time. */
     bool was_heard = evidence->alive_source == MSK_SIGN_BACKEND ||
-                     msk_is_later(last_heard(check), evidence->alive_at);
+                     msk_is_later(msk_life_check_last_heard(check), evidence->alive_at);
     bool is_overdue = is_reported && msk_age_us(evidence->alive_at, check->now) >=
                                          check->settings->heartbeat_age_us;
     MskAbsence before = evidence->absence;

@@ -53,6 +53,9 @@ typedef struct {
 /** msk_life_check_has_sign: whether the host has certainly lived since its loss, and still may. */
 bool msk_life_check_has_sign(const MskLifeCheck *check);
 
+/** msk_life_check_last_heard: Returns: the host has lived after this time; 0 if that is unknown. */
+MskRecordTime msk_life_check_last_heard(const MskLifeCheck *check);
+
 /** msk_liveness_add_check: Returns: whether it has changed the record. */
 bool msk_liveness_add_check(MskHostRecord *record, const MskLifeCheck *check);
 

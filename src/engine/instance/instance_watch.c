@@ -281,6 +281,9 @@ apply_update(MskRecordChange *change, void *data)
     } else if (update->step.action == MSK_INSTANCE_CLOSE) {
         close_record(change, update->step.reason);
     } else if (update->step.action == MSK_INSTANCE_FOLLOW) {
+        if (record->state == MSK_DOWN_STORAGE_FAILED) { /* that was the storage of this host */
+            msk_instance_record_enter(record, MSK_DOWN_WAITING, NULL, change->now);
+        }
         record->has_left = true;
         record->attempts.next =
             record->attempts.n_failed == 0 ? change->now : record->attempts.next;

@@ -17,7 +17,7 @@ step(MskInstanceAction action, const char *reason)
 static MskInstanceStep
 step_when_gone(const MskInstanceRecord *record)
 {
-    if (record->need != MSK_NEED_RESTART_AFTER_CRASH || record->state != MSK_DOWN_WAITING ||
+    if (record->need != MSK_NEED_RESTART_AFTER_CRASH || record->state == MSK_DOWN_HOST_STOPPING ||
         msk_attempts_are_over(&record->attempts)) {
         return step(MSK_INSTANCE_CLOSE, NULL);
     }

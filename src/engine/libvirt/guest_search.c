@@ -28,8 +28,13 @@ msk_host_may_have_received(const MskKvmHost *other, const MskKvmHost *source)
 static bool
 is_worth_asking(const MskKvmHost *other, const MskKvmHost *own, MskSearchDepth depth)
 {
-    if (other == own || other->segment_uuid == NULL) {
+    if (other == own) {
         return false;
+    }
+    /* An instance may have been started on a host just before that was removed. */
+    if (other->segment_uuid == NULL) {
+        return depth == MSK_SEARCH_THOROUGH && other->last.outage == 0 &&
+               !g_str_equal(other->name, own->name);
     }
     return depth == MSK_SEARCH_QUICK ? !was_read_during_outage_of(own, other)
                                      : other->last.outage == 0 || !other->is_off;

@@ -269,6 +269,28 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
 }
 
 void
+msk_mark_old_copy(MskHostReading *reading, const MskPlacement *placement, const MskGuest *guest)
+{
+    const MskKvmHost *home = msk_kvm_hosts_find(reading->hosts, placement->host_uuid);
+
+    if (guest->server->stop_reason != MSK_STOP_ORDERED ||
+        placement->wish != MSK_GUEST_WANTED_RUNNING || home == NULL || home->is_off ||
+        home->last.outage != 0) {
+        return;
+    }
+    MskServerRef ref = {.uuid = placement->uuid, .host = home->name};
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskServer) there =
+        msk_compute_get_server(reading->job->context->compute, NULL, &ref, &error);
+
+    if (there != NULL && there->vm_state == MSK_VM_ACTIVE) {
+        (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
+                                 reading->host->uuid, placement->uuid,
+                                 MSK_TOMBSTONE_ABANDONED); /* or the next reading does it */
+    }
+}
+
+void
 msk_settle_target(MskHostReading *reading, const MskPlacement *placement)
 {
     const MskKvmHost *target = msk_kvm_hosts_find(reading->hosts, placement->target_uuid);

@@ -349,12 +349,15 @@ tombstone_work(MskDb *db, void *data, GError **error)
     if (result != MSK_STORE_DONE) {
         return result;
     }
-    int found = msk_db_number(
-        db, "SELECT 1 FROM masakari_c_tombstones WHERE host_uuid = ? AND instance_uuid = ?",
-        MSK_DB_ARGS(MSK_DB_T(work->host_uuid), MSK_DB_T(work->uuid)), &one, error);
+    /* The instance may have come to the host since that was read. */
+    int is_there =
+        msk_db_number(db,
+                      "SELECT 1 FROM masakari_c_placements WHERE instance_uuid = ? AND ? IN "
+                      "(host_uuid, target_uuid)",
+                      MSK_DB_ARGS(MSK_DB_T(work->uuid), MSK_DB_T(work->host_uuid)), &one, error);
 
-    return found == 0 ||
-                   (found > 0 && set_tombstone(db, work->host_uuid, work->uuid, work->kind, error))
+    return is_there > 0 || (is_there == 0 &&
+                            set_tombstone(db, work->host_uuid, work->uuid, work->kind, error))
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }

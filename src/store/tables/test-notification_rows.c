@@ -590,7 +590,9 @@ test_maintenance_of_an_operator_counts(void)
         if (rows[i].was_cleared) {
             set_maintenance(fixture.store, host->uuid, false);
         }
-        set_maintenance(fixture.store, host->uuid, true); /* also where it changes nothing */
+        host->on_maintenance = true; /* also where that changes nothing */
+        ASSERT_DONE(msk_store_host_update(fixture.store, host,
+                                          MSK_HOST_ON_MAINTENANCE | MSK_HOST_TYPE, error));
         g_assert_cmpint(post(fixture.store, "h1", "COMPUTE_HOST", "{}", g_get_real_time() + SECOND),
                         ==, rows[i].wanted);
         fixture_clear(&fixture);
