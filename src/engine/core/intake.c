@@ -83,13 +83,15 @@ add_failure(const Report *self, MskAbsence kind)
     msk_liveness_add_report(record, kind, at, &proof, self->claim != NULL);
 }
 
-/* A notification that asks for a recovery becomes the receipt of its next attempt. */
+/* A notification that asks for a recovery becomes the receipt of its next attempt. But a host that
+ * has come back keeps the receipt that has still to end its open moves. */
 static void
 take_as_receipt(const Report *self)
 {
     MskHostRecord *record = self->change->host;
 
-    if (!record->attempts.is_claimed) {
+    if (!record->attempts.is_claimed &&
+        (!record->has_open_moves || record->state == MSK_HOST_EVACUATING)) {
         g_free(record->notification_uuid);
         record->notification_uuid = g_strdup(self->notification->uuid);
         record->attempts = (MskAttempts){.is_claimed = true};

@@ -23,6 +23,7 @@ typedef enum {
     START_EVACUATED,  /* there is nothing left to do */
     START_HELD,       /* by the operator */
     START_SUPERSEDED, /* the host was reported again, and that notification is its receipt */
+    START_JOINED,     /* an earlier receipt has open moves, and goes on with the recovery */
 } Start;
 
 typedef struct {
@@ -50,6 +51,10 @@ store_beginning(MskRecordChange *change, void *data)
     } else if (!is_ours && claim->attempt > 1 && record->notification_uuid != NULL &&
                !msk_host_is_alive(record)) {
         self->start = START_SUPERSEDED;
+    } else if (!is_ours && record->has_open_moves && record->notification_uuid != NULL &&
+               msk_host_state_is_undecided(record->state)) {
+        self->start = START_JOINED;
+        record->attempts.next = (MskRecordTime){0};
     } else if (next.action != MSK_HOST_RECOVER || msk_host_is_alive(record)) {
         self->start = START_ALIVE;
     } else {
@@ -483,6 +488,11 @@ msk_recover_host(MskRecovery *recovery)
         (void) msk_recovery_end(
             recovery, MSK_NOTIFICATION_FAILED, true, "it is superseded",
             g_strdup_printf("Host '%s' was reported again: see notification %s.", self.host,
+                            begun.host->notification_uuid));
+    } else if (beginning.start == START_JOINED) {
+        (void) msk_recovery_end(
+            recovery, MSK_NOTIFICATION_IGNORED, true, "an earlier recovery goes on",
+            g_strdup_printf("Host '%s' is still being recovered: see notification %s.", self.host,
                             begun.host->notification_uuid));
     } else {
         recover(&self, beginning.start, &begun);
