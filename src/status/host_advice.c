@@ -22,10 +22,11 @@ static MskHostAdvice
 advise_failed(const MskHostRecord *status)
 {
     const MskGate *gate = msk_gate_find(status->waits_for);
-    bool has_ended = !status->attempts.is_claimed && status->attempts.n_failed > 0;
+    bool has_ended = (!status->attempts.is_claimed || status->wish.is_cancelled) &&
+                     status->attempts.n_failed > 0;
 
     /* A cancelled recovery is not held any more. One that a gate gave up still needs its remedy. */
-    if (gate != NULL && (!has_ended || gate->gives_up)) {
+    if (gate != NULL && (!has_ended || (gate->gives_up && !status->wish.is_cancelled))) {
         return (MskHostAdvice){g_strdup_printf("gate '%s': %s", gate->name, status->wait_reason),
                                gate->advice, msk_gate_command(gate, status->host->name), true};
     }

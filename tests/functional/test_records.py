@@ -345,3 +345,8 @@ def test_an_instance_is_not_given_up_while_its_evacuation_is_retried():
         assert waiting(site) == [guest]
         done(site.services, f"instance give-up {guest}")
         assert waiting(site) == []
+        nova.hosts["cmp2"].enabled = True
+        done(site.services, f"recovery retry {report}")
+        wait_for(site, "cmp1", "down")
+        moves = site.rest.get(f"/notifications/{report}/vmoves")["vmoves"]
+        assert {move["status"] for move in moves} == {"failed", "ignored"}

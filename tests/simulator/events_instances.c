@@ -308,8 +308,10 @@ operator_migrates(SimHost *host)
 
     migrate_anywhere(server);
     if (server->migrating_to != NULL && chance(0.5)) {
+        int64_t after_us = seconds(4);
+
         sim_start_event(SIM_HOST_FAULT, chance(0.5) ? server->host : server->migrating_to,
-                        seconds(4));
+                        after_us);
     }
 }
 

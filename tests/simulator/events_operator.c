@@ -45,7 +45,9 @@ static void
 let_time_pass(SimHost *host)
 {
     if (chance(0.6)) {
-        sim_start_event(chance(0.7) ? SIM_HOST_FAULT : SIM_ANY_EVENT, host, seconds(20));
+        int64_t after_us = seconds(20);
+
+        sim_start_event(chance(0.7) ? SIM_HOST_FAULT : SIM_ANY_EVENT, host, after_us);
     }
     sim_sleep(SECOND + seconds(200));
 }

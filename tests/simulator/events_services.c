@@ -86,7 +86,8 @@ void
 clock_steps(SimHost *host)
 {
     SimHost *stepped = chance(0.5) ? host : NULL;
-    int64_t step_us = (chance(0.5) ? 1 : -1) * (chance(0.5) ? 3600 * SECOND : seconds(300));
+    int direction = chance(0.5) ? 1 : -1;
+    int64_t step_us = direction * (chance(0.5) ? 3600 * SECOND : seconds(300));
 
     if (!site.has_clock_steps) {
         return;

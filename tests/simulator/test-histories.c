@@ -22,8 +22,9 @@ add_servers(void)
 {
     for (int i = 0, n = g_rand_int_range(dice, 1, 7); i < n; i++) {
         g_autofree char *uuid = g_strdup_printf("server%d", i);
-        SimServer *server =
-            sim_add_server(uuid, other_host(), chance(0.2) ? MSK_VM_STOPPED : MSK_VM_ACTIVE);
+        /* One random number in a statement, as compilers evaluate arguments in different orders. */
+        MskVmState state = chance(0.2) ? MSK_VM_STOPPED : MSK_VM_ACTIVE;
+        SimServer *server = sim_add_server(uuid, other_host(), state);
 
         server->priority = g_strdup_printf("%d", g_rand_int_range(dice, 0, 3));
         if (cloud.is_libvirt && server->wish == SIM_WISH_ON && chance(0.3)) {

@@ -121,6 +121,15 @@ is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
            msk_down_was_lost_with_host(record);
 }
 
+static bool
+is_given_up(MskRecovery *recovery, const MskInstance *instance)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    return msk_recovery_read_instance(recovery, NULL, instance->uuid, &record) && record != NULL &&
+           record->is_given_up;
+}
+
 /* A reset or a failed evacuation leaves an instance in error, so only that move, and the record
  * that it has left, know how it was before. */
 static MskWanted
@@ -193,10 +202,9 @@ is_selected(Plan *self, const MskInstance *instance, MskWanted wanted)
 
 /* It gets a row that has ended, once in each notification, so that users see why it stays. */
 static void
-leave_excluded(MskEvacuation *self, const MskInstance *instance, const MskMoveRow *last)
+leave(MskEvacuation *self, const MskInstance *instance, const MskMoveRow *last, const char *reason)
 {
-    g_autofree char *message = g_strconcat(
-        "The instance stays on its host: ", msk_reason_type(instance->obstacle)->text, NULL);
+    g_autofree char *message = g_strconcat("The instance stays on its host: ", reason, NULL);
 
     if (last == NULL || last->status != MSK_MOVE_IGNORED) {
         MskMoveRow *row = add_row(self, instance->uuid, instance->name, MSK_WANTED_UNKNOWN);
@@ -215,7 +223,10 @@ plan_instance(Plan *self, const MskInstance *instance)
 
     (void) g_hash_table_remove(self->last, instance->uuid);
     if (!is_unfinished && msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
-        leave_excluded(self->evacuation, instance, row);
+        leave(self->evacuation, instance, row, msk_reason_type(instance->obstacle)->text);
+    } else if (!is_unfinished && row != NULL && wanted != MSK_WANTED_STOPPED &&
+               is_given_up(self->evacuation->recovery, instance)) {
+        leave(self->evacuation, instance, row, "an operator has given it up");
     } else if (is_selected(self, instance, wanted) || is_unfinished) {
         add_move(self->evacuation,
                  is_unfinished ? row
