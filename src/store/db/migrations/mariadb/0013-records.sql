@@ -33,13 +33,14 @@ ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS has_open_moves
 ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS is_watched INTEGER NOT NULL DEFAULT 0;
 CREATE INDEX IF NOT EXISTS masakari_c_host_states_watched_idx
     ON masakari_c_host_states (is_watched);
+-- The collations of our tables may not be aligned yet. ASCII can be compared with any of them.
 UPDATE masakari_c_host_states SET shown_maintenance = 1, is_watched = 1
     WHERE state NOT IN ('in_service', 'maintenance');
 UPDATE masakari_c_host_states SET shown_maintenance = 0
     WHERE state IN ('suspect', 'fencing') AND state_if_alive = 'in_service';
 UPDATE masakari_c_host_states SET shown_maintenance = 0, state_if_alive = 'in_service'
     WHERE state IN ('suspect', 'fencing')
-    AND host_uuid IN (SELECT uuid FROM hosts WHERE on_maintenance = 0);
+    AND CONVERT(host_uuid USING ascii) IN (SELECT uuid FROM hosts WHERE on_maintenance = 0);
 UPDATE masakari_c_host_states SET state_if_alive = 'returning' WHERE state_if_alive = 'maintenance';
 UPDATE masakari_c_host_states SET absence = 'failed', standing_report = 'failed',
     missing_since = reported_at
@@ -49,10 +50,10 @@ UPDATE masakari_c_host_states SET absence = 'unconfirmed', standing_report = 'un
 UPDATE masakari_c_host_states SET service_failed_at = since, next_attempt_at = 9223372036854775807
     WHERE state = 'degraded';
 UPDATE masakari_c_host_states SET n_failed_attempts = 1
-    WHERE state IN ('suspect', 'fencing', 'evacuating') AND notification_uuid IN
+    WHERE state IN ('suspect', 'fencing', 'evacuating') AND CONVERT(notification_uuid USING ascii) IN
     (SELECT notification_uuid FROM notifications WHERE status IN ('error', 'failed'));
 UPDATE masakari_c_host_states SET cancelled = 1
-    WHERE state IN ('suspect', 'fencing', 'evacuating') AND notification_uuid IN
+    WHERE state IN ('suspect', 'fencing', 'evacuating') AND CONVERT(notification_uuid USING ascii) IN
     (SELECT notification_uuid FROM notifications
      WHERE status = 'failed' AND message = 'Cancelled with masakari-manage.');
 CREATE TABLE IF NOT EXISTS masakari_c_instance_records (
@@ -90,15 +91,15 @@ REPLACE INTO masakari_c_instance_records (host_uuid, instance_uuid, state, need,
         d.notification_uuid, CASE WHEN n.status IN ('error', 'failed') THEN 1 ELSE 0 END, c.phase,
         c.own_stop
     FROM masakari_c_down_instances d
-    LEFT JOIN notifications n ON n.notification_uuid = d.notification_uuid
-    LEFT JOIN masakari_c_claims c ON c.notification_uuid = d.notification_uuid
+    LEFT JOIN notifications n ON n.notification_uuid = CONVERT(d.notification_uuid USING ascii)
+    LEFT JOIN masakari_c_claims c ON c.notification_uuid = CONVERT(d.notification_uuid USING ascii)
     WHERE d.state <> 'recovering' OR n.status IN ('new', 'running', 'error')
         OR c.retry_at IS NOT NULL;
 DELETE FROM masakari_c_down_instances;
 -- An instance that waits for its next attempt gets its record when its notification is claimed.
 UPDATE notifications SET status = 'error' WHERE status = 'failed' AND type = 'VM'
     AND notification_uuid IN
-    (SELECT notification_uuid FROM masakari_c_claims WHERE retry_at IS NOT NULL);
+    (SELECT CONVERT(notification_uuid USING ascii) FROM masakari_c_claims WHERE retry_at IS NOT NULL);
 UPDATE masakari_c_claims SET retry_at = NULL, ended_at = 0 WHERE retry_at IS NOT NULL;
 -- after_id: the last notification that the API had accepted before.
 CREATE TABLE IF NOT EXISTS masakari_c_refused_reports (

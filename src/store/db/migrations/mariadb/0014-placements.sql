@@ -37,7 +37,8 @@ CREATE TABLE IF NOT EXISTS masakari_c_host_readings (
 -- The uptime is a minute less than the stored boot suggests, as that was an estimate.
 -- The collations of these tables are not aligned yet, so texts are compared as bytes.
 INSERT IGNORE INTO masakari_c_host_readings (host_uuid, name, uptime, uptime_read_at, outage, read_after)
-SELECT COALESCE(CONVERT(h.uuid USING ascii), CONVERT(MD5(g.host) USING ascii)), g.host,
+SELECT COALESCE(CONVERT(h.uuid USING ascii), CONVERT(LEFT(SHA2(g.host, 256), 32) USING ascii)),
+    g.host,
     CASE WHEN EXISTS (SELECT 1 FROM masakari_c_hosts_off f WHERE HEX(f.host) = HEX(g.host)) THEN 2000000000
         ELSE COALESCE(GREATEST(UNIX_TIMESTAMP() - b.booted_at DIV 1000000 - 60, 0), 0) END,
     0, 0, 0
