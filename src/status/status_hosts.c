@@ -220,8 +220,8 @@ static json_t *
 describe_host(const MskHostRecord *status, const GPtrArray *instances, const GPtrArray *down)
 {
     g_auto(MskHostAdvice) advice = msk_host_advise(status);
-    MskRecordTime missing_since =
-        msk_host_is_alive(status) ? (MskRecordTime){0} : status->evidence.missing_since;
+    MskRecordTime missing_since = {msk_host_is_alive(status) ? 0
+                                                             : status->evidence.missing_since.us};
     MskWallTime until =
         status->wait_until.wall_us != 0 || status->attempts.is_claimed || !advice.instances_wait
             ? status->wait_until

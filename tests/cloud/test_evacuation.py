@@ -154,7 +154,8 @@ def test_guests_of_each_state_leave_a_host_that_nobody_fenced(site, hosts):
     assert site.states(report) == {**dict.fromkeys(guests.values(), "succeeded"),
                                    deleted: "ignored"}
     dead = nova.services()[STATE_HOST]
-    assert dead["forced_down"] and dead["disabled_reason"] == "Masakari detected host failed."
+    # It was disabled before it failed, and must not pass for one that the engine has disabled.
+    assert dead["forced_down"] and dead["status"] == "disabled" and dead["disabled_reason"] is None
 
 
 def recover_while_engines_die(cloud, hosts):

@@ -96,7 +96,9 @@ msk_end_host_attempt(MskRecordChange *change, void *data)
 
     record->failure = g_strdup(recovery->message);
     msk_attempts_note_end(&record->attempts, recovery, change->now);
-    record->attempts.next = is_new_failure ? (MskRecordTime){0} : record->attempts.next;
+    if (is_new_failure) {
+        record->attempts.next = (MskRecordTime){0};
+    }
     recovery->next_attempt = msk_to_wall(record->attempts.next, record->ahead_us);
     return true;
 }

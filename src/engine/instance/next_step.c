@@ -118,9 +118,9 @@ step_waiting(const MskInstanceFacts *facts)
     const MskRulingFacts act = {.purpose = msk_purpose_of_need(record->need),
                                 .settings = facts->settings,
                                 .host = facts->host};
-    MskRuling ruling = record->has_left ? (MskRuling){.kind = MSK_ALLOWED} : msk_rule(&act);
+    MskRuling ruling = msk_rule(&act);
 
-    if (ruling.kind != MSK_ALLOWED) {
+    if (ruling.kind != MSK_ALLOWED && !record->has_left) {
         /* The reason that its evacuation has left says more. */
         bool is_explained = facts->host->state == MSK_HOST_EVACUATING && record->reason != NULL &&
                             !facts->host->wish.maintenance;

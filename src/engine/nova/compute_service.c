@@ -63,12 +63,13 @@ change_for(MskEvacuation *evacuation, Purpose purpose, const MskComputeService *
 {
     bool is_operators = is_disabled_by_operator(evacuation->recovery->context, service);
 
+    if (purpose == ISOLATE && is_operators) {
+        return (MskServiceChange){.forced_down = MSK_CHANGE_TO_TRUE};
+    }
     if (purpose == ISOLATE) {
-        return is_operators
-                   ? (MskServiceChange){.forced_down = MSK_CHANGE_TO_TRUE}
-                   : (MskServiceChange){.enabled = MSK_CHANGE_TO_FALSE,
-                                        .disabled_reason = evacuation->settings.disable_reason,
-                                        .forced_down = MSK_CHANGE_TO_TRUE};
+        return (MskServiceChange){.enabled = MSK_CHANGE_TO_FALSE,
+                                  .disabled_reason = evacuation->settings.disable_reason,
+                                  .forced_down = MSK_CHANGE_TO_TRUE};
     }
     if (is_operators) {
         g_free(evacuation->reserved_reason);

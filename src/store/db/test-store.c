@@ -324,7 +324,7 @@ lose_the_transaction_once(MskDb *db, void *data, GError **error)
 
     if (!msk_db_run(db,
                     "INSERT INTO masakari_c_engines (uuid, host, started_at, lease_until, "
-                    "engine_format) VALUES ('e', 'h', 1, 2, 3)",
+                    "engine_format, record_format) VALUES ('e', 'h', 1, 2, 3, 4)",
                     MSK_DB_NO_ARGS, NULL, error) ||
         (++*n_runs == 1 && !db->driver->script(db, "ROLLBACK", error))) {
         return MSK_STORE_FAILED;

@@ -271,7 +271,7 @@ write_change(MskDb *db, const MskPlacementChange *change, GError **error)
 {
     const MskPlacement *before = change->before;
     const MskPlacement *after = change->after;
-    const char *uuid = before != NULL ? before->uuid : after->uuid;
+    const char *uuid = before != NULL ? before->uuid : after != NULL ? after->uuid : "";
     int64_t version = 0;
 
     if (msk_db_number(db, "SELECT version FROM masakari_c_placements WHERE instance_uuid = ?",

@@ -186,7 +186,7 @@ static bool
 follow_shutdown(MskDb *db, const MskInstanceRecord *before, const MskInstanceRecord *instance,
                 GError **error)
 {
-    return instance == NULL || instance->state != MSK_DOWN_HOST_STOPPING ||
+    return instance == NULL || before == NULL || instance->state != MSK_DOWN_HOST_STOPPING ||
            before->state == MSK_DOWN_HOST_STOPPING ||
            msk_store_excuse_stop(db, instance->uuid, instance->host_uuid, error);
 }
