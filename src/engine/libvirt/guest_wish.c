@@ -4,7 +4,7 @@
 bool
 msk_is_host_stopping(const MskInstanceRecord *record)
 {
-    return msk_down_was_lost_with_host(record) &&
+    return record != NULL && msk_down_was_lost_with_host(record) &&
            (record->state == MSK_DOWN_HOST_STOPPING || record->state == MSK_DOWN_STORAGE_FAILED);
 }
 
