@@ -8,6 +8,7 @@ import pytest
 from kit.host import wait_until
 from kit.kvm_hosts import KvmHosts
 from kit.services import Rest, events_of, free_port
+from test_host_commands import host_of
 
 # How many hosts may fail within a short time.
 ANY_NUMBER = {"storm_segment_percent": 0, "storm_percent": 0}
@@ -69,8 +70,10 @@ def test_without_proof_nothing_moves():
         tells(site, held, "nothing proves that host 'h1' is off")
         assert site.where("guest") == {}
         site.services.manage("recovery", "cancel", held)
-        assert site.end(site.report("h1", fenced=True))["status"] == "finished"
-        assert list(site.where("guest").values()) == ["running"]
+        assert site.end(site.report("h1", fenced=True))["status"] == "ignored"
+        assert site.where("guest") == {}  # the cancellation holds, and the proof is kept
+        site.services.manage(*host_of(site, "h1")["command"].split()[1:])  # recovery retry
+        wait_until(lambda: list(site.where("guest").values()) == ["running"], 90, "the guest", 0.2)
 
 
 def test_another_report_has_the_proof():
