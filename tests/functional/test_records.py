@@ -325,7 +325,8 @@ def test_an_instance_that_was_given_up_is_not_started():
             nova.crash(guest)
             with pytest.raises(KitError, match="409"):
                 site.report("cmp1", guest)
-        wait_until(lambda: len(waiting(site)) == 2, 60, "both instances to be listed", 0.3)
+        wait_until(lambda: [one["reason"] for one in host_of(site, "cmp1")["down"]]
+                   == ["its host is on maintenance"] * 2, 60, "both instances to be held", 0.3)
         assert given_up in done(site.services, f"instance give-up {given_up}")
         assert waiting(site) == [wanted]
         assert "nothing was changed" in refused(site, f"instance give-up {given_up}")

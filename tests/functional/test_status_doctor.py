@@ -340,6 +340,7 @@ def test_a_cloud_that_still_runs_the_python_services():
 
 def test_hosts_without_openstack():
     with KvmHosts() as site:
+        site.services.options["DEFAULT"]["host"] = "h1"
         site.engine()
         site.guest("h1", "guest")
         status, lines = doctor(site.services)

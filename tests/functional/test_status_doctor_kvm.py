@@ -91,6 +91,7 @@ def test_the_certificates_of_a_host(host, tmp_path):
 def test_the_hosts_together():
     with KvmHosts(("h1", "h2")) as site:
         services = site.services
+        services.options["DEFAULT"]["host"] = "h1"
         site.engine()
         uuid = define_with_uefi(site.hosts["h2"], "efi", "/var/lib/libvirt/qemu/nvram/efi.fd")
         wait_until(lambda: guest_known(services, "h2", uuid) is not None, 60, "the inventory")
