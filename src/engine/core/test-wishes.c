@@ -75,7 +75,7 @@ static const struct {
     {UNCONFIRMED, "R..FFF."},
     {BEFORE_GATES, ".R.FFF."},
     {NO_STORAGE, "...FFF."},
-    /* A recovery does not wait for the end of a pause when it is over anyway. */
+    /* A living host or a maintenance ends the attempt at once, even during a pause. */
     {PAUSED | ALIVE, "RRD...."},
     {PAUSED | MAINTENANCE, "FFFFFF."},
 };

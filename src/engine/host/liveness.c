@@ -125,7 +125,7 @@ msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at
         return; /* signs of life have outweighed it already */
     }
     if (!is_accepted && msk_host_record_awaits_boot(record)) {
-        return; /* it is of the failure that is over, and the host may be booting */
+        return; /* it repeats a failure that was already recovered; the host may be booting */
     }
     /* The host has certainly been up since, so its silence may be that of a nova-compute. */
     bool is_refuted =

@@ -506,7 +506,7 @@ truth_of(const MskNotifier *self, const MskSpoolEntry *entry)
     bool is_delayed = entry->may_be_old || self->n_failures > 0;
 
     if (!entry->report->says_down && !entry->was_deferred) {
-        return MSK_REPORT_TRUE; /* it tells of an event, and what outdates it follows it */
+        return MSK_REPORT_TRUE; /* an event stays true, and later events are sent after it */
     }
     if (entry->is_outdated || (entry->report->says_down && has_returned_since(self, entry))) {
         return MSK_REPORT_OUTDATED;
