@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The manual builds into a site without a warning."""
+"""The manual builds into a site without a warning of Sphinx, and its own warnings are boxes."""
 
 import argparse
 import pathlib
@@ -19,6 +19,9 @@ def check(args: argparse.Namespace) -> Iterator[str]:
                           check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     if done.returncode != 0:
         yield from done.stdout.splitlines() or [f'{BUILDER} ended with status {done.returncode}']
+    for page in sorted(pathlib.Path(args.build, 'site').glob('**/*.html')):
+        if '<strong>Warning:</strong>' in page.read_text(encoding='utf-8'):
+            yield f'{page}: a warning is not a box; begin a paragraph with it'
 
 
 common.run(check, __doc__)
