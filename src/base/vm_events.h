@@ -10,7 +10,9 @@
 #define MSK_VM_EVENT_HOST_BOOTED   "HOST_BOOTED"
 
 /* With the event IO_ERROR. If the guest was given errors, upstream's IO_ERROR_REPORT takes the
- * place of STORAGE_RESTORED. */
+ * place of STORAGE_RESTORED. STORAGE_UNKNOWN: the errors have ceased, the storage cannot be
+ * checked, and the instance may be resumed or started, but not stopped. */
 #define MSK_VM_EVENT_STORAGE_FAILED   "STORAGE_FAILED"
 #define MSK_VM_EVENT_STORAGE_RESTORED "STORAGE_RESTORED"
+#define MSK_VM_EVENT_STORAGE_UNKNOWN  "STORAGE_UNKNOWN"
 #define MSK_VM_EVENT_HAD_IO_ERRORS    "IO_ERROR_REPORT"

@@ -145,7 +145,7 @@ set_libvirt_error(GError **error, const char *doing)
 /* ---- events, on the main loop ------------------------------------------------------------ */
 
 static void
-emit(Link *link, virDomainPtr domain, MskDomainEventId id, int type, int detail)
+emit_event(Link *link, virDomainPtr domain, MskDomainEvent event)
 {
     char uuid[VIR_UUID_STRING_BUFLEN];
     MskLibvirtWatch *watch = link->watch;
@@ -153,12 +153,15 @@ emit(Link *link, virDomainPtr domain, MskDomainEventId id, int type, int detail)
     if (watch == NULL || virDomainGetUUIDString(domain, uuid) < 0) {
         return;
     }
-    watch->callbacks->event(&(MskDomainEvent){.id = id,
-                                              .type = type,
-                                              .detail = detail,
-                                              .uuid = uuid,
-                                              .name = virDomainGetName(domain)},
-                            watch->data);
+    event.uuid = uuid;
+    event.name = virDomainGetName(domain);
+    watch->callbacks->event(&event, watch->data);
+}
+
+static void
+emit(Link *link, virDomainPtr domain, MskDomainEventId id, int type, int detail)
+{
+    emit_event(link, domain, (MskDomainEvent){.id = id, .type = type, .detail = detail});
 }
 
 static void
@@ -196,8 +199,9 @@ on_io_error(virConnectPtr conn, virDomainPtr domain, const char *path, const cha
 {
     (void) conn;
     (void) path;
-    (void) alias;
-    emit(data, domain, MSK_DOMAIN_EVENT_IO_ERROR, action, -1);
+    emit_event(data, domain,
+               (MskDomainEvent){
+                   .id = MSK_DOMAIN_EVENT_IO_ERROR, .type = action, .detail = -1, .disk = alias});
 }
 
 static void

@@ -88,6 +88,7 @@ typedef struct {
     int detail;       /* of a lifecycle event; else -1 */
     const char *uuid; /* lower case with dashes; valid for the call */
     const char *name; /* valid for the call */
+    const char *disk; /* (nullable) the alias of the disk of an IO_ERROR; valid for the call */
 } MskDomainEvent;
 
 typedef struct {

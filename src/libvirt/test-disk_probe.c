@@ -9,25 +9,33 @@ static void
 test_paths(void)
 {
     g_autofree char *directory = g_dir_make_tmp("msk-disk-XXXXXX", NULL);
-    g_autofree char *path = g_build_filename(directory, "disk.img", NULL);
+    g_autofree char *file = g_build_filename(directory, "disk.img", NULL);
     g_autofree char *bytes = g_strnfill(8192, 'x');
-    g_autoptr(GError) error = NULL;
-    bool was_read = true;
+    const struct {
+        const char *path;
+        MskStorageHealth health;
+    } rows[] = {
+        {file, MSK_STORAGE_OK},
+        {directory, MSK_STORAGE_FAILED}, /* it is opened, and reading fails */
+        {"/var/lib/nova/instances/outside-of-the-container/disk", MSK_STORAGE_UNKNOWN},
+        /* The service has a /dev and a /var/tmp of its own. */
+        {"/var/tmp/not/here.img", MSK_STORAGE_UNKNOWN},
+        {"/dev/mapper/not-here", MSK_STORAGE_UNKNOWN},
+    };
 
-    g_assert_false(msk_disk_probe_path("/not/mounted/disk.img", true, &was_read, &error));
-    g_assert_nonnull(strstr(error->message, "/not/mounted/disk.img"));
-    g_assert_false(was_read);
-    g_assert_false(msk_disk_probe_path(directory, true, &was_read, NULL)); /* cannot be read */
+    g_assert_true(g_file_set_contents(file, bytes, -1, NULL));
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        bool is_ok = rows[i].health == MSK_STORAGE_OK;
+        g_autofree char *cause = NULL;
+        bool was_read = !is_ok;
 
-    g_assert_true(g_file_set_contents(path, bytes, -1, NULL));
-    g_assert_true(msk_disk_probe_path(path, true, &was_read, NULL));
-    g_assert_true(was_read);
-
-    /* The service has a /dev and a /var/tmp of its own. */
-    g_assert_true(msk_disk_probe_path("/var/tmp/not/here.img", true, &was_read, NULL));
-    g_assert_true(msk_disk_probe_path("/dev/mapper/not-here", true, &was_read, NULL));
-    g_assert_false(was_read);
-    g_assert_cmpint(g_unlink(path), ==, 0);
+        g_test_message("%s", rows[i].path);
+        g_assert_cmpint(msk_disk_probe_path(rows[i].path, true, &was_read, &cause), ==,
+                        rows[i].health);
+        g_assert_true(was_read == is_ok);
+        g_assert_true(is_ok ? cause == NULL : strstr(cause, rows[i].path) != NULL);
+    }
+    g_assert_cmpint(g_unlink(file), ==, 0);
     g_assert_cmpint(g_rmdir(directory), ==, 0);
 }
 

@@ -22,17 +22,25 @@ def fixture_site():
         yield made
 
 
-def start_on_full_storage(site, policy):
-    """Its first write needs a new cluster. Returns the file that takes up all room."""
+def fill_storage(site, name):
+    """Makes /run/NAME/disk.qcow2, whose first write needs a new cluster. Returns the file that
+    takes up all room."""
     host = site.hosts["h1"]
-    base = Witness(site.dir / "shared" / "base.img").path
-    host.run(["sh", "-ec", f"""mkdir /run/small; mount -t tmpfs -o size=4m,mode=777 none /run/small
-        qemu-img create -q -f qcow2 -b {base} -F raw /run/small/disk.qcow2
-        cat /dev/zero >/run/small/filler || true"""])
-    host.start_guest(guest.firmware("guest", devices=[
+    base = Witness(site.dir / "shared" / f"{name}-base.img").path
+    host.run(["sh", "-ec", f"""mkdir /run/{name}
+        mount -t tmpfs -o size=4m,mode=777 none /run/{name}
+        qemu-img create -q -f qcow2 -b {base} -F raw /run/{name}/disk.qcow2
+        cat /dev/zero >/run/{name}/filler || true"""])
+    return host.path(f"/run/{name}/filler")
+
+
+def start_on_full_storage(site, policy, name="guest"):
+    """Returns the file that takes up all room."""
+    filler = fill_storage(site, name)
+    site.hosts["h1"].start_guest(guest.firmware(name, devices=[
         f"<disk type='file' device='disk'><driver name='qemu' type='qcow2' {policy}/>"
-        "<source file='/run/small/disk.qcow2'/><target dev='hda' bus='ide'/></disk>"]))
-    return host.path("/run/small/filler")
+        f"<source file='/run/{name}/disk.qcow2'/><target dev='hda' bus='ide'/></disk>"]))
+    return filler
 
 
 def wait_failed(site, count):
@@ -69,3 +77,81 @@ def test_a_guest_that_had_errors_is_restarted_afterwards(site):
     wait_until(lambda: site.n_starts("guest") == 2 and site.where("guest") == {"h1": "running"},
                90, "its restart", 0.1)
     assert len(site.rest.notifications()) < 10  # of thousands of errors
+
+
+def wait_running(site, name, n_starts):
+    wait_until(lambda: site.n_starts(name) == n_starts and site.where(name) == {"h1": "running"},
+               120, f"{name} to run", 0.1)
+
+
+def start_on_full_network_disk(site, policy):
+    """A disk that only QEMU can open, as one in Ceph. Returns the file that takes up all room."""
+    host = site.hosts["h1"]
+    filler = fill_storage(site, "guest")
+    # libvirt sends no event for the errors of a disk without a name.
+    host.spawn(["qemu-nbd", "--persistent", "--socket=/run/nbd", "--export-name=disk",
+                "/run/guest/disk.qcow2"])
+    wait_until(host.path("/run/nbd").exists, 60, "qemu-nbd to listen")
+    host.start_guest(guest.firmware("guest", devices=[
+        f"<disk type='network' device='disk'><driver name='qemu' type='raw' {policy}/>"
+        "<source protocol='nbd' name='disk'><host transport='unix' socket='/run/nbd'/></source>"
+        "<target dev='hda' bus='ide'/></disk>"]))
+    return filler
+
+
+def storage_events(site):
+    """What the monitor has said about the storage, in that order."""
+    said = [one["payload"]["vir_domain_event"]
+            for one in sorted(site.rest.notifications(), key=lambda one: one["id"])]
+    return [event for event in said if event.startswith("STORAGE_") or event == "IO_ERROR_REPORT"]
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("then", ["writes again", "crashes"])
+def test_silence_is_not_health(site, then):
+    """A suspended guest stands for one that has given up writing."""
+    host, monitor = site.hosts["h1"], site.monitor("h1")
+    filler = start_on_full_network_disk(site, "error_policy='report'")
+    wait_failed(site, 1)
+    host.virsh("suspend", "guest")
+    monitor.wait_log(" its storage ", "instance ", count=2)
+    time.sleep(5)  # two more probes
+    assert storage_events(site) == ["STORAGE_FAILED"]
+    assert len(monitor.wait_log("its storage cannot be checked: ")) == 1
+    filler.unlink()
+    if then == "crashes":
+        host.kill_guest("guest")
+    else:
+        host.virsh("resume", "guest")
+    wait_running(site, "guest", 2)
+    assert storage_events(site) == [
+        "STORAGE_FAILED", "STORAGE_UNKNOWN" if then == "crashes" else "IO_ERROR_REPORT"]
+    wait_failed(site, 0)
+
+
+@pytest.mark.full
+def test_a_paused_guest_is_its_own_probe(site):
+    site.monitor("h1")
+    filler = start_on_full_network_disk(site, "")
+    wait_until(lambda: len(storage_events(site)) == 3, 120, "the trial to fail", 0.1)
+    filler.unlink()
+    wait_until(lambda: len(storage_events(site)) == 4, 120, "the next trial", 0.1)
+    wait_running(site, "guest", 1)
+    assert storage_events(site) == ["STORAGE_FAILED", "STORAGE_UNKNOWN"] * 2
+    wait_failed(site, 0)
+
+
+@pytest.mark.full
+def test_a_probe_that_hangs_delays_no_other(site):
+    """Opening a pipe hangs as opening a file on a lost NFS server does."""
+    monitor = site.monitor("h1")
+    start_on_full_storage(site, "", "stuck")
+    site.hosts["h1"].run(["sh", "-ec", "cd /run/stuck; mv disk.qcow2 open; mkfifo disk.qcow2"])
+    wait_failed(site, 1)
+    filler = start_on_full_storage(site, "")
+    wait_failed(site, 2)
+    filler.unlink()
+    wait_running(site, "guest", 1)
+    monitor.wait_log("the check of its disks hangs")
+    assert site.where("stuck") == {"h1": "paused"}
+    assert monitor.stop() == 0

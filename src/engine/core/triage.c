@@ -32,6 +32,9 @@ static const struct {
     {"IO_ERROR", MSK_VM_EVENT_STORAGE_FAILED, MSK_TRIAGE_NOTE_INSTANCE, MSK_NOTICE_STORAGE_FAILED},
     {"IO_ERROR", MSK_VM_EVENT_STORAGE_RESTORED, MSK_TRIAGE_NOTE_INSTANCE,
      MSK_NOTICE_STORAGE_RESTORED},
+    /* That notice resumes or starts an instance and stops none, which is all that this one asks. */
+    {"IO_ERROR", MSK_VM_EVENT_STORAGE_UNKNOWN, MSK_TRIAGE_NOTE_INSTANCE,
+     MSK_NOTICE_STORAGE_RESTORED},
     {"LIFECYCLE", "STOPPED_DESTROYED", MSK_TRIAGE_END, MSK_NOTICE_STOPPED},
     {"LIFECYCLE", "STOPPED_SHUTDOWN", MSK_TRIAGE_END, MSK_NOTICE_STOPPED},
     /* These are noted only when an operator retries one whose record has come to rest. */
@@ -98,6 +101,7 @@ triage_instance(const MskNotification *notification, const json_t *payload)
         triage.notice = instance_events[i].notice;
         triage.is_about_wait = triage.kind == MSK_TRIAGE_NOTE_INSTANCE || is(event, OWN) ||
                                triage.notice == MSK_NOTICE_HAD_IO_ERRORS;
+        triage.is_storage_unknown = is(vir_domain_event, MSK_VM_EVENT_STORAGE_UNKNOWN);
     }
     triage.host_report = is(event, OWN) ? MSK_REPORT_NONE : MSK_REPORT_ALIVE;
     triage.sign = triage.notice == MSK_NOTICE_HOST_BOOTED ? MSK_SIGN_BOOT : MSK_SIGN_MONITOR;

@@ -35,6 +35,7 @@ msk_acknowledge_notice(MskRecovery *recovery)
 
     end_with_event(recovery, MSK_NOTIFICATION_FINISHED,
                    notice == MSK_NOTICE_STORAGE_FAILED     ? MSK_EVENT_STORAGE_FAILED
+                   : recovery->triage.is_storage_unknown   ? MSK_EVENT_STORAGE_UNKNOWN
                    : notice == MSK_NOTICE_STORAGE_RESTORED ? MSK_EVENT_STORAGE_RESTORED
                                                            : MSK_EVENT_LOST_WITH_HOST,
                    notice == MSK_NOTICE_HOST_STOPPING ? "began to shut down"

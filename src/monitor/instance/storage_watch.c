@@ -11,6 +11,7 @@
 
 #define VERSION 1
 #define PROBE_S 2u
+#define HUNG_US (INT64_C(10) * G_USEC_PER_SEC)
 /* A probe cannot see every fault, so the errors must also have ceased. If they come back within the
  * longest time, the next wait is twice as long. */
 #define FIRST_QUIET_US   (INT64_C(10) * G_USEC_PER_SEC)
@@ -18,15 +19,23 @@
 
 enum { ACTION_REPORT = 2 }; /* virDomainEventIOErrorAction: the guest gets the error */
 
-typedef enum { FAILED, PROBING, RESTORED } Phase;
+typedef enum {
+    FAILED,
+    PROBING,
+    ON_TRIAL, /* nothing can be seen, and the engine was asked to resume or start the instance */
+    RESTORED,
+} Phase;
 
 typedef struct {
     Phase phase;
-    bool had_errors; /* its present guest */
-    unsigned sent;   /* a bit for each kind of event that was passed on in this outage */
-    int64_t last_us; /* of the last error, or of the end; on msk_now_us() */
+    bool had_errors;   /* its present guest */
+    unsigned sent;     /* a bit for each kind of event that was passed on in this outage */
+    int64_t last_us;   /* of the last error, or of the end; on msk_now_us() */
+    int64_t probed_us; /* when the last probe began */
     int64_t quiet_us;
-    char *cause; /* (nullable) of the last probe, which is logged once */
+    json_t *disks;     /* those that had errors, for msk_disk_probe() */
+    char *cause;       /* (nullable) of the last probe, which is logged once */
+    MskWorker *worker; /* its own, so that a probe that hangs delays no other instance's */
 } Outage;
 
 struct MskStorageWatch {
@@ -35,8 +44,7 @@ struct MskStorageWatch {
     char *boot_id;
     char *path;
     GHashTable *outages; /* uuid to Outage */
-    MskWorker *worker;
-    unsigned timer; /* runs while there are outages */
+    unsigned timer;      /* runs while there are outages */
 };
 
 static void
@@ -44,16 +52,32 @@ free_outage(void *data)
 {
     Outage *self = data;
 
+    msk_worker_free(self->worker);
+    json_decref(self->disks);
     g_free(self->cause);
     g_free(self);
+}
+
+static bool
+is_open(const Outage *outage)
+{
+    return outage != NULL && (outage->phase == FAILED || outage->phase == PROBING);
+}
+
+/* A guest that had errors needs its restart, even if it has been resumed since. */
+static bool
+is_settled(const Outage *outage)
+{
+    return !is_open(outage) && !(outage->phase == ON_TRIAL && outage->had_errors);
 }
 
 static void
 save(const MskStorageWatch *self)
 {
     json_t *open = json_object();
-    json_auto_t *all = json_pack("{s:i, s:s, s:o}", "version", VERSION, "boot_id", self->boot_id,
-                                 "had_errors", open);
+    json_t *disks = json_object();
+    json_auto_t *all = json_pack("{s:i, s:s, s:o, s:o}", "version", VERSION, "boot_id",
+                                 self->boot_id, "had_errors", open, "disks", disks);
     GHashTableIter iter;
     void *uuid = NULL;
     void *value = NULL;
@@ -62,7 +86,8 @@ save(const MskStorageWatch *self)
     while (g_hash_table_iter_next(&iter, &uuid, &value)) {
         const Outage *outage = value;
 
-        if (outage->phase != RESTORED) {
+        if (!is_settled(outage)) {
+            (void) json_object_set(disks, uuid, outage->disks); /* needs memory */
             (void) json_object_set_new(open, uuid,
                                        json_boolean(outage->had_errors)); /* needs memory */
         }
@@ -89,7 +114,8 @@ typedef struct {
     MskStorageWatch *watch; /* for the main loop only */
     char *uri;
     char *uuid;
-    GError *error;
+    json_t *disks;
+    MskDiskFinding found;
 } Probe;
 
 static void
@@ -99,7 +125,8 @@ free_probe(void *data)
 
     g_free(self->uri);
     g_free(self->uuid);
-    g_clear_error(&self->error);
+    json_decref(self->disks);
+    g_free(self->found.cause);
     g_free(self);
 }
 
@@ -108,31 +135,83 @@ run_probe(void *data)
 {
     Probe *self = data;
 
-    (void) msk_disk_probe(self->uri, self->uuid, &self->error); /* the error tells */
+    self->found = msk_disk_probe(self->uri, self->uuid, self->disks);
+}
+
+static void
+keep_waiting(Outage *outage, const char *uuid, MskStorageHealth health, const char *cause)
+{
+    if (g_strcmp0(outage->cause, cause) == 0) {
+        return;
+    }
+    g_free(outage->cause);
+    outage->cause = g_strdup(cause);
+    if (health == MSK_STORAGE_UNKNOWN) {
+        log_warning(
+            "instance %s: its storage cannot be checked: %s. The instance is recovered once "
+            "its guest writes again or its QEMU ends. If the guest has given up, repair "
+            "the storage and hard-reboot the instance",
+            uuid, cause);
+    } else {
+        log_warning("instance %s: its storage does not work yet: %s", uuid, cause);
+    }
+}
+
+static void
+stop_waiting(const MskStorageWatch *self, Outage *outage, const char *uuid, Phase phase,
+             const char *event)
+{
+    report(self, uuid, event);
+    outage->phase = phase;
+    outage->last_us = msk_now_us();
+    save(self);
+}
+
+static void
+judge(const MskStorageWatch *self, Outage *outage, const char *uuid, const MskDiskFinding *found)
+{
+    if (found->health == MSK_STORAGE_OK) {
+        log_info("instance %s: its storage works again", uuid);
+        stop_waiting(self, outage, uuid, RESTORED,
+                     outage->had_errors ? MSK_VM_EVENT_HAD_IO_ERRORS
+                                        : MSK_VM_EVENT_STORAGE_RESTORED);
+    } else if (found->health == MSK_STORAGE_UNKNOWN && found->guest != MSK_PROBED_GUEST_UNKNOWN &&
+               (found->guest == MSK_PROBED_GUEST_STALLED || !outage->had_errors)) {
+        log_warning("instance %s: its storage cannot be checked: %s. The engine is asked to resume "
+                    "or start the instance if it needs that, which shows whether the storage works",
+                    uuid, found->cause);
+        stop_waiting(self, outage, uuid, ON_TRIAL, MSK_VM_EVENT_STORAGE_UNKNOWN);
+    } else {
+        keep_waiting(outage, uuid, found->health, found->cause);
+    }
 }
 
 static void
 on_probed(void *data)
 {
     Probe *probe = data;
-    MskStorageWatch *self = probe->watch;
-    Outage *outage = g_hash_table_lookup(self->outages, probe->uuid);
+    Outage *outage = g_hash_table_lookup(probe->watch->outages, probe->uuid);
 
     outage->phase = FAILED;
-    if (probe->error != NULL && g_strcmp0(outage->cause, probe->error->message) != 0) {
-        g_free(outage->cause);
-        outage->cause = g_strdup(probe->error->message);
-        log_warning("instance %s: its storage does not work yet: %s", probe->uuid, outage->cause);
-    }
-    if (probe->error == NULL && msk_now_us() - outage->last_us >= outage->quiet_us) {
-        log_info("instance %s: its storage works again", probe->uuid);
-        report(self, probe->uuid,
-               outage->had_errors ? MSK_VM_EVENT_HAD_IO_ERRORS : MSK_VM_EVENT_STORAGE_RESTORED);
-        outage->phase = RESTORED;
-        outage->last_us = msk_now_us();
-        save(self);
+    if (outage->last_us < outage->probed_us) { /* otherwise a new error has outdated it */
+        (void) json_object_update(outage->disks, probe->disks); /* needs memory */
+        judge(probe->watch, outage, probe->uuid, &probe->found);
     }
     free_probe(probe);
+}
+
+static void
+start_probe(MskStorageWatch *self, Outage *outage, const char *uuid)
+{
+    Probe *probe = g_new0(Probe, 1);
+
+    probe->watch = self;
+    probe->uri = g_strdup(self->uri);
+    probe->uuid = g_strdup(uuid);
+    probe->disks = json_deep_copy(outage->disks);
+    outage->phase = PROBING;
+    outage->probed_us = msk_now_us();
+    msk_worker_push(outage->worker, run_probe, on_probed, free_probe, probe);
 }
 
 static gboolean
@@ -149,12 +228,10 @@ on_timer(void *data)
         int64_t age_us = msk_now_us() - outage->last_us;
 
         if (outage->phase == FAILED && age_us >= outage->quiet_us) {
-            Probe probe = {self, g_strdup(self->uri), g_strdup(uuid), NULL};
-
-            outage->phase = PROBING;
-            msk_worker_push(self->worker, run_probe, on_probed, free_probe,
-                            g_memdup2(&probe, sizeof probe));
-        } else if (outage->phase == RESTORED && age_us >= LONGEST_QUIET_US) {
+            start_probe(self, outage, uuid);
+        } else if (outage->phase == PROBING && msk_now_us() - outage->probed_us >= HUNG_US) {
+            keep_waiting(outage, uuid, MSK_STORAGE_HUNG, "the check of its disks hangs");
+        } else if (is_settled(outage) && age_us >= LONGEST_QUIET_US) {
             g_hash_table_iter_remove(&iter);
         }
     }
@@ -174,6 +251,12 @@ begin_outage(MskStorageWatch *self, const char *uuid)
 
     outage->last_us = msk_now_us();
     outage->quiet_us = last != NULL ? MIN(2 * last->quiet_us, LONGEST_QUIET_US) : FIRST_QUIET_US;
+    outage->disks = json_object();
+    outage->worker = msk_worker_new("storage");
+    if (last != NULL && last->phase == ON_TRIAL) { /* the same outage goes on */
+        outage->had_errors = last->had_errors;
+        (void) json_object_update(outage->disks, last->disks); /* needs memory */
+    }
     (void) g_hash_table_replace(self->outages, g_strdup(uuid), outage);
     if (self->timer == 0) {
         self->timer = g_timeout_add_seconds(PROBE_S, on_timer, self);
@@ -186,7 +269,7 @@ note_error(MskStorageWatch *self, const char *uuid)
 {
     Outage *outage = g_hash_table_lookup(self->outages, uuid);
 
-    if (outage == NULL || outage->phase == RESTORED) {
+    if (!is_open(outage)) {
         outage = begin_outage(self, uuid);
         log_warning("instance %s: a disk has failed. The instance is resumed or restarted when its "
                     "storage works again",
@@ -213,20 +296,42 @@ says_had_errors(const MskReport *item)
     return msk_report_has(item, "vir_domain_event", MSK_VM_EVENT_HAD_IO_ERRORS);
 }
 
-bool
-msk_storage_watch_event(MskStorageWatch *self, const MskDomainEvent *event)
+/* Writes that were counted before this error prove nothing. */
+static void
+note_disk(const MskStorageWatch *self, Outage *outage, const char *alias)
 {
-    if (event->id == MSK_DOMAIN_EVENT_LIFECYCLE && event->type == MSK_LIFECYCLE_STOPPED) {
-        Outage *outage = g_hash_table_lookup(self->outages, event->uuid);
+    bool is_new = json_object_get(outage->disks, alias) == NULL;
 
+    (void) json_object_set_new(outage->disks, alias, json_null()); /* needs memory */
+    if (is_new) {
+        save(self);
+    }
+}
+
+static void
+note_lifecycle(MskStorageWatch *self, const MskDomainEvent *event)
+{
+    Outage *outage = g_hash_table_lookup(self->outages, event->uuid);
+
+    if (event->type == MSK_LIFECYCLE_STOPPED) {
         if (outage != NULL) {
             set_had_errors(self, outage, false); /* the next guest has seen none */
         }
         /* That guest needs no restart any more, but the engine still waits for the storage. */
-        if (msk_monitor_outdate(self->monitor, event->uuid, says_had_errors) &&
-            (outage == NULL || outage->phase == RESTORED)) {
+        if (msk_monitor_outdate(self->monitor, event->uuid, says_had_errors) && !is_open(outage)) {
             report(self, event->uuid, MSK_VM_EVENT_STORAGE_RESTORED);
         }
+    } else if (event->type == MSK_LIFECYCLE_RESUMED && outage != NULL &&
+               outage->phase == ON_TRIAL && outage->had_errors) {
+        (void) note_error(self, event->uuid); /* its restart waits for evidence */
+    }
+}
+
+bool
+msk_storage_watch_event(MskStorageWatch *self, const MskDomainEvent *event)
+{
+    if (event->id == MSK_DOMAIN_EVENT_LIFECYCLE) {
+        note_lifecycle(self, event);
     }
     if (event->id != MSK_DOMAIN_EVENT_IO_ERROR && event->id != MSK_DOMAIN_EVENT_IO_ERROR_REASON) {
         return true;
@@ -235,6 +340,9 @@ msk_storage_watch_event(MskStorageWatch *self, const MskDomainEvent *event)
     unsigned bit = 1u << event->id;
     bool is_first = (outage->sent & bit) == 0;
 
+    if (event->disk != NULL && *event->disk != '\0') {
+        note_disk(self, outage, event->disk);
+    }
     if (event->id == MSK_DOMAIN_EVENT_IO_ERROR && event->type == ACTION_REPORT) {
         set_had_errors(self, outage, true);
         return false;
@@ -275,7 +383,12 @@ load(MskStorageWatch *self)
     json_object_foreach(json_object_get(all, "had_errors"), uuid, had_errors)
     {
         if (g_uuid_string_is_valid(uuid)) {
-            begin_outage(self, uuid)->had_errors = is_same_boot && json_is_true(had_errors);
+            Outage *outage = begin_outage(self, uuid);
+
+            outage->had_errors = is_same_boot && json_is_true(had_errors);
+            /* Earlier releases have saved none. */
+            (void) json_object_update(outage->disks,
+                                      json_object_get(json_object_get(all, "disks"), uuid));
         }
     }
 }
@@ -290,7 +403,6 @@ msk_storage_watch_new(MskMonitor *monitor, const char *uri, const char *boot_id)
     self->boot_id = g_strdup(boot_id);
     self->path = g_build_filename(msk_monitor_state_dir(monitor), "storage.json", NULL);
     self->outages = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_outage);
-    self->worker = msk_worker_new("storage");
     load(self);
     return self;
 }
@@ -304,7 +416,6 @@ msk_storage_watch_free(MskStorageWatch *self)
     if (self->timer != 0) {
         (void) g_source_remove(self->timer); /* on_timer clears it when it ends */
     }
-    msk_worker_free(self->worker);
     g_hash_table_unref(self->outages);
     g_free(self->path);
     g_free(self->boot_id);

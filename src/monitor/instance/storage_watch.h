@@ -5,14 +5,23 @@
  * storage_watch: follows the instances whose disks have failed, until their storage works again.
  * Restarting an instance any earlier would kill a guest that could have survived.
  *
- *   an I/O error ──▶ STORAGE_FAILED ──▶ no more errors, and libvirt/disk_probe.h passes
- *                                        ├─▶ IO_ERROR_REPORT    the guest was given errors
- *                                        └─▶ STORAGE_RESTORED   it was only paused
+ *   an I/O error ──▶ STORAGE_FAILED ──▶ no more errors, and libvirt/disk_probe.h says:
+ *
+ *     ok             the guest was given errors   IO_ERROR_REPORT
+ *                    it was only paused           STORAGE_RESTORED
+ *     failed, hung                                keep waiting
+ *     unknown        the guest was given errors   keep waiting, unless it is paused or off
+ *                    otherwise                    STORAGE_UNKNOWN
+ *
+ * So no guest is restarted without evidence. But one that is paused or off produces none by itself
+ * and has nothing to lose: STORAGE_UNKNOWN lets the engine resume or start it, as the only probe
+ * that is left. If the storage is still broken, the outage goes on with twice the wait.
  *
  * <state_dir>/storage.json has the open outages, as the engine waits for the end of each:
- *   {"version": 1, "boot_id": s, "had_errors": {uuid: b}}
+ *   {"version": 1, "boot_id": s, "had_errors": {uuid: b}, "disks": {uuid: {alias: null or writes}}}
  *
- * Threads: belongs to the thread that iterates the default GMainContext; probes run on a worker.
+ * Threads: belongs to the thread that iterates the default GMainContext. Each outage has a worker
+ * for its probes, one at a time.
  */
 
 #include "libvirt/libvirt_watch.h"

@@ -94,6 +94,10 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
     [MSK_EVENT_STORAGE_RESTORED] = {"storage_restored",
                                     "The storage of instance {instance} on host {host} works again",
                                     NO_TASK, 0},
+    [MSK_EVENT_STORAGE_UNKNOWN] = {"storage_unknown",
+                                   "The storage of instance {instance} on host {host} cannot be "
+                                   "checked. The instance is resumed or started if it needs that",
+                                   NO_TASK, 0},
     [MSK_EVENT_IMPOSSIBLE_TIME] =
         {"impossible_time",
          "Notification {notification} of host {host} is dated {time}, which is far from the time "

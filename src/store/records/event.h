@@ -59,6 +59,7 @@ typedef enum {
     MSK_EVENT_LOST_WITH_HOST,
     MSK_EVENT_STORAGE_FAILED,
     MSK_EVENT_STORAGE_RESTORED,
+    MSK_EVENT_STORAGE_UNKNOWN,
     MSK_EVENT_STALE_COPY,
 
     /* The compute service of a host. */

@@ -197,7 +197,8 @@ ends_a_wait(const Create *create)
     const char *event = json_string_value(json_object_get(create->payload, "vir_domain_event"));
 
     return g_strcmp0(event, MSK_VM_EVENT_HOST_BOOTED) == 0 ||
-           g_strcmp0(event, MSK_VM_EVENT_STORAGE_RESTORED) == 0;
+           g_strcmp0(event, MSK_VM_EVENT_STORAGE_RESTORED) == 0 ||
+           g_strcmp0(event, MSK_VM_EVENT_STORAGE_UNKNOWN) == 0;
 }
 
 /* Reads the host, the clock and the possible duplicates in one query, to save round trips. */
