@@ -18,6 +18,9 @@
 #include "program/service_options.h"
 #include "store/db/store_options.h"
 
+#define LOG_NAME "masakari.engine"
+#include "base/log.h"
+
 typedef struct {
     MskEventNotifier *events;
     MskEngine *engine; /* owned by @service */
@@ -58,6 +61,9 @@ check_fencing(const MskConfig *config, GError **error)
 {
     g_autoptr(MskFencePlan) plan = NULL;
 
+    if (msk_service_node_is_unknown(config)) {
+        log_warning(MSK_UNKNOWN_NODE "; " MSK_UNKNOWN_NODE_REMEDY);
+    }
     return msk_fence_file_load(msk_config_string(config, "fencing", "devices_file"), NULL, &plan,
                                error);
 }

@@ -8,7 +8,8 @@ monitor = static_library('monitor', 'common/api_access.c', 'common/api_access_op
   'hosts/device_round.c', 'hosts/segment_names.c',
   'instance/domain_log.c', 'instance/domain_watch.c', 'instance/event_filter.c',
   'instance/instance_life.c', 'instance/instance_monitor.c', 'instance/instance_options.c',
-  'instance/life_memory.c', 'instance/storage_watch.c', 'process/listed_command.c',
+  'instance/life_memory.c', 'instance/restriction_log.c', 'instance/restrictions.c',
+  'instance/storage_watch.c', 'process/listed_command.c',
   'process/process_list.c', 'process/process_match.c', 'process/process_monitor.c',
   include_directories: inc, dependencies: [cluster_dep, openstack_dep, yaml])
 monitor_dep = declare_dependency(link_with: monitor, dependencies: [cluster_dep, openstack_dep])
@@ -17,7 +18,7 @@ foreach name : ['common/api_access', 'common/disk', 'common/report', 'common/spo
     'hosts/health_matrix', 'hosts/host_decision', 'hosts/host_memory',
     'hosts/host_proof', 'hosts/monitor_notes', 'instance/domain_log',
     'instance/event_filter', 'instance/instance_life', 'instance/life_memory',
-    'process/process_list', 'process/process_match']
+    'instance/restrictions', 'process/process_list', 'process/process_match']
   place = name.split('/')
   test(place[1], executable('test-' + place[1], place[0] / 'test-@0@.c'.format(place[1]),
       dependencies: monitor_dep),

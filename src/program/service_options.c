@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glib/gstdio.h>
+#include "system/machine.h"
 
 #define LOG_NAME "masakari.program"
 #include "base/log.h"
@@ -89,6 +90,13 @@ msk_service_check_engine_state(const MskConfig *config)
         }
     }
     return true;
+}
+
+bool
+msk_service_node_is_unknown(const MskConfig *config)
+{
+    return msk_runs_in_pod() && msk_config_string(config, "fencing", "devices_file") != NULL &&
+           !msk_config_is_given(config, "DEFAULT", "host");
 }
 
 bool

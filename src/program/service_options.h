@@ -29,6 +29,15 @@ char *msk_service_locks_dir(const MskConfig *config);
  *  socket. If not, a warning has said what it loses. Creates nothing. */
 bool msk_service_check_engine_state(const MskConfig *config);
 
+#define MSK_UNKNOWN_NODE                                                                           \
+    "the engine does not know the node of its pod, so it could fence the host on which it runs"
+#define MSK_UNKNOWN_NODE_REMEDY                                                                    \
+    "set the pod's variable OS_DEFAULT__HOST from spec.nodeName, as engine-patch.yaml does"
+
+/** msk_service_node_is_unknown: whether an engine with fence devices has only the name of its pod
+ *  to recognize its own host by. */
+bool msk_service_node_is_unknown(const MskConfig *config);
+
 /** msk_service_check_store: for --check: whether the database can be used, and has the tables of
  *  this release. @error: as of msk_store_open(). */
 bool msk_service_check_store(const MskStoreOptions *options,

@@ -82,6 +82,8 @@ void msk_doctor_cluster_fencing(MskDoctorCheck *self);
 void msk_doctor_fencing(MskDoctorCheck *self);
 void msk_doctor_libvirt(MskDoctorCheck *self);
 void msk_doctor_host_monitor(MskDoctorCheck *self);
+void msk_doctor_instance_monitor(MskDoctorCheck *self);
+void msk_doctor_container(MskDoctorCheck *self);
 
 /** msk_doctor_recoveries: those that are held or paused. Part of msk_doctor_database(). */
 void msk_doctor_recoveries(MskStore *store, GPtrArray *findings);

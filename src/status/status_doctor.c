@@ -8,6 +8,7 @@
 #include "status/doctor.h"
 #include "status/doctor_kvm.h"
 #include "status/status_commands.h"
+#include "system/machine.h"
 
 #include <jansson.h>
 #include <stdarg.h>
@@ -29,8 +30,9 @@ static const GOptionEntry options[] = {
     {"only", 0, 0, G_OPTION_ARG_STRING, &only,
      "as root and without masakari.conf, check only Pacemaker's quorum and fence devices "
      "(cluster), "
-     "or those and the setup of this KVM host without OpenStack (host)",
-     "cluster|host"},
+     "or those and the setup of this KVM host without OpenStack (host); as the user of the "
+     "instance monitor, check what it can see of its host (instancemonitor)",
+     "cluster|host|instancemonitor"},
     {"shared-storage", 0, 0, G_OPTION_ARG_NONE, &shared_storage,
      "all hosts share the instances' disks (Ceph, NFS), so an evacuation keeps them", NULL},
     {"timeout", 0, 0, G_OPTION_ARG_INT, &timeout_s, "how long each check may take (30)", "SECONDS"},
@@ -233,9 +235,13 @@ examine(MskDoctor *doctor, GPtrArray *findings)
     static const MskDoctorCheck libvirt = {.subject = "libvirt", .run = msk_doctor_libvirt};
     static const MskDoctorCheck kvm = {.subject = "hosts", .run = msk_doctor_kvm_site};
     static const MskDoctorCheck fencing = {.subject = "fencing", .run = msk_doctor_fencing};
+    static const MskDoctorCheck container = {.subject = "container", .run = msk_doctor_container};
     bool all_ended =
         run_checks(doctor, first, G_N_ELEMENTS(first) - (doctor->is_cloud ? 0 : 1), findings);
 
+    if (msk_runs_in_container()) {
+        all_ended = run_checks(doctor, &container, 1, findings) && all_ended;
+    }
     if (doctor->facts.services != NULL) {
         all_ended = run_checks(doctor, lists, G_N_ELEMENTS(lists), findings) && all_ended;
     }
@@ -270,6 +276,15 @@ examine_host(MskDoctor *doctor, GPtrArray *findings)
     bool all_ended = examine_cluster(doctor, findings);
 
     return run_checks(doctor, &host, 1, findings) && all_ended;
+}
+
+static bool
+examine_instance_monitor(MskDoctor *doctor, GPtrArray *findings)
+{
+    static const MskDoctorCheck monitor = {.subject = "instance monitor",
+                                           .run = msk_doctor_instance_monitor};
+
+    return run_checks(doctor, &monitor, 1, findings);
 }
 
 /* ---- output ------------------------------------------------------------------------------ */
@@ -355,9 +370,10 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_st
                     "doctor: --timeout has to be from 1 to %d seconds", MAX_TIMEOUT_S);
         return false;
     }
-    if (only != NULL && !g_str_equal(only, "cluster") && !g_str_equal(only, "host")) {
+    if (only != NULL && !g_str_equal(only, "cluster") && !g_str_equal(only, "host") &&
+        !g_str_equal(only, "instancemonitor")) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "doctor: --only takes 'cluster' or 'host', not '%s'", only);
+                    "doctor: --only takes 'cluster', 'host' or 'instancemonitor', not '%s'", only);
         return false;
     }
     g_autoptr(MskConfig) config = msk_program_config(program);
@@ -375,9 +391,10 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_st
     if (only == NULL) {
         load_settings(&doctor, &settings, findings);
     }
-    bool all_ended = only == NULL          ? examine(&doctor, findings)
-                     : doctor.only_cluster ? examine_cluster(&doctor, findings)
-                                           : examine_host(&doctor, findings);
+    bool all_ended = only == NULL                ? examine(&doctor, findings)
+                     : doctor.only_cluster       ? examine_cluster(&doctor, findings)
+                     : g_str_equal(only, "host") ? examine_host(&doctor, findings)
+                                                 : examine_instance_monitor(&doctor, findings);
 
     for (unsigned i = 0; i < findings->len; i++) {
         *ret_status = MAX(*ret_status, (int) ((MskFinding *) findings->pdata[i])->level);

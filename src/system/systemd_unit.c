@@ -136,8 +136,9 @@ msk_systemd_unit_status(const char *unit)
     return status;
 }
 
-bool
-msk_systemd_is_shutting_down(void)
+/* Returns: (transfer full) (nullable) NULL if systemd does not answer. */
+static char *
+read_system_state(void)
 {
     g_autofree char *state = NULL; /* as above */
     sd_bus *bus = open_bus();
@@ -146,5 +147,21 @@ msk_systemd_is_shutting_down(void)
                                            SERVICE ".Manager", "SystemState", NULL, &state) >= 0;
 
     (void) sd_bus_close_unref(bus); /* always NULL */
-    return has_answered && g_str_equal(state, "stopping");
+    return has_answered ? g_steal_pointer(&state) : NULL;
+}
+
+bool
+msk_systemd_answers(void)
+{
+    g_autofree char *state = read_system_state();
+
+    return state != NULL;
+}
+
+bool
+msk_systemd_is_shutting_down(void)
+{
+    g_autofree char *state = read_system_state();
+
+    return g_strcmp0(state, "stopping") == 0;
 }

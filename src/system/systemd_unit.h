@@ -26,6 +26,8 @@ typedef enum {
     MSK_UNIT_STOPPED, /* stopped on purpose */
 } MskUnitState;
 
+bool msk_systemd_answers(void);
+
 /** msk_systemd_is_shutting_down: whether the host is; false without systemd. */
 bool msk_systemd_is_shutting_down(void);
 

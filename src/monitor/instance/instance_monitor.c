@@ -7,6 +7,8 @@
 #include "monitor/instance/domain_log.h"
 #include "monitor/instance/domain_watch.h"
 #include "monitor/instance/life_memory.h"
+#include "monitor/instance/restriction_log.h"
+#include "monitor/instance/restrictions.h"
 #include "monitor/instance/storage_watch.h"
 #include "system/qemu_process.h"
 #include "system/systemd_unit.h"
@@ -35,11 +37,12 @@ typedef struct {
     char *memory_path;
     MskQemuPlace place;
     MskLibvirtWatch *libvirt;
-    GHashTable *domains;      /* uuid to MskDomainWatch, owned */
-    int64_t forgot_mono_us;   /* when the last entry was dropped: older lists may have it */
-    MskStorageWatch *storage; /* NULL for --check */
-    bool is_host_stopping;    /* the saved state stays as it was when that began */
-    bool first_start;         /* no saved state, and no listing yet */
+    GHashTable *domains;             /* uuid to MskDomainWatch, owned */
+    int64_t forgot_mono_us;          /* when the last entry was dropped: older lists may have it */
+    MskStorageWatch *storage;        /* NULL for --check */
+    MskRestrictionLog *restrictions; /* NULL for --check */
+    bool is_host_stopping;           /* the saved state stays as it was when that began */
+    bool first_start;                /* no saved state, and no listing yet */
     unsigned save_source;
     unsigned sigterm_source;
 } InstanceMonitor;
@@ -225,8 +228,8 @@ check_host_stopping(InstanceMonitor *self)
     GHashTableIter iter;
     void *value = NULL;
 
-    if (self->check != NULL || self->is_host_stopping || !self->place.is_local ||
-        g_hash_table_size(self->domains) == 0 || !msk_systemd_is_shutting_down()) {
+    if (self->check != NULL || self->is_host_stopping || g_hash_table_size(self->domains) == 0 ||
+        !msk_libvirt_is_here(self->uri) || !msk_systemd_is_shutting_down()) {
         return;
     }
     g_hash_table_iter_init(&iter, self->domains);
@@ -328,6 +331,10 @@ on_event(const MskDomainEvent *event, void *data)
         (event->type == MSK_LIFECYCLE_SHUTDOWN ||
          (event->type == MSK_LIFECYCLE_STOPPED && event->detail != MSK_STOPPED_FAILED))) {
         check_host_stopping(self);
+    }
+    if (self->restrictions != NULL && event->id == MSK_DOMAIN_EVENT_LIFECYCLE &&
+        event->type == MSK_LIFECYCLE_STARTED) {
+        msk_restriction_log_check(self->restrictions);
     }
     if (self->storage != NULL && !msk_storage_watch_event(self->storage, event)) {
         return;
@@ -502,6 +509,9 @@ on_connected(void *data)
     const InstanceMonitor *self = data;
 
     log_info("connected to libvirt at %s", self->uri);
+    if (self->restrictions != NULL) {
+        msk_restriction_log_check(self->restrictions);
+    }
 }
 
 static void
@@ -645,6 +655,7 @@ watch_new(MskMonitor *monitor, Check *for_check, const char *state_dir, const Ms
     self->libvirt = msk_libvirt_watch_new(self->uri, &libvirt_callbacks, self);
     self->storage =
         monitor != NULL ? msk_storage_watch_new(monitor, self->uri, self->boot_id) : NULL;
+    self->restrictions = monitor != NULL ? msk_restriction_log_new(self->uri) : NULL;
     load_memory(self);
     if (self->place.is_local) {
         self->sigterm_source = g_timeout_add_seconds(SIGTERM_CHECK_S, on_sigterm_check, self);
@@ -684,6 +695,7 @@ free_watch(void *watch)
     if (self->sigterm_source != 0) {
         (void) g_source_remove(self->sigterm_source); /* it never ends by itself */
     }
+    msk_restriction_log_free(self->restrictions);
     msk_storage_watch_free(self->storage);
     msk_libvirt_watch_free(self->libvirt);
     if (self->save_source != 0) {

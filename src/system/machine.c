@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "system/machine.h"
+
+#include <glib.h>
+#include <netdb.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define ANY_PORT "9"
+
+bool
+msk_runs_in_pod(void)
+{
+    return g_getenv("KUBERNETES_SERVICE_HOST") != NULL;
+}
+
+bool
+msk_runs_in_container(void)
+{
+    return g_getenv("container") != NULL || msk_runs_in_pod();
+}
+
+static bool
+format_address(const struct sockaddr *address, socklen_t length, char *ret, size_t size)
+{
+    return getnameinfo(address, length, ret, (socklen_t) size, NULL, 0, NI_NUMERICHOST) == 0;
+}
+
+/* The kernel sends to an address of its own from that address. Connecting a datagram socket sends
+ * nothing. bind() cannot tell, because hosts with a load balancer set ip_nonlocal_bind. */
+static bool
+is_its_own_source(const struct addrinfo *target)
+{
+    int fd = socket(target->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    struct sockaddr_storage source;
+    socklen_t length = sizeof source;
+    char from[NI_MAXHOST];
+    char to[NI_MAXHOST];
+
+    if (fd < 0) {
+        return false;
+    }
+    bool is_own = connect(fd, target->ai_addr, target->ai_addrlen) == 0 &&
+                  getsockname(fd, (struct sockaddr *) &source, &length) == 0 &&
+                  format_address((struct sockaddr *) &source, length, from, sizeof from) &&
+                  format_address(target->ai_addr, target->ai_addrlen, to, sizeof to) &&
+                  strcmp(from, to) == 0;
+
+    (void) close(fd); /* nothing was written to it */
+    return is_own;
+}
+
+bool
+msk_is_own_address(const char *host)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
+    struct addrinfo *found = NULL;
+
+    if (getaddrinfo(host, ANY_PORT, &hints, &found) != 0) {
+        return g_ascii_strcasecmp(host, "localhost") == 0;
+    }
+    bool is_own = is_its_own_source(found);
+
+    freeaddrinfo(found);
+    return is_own;
+}
