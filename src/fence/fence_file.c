@@ -3,14 +3,18 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <pthread.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/error.h"
 #include "base/file.h"
 #include "base/host_name.h"
+#include "system/machine.h"
 
 typedef struct {
     char *title; /* between the brackets */
@@ -251,6 +255,32 @@ fail(const char *path, int number, GError **error)
     return false;
 }
 
+/* A Secret of Kubernetes belongs to root, so the engine can read it only as a member of the pod's
+ * fsGroup or as anybody. What keeps it secret is its mount, which is in memory and in this pod
+ * only. A directory of the host that is mounted into a container has no such protection. */
+bool
+msk_fence_file_mode_is_safe(mode_t mode, MskFenceFilePlace place)
+{
+    mode_t allowed = place == MSK_FENCE_FILE_IN_SECRET   ? S_IRGRP | S_IXGRP | S_IROTH | S_IXOTH
+                     : place == MSK_FENCE_FILE_IN_VOLUME ? S_IRGRP
+                                                         : 0;
+
+    return (mode & (S_IRWXG | S_IRWXO) & ~allowed) == 0;
+}
+
+static MskFenceFilePlace
+place_of(int fd)
+{
+    struct statfs status;
+
+    /* In the sandbox of the service every mount is read-only, so that alone says nothing. */
+    if (!msk_runs_in_container() || fstatfs(fd, &status) != 0 ||
+        (status.f_flags & ST_RDONLY) == 0) {
+        return MSK_FENCE_FILE_ELSEWHERE;
+    }
+    return status.f_type == TMPFS_MAGIC ? MSK_FENCE_FILE_IN_SECRET : MSK_FENCE_FILE_IN_VOLUME;
+}
+
 static bool
 check_mode(const char *path, int fd, GError **error)
 {
@@ -262,11 +292,12 @@ check_mode(const char *path, int fd, GError **error)
     if (!S_ISREG(status.st_mode)) {
         return fail(path, EINVAL, error);
     }
-    if ((status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
+    if (!msk_fence_file_mode_is_safe(status.st_mode, place_of(fd))) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_DENIED,
                     "[fencing] devices_file %s is accessible to group or others (mode %04o) but "
-                    "contains secrets: chown it to the user of masakari-engine, then chmod 600",
-                    path, (unsigned) (status.st_mode & 07777));
+                    "contains secrets: chown it to the user of masakari-engine, then chmod 600%s",
+                    path, (unsigned) (status.st_mode & 07777),
+                    msk_runs_in_pod() ? ", or mount it from a Secret with defaultMode 0444" : "");
         return false;
     }
     return true;

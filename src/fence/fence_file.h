@@ -3,13 +3,15 @@
 
 /*
  * fence_file: the file of fencing devices, [fencing] devices_file. It holds secrets, so it is
- * refused when anybody but its owner may read or write it.
+ * refused when anybody but its owner may read or write it, unless a container's mount protects it.
  * Whatever could be read in two ways is refused with its line. Lines end in LF, CRLF or CR.
  *
  * Threads: any; a parsed file never changes.
  */
 
 #include "fence/fence_plan.h"
+
+#include <sys/types.h>
 
 #define MSK_FENCE_FILE_MAX_BYTES    4194304u
 #define MSK_FENCE_FILE_MAX_SECTIONS 16384u
@@ -24,6 +26,14 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskFenceFile, msk_fence_file_unref)
  *  "path:line: " and the remedy; it shows no values. Returns: (transfer full) (nullable) */
 MskFenceFile *msk_fence_file_parse(const char *path, const char *content, size_t length,
                                    GError **error);
+
+typedef enum {
+    MSK_FENCE_FILE_ELSEWHERE,
+    MSK_FENCE_FILE_IN_VOLUME, /* a container's read-only mount: a group may read it too */
+    MSK_FENCE_FILE_IN_SECRET, /* such a mount in memory: the whole container may read it */
+} MskFenceFilePlace;
+
+bool msk_fence_file_mode_is_safe(mode_t mode, MskFenceFilePlace place);
 
 /** msk_fence_file_read: Blocks. @error: as msk_fence_file_parse(); %MSK_ERROR_DENIED for its mode;
  *  %MSK_ERROR_NOT_FOUND or %MSK_ERROR_UNAVAILABLE when it cannot be read. */

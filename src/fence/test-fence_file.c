@@ -53,6 +53,31 @@ test_a_file_that_others_may_read_is_refused(void)
 }
 
 static void
+test_only_a_mount_makes_a_wider_mode_safe(void)
+{
+    static const struct {
+        mode_t mode;
+        MskFenceFilePlace place;
+        bool is_safe;
+    } rows[] = {
+        {0644, MSK_FENCE_FILE_IN_SECRET, true}, /* the default of Kubernetes */
+        {0444, MSK_FENCE_FILE_IN_SECRET, true},
+        {0440, MSK_FENCE_FILE_IN_SECRET, true}, /* 0400 with an fsGroup */
+        {0666, MSK_FENCE_FILE_IN_SECRET, false},
+        {0440, MSK_FENCE_FILE_IN_VOLUME, true},
+        {0444, MSK_FENCE_FILE_IN_VOLUME, false},
+        {0660, MSK_FENCE_FILE_IN_VOLUME, false},
+        {0440, MSK_FENCE_FILE_ELSEWHERE, false},
+        {0600, MSK_FENCE_FILE_ELSEWHERE, true},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_test_message("mode %04o in place %d", (unsigned) rows[i].mode, (int) rows[i].place);
+        g_assert_true(msk_fence_file_mode_is_safe(rows[i].mode, rows[i].place) == rows[i].is_safe);
+    }
+}
+
+static void
 test_the_file_goes_before_the_attributes(void)
 {
     static const char attributes[] = "{\"fencing\": [{\"agent\": \"fence_b\"}]}";
@@ -201,6 +226,8 @@ int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
+    g_test_add_func("/fence_file/only_a_mount_makes_a_wider_mode_safe",
+                    test_only_a_mount_makes_a_wider_mode_safe);
     g_test_add_func("/fence_file/mode", test_a_file_that_others_may_read_is_refused);
     g_test_add_func("/fence_file/order", test_the_file_goes_before_the_attributes);
     g_test_add_func("/fence_file/wrong", test_what_is_wrong_is_named);
