@@ -10,6 +10,12 @@ masakari_api_image_full: "{{ masakari_c_image }}"
 masakari_engine_image_full: "{{ masakari_c_image }}"
 masakari_monitors_image_full: "{{ masakari_c_image }}"
 
-# A monitor keeps undelivered notifications here, also when its container is replaced.
-masakari_instancemonitor_extra_volumes: "{{ masakari_extra_volumes + ['masakari_instancemonitor:/var/lib/masakarimonitors'] }}"
+masakari_c_instancemonitor_volumes:
+  # A monitor keeps its state and undelivered notifications here, also when its container is replaced.
+  - "masakari_instancemonitor:/var/lib/masakarimonitors"
+  # After an I/O error it checks the instance's disks.
+  - "{{ nova_instance_datadir_volume }}:/var/lib/nova:ro"
+  # It asks systemd whether an instance stops because its host shuts down.
+  - "/run/dbus:/run/dbus:ro"
+masakari_instancemonitor_extra_volumes: "{{ masakari_extra_volumes + masakari_c_instancemonitor_volumes }}"
 masakari_hostmonitor_extra_volumes: "{{ masakari_extra_volumes + ['masakari_hostmonitor:/var/lib/masakarimonitors'] }}"

@@ -1,0 +1,21 @@
+---
+# SPDX-License-Identifier: Apache-2.0
+#
+# Lets the instance monitor check the instances' disks. The chart has no value for that: it ignores pod.mounts for this pod.
+#
+#   kubectl -n openstack patch daemonset masakari-instance-monitor --patch-file instance-monitor-patch.yaml
+
+spec:
+  template:
+    spec:
+      containers:
+        - name: masakari-instance-monitor
+          volumeMounts:
+            - name: varlibnova
+              mountPath: /var/lib/nova
+              readOnly: true
+              mountPropagation: HostToContainer
+      volumes:
+        - name: varlibnova
+          hostPath:
+            path: /var/lib/nova
