@@ -93,7 +93,18 @@ def pids(cloud):
      "heartbeat_age"),
     ({"masakari_monitors_conf_overrides": {"process": {"check_interval": "often"}}},
      "check_interval"),
-], ids=["certificate", "database", "engine", "monitor"])
+    ({"masakari_masakari_conf_overrides": {"keystone_authtoken": {"password": "wrong"}}},
+     "refused a token for user 'masakari' of [keystone_authtoken]"),
+    ({"masakari_masakari_conf_overrides": {"DEFAULT": {"os_privileged_user_password": "wrong"}}},
+     "PROBLEM Nova: "),
+    ({"masakari_masakari_conf_overrides": {"DEFAULT": {
+        "transport_url": "rabbit://masakari:wrong@10.99.0.1:5672/masakari"}}}, "PROBLEM broker: "),
+    ({"masakari_monitors_conf_overrides": {"api": {"password": "wrong"}}},
+     "refused a token for user 'masakari' of [api]"),
+    ({"masakari_monitors_conf_overrides": {"api": {"cafile": "/etc/shadow"}}},
+     "[api] cafile = /etc/shadow: Permission denied"),
+], ids=["certificate", "database", "engine", "monitor", "keystone", "nova", "broker",
+        "monitor-password", "only-for-root"])
 def test_a_setting_that_is_refused_leaves_the_services_alone(deployed, variables, said):
     before = pids(deployed)
     play = deployed.configure("--limit", "infra1,compute1", ok=False, **variables)
@@ -105,20 +116,13 @@ def test_a_setting_that_is_refused_leaves_the_services_alone(deployed, variables
     assert not SECRETS.findall(play.text)
 
 
-@pytest.mark.parametrize("overrides, reason, remedy", [
-    ({"keystone_authtoken": {"password": "wrong"}},
-     "refused a token for user 'masakari' of [keystone_authtoken]", "correct [keystone_authtoken]"),
-    ({"DEFAULT": {"masakari_api_listen_port": 15869}},
-     "https://10.99.0.1:15868/: Status code was -1", "see that masakari-api listens there"),
-    ({"DEFAULT": {"transport_url": "rabbit://masakari:wrong@10.99.0.1:5672/masakari"}},
-     "PROBLEM broker: ", "transport_url"),
-], ids=["keystone", "port", "broker"])
-def test_a_deployment_that_does_not_work_says_why(deployed, overrides, reason, remedy):
-    play = deployed.configure("--limit", "infra1", ok=False,
-                              masakari_masakari_conf_overrides=overrides)
+def test_a_deployment_that_does_not_work_says_why(deployed):
+    play = deployed.configure("--limit", "infra1", ok=False, masakari_masakari_conf_overrides={
+        "DEFAULT": {"masakari_api_listen_port": 15869}})
     assert play.status != 0
     failed = play.text[play.text.rindex("\nfatal: "):]
-    assert reason in failed and remedy in failed, failed
+    assert "https://10.99.0.1:15868/: Status code was -1" in failed, failed
+    assert "see that masakari-api listens there" in failed, failed
 
 
 def test_a_name_that_nova_does_not_have_is_told_before_anything_changes(deployed):

@@ -428,7 +428,8 @@ masakari_segments:
 
 ## Checks after the deployment
 
-# Whether each run ends with requests to the API whose answers have to be right.
+# Whether each run tries the accounts of a new configuration file before it installs the file, and ends with requests to the API whose
+# answers have to be right.
 masakari_verify: true
 # A server that each run starts, has Masakari bring back, and deletes: {image: NAME, flavor: NAME, network: NAME}, where
 # network may be left out. Empty: none.

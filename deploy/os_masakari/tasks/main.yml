@@ -114,18 +114,7 @@
   tags:
     - always
 
-- name: Write the configuration
-  ansible.builtin.import_tasks: masakari_post_install.yml
-  tags:
-    - masakari-config
-    - post-install
-
-- name: Migrate the database schema
-  ansible.builtin.import_tasks: masakari_db_sync.yml
-  when: _masakari_is_first_play_host
-  tags:
-    - masakari-config
-
+# Before the configuration, whose check logs in as that user.
 - name: Create the service user and the endpoints
   ansible.builtin.include_role:
     name: openstack.osa.service_setup
@@ -162,6 +151,18 @@
   when: _masakari_is_first_play_host
   tags:
     - always
+
+- name: Write the configuration
+  ansible.builtin.import_tasks: masakari_post_install.yml
+  tags:
+    - masakari-config
+    - post-install
+
+- name: Migrate the database schema
+  ansible.builtin.import_tasks: masakari_db_sync.yml
+  when: _masakari_is_first_play_host
+  tags:
+    - masakari-config
 
 - name: Configure the Pacemaker cluster
   ansible.builtin.include_tasks:

@@ -85,19 +85,12 @@ _masakari_canary: "{{ hostvars[_masakari_first_play_host]['masakari_canary'] | d
 # --check has nothing to compare a file with in a directory that it would make.
 _masakari_is_new_in_check: "{{ ansible_check_mode and (_masakari_directories | default({'changed': false})) is changed }}"
 
-# Commands with which the programs of this host check a new file, %s. The tables are created or upgraded later, so a program
-# that only asks for that accepts the file. So does a monitor that cannot reach libvirt or the API yet: what it refuses ends with
-# status 78.
-_masakari_check_control: >-
-  sh -c 'for program in {{ _masakari_here | select('in', ['masakari-api', 'masakari-engine']) | join(' ') }}; do
-  said=$({{ masakari_bin }}/$program --config-file $0 --check 2>&1) || echo "$said" | tail -n 1 | grep -q "db sync" ||
-  { echo "$said" >&2; exit 1; }; done' %s
-_masakari_check_monitors: >-
-  sh -c '{{
-    _masakari_here | reject('in', ['masakari-api', 'masakari-engine'])
-      | map('regex_replace', '^', masakari_bin ~ '/')
-      | map('regex_replace', '$', ' --config-file $0 --check; [ $? != 78 ] || exit 1') | join('; ')
-  }}' %s
+# Commands with which the programs of this host check a new file, %s.
+_masakari_check_file: >-
+  sh -c {{ lookup('ansible.builtin.file', 'check_config.sh') | quote }} check_config.sh %s
+  {{ masakari_system_user_name | quote }} {{ masakari_bin | quote }} {{ masakari_verify | bool }}
+_masakari_check_control: "{{ _masakari_check_file }} {{ _masakari_here | select('in', ['masakari-api', 'masakari-engine']) | join(' ') }}"
+_masakari_check_monitors: "{{ _masakari_check_file }} {{ _masakari_here | reject('in', ['masakari-api', 'masakari-engine']) | join(' ') }}"
 
 _masakari_prefix: "{{ masakari_bin | dirname }}"
 

@@ -1,0 +1,54 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+#
+# check_config.sh FILE USER BIN WITH_LOGINS PROGRAM...: whether the programs in the directory BIN would work with a new
+# configuration file. They check it as their own user. WITH_LOGINS is True or False: whether to try the file's accounts in
+# Keystone, Nova and the broker. The last line of the standard error has the reason for a refusal.
+#
+# Ansible gets this text as the `validate` of a file, in which a percent sign would be a placeholder.
+file=$1 user=$2 bin=$3 with_logins=$4
+shift 4
+
+# Ansible's own temporary directory is closed to other users.
+directory=$(mktemp -d) || exit 1
+trap 'rm -rf "$directory"' EXIT
+chmod 711 "$directory" && install -o "$user" -m 400 "$file" "$directory/new.conf" && cd / || exit 1
+
+run() {
+    name=$1
+    shift
+    said=$(runuser -u "$user" -- "$bin/$name" --config-file "$directory/new.conf" "$@" 2>&1)
+}
+
+refuse() {
+    echo "$1" >&2
+    exit 1
+}
+
+refuse_if_said() {
+    found=$(echo "$said" | grep -E -m 1 "$1") && refuse "$found"
+}
+
+is_control=false
+for program in "$@"; do
+    run "$program" --check
+    status=$?
+    case $program in
+    masakari-api | masakari-engine)
+        is_control=true
+        # The tables are created or upgraded later.
+        [ $status = 0 ] || echo "$said" | tail -n 1 | grep -q 'db sync' || refuse "$said"
+        ;;
+    *)
+        # libvirt, the cluster and the API may come up later. What a monitor refuses ends with status 78.
+        [ $status != 78 ] || refuse "$said"
+        refuse_if_said '^Notifications cannot be delivered now: \[api\] '
+        [ "$with_logins" = False ] || refuse_if_said 'Keystone at .* refused a token .*\(40[01]\)'
+        ;;
+    esac
+done
+if $is_control && [ "$with_logins" = True ]; then
+    run masakari-status doctor
+    refuse_if_said '^PROBLEM (broker|Keystone|Nova):'
+fi
+exit 0
