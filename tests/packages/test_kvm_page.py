@@ -302,7 +302,12 @@ def test_a_power_cut_after_which_a_host_stays_dead(hosts):
         name, "journalctl --boot -u mariadb | grep 'Recovered position'"), "Galera's position")
         for name in hosts.live()}
     newest = max(positions, key=lambda name: int(positions[name].rpartition(":")[2]))
-    hosts.type(newest, shell_blocks(PAGE, "After a power cut")[0])
+    stop, bootstrap, join = shell_blocks(PAGE, "After a power cut")
+    for name in hosts.live():
+        hosts.type(name, stop)
+    hosts.type(newest, bootstrap)
+    for name in set(hosts.live()) - {newest}:
+        hosts.type(name, join)
     for name, writer in writers.items():
         hosts.wait_restart(name, writer)
     for name in hosts.live():
