@@ -8,7 +8,7 @@
  * passes Nova's policy check and is then certain to be rejected, whatever else happens in the cloud
  * at that moment. Stop, start, pause, lock and reset of the state have no such form: Nova looks
  * the instance up before it checks the policy, and afterwards rejects them at most for the
- * instance's state, which can change at any time. For those, only the account's roles are checked.
+ * instance's state, which can change at any time. For those, doctor_account.c checks the roles.
  *
  * The number of requests does not depend on the size of the cloud.
  *
@@ -19,6 +19,7 @@
 #include "openstack/nova_json.h"
 #include "openstack/nova_link.h"
 #include "status/doctor.h"
+#include "status/doctor_account.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -219,13 +220,6 @@ static const Probe probes[] = {
      .body = "{\"add_host\": {\"host\": \"" NO_SUCH_HOST "\"}}",
      .status_if_allowed = BAD_REQUEST},
 };
-
-#define UNTRIABLE_CALLS                                                                            \
-    "stop, start, pause, unpause, lock, unlock and reset of the state of an instance"
-#define UNTRIABLE_RULES                                                                            \
-    RULE "servers:stop, " RULE "servers:start, " RULE "os-pause-server:pause, " RULE               \
-         "os-pause-server:unpause, " RULE "os-lock-server:lock, " RULE                             \
-         "os-lock-server:unlock and " RULE "os-admin-actions:reset_state"
 
 /* ---- one call ------------------------------------------------------------------------------- */
 
@@ -542,29 +536,6 @@ report_trials(const GPtrArray *trials, GPtrArray *findings)
     }
 }
 
-static void
-report_roles(const MskKeystoneToken *token, GPtrArray *findings)
-{
-    g_autofree char *roles = g_strjoinv(", ", token->roles);
-
-    for (size_t i = 0; token->roles[i] != NULL; i++) {
-        if (g_ascii_strcasecmp(token->roles[i], "admin") == 0) {
-            msk_doctor_add(findings, MSK_FINDING_OK, SUBJECT, NULL,
-                           "not tried, because Nova would carry them out: " UNTRIABLE_CALLS
-                           ". The account has the role admin, to which Nova's default policy "
-                           "allows them");
-            return;
-        }
-    }
-    msk_doctor_add(findings, MSK_FINDING_WARNING, SUBJECT,
-                   "give " ACCOUNT
-                   " the role admin, or check that Nova's policy allows it " UNTRIABLE_RULES,
-                   "not tried, because Nova would carry them out: " UNTRIABLE_CALLS
-                   ". The account lacks the role admin (it has: %s), so Nova's default policy "
-                   "refuses them, and no instance is restarted or evacuated",
-                   *roles != '\0' ? roles : "none");
-}
-
 void
 msk_doctor_permissions(MskDoctorCheck *self)
 {
@@ -605,6 +576,6 @@ msk_doctor_permissions(MskDoctorCheck *self)
     }
     msk_doctor_ask_each(others, run_trial, &context);
     report_trials(trials, self->findings);
-    report_roles(token, self->findings);
+    msk_doctor_account(nova, token, self->findings);
     g_free(context.instance);
 }

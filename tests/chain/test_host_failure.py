@@ -10,14 +10,18 @@ import pytest
 from kit.chain import LIMIT_S
 from kit.chain_instance import RUNNING, Instance
 from kit.host import wait_until
+from kit.least_privilege import least_privileged
 from kit.services import Services
 
 CONCURRENT_EVACUATIONS = 4  # two for each host that can take instances
 STILL_OFF_CHECK_S = 22  # the engine checks every 20 s that a host is still off
 
 
-def test_a_guest_goes_on_counting_on_another_host_after_a_power_cut(chain):
-    with Instance(chain, "power-cut", "cmp3") as instance:
+@pytest.mark.parametrize("account", [
+    pytest.param(least_privileged, id="least_privileged", marks=pytest.mark.current_openstack),
+    pytest.param(contextlib.nullcontext, id="admin", marks=pytest.mark.full)])
+def test_a_guest_goes_on_counting_on_another_host_after_a_power_cut(chain, account):
+    with account(chain), Instance(chain, "power-cut", "cmp3") as instance:
         # High enough to tell a disk that was kept from one that Nova has made anew.
         wait_until(lambda: instance.disk.count() >= 10, LIMIT_S, "the guest to count", 0.2)
         cut = chain.power_cut("cmp3")

@@ -11,9 +11,10 @@
 
 The control plane is Debian's MariaDB, RabbitMQ, Keystone, Placement, Glance and Nova, with
 masakari-api and masakari-engine. Each of the three hosts has Corosync, Pacemaker with a fence
-device, masakari-hostmonitor, and the programs of compute_host.py. The instances have no network,
-and their disks are in one directory that all hosts share. masakari-c has its default options.
-cmp1 has the quorum alone, so that both other hosts can fail. Needs root.
+device, masakari-hostmonitor, and the programs of compute_host.py. OpenStack, RabbitMQ, libvirtd and
+QEMU are those of Debian 13, or with MSK_OPENSTACK=installed those of this machine. The instances
+have no network, and their disks are in one directory that all hosts share. masakari-c has its
+default options. cmp1 has the quorum alone, so that both other hosts can fail. Needs root.
 """
 import concurrent.futures
 import contextlib
@@ -35,11 +36,12 @@ from kit.host import KEEP, Process, short_directory, wait_until
 from kit.host_monitoring import HostMonitoring
 from kit.keystone import PASSWORD, REGION
 from kit.nova import Nova
+from kit.openstack import OpenStack, chosen
 from kit.python_twin import KeystoneRest
 from kit.recovery_site import Reports
 from kit.services import Services, write_config
 from kit.timeline import Timeline
-from kit.witness import NovaWitness
+from kit.witness import NovaWitness, Witness
 
 HOSTS = ("cmp1", "cmp2", "cmp3")
 PROJECT = "demo"
@@ -54,6 +56,7 @@ class LibvirtNova(Nova):
     def __init__(self, cloud: Cloud, glance: Glance, storage: pathlib.Path) -> None:
         self.glance = glance
         self.storage = storage
+        self.more_options: dict[str, dict[str, object]] = {}  # whole sections
         self.compute_config = cloud.dir / "nova" / "compute.conf"
         super().__init__(cloud.dir / "nova", cloud.mariadb, cloud.rabbitmq, cloud.keystone, HOSTS)
 
@@ -67,7 +70,7 @@ class LibvirtNova(Nova):
         options["DEFAULT"].update(compute_driver="libvirt.LibvirtDriver",
                                   instances_path=self.storage)
         options["glance"]["endpoint_override"] = self.glance.url
-        return options
+        return options | self.more_options
 
     def _write_config(self) -> None:
         super()._write_config()
@@ -92,10 +95,10 @@ class LibvirtNova(Nova):
 
 
 class NovaRest(KeystoneRest):
-    """A client of Nova for one user of the project."""
+    """A client of Nova for one user."""
 
-    def __init__(self, nova: Nova, user: str) -> None:
-        super().__init__(nova.port, nova.keystone, user=user, project=PROJECT)
+    def __init__(self, nova: Nova, user: str, project: str = PROJECT) -> None:
+        super().__init__(nova.port, nova.keystone, user=user, project=project)
         self.prefix = "/v2.1"
 
     def call(self, method: str, path: str, body: object = None,
@@ -116,25 +119,31 @@ class Chain:
     reports: Reports
     segment: str
 
-    def __init__(self, say: typing.Callable[[str], None] = lambda text: None) -> None:
+    def __init__(self, say: typing.Callable[[str], None] = lambda text: None,
+                 openstack: OpenStack | None = None) -> None:
+        self.openstack = openstack or chosen()
         self.dir = short_directory("chain")
         self.storage = self.dir / "instances"
-        self.cloud = Cloud(self.dir, nova=False, hosts=HOSTS, say=say)
+        self.cloud = Cloud(self.dir, nova=False, hosts=HOSTS, say=say, openstack=self.openstack)
+        # Without a cache, Keystone uses more processor time than any other service.
+        self.cloud.keystone.more_options = {"cache": {"backend": "oslo_cache.dict"}}
         self.glance = Glance(self.dir / "glance", self.cloud.mariadb, self.cloud.keystone)
         self.nova = self.cloud.nova = LibvirtNova(self.cloud, self.glance, self.storage)
+        self.policy_files = dict(self.nova.policy_files)
         self.masakari = Services(self.dir / "masakari", name="control")
         self.timeline = Timeline(self.cloud.mariadb)
-        self.monitoring = HostMonitoring(HOSTS, binds=[self.dir], votes={HOSTS[0]: len(HOSTS)})
+        self.monitoring = HostMonitoring(HOSTS, binds=[self.dir, *self.openstack.directories],
+                                         votes={HOSTS[0]: len(HOSTS)})
         self.monitoring.options = {}
         self.monitoring.api_options = {
             "auth_type": "password", "auth_url": self.cloud.keystone.base, "username": "masakari",
             "password": PASSWORD, "project_name": "service", "user_domain_id": "default",
             "project_domain_id": "default", "region": REGION}
         self.cluster = self.monitoring.cluster
-        ports = [self.cloud.rabbitmq.port, self.cloud.keystone.port, self.glance.port,
-                 self.nova.placement_port, self.nova.stubs_port, self.masakari.port,
-                 self.nova.port, self.cloud.mariadb.port]  # the last two for an engine on a host
-        control = ControlPlane(self.nova.compute_config, self.storage, ports,
+        self.ports = [self.cloud.rabbitmq.port, self.cloud.keystone.port, self.glance.port,
+                      self.nova.placement_port, self.nova.stubs_port, self.masakari.port,
+                      self.nova.port, self.cloud.mariadb.port]  # these two for an engine on a host
+        control = ControlPlane(self.openstack, self.nova.compute_config, self.storage, self.ports,
                                self.monitoring.api_options)
         self.hosts = {name: ComputeHost(name, self.dir / name, self.cluster, control, self.timeline)
                       for name in HOSTS}
@@ -169,6 +178,7 @@ class Chain:
             hosts.result()
         for host in self.hosts.values():
             host.start("nova-compute")
+        self._start_more_services()
         self._start_masakari()
         self._add_project()
         for name in HOSTS:
@@ -187,6 +197,9 @@ class Chain:
         os.setpriority(os.PRIO_PROCESS, self.cluster.programs[f"corosync {name}"].pid, -15)
         self.hosts[name].prepare()
 
+    def _start_more_services(self) -> None:
+        """For a subclass: the cloud and the cluster are up, and masakari-c has no token yet."""
+
     def _start_masakari(self) -> None:
         self.cloud.keystone.register("masakari", "instance-ha",
                                      f"http://127.0.0.1:{self.masakari.port}/v1")
@@ -204,14 +217,21 @@ class Chain:
         self.admin, self.owner = NovaRest(self.nova, "admin"), NovaRest(self.nova, "owner")
         self.admin.post("/flavors", {"flavor": {
             "name": "bigger", "ram": 96, "vcpus": 1, "disk": 1, "id": BIGGER_FLAVOR_ID}})
-        self.image = self.glance.upload("counter", NovaWitness.image())
+        self.image = self._upload_image()
         self.wait_in_service(*HOSTS)  # the API accepts only hosts that Nova knows
         self.reports = Reports(self.masakari.rest)
         self.segment = self.reports.segment_of("auto", *HOSTS)
 
+    def _upload_image(self) -> str:
+        return self.glance.upload("counter", NovaWitness.image())
+
     def _start_monitors(self, name: str) -> None:
         self.hosts[name].start("instancemonitor")
         self.monitoring.start_monitor(name)
+
+    def disk_of(self, instance: str) -> Witness:
+        """The disk that Nova makes from `image`."""
+        return NovaWitness(self.storage / instance / "disk")
 
     def wait_in_service(self, *names: str) -> None:
         """Waits until Nova places instances on these hosts."""

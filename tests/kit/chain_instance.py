@@ -18,7 +18,7 @@ from kit.chain import HOSTS, LIMIT_S, Chain
 from kit.host import KitError, wait_until, whole_lines
 from kit.nova import FLAVOR_ID
 from kit.timeline import Event, Notification, Record
-from kit.witness import NovaWitness
+from kit.witness import Witness
 
 # nova-compute acts on libvirt's "stopped" 15 s late, and may then stop the instance.
 QUIET_S = 18
@@ -43,7 +43,7 @@ class Instance:
     """Entering it creates the instance, with HA_Enabled, and waits until its guest counts."""
 
     id: str
-    disk: NovaWitness
+    disk: Witness
 
     def __init__(self, chain: Chain, name: str, host: str, group: str | None = None,
                  **metadata: str) -> None:
@@ -56,10 +56,10 @@ class Instance:
 
     def __enter__(self) -> "Instance":
         self.id = self.chain.admin.post("/servers", {"server": {
-            "name": self.name, "flavorRef": FLAVOR_ID, "imageRef": self.chain.image,
-            "networks": "none", "host": self.first_host,
+            "name": self.name, "flavorRef": FLAVOR_ID, **self._resources(),
+            "host": self.first_host,
             "metadata": self._metadata}, "os:scheduler_hints": self._hints})["server"]["id"]
-        self.disk = NovaWitness(self.chain.storage / self.id / "disk")
+        self.disk = self._find_disk()
         try:
             self.wait_running()
         except BaseException as error:
@@ -77,6 +77,12 @@ class Instance:
         finally:
             (self.chain.dir / f"{self.name}.history").write_text(self.history(), encoding="utf-8")
             self.chain.admin.call("DELETE", f"/servers/{self.id}")
+
+    def _resources(self) -> dict[str, object]:
+        return {"imageRef": self.chain.image, "networks": "none"}
+
+    def _find_disk(self) -> Witness:
+        return self.chain.disk_of(self.id)
 
     # -- what is known of it
 

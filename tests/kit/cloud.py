@@ -21,6 +21,7 @@ from kit.keystone import Keystone
 from kit.mariadb import MariaDb
 from kit.memcached import Memcached
 from kit.nova import Nova
+from kit.openstack import INSTALLED
 from kit.python_twin import KeystoneRest, client_options
 from kit.rabbitmq import RabbitMq
 
@@ -32,16 +33,17 @@ HOSTS = ("cmp1", "cmp2", "cmp3", "cmp4")
 class Cloud:
     """The services of one directory; without one, a new one is made and removed at the end."""
 
-    def __init__(self, directory=None, nova=True, hosts=HOSTS, say=lambda text: None):
+    def __init__(self, directory=None, nova=True, hosts=HOSTS, say=lambda text: None,
+                 openstack=INSTALLED):
         self._own_dir = directory is None
         self.dir = pathlib.Path(directory or kit_host.short_directory("cloud")).resolve()
         self.say = say
         # Programs end with the thread that started them: these live as long as the cloud.
         self._pool = concurrent.futures.ThreadPoolExecutor(4)
         self.mariadb = MariaDb(self._sub("db"), options=FAST)
-        self.rabbitmq = RabbitMq(self._sub("mq"))
+        self.rabbitmq = RabbitMq(self._sub("mq"), openstack=openstack)
         self.memcached = Memcached(self._sub("mc"))
-        self.keystone = Keystone(self.mariadb, self._sub("ks"))
+        self.keystone = Keystone(self.mariadb, self._sub("ks"), openstack=openstack)
         self.nova = None
         if nova:
             self.nova = Nova(self._sub("nova"), self.mariadb, self.rabbitmq, self.keystone, hosts)

@@ -16,16 +16,21 @@ import uuid
 from kit.cluster import Cluster
 from kit.daemon import SYSTEM_PATH, entry_point
 from kit.host import BUILD, Host, Process, environment
+from kit.openstack import OpenStack
 from kit.relay import Relay
 from kit.services import Services, write_config
 from kit.timeline import Timeline
 
 STORAGE_SHIM = BUILD / "tests" / "kit" / "shared_storage.so"
 LOGS = ("libvirtd", "nova-compute", "masakari-instancemonitor")
+# At the first start on a new host, Nova 31 connects to libvirtd before it registers an event loop,
+# and gets no lifecycle events until it is restarted. This saves that restart.
+LIBVIRT_EVENTS = "import libvirt; libvirt.virEventRegisterDefaultImpl()"
 
 
 class ControlPlane(typing.NamedTuple):
     """What a compute host needs to know of the cloud."""
+    openstack: OpenStack
     nova_config: pathlib.Path
     storage: pathlib.Path
     ports: list[int]
@@ -41,6 +46,7 @@ class ComputeHost:
         self.name = name
         self.dir = directory
         self.programs: dict[str, Process] = {}
+        self.nova_options: dict[str, dict[str, object]] = {}  # added to those of nova-compute
         self._cluster = cluster
         self._control = control
         self._timeline = timeline
@@ -58,6 +64,7 @@ class ComputeHost:
             (self.dir / name).mkdir(parents=True, exist_ok=True)
         for name in LOGS:
             (self.node.dir / "log" / f"{name}.log").symlink_to(self.dir / "log" / f"{name}.log")
+        self.node.run(["mount", "--make-shared", "/run"])  # for programs of kit/openstack.py
         self.node.path("/etc/libvirt/qemu").mkdir()
         self.node.run(["mount", "--bind", self.dir / "domains", "/etc/libvirt/qemu"])
         # The kernel is the machine's, so a monitor could not tell that its host has rebooted.
@@ -119,14 +126,14 @@ class ComputeHost:
             os.close(process)
 
     def _libvirtd(self) -> Process:
-        process = self.node.libvirtd(tcp=True, env=environment(
+        process = self.node.libvirtd(tcp=True, openstack=self._control.openstack, env=environment(
             LD_PRELOAD=str(STORAGE_SHIM), MSK_SHARED_STORAGE=str(self._control.storage)))
         self._timeline.listen(self.name, self.node.libvirt_uri())
         return process
 
     def _nova_compute(self) -> Process:
         own = self.dir / "nova-compute.conf"
-        write_config(own, {
+        options: dict[str, dict[str, object]] = {
             "DEFAULT": {"host": self.name, "state_path": self.dir / "nova"},
             "oslo_concurrency": {"lock_path": self.dir / "nova"},
             "libvirt": {"virt_type": "qemu", "cpu_mode": "none",
@@ -134,11 +141,15 @@ class ComputeHost:
             # The comparison fails for emulated CPUs, although all hosts are the same machine.
             "workarounds": {"skip_cpu_compare_on_dest": "true"},
             # nova-compute is root already, and needs neither sudo nor rootwrap.
-            "nova_sys_admin": {"helper_command": f"privsep-helper --config-file {own}"},
-        })
+            **{section: {"helper_command": f"privsep-helper --config-file {own}"}
+               for section in ("nova_sys_admin", "privsep_osbrick", "vif_plug_ovs_privileged")},
+        }
+        write_config(own, {section: options.get(section, {}) | self.nova_options.get(section, {})
+                           for section in options | self.nova_options})
         return self.node.spawn(
-            [*entry_point("nova.cmd.compute", "nova-compute"),
-             "--config-file", self._control.nova_config, "--config-file", own],
+            self._control.openstack.command([
+                *entry_point("nova.cmd.compute", "nova-compute", LIBVIRT_EVENTS),
+                "--config-file", self._control.nova_config, "--config-file", own]),
             name="nova-compute", env=environment(PATH=SYSTEM_PATH))
 
     def _monitor(self) -> Process:

@@ -143,11 +143,11 @@ def run(argv, directory, name, env=None, timeout=300):
                        f"{tail(log)}")
 
 
-def entry_point(module: str, name: str) -> list[str]:
+def entry_point(module: str, name: str, first: str = "pass") -> list[str]:
     """The command line of a Python program of which only the module is installed: the package with
-    the script would bring a service of the machine's own."""
+    the script would bring a service of the machine's own. `first` runs after the import."""
     return ["/usr/bin/python3", "-P", "-c",
-            f"import sys, {module}; sys.argv[0] = '{name}'; sys.exit({module}.main())"]
+            f"import sys, {module}; {first}; sys.argv[0] = '{name}'; sys.exit({module}.main())"]
 
 
 UWSGI = ("/usr/bin/uwsgi", "--plugins", "python3", "--master", "--no-orphans", "--die-on-term",
@@ -155,10 +155,11 @@ UWSGI = ("/usr/bin/uwsgi", "--plugins", "python3", "--master", "--no-orphans", "
          "--rem-header", "Content-Length")
 
 
-def uwsgi(port, wsgi_file, processes=1, threads=4, tls=None):
+def uwsgi(port, application, processes=1, threads=4, tls=None):
     """The command line of a Python WSGI service, as Debian's packages run theirs.
+    application: the path of a file, or a text such as "module:function()".
     tls: certificate, key and whatever else uwsgi takes behind them."""
     listen = ["--http-socket", f"127.0.0.1:{port}"] if tls is None else [
         "--https-socket", ",".join(map(str, (f"127.0.0.1:{port}", *tls)))]
     return [*UWSGI, "--processes", processes, "--threads", threads, *listen,
-            "--wsgi-file", wsgi_file]
+            "--module" if isinstance(application, str) else "--wsgi-file", application]

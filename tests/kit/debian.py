@@ -72,16 +72,17 @@ def mirror():
 class Debian:
     """The image of one release."""
 
-    def __init__(self, release="trixie"):
+    def __init__(self, release="trixie", name=None):
         self.release = release
-        self.path = IMAGES / release
-        self._marker = IMAGES / f"{release}.made"
-        self._log = IMAGES / f"{release}.log"
+        self.name = name or release
+        self.path = IMAGES / self.name
+        self._marker = IMAGES / f"{self.name}.made"
+        self._log = IMAGES / f"{self.name}.log"
 
     def make(self):
         """Makes the image unless it is there; returns self. Takes minutes the first time."""
         IMAGES.mkdir(parents=True, exist_ok=True)
-        with open(IMAGES / f"{self.release}.lock", "w", encoding="ascii") as lock:
+        with open(IMAGES / f"{self.name}.lock", "w", encoding="ascii") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             if not self._marker.exists() or self._marker.read_text("ascii") != self.fingerprint():
                 self._bootstrap()
@@ -90,12 +91,21 @@ class Debian:
 
     def fingerprint(self):
         """Changes whenever the image does."""
-        wanted = repr((self._packages(), UNPACK, PREPARE, FINISH))
-        return hashlib.sha256(wanted.encode()).hexdigest()[:16]
+        return hashlib.sha256(repr(self._contents()).encode()).hexdigest()[:16]
+
+    def _contents(self):
+        return self._packages(), UNPACK, PREPARE, FINISH
 
     @staticmethod
     def _packages():
         return sorted({*BASE, *package_set("build"), *package_set("image")})
+
+    def _options(self):
+        """What mmdebstrap is told to make."""
+        return ["--variant=apt", f"--include={','.join(self._packages())}",
+                *(f"--dpkgopt={line}" for line in UNPACK),
+                "--hook-dir=/usr/share/mmdebstrap/hooks/eatmydata", f"--essential-hook={PREPARE}",
+                f"--customize-hook={FINISH}", "--skip=cleanup/apt/lists"]
 
     def build(self, name):
         """Builds one of our programs for this Debian, beside the image; returns its path."""
@@ -142,11 +152,7 @@ class Debian:
         shutil.rmtree(self.path, ignore_errors=True)
         with open(self._log, "wb") as log:
             status = subprocess.run(
-                ["unshare", "--mount", "mmdebstrap", "--mode=root", "--variant=apt",
-                 f"--include={','.join(self._packages())}",
-                 *(f"--dpkgopt={line}" for line in UNPACK),
-                 "--hook-dir=/usr/share/mmdebstrap/hooks/eatmydata", f"--essential-hook={PREPARE}",
-                 f"--customize-hook={FINISH}", "--skip=cleanup/apt/lists",
+                ["unshare", "--mount", "mmdebstrap", "--mode=root", *self._options(),
                  self.release, self.path, mirror()],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=False).returncode
         if status != 0:

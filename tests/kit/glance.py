@@ -40,10 +40,12 @@ class Glance(Daemon):
         self.port = free_port()
         self.url = f"http://127.0.0.1:{self.port}"
         self.config = self.dir / "glance-api.conf"
-        super().__init__(
-            "glance-api",
-            [*entry_point("glance.cmd.api", "glance-api"), "--config-file", self.config],
-            self.dir, lambda: answers_http(self.port))
+        super().__init__("glance-api", self._program("api"), self.dir,
+                         lambda: answers_http(self.port))
+
+    def _program(self, name: str) -> list[str]:
+        return self.keystone.openstack.command(
+            [*entry_point(f"glance.cmd.{name}", f"glance-{name}"), "--config-file", self.config])
 
     def prepare(self) -> None:
         """Writes the configuration and creates the tables; needs only MariaDB."""
@@ -57,20 +59,20 @@ class Glance(Daemon):
             "keystone_authtoken": self.keystone.auth("glance"),
             "paste_deploy": {"config_file": write_config(self.dir / "paste.ini", PIPELINE)},
             "oslo_concurrency": {"lock_path": self.dir},
+            "oslo_policy": {"policy_dirs": self.dir / "no-policy"},
         })
-        run([*entry_point("glance.cmd.manage", "glance-manage"), "--config-file", self.config,
-             "db_sync"], self.dir, "glance-manage")
+        run([*self._program("manage"), "db_sync"], self.dir, "glance-manage")
 
     def register(self) -> None:
         """Adds its user and endpoints to Keystone."""
         self.keystone.register("glance", "image", self.url)
 
-    def upload(self, name: str, data: bytes) -> str:
+    def upload(self, name: str, data: bytes, **properties: str) -> str:
         """Creates a public raw image and returns its id."""
         rest = KeystoneRest(self.port, self.keystone)
         rest.prefix = "/v2"
         image = rest.post("/images", {"name": name, "visibility": "public", "disk_format": "raw",
-                                      "container_format": "bare"})["id"]
+                                      "container_format": "bare", **properties})["id"]
         status, _, body = rest.call("PUT", f"/images/{image}/file", data,
                                     {"Content-Type": "application/octet-stream"})
         if status != 204:

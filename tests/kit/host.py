@@ -356,22 +356,25 @@ class Host:
 
     # -- libvirt and its guests
 
-    def libvirtd(self, tcp=False, env=None):
+    def libvirtd(self, tcp=False, env=None, openstack=None):
         """Starts (or starts again) the host's libvirtd, and waits until it answers. tcp: it also
-        serves whoever comes over the host's network, without a password."""
+        serves whoever comes over the host's network, without a password. openstack: where
+        libvirtd and QEMU come from, if not from this machine; see openstack.py."""
+        capabilities = CAPABILITIES.with_suffix(f".{openstack.name}") if openstack else CAPABILITIES
         etc = self.path("/etc/libvirt")
         uuid = pathlib.Path("/proc/sys/kernel/random/uuid").read_text(encoding="ascii").strip()
         if not (etc / "libvirtd.conf").exists():
             (etc / "libvirtd.conf").write_text(LIBVIRTD_CONF.format(uuid=uuid), encoding="ascii")
             (etc / "qemu.conf").write_text(QEMU_CONF, encoding="ascii")
             self.add_libvirt_user()
-            if CAPABILITIES.exists():
-                shutil.copytree(CAPABILITIES, self.path(LIBVIRT_CACHE), dirs_exist_ok=True)
-        process = self.spawn(["/usr/sbin/libvirtd", *(["--listen"] if tcp else [])],
+            if capabilities.exists():
+                shutil.copytree(capabilities, self.path(LIBVIRT_CACHE), dirs_exist_ok=True)
+        argv = ["/usr/sbin/libvirtd", *(["--listen"] if tcp else [])]
+        process = self.spawn(openstack.command(argv) if openstack else argv,
                              name="libvirtd", env=env)
         wait_until(lambda: process.must_live() or self._libvirt_answers(), 60,
                    f"libvirtd of {self.name} to answer")
-        self._keep_capabilities()
+        self._keep_capabilities(capabilities)
         return process
 
     def add_libvirt_user(self):
@@ -385,17 +388,17 @@ class Host:
                       if f"\n{entry.partition(':')[0]}:" not in text]
             path.write_text(text + "".join(wanted), encoding="utf-8")
 
-    def _keep_capabilities(self):
+    def _keep_capabilities(self, kept):
         """libvirt asks every QEMU what it can do, which takes over a second; it checks itself
         whether an answer is still good."""
         found = self.path(LIBVIRT_CACHE)
-        if CAPABILITIES.exists() or not found.exists():
+        if kept.exists() or not found.exists():
             return
-        CAPABILITIES.parent.mkdir(parents=True, exist_ok=True)
-        scratch = tempfile.mkdtemp(dir=CAPABILITIES.parent)
+        kept.parent.mkdir(parents=True, exist_ok=True)
+        scratch = tempfile.mkdtemp(dir=kept.parent)
         shutil.copytree(found, scratch, dirs_exist_ok=True)
         try:
-            os.rename(scratch, CAPABILITIES)
+            os.rename(scratch, kept)
         except OSError:
             shutil.rmtree(scratch)  # another host was first
 

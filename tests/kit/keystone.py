@@ -15,28 +15,32 @@ import urllib.error
 import urllib.request
 
 from kit import host as kit_host
-from kit.daemon import Daemon, answers_http, run, uwsgi
+from kit.daemon import Daemon, answers_http, entry_point, run, uwsgi
 from kit.host import KitError
+from kit.openstack import INSTALLED
 from kit.services import free_port, write_config
 
 PASSWORD = "pw"
 REGION = "RegionOne"
+APPLICATION = "keystone.server.wsgi:initialize_public_application()"
 
 
 class Keystone(Daemon):
     """One Keystone. `url` ends in /v3, `base` does not."""
 
-    def __init__(self, database, directory=None, processes=1, threads=4):
+    def __init__(self, database, directory=None, processes=1, threads=4, openstack=INSTALLED):
         self._own_dir = directory is None
         self.dir = pathlib.Path(directory or kit_host.short_directory("keystone")).resolve()
         self.port = free_port()
         self.base = f"http://127.0.0.1:{self.port}"
         self.url = f"{self.base}/v3"
         self.database = database
+        self.openstack = openstack
         self.config = self.dir / "keystone.conf"
+        self.more_options = {}  # whole sections, to be set before prepare()
         self._token = None
         super().__init__(
-            "keystone", uwsgi(self.port, "/usr/bin/keystone-wsgi-public", processes, threads),
+            "keystone", openstack.command(uwsgi(self.port, APPLICATION, processes, threads)),
             self.dir, lambda: answers_http(self.port, "/v3"),
             {"OS_KEYSTONE_CONFIG_FILES": str(self.config)})
 
@@ -73,8 +77,10 @@ class Keystone(Daemon):
             "fernet_receipts": {"key_repository": keys},
             "identity": {"password_hash_rounds": 4},
             "oslo_policy": {"policy_dirs": self.dir / "empty"},
+            **self.more_options,
         })
-        manage = ["/usr/bin/keystone-manage", "--config-file", self.config]
+        manage = self.openstack.command([*entry_point("keystone.cmd.manage", "keystone-manage"),
+                                         "--config-file", self.config])
         run([*manage, "db_sync"], self.dir, "keystone-manage")
         run([*manage, "bootstrap", "--bootstrap-password", PASSWORD,
              "--bootstrap-region-id", REGION,
@@ -86,8 +92,8 @@ class Keystone(Daemon):
         authority: (daemon to be killed, its URL). client: (certificate, key) of one of them."""
         port = free_port()
         daemon = Daemon(
-            "keystone-tls", uwsgi(port, "/usr/bin/keystone-wsgi-public", 1, 4,
-                                  (cert, key, "HIGH", f"!{client_ca}")),
+            "keystone-tls", self.openstack.command(
+                uwsgi(port, APPLICATION, 1, 4, (cert, key, "HIGH", f"!{client_ca}"))),
             self.dir, lambda: answers_http(port, "/v3", tls=client),
             {"OS_KEYSTONE_CONFIG_FILES": str(self.config)})
         return daemon.start(), f"https://127.0.0.1:{port}"

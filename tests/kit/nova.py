@@ -18,7 +18,7 @@ import urllib.error
 import urllib.request
 from collections.abc import Iterator
 
-from kit.daemon import Daemon, answers_http, answers_tcp, run, uwsgi
+from kit.daemon import Daemon, answers_http, answers_tcp, entry_point, run, uwsgi
 from kit.host import KitError, wait_until
 from kit.keystone import PASSWORD, REGION
 from kit.openstack_stubs import IMAGE_ID
@@ -39,6 +39,7 @@ class Nova:
         self.database = database
         self.broker = broker
         self.keystone = keystone
+        self.openstack = keystone.openstack
         self.hosts = list(hosts)
         self.heartbeat_s = heartbeat_s
         self.down_s = down_s
@@ -47,20 +48,29 @@ class Nova:
         self.placement_url = f"http://127.0.0.1:{self.placement_port}"
         self.socket = self.dir / "computes.socket"
         self.config = self.dir / "nova.conf"
+        # Without rules, so that the defaults apply whatever this machine has in /etc.
+        self.policy_files = {name: self.dir / f"{name.lower()}-policy.yaml"
+                             for name in ("Nova", "Placement")}
         self._token = None
         self.daemons = {daemon.name: daemon for daemon in self._daemons()}
+
+    def _program(self, name):
+        """The command line of nova-api, nova-conductor or nova-scheduler."""
+        return self.openstack.command([*entry_point(f"nova.cmd.{name.removeprefix('nova-')}", name),
+                                       "--config-file", self.config])
 
     def _daemons(self):
         conf = ["--config-file", self.config]
         stubs = self.stubs_port
         yield Daemon("openstack-stubs", [*PYTHON, HERE / "openstack_stubs.py", stubs],
                      self.dir, lambda: answers_http(stubs, "/v2.0/networks"))
-        yield Daemon("placement", uwsgi(self.placement_port, "/usr/bin/placement-api"), self.dir,
+        placement = uwsgi(self.placement_port, "placement.wsgi:init_application()")
+        yield Daemon("placement", self.openstack.command(placement), self.dir,
                      lambda: answers_http(self.placement_port),
                      {"OS_PLACEMENT_CONFIG_DIR": str(self.dir)})
         for name in ("nova-conductor", "nova-scheduler"):
-            yield Daemon(name, [f"/usr/bin/{name}", *conf], self.dir, lambda: True)
-        yield Daemon("nova-api", ["/usr/bin/nova-api", *conf], self.dir,
+            yield Daemon(name, self._program(name), self.dir, lambda: True)
+        yield Daemon("nova-api", self._program("nova-api"), self.dir,
                      lambda: answers_tcp(self.port))
         yield Daemon("nova-computes", [*PYTHON, HERE / "nova_computes.py", self.socket,
                                        *self.hosts, "--", *conf], self.dir, self._hosts_are_up)
@@ -75,11 +85,13 @@ class Nova:
         cell0 = self.database.url("nova_cell0", "nova", PASSWORD)
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
             jobs = [
-                pool.submit(run, ["/usr/bin/placement-manage", "--config-file",
-                                  self.dir / "placement.conf", "db", "sync"],
-                            self.dir, "placement-manage"),
-                pool.submit(run, [*PYTHON, HERE / "nova_schema.py", cell0,
-                                  "--config-file", self.config], self.dir, "nova-schema")]
+                pool.submit(run, self.openstack.command(argv), self.dir, name)
+                for name, argv in {
+                    "placement-manage": [*entry_point("placement.cmd.manage", "placement-manage"),
+                                         "--config-file", self.dir / "placement.conf",
+                                         "db", "sync"],
+                    "nova-schema": [*PYTHON, HERE / "nova_schema.py", cell0,
+                                    "--config-file", self.config]}.items()]
             for job in jobs:
                 job.result()
 
@@ -118,8 +130,7 @@ class Nova:
         port = free_port()
         config = write_config(self.dir / f"{region}.conf", {
             "DEFAULT": {"osapi_compute_listen_port": port}, **options})
-        api = Daemon(f"nova-api-{region}", ["/usr/bin/nova-api", "--config-file", self.config,
-                                            "--config-file", config],
+        api = Daemon(f"nova-api-{region}", [*self._program("nova-api"), "--config-file", config],
                      self.dir, lambda: answers_tcp(port))
         try:
             api.start()
@@ -309,7 +320,7 @@ class Nova:
                 "vif_plugging_is_fatal": "false", "vif_plugging_timeout": 0,
                 "heal_instance_info_cache_interval": -1, "update_resources_interval": 0, **ratio,
                 **{f"initial_{name}": value for name, value in ratio.items()}},
-            "wsgi": {"api_paste_config": "/etc/nova/api-paste.ini"},
+            "wsgi": {"api_paste_config": "/usr/share/nova-common/api-paste.ini"},
             "api_database": {"connection": self.database.url("nova_api", "nova", PASSWORD)},
             "database": {"connection": self.database.url("nova", "nova", PASSWORD)},
             "conductor": {"workers": 1},
@@ -320,13 +331,16 @@ class Nova:
             "glance": {"endpoint_override": stubs},
             "neutron": self._client("neutron", endpoint_override=stubs),
             "oslo_concurrency": {"lock_path": self.dir / "locks"},
-            "oslo_policy": {"policy_dirs": self.dir / "empty"},
+            "oslo_policy": {"policy_dirs": self.dir / "empty",
+                            "policy_file": self.policy_files["Nova"]},
             "vnc": {"enabled": "false"},
         }
 
     def _write_config(self):
         for name in ("state", "locks", "empty"):
             (self.dir / name).mkdir(parents=True, exist_ok=True)
+        for file in self.policy_files.values():
+            file.write_text("{}\n", encoding="ascii")
         write_config(self.config, self._options())
         write_config(self.dir / "placement.conf", {
             "DEFAULT": {"tempdir": self.dir / "state"},
@@ -334,5 +348,6 @@ class Nova:
                                                www_authenticate_uri=self.keystone.base),
             "placement_database": {
                 "connection": self.database.url("placement", password=PASSWORD)},
-            "oslo_policy": {"policy_dirs": self.dir / "empty"},
+            "oslo_policy": {"policy_dirs": self.dir / "empty",
+                            "policy_file": self.policy_files["Placement"]},
         })

@@ -22,6 +22,7 @@ import uuid
 
 from kit import host as kit_host
 from kit.host import KitError, wait_until
+from kit.openstack import INSTALLED
 from kit.services import free_port
 
 SERVER = "/usr/lib/rabbitmq/bin/rabbitmq-server"
@@ -75,7 +76,7 @@ class RabbitMq:
     """One broker; a context manager. `port` is the plain AMQP port, `tls_port` the other one (only
     with tls=True), `certificates` what make_certificates() returned."""
 
-    def __init__(self, directory=None, tls=False, conf="", peer=None):
+    def __init__(self, directory=None, tls=False, conf="", peer=None, openstack=INSTALLED):
         self._own_dir = directory is None
         self.dir = pathlib.Path(directory or kit_host.short_directory("mq")).resolve()
         self.port = free_port()
@@ -84,6 +85,7 @@ class RabbitMq:
         self.node = f"mq{uuid.uuid4().hex[:8]}@localhost"
         self.process = None
         self._conf = conf
+        self._command = openstack.command
         self._home = self.dir if peer is None else peer.dir  # with the cookie
         self._epmd = None
         self._epmd_port = free_port() if peer is None else peer._epmd_port
@@ -113,13 +115,14 @@ class RabbitMq:
             RABBITMQ_ENABLED_PLUGINS_FILE=str(self.dir / "plugins"),
             RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none",
             RABBITMQ_CTL_ERL_ARGS="+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none",
+            # RabbitMQ 4 does not start with a ':' in the default_pass of its configuration file.
+            RABBITMQ_DEFAULT_PASS=PASSWORD,
             # The script becomes the broker instead of waiting for it: one process id.
             RUNNING_UNDER_SYSTEMD="true")
 
     def _write_conf(self):
         lines = [f"listeners.tcp.default = 127.0.0.1:{self.port}",
-                 f"default_user = {USER}", f"default_pass = {PASSWORD}",
-                 f"default_vhost = {VHOST}",
+                 f"default_user = {USER}", f"default_vhost = {VHOST}",
                  "log.file.level = warning", "log.console = false",
                  "auth_mechanisms.1 = PLAIN", "auth_mechanisms.2 = AMQPLAIN",
                  "disk_free_limit.absolute = 1MB", "vm_memory_high_watermark.absolute = 1GB"]
@@ -143,9 +146,9 @@ class RabbitMq:
         self._write_conf()
         if self._peer is None and (self._epmd is None or not self._epmd.alive()):
             self._epmd = kit_host.start(
-                "epmd", [*WITH_MAKER, "epmd", "-port", str(self._epmd_port), "-address",
-                         "127.0.0.1"], self.dir / "log" / "epmd.log")
-        self.process = kit_host.start("rabbitmq", [*WITH_MAKER, SERVER],
+                "epmd", self._command([*WITH_MAKER, "epmd", "-port", self._epmd_port, "-address",
+                                       "127.0.0.1"]), self.dir / "log" / "epmd.log")
+        self.process = kit_host.start("rabbitmq", self._command([*WITH_MAKER, SERVER]),
                                       self.dir / "log" / "out.log", self.env())
         wait_until(lambda: self.process.must_live() or self._answers(), timeout,
                    f"RabbitMQ in {self.dir} to answer", interval=0.1)
@@ -194,7 +197,7 @@ class RabbitMq:
 
     def ctl(self, *args, timeout=120):
         """Runs rabbitmqctl; returns what it printed. Takes a second or two."""
-        result = subprocess.run([CTL, "-q", *args], env=self.env(),
+        result = subprocess.run(self._command([CTL, "-q", *args]), env=self.env(),
                                 capture_output=True, text=True, timeout=timeout, check=False)
         if result.returncode != 0:
             raise KitError(f"rabbitmqctl {' '.join(args)} failed: {result.stdout}{result.stderr}")

@@ -18,6 +18,7 @@
     .set MINE, 0x7e00
     .set COUNT, MINE + 8
     .set FOUND, 0x8000
+    .set DATA_PARTITION, 0xda
     .set TICKS, 0x46c /* the BIOS counts them since midnight */
 
     /* The ACPI registers, at the ports that SeaBIOS gives them. */
@@ -113,6 +114,11 @@ disk:
     popaw
     jc disk
     ret
+
+    /* Nova refuses an image whose boot sector has no partition. This one holds sectors 1 and 2. */
+    .org 446
+    .byte 0, 0, 2, 0, DATA_PARTITION, 0, 3, 0
+    .long 1, 2
 
     .org 510
     .word 0xaa55

@@ -73,9 +73,9 @@ class NovaWitness(Witness):
         self.path = path
 
     @staticmethod
-    def image() -> bytes:
+    def image(program: pathlib.Path = NOVA_PROGRAM) -> bytes:
         """The raw image for Glance."""
-        return NOVA_PROGRAM.read_bytes().ljust(IMAGE_BYTES, b"\0")
+        return program.read_bytes().ljust(IMAGE_BYTES, b"\0")
 
     @staticmethod
     def _first_cluster(disk: typing.BinaryIO) -> int:

@@ -171,13 +171,19 @@ def cluster_full(stage: Stage) -> None:
 
 
 def chain(stage: Stage) -> None:
-    """real nova-compute with libvirt and QEMU, Pacemaker, and our services and monitors"""
+    """Debian 13's OpenStack with libvirt and QEMU, Pacemaker, and our services and monitors"""
     stage.pytest(build_plain(stage), [*NOT_FULL, "tests/chain"], workers=0)
 
 
 def chain_full(stage: Stage) -> None:
     """the same, with the cases marked `full`"""
     stage.pytest(build_plain(stage), ["tests/chain"], workers=0)
+
+
+def chain_installed(stage: Stage) -> None:
+    """the same with this machine's OpenStack, which is Nova 26 on Debian 12"""
+    stage.pytest(build_plain(stage), ["-m", "not current_openstack", "tests/chain"],
+                 {"MSK_OPENSTACK": "installed"}, workers=0)
 
 
 # The next stages share one build of the Debian packages, which the first of them makes.
@@ -234,6 +240,7 @@ STAGES = {
     "cluster-full": Plan(cluster_full, 3600),
     "chain": Plan(chain, 3600),
     "chain-full": Plan(chain_full, 10800),
+    "chain-installed": Plan(chain_installed, 10800),
     "role": Plan(role, 3600),
     "role-full": Plan(role_full, 7200),
     "packages": Plan(packages, 2400),
@@ -250,6 +257,6 @@ GROUPS = {
               "role", "cloud", "functional", "chain", "functional-plain", "packages", "image",
               "cluster", "tsan"],
     "full": ["style", "analysis-full", "unit", "contract", "model", "fuzz",
-             "role-full", "functional-full", "cloud-full", "chain-full", "cluster-full",
-             "asan-full", "packages-full", "image-full", "tsan-full"],
+             "role-full", "functional-full", "cloud-full", "chain-full", "chain-installed",
+             "cluster-full", "asan-full", "packages-full", "image-full", "tsan-full"],
 }

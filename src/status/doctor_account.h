@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * doctor_account: what the roles of the engine's account allow, beyond the calls that
+ * doctor_permissions.c tries. An account without the role admin is compared with
+ * docs/install/least-privilege.md in both directions: what it lacks, and what it has in excess.
+ */
+
+#include "openstack/nova_link.h"
+
+/** msk_doctor_account: @token: that of @nova. @findings: MskFinding. Blocks. */
+void msk_doctor_account(MskNovaLink *nova, const MskKeystoneToken *token, GPtrArray *findings);
