@@ -321,7 +321,4 @@ ESSENTIAL = {
     Case("live_migration", "after"),
     Case("stop", "before"),
     Case("reboot_and_power_off", "before"),
-    Case("idle", "refused", "libvirtd"),
-    Case("recovery", "after", "libvirtd"),
-    Case("start", "after", "libvirtd"),
 }

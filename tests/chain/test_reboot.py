@@ -26,6 +26,7 @@ def cancel_failed_recovery(chain, n_earlier):
         chain.masakari.manage("recovery", "cancel", uuid)
 
 
+@pytest.mark.full
 def test_an_instance_that_stayed_is_started_when_its_host_returns(chain):
     """No other host takes instances, so the engine leaves it on its dead host."""
     n_earlier = len(host_notifications(chain))
