@@ -89,9 +89,9 @@ check-chain: ## crashes of instances and a host with real nova-compute, libvirt 
 	@$(PACKAGES) build demo test cloud cluster chain
 	@$(CHECKS) chain
 
-check-chain-full: ## the same with a crash at every moment of every operation, also on Nova 26 (root)
+check-chain-full: ## the same with a crash at every moment of every operation, Nova 26, Ceph, Neutron (root)
 	@$(PACKAGES) build demo test cloud cluster chain
-	@$(CHECKS) chain-full chain-installed
+	@$(CHECKS) chain-full chain-installed ceph neutron
 
 check-role: ## the Ansible role: its checkers, and one deployment on booted systemd hosts (root)
 	@$(PACKAGES) build test role

@@ -18,7 +18,7 @@ ROLE = "instance-recovery"
 
 def rules_of(service: str) -> str:
     """The lines that the page adds to the policy of a service."""
-    heading = {"Nova": "2.", "Placement": "3."}[service]
+    heading = {"Nova": "2.", "Placement": "3.", "Cinder": "4.", "Neutron": "5."}[service]
     return "".join(code_blocks(PAGE, f"{heading} Add the rules to {service}'s policy", "yaml"))
 
 

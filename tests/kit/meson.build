@@ -11,8 +11,8 @@ shared_module('die_at', 'die_at.c', name_prefix: '', dependencies: dependency('l
 shared_module('shared_storage', 'shared_storage.c', name_prefix: '', override_options: ['b_sanitize=none'])
 # What a guest boots, see witness.py.
 if host_machine.cpu_family() == 'x86_64'
-  foreach name, defines : {'witness': [], 'nova_guest': ['-DNOVA_GUEST']}
-    custom_target(name, input: 'witness.S', output: name + '.bin', build_by_default: true,
+  foreach name, defines : {'witness': [], 'nova_guest': ['-DNOVA_GUEST'], 'network_guest': ['-DNOVA_GUEST', '-DNETWORK']}
+    custom_target(name, input: 'witness.S', output: name + '.bin', build_by_default: true, depend_files: 'arp_responder.S',
       command: [cc.cmd_array(), '-m32', '-nostdlib', '-static', '-Wl,-Ttext=0x7c00,--oformat=binary,--build-id=none',
                 defines, '@INPUT@', '-o', '@OUTPUT@'])
   endforeach

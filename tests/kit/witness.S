@@ -11,6 +11,7 @@
  * With NOVA_GUEST it powers off at the ACPI power button, as Nova's stop and soft reboot expect,
  * and writes only twice a second, since many such guests run side by side. It also touches 16 MiB
  * of memory: a live migration skips empty pages, and could not be slowed down without them.
+ * With NETWORK as well it runs arp_responder.S, which is in sector 3.
  */
     .code16
     .globl _start
@@ -51,6 +52,13 @@ begin:
     cmpl $BALLAST_END, %ebx
     jb 1b
 #endif
+#ifdef NETWORK
+    movw $0x0201, %ax
+    movw $4, %cx
+    movw $start_card, %bx
+    call disk
+    call start_card
+#endif
     movw $0x0201, %ax /* read one sector, to go on with its count */
     movw $2, %cx
     movw $MINE, %bx
@@ -88,6 +96,9 @@ another:
 rest:
     movw $TICKS_PER_WRITE, %cx
 1:  hlt
+#ifdef NETWORK
+    call answer_arp
+#endif
     movw $ACPI_EVENTS, %dx
     inw %dx, %ax
     andw $ACPI_BUTTON, %ax
@@ -122,3 +133,8 @@ disk:
 
     .org 510
     .word 0xaa55
+
+#ifdef NETWORK
+    .org 3 * 512
+#include "arp_responder.S"
+#endif

@@ -186,6 +186,16 @@ def chain_installed(stage: Stage) -> None:
                  {"MSK_OPENSTACK": "installed"}, workers=0)
 
 
+def ceph(stage: Stage) -> None:
+    """the chain with the disks in Ceph, and with volumes of Cinder"""
+    stage.pytest(build_plain(stage), ["tests/ceph"], workers=0)
+
+
+def neutron(stage: Stage) -> None:
+    """the chain with Neutron and Open vSwitch"""
+    stage.pytest(build_plain(stage), ["tests/neutron"], workers=0)
+
+
 # The next stages share one build of the Debian packages, which the first of them makes.
 
 def role(stage: Stage) -> None:
@@ -241,6 +251,8 @@ STAGES = {
     "chain": Plan(chain, 3600),
     "chain-full": Plan(chain_full, 10800),
     "chain-installed": Plan(chain_installed, 10800),
+    "ceph": Plan(ceph, 5400),
+    "neutron": Plan(neutron, 3600),
     "role": Plan(role, 3600),
     "role-full": Plan(role_full, 7200),
     "packages": Plan(packages, 2400),
@@ -258,5 +270,6 @@ GROUPS = {
               "cluster", "tsan"],
     "full": ["style", "analysis-full", "unit", "contract", "model", "fuzz",
              "role-full", "functional-full", "cloud-full", "chain-full", "chain-installed",
-             "cluster-full", "asan-full", "packages-full", "image-full", "tsan-full"],
+             "ceph", "neutron", "cluster-full", "asan-full", "packages-full", "image-full",
+             "tsan-full"],
 }
