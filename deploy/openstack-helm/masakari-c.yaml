@@ -19,6 +19,8 @@ conf:
   masakari:
     DEFAULT:
       state_path: /tmp/masakari
+      # Removes the chart's value of 1, with which a failed host's instances would move one at a time.
+      host_failure_recovery_threads: null
   masakarimonitors:
     DEFAULT:
       state_path: /tmp/masakarimonitors

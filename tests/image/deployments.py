@@ -8,14 +8,18 @@ import pathlib
 from typing import Any
 
 import yaml
+from jinja2.nativetypes import NativeEnvironment
 
 from kit import containers
 from kit.containers import Podman
-from kit.host import Host, Process, ROOT, whole_lines
+from kit.host import Host, KitError, Process, ROOT, wait_until, whole_lines
 from kit.services import write_config
 
 Options = dict[str, dict[str, Any]]
 PORT = 15868
+ENDPOINT = f"http://127.0.0.1:{PORT}/v1"
+NOVA_DIR = "/var/lib/nova"
+NOVA_ID = 42436
 WITHOUT_OPENSTACK: Options = {
     "DEFAULT": {"auth_strategy": "noauth2", "compute_driver": "libvirt",
                 "transport_url": "local://"},
@@ -25,25 +29,70 @@ WITHOUT_OPENSTACK: Options = {
 
 
 def merged(shape: str, *overrides: Options) -> Options:
-    """A file of tests/data/deployments with overrides."""
+    """A file of tests/data/deployments with overrides, of which None removes an option."""
     parser = configparser.ConfigParser(strict=False, interpolation=None, default_section="none")
     parser.read(ROOT / "tests/data/deployments" / shape, encoding="utf-8")
     options = {name: dict(parser[name]) for name in parser.sections()}
     for override in overrides:
         for group, values in override.items():
             options.setdefault(group, {}).update(values)
-    return options
+    return {group: {name: value for name, value in values.items() if value is not None}
+            for group, values in options.items()}
+
+
+def settings(path: str) -> Any:
+    """One of our files for a deployer."""
+    return yaml.safe_load((ROOT / "deploy" / path).read_text(encoding="utf-8"))
+
+
+def start_libvirt(host: Host, user_id: int) -> None:
+    """With Kolla's default: a client that comes over TCP needs a password. One that uses the
+    socket, as the engine does in place of Nova, needs an account, and so does one of D-Bus."""
+    host.run(["useradd", f"--uid={user_id}", "container"])
+    host.libvirtd().stop()
+    conf = host.path("/etc/libvirt/libvirtd.conf")
+    conf.write_text(conf.read_text().replace('auth_tcp = "none"', 'auth_tcp = "sasl"')
+                    + 'unix_sock_rw_perms = "0777"\n')
+    host.path("/etc/sasl2").mkdir(exist_ok=True)
+    host.path("/etc/sasl2/libvirt.conf").write_text(
+        "mech_list: digest-md5\nsasldb_path: /etc/libvirt/passwd.db\n")
+    host.run(["saslpasswd2", "-p", "-a", "libvirt", "-f", "/etc/libvirt/passwd.db", "nova"],
+             input="sesame")
+    host.libvirtd(tcp=True)
 
 
 class Deployment:
-    """What both tools share. `overrides` go into the file of every monitor."""
+    """What both tools share. `overrides` go into the file of every monitor, and `control` into
+    masakari.conf. Without `has_our_mounts` the instance monitor has only the deployer's own."""
     user_id = 0
+    doctor_user = ""
 
     def __init__(self, host: Host, store: pathlib.Path, endpoint: str) -> None:
         self.host = host
         self.podman = Podman(host, store)
         self.overrides: Options = {"api": {"auth_type": "none", "endpoint": endpoint}}
+        self.control: Options = {}
+        self.has_our_mounts = True
         self.database = self.directory("database", 0o777)
+        host.run(["mkdir", "-p", "-m", "755", NOVA_DIR, "/run/dbus"])
+
+    def log(self, process: Process) -> str:
+        """The log of a service."""
+        return whole_lines(process.log)
+
+    def wait_log(self, process: Process, text: str) -> None:
+        """Waits until the log of a service has a text."""
+        try:
+            wait_until(lambda: text in self.log(process) or process.must_live(), 120,
+                       f"'{text}' in the log of {process.name}", interval=0.1)
+        except KitError as error:
+            raise KitError(f"{error}\n{self.log(process)[-2000:]}") from None
+
+    def doctor(self, process: Process, *arguments: str) -> list[str]:
+        """The lines of doctor in the container of a service, as the manual runs it."""
+        done = self.podman.exec(process.name, "masakari-status", "doctor", *arguments,
+                                user=self.doctor_user)
+        return (done.stdout + done.stderr).splitlines()
 
     def directory(self, name: str, mode: int) -> pathlib.Path:
         """A directory of the host that containers mount."""
@@ -55,8 +104,11 @@ class Deployment:
 
 
 class Kolla(Deployment):
-    """The image's own command, and files that only root can read."""
+    """The image's own command, and files that only root can read. config.json is that of the
+    releases up to 2026.1, unless `lists_directories` is set."""
     user_id = 42485
+    doctor_user = "masakari"
+    lists_directories = False
     image = containers.image("masakari-c-kolla")
     FILES = "/var/lib/kolla/config_files"
     LOGS = "/var/log/kolla/masakari"
@@ -64,6 +116,28 @@ class Kolla(Deployment):
     def config_dir(self, name: str) -> pathlib.Path:
         """What is /etc/kolla/NAME on a real host."""
         return self.directory(name, 0o770)
+
+    def _log_entries(self) -> dict[str, Any]:
+        if not self.lists_directories:
+            return {"permissions": [{"path": self.LOGS, "owner": "masakari:masakari",
+                                     "recurse": True}]}
+        return {"directories": [{"path": "/var/log/kolla", "owner": "fluentd:kolla",
+                                 "perm": "2775"},
+                                {"path": self.LOGS, "owner": "masakari:kolla", "perm": "2775"}],
+                "permissions": [{"path": f"{self.LOGS}/*.log", "owner": "masakari:kolla",
+                                 "perm": "0664"}]}
+
+    @staticmethod
+    def _extra_volumes(name: str) -> list[str]:
+        """Those of deploy/kolla-ansible, rendered as Ansible does it."""
+        variables = {"masakari_extra_volumes": [], "nova_instance_datadir_volume": NOVA_DIR,
+                     **settings("kolla-ansible/masakari-c.yml")}
+
+        def render(text: str) -> Any:
+            return NativeEnvironment().from_string(text).render(variables)
+
+        listed = variables.get(f"{name.replace('-', '_')}_extra_volumes", "{{ [] }}")
+        return [render(volume) for volume in render(listed)]
 
     def _write(self, name: str) -> None:
         files = {}  # source: destination
@@ -80,7 +154,8 @@ class Kolla(Deployment):
             files["masakari.conf"] = "/etc/masakari/masakari.conf"
             log = {"log_file": f"{self.LOGS}/{name}.log"} if name == "masakari-api" else {}
             write_config(directory / "masakari.conf",
-                         merged("kolla-masakari.conf", WITHOUT_OPENSTACK, {"DEFAULT": log}))
+                         merged("kolla-masakari.conf", WITHOUT_OPENSTACK, {"DEFAULT": log},
+                                self.control))
         command = f"{name} --config-file {next(iter(files.values()))}"
         if name == "masakari-api":
             files["uwsgi.ini"] = "/etc/masakari/masakari-api-uwsgi.ini"
@@ -101,10 +176,7 @@ class Kolla(Deployment):
             "config_files": [{"source": f"{self.FILES}/{source}", "dest": destination,
                               "owner": "masakari", "perm": "0600"}
                              for source, destination in files.items()],
-            "directories": [{"path": "/var/log/kolla", "owner": "fluentd:kolla", "perm": "2775"},
-                            {"path": self.LOGS, "owner": "masakari:kolla", "perm": "2775"}],
-            "permissions": [{"path": f"{self.LOGS}/*.log", "owner": "masakari:kolla",
-                             "perm": "0664"}]}), encoding="ascii")
+            **self._log_entries()}), encoding="ascii")
         for path in directory.iterdir():
             path.chmod(0o660)
 
@@ -116,15 +188,17 @@ class Kolla(Deployment):
                    "--volume=/dev/shm:/dev/shm", f"--volume={self.database}:/database"]
         if name == "masakari-engine":  # which reaches libvirt in place of Nova
             options.append("--volume=/run/libvirt:/run/libvirt")
+        if self.has_our_mounts:
+            options += [f"--volume={volume}" for volume in self._extra_volumes(name)]
         return [*options, "--ipc=host"] if name == "masakari-hostmonitor" else options
 
     def db_sync(self) -> None:
         """The bootstrap container."""
         self.podman.run(self.image, [], "--env=KOLLA_BOOTSTRAP=", *self._options("masakari-api"))
 
-    def start(self, name: str) -> Process:
-        """Starts a service."""
-        return self.podman.start(name, self.image, [], *self._options(name))
+    def start(self, name: str, *more: str) -> Process:
+        """Starts a service, with more options of podman."""
+        return self.podman.start(name, self.image, [], *self._options(name), *more)
 
     def log(self, process: Process) -> str:
         """The log file of a service."""
@@ -135,8 +209,14 @@ class Helm(Deployment):
     """The chart's commands and mounts, and the settings of deploy/openstack-helm."""
     user_id = 42424
     image = containers.image()
-    VALUES = yaml.safe_load(
-        (ROOT / "deploy/openstack-helm/masakari-c.yaml").read_text(encoding="utf-8"))
+    VALUES = settings("openstack-helm/masakari-c.yaml")
+
+    @staticmethod
+    def _patched_mounts() -> list[str]:
+        pod = settings("openstack-helm/instance-monitor-patch.yaml")["spec"]["template"]["spec"]
+        paths = {volume["name"]: volume["hostPath"]["path"] for volume in pod["volumes"]}
+        return [f"--volume={paths[mount['name']]}:{mount['mountPath']}:ro"
+                for mount in pod["containers"][0]["volumeMounts"]]
 
     def _options(self, name: str, file: str, options: Options) -> list[str]:
         path = write_config(self.directory(name, 0o755) / file, options)
@@ -144,12 +224,14 @@ class Helm(Deployment):
         # The chart runs these two as root, for libvirt's socket.
         user = 0 if name.endswith("instancemonitor") else self.user_id
         return ["--read-only", "--read-only-tmpfs=false", "--security-opt=no-new-privileges",
+                "--env=KUBERNETES_SERVICE_HOST=127.0.0.1",
                 f"--user={user}", f"--volume={self.directory(f'{name}-tmp', 0o777)}:/tmp",
                 f"--volume={self.directory(f'{name}-etc', 0o777)}:/etc/masakari",
                 f"--volume={path}:/etc/masakari/{file}:ro"]
 
     def _control_options(self, name: str) -> list[str]:
-        options = merged("helm-masakari.conf", self.VALUES["conf"]["masakari"], WITHOUT_OPENSTACK)
+        options = merged("helm-masakari.conf", self.VALUES["conf"]["masakari"], WITHOUT_OPENSTACK,
+                         self.control)
         return [*self._options(name, "masakari.conf", options),
                 f"--volume={self.database}:/database"]
 
@@ -164,11 +246,15 @@ class Helm(Deployment):
         if not name.endswith("monitor"):
             return self.podman.start(
                 name, self.image, [name, "--config-file", "/etc/masakari/masakari.conf"],
-                *self._control_options(name), *([libvirt] if name == "masakari-engine" else []))
+                *self._control_options(name), *([libvirt] if name == "masakari-engine" else []),
+                *more)
         options = self._options(name, "masakarimonitors.conf", merged(
             "helm-masakarimonitors.conf", self.VALUES["conf"]["masakarimonitors"],
             {"host": {"monitoring_driver": "default", "pacemaker_node_type": "remote"}},
             self.overrides))
+        if name == "masakari-instancemonitor":  # the chart mounts all of /run
+            options += ["--volume=/run/dbus:/run/dbus",
+                        *(self._patched_mounts() if self.has_our_mounts else [])]
         # What the pod's init container writes.
         shared = self.directory(f"{name}-tmp/pod-shared", 0o777)
         write_config(shared / "masakarimonitors.conf", {"DEFAULT": {"hostname": self.host.name}})
@@ -176,7 +262,3 @@ class Helm(Deployment):
             name, self.image, [name, "--config-file", "/etc/masakari/masakarimonitors.conf",
                                "--config-file", "/tmp/pod-shared/masakarimonitors.conf"],
             *options, libvirt, "--volume=/dev/shm:/dev/shm", *more)
-
-    def log(self, process: Process) -> str:
-        """What the container has printed."""
-        return whole_lines(process.log)

@@ -1,40 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """The container images, started as Kolla-Ansible and openstack-helm start theirs."""
 import pytest
-import yaml
 
-from image.deployments import PORT, Helm, Kolla
+from image.deployments import ENDPOINT, PORT, Helm, Kolla, merged, settings, start_libvirt
 from kit import containers, guest
 from kit.cluster import NETWORK, Cluster
 from kit.containers import Podman
-from kit.host import Host, KitError, ROOT, release_version, wait_until
+from kit.host import release_version, wait_until
 from kit.host_monitoring import HostMonitoring
 from kit.services import Rest
 
 # The first case waits until the packages and the images are built.
 pytestmark = [pytest.mark.xdist_group("image"), pytest.mark.timeout(2400)]
 each_tool = pytest.mark.parametrize("tool", [Kolla, Helm])
-ENDPOINT = f"http://127.0.0.1:{PORT}/v1"
 HACLUSTER_ID = 42486
-
-
-@pytest.fixture(name="store", scope="session")
-def built_images():
-    return containers.build()
-
-
-@pytest.fixture(name="host")
-def host_with_images(store):
-    with Host("h1", binds=[store]) as made:
-        yield made
-
-
-def wait_log(deployment, process, text):
-    try:
-        wait_until(lambda: text in deployment.log(process) or process.must_live(), 120,
-                   f"'{text}' in the log of {process.name}", interval=0.1)
-    except KitError as error:
-        raise KitError(f"{error}\n{deployment.log(process)[-2000:]}") from None
 
 
 def first_process(deployment, name):
@@ -44,22 +23,6 @@ def first_process(deployment, name):
     return fields["Name"], int(fields["Uid"].split()[0])
 
 
-def start_libvirt(host, user_id):
-    """With Kolla's default: a client that comes over TCP needs a password. One that uses the
-    socket, as the engine does in place of Nova, needs an account."""
-    host.run(["useradd", f"--uid={user_id}", "container"])
-    host.libvirtd().stop()
-    conf = host.path("/etc/libvirt/libvirtd.conf")
-    conf.write_text(conf.read_text().replace('auth_tcp = "none"', 'auth_tcp = "sasl"')
-                    + 'unix_sock_rw_perms = "0777"\n')
-    host.path("/etc/sasl2").mkdir(exist_ok=True)
-    host.path("/etc/sasl2/libvirt.conf").write_text(
-        "mech_list: digest-md5\nsasldb_path: /etc/libvirt/passwd.db\n")
-    host.run(["saslpasswd2", "-p", "-a", "libvirt", "-f", "/etc/libvirt/passwd.db", "nova"],
-             input="sesame")
-    host.libvirtd(tcp=True)
-
-
 @each_tool
 def test_a_killed_instance_comes_back(tool, host, store):
     start_libvirt(host, tool.user_id)
@@ -67,9 +30,9 @@ def test_a_killed_instance_comes_back(tool, host, store):
     deployment.db_sync()
     api, engine, monitor = services = [deployment.start(f"masakari-{name}")
                                        for name in ("api", "engine", "instancemonitor")]
-    wait_log(deployment, api, "is ready")
-    wait_log(deployment, engine, "connected to qemu:///system")
-    wait_log(deployment, monitor, "connected to libvirt at")
+    deployment.wait_log(api, "is ready")
+    deployment.wait_log(engine, "connected to qemu:///system")
+    deployment.wait_log(monitor, "connected to libvirt at")
     for process in (api, engine):
         assert first_process(deployment, process.name) == (process.name, tool.user_id)
     rest.segment_with_host(host.name)
@@ -89,8 +52,9 @@ def test_a_killed_instance_comes_back(tool, host, store):
 
 def test_kolla_ansible_finds_the_api_healthy_and_notices_a_new_configuration(host, store):
     kolla = Kolla(host, store, ENDPOINT)
+    kolla.lists_directories = True
     kolla.db_sync()
-    wait_log(kolla, kolla.start("masakari-api"), "is ready")
+    kolla.wait_log(kolla.start("masakari-api"), "is ready")
 
     def status(*command):
         return kolla.podman.exec("masakari-api", *command).returncode
@@ -124,7 +88,7 @@ def test_a_dead_host_is_reported(tool, where, store):
         deployment = tool(it.cluster[where], store, f"http://{NETWORK}.1:{PORT}/v1")
         deployment.overrides["host"] = {"monitoring_interval": 2, "absence_wait": 2}
         monitor = deployment.start("masakari-hostmonitor")
-        wait_log(deployment, monitor, "are watched")
+        deployment.wait_log(monitor, "are watched")
         assert first_process(deployment, monitor.name)[1] == tool.user_id
         it.cluster.crash("r2")
         wait_until(it.reports, 120, "the report", interval=0.1)
@@ -143,9 +107,14 @@ def test_the_other_monitors_run_where_nothing_is_writable(host, store):
     for name in ("masakari-introspectiveinstancemonitor", "masakari-processmonitor"):
         monitor = helm.start(
             name, f"--volume={processes}:/etc/masakarimonitors/process_list.yaml:ro")
-        wait_log(helm, monitor, "is ready")
+        helm.wait_log(monitor, "is ready")
         assert monitor.stop() == 0
         assert helm.log(monitor).count("Read-only file system") == 1, helm.log(monitor)
+
+
+def test_the_chart_does_not_set_the_pace_of_evacuations():
+    options = merged("helm-masakari.conf", Helm.VALUES["conf"]["masakari"])
+    assert "host_failure_recovery_threads" not in options["DEFAULT"]
 
 
 def test_a_command_ends_at_sigterm(host, store):
@@ -172,7 +141,7 @@ def test_the_image_has_the_version_and_the_tools(host, store):
         cmp /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/certs/ca-certificates.crt
         cmp /etc/ssl/certs/ca-bundle.crt /etc/ssl/certs/ca-certificates.crt"""])
     assert podman.labels(containers.image())["org.opencontainers.image.version"] == version
-    kolla = yaml.safe_load((ROOT / "deploy/kolla-ansible/masakari-c.yml").read_text("utf-8"))
+    kolla = settings("kolla-ansible/masakari-c.yml")
     assert kolla["masakari_c_image"].endswith(f"/masakari-c-kolla:{version}")
     assert Helm.VALUES["images"]["tags"]["masakari_api"].endswith(f"/masakari-c:{version}")
 

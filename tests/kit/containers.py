@@ -70,8 +70,8 @@ class Podman:
                         "--cgroup-manager=cgroupfs", "--events-backend=none"]
 
     def _run_argv(self, name: str, options: tuple[str, ...]) -> list[str]:
-        return [*self._podman, "run", "--rm", f"--name={name}", "--pull=never", "--network=host",
-                "--cgroups=disabled", "--log-driver=none", *options]
+        return [*self._podman, "run", "--rm", "--replace", f"--name={name}", "--pull=never",
+                "--network=host", "--cgroups=disabled", "--log-driver=none", *options]
 
     def start(self, name: str, image_name: str, command: list[str], *options: str) -> Process:
         """Starts a container. The process has its output, its status, and passes signals on."""
@@ -82,9 +82,9 @@ class Podman:
         return self.host.run([*self._run_argv("job", options), image_name, *command],
                              timeout=120).stdout
 
-    def exec(self, name: str, *command: str) -> subprocess.CompletedProcess[str]:
-        """Runs a command in a running container, as its own user."""
-        return self.host.run([*self._podman, "exec", name, *command], check=False)
+    def exec(self, name: str, *command: str, user: str = "") -> subprocess.CompletedProcess[str]:
+        """Runs a command in a running container, by default as its own user."""
+        return self.host.run([*self._podman, "exec", f"--user={user}", name, *command], check=False)
 
     def labels(self, image_name: str) -> dict[str, str]:
         """The labels of an image."""
