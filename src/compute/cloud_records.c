@@ -15,6 +15,32 @@ msk_compute_service_free(MskComputeService *self)
     g_free(self);
 }
 
+unsigned
+msk_services_count(const GPtrArray *services, const char *binary)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < services->len; i++) {
+        const MskComputeService *service = g_ptr_array_index(services, i);
+
+        n += g_str_equal(service->binary, binary) ? 1 : 0;
+    }
+    return n;
+}
+
+bool
+msk_services_are_down(const GPtrArray *services, const char *binary)
+{
+    for (unsigned i = 0; i < services->len; i++) {
+        const MskComputeService *service = g_ptr_array_index(services, i);
+
+        if (service->up && g_str_equal(service->binary, binary)) {
+            return false;
+        }
+    }
+    return msk_services_count(services, binary) > 0;
+}
+
 void
 msk_migration_free(MskMigration *self)
 {

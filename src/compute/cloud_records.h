@@ -28,6 +28,13 @@ typedef struct {
 void msk_compute_service_free(MskComputeService *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskComputeService, msk_compute_service_free)
 
+/** msk_services_count: @services: (element-type MskComputeService) Returns: those of @binary. */
+unsigned msk_services_count(const GPtrArray *services, const char *binary);
+
+/** msk_services_are_down: whether there are services of @binary, and none is up. A list without any
+ *  may be incomplete. */
+bool msk_services_are_down(const GPtrArray *services, const char *binary);
+
 typedef enum { MSK_CHANGE_NONE, MSK_CHANGE_TO_FALSE, MSK_CHANGE_TO_TRUE } MskChange;
 
 /* All zero changes nothing. */

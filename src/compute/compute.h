@@ -202,7 +202,9 @@ bool msk_compute_start_server(MskCompute *self, MskComputeCall *call, const MskS
 bool msk_compute_set_paused(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                             bool paused, GError **error);
 
-#define MSK_NOVA_COMPUTE "nova-compute" /* the service of a host that runs its servers */
+#define MSK_NOVA_COMPUTE   "nova-compute" /* the service of a host that runs its servers */
+#define MSK_NOVA_CONDUCTOR "nova-conductor"
+#define MSK_NOVA_SCHEDULER "nova-scheduler"
 
 /**
  * msk_compute_get_service:
@@ -214,8 +216,8 @@ bool msk_compute_set_paused(MskCompute *self, MskComputeCall *call, const MskSer
 MskComputeService *msk_compute_get_service(MskCompute *self, MskComputeCall *call, const char *host,
                                            const char *binary, GError **error);
 
-/** msk_compute_list_services: @binary: as above. Returns: (transfer full)
- *  (element-type MskComputeService) those of all hosts that answer. */
+/** msk_compute_list_services: @binary: (nullable) as above; NULL for all services.
+ *  Returns: (transfer full) (element-type MskComputeService) those of all cells that answer. */
 GPtrArray *msk_compute_list_services(MskCompute *self, MskComputeCall *call, const char *binary,
                                      GError **error);
 

@@ -407,9 +407,9 @@ list_changed_evacuations(MskCompute *compute, MskComputeCall *call, int64_t sinc
 static GPtrArray *
 list_services(MskCompute *compute, MskComputeCall *call, const char *binary, GError **error)
 {
-    g_autofree char *what = g_strdup_printf("list the services %s", binary);
-    g_autofree char *binary_text = g_uri_escape_string(binary, NULL, false);
-    g_autofree char *path = g_strdup_printf("/os-services?binary=%s", binary_text);
+    g_autofree char *what = g_strjoin(" ", "list the services", binary, NULL);
+    g_autofree char *binary_text = binary != NULL ? g_uri_escape_string(binary, NULL, false) : NULL;
+    g_autofree char *path = g_strjoin("?binary=", "/os-services", binary_text, NULL);
     g_auto(MskHttpAnswer) answer = {0};
 
     return get(compute, call, what, path, 0, &answer, error)

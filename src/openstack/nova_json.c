@@ -283,6 +283,10 @@ msk_nova_parse_services(const char *body, size_t length, GError **error)
             set_not_novas(error, "a service has no host or binary");
             return NULL;
         }
+        if (self->id != NULL && !self->up && g_strcmp0(text_of(object, "state"), "down") != 0) {
+            set_not_novas(error, "a service is neither up nor down");
+            return NULL;
+        }
     }
     return g_steal_pointer(&all);
 }

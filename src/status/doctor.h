@@ -39,7 +39,8 @@ typedef struct {
     MskSurvey *survey;      /* all instances; with Nova, without the room, which is in: */
     GPtrArray *hypervisors; /* MskHypervisor */
     MskClusterState *cluster;
-    bool nova_answers; /* even if only to refuse the list of services */
+    bool may_have_cells; /* Nova has several conductors, or does not show any */
+    bool nova_answers;   /* even if only to refuse the list of services */
 } MskDoctorFacts;
 
 typedef struct {

@@ -142,6 +142,39 @@ look_at_segments(const MskDoctor *self, GPtrArray *findings)
     }
 }
 
+/* See engine/nova/heartbeats.h. */
+static void
+check_witnesses(const MskDoctor *self, GPtrArray *findings)
+{
+    g_autoptr(GHashTable) sizes = g_hash_table_new(g_str_hash, g_str_equal);
+    g_auto(MskNames) alone = {0};
+
+    for (unsigned i = 0; i < self->facts.hosts->len; i++) {
+        char *segment = ((MskHost *) self->facts.hosts->pdata[i])->failover_segment_id;
+        unsigned n = GPOINTER_TO_UINT(g_hash_table_lookup(sizes, segment));
+
+        g_hash_table_insert(sizes, segment, GUINT_TO_POINTER(n + 1));
+    }
+    for (unsigned i = 0; i < self->facts.hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
+
+        if (GPOINTER_TO_UINT(g_hash_table_lookup(sizes, host->failover_segment_id)) == 1) {
+            msk_names_add(&alone, "%s", host->name);
+        }
+    }
+    if (alone.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "cells",
+                       "give them a fence device, or add other hosts of their cell to the segment",
+                       "Nova may have several cells, so heartbeats cannot show the death of hosts "
+                       "that are alone in their segment: %s",
+                       msk_names_text(&alone));
+    } else {
+        msk_doctor_add(findings, MSK_FINDING_OK, "cells", NULL,
+                       "Nova may have several, so heartbeats are compared within each segment; "
+                       "that a segment lies within one cell cannot be checked");
+    }
+}
+
 void
 msk_doctor_compare(const MskDoctor *self, GPtrArray *findings)
 {
@@ -155,6 +188,9 @@ msk_doctor_compare(const MskDoctor *self, GPtrArray *findings)
         g_autoptr(GHashTable) services = index_services(facts->services);
 
         compare_names(self, services, findings);
+    }
+    if (facts->may_have_cells) {
+        check_witnesses(self, findings);
     }
     if (facts->survey != NULL) {
         msk_doctor_compare_forecast(self, findings);

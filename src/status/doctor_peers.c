@@ -200,10 +200,33 @@ read_services(MskNovaLink *nova, MskComputeCall *call, GError **error)
 {
     g_auto(MskHttpAnswer) answer = {0};
 
-    return get(nova, call, "list its compute services", "/os-services?binary=nova-compute", &answer,
-               error)
+    return get(nova, call, "list its compute services", "/os-services", &answer, error)
                ? msk_nova_parse_services(answer.body, answer.body_length, error)
                : NULL;
+}
+
+/* Leaves only the nova-compute of each host in the facts. */
+static void
+check_control_services(MskDoctorCheck *self)
+{
+    static const char *const binaries[] = {MSK_NOVA_CONDUCTOR, MSK_NOVA_SCHEDULER};
+    GPtrArray *services = self->facts.services;
+
+    for (size_t i = 0; i < G_N_ELEMENTS(binaries); i++) {
+        if (msk_services_are_down(services, binaries[i])) {
+            msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova",
+                           "start it, and check: openstack compute service list",
+                           "every %s is down, so evacuations wait", binaries[i]);
+        }
+    }
+    self->facts.may_have_cells = msk_services_count(services, MSK_NOVA_CONDUCTOR) != 1;
+    for (unsigned i = services->len; i > 0; i--) {
+        const MskComputeService *service = g_ptr_array_index(services, i - 1);
+
+        if (!g_str_equal(service->binary, MSK_NOVA_COMPUTE)) {
+            g_ptr_array_remove_index(services, i - 1);
+        }
+    }
 }
 
 void
@@ -216,6 +239,8 @@ msk_doctor_nova(MskDoctorCheck *self)
     if (nova == NULL || (self->facts.services = read_services(nova, &call, &error)) == NULL) {
         msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova", MSK_DOCTOR_NOVA_REMEDY, "%s",
                        error->message);
+    } else {
+        check_control_services(self);
     }
     self->facts.nova_answers = self->facts.services != NULL || call.status == FORBIDDEN;
 }

@@ -142,6 +142,7 @@ take_facts(MskDoctorFacts *to, const MskDoctorFacts *from)
     TAKE(survey);
     TAKE(hypervisors);
     TAKE(cluster);
+    to->may_have_cells = to->may_have_cells || from->may_have_cells;
     to->nova_answers = to->nova_answers || from->nova_answers;
 }
 

@@ -10,6 +10,7 @@
 
 #define BEAT_US       (10 * SECOND) /* Nova's report_interval, and its service_down_time */
 #define DOWN_US       (60 * SECOND)
+#define RPC_US        (60 * SECOND) /* its rpc_response_timeout */
 #define BOOT_BEATS    4u
 #define LATE_US       (2 * SECOND)   /* until a request without an answer has an effect */
 #define CLOCKS_US     (5 * SECOND)   /* as the Nova driver asks for what changed a bit before */
@@ -65,10 +66,16 @@ sim_find_server(const char *uuid)
     return NULL;
 }
 
+static bool
+is_in_first_cell(const SimHost *host)
+{
+    return host != &cloud.hosts[cloud.n_hosts - 1];
+}
+
 bool
 sim_is_silent(const SimHost *host)
 {
-    return cloud.cell_silent && host != &cloud.hosts[cloud.n_hosts - 1];
+    return cloud.cell_silent && is_in_first_cell(host);
 }
 
 static unsigned
@@ -580,6 +587,12 @@ evacuate_later(void *data)
     SimServer *server = job->server;
     MskVmState before = server->vm_state;
 
+    if (cloud.scheduler_died_us != 0) { /* the conductor changes only the action */
+        sim_sleep(RPC_US);
+        job->action->failed = true;
+        server->is_evacuation_lost = true;
+        return;
+    }
     sim_sleep(cloud.evacuation_us / 2);
     SimHost *target = choose_host(server, job->target);
 
@@ -1039,6 +1052,23 @@ free_service(void *service)
     msk_compute_service_free(service);
 }
 
+/* @died_us: on sim_now_us(); 0: it runs. */
+static void
+add_control_service(GPtrArray *services, const char *binary, const char *host, int64_t died_us)
+{
+    MskComputeService *service = g_new0(MskComputeService, 1);
+    int64_t last_us = died_us != 0 ? died_us : sim_now_us();
+    int64_t age_us = sim_now_us() - (last_us - last_us % BEAT_US);
+
+    *service = (MskComputeService){.id = g_strdup(host),
+                                   .host = g_strdup(host),
+                                   .binary = g_strdup(binary),
+                                   .up = age_us <= DOWN_US,
+                                   .enabled = true,
+                                   .updated_us = nova_now_us() - (age_us - age_us % SECOND)};
+    g_ptr_array_add(services, service);
+}
+
 static GPtrArray *
 list_services(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
               const char *binary, GError **error)
@@ -1059,13 +1089,20 @@ list_services(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call
 
         *service = (MskComputeService){.id = g_strdup(host->name),
                                        .host = g_strdup(host->name),
-                                       .binary = g_strdup(binary),
+                                       .binary = g_strdup(MSK_NOVA_COMPUTE),
                                        .up = sim_is_up(host),
                                        .enabled = !host->disabled,
                                        .forced_down = host->forced_down,
                                        .disabled_reason = g_strdup(host->disabled_reason),
                                        .updated_us = host->written_us};
         g_ptr_array_add(answer, service);
+    }
+    if (binary == NULL) {
+        add_control_service(answer, MSK_NOVA_SCHEDULER, "control1", cloud.scheduler_died_us);
+        add_control_service(answer, MSK_NOVA_CONDUCTOR, "control1", cloud.conductor_died_us);
+    }
+    if (binary == NULL && cloud.has_cells) {
+        add_control_service(answer, MSK_NOVA_CONDUCTOR, "control2", 0);
     }
     return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
 }
@@ -1813,7 +1850,8 @@ report(void *data)
     SimHost *host = data;
 
     for (;;) {
-        if (can_work(host) && !cloud.bus_down) {
+        if (can_work(host) && !cloud.bus_down &&
+            (cloud.conductor_died_us == 0 || (cloud.has_cells && !is_in_first_cell(host)))) {
             host->beat_us = sim_now_us();
             host->n_beats_to_boot -= host->n_beats_to_boot > 0 ? 1 : 0;
             host->written_us = nova_now_us();

@@ -158,15 +158,18 @@ typedef struct {
     unsigned n_hosts;
     SimServer servers[SIM_MAX_SERVERS];
     unsigned n_servers;
-    GPtrArray *migrations;  /* MskMigration, the newest first */
-    bool away;              /* it does not answer */
-    bool bus_down;          /* no nova-compute can report */
-    bool cell_silent;       /* the database of a cell does not answer, see sim_is_silent() */
-    bool hides_actions;     /* its policy forbids the list of instance actions, */
-    bool hides_diagnostics; /* or the query of the hypervisor */
-    unsigned n_silent;      /* so many lists of migrations fail, as a cell does not answer */
-    int64_t call_us;        /* how long a call takes */
-    int64_t notice_us;      /* until Nova or libvirt notices that a server has died */
+    GPtrArray *migrations;     /* MskMigration, the newest first */
+    bool away;                 /* it does not answer */
+    bool bus_down;             /* no nova-compute can report */
+    bool cell_silent;          /* the database of a cell does not answer, see sim_is_silent() */
+    bool has_cells;            /* two, see sim_is_silent(), each with a conductor */
+    int64_t conductor_died_us; /* that of the first cell, on sim_now_us(); 0: it runs */
+    int64_t scheduler_died_us; /* the same */
+    bool hides_actions;        /* its policy forbids the list of instance actions, */
+    bool hides_diagnostics;    /* or the query of the hypervisor */
+    unsigned n_silent;         /* so many lists of migrations fail, as a cell does not answer */
+    int64_t call_us;           /* how long a call takes */
+    int64_t notice_us;         /* until Nova or libvirt notices that a server has died */
     int64_t stop_us;
     int64_t evacuation_us;
     int64_t snapshot_us;        /* to copy the disk */

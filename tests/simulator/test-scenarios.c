@@ -39,6 +39,7 @@ static struct {
     char **end;
     bool fragile;
     bool has_engine_on_host;
+    bool has_segment_per_cell;
 } plan;
 
 static unsigned n_faults = 1;
@@ -314,6 +315,10 @@ happen(void *data)
         cloud.away = strcmp(words[3], "away") == 0;
     } else if (strcmp(words[2], "cell") == 0) {
         cloud.cell_silent = strcmp(words[3], "silent") == 0;
+    } else if (strcmp(words[2], "conductor") == 0) {
+        cloud.conductor_died_us = strcmp(words[3], "dies") == 0 ? sim_now_us() : 0;
+    } else if (strcmp(words[2], "scheduler") == 0) {
+        cloud.scheduler_died_us = strcmp(words[3], "dies") == 0 ? sim_now_us() : 0;
     } else if (strcmp(words[2], "database") == 0) {
         trouble.database_away = strcmp(words[3], "away") == 0;
     } else if (sim_find_server(words[2]) != NULL
@@ -511,6 +516,9 @@ read_line(char **words)
         plan.report = words;
     } else if (strcmp(word, "migration-errs") == 0) {
         cloud.migration_errs = true;
+    } else if (strcmp(word, "cells") == 0) {
+        cloud.has_cells = true;
+        plan.has_segment_per_cell = words[1] != NULL;
     } else if (strcmp(word, "fragile") == 0) {
         plan.fragile = true;
     } else if (strcmp(word, "end") == 0) {
@@ -651,6 +659,7 @@ simulate(void *data)
 
         sim_add_host(name)->slots = plan.slots;
     }
+    cloud.hosts[cloud.n_hosts - 1].segment = plan.has_segment_per_cell ? 1 : 0;
     sim_begin(plan.method);
     for (unsigned i = plan.n_failures; i > 0; i--) {
         sim_add_past_failure(&cloud.hosts[0], INT64_C(400) * SECOND * i);
@@ -745,7 +754,7 @@ main(int argc, char **argv)
     static const char *const files[] = {
         "signs_of_life", "failed_moves", "operator_edits", "lost_evacuations", "boots",
         "storage",       "gates",        "hosts",          "instances",        "libvirt_hosts",
-        "plans",         "processes",    "returns"};
+        "plans",         "processes",    "returns",        "nova_services"};
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {

@@ -77,6 +77,8 @@
 #define MSK_NOVA_HEARTBEAT_US MSK_SECONDS(20)
 /* Nova's default service_down_time. A host that it still shows up after this time is alive. */
 #define MSK_NOVA_DOWN_US MSK_SECONDS(60)
+/* The segments of all hosts are read this often while they decide whose heartbeats count. */
+#define MSK_SEGMENTS_AGE_US MSK_SECONDS(10)
 /* A host of which Nova lists no service is given up sooner than hold_timeout: its name may be
  * wrong. */
 #define MSK_NO_SERVICE_US MSK_SECONDS(30)

@@ -327,6 +327,11 @@ const MskGate msk_gates[] = {
 };
 const size_t msk_n_gates = G_N_ELEMENTS(msk_gates);
 
+const MskGate msk_scheduler_gate = {
+    .name = "scheduler",
+    .life_poll_us = MSK_SECONDS(2),
+    .advice = "Start that service of Nova; the evacuation then continues by itself"};
+
 const MskGate *
 msk_gate_find(const char *name)
 {
@@ -335,7 +340,7 @@ msk_gate_find(const char *name)
             return &msk_gates[i];
         }
     }
-    return NULL;
+    return g_strcmp0(msk_scheduler_gate.name, name) == 0 ? &msk_scheduler_gate : NULL;
 }
 
 char *

@@ -64,6 +64,9 @@ typedef struct {
 extern const MskGate msk_gates[];
 extern const size_t msk_n_gates;
 
+/* It holds the moves of a host that has passed the table, so move/evacuation.c checks it. */
+extern const MskGate msk_scheduler_gate;
+
 /** msk_gate_find: @name: (nullable) Returns: (nullable) */
 const MskGate *msk_gate_find(const char *name);
 

@@ -4,6 +4,7 @@
 #include "engine/core/engine_metrics.h"
 #include "engine/core/records.h"
 #include "engine/core/time_limits.h"
+#include "engine/host/gates.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/life_check.h"
 
@@ -111,6 +112,30 @@ store_hold(MskRecordChange *change, void *data)
 }
 
 static bool
+is_held_for_service(const MskEvacuation *self)
+{
+    return g_strcmp0(self->gate, msk_scheduler_gate.name) == 0;
+}
+
+/* The host is isolated all the same; only its moves wait. */
+static void
+defer_for_service(const MskEvacuation *self, MskRuling *ruling)
+{
+    const MskRecoveryContext *context = self->recovery->context;
+
+    if (ruling->kind != MSK_ALLOWED || self->is_alive || self->moves->len == 0 ||
+        context->host_backend->find_missing_service == NULL) {
+        return;
+    }
+    const char *reason = context->host_backend->find_missing_service(
+        context, is_held_for_service(self) ? msk_scheduler_gate.life_poll_us : MSK_STILL_OFF_US);
+
+    if (reason != NULL) {
+        *ruling = (MskRuling){MSK_DEFERRED, reason, msk_scheduler_gate.name};
+    }
+}
+
+static bool
 note_hold(MskEvacuation *self, MskHostView *view, const MskRuling *ruling)
 {
     const char *gate = ruling->kind == MSK_DEFERRED ? ruling->gate : NULL;
@@ -120,9 +145,12 @@ note_hold(MskEvacuation *self, MskHostView *view, const MskRuling *ruling)
         return true;
     }
     msk_engine_count_gate(self->gate, gate);
+    const char *end =
+        is_held_for_service(self) ? "Nova's services are up again" : "the pause has ended";
+
     msk_recovery_event(self->recovery, gate != NULL ? MSK_EVENT_GATE_HELD : MSK_EVENT_GATE_OPEN,
                        MSK_DETAILS("gate", gate != NULL ? gate : self->gate, "reason",
-                                   gate != NULL ? reason : "the pause has ended"));
+                                   gate != NULL ? reason : end));
     self->gate = gate;
     msk_host_record_wait(view->status, gate, gate != NULL ? reason : NULL, view->paused_until);
     return msk_recovery_change(self->recovery, store_hold, view->status, NULL);
@@ -147,6 +175,7 @@ check(MskEvacuation *self)
     }
     MskRuling ruling = msk_evacuation_rule(self, &view, MSK_FOR_EVACUATION);
 
+    defer_for_service(self, &ruling);
     if (ruling.kind == MSK_FORBIDDEN) {
         msk_recovery_hold(recovery, ruling.reason);
     }
@@ -193,6 +222,18 @@ msk_evacuation_wait_until_safe(MskEvacuation *self, int64_t *deadline_us)
         *deadline_us += msk_now_us() - began_us;
     }
     return outcome;
+}
+
+bool
+msk_evacuation_wait_for_services(MskEvacuation *self)
+{
+    MskRuling ruling = {.kind = MSK_ALLOWED};
+
+    defer_for_service(self, &ruling);
+    if (ruling.kind == MSK_DEFERRED) {
+        (void) msk_evacuation_wait_until_safe(self, NULL); /* each move asks for itself */
+    }
+    return ruling.kind == MSK_DEFERRED;
 }
 
 /* ---- how many moves are under way -------------------------------------------------------- */

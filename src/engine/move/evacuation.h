@@ -69,7 +69,7 @@ typedef struct {
     MskLimit one_checks; /* protects what follows */
     int64_t off_us;      /* when it was last checked */
     bool is_alive;
-    const char *gate; /* (static) (nullable) under which a wish holds it */
+    const char *gate; /* (static) (nullable) under which a wish or a missing service holds it */
 } MskEvacuation;
 
 void msk_evacuation_init(MskEvacuation *self, MskRecovery *recovery);
@@ -88,12 +88,17 @@ MskRuling msk_evacuation_rule(const MskEvacuation *self, const MskHostView *view
 void msk_evacuation_set_off(MskEvacuation *self, int64_t time_us);
 
 /** msk_evacuation_check: whether a request for an instance of the host may be sent now.
- *  Returns: DONE, HOST_ALIVE, STOPPED; RETRY_LATER if that is unknown or the recovery is paused. */
+ *  Returns: DONE, HOST_ALIVE, STOPPED; RETRY_LATER if that is unknown, the recovery is paused, or
+ *  a service is down that the moves need. */
 MskOutcome msk_evacuation_check(MskEvacuation *self);
 
 /** msk_evacuation_wait_until_safe: the same, but it waits instead of returning RETRY_LATER.
  *  @deadline_us: (inout) (nullable) postponed by that wait. */
 MskOutcome msk_evacuation_wait_until_safe(MskEvacuation *self, int64_t *deadline_us);
+
+/** msk_evacuation_wait_for_services: waits while a service is down that the moves need. Not while
+ *  moves run. Returns: whether it has waited. */
+bool msk_evacuation_wait_for_services(MskEvacuation *self);
 
 /** msk_evacuation_save: Returns: false when the recovery was stopped. */
 bool msk_evacuation_save(MskEvacuation *self, MskMoveRow *row);

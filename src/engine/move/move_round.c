@@ -572,7 +572,9 @@ set_pace(MskEvacuation *self)
 MskOutcome
 msk_round_run(MskEvacuation *self)
 {
-    if (consult_planner(self) != MSK_DONE) {
+    /* Without a conductor all hosts look down, so that plan is of no use afterwards. */
+    if (consult_planner(self) != MSK_DONE ||
+        (msk_evacuation_wait_for_services(self) && consult_planner(self) != MSK_DONE)) {
         return MSK_STOPPED;
     }
     msk_recovery_each(self->recovery, self->moves->len, set_pace(self), run_if_it_fits, watch_host,

@@ -3,6 +3,7 @@
 
 #include "base/task.h"
 #include "engine/core/time_limits.h"
+#include "store/tables/host.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
@@ -19,8 +20,9 @@ typedef enum {
     CHANGES_REPEATED,
 } Changes;
 
-/* What is known of the nova-compute of one host. */
+/* What is known of the nova-compute, or the nova-conductor, of one host. */
 typedef struct {
+    char *host;
     int64_t stamp;    /* the time in its row */
     int64_t since_us; /* when this stamp was seen first, */
     int64_t seen_us;  /* and when it was seen last */
@@ -40,7 +42,13 @@ typedef struct {
 
 struct MskHeartbeats {
     GMutex lock;
-    GHashTable *services; /* host to Service */
+    GHashTable *services;   /* host to Service */
+    GHashTable *conductors; /* id to Service: one host can run those of several cells */
+    GPtrArray *listed;      /* MskComputeService: the last list, which does not change */
+    int64_t listed_us;      /* when it came */
+    unsigned n_conductors;  /* in it */
+    GHashTable *segments;   /* host to the uuid of its failover segment */
+    int64_t segments_us;    /* when those were set */
     int64_t read_us;
     int64_t revived_us;
 
@@ -55,6 +63,7 @@ free_service(void *data)
 {
     Service *self = data;
 
+    g_free(self->host);
     g_free(self->reason);
     g_free(self);
 }
@@ -67,6 +76,9 @@ msk_heartbeats_new(void)
     g_mutex_init(&self->lock);
     self->one_query = (MskLimit) MSK_LIMIT(1);
     self->services = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_service);
+    self->conductors = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_service);
+    self->listed = g_ptr_array_new();
+    self->segments = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     return self;
 }
 
@@ -74,6 +86,9 @@ void
 msk_heartbeats_free(MskHeartbeats *self)
 {
     g_hash_table_unref(self->services);
+    g_hash_table_unref(self->conductors);
+    g_hash_table_unref(self->segments);
+    g_ptr_array_unref(self->listed);
     g_mutex_clear(&self->lock);
     g_free(self->failure);
     g_free(self);
@@ -143,15 +158,17 @@ on_change(Service *self, const MskComputeService *seen, int64_t asked_us)
 }
 
 static void
-add(MskHeartbeats *self, const MskComputeService *seen, int64_t asked_us)
+add(MskHeartbeats *self, GHashTable *table, const char *key, const MskComputeService *seen,
+    int64_t asked_us)
 {
-    Service *service = g_hash_table_lookup(self->services, seen->host);
+    Service *service = g_hash_table_lookup(table, key);
 
     if (service == NULL) {
         service = g_new0(Service, 1);
         service->stamp = seen->updated_us;
         service->since_us = asked_us;
-        g_hash_table_insert(self->services, g_strdup(seen->host), service);
+        service->host = g_strdup(seen->host);
+        g_hash_table_insert(table, g_strdup(key), service);
     } else if (asked_us < service->seen_us) {
         return; /* an answer that came late */
     } else if (seen->updated_us != service->stamp) {
@@ -167,14 +184,82 @@ add(MskHeartbeats *self, const MskComputeService *seen, int64_t asked_us)
 }
 
 void
-msk_heartbeats_add(MskHeartbeats *self, const GPtrArray *services, int64_t asked_us)
+msk_heartbeats_add(MskHeartbeats *self, GPtrArray *services, int64_t asked_us)
 {
     g_mutex_lock(&self->lock);
     for (unsigned i = 0; i < services->len; i++) {
-        add(self, g_ptr_array_index(services, i), asked_us);
+        const MskComputeService *seen = g_ptr_array_index(services, i);
+
+        if (g_str_equal(seen->binary, MSK_NOVA_COMPUTE)) {
+            add(self, self->services, seen->host, seen, asked_us);
+        } else if (g_str_equal(seen->binary, MSK_NOVA_CONDUCTOR) && seen->id != NULL) {
+            add(self, self->conductors, seen->id, seen, asked_us);
+        }
     }
-    self->read_us = MAX(self->read_us, asked_us);
+    if (asked_us >= self->read_us) {
+        g_ptr_array_unref(self->listed);
+        self->listed = g_ptr_array_ref(services);
+        self->listed_us = msk_now_us();
+        self->read_us = asked_us;
+        self->n_conductors = msk_services_count(services, MSK_NOVA_CONDUCTOR);
+    }
     g_mutex_unlock(&self->lock);
+}
+
+/* Each cell has a conductor of its own. */
+static bool
+is_one_cell(const MskHeartbeats *self)
+{
+    return self->n_conductors == 1;
+}
+
+bool
+msk_heartbeats_needs_segments(MskHeartbeats *self, const char *host, int64_t now_us)
+{
+    g_mutex_lock(&self->lock);
+    const Service *service = g_hash_table_lookup(self->services, host);
+    bool is_needed = !is_one_cell(self) && service != NULL && !service->up &&
+                     (self->segments_us == 0 || now_us - self->segments_us >= MSK_SEGMENTS_AGE_US);
+
+    g_mutex_unlock(&self->lock);
+    return is_needed;
+}
+
+void
+msk_heartbeats_set_segments(MskHeartbeats *self, const GPtrArray *hosts, int64_t now_us)
+{
+    g_mutex_lock(&self->lock);
+    g_hash_table_remove_all(self->segments);
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(hosts, i);
+
+        g_hash_table_insert(self->segments, g_strdup(host->name),
+                            g_strdup(host->failover_segment_id));
+    }
+    self->segments_us = now_us;
+    g_mutex_unlock(&self->lock);
+}
+
+GPtrArray *
+msk_heartbeats_list(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call, GError **error)
+{
+    int64_t asked_us = msk_now_us();
+    GPtrArray *services = msk_compute_list_services(compute, call, NULL, error);
+
+    if (services != NULL) {
+        msk_heartbeats_add(self, services, asked_us);
+    }
+    return services;
+}
+
+static bool
+has_recent_list(MskHeartbeats *self, int64_t max_age_us)
+{
+    g_mutex_lock(&self->lock);
+    bool is_recent = self->listed_us != 0 && msk_now_us() - self->listed_us < max_age_us;
+
+    g_mutex_unlock(&self->lock);
+    return is_recent;
 }
 
 static void
@@ -182,13 +267,8 @@ query_nova(MskHeartbeats *self, MskCompute *compute)
 {
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
-    int64_t asked_us = msk_now_us();
-    g_autoptr(GPtrArray) services =
-        msk_compute_list_services(compute, &call, MSK_NOVA_COMPUTE, &error);
+    g_autoptr(GPtrArray) services = msk_heartbeats_list(self, compute, &call, &error);
 
-    if (services != NULL) {
-        msk_heartbeats_add(self, services, asked_us);
-    }
     if (services != NULL && self->failure != NULL) {
         log_info("Nova is reachable again");
     } else if (services == NULL && g_strcmp0(self->failure, error->message) != 0) {
@@ -206,6 +286,9 @@ msk_heartbeats_refresh(MskHeartbeats *self, MskCompute *compute, int64_t max_age
 {
     int64_t oldest_us = msk_now_us() - max_age_us;
 
+    if (has_recent_list(self, max_age_us)) {
+        return true;
+    }
     msk_limit_enter(&self->one_query);
     if (self->answered_us == 0 ||
         (self->answered_us <= oldest_us && msk_now_us() >= self->next_us)) {
@@ -215,6 +298,16 @@ msk_heartbeats_refresh(MskHeartbeats *self, MskCompute *compute, int64_t max_age
 
     msk_limit_leave(&self->one_query);
     return has_answered;
+}
+
+bool
+msk_heartbeats_is_down(MskHeartbeats *self, const char *binary)
+{
+    g_mutex_lock(&self->lock);
+    bool is_down = msk_services_are_down(self->listed, binary);
+
+    g_mutex_unlock(&self->lock);
+    return is_down;
 }
 
 unsigned
@@ -262,6 +355,36 @@ msk_heartbeats_changed(MskHeartbeats *self, const MskComputeService *seen, int64
     g_mutex_unlock(&self->lock);
 }
 
+static bool
+takes_same_way(const MskHeartbeats *self, const char *host, const char *other)
+{
+    const char *segment = g_hash_table_lookup(self->segments, host);
+
+    return is_one_cell(self) ||
+           (segment != NULL && g_strcmp0(segment, g_hash_table_lookup(self->segments, other)) == 0);
+}
+
+/* Whether a conductor on another host has fallen silent together with @service. It may be the only
+ * one of that cell, and a segment can have hosts of several cells by mistake. */
+static bool
+has_lost_conductor(const MskHeartbeats *self, const Service *service)
+{
+    GHashTableIter iter;
+    void *value = NULL;
+
+    g_hash_table_iter_init(&iter, self->conductors);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        const Service *conductor = value;
+
+        if (!g_str_equal(conductor->host, service->host) && conductor->seen_us >= self->read_us &&
+            conductor->reported_after_us < service->since_us &&
+            ABS(conductor->stamp - service->stamp) <= MIN_BREAK_US) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether another host has sent a heartbeat since @but's last one. After a RabbitMQ outage the
  * first hosts to come back do not prove that the others are dead, so they must have been up for
  * @silence_us, or throughout. A host that is missing from Nova's last list may be down by now. */
@@ -279,7 +402,8 @@ others_report(const MskHeartbeats *self, const Service *but, int64_t silence_us,
 
         if (other != but && other->up && other->seen_us >= self->read_us &&
             other->reported_after_us >= since_us &&
-            (other->up_since_us <= since_us || now_us - other->up_since_us >= silence_us)) {
+            (other->up_since_us <= since_us || now_us - other->up_since_us >= silence_us) &&
+            takes_same_way(self, but->host, other->host)) {
             return true;
         }
     }
@@ -304,8 +428,18 @@ judge(const MskHeartbeats *self, const Service *service, int64_t silence_us, int
         return MSK_LIFE_SILENT;
     }
     if (!others_report(self, service, silence_us, now_us)) {
-        *ret_reason = "no other compute service has reported since its own was seen last, so "
-                      "RabbitMQ or nova-conductor may have failed";
+        *ret_reason =
+            is_one_cell(self)
+                ? "no other compute service has reported since its own was seen last, so "
+                  "RabbitMQ or nova-conductor may have failed"
+                : "no other compute service of its failover segment has reported since "
+                  "its own was seen last, so RabbitMQ or nova-conductor of its cell may "
+                  "have failed. Other hosts do not count, as Nova does not tell their cells";
+        return MSK_LIFE_SILENT;
+    }
+    if (!is_one_cell(self) && !service->dead && has_lost_conductor(self, service)) {
+        *ret_reason = "a nova-conductor has not reported since about the same time as its compute "
+                      "service, and may be the one of its cell";
         return MSK_LIFE_SILENT;
     }
     *ret_reason = service->forced_down

@@ -23,6 +23,9 @@
  * Heartbeats pass RabbitMQ and nova-conductor. When one of these fails, all hosts look dead. So a
  * host is only known to be dead while the services of others keep reporting.
  *
+ * Each cell has its own RabbitMQ and conductors, and Nova's API does not tell the cell of a host.
+ * Unless Nova has a single conductor, only the hosts of the same failover segment count as others.
+ *
  * Threads: any.
  */
 
@@ -38,13 +41,29 @@ typedef struct MskHeartbeats MskHeartbeats;
 MskHeartbeats *msk_heartbeats_new(void);
 void msk_heartbeats_free(MskHeartbeats *self);
 
-/** msk_heartbeats_add: @services: (element-type MskComputeService) the nova-compute of all hosts.
+/** msk_heartbeats_add: @services: (element-type MskComputeService) all of Nova; a reference is
+ * kept.
  *  @asked_us: when Nova was asked for them, on msk_now_us(). */
-void msk_heartbeats_add(MskHeartbeats *self, const GPtrArray *services, int64_t asked_us);
+void msk_heartbeats_add(MskHeartbeats *self, GPtrArray *services, int64_t asked_us);
+
+/** msk_heartbeats_list: asks Nova for them and adds them. Blocks.
+ *  Returns: (transfer full) (nullable) (element-type MskComputeService) not to be changed. */
+GPtrArray *msk_heartbeats_list(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call,
+                               GError **error);
 
 /** msk_heartbeats_refresh: asks Nova for them and adds them, unless any thread has asked within
  *  @max_age_us. Blocks. A failure is logged once. Returns: whether Nova has answered. */
 bool msk_heartbeats_refresh(MskHeartbeats *self, MskCompute *compute, int64_t max_age_us);
+
+/** msk_heartbeats_needs_segments: whether the verdict on @host rests on the segments, and these are
+ *  out of date. */
+bool msk_heartbeats_needs_segments(MskHeartbeats *self, const char *host, int64_t now_us);
+
+/** msk_heartbeats_set_segments: @hosts: (element-type MskHost) of all segments. */
+void msk_heartbeats_set_segments(MskHeartbeats *self, const GPtrArray *hosts, int64_t now_us);
+
+/** msk_heartbeats_is_down: msk_services_are_down(), by the last list. */
+bool msk_heartbeats_is_down(MskHeartbeats *self, const char *binary);
 
 /** msk_heartbeats_count: how many compute services Nova has listed so far. */
 unsigned msk_heartbeats_count(MskHeartbeats *self);

@@ -251,3 +251,20 @@ msk_is_own_start_open(const GPtrArray *actions)
     }
     return false;
 }
+
+bool
+msk_have_evacuations_failed_since(const GPtrArray *actions, int64_t created_us)
+{
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if (g_strcmp0(action->name, "evacuate") != 0) {
+            continue;
+        }
+        /* The action is recorded just before the migration, whose time may be rounded down. */
+        if (!action->failed || action->start_us < created_us + G_USEC_PER_SEC) {
+            return action->failed;
+        }
+    }
+    return false;
+}

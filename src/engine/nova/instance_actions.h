@@ -68,3 +68,8 @@ bool msk_has_last_request_failed(const GPtrArray *actions);
 /** msk_is_own_start_open: whether the last thing that happened to its power state is a start with
  * the engine's credentials that has not failed. */
 bool msk_is_own_start_open(const GPtrArray *actions);
+
+/** msk_have_evacuations_failed_since: whether the evacuation whose migration was created at
+ *  @created_us has failed, and so has each later one. nova-conductor gives a later one the oldest
+ *  migration that is still accepted. */
+bool msk_have_evacuations_failed_since(const GPtrArray *actions, int64_t created_us);

@@ -181,10 +181,34 @@ has_lost_its_process(MskRecovery *recovery, const MskMigration *migration)
                                        died_at.wall_us + MSK_CLOCK_SKEW_US;
 }
 
+/* When the scheduler does not answer, or Neutron or Cyborg fails, nova-conductor ends without
+ * changing the server or the migration. Only the instance action shows the error. */
+static bool
+was_dropped(MskRecovery *recovery, const MskMigration *migration)
+{
+    MskComputeCall call = msk_recovery_read(recovery);
+    g_autoptr(GError) error = NULL;
+
+    if (!g_str_equal(migration->status, "accepted")) {
+        return false;
+    }
+    g_autoptr(GPtrArray) actions = msk_compute_list_actions(recovery->context->compute, &call,
+                                                            migration->instance_uuid, &error);
+
+    if (actions == NULL) {
+        msk_recovery_failed(recovery, error);
+    }
+    return actions != NULL && msk_have_evacuations_failed_since(actions, migration->created_us);
+}
+
 /* @ret_target: (out) (transfer full) (nullable) */
 static MskLoss
 find_evidence(MskRecovery *recovery, const MskMigration *migration, char **ret_target)
 {
+    if (was_dropped(recovery, migration)) {
+        *ret_target = NULL;
+        return MSK_LOSS_DROPPED;
+    }
     if (migration->dest_host == NULL) {
         return has_failed_target(recovery, migration, ret_target) ? MSK_LOSS_NOT_TAKEN
                                                                   : MSK_LOSS_NONE;
@@ -327,6 +351,8 @@ msk_loss_text(MskLoss self)
 {
     static const char *const texts[] = {
         [MSK_LOSS_NONE] = "",
+        [MSK_LOSS_DROPPED] = "nova-conductor has given it up before any host got it, as it does "
+                             "while nova-scheduler or Neutron does not answer",
         [MSK_LOSS_NOT_TAKEN] = "that host went down before it took the request",
         [MSK_LOSS_TARGET_DIED] = "that host has failed",
         [MSK_LOSS_QEMU_DIED] =

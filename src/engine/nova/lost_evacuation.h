@@ -10,6 +10,7 @@
  * comes from the target's own monitors:
  *
  *   the target                          the evacuation is lost when
+ *   was never sent the request          Nova's instance action shows that it has failed
  *   has not taken the request           it is powered off, or has not come back from its fencing
  *                                       for ten minutes; after a boot it takes the request
  *   has begun to rebuild the server     it was found to be off since, or
@@ -27,6 +28,7 @@
 
 typedef enum {
     MSK_LOSS_NONE,
+    MSK_LOSS_DROPPED,   /* by nova-conductor, before it had a target */
     MSK_LOSS_NOT_TAKEN, /* the request waits in RabbitMQ for a host that is powered off */
     MSK_LOSS_TARGET_DIED,
     MSK_LOSS_QEMU_DIED, /* its domain is left on the target, which therefore refuses it again */

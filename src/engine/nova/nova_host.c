@@ -7,6 +7,7 @@
 #include "engine/nova/nova_move.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/nova_survey.h"
+#include "store/tables/host_rows.h"
 
 static void *
 open_state(MskCompute *compute)
@@ -65,7 +66,32 @@ liveness(const MskRecoveryContext *context, const char *host, int64_t max_age_us
         return (MskLife){.verdict = MSK_LIFE_UNREACHABLE,
                          .reason = "Nova does not answer the request for its compute services"};
     }
+    if (msk_heartbeats_needs_segments(heartbeats, host, msk_now_us())) {
+        g_autoptr(GPtrArray) hosts = NULL;
+
+        /* Otherwise the last ones stay. The caller reads the database too, and logs its failure. */
+        if (msk_store_host_list(context->store, &MSK_HOST_FILTER_ANY, NULL, &hosts, NULL) ==
+            MSK_STORE_DONE) {
+            msk_heartbeats_set_segments(heartbeats, hosts, msk_now_us());
+        }
+    }
     return msk_heartbeats_judge(heartbeats, host, settings.heartbeat_age_us, msk_now_us());
+}
+
+/* Nova accepts an evacuation without these services. Without a scheduler it then loses it, and
+ * leaves the server in REBUILD. */
+static const char *
+find_missing_service(const MskRecoveryContext *context, int64_t max_age_us)
+{
+    MskHeartbeats *heartbeats = msk_nova_state(context)->heartbeats;
+
+    (void) msk_heartbeats_refresh(heartbeats, context->compute, max_age_us); /* or the last list */
+    if (msk_heartbeats_is_down(heartbeats, MSK_NOVA_CONDUCTOR)) {
+        return "every nova-conductor is down, so Nova cannot evacuate";
+    }
+    return msk_heartbeats_is_down(heartbeats, MSK_NOVA_SCHEDULER)
+               ? "every nova-scheduler is down, so Nova would lose the evacuations"
+               : NULL;
 }
 
 const MskHostBackend msk_nova_host_backend = {
@@ -77,6 +103,7 @@ const MskHostBackend msk_nova_host_backend = {
     .close = close_state,
     .start_jobs = start_jobs,
     .liveness = liveness,
+    .find_missing_service = find_missing_service,
     .instances = msk_nova_instances,
     .survey = msk_nova_survey,
     .isolate = msk_nova_isolate,

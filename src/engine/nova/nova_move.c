@@ -184,7 +184,8 @@ static void
 begin_again(Move *self, const MskOpenVerdict *verdict)
 {
     msk_recovery_event(self->recovery, MSK_EVENT_EVACUATION_LOST,
-                       MSK_DETAILS("instance", self->row->instance_uuid, "target", verdict->target,
+                       MSK_DETAILS("instance", self->row->instance_uuid, "target",
+                                   verdict->target != NULL ? verdict->target : "(not chosen)",
                                    "reason", msk_loss_text(verdict->loss)));
     self->lost_id = verdict->newest->id;
     self->record.last_ended_id = MAX(self->record.last_ended_id, self->lost_id);

@@ -212,7 +212,10 @@ read_services(const MskRecoveryContext *context, MskSurvey *survey, GError **err
 {
     bool joins = msk_engine_settings_host(context->settings, NULL, 0).join_aggregates;
     g_autoptr(GPtrArray) services =
-        msk_compute_list_services(context->compute, &survey->call, MSK_NOVA_COMPUTE, error);
+        survey->scope <= MSK_SURVEY_RECOVERY
+            ? msk_heartbeats_list(msk_nova_state(context)->heartbeats, context->compute,
+                                  &survey->call, error)
+            : msk_compute_list_services(context->compute, &survey->call, MSK_NOVA_COMPUTE, error);
 
     for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
         ((MskTarget *) g_ptr_array_index(survey->cloud.hosts, i))->is_reachable =
@@ -220,6 +223,10 @@ read_services(const MskRecoveryContext *context, MskSurvey *survey, GError **err
     }
     for (unsigned i = 0; services != NULL && i < services->len; i++) {
         const MskComputeService *service = g_ptr_array_index(services, i);
+
+        if (!g_str_equal(service->binary, MSK_NOVA_COMPUTE)) {
+            continue;
+        }
         MskTarget *host = msk_survey_host(survey, service->host);
 
         g_free(host->zone);

@@ -2,6 +2,7 @@
 #include "engine/nova/heartbeats.h"
 
 #include "compute/cloud_records.h"
+#include "store/tables/host.h"
 
 #define S          INT64_C(1000000)
 #define SILENCE_US (60 * S)
@@ -20,7 +21,10 @@ service(const char *host, int64_t stamp, char state)
 {
     MskComputeService *self = g_new0(MskComputeService, 1);
 
+    self->id = g_strdup(host);
     self->host = g_strdup(host);
+    self->binary =
+        g_strdup(g_str_has_prefix(host, "control") ? MSK_NOVA_CONDUCTOR : MSK_NOVA_COMPUTE);
     self->updated_us = stamp * S;
     self->up = state == 'u';
     self->forced_down = state == 'f';
@@ -34,6 +38,7 @@ look(MskHeartbeats *heartbeats, const Look *at)
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_compute_service_free);
 
     g_ptr_array_add(services, service("a", at->stamp_a, at->state_a));
+    g_ptr_array_add(services, service("control", at->at_s, 'u'));
     if (at->state_b != '-') {
         g_ptr_array_add(services, service("b", at->stamp_b, at->state_b));
     }
@@ -85,6 +90,53 @@ test_when_a_host_is_known_to_be_dead(void)
 
         g_assert_cmpint(life.verdict, ==, table[i].life);
         g_assert_nonnull(life.reason);
+        msk_heartbeats_free(heartbeats);
+    }
+}
+
+/* Host a has been down since its heartbeat at 1000, and b reports. */
+static void
+test_only_a_heartbeat_of_the_same_cell_counts(void)
+{
+    static const struct {
+        const char *what;
+        const char *segment_of_b;
+        int64_t stamps[2]; /* of a second conductor; 0: there is none */
+        MskLiveness life;
+    } table[] = {
+        {"one conductor means one cell", "other", {0, 0}, MSK_LIFE_DEAD},
+        {"b may be in another cell", "other", {1070, 1080}, MSK_LIFE_SILENT},
+        {"b is in the same segment", "own", {1070, 1080}, MSK_LIFE_DEAD},
+        {"a conductor stopped at the same time", "own", {1004, 1004}, MSK_LIFE_SILENT},
+        {"a conductor was retired long ago", "own", {5, 5}, MSK_LIFE_DEAD},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(table); i++) {
+        MskHeartbeats *heartbeats = msk_heartbeats_new();
+        g_autoptr(GPtrArray) hosts = g_ptr_array_new_with_free_func((GDestroyNotify) msk_host_free);
+
+        g_test_message("%s", table[i].what);
+        for (int64_t k = 0; k < 2; k++) {
+            g_autoptr(GPtrArray) services =
+                g_ptr_array_new_with_free_func((GDestroyNotify) msk_compute_service_free);
+            MskHost *host = g_new0(MskHost, 1);
+
+            host->name = g_strdup(k == 0 ? "a" : "b");
+            host->failover_segment_id = g_strdup(k == 0 ? "own" : table[i].segment_of_b);
+            g_ptr_array_add(hosts, host);
+            g_ptr_array_add(services, service("a", 1000, 'd'));
+            g_ptr_array_add(services, service("b", 1070 + 10 * k, 'u'));
+            g_ptr_array_add(services, service("control1", 1070 + 10 * k, 'u'));
+            if (table[i].stamps[k] != 0) {
+                g_ptr_array_add(services, service("control2", table[i].stamps[k], 'u'));
+            }
+            msk_heartbeats_add(heartbeats, services, (1 + 10 * k) * S);
+        }
+        g_assert_cmpint(msk_heartbeats_needs_segments(heartbeats, "a", 11 * S), ==,
+                        table[i].stamps[0] != 0);
+        msk_heartbeats_set_segments(heartbeats, hosts, 11 * S);
+        g_assert_cmpint(msk_heartbeats_judge(heartbeats, "a", SILENCE_US, 11 * S).verdict, ==,
+                        table[i].life);
         msk_heartbeats_free(heartbeats);
     }
 }
@@ -265,6 +317,8 @@ main(int argc, char **argv)
                     test_when_a_host_is_known_to_be_dead);
     g_test_add_func("/heartbeats/a_host_without_a_service_is_unknown",
                     test_a_host_without_a_service_is_unknown);
+    g_test_add_func("/heartbeats/only_a_heartbeat_of_the_same_cell_counts",
+                    test_only_a_heartbeat_of_the_same_cell_counts);
     g_test_add_func("/heartbeats/signs_of_life", test_signs_of_life);
     g_test_add_func("/heartbeats/an_edit_is_no_heartbeat", test_an_edit_is_no_heartbeat);
     g_test_add_func("/heartbeats/an_edit_does_not_revive_steady_signs",
