@@ -11,6 +11,7 @@ import pytest
 from kit.host import BUILD, ROOT, KitError, wait_until
 from kit.mariadb import MariaDb
 from kit.mysql import MySql
+from kit.relay import Relay
 from kit.services import Services
 
 STORE_TESTS = ["db", "list_query", "segment_rows", "host_rows", "notification_rows", "engine_rows",
@@ -284,3 +285,15 @@ def test_a_hung_server_holds_nobody_for_ever(server, services):
     finally:
         server.wake()
     assert services.rest.get("/segments") == {"segments": []}
+
+
+def test_a_mariadb_that_is_announced_as_mysql_gets_its_idle_timeout():
+    """ProxySQL announces every server so."""
+    with MariaDb(options=["--version=8.0.11"]) as server, Relay(server.port) as way, \
+            Services() as services:
+        server.create("masakari")
+        services.options["database"]["connection"] = server.url("masakari").replace(
+            f":{server.port}/", f":{way.port}/")
+        way.rewrite(b"idle_transaction_timeout = ", lambda command: command)
+        services.db_sync()
+        assert way.hits == 1

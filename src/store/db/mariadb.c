@@ -224,27 +224,34 @@ set_beginning(Mariadb *self, const MskDatabaseUrl *url)
     }
 }
 
-/* MySQL's dialect differs from MariaDB's in some places. */
+/* The version does not tell what a server knows: ProxySQL calls every one MySQL 8.0.11. */
 static bool
-is_mysql(Mariadb *self)
+set_if_known(Mariadb *self, const char *sql, GError **error)
 {
-    return strstr(mysql_get_server_info(&self->handle), "MariaDB") == NULL;
+    g_autoptr(GError) failure = NULL;
+
+    if (msk_mariadb_script(&self->db, sql, &failure) ||
+        mysql_errno(&self->handle) == ER_UNKNOWN_SYSTEM_VARIABLE) {
+        return true;
+    }
+    g_propagate_error(error, g_steal_pointer(&failure));
+    return false;
 }
 
 /* Strict mode, as in oslo.db. The idle timeout makes a writer that stalls within a transaction
- * lose its locks instead of blocking all others. */
+ * lose its locks instead of blocking all others; MySQL has none. */
 static bool
 set_session(Mariadb *self, unsigned busy_timeout_ms, GError **error)
 {
     unsigned wait_s = MAX(busy_timeout_ms / 1000, 1);
-    g_autofree char *idle =
-        g_strdup_printf(", idle_transaction_timeout = %u", wait_s * MSK_MARIADB_CALL_FACTOR);
+    g_autofree char *idle = g_strdup_printf("SET SESSION idle_transaction_timeout = %u",
+                                            wait_s * MSK_MARIADB_CALL_FACTOR);
     g_autofree char *sql = g_strdup_printf(
-        "SET SESSION sql_mode = 'TRADITIONAL', innodb_lock_wait_timeout = %u, autocommit = 1%s; "
+        "SET SESSION sql_mode = 'TRADITIONAL', innodb_lock_wait_timeout = %u, autocommit = 1; "
         "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ",
-        wait_s, is_mysql(self) ? "" : idle);
+        wait_s);
 
-    return msk_mariadb_script(&self->db, sql, error);
+    return msk_mariadb_script(&self->db, sql, error) && set_if_known(self, idle, error);
 }
 
 /* A Galera node may answer before it has applied the other nodes' writes, so turn on causal
@@ -252,14 +259,7 @@ set_session(Mariadb *self, unsigned busy_timeout_ms, GError **error)
 static bool
 wait_for_other_nodes(Mariadb *self, GError **error)
 {
-    g_autoptr(GError) failure = NULL;
-
-    if (msk_mariadb_script(&self->db, "SET SESSION wsrep_sync_wait = 15", &failure) ||
-        mysql_errno(&self->handle) == ER_UNKNOWN_SYSTEM_VARIABLE) {
-        return true;
-    }
-    g_propagate_error(error, g_steal_pointer(&failure));
-    return false;
+    return set_if_known(self, "SET SESSION wsrep_sync_wait = 15", error);
 }
 
 static MskDb *
@@ -504,7 +504,8 @@ change_schema(MskDb *db, const char *sql, GError **error)
     Mariadb *self = (Mariadb *) db;
     g_auto(GStrv) commands = NULL;
 
-    if (!is_mysql(self)) {
+    /* Only MariaDB has this variable. */
+    if (msk_mariadb_script(db, "DO @@idle_transaction_timeout", NULL)) {
         return msk_mariadb_script(db, sql, error);
     }
     commands = g_strsplit(sql, ";\n", -1);
