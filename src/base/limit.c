@@ -77,3 +77,50 @@ msk_task_each(unsigned n, unsigned at_once, void (*one)(void *data, unsigned i),
     }
     work(&each);
 }
+
+typedef struct {
+    void (*second)(void *data);
+    void *data;
+    int64_t begin_us; /* of the second; 0: at once */
+    GMutex lock;      /* guards the following fields */
+    GCond ended;
+    bool has_first_ended;
+    bool has_second_run;
+} Beside;
+
+static void
+work_beside(void *data)
+{
+    Beside *self = data;
+
+    g_mutex_lock(&self->lock);
+    while (!self->has_first_ended && msk_now_us() < self->begin_us) {
+        (void) msk_task_wait(&self->ended, &self->lock, self->begin_us); /* the loop asks */
+    }
+    self->has_second_run = self->begin_us == 0 || !self->has_first_ended;
+    g_mutex_unlock(&self->lock);
+    if (self->has_second_run) {
+        self->second(self->data);
+    }
+}
+
+bool
+msk_task_beside(void (*first)(void *data), void (*second)(void *data), void *data, int64_t delay_us)
+{
+    Beside self = {
+        .second = second, .data = data, .begin_us = delay_us > 0 ? msk_now_us() + delay_us : 0};
+
+    g_mutex_init(&self.lock);
+    g_cond_init(&self.ended);
+    MskTask *task = msk_task_start("beside", work_beside, &self);
+
+    first(data);
+    g_mutex_lock(&self.lock);
+    self.has_first_ended = true;
+    g_mutex_unlock(&self.lock);
+    msk_task_wake(&self.ended);
+    msk_task_join(task);
+    g_cond_clear(&self.ended);
+    g_mutex_clear(&self.lock);
+    return self.has_second_run;
+}

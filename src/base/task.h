@@ -67,5 +67,14 @@ void msk_limit_leave(MskLimit *self);
  * left. */
 void msk_limit_resize(MskLimit *self, unsigned from, unsigned to);
 
+/**
+ * msk_task_beside: calls @first(@data), and beside it @second(@data), unless the first has ended
+ * within @delay_us. With 0 both are called. Blocks.
+ *
+ * Returns: whether @second was called.
+ */
+bool msk_task_beside(void (*first)(void *data), void (*second)(void *data), void *data,
+                     int64_t delay_us);
+
 /** msk_task_each: calls @one(@data, i) for each i below @n, on up to @at_once threads. Blocks. */
 void msk_task_each(unsigned n, unsigned at_once, void (*one)(void *data, unsigned i), void *data);

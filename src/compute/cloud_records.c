@@ -15,6 +15,24 @@ msk_compute_service_free(MskComputeService *self)
     g_free(self);
 }
 
+GPtrArray *
+msk_services_copy(const GPtrArray *services)
+{
+    GPtrArray *all = g_ptr_array_new_full(services->len, (GDestroyNotify) msk_compute_service_free);
+
+    for (unsigned i = 0; i < services->len; i++) {
+        MskComputeService *copy = g_memdup2(g_ptr_array_index(services, i), sizeof *copy);
+
+        copy->id = g_strdup(copy->id);
+        copy->host = g_strdup(copy->host);
+        copy->binary = g_strdup(copy->binary);
+        copy->zone = g_strdup(copy->zone);
+        copy->disabled_reason = g_strdup(copy->disabled_reason);
+        g_ptr_array_add(all, copy);
+    }
+    return all;
+}
+
 unsigned
 msk_services_count(const GPtrArray *services, const char *binary)
 {
@@ -82,6 +100,7 @@ msk_aggregate_free(MskAggregate *self)
         return;
     }
     g_free(self->name);
+    g_free(self->zone);
     g_ptr_array_unref(self->hosts);
     g_free(self);
 }

@@ -28,6 +28,9 @@ typedef struct {
 void msk_compute_service_free(MskComputeService *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskComputeService, msk_compute_service_free)
 
+/** msk_services_copy: @services: (element-type MskComputeService) Returns: (transfer full) */
+GPtrArray *msk_services_copy(const GPtrArray *services);
+
 /** msk_services_count: @services: (element-type MskComputeService) Returns: those of @binary. */
 unsigned msk_services_count(const GPtrArray *services, const char *binary);
 
@@ -92,6 +95,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskServerAction, msk_server_action_free)
 typedef struct {
     int64_t id;
     char *name;
+    char *zone;       /* (nullable) the availability zone that it defines */
     GPtrArray *hosts; /* char * */
 } MskAggregate;
 
@@ -137,7 +141,9 @@ typedef struct {
     char *id;
     /* Set by msk_compute_read_room(). */
     bool is_read;
+    bool is_partial;   /* its inventory is, so its room is not known */
     MskAmounts free;   /* with what may be overcommitted */
+    MskAmounts most;   /* that one server can have, without overcommitment; 0: no limit */
     GHashTable *taken; /* uuid of a server to its MskAmounts */
 } MskHypervisor;
 

@@ -331,6 +331,19 @@ msk_compute_find_live_migration(MskCompute *self, MskComputeCall *call, const ch
 }
 
 bool
+msk_compute_has_share(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
+                      GError **error)
+{
+    Work work = {0};
+
+    return is_cloud(self, error) &&
+           end(&work,
+               begin(&work, self, call, "has_share") &&
+                   self->driver->has_share(self, work.call, uuid, ret, &work.reason),
+               error);
+}
+
+bool
 msk_compute_evacuate(MskCompute *self, MskComputeCall *call, const char *uuid, const char *target,
                      GError **error)
 {

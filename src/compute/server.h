@@ -47,9 +47,10 @@ typedef enum {
 /* What a server's flavor asks of a host, besides memory, processors and disk. */
 typedef struct {
     bool vtpm;
-    bool passthrough; /* a PCI device, a vGPU or an accelerator */
-    bool numa;        /* also pinned CPUs and huge pages */
-    bool filters;     /* traits, aggregates, capabilities or custom resources */
+    bool owners_secret; /* of that vTPM: each start reads it with the token of who asks for it */
+    bool passthrough;   /* a PCI device, a vGPU or an accelerator */
+    bool numa;          /* also pinned CPUs and huge pages */
+    bool filters;       /* traits, aggregates, capabilities or custom resources */
 } MskServerDemands;
 
 typedef struct {
@@ -65,6 +66,8 @@ typedef struct {
     char *host_status;  /* (nullable) UP, DOWN, UNKNOWN or MAINTENANCE, if reported */
     char *fault;        /* (nullable) why it is in MSK_VM_ERROR, where the cloud says so */
     char *launched_at;  /* (nullable) when it came to its host, as the cloud writes it */
+    bool has_never_run; /* the cloud says that it was never launched */
+    bool has_share;     /* set by who has called msk_compute_has_share() */
     int64_t updated_us; /* when its record last changed, by the cloud's clock; 0: not known */
     unsigned vcpus;     /* its size; 0 if the cloud does not report it */
     uint64_t memory_mib;

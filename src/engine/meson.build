@@ -18,7 +18,8 @@ engine = static_library('engine',
   'move/move_turn.c', 'move/pace.c', 'move/recovery_method.c', 'nova/compute_service.c',
   'nova/evacuation_step.c', 'nova/heartbeats.c', 'nova/instance_actions.c', 'nova/late_target.c',
   'nova/lost_evacuation.c', 'nova/nova_host.c', 'nova/nova_instance.c', 'nova/nova_move.c',
-  'nova/nova_survey.c', 'nova/server_poller.c', 'plan/forecast.c', 'plan/instance_rules.c',
+  'nova/nova_survey.c', 'nova/refusals.c', 'nova/server_poller.c', 'plan/forecast.c',
+  'plan/instance_rules.c',
   'plan/planner.c', 'plan/reasons.c', 'plan/room_watch.c', 'plan/shared_plan.c', 'plan/survey.c',
   include_directories: inc, dependencies: engine_dependencies)
 engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependencies)
@@ -29,6 +30,7 @@ foreach name : [
     'host/next_step', 'instance/next_step',
     'instance/restart_decision', 'libvirt/definition', 'libvirt/guest_wish', 'libvirt/host_boot',
     'move/pace', 'nova/evacuation_step', 'nova/heartbeats', 'nova/instance_actions',
+    'nova/refusals',
     'plan/instance_rules', 'plan/planner']
   place = name.split('/')
   title = name == 'instance/next_step' ? name.underscorify() : place[1]

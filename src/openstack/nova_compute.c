@@ -20,6 +20,9 @@
 /* The hypervisor answers in 0.1 s, but Nova takes 60 s to fail when nova-compute is down. */
 #define HYPERVISOR_TIMEOUT_US INT64_C(10000000)
 
+/* A list that has not come by then may be waiting for a cell that hangs. */
+#define CHECK_CELL_AFTER_US INT64_C(1000000)
+
 typedef struct {
     MskCompute head;
     MskNovaLink *link;
@@ -340,6 +343,56 @@ check_cell_of(MskCompute *compute, MskComputeCall *call, const char *host, GErro
     return service != NULL || is_not_found(reason, error);
 }
 
+/* The evacuations of a host. An empty list needs a check of its cell, which a cell that hangs
+ * delays as much as the list, so the check does not wait for a slow list. */
+typedef struct {
+    MskCompute *compute;
+    MskComputeCall *call;
+    const char *host;
+    MskNovaRequest request;
+    GPtrArray *migrations;
+    bool cell_answered;
+    GError *error; /* (nullable) */
+    MskComputeCall check_call;
+    GError *check_error; /* (nullable) */
+} MigrationQuery;
+
+static void
+query_migrations(void *data)
+{
+    MigrationQuery *self = data;
+
+    (void) list_pages(self->compute, self->call, self->request, msk_nova_parse_migrations,
+                      self->migrations, &self->cell_answered, &self->error);
+}
+
+static void
+query_cell(void *data)
+{
+    MigrationQuery *self = data;
+
+    (void) check_cell_of(self->compute, &self->check_call, self->host, &self->check_error);
+}
+
+static bool
+read_migrations(MigrationQuery *self, GError **error)
+{
+    bool is_checked = msk_task_beside(query_migrations, query_cell, self, CHECK_CELL_AFTER_US);
+
+    if (self->error == NULL && !self->cell_answered) {
+        if (!is_checked) {
+            query_cell(self);
+        }
+        *self->call = self->check_call;
+        self->error = g_steal_pointer(&self->check_error);
+    }
+    g_clear_error(&self->check_error);
+    if (self->error != NULL) {
+        g_propagate_error(error, self->error);
+    }
+    return self->error == NULL;
+}
+
 static GPtrArray *
 list_migrations(MskCompute *compute, MskComputeCall *call, const char *source_host, GError **error)
 {
@@ -350,15 +403,19 @@ list_migrations(MskCompute *compute, MskComputeCall *call, const char *source_ho
     g_autofree char *path =
         g_strdup_printf("/os-migrations?migration_type=evacuation&source_compute=%s", host_text);
     unsigned minor = 0;
-    bool cell_answered = false;
 
     if (!msk_nova_link_minor(link_of(compute), call, &minor, error)) {
         return NULL;
     }
     minor = minor >= MSK_NOVA_MIGRATIONS ? MSK_NOVA_MIGRATIONS : MSK_NOVA_FLOOR;
-    if (!list_pages(compute, call, (MskNovaRequest){.what = what, .path = path, .minor = minor},
-                    msk_nova_parse_migrations, migrations, &cell_answered, error) ||
-        (!cell_answered && !check_cell_of(compute, call, source_host, error))) {
+    MigrationQuery query = {.compute = compute,
+                            .call = call,
+                            .host = source_host,
+                            .request = {.what = what, .path = path, .minor = minor},
+                            .migrations = migrations,
+                            .check_call = *call};
+
+    if (!read_migrations(&query, error)) {
         return NULL;
     }
     for (unsigned i = migrations->len; i > 0; i--) {
@@ -465,6 +522,25 @@ find_live_migration(MskCompute *compute, MskComputeCall *call, const char *uuid,
 
     return get(compute, call, what, path, 0, &answer, error) &&
            msk_nova_parse_live_migration(answer.body, answer.body_length, ret_target, error);
+}
+
+static bool
+has_share(MskCompute *compute, MskComputeCall *call, const char *uuid, bool *ret, GError **error)
+{
+    g_autofree char *what = g_strdup_printf("list the shares of server %s", uuid);
+    g_autofree char *path = server_path(uuid, "/shares");
+    g_auto(MskHttpAnswer) answer = {0};
+    unsigned minor = 0;
+
+    if (!msk_nova_link_minor(link_of(compute), call, &minor, error)) {
+        return false;
+    }
+    if (minor < MSK_NOVA_SHARES) {
+        *ret = false;
+        return true;
+    }
+    return get(compute, call, what, path, MSK_NOVA_SHARES, &answer, error) &&
+           msk_nova_parse_shares(answer.body, answer.body_length, ret, error);
 }
 
 static GPtrArray *
@@ -845,6 +921,7 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .list_actions = list_actions,
         .is_running = is_running,
         .find_live_migration = find_live_migration,
+        .has_share = has_share,
         .evacuate = evacuate,
         .set_paused = set_paused,
         .set_locked = set_locked,

@@ -135,8 +135,11 @@ demands_of(Json *extra_specs)
                                           "capabilities:", "aggregate_instance_extra_specs:", NULL};
     const char *cpu_policy = text_of(extra_specs, "hw:cpu_policy");
     const char *page_size = text_of(extra_specs, "hw:mem_page_size");
+    const char *security = text_of(extra_specs, "hw:tpm_secret_security");
+    bool has_vtpm = text_of(extra_specs, "hw:tpm_version") != NULL;
     MskServerDemands demands = {
-        .vtpm = text_of(extra_specs, "hw:tpm_version") != NULL,
+        .vtpm = has_vtpm,
+        .owners_secret = has_vtpm && (security == NULL || strcmp(security, "user") == 0),
         .numa = page_size != NULL || (cpu_policy != NULL && strcmp(cpu_policy, "shared") != 0),
     };
     const char *key = NULL;
@@ -173,6 +176,7 @@ server_from(const Json *object)
     self->host_status = g_strdup(text_of(object, "host_status"));
     self->fault = g_strdup(text_of(json_object_get(object, "fault"), "message"));
     self->launched_at = g_strdup(text_of(object, "OS-SRV-USG:launched_at"));
+    self->has_never_run = json_is_null(json_object_get(object, "OS-SRV-USG:launched_at"));
     self->updated_us = time_of(object, "updated");
     self->vcpus = (unsigned) MIN(count_of(flavor, "vcpus"), G_MAXUINT);
     self->memory_mib = count_of(flavor, "ram");
@@ -188,6 +192,14 @@ server_from(const Json *object)
     return self;
 }
 
+static void
+set_hosts_of_servers_hidden(GError **error)
+{
+    g_set_error(error, MSK_ERROR, MSK_ERROR_DENIED,
+                "Nova does not show the hosts of the servers; the account of "
+                "[DEFAULT] os_privileged_user_name needs the role admin");
+}
+
 MskServer *
 msk_nova_parse_server(const char *body, size_t length, GError **error)
 {
@@ -196,6 +208,12 @@ msk_nova_parse_server(const char *body, size_t length, GError **error)
 
     if (root != NULL && server == NULL) {
         set_not_novas(error, "its server has no id");
+    }
+    /* A server without a host would count as having left it. */
+    if (server != NULL &&
+        json_object_get(json_object_get(root, "server"), "OS-EXT-SRV-ATTR:host") == NULL) {
+        set_hosts_of_servers_hidden(error);
+        g_clear_pointer(&server, msk_server_free);
     }
     return server;
 }
@@ -240,9 +258,7 @@ msk_nova_parse_servers(const char *body, size_t length, GPtrArray *into, char **
             continue; /* its cell does not answer, so it has no host here */
         }
         if (json_object_get(object, "OS-EXT-SRV-ATTR:host") == NULL) {
-            g_set_error(error, MSK_ERROR, MSK_ERROR_DENIED,
-                        "Nova does not show the hosts of the servers; the account of "
-                        "[DEFAULT] os_privileged_user_name needs the role admin");
+            set_hosts_of_servers_hidden(error);
             return false;
         }
     }
@@ -388,6 +404,17 @@ msk_nova_parse_actions(const char *body, size_t length, const char *own_user, GE
 }
 
 bool
+msk_nova_parse_shares(const char *body, size_t length, bool *ret_has_any, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "shares", JSON_ARRAY, error);
+
+    if (root != NULL) {
+        *ret_has_any = json_array_size(json_object_get(root, "shares")) > 0;
+    }
+    return root != NULL;
+}
+
+bool
 msk_nova_parse_live_migration(const char *body, size_t length, char **ret_target, GError **error)
 {
     g_autoptr(Json) root = load(body, length, "migrations", JSON_ARRAY, error);
@@ -451,6 +478,7 @@ msk_nova_parse_aggregates(const char *body, size_t length, GError **error)
         self->hosts = g_ptr_array_new_with_free_func(g_free);
         self->id = json_integer_value(json_object_get(object, "id"));
         self->name = g_strdup(text_of(object, "name"));
+        self->zone = g_strdup(text_of(object, "availability_zone"));
         for (size_t j = 0; j < json_array_size(hosts); j++) {
             const char *host = json_string_value(json_array_get(hosts, j));
 
@@ -580,6 +608,12 @@ msk_nova_parse_inventories(const char *body, size_t length, MskHypervisor *into,
         into->free.of[i] =
             (int64_t) ((double) (amount_of(one, "total") - amount_of(one, "reserved")) *
                        CLAMP(ratio, 0, G_MAXINT32));
+        into->most.of[i] = amount_of(one, "max_unit");
+        /* A host whose nova-compute has not reported its inventory yet has none. */
+        if ((one != NULL || i == MSK_AMOUNT_MEMORY_MIB) &&
+            (ratio <= 0 || amount_of(one, "total") == 0)) {
+            into->is_partial = true;
+        }
         if (one == NULL && i == MSK_AMOUNT_DISK_GIB) {
             into->free.of[i] = G_MAXINT32; /* a sharing provider has the disks */
         }

@@ -119,3 +119,6 @@ char *msk_nova_service_body(const MskServiceChange *change);
 /** msk_nova_version_url: Returns: (transfer full) @endpoint without what may follow its version, a
  *  project's id. */
 char *msk_nova_version_url(const char *endpoint);
+
+/** msk_nova_parse_shares: {"shares": [...]} of one server. */
+bool msk_nova_parse_shares(const char *body, size_t length, bool *ret_has_any, GError **error);

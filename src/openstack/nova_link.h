@@ -26,6 +26,7 @@ typedef struct MskNovaLink MskNovaLink;
 #define MSK_NOVA_DOWN_CELLS  69 /* Nova lists services whose cell is unreachable */
 #define MSK_NOVA_OWN_GROUP   71 /* a server tells its group */
 #define MSK_NOVA_PINNED_ZONE 96 /* a server tells whether it is bound to its availability zone */
+#define MSK_NOVA_SHARES      97 /* a server can have Manila shares */
 
 /** msk_nova_link_add_options: those below [DEFAULT] and [nova]. */
 void msk_nova_link_add_options(MskConfigSchema *schema);

@@ -286,7 +286,7 @@ test_demands(void)
     } rows[] = {
         {"hw:cpu_policy", "shared", {0}},
         {"hw:tpm_model", "tpm-crb", {0}},
-        {"hw:tpm_version", "2.0", {.vtpm = true}},
+        {"hw:tpm_version", "2.0", {.vtpm = true, .owners_secret = true}},
         {"hw:cpu_policy", "dedicated", {.numa = true}},
         {"hw:mem_page_size", "large", {.numa = true}},
         {"pci_passthrough:alias", "gpu:1", {.passthrough = true}},
@@ -294,9 +294,10 @@ test_demands(void)
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
-        g_autofree char *body = g_strdup_printf(
-            "{\"server\": {\"id\": \"u1\", \"flavor\": {\"extra_specs\": {\"%s\": \"%s\"}}}}",
-            rows[i].key, rows[i].value);
+        g_autofree char *body =
+            g_strdup_printf("{\"server\": {\"id\": \"u1\", \"OS-EXT-SRV-ATTR:host\": null, "
+                            "\"flavor\": {\"extra_specs\": {\"%s\": \"%s\"}}}}",
+                            rows[i].key, rows[i].value);
         g_autoptr(MskServer) server = msk_nova_parse_server(body, strlen(body), NULL);
 
         g_test_message("%s", body);

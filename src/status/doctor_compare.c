@@ -55,6 +55,7 @@ compare_names(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
     g_autoptr(GPtrArray) in_segments = msk_host_list_names(self->facts.hosts);
     g_autoptr(GPtrArray) in_nova = list_service_hosts(self);
     g_auto(MskNames) down = {0};
+    g_auto(MskNames) forced = {0};
     unsigned n_good = 0;
 
     for (unsigned i = 0; i < self->facts.hosts->len; i++) {
@@ -76,6 +77,8 @@ compare_names(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
             msk_doctor_add(findings, MSK_FINDING_PROBLEM, "names",
                            "correct its name, or delete it from its segment",
                            "Nova has no nova-compute on a host %s", host->name);
+        } else if (service->forced_down && !host->on_maintenance) {
+            msk_names_add(&forced, "%s", host->name);
         } else if (!service->up && !host->on_maintenance) {
             msk_names_add(&down, "%s", host->name);
         } else {
@@ -87,9 +90,15 @@ compare_names(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
                        "see whether the host runs, and start its nova-compute",
                        "nova-compute is down on %s", msk_names_text(&down));
     }
+    if (forced.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "hosts",
+                       "once the host runs, run: masakari-manage host return HOST",
+                       "nova-compute is still forced down, so Nova places no instance on %s",
+                       msk_names_text(&forced));
+    }
     if (n_good > 0) {
         msk_doctor_add(findings, MSK_FINDING_OK, "names", NULL,
-                       "%u of %u hosts are in Nova under the same name", n_good + down.n,
+                       "%u of %u hosts are in Nova under the same name", n_good + down.n + forced.n,
                        self->facts.hosts->len);
     }
 }

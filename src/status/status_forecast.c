@@ -167,6 +167,21 @@ is_restarted(const MskVerdict *verdict)
            (obstacle == MSK_REASON_NONE || obstacle == MSK_REASON_NO_FENCE_DEVICE);
 }
 
+static bool
+is_restarted_after_hang(const MskVerdict *verdict)
+{
+    return is_restarted(verdict) && verdict->instance->restart_obstacle == MSK_REASON_NONE;
+}
+
+static const char *
+restart_answer(const MskVerdict *verdict)
+{
+    if (!is_restarted(verdict) || verdict->instance->restart_obstacle == MSK_REASON_NEVER_RAN) {
+        return "no";
+    }
+    return is_restarted_after_hang(verdict) ? "yes" : "uncertain";
+}
+
 static const char *
 wanted_state(const Forecast *self, const MskVerdict *verdict)
 {
@@ -202,13 +217,14 @@ describe_verdict(const Forecast *self, const MskVerdict *verdict)
     g_autofree char *text = has_reason ? msk_verdict_text(verdict) : NULL;
 
     return json_pack(
-        "{s:o, s:o, s:o, s:o, s:s, s:b, s:I, s:b, s:s, s:o, s:s?, s:o, s:b, s:s?, s:o}", "uuid",
-        describe_text(instance->uuid), "name", describe_text(instance->name), "host",
+        "{s:o, s:o, s:o, s:o, s:s, s:b, s:I, s:b, s:b, s:s, s:o, s:s?, s:o, s:b, s:s?, s:o}",
+        "uuid", describe_text(instance->uuid), "name", describe_text(instance->name), "host",
         describe_text(verdict->source->name), "segment",
         describe_text(verdict->source->segment_name), "wanted", wanted_state(self, verdict),
         "marked", instance->is_marked, "priority", (json_int_t) instance->priority,
-        "restarted_after_crash", is_restarted(verdict), "outcome", msk_fate_name(verdict->fate),
-        "target", describe_text(verdict->target != NULL ? verdict->target->name : NULL), "reason",
+        "restarted_after_crash", is_restarted(verdict), "restarted_after_hang",
+        is_restarted_after_hang(verdict), "outcome", msk_fate_name(verdict->fate), "target",
+        describe_text(verdict->target != NULL ? verdict->target->name : NULL), "reason",
         has_reason ? msk_reason_type(verdict->reason)->name : NULL, "text", describe_text(text),
         "local_disk", instance->disk_loss != MSK_DISK_KEPT, "down",
         down != NULL ? msk_down_state_name(down->state) : NULL, "down_text",
@@ -320,6 +336,11 @@ format_why(const Forecast *self, const MskVerdict *verdict)
     g_autofree char *reason = msk_verdict_text(verdict);
     GString *text = g_string_new(reason);
 
+    if (is_restarted(verdict) && verdict->instance->restart_obstacle == MSK_REASON_VTPM_SECRET) {
+        g_string_append_printf(text, "%sit is not stopped if it hangs: %s",
+                               text->len > 0 ? "; " : "",
+                               msk_reason_type(MSK_REASON_VTPM_SECRET)->text);
+    }
     if (loses_disk(verdict)) {
         g_string_append_printf(text, "%sits local disk is lost unless the hosts share it",
                                text->len > 0 ? "; " : "");
@@ -544,9 +565,9 @@ add_instances(GString *out, const Forecast *self, const GPtrArray *segments)
         const MskInstance *instance = verdict->instance;
         g_autofree char *why = format_why(self, verdict);
 
-        add_row(&table, (const char *[]){
-                            name_of(instance), verdict->source->name, wanted_state(self, verdict),
-                            is_restarted(verdict) ? "yes" : "no", answers[verdict->fate], why});
+        add_row(&table, (const char *[]){name_of(instance), verdict->source->name,
+                                         wanted_state(self, verdict), restart_answer(verdict),
+                                         answers[verdict->fate], why});
     }
     add_table(out, &table);
     add_paragraphs(out, self->notes);

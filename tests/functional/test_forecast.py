@@ -94,7 +94,7 @@ def test_each_reason_with_nova():
 def test_only_a_new_nova_tells_which_instances_may_leave_their_zone(minor, pinned, free):
     with ModelNova() as nova, Site(nova, **ONE_ATTEMPT) as site:
         nova.minor = minor
-        nova.hosts["cmp1"].zone = "edge"
+        nova.zone("edge", "cmp1")
         site.segment_of("auto", "cmp1", "cmp2")
         nova.boot("cmp1", "pinned")
         uuid = nova.boot("cmp1", "free", is_pinned=False)

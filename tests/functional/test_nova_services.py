@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Recoveries while a part of Nova is down: the conductor of a cell, the scheduler, or a cell's
 database. tests/simulator/nova_services.txt has the cases that take minutes."""
+import time
+
 from fakes.nova import ModelNova
 from kit.doctor import doctor, one
 from kit.forecast import run_status
 from kit.host import wait_until
-from kit.recovery_site import Site, site_with
+from kit.recovery_site import HOST_GONE, Site, site_with
 
 
 def hosts(site):
@@ -53,3 +55,16 @@ def test_an_evacuation_that_the_conductor_dropped_is_repeated():
         nova.start_service("nova-scheduler")
         wait_until(lambda: nova.servers[guest].host != "cmp1", 60, "the second one")
         assert nova.runs(guest)
+
+
+def test_the_first_evacuation_waits_once_for_a_cell_that_hangs():
+    delay_s = 8
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        site.engine()
+        for label in ("services", "servers", "migrations"):
+            nova.fault(label, "slow", times=1000, delay_s=delay_s)
+        began = time.monotonic()
+        site.post("COMPUTE_HOST", "cmp1", {**HOST_GONE, "fenced": True})
+        wait_until(lambda: nova.evacuations(guest), 120, "the evacuation")
+        assert time.monotonic() - began < 2 * delay_s

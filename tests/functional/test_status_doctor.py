@@ -226,9 +226,13 @@ def test_room_is_what_placement_would_find():
             nova.delete(uuid)
 
         nova.shrink_hosts()
-        nova.boot("cmp2", ram=32, vcpus=6)
-        room("OK", "largest host cmp1, 0.5 GiB", vcpus=10, ram=512)  # 4 CPUs, each for 4 vCPUs
-        room("WARNING", "no room for 1 of 1 instances", "host cmp1", "is free: vCPUs;", vcpus=11)
+        nova.boot("cmp2", ram=32, vcpus=1)
+        room("OK", "largest host cmp1, 0.5 GiB", vcpus=4, ram=512)
+        room("WARNING", "no room for 1 of 1 instances", "host cmp1", "is free: vCPUs;", vcpus=5)
+        for _ in range(3):  # 4 CPUs, each for 4 vCPUs
+            busy = nova.boot("cmp2", ram=0, disk=0, vcpus=4, metadata={"HA_Exclude": "True"})
+        room("WARNING", "no room for 1 of 1 instances", "host cmp1", "is free: vCPUs;", vcpus=4)
+        nova.delete(busy)
         room("WARNING", "is free: disk;", disk=100)
         room("WARNING", "is free: memory, vCPUs, disk;", ram=4096, vcpus=17, disk=100)
         nova.fault("resource_providers", "status")

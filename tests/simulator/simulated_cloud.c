@@ -11,6 +11,7 @@
 #define BEAT_US       (10 * SECOND) /* Nova's report_interval, and its service_down_time */
 #define DOWN_US       (60 * SECOND)
 #define RPC_US        (60 * SECOND) /* its rpc_response_timeout */
+#define CELL_US       (60 * SECOND) /* its CELL_TIMEOUT */
 #define BOOT_BEATS    4u
 #define LATE_US       (2 * SECOND)   /* until a request without an answer has an effect */
 #define CLOCKS_US     (5 * SECOND)   /* as the Nova driver asks for what changed a bit before */
@@ -557,6 +558,10 @@ rebuild_on(const Job *job, SimHost *target)
         fail_evacuation(job); /* "Instance already exists" */
         return false;
     }
+    if (cloud.rebuild_gap_us > 0) {
+        cloud.next_rebuild_us = MAX(cloud.next_rebuild_us, sim_now_us()) + cloud.rebuild_gap_us;
+        sim_sleep(cloud.next_rebuild_us - sim_now_us());
+    }
     sim_sleep(cloud.evacuation_us / 2);
     if (target->n_deaths != n_deaths) {
         sim_log("the evacuation of %s has died with %s", server->uuid, target->name);
@@ -800,7 +805,10 @@ carry_out(const Request *request, GError **error)
     }
     if (server != NULL && request->what >= RESET && server->by_hand_us != 0 &&
         sim_now_us() - server->by_hand_us < SIM_RACE_US) {
-        return refuse(error, MSK_ERROR_CONFLICT, "an operator has just evacuated it");
+        return refuse(error, MSK_ERROR_CONFLICT, "it is in task_state rebuilding, by an operator");
+    }
+    if (server != NULL && request->what >= STOP && server->has_never_run) {
+        sim_fail("%s has never run, so Nova refuses to %s it", server->uuid, names[request->what]);
     }
     if (server != NULL && request->what >= STOP) {
         if (request->what != STOP || server->task_state == NULL) { /* else Nova refuses it */
@@ -842,6 +850,9 @@ carry_out(const Request *request, GError **error)
         return true;
     case EVACUATE:
         g_assert(server != NULL);
+        if (server->has_share) {
+            return refuse(error, MSK_ERROR_CONFLICT, "not with instances that have shares");
+        }
         if (sim_is_up(server->host)) {
             return refuse(error, MSK_ERROR_CONFLICT, "its compute service is still in use");
         }
@@ -892,6 +903,16 @@ end_read(SimFault fault, GError **error)
     sim_sleep(cloud.call_us - cloud.call_us / 2);
     sim_end_call(fault);
     return fault == SIM_FAULT_NONE || no_answer(error);
+}
+
+/* Nova reads all cells at once, and waits for each. */
+static bool
+end_list(SimFault fault, GError **error)
+{
+    if (cloud.other_cell_hangs) {
+        sim_sleep(CELL_US);
+    }
+    return end_read(fault, error);
 }
 
 static bool
@@ -958,7 +979,8 @@ describe(SimServer *server)
     self->vcpus = server->size;
     g_hash_table_insert(self->metadata, g_strdup("HA_Enabled"),
                         g_strdup(server->ha_enabled ? "True" : "False"));
-    self->demands.vtpm = server->has_vtpm;
+    self->demands.vtpm = self->demands.owners_secret = server->has_vtpm;
+    self->has_never_run = server->has_never_run;
     if (server->is_excluded) {
         g_hash_table_insert(self->metadata, g_strdup("HA_Exclude"), g_strdup("True"));
     }
@@ -1028,7 +1050,7 @@ list(const char *host, GError **error)
             g_ptr_array_add(answer, describe(server));
         }
     }
-    return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
+    return end_list(fault, error) ? g_steal_pointer(&answer) : NULL;
 }
 
 static GPtrArray *
@@ -1104,7 +1126,7 @@ list_services(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call
     if (binary == NULL && cloud.has_cells) {
         add_control_service(answer, MSK_NOVA_CONDUCTOR, "control2", 0);
     }
-    return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
+    return end_list(fault, error) ? g_steal_pointer(&answer) : NULL;
 }
 
 static MskComputeService *
@@ -1176,7 +1198,7 @@ list_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *ca
             g_ptr_array_add(answer, copy_migration(one));
         }
     }
-    return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
+    return end_list(fault, error) ? g_steal_pointer(&answer) : NULL;
 }
 
 /* What a silent cell has is left out. */
@@ -1201,7 +1223,7 @@ list_changed_evacuations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComput
             g_ptr_array_add(answer, copy_migration(one));
         }
     }
-    return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
+    return end_list(fault, error) ? g_steal_pointer(&answer) : NULL;
 }
 
 static GPtrArray *
@@ -1244,7 +1266,7 @@ list_hypervisors(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *c
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         g_ptr_array_add(answer, msk_hypervisor_new(cloud.hosts[i].name, cloud.hosts[i].name));
     }
-    return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
+    return end_list(fault, error) ? g_steal_pointer(&answer) : NULL;
 }
 
 /* Each server takes one MiB. That a host is "full" is something that only the scheduler knows. */
@@ -1369,6 +1391,19 @@ find_live_migration(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall
     return true;
 }
 
+static bool
+has_share(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call, const char *uuid,
+          bool *ret, GError **error)
+{
+    SimFault fault;
+
+    if (!begin_read("list shares", &fault, error) || !end_read(fault, error)) {
+        return false;
+    }
+    *ret = sim_find_server(uuid)->has_share;
+    return true;
+}
+
 static GPtrArray *
 list_aggregates(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call, GError **error)
 {
@@ -1483,6 +1518,7 @@ sim_compute_new(void)
         .list_actions = list_actions,
         .is_running = is_running,
         .find_live_migration = find_live_migration,
+        .has_share = has_share,
         .evacuate = evacuate_server,
         .set_locked = set_locked,
         .reset_state = reset_state,

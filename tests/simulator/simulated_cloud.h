@@ -113,6 +113,8 @@ typedef struct {
     unsigned size;    /* in virtual processors */
     bool is_excluded; /* by its metadata */
     bool has_vtpm;
+    bool has_share;
+    bool has_never_run;
     bool has_autostart;
     MskGroupPolicy policy; /* all servers with the same hard policy are one group */
     SimHost *claimed;      /* (nullable) the target of its evacuation, once that is chosen */
@@ -162,6 +164,7 @@ typedef struct {
     bool away;                 /* it does not answer */
     bool bus_down;             /* no nova-compute can report */
     bool cell_silent;          /* the database of a cell does not answer, see sim_is_silent() */
+    bool other_cell_hangs;     /* so each list waits for its time-out */
     bool has_cells;            /* two, see sim_is_silent(), each with a conductor */
     int64_t conductor_died_us; /* that of the first cell, on sim_now_us(); 0: it runs */
     int64_t scheduler_died_us; /* the same */
@@ -172,6 +175,8 @@ typedef struct {
     int64_t notice_us;         /* until Nova or libvirt notices that a server has died */
     int64_t stop_us;
     int64_t evacuation_us;
+    int64_t rebuild_gap_us; /* Nova completes one evacuation in this time; 0: any number */
+    int64_t next_rebuild_us;
     int64_t snapshot_us;        /* to copy the disk */
     bool migration_errs;        /* one whose source dies leaves the server in error, not active */
     int64_t rest_us;            /* see shown_on */

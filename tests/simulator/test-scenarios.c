@@ -315,6 +315,7 @@ happen(void *data)
         cloud.away = strcmp(words[3], "away") == 0;
     } else if (strcmp(words[2], "cell") == 0) {
         cloud.cell_silent = strcmp(words[3], "silent") == 0;
+        cloud.other_cell_hangs = strcmp(words[3], "hangs") == 0;
     } else if (strcmp(words[2], "conductor") == 0) {
         cloud.conductor_died_us = strcmp(words[3], "dies") == 0 ? sim_now_us() : 0;
     } else if (strcmp(words[2], "scheduler") == 0) {
@@ -344,6 +345,8 @@ set_server(SimServer *server, const char *word)
     } flags[] = {{"locked", &server->locked},
                  {"forgotten-running", &server->is_forgotten_running},
                  {"nohost", &server->no_valid_host},
+                 {"share", &server->has_share},
+                 {"never-ran", &server->has_never_run},
                  {"ignores-stops", &server->ignores_stops},
                  {"ignores-starts", &server->ignores_starts}};
     const struct {
@@ -455,6 +458,7 @@ set_duration(const char *word, const char *seconds)
     } all[] = {{"call", &cloud.call_us},
                {"notice", &cloud.notice_us},
                {"evacuation", &cloud.evacuation_us},
+               {"rebuild-gap", &cloud.rebuild_gap_us},
                {"snapshot", &cloud.snapshot_us},
                {"nova-ahead", &nova.clock_us},
                {"at-rest", &cloud.rest_us},
@@ -754,7 +758,7 @@ main(int argc, char **argv)
     static const char *const files[] = {
         "signs_of_life", "failed_moves", "operator_edits", "lost_evacuations", "boots",
         "storage",       "gates",        "hosts",          "instances",        "libvirt_hosts",
-        "plans",         "processes",    "returns",        "nova_services"};
+        "plans",         "processes",    "returns",        "nova_services",    "nova_refusals"};
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {

@@ -114,6 +114,8 @@
 #define MSK_SHARED_PLAN_US MSK_SECONDS(10)
 /* Nova accepts an evacuation within a second or two, unless it is overloaded. */
 #define MSK_SLOW_REQUEST_US MSK_SECONDS(10)
+/* A list that takes Nova longer may be waiting for a cell that hangs. */
+#define MSK_SLOW_LIST_US MSK_SECONDS(2)
 /* Fewer evacuations at a time take this long to show an effect. */
 #define MSK_SLOW_DOWN_US MSK_SECONDS(10)
 

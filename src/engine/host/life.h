@@ -28,5 +28,6 @@ typedef struct {
     int64_t alive_after_us;  /* it has certainly lived after this; 0: never seen */
     int64_t silent_since_us; /* it has certainly given no sign of life from this moment */
     int64_t checked_us;      /* until this one */
+    bool is_forced_down;     /* in Nova, which then takes it for dead whatever it reports */
     bool is_undecided;       /* what ended its last silence may be a sign; that shows within 20 s */
 } MskLife;

@@ -16,6 +16,7 @@ typedef struct {
     GError *refusal;
     const char *instance_uuid; /* (nullable) */
     bool is_last;              /* of its host that is down */
+    bool is_forced_down;       /* of a return */
 } Command;
 
 /* @format: follows "host NAME ". Returns: false. */
@@ -292,13 +293,14 @@ msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, G
 
 /* ---- return ------------------------------------------------------------------------------ */
 
+/* An operator who ends a host's maintenance as upstream's guides say leaves it forced down. */
 static bool
-can_return(const MskHostRecord *status, GError **error)
+can_return(const MskHostRecord *status, bool is_forced_down, GError **error)
 {
     MskHostRecord rejoined = *status;
 
     rejoined.evidence.standing_report = MSK_ABSENCE_NONE; /* only its cluster can end that */
-    if (msk_host_record_is_at_rest(&rejoined) && !status->wish.maintenance) {
+    if (msk_host_record_is_at_rest(&rejoined) && !status->wish.maintenance && !is_forced_down) {
         return refuse(status, error, "is already in service; nothing was changed");
     }
     return !status->attempts.is_claimed ||
@@ -311,7 +313,7 @@ can_return(const MskHostRecord *status, GError **error)
 static bool
 store_sign_of_life(MskRecordChange *change, void *data)
 {
-    if (!can_return(change->host, begin(change, data))) {
+    if (!can_return(change->host, ((const Command *) data)->is_forced_down, begin(change, data))) {
         return false;
     }
     msk_liveness_add_sign(change->host, MSK_SIGN_OPERATOR, change->now);
@@ -332,7 +334,7 @@ store_return(MskRecordChange *change, void *data)
         return refuse(record, refusal, "has failed again; see 'masakari-status hosts'");
     }
     if (record->attempts.is_claimed) {
-        return can_return(record, refusal);
+        return can_return(record, false, refusal);
     }
     (void) msk_host_apply(change, MSK_INPUT_RESTORED, cause); /* or it was in service */
     msk_host_record_forget_failure(record);
@@ -377,13 +379,13 @@ restore(const MskOperator *self, const MskHostRecord *status, GError **error)
 bool
 msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
-    Command command = {.who = self};
     int64_t since_us = msk_now_us();
+    MskLife life = read_life(self, status);
+    Command command = {.who = self, .is_forced_down = life.is_forced_down};
 
-    if (!can_return(status, error)) {
+    if (!can_return(status, life.is_forced_down, error)) {
         return false;
     }
-    MskLife life = read_life(self, status);
     bool is_up = life.verdict == MSK_LIFE_UP && msk_host_is_alive(status);
 
     if (!is_up && !wait_for_sign(self, status, since_us, &life)) {
@@ -396,6 +398,8 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
         return false;
     }
     /* After a false alarm the engine has changed nothing that would have to be undone. */
-    return (!status->host->on_maintenance || restore(self, status, error)) &&
+    bool is_changed = status->host->on_maintenance || command.is_forced_down;
+
+    return (!is_changed || restore(self, status, error)) &&
            store(status->host, store_return, &command, error);
 }

@@ -147,6 +147,14 @@ msk_attempt_fail_phase(MskAttempt *self, MskRetry retry)
     }
 }
 
+void
+msk_attempt_refuse_stop(MskAttempt *self, const char *why)
+{
+    g_free(self->failure);
+    self->failure = g_strdup(why);
+    fail(self, MSK_RETRY_ONCE, "the instance was not stopped");
+}
+
 /* @observed: why no decision was possible until the deadline. */
 static void
 give_up(MskAttempt *self, MskObserved observed)

@@ -88,6 +88,10 @@ bool msk_attempt_run_hooks(MskAttempt *self, unsigned before);
 void msk_attempt_note_failure(MskAttempt *self, const GError *error);
 /** msk_attempt_fail_phase: the instance did not stop, or did not start, in time. */
 void msk_attempt_fail_phase(MskAttempt *self, MskRetry retry);
+
+/** msk_attempt_refuse_stop: fails, because the instance could not be started again. */
+void msk_attempt_refuse_stop(MskAttempt *self, const char *why);
+
 /** msk_attempt_skip: the instance is not to be restarted. */
 void msk_attempt_skip(MskAttempt *self, const char *why);
 

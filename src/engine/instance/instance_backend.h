@@ -20,7 +20,7 @@ typedef enum {
     MSK_OBSERVED_RUNNING, /* according to the hypervisor */
     MSK_OBSERVED_STOPPED_BY_OWNER,
     MSK_OBSERVED_PAUSED_BY_OWNER, /* or suspended, rescued or shelved */
-    MSK_OBSERVED_MOVED,           /* another host, or the recovery of its host, is responsible */
+    MSK_OBSERVED_MOVED, /* another host, the recovery of its host, or its owner is responsible */
     MSK_OBSERVED_DELETED,
 
     /* There is no answer. */
@@ -44,6 +44,7 @@ typedef struct {
 typedef struct {
     const char *why; /* (static) of RUNNING and MOVED; ends "Skipping recovery ... as " */
     GError *error;   /* of UNVERIFIED, UNKNOWN and FORBIDDEN */
+    const char *start_obstacle; /* (static) (nullable) why a start is expected to fail */
     unsigned retry_after_s;
     bool is_elsewhere;    /* on another host than the one that sent the notification */
     bool request_failed;  /* Nova accepted the last stop or start, and then dropped it */

@@ -176,6 +176,11 @@ wait_until_stopped(MskAttempt *self)
 static Request
 continue_stop(MskAttempt *self, Request last)
 {
+    /* An instance that has crashed has nothing to lose, so its start is tried. */
+    if (self->facts.incident == MSK_INCIDENT_IMPAIRED && self->observation.start_obstacle != NULL) {
+        msk_attempt_refuse_stop(self, self->observation.start_obstacle);
+        return REQUEST_FINAL;
+    }
     if (last == REQUEST_NONE) {
         msk_recovery_event(self->recovery, MSK_EVENT_STOPPING, NULL);
         msk_attempt_start_clock(self, settings_of(self)->wait_period_after_power_off_us);

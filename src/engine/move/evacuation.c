@@ -29,8 +29,30 @@ msk_evacuation_init(MskEvacuation *self, MskRecovery *recovery)
 }
 
 void
+msk_listing_clear(MskListing *self)
+{
+    g_clear_pointer(&self->instances, g_ptr_array_unref);
+    g_clear_error(&self->error);
+    self->answered_us = 0;
+}
+
+void
+msk_evacuation_list(MskEvacuation *self)
+{
+    const MskRecoveryContext *context = self->recovery->context;
+    MskListing *listing = &self->listing;
+
+    msk_listing_clear(listing);
+    listing->call = msk_recovery_read(self->recovery);
+    listing->instances =
+        context->host_backend->instances(context, &listing->call, self->host, &listing->error);
+    listing->answered_us = msk_now_us();
+}
+
+void
 msk_evacuation_clear(MskEvacuation *self)
 {
+    msk_listing_clear(&self->listing);
     msk_engine_count_gate(self->gate, NULL);
     g_clear_pointer(&self->rows, g_ptr_array_unref);
     g_clear_pointer(&self->instances, g_ptr_array_unref);

@@ -39,11 +39,23 @@ typedef struct {
     MskOutcome outcome;
 } MskMove;
 
+/* One try to list the instances of the host. */
+typedef struct {
+    GPtrArray *instances; /* (nullable) MskInstance */
+    GError *error;        /* (nullable) */
+    MskComputeCall call;
+    int64_t answered_us; /* on msk_now_us(); 0: there was none */
+} MskListing;
+
+void msk_listing_clear(MskListing *self);
+
 typedef struct {
     MskRecovery *recovery;
     const char *host;
     MskHostSettings settings; /* reloaded until the gates are open */
     GPtrArray *rows;          /* MskMoveRow: all of the notification, the oldest first */
+
+    MskListing listing; /* the backend may make the first one while it isolates the host */
 
     /* The present round. */
     GPtrArray *instances;   /* (nullable) MskInstance */
@@ -79,6 +91,9 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskEvacuation, msk_evacuation_clear)
 /** msk_evacuation_read_view: also reloads the settings. Not while moves run.
  *  Returns: false when the recovery was stopped. */
 bool msk_evacuation_read_view(MskEvacuation *self, MskHostView *view);
+
+/** msk_evacuation_list: replaces the listing of @self. Blocks. Not while moves run. */
+void msk_evacuation_list(MskEvacuation *self);
 
 /** msk_evacuation_rule: what the permit would say, by @view. */
 MskRuling msk_evacuation_rule(const MskEvacuation *self, const MskHostView *view,

@@ -2,6 +2,7 @@
 #include "engine/move/move_round.h"
 
 #include "engine/core/records.h"
+#include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"
 #include "engine/move/move_turn.h"
 
@@ -97,16 +98,19 @@ list_instances(MskEvacuation *self)
     g_array_set_size(self->moves, 0);
     g_clear_pointer(&self->instances, g_ptr_array_unref);
     for (;;) {
-        MskComputeCall call = msk_recovery_read(self->recovery);
-        g_autoptr(GError) error = NULL;
+        MskListing *listing = &self->listing;
 
-        self->instances =
-            backend_of(self)->instances(self->recovery->context, &call, self->host, &error);
+        if (listing->answered_us == 0 ||
+            msk_now_us() - listing->answered_us > MSK_DECISION_LIFETIME_US) {
+            msk_evacuation_list(self);
+        }
+        listing->answered_us = 0; /* it is used once */
+        self->instances = g_steal_pointer(&listing->instances);
         if (self->instances != NULL) {
-            msk_plan_sort(self->instances);
+            msk_plan_sort_moves(self->instances);
             return true;
         }
-        if (!msk_recovery_back_off(self->recovery, &n_tries, &call, error)) {
+        if (!msk_recovery_back_off(self->recovery, &n_tries, &listing->call, listing->error)) {
             return false;
         }
     }
@@ -555,6 +559,7 @@ set_pace(MskEvacuation *self)
 {
     self->pace = (MskPace){.fixed = self->recovery->context->settings->host_threads,
                            .limit = self->settings.max_evacuations,
+                           .begins_moderately = backend_of(self)->chooses_targets,
                            .n_targets = msk_shared_plan_count_targets(self->plan, self->host)};
     msk_evacuation_share_places(self);
 

@@ -20,8 +20,12 @@ share(const MskPace *self, unsigned n_sources, unsigned rank)
 unsigned
 msk_pace_places(const MskPace *self)
 {
-    unsigned places = share(self, MAX(self->n_sources, 1), self->rank);
+    unsigned n_sources = MAX(self->n_sources, 1);
+    unsigned places = share(self, n_sources, self->rank);
 
+    if (self->begins_moderately && self->fixed == 0) {
+        places = MIN(places, MAX(MSK_PACE_START / n_sources, MSK_PACE_FLOOR) + self->n_quick);
+    }
     return self->window > 0 ? MIN(places, self->window) : places;
 }
 
@@ -38,6 +42,7 @@ msk_pace_note(MskPace *self, bool is_slow, int64_t now_us)
         return;
     }
     if (!is_slow) {
+        self->n_quick++;
         self->window += self->window > 0 ? 1 : 0;
     } else if (self->window == 0 || now_us - self->slowed_us >= MSK_SLOW_DOWN_US) {
         self->window = MAX(msk_pace_places(self) / 2, MSK_PACE_FLOOR);

@@ -8,6 +8,9 @@
  * evacuated share them. All engines see the same hosts in the database, so their shares add up to
  * one limit. A host halves its share when Nova slows down, and gets a place back with each
  * evacuation that ends in good time.
+ *
+ * How much Nova can do at a time is not known beforehand. So the hosts begin with MSK_PACE_START
+ * places between them, and each of those evacuations adds one.
  */
 
 #include <stdbool.h>
@@ -15,16 +18,20 @@
 
 /* Upstream's default. Backing off ends here, so no recovery is slower than with that. */
 #define MSK_PACE_FLOOR 3u
+/* Even a Nova that completes only ten evacuations a minute ends these in time. */
+#define MSK_PACE_START 12u
 /* Each takes a thread or two. */
 #define MSK_PACE_CEILING 256u
 
 typedef struct {
-    unsigned fixed;     /* host_failure_recovery_threads, which overrides the rest; or 0 */
-    unsigned limit;     /* max_concurrent_evacuations */
-    unsigned n_targets; /* hosts that can take instances */
-    unsigned n_sources; /* hosts that are being evacuated, with this one */
-    unsigned rank;      /* of this one among them, from 0 */
-    unsigned window;    /* what backing off leaves; 0: it has not backed off */
+    unsigned fixed;         /* host_failure_recovery_threads, which overrides the rest; or 0 */
+    unsigned limit;         /* max_concurrent_evacuations */
+    unsigned n_targets;     /* hosts that can take instances */
+    unsigned n_sources;     /* hosts that are being evacuated, with this one */
+    unsigned rank;          /* of this one among them, from 0 */
+    bool begins_moderately; /* the backend tells how its moves have gone */
+    unsigned n_quick;       /* moves that have ended in good time */
+    unsigned window;        /* what backing off leaves; 0: it has not backed off */
     int64_t slowed_us;
 } MskPace;
 

@@ -55,11 +55,29 @@ test_it_backs_off_and_recovers(void)
     g_assert_cmpuint(msk_pace_places(&pace), ==, 20);
 }
 
+static void
+test_it_begins_moderately_and_grows(void)
+{
+    MskPace pace = {.limit = 64, .n_targets = 100, .n_sources = 1, .begins_moderately = true};
+    MskPace one_of_eight = pace;
+    MskPace fixed = pace;
+
+    one_of_eight.n_sources = 8;
+    fixed.fixed = 40;
+    g_assert_cmpuint(msk_pace_places(&one_of_eight), ==, 3);
+    g_assert_cmpuint(msk_pace_places(&fixed), ==, 40);
+    for (unsigned i = 0; i < 100; i++) {
+        g_assert_cmpuint(msk_pace_places(&pace), ==, MIN(12 + i, 64));
+        msk_pace_note(&pace, false, MSK_SECONDS(1));
+    }
+}
+
 int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/pace/shares", test_the_shares_of_all_hosts_add_up);
     g_test_add_func("/pace/backs-off", test_it_backs_off_and_recovers);
+    g_test_add_func("/pace/grows", test_it_begins_moderately_and_grows);
     return g_test_run();
 }

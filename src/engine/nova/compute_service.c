@@ -2,6 +2,7 @@
 #include "engine/nova/compute_service.h"
 
 #include "base/error.h"
+#include "engine/core/hooks.h"
 #include "engine/core/time_limits.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/nova_state.h"
@@ -34,6 +35,12 @@ set_service(const MskRecoveryContext *context, MskComputeCall *call,
 
     if (!msk_compute_set_service(context->compute, call, service, change, error)) {
         return false;
+    }
+    /* While a cell hangs, the evacuations would wait for that. */
+    if (ret_is_down != NULL && change->forced_down == MSK_CHANGE_TO_TRUE &&
+        msk_heartbeats_took_us(heartbeats) > MSK_SLOW_LIST_US) {
+        *ret_is_down = true;
+        return true;
     }
     int64_t asked_us = msk_now_us();
     g_autoptr(MskComputeService) changed =
@@ -84,6 +91,57 @@ change_for(MskEvacuation *evacuation, Purpose purpose, const MskComputeService *
                                                      : RESERVED_REASON};
 }
 
+typedef struct {
+    MskEvacuation *evacuation;
+    const char *host;
+    MskComputeCall *call;
+    GError **error;
+    MskComputeService *service; /* (nullable) */
+} Reading;
+
+static void
+read_own_service(void *data)
+{
+    Reading *self = data;
+
+    self->service = msk_compute_get_service(self->evacuation->recovery->context->compute,
+                                            self->call, self->host, MSK_NOVA_COMPUTE, self->error);
+}
+
+/* Later lists are compared with this one. If the gates have just opened, the heartbeat that it
+ * shows is from before: no host boots so fast. */
+static void
+read_all_services(void *data)
+{
+    MskEvacuation *evacuation = ((Reading *) data)->evacuation;
+    const MskRecoveryContext *context = evacuation->recovery->context;
+    MskComputeCall call = msk_recovery_read(evacuation->recovery);
+    int64_t asked_us = msk_now_us();
+    /* After a failure the next check asks again, and logs it. */
+    g_autoptr(GPtrArray) services =
+        msk_heartbeats_list(msk_nova_state(context)->heartbeats, context->compute, &call, NULL);
+
+    if (services != NULL && asked_us - evacuation->off_us < MSK_SETTLE_US) {
+        msk_evacuation_set_off(evacuation, asked_us + MSK_MOVE_POLL_US);
+    }
+}
+
+/* If Nova is slow with the first query after the gates, the list that the next check and the plan
+ * need is asked for in the meantime. Returns: (transfer full) (nullable) */
+static MskComputeService *
+read_service(MskEvacuation *evacuation, const char *host, bool is_first, MskComputeCall *call,
+             GError **error)
+{
+    Reading reading = {evacuation, host, call, error, NULL};
+
+    if (is_first) {
+        (void) msk_task_beside(read_own_service, read_all_services, &reading, MSK_GATE_POLL_US);
+    } else {
+        read_own_service(&reading);
+    }
+    return reading.service;
+}
+
 /* Repeats the change until Nova has taken it. @ret_is_down: (out) */
 static MskOutcome
 change_service(MskEvacuation *evacuation, const char *host, Purpose purpose, bool *ret_is_down,
@@ -94,11 +152,11 @@ change_service(MskEvacuation *evacuation, const char *host, Purpose purpose, boo
     unsigned n_tries = 0;
     bool is_read_again = false;
 
-    for (;;) {
+    for (bool is_first = purpose == ISOLATE;; is_first = false) {
         MskComputeCall call = msk_recovery_read(recovery);
         g_autoptr(GError) refusal = NULL;
-        g_autoptr(MskComputeService) service = msk_compute_get_service(
-            recovery->context->compute, &call, host, MSK_NOVA_COMPUTE, &refusal);
+        g_autoptr(MskComputeService) service =
+            read_service(evacuation, host, is_first, &call, &refusal);
         int64_t read_us = msk_now_us();
 
         if (service != NULL && purpose == ISOLATE) {
@@ -169,8 +227,8 @@ wait_until_down(MskEvacuation *evacuation, const char *why_up, GError **error)
     }
 }
 
-MskOutcome
-msk_nova_isolate(MskEvacuation *evacuation, GError **error)
+static MskOutcome
+disable_and_force_down(MskEvacuation *evacuation, GError **error)
 {
     MskRecovery *recovery = evacuation->recovery;
     bool is_down = false;
@@ -189,6 +247,43 @@ msk_nova_isolate(MskEvacuation *evacuation, GError **error)
         msk_recovery_event(recovery, MSK_EVENT_DISABLED, NULL);
     }
     return outcome;
+}
+
+typedef struct {
+    MskEvacuation *evacuation;
+    GError **error;
+    MskOutcome outcome;
+} Isolation;
+
+static void
+isolate(void *data)
+{
+    Isolation *self = data;
+
+    self->outcome = disable_and_force_down(self->evacuation, self->error);
+}
+
+static void
+list_instances(void *data)
+{
+    msk_evacuation_list(((Isolation *) data)->evacuation);
+}
+
+/* No instance arrives on a host that is off, so its instances are listed meanwhile, unless a hook
+ * comes first that may change them. */
+MskOutcome
+msk_nova_isolate(MskEvacuation *evacuation, GError **error)
+{
+    MskRecovery *recovery = evacuation->recovery;
+    Isolation self = {evacuation, error, MSK_STOPPED};
+
+    if (msk_hooks_due(recovery, MSK_HOST_TASK_PREPARE) ||
+        !msk_recovery_flow_has(recovery->tasks, MSK_HOST_TASK_PREPARE)) {
+        isolate(&self);
+    } else {
+        (void) msk_task_beside(isolate, list_instances, &self, 0); /* both run */
+    }
+    return self.outcome;
 }
 
 /* ---- a reserved host --------------------------------------------------------------------- */

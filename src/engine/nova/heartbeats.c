@@ -44,8 +44,9 @@ struct MskHeartbeats {
     GMutex lock;
     GHashTable *services;   /* host to Service */
     GHashTable *conductors; /* id to Service: one host can run those of several cells */
-    GPtrArray *listed;      /* MskComputeService: the last list, which does not change */
+    GPtrArray *listed;      /* MskComputeService: the last list */
     int64_t listed_us;      /* when it came */
+    int64_t took_us;        /* for Nova to answer */
     unsigned n_conductors;  /* in it */
     GHashTable *segments;   /* host to the uuid of its failover segment */
     int64_t segments_us;    /* when those were set */
@@ -184,7 +185,7 @@ add(MskHeartbeats *self, GHashTable *table, const char *key, const MskComputeSer
 }
 
 void
-msk_heartbeats_add(MskHeartbeats *self, GPtrArray *services, int64_t asked_us)
+msk_heartbeats_add(MskHeartbeats *self, const GPtrArray *services, int64_t asked_us)
 {
     g_mutex_lock(&self->lock);
     for (unsigned i = 0; i < services->len; i++) {
@@ -198,8 +199,9 @@ msk_heartbeats_add(MskHeartbeats *self, GPtrArray *services, int64_t asked_us)
     }
     if (asked_us >= self->read_us) {
         g_ptr_array_unref(self->listed);
-        self->listed = g_ptr_array_ref(services);
+        self->listed = msk_services_copy(services);
         self->listed_us = msk_now_us();
+        self->took_us = self->listed_us - asked_us;
         self->read_us = asked_us;
         self->n_conductors = msk_services_count(services, MSK_NOVA_CONDUCTOR);
     }
@@ -240,8 +242,19 @@ msk_heartbeats_set_segments(MskHeartbeats *self, const GPtrArray *hosts, int64_t
     g_mutex_unlock(&self->lock);
 }
 
-GPtrArray *
-msk_heartbeats_list(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call, GError **error)
+/* While a cell hangs, Nova reads the other cells at once and answers a minute later. The next list
+ * would be as old when it comes, so a slow one is used for a while. The lock is held. */
+static bool
+has_recent_list(const MskHeartbeats *self, int64_t max_age_us)
+{
+    if (self->took_us > MSK_SLOW_LIST_US) {
+        max_age_us = MAX(max_age_us, MIN(self->took_us, MSK_STILL_OFF_US));
+    }
+    return self->listed_us != 0 && msk_now_us() - self->listed_us < max_age_us;
+}
+
+static GPtrArray *
+read_list(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call, GError **error)
 {
     int64_t asked_us = msk_now_us();
     GPtrArray *services = msk_compute_list_services(compute, call, NULL, error);
@@ -252,14 +265,24 @@ msk_heartbeats_list(MskHeartbeats *self, MskCompute *compute, MskComputeCall *ca
     return services;
 }
 
-static bool
-has_recent_list(MskHeartbeats *self, int64_t max_age_us)
+GPtrArray *
+msk_heartbeats_list(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call, GError **error)
 {
     g_mutex_lock(&self->lock);
-    bool is_recent = self->listed_us != 0 && msk_now_us() - self->listed_us < max_age_us;
+    GPtrArray *services = has_recent_list(self, 0) ? msk_services_copy(self->listed) : NULL;
 
     g_mutex_unlock(&self->lock);
-    return is_recent;
+    return services != NULL ? services : read_list(self, compute, call, error);
+}
+
+int64_t
+msk_heartbeats_took_us(MskHeartbeats *self)
+{
+    g_mutex_lock(&self->lock);
+    int64_t took_us = self->took_us;
+
+    g_mutex_unlock(&self->lock);
+    return took_us;
 }
 
 static void
@@ -267,7 +290,7 @@ query_nova(MskHeartbeats *self, MskCompute *compute)
 {
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
-    g_autoptr(GPtrArray) services = msk_heartbeats_list(self, compute, &call, &error);
+    g_autoptr(GPtrArray) services = read_list(self, compute, &call, &error);
 
     if (services != NULL && self->failure != NULL) {
         log_info("Nova is reachable again");
@@ -286,7 +309,11 @@ msk_heartbeats_refresh(MskHeartbeats *self, MskCompute *compute, int64_t max_age
 {
     int64_t oldest_us = msk_now_us() - max_age_us;
 
-    if (has_recent_list(self, max_age_us)) {
+    g_mutex_lock(&self->lock);
+    bool is_recent = max_age_us > 0 && has_recent_list(self, max_age_us);
+
+    g_mutex_unlock(&self->lock);
+    if (is_recent) {
         return true;
     }
     msk_limit_enter(&self->one_query);
@@ -469,6 +496,7 @@ msk_heartbeats_judge(MskHeartbeats *self, const char *host, int64_t silence_us, 
     life.verdict = judge(self, service, silence_us, now_us, &life.reason);
     if (life.verdict != MSK_LIFE_NO_SERVICE) {
         service->dead = service->dead || life.verdict == MSK_LIFE_DEAD;
+        life.is_forced_down = service->forced_down;
         life.signs = signs_of(service);
         life.alive_after_us = service->reported_after_us;
         life.silent_since_us = service->since_us;

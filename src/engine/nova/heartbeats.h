@@ -41,13 +41,12 @@ typedef struct MskHeartbeats MskHeartbeats;
 MskHeartbeats *msk_heartbeats_new(void);
 void msk_heartbeats_free(MskHeartbeats *self);
 
-/** msk_heartbeats_add: @services: (element-type MskComputeService) all of Nova; a reference is
- * kept.
+/** msk_heartbeats_add: @services: (element-type MskComputeService) all of Nova.
  *  @asked_us: when Nova was asked for them, on msk_now_us(). */
-void msk_heartbeats_add(MskHeartbeats *self, GPtrArray *services, int64_t asked_us);
+void msk_heartbeats_add(MskHeartbeats *self, const GPtrArray *services, int64_t asked_us);
 
-/** msk_heartbeats_list: asks Nova for them and adds them. Blocks.
- *  Returns: (transfer full) (nullable) (element-type MskComputeService) not to be changed. */
+/** msk_heartbeats_list: asks Nova for them and adds them, unless a slow answer has just come.
+ *  Blocks. Returns: (transfer full) (nullable) (element-type MskComputeService) */
 GPtrArray *msk_heartbeats_list(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call,
                                GError **error);
 
@@ -61,6 +60,9 @@ bool msk_heartbeats_needs_segments(MskHeartbeats *self, const char *host, int64_
 
 /** msk_heartbeats_set_segments: @hosts: (element-type MskHost) of all segments. */
 void msk_heartbeats_set_segments(MskHeartbeats *self, const GPtrArray *hosts, int64_t now_us);
+
+/** msk_heartbeats_took_us: how long Nova has needed for the last list. */
+int64_t msk_heartbeats_took_us(MskHeartbeats *self);
 
 /** msk_heartbeats_is_down: msk_services_are_down(), by the last list. */
 bool msk_heartbeats_is_down(MskHeartbeats *self, const char *binary);

@@ -7,6 +7,7 @@
 #include "engine/core/time_limits.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
+#include "engine/nova/refusals.h"
 
 #define GATEWAY_TIMEOUT  504
 #define ACTIONS_RULE     "os_compute_api:os-instance-actions:list"
@@ -288,6 +289,14 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     if (wish == MSK_WISH_STOPPED && !recovery->context->settings->restart_stopped_instances) {
         return MSK_OBSERVED_STOPPED_BY_OWNER;
     }
+    MskReason no_stop = msk_refusal_foresee(server, MSK_REFUSES_STOP);
+    MskReason no_start = msk_refusal_foresee(server, MSK_REFUSES_START);
+
+    if (no_stop != MSK_REASON_NONE) {
+        details->why = msk_reason_type(no_stop)->text;
+        return MSK_OBSERVED_MOVED;
+    }
+    details->start_obstacle = no_start != MSK_REASON_NONE ? msk_reason_type(no_start)->text : NULL;
     details->is_elsewhere = !is_on_notifying_host(recovery, server);
     details->started_us = msk_last_start_or_move_us(actions);
     details->request_failed = msk_has_last_request_failed(actions);

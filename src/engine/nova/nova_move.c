@@ -8,8 +8,10 @@
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
 #include "engine/nova/nova_state.h"
+#include "engine/nova/refusals.h"
 
-#define UNLOCK_TRIES 3u
+#define UNLOCK_TRIES    3u
+#define UNCERTAIN_TRIES 3u /* of an evacuation, in one attempt */
 
 /* Whether the migrations that were read last still apply. */
 typedef enum {
@@ -29,6 +31,7 @@ typedef struct {
     bool has_ended;         /* Nova has told that the evacuation has, since the last wait */
     bool is_source_cleaned; /* nova-compute has started there, and removed the domain */
     bool is_timed;          /* its speed is still to be noted */
+    unsigned n_uncertain;   /* refusals of its evacuation */
     char *target;           /* (nullable) of the next request; NULL leaves it to the scheduler */
     int64_t lost_id;        /* of the last migration that was given up */
 
@@ -39,6 +42,7 @@ typedef struct {
     int64_t changed_us;    /* a record that was read before this is out of date */
     int64_t remembered_us; /* the read_us of the record from which row->wanted is */
     int64_t locked_us;     /* 0: not by this move */
+    int64_t advanced_us;   /* when its rebuild was last seen to reach a further task */
     int64_t deadline_us;
 } Move;
 
@@ -132,6 +136,10 @@ take_server(Move *self, MskServer *server, int64_t asked_us)
         (self->migrations == MIGRATIONS_OF_PLAN && (last == NULL || differs(last, server)))) {
         self->migrations = MIGRATIONS_OUTDATED;
     }
+    if (last != NULL && !begins_rebuild && msk_server_is_being_rebuilt(server) &&
+        differs(last, server)) {
+        self->advanced_us = asked_us;
+    }
     msk_server_free(self->record.server);
     self->record.server = server;
     self->record.read_us = asked_us;
@@ -178,6 +186,21 @@ is_slow(const Move *self)
 {
     return self->deadline_us - msk_now_us() <
            self->recovery->context->settings->wait_period_after_evacuation_us / 2;
+}
+
+/* An evacuation has not failed while it advances, or while Nova works through those before it. */
+static int64_t
+late_after_us(const Move *self)
+{
+    const MskRecoveryContext *context = self->recovery->context;
+    int64_t progress_us = MAX(self->advanced_us, msk_nova_state(context)->last_end_us);
+
+    if (self->facts.phase != MSK_EVACUATION_ACCEPTED || progress_us == 0 ||
+        !msk_server_is_being_rebuilt(self->record.server)) {
+        return self->deadline_us;
+    }
+    return CLAMP(progress_us + context->settings->wait_period_after_evacuation_us,
+                 self->deadline_us, self->deadline_us + MSK_STALLED_US);
 }
 
 static void
@@ -413,16 +436,29 @@ on_sent(Move *self, MskEvacuationStep step)
     }
 }
 
+static MskOutcome
+end_for_good(Move *self, const char *message)
+{
+    (void) msk_move_end(self->row, MSK_MOVE_FAILED, message); /* no retry would help */
+    self->outcome = MSK_NEVER;
+    return MSK_DONE;
+}
+
 /* A request without an answer may still take effect: what comes next must not run into it. */
 static MskOutcome
 on_refused(Move *self, MskEvacuationStep step, const MskComputeCall *call, const GError *error)
 {
     int64_t pause_us = pause_after_failure(call);
 
-    if (step == MSK_STEP_EVACUATE && error->code == MSK_ERROR_INVALID) { /* such as for a vTPM */
-        (void) msk_move_end(self->row, MSK_MOVE_FAILED, error->message);
-        self->outcome = MSK_NEVER;
-        return MSK_DONE;
+    MskRefusalKind kind = step == MSK_STEP_EVACUATE
+                              ? msk_refusal_kind(error, MSK_REFUSES_EVACUATION)
+                              : MSK_REFUSAL_PASSING;
+
+    if (kind == MSK_REFUSAL_PERMANENT) {
+        return end_for_good(self, error->message);
+    }
+    if (kind == MSK_REFUSAL_UNCERTAIN && ++self->n_uncertain == UNCERTAIN_TRIES) {
+        return end(self, MSK_MOVE_FAILED, error->message);
     }
     msk_recovery_failed(self->recovery, error);
     g_free(self->row->message);
@@ -438,6 +474,23 @@ on_refused(Move *self, MskEvacuationStep step, const MskComputeCall *call, const
     pause_us = call->effect_unknown ? MAX(pause_us, MSK_EVACUATION_SETTLE_US) : pause_us;
     self->changed_us = msk_now_us() + pause_us;
     return pause_for(self, pause_us);
+}
+
+/* A server that is reset for an evacuation which Nova then refuses would stay in error. */
+static MskReason
+foresee_refusal(Move *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    MskServer *server = self->record.server;
+    g_autoptr(GError) error = NULL;
+    int64_t asked_us = msk_now_us();
+
+    if (!msk_compute_has_share(self->recovery->context->compute, &call, server->uuid,
+                               &server->has_share, &error)) {
+        msk_recovery_failed(self->recovery, error); /* it is tried */
+    }
+    self->fresh_us += msk_now_us() - asked_us; /* else a slow Nova is never asked to reset it */
+    return msk_refusal_foresee(server, MSK_REFUSES_EVACUATION);
 }
 
 static MskOutcome
@@ -459,6 +512,13 @@ request(Move *self, MskEvacuationStep step)
     if (step == MSK_STEP_EVACUATE && self->facts.source == MSK_SOURCE_OFF &&
         msk_server_needs_reset(self->record.server, self->row->wanted)) {
         step = MSK_STEP_RESET; /* it has just turned out that it is to run */
+    }
+    MskReason obstacle = step == MSK_STEP_RESET && !msk_server_is_being_rebuilt(self->record.server)
+                             ? foresee_refusal(self)
+                             : MSK_REASON_NONE;
+
+    if (obstacle != MSK_REASON_NONE) {
+        return end_for_good(self, msk_reason_type(obstacle)->text);
     }
     if (step == MSK_STEP_STOP && !self->facts.is_stopping) { /* later ones get no more time */
         self->facts.is_stopping = true;
@@ -489,14 +549,18 @@ request(Move *self, MskEvacuationStep step)
 
 /* ---- the steps --------------------------------------------------------------------------- */
 
-/* More evacuations at once would make slow ones fail. */
+/* More evacuations at once would only make slow ones slower. A queue shows late, so the pace grows
+ * only with one that has needed less than a quarter of its time. */
 static void
 note_speed(Move *self)
 {
-    if (self->is_timed && (is_slow(self) || self->has_ended)) {
-        self->is_timed = false;
-        msk_evacuation_note_speed(self->evacuation, is_slow(self));
+    int64_t limit_us = self->recovery->context->settings->wait_period_after_evacuation_us;
+    bool is_quick = self->has_ended && self->deadline_us - msk_now_us() > limit_us - limit_us / 4;
+
+    if (self->is_timed && (is_slow(self) || is_quick)) {
+        msk_evacuation_note_speed(self->evacuation, !is_quick);
     }
+    self->is_timed = self->is_timed && !is_slow(self) && !self->has_ended;
 }
 
 /* Waits until Nova may have done what the record shows it to do. The place is free once the
@@ -505,15 +569,16 @@ static MskOutcome
 wait_for_nova(Move *self)
 {
     int64_t now_us = msk_now_us();
+    int64_t late_us = late_after_us(self);
     bool is_under_way =
         (self->facts.phase == MSK_EVACUATION_ACCEPTED || self->facts.open == MSK_OPEN_UNDER_WAY) &&
         !self->has_ended && g_strcmp0(self->record.server->host, self->evacuation->host) == 0;
-    const MskEvacuationWait wait = {.uuid = self->row->instance_uuid,
-                                    .source_host = self->evacuation->host,
-                                    .last_ended_id = self->record.last_ended_id,
-                                    .seen_us = self->record.read_us,
-                                    .until_us = CLAMP(self->deadline_us, now_us + MSK_MOVE_POLL_US,
-                                                      now_us + MSK_EVACUATION_POLL_US)};
+    const MskEvacuationWait wait = {
+        .uuid = self->row->instance_uuid,
+        .source_host = self->evacuation->host,
+        .last_ended_id = self->record.last_ended_id,
+        .seen_us = self->record.read_us,
+        .until_us = CLAMP(late_us, now_us + MSK_MOVE_POLL_US, now_us + MSK_EVACUATION_POLL_US)};
 
     self->changed_us = MAX(self->changed_us, self->record.read_us + 1);
     self->has_ended = false;
@@ -527,6 +592,7 @@ wait_for_nova(Move *self)
                                              self->recovery, &wait);
     note_speed(self);
     if (self->has_ended) {
+        msk_nova_state(self->recovery->context)->last_end_us = msk_now_us();
         self->migrations = MIGRATIONS_OUTDATED;
         self->facts.has_settled = false;
         leave_place(self);
@@ -739,7 +805,7 @@ act_on_record(Move *self)
         facts->wanted = self->row->wanted;
         facts->refusal = self->row->message;
         facts->is_slow = is_slow(self);
-        facts->is_late = msk_now_us() > self->deadline_us;
+        facts->is_late = msk_now_us() > late_after_us(self);
         outcome = do_step(self);
     } while (outcome == MSK_DONE && !msk_move_has_ended(self->row) && is_fresh(self));
     return outcome;

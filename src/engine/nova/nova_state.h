@@ -10,9 +10,10 @@
 typedef struct {
     MskHeartbeats *heartbeats;
     MskServerPoller *poller;
-    _Atomic bool is_failing; /* the last periodic check of Nova has failed */
-    int64_t late_targets_us; /* of that job alone: when its last complete check began */
-    GMutex lock;             /* of what follows */
+    _Atomic bool is_failing;     /* the last periodic check of Nova has failed */
+    _Atomic int64_t last_end_us; /* when Nova has last ended an evacuation, on msk_now_us() */
+    int64_t late_targets_us;     /* of that job alone: when its last complete check began */
+    GMutex lock;                 /* of what follows */
     GPtrArray
         *hypervisors; /* (nullable) MskHypervisor, unread: in a large cloud, see nova_survey.h */
 } MskNovaState;

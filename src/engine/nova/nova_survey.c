@@ -6,6 +6,7 @@
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/nova_move.h"
 #include "engine/nova/nova_state.h"
+#include "engine/nova/refusals.h"
 #include "engine/plan/instance_rules.h"
 
 #define DEFAULT_ZONE "nova" /* of hosts that no aggregate gives one */
@@ -59,7 +60,8 @@ new_instance(const MskInstanceRules *rules, MskNovaRecord *record, bool by_move)
         .disk_loss = server->has_image_disk       ? MSK_DISK_FROM_IMAGE
                      : server->has_ephemeral_disk ? MSK_DISK_EPHEMERAL
                                                   : MSK_DISK_KEPT,
-        .obstacle = server->demands.vtpm ? MSK_REASON_VTPM : MSK_REASON_NONE,
+        .obstacle = msk_refusal_foresee(server, MSK_REFUSES_EVACUATION),
+        .restart_obstacle = msk_refusal_foresee(server, MSK_REFUSES_START),
         .doubt = doubt_of(&server->demands),
         .is_leaving = msk_nova_record_may_be_leaving(record) || msk_server_is_being_deleted(server),
         .needs.of = {[MSK_AMOUNT_MEMORY_MIB] = memory_mib, [MSK_AMOUNT_VCPUS] = server->vcpus},
@@ -79,19 +81,66 @@ new_instances(void)
     return g_ptr_array_new_with_free_func((GDestroyNotify) msk_instance_free);
 }
 
+/* The two lists of a host, which are read side by side. */
+typedef struct {
+    MskCompute *compute;
+    const char *host;
+    MskComputeCall calls[2];
+    GError *errors[2];
+    GPtrArray *migrations;
+    GPtrArray *servers;
+} HostLists;
+
+static void
+list_migrations(void *data)
+{
+    HostLists *self = data;
+
+    self->migrations =
+        msk_compute_list_migrations(self->compute, &self->calls[0], self->host, &self->errors[0]);
+}
+
+static void
+list_servers(void *data)
+{
+    HostLists *self = data;
+
+    self->servers =
+        msk_compute_list_servers(self->compute, &self->calls[1], self->host, &self->errors[1]);
+}
+
+/* Whether an evacuation of the server has succeeded, perhaps after the server was listed. */
+static bool
+may_have_left(const MskServer *server, const GPtrArray *migrations)
+{
+    for (unsigned i = 0; i < migrations->len; i++) {
+        const MskMigration *one = g_ptr_array_index(migrations, i);
+
+        if (one->state == MSK_MIGRATION_DONE && g_str_equal(one->instance_uuid, server->uuid)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 GPtrArray *
 msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call, const char *host,
                    GError **error)
 {
     g_auto(MskInstanceRules) rules = msk_instance_rules(context->settings);
-    /* The migrations first: one that ends meanwhile has its server elsewhere then. */
-    g_autoptr(GPtrArray) migrations =
-        msk_compute_list_migrations(context->compute, call, host, error);
+    HostLists lists = {.compute = context->compute, .host = host, .calls = {*call, *call}};
     int64_t read_us = msk_now_us();
-    g_autoptr(GPtrArray) servers =
-        migrations != NULL ? msk_compute_list_servers(context->compute, call, host, error) : NULL;
 
-    if (servers == NULL) {
+    (void) msk_task_beside(list_migrations, list_servers, &lists, 0); /* both run */
+    g_autoptr(GPtrArray) migrations = lists.migrations;
+    g_autoptr(GPtrArray) servers = lists.servers;
+
+    if (migrations == NULL || servers == NULL) {
+        unsigned failed = migrations == NULL ? 0 : 1;
+
+        *call = lists.calls[failed];
+        g_propagate_error(error, lists.errors[failed]);
+        g_clear_error(&lists.errors[1 - failed]);
         return NULL;
     }
     GPtrArray *instances = new_instances();
@@ -101,9 +150,13 @@ msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call, cons
         bool by_move =
             server->vm_state == MSK_VM_ERROR && was_evacuated_last(context->compute, call, server);
 
-        g_ptr_array_add(
-            instances,
-            new_instance(&rules, msk_nova_record_new(server, migrations, read_us), by_move));
+        /* Its move reads a record again that is as old as this. */
+        int64_t age_us = may_have_left(server, migrations) ? MSK_DECISION_LIFETIME_US : 0;
+
+        g_ptr_array_add(instances,
+                        new_instance(&rules,
+                                     msk_nova_record_new(server, migrations, read_us - age_us),
+                                     by_move));
     }
     return instances;
 }
@@ -203,6 +256,39 @@ list_failed_instances(const MskRecoveryContext *context, MskSurvey *survey, GErr
     return true;
 }
 
+static void
+query_share(void *data, unsigned i)
+{
+    Queries *self = data;
+    MskInstance *instance = g_ptr_array_index(self->objects, i);
+    MskServer *server = ((MskNovaRecord *) instance->record)->server;
+    GError *error = NULL;
+
+    if (instance->obstacle == MSK_REASON_NONE && note_result(self, NULL)) {
+        (void) msk_compute_has_share(self->compute, NULL, server->uuid, &server->has_share, &error);
+        (void) note_result(self, error); /* the next query asks */
+        instance->obstacle = msk_refusal_foresee(server, MSK_REFUSES_EVACUATION);
+    }
+}
+
+/* That takes a query for each instance, which is too much for a whole cloud. A recovery has the
+ * same answer sooner from its request. */
+static void
+read_shares(MskCompute *compute, MskSurvey *survey)
+{
+    g_autoptr(GPtrArray) failed = msk_survey_failed(survey);
+    g_autoptr(GPtrArray) instances = g_ptr_array_new();
+    Queries queries = {.compute = compute, .objects = instances};
+    g_autoptr(GError) error = NULL;
+
+    for (unsigned i = 0; i < failed->len; i++) {
+        g_ptr_array_extend(instances, ((MskTarget *) failed->pdata[i])->instances, NULL, NULL);
+    }
+    if (!run_queries(&queries, query_share, &error)) {
+        msk_survey_add_gap(survey, "which instances have Manila shares", error);
+    }
+}
+
 /* ---- hosts ------------------------------------------------------------------------------- */
 
 /* Nova leaves out the services of a cell that does not answer, so a recovery tries a reserved host
@@ -218,8 +304,10 @@ read_services(const MskRecoveryContext *context, MskSurvey *survey, GError **err
             : msk_compute_list_services(context->compute, &survey->call, MSK_NOVA_COMPUTE, error);
 
     for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
-        ((MskTarget *) g_ptr_array_index(survey->cloud.hosts, i))->is_reachable =
-            survey->scope <= MSK_SURVEY_RECOVERY;
+        MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
+
+        host->is_reachable = survey->scope <= MSK_SURVEY_RECOVERY;
+        host->is_unlisted = true;
     }
     for (unsigned i = 0; services != NULL && i < services->len; i++) {
         const MskComputeService *service = g_ptr_array_index(services, i);
@@ -232,6 +320,7 @@ read_services(const MskRecoveryContext *context, MskSurvey *survey, GError **err
         g_free(host->zone);
         host->zone = g_strdup(service->zone);
         host->joins_any_zone = joins && g_strcmp0(service->zone, DEFAULT_ZONE) == 0;
+        host->is_unlisted = false;
         host->is_reachable = service->up;
         host->is_usable = service->up && service->enabled && !host->is_suspected;
     }
@@ -245,7 +334,7 @@ time_left(int64_t until_us)
     return until_us != 0 ? MAX(until_us - msk_now_us(), 1) : 0;
 }
 
-/* ---- server groups ----------------------------------------------------------------------- */
+/* ---- zones and server groups ------------------------------------------------------------- */
 
 typedef struct {
     MskInstance *instance;
@@ -269,6 +358,47 @@ index_instances(const MskSurvey *survey)
         }
     }
     return listed;
+}
+
+static bool
+has_zone(const GPtrArray *aggregates, const char *zone)
+{
+    for (unsigned i = 0; i < aggregates->len; i++) {
+        if (g_strcmp0(((const MskAggregate *) aggregates->pdata[i])->zone, zone) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Every Nova that tells of pins enforces them by the zone's aggregates alone. So an instance that
+ * is pinned to a zone without any, such as the default one, can go anywhere. */
+static void
+check_pins(MskCompute *compute, MskSurvey *survey)
+{
+    MskComputeCall call = {.request_id = survey->call.request_id};
+    g_autoptr(GHashTable) listed = index_instances(survey);
+    g_autoptr(GPtrArray) aggregates = NULL;
+    g_autoptr(GError) error = NULL;
+    GHashTableIter iter;
+    void *value = NULL;
+
+    g_hash_table_iter_init(&iter, listed);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        MskInstance *instance = ((const Listed *) value)->instance;
+
+        if (instance->zone != NULL && aggregates == NULL && error == NULL) {
+            aggregates = msk_compute_list_aggregates(compute, &call, &error);
+        }
+        if (instance->zone != NULL &&
+            (aggregates == NULL || !has_zone(aggregates, instance->zone))) {
+            instance->is_pin_known = aggregates != NULL;
+            instance->zone = NULL;
+        }
+    }
+    if (error != NULL) {
+        msk_survey_add_gap(survey, "the aggregates of the availability zones", error);
+    }
 }
 
 static bool
@@ -393,8 +523,9 @@ msk_nova_add_placement(MskSurvey *survey, const GPtrArray *hypervisors)
         MskTarget *host = g_hash_table_lookup(survey->by_name, hypervisor->host);
 
         if (host != NULL && hypervisor->is_read && !host->is_room_known) {
-            host->is_room_known = true;
+            host->is_room_known = !hypervisor->is_partial;
             host->free = hypervisor->free;
+            host->most = hypervisor->most;
             add_allocations(hypervisor, host, listed);
         }
     }
@@ -509,55 +640,113 @@ msk_nova_allocated_hosts(const MskRecoveryContext *context, MskComputeCall *call
     return hosts;
 }
 
-/* Each host takes two requests. So a recovery reads more and more hosts, until their room is enough
- * or all are read. */
+/* What Nova says fills the survey in. The hypervisors are read beside that, and added afterwards.
+ */
+typedef struct {
+    const MskRecoveryContext *context;
+    MskSurvey *survey;
+    const char *request_id; /* (nullable) */
+    GError *error;          /* (nullable) without which there is no survey */
+    GPtrArray *hypervisors; /* (nullable) MskHypervisor */
+    GError *room_error;     /* (nullable) */
+} Reading;
+
 static bool
-read_room(const MskRecoveryContext *context, MskSurvey *survey, GError **error)
+read_room_of(Reading *self, GPtrArray *hypervisors)
 {
-    MskCompute *compute = context->compute;
-    MskComputeCall call = {.request_id = survey->call.request_id};
-    bool is_recovery = survey->scope == MSK_SURVEY_RECOVERY;
-    g_autoptr(GPtrArray) all = is_recovery ? recall_hypervisors(msk_nova_state(context)) : NULL;
-    unsigned n = is_recovery ? FIRST_HOSTS : UINT_MAX;
+    Queries queries = {.compute = self->context->compute,
+                       .request_id = self->request_id,
+                       .until_us = self->survey->until_us,
+                       .objects = hypervisors};
 
-    if (all == NULL) {
-        all = msk_compute_list_hypervisors(compute, &call, time_left(survey->until_us), error);
-    }
-    while (all != NULL) {
-        g_autoptr(GPtrArray) next = choose_unread(survey, all, n);
-        Queries queries = {.compute = compute,
-                           .request_id = call.request_id,
-                           .until_us = survey->until_us,
-                           .objects = next};
-        bool is_read = run_queries(&queries, query_room, error);
+    return run_queries(&queries, query_room, &self->room_error);
+}
 
-        msk_nova_add_placement(survey, next);
-        if (!is_read || next->len < n || !relies_on_unknown_room(survey)) {
-            return is_read;
+static void
+read_hypervisors(void *data)
+{
+    Reading *self = data;
+    MskComputeCall call = {.request_id = self->request_id};
+
+    if (self->survey->scope == MSK_SURVEY_RECOVERY) {
+        MskNovaState *state = msk_nova_state(self->context);
+
+        self->hypervisors = recall_hypervisors(state);
+        if (self->hypervisors == NULL &&
+            msk_heartbeats_took_us(state->heartbeats) > MSK_SURVEY_US) {
+            g_set_error_literal(&self->room_error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                                "Nova's lists take too long, as they do while a cell hangs");
+            return;
         }
-        n *= 2;
     }
-    return false;
+    if (self->hypervisors == NULL) {
+        self->hypervisors = msk_compute_list_hypervisors(
+            self->context->compute, &call, time_left(self->survey->until_us), &self->room_error);
+    }
+    if (self->hypervisors != NULL && self->hypervisors->len <= FIRST_HOSTS) {
+        (void) read_room_of(self, self->hypervisors); /* it notes the error */
+    }
+}
+
+/* Each host takes two requests. So in a large cloud a recovery reads more and more hosts, until
+ * their room is enough or all are read. */
+static void
+add_room(Reading *self)
+{
+    MskSurvey *survey = self->survey;
+    unsigned n = survey->scope == MSK_SURVEY_RECOVERY ? FIRST_HOSTS : UINT_MAX;
+
+    msk_nova_add_placement(survey, self->hypervisors);
+    for (bool goes_on = self->room_error == NULL; goes_on; n *= 2) {
+        g_autoptr(GPtrArray) next = choose_unread(survey, self->hypervisors, n);
+
+        goes_on = read_room_of(self, next);
+        msk_nova_add_placement(survey, next);
+        goes_on = goes_on && next->len >= n && relies_on_unknown_room(survey);
+    }
+}
+
+static void
+read_nova(void *data)
+{
+    Reading *self = data;
+    const MskRecoveryContext *context = self->context;
+    MskSurvey *survey = self->survey;
+
+    if (!read_services(context, survey, &self->error) || survey->scope == MSK_SURVEY_HOSTS) {
+        return;
+    }
+    if (survey->scope == MSK_SURVEY_ALL ? !list_all_instances(context, survey, &self->error)
+                                        : !list_failed_instances(context, survey, &self->error)) {
+        return;
+    }
+    if (survey->scope == MSK_SURVEY_FAILED) {
+        read_shares(context->compute, survey);
+    }
+    check_pins(context->compute, survey);
+    read_groups(context->compute, survey);
 }
 
 bool
 msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **error)
 {
-    g_autoptr(GError) reason = NULL;
+    Reading self = {.context = context, .survey = survey, .request_id = survey->call.request_id};
 
-    if (!read_services(context, survey, error)) {
-        return false;
+    if (survey->scope == MSK_SURVEY_HOSTS || survey->skips_placement) {
+        read_nova(&self);
+    } else {
+        (void) msk_task_beside(read_nova, read_hypervisors, &self, 0); /* both run */
     }
-    if (survey->scope == MSK_SURVEY_HOSTS) {
-        return true;
+    if (self.error == NULL && self.hypervisors != NULL) {
+        add_room(&self);
     }
-    if (survey->scope == MSK_SURVEY_ALL ? !list_all_instances(context, survey, error)
-                                        : !list_failed_instances(context, survey, error)) {
-        return false;
+    if (self.error == NULL && self.room_error != NULL) {
+        msk_survey_add_gap(survey, "the room on the hosts", self.room_error);
     }
-    read_groups(context->compute, survey);
-    if (!survey->skips_placement && !read_room(context, survey, &reason)) {
-        msk_survey_add_gap(survey, "the room on the hosts", reason);
+    g_clear_pointer(&self.hypervisors, g_ptr_array_unref);
+    g_clear_error(&self.room_error);
+    if (self.error != NULL) {
+        g_propagate_error(error, self.error);
     }
-    return true;
+    return self.error == NULL;
 }

@@ -44,26 +44,44 @@ msk_server_priority(const MskServer *server)
 
 /* ---- the order --------------------------------------------------------------------------- */
 
-bool
-msk_plan_outranks(const MskInstance *one, const MskInstance *other)
+static bool
+has_higher_rank(const MskInstance *one, const MskInstance *other)
 {
     return one->is_marked != other->is_marked ? one->is_marked : one->priority > other->priority;
 }
 
+bool
+msk_plan_outranks(const MskInstance *one, const MskInstance *other)
+{
+    return one->should_run != other->should_run ? one->should_run : has_higher_rank(one, other);
+}
+
 /* @a, @b: point to pointers to instances. */
+static int
+compare_ranks(const void *a, const void *b)
+{
+    const MskInstance *left = *(const MskInstance *const *) a;
+    const MskInstance *right = *(const MskInstance *const *) b;
+
+    if (has_higher_rank(left, right) || has_higher_rank(right, left)) {
+        return has_higher_rank(left, right) ? -1 : 1;
+    }
+    if (left->size != right->size) {
+        return left->size < right->size ? -1 : 1;
+    }
+    return strcmp(left->uuid, right->uuid);
+}
+
 static int
 compare_instances(const void *a, const void *b)
 {
     const MskInstance *left = *(const MskInstance *const *) a;
     const MskInstance *right = *(const MskInstance *const *) b;
 
-    if (msk_plan_outranks(left, right) || msk_plan_outranks(right, left)) {
-        return msk_plan_outranks(left, right) ? -1 : 1;
+    if (left->should_run != right->should_run) {
+        return left->should_run ? -1 : 1;
     }
-    if (left->size != right->size) {
-        return left->size < right->size ? -1 : 1;
-    }
-    return strcmp(left->uuid, right->uuid);
+    return compare_ranks(a, b);
 }
 
 /* A host that is at the gates keeps room only against instances of a lower priority. */
@@ -83,6 +101,12 @@ compare_verdicts(const void *a, const void *b)
 
 void
 msk_plan_sort(GPtrArray *instances)
+{
+    g_ptr_array_sort(instances, compare_ranks);
+}
+
+void
+msk_plan_sort_moves(GPtrArray *instances)
 {
     g_ptr_array_sort(instances, compare_instances);
 }
@@ -143,7 +167,9 @@ find_lacks(const Slot *slot, const MskAmounts *needs)
     unsigned lacks = 0;
 
     for (unsigned i = 0; slot->is_room_known && i < MSK_N_AMOUNTS; i++) {
-        lacks |= needs->of[i] > 0 && needs->of[i] > slot->free.of[i] ? 1U << i : 0;
+        int64_t most = slot->host->most.of[i] > 0 ? slot->host->most.of[i] : INT64_MAX;
+
+        lacks |= needs->of[i] > 0 && needs->of[i] > MIN(slot->free.of[i], most) ? 1U << i : 0;
     }
     return lacks;
 }
@@ -217,7 +243,10 @@ explain(const Plan *self, const Search *search, MskVerdict *verdict)
         best = MAX(best, fit);
         lacks &= fit == TOO_FULL ? find_lacks(slot, &instance->needs) : UINT_MAX;
     }
-    if (best == TOO_FULL) {
+    if (verdict->source->is_unlisted) {
+        verdict->reason = MSK_REASON_HOSTS_UNKNOWN;
+        verdict->fate = MSK_FATE_UNCERTAIN;
+    } else if (best == TOO_FULL) {
         verdict->reason = MSK_REASON_NO_ROOM;
         verdict->lacks = lacks;
         verdict->fate = instance->is_exact ? MSK_FATE_STAYS : MSK_FATE_UNCERTAIN;

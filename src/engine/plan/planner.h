@@ -45,6 +45,8 @@ typedef struct {
     uint64_t size;     /* small instances are moved first */
     bool should_run;   /* otherwise it is moved, and stays off */
     bool is_restarted; /* on its host, after a crash */
+    MskReason
+        restart_obstacle; /* it could not be started again, so it is not stopped if it hangs */
     MskInstanceError error;
     MskDiskLoss disk_loss;
     char *bad_metadata; /* (nullable) the keys whose values cannot be read, and are ignored */
@@ -89,10 +91,12 @@ typedef struct {
     GPtrArray *instances; /* (nullable) MskInstance; NULL: not listed */
     char *zone;           /* (nullable) */
     bool joins_any_zone;  /* a reserved host that is added to the aggregates of the failed one */
+    bool is_unlisted;     /* by Nova, so the other hosts of its cell may be missing too */
     bool is_reachable;
     bool is_usable; /* it takes instances without being taken out of the reserve */
     bool is_room_known;
     MskAmounts free; /* can be negative */
+    MskAmounts most; /* that one instance can have; 0: no limit */
 } MskTarget;
 
 void msk_target_free(MskTarget *self);
@@ -127,7 +131,10 @@ GPtrArray *msk_plan_reserved(const MskCloud *cloud, const MskTarget *source);
  *  the small ones. */
 void msk_plan_sort(GPtrArray *instances);
 
-/** msk_plan_outranks: whether @one comes first by its mark or its priority. */
+/** msk_plan_sort_moves: the same, but all that should run come before the others. */
+void msk_plan_sort_moves(GPtrArray *instances);
+
+/** msk_plan_outranks: whether @one comes first by its state, its mark or its priority. */
 bool msk_plan_outranks(const MskInstance *one, const MskInstance *other);
 
 /**

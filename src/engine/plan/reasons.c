@@ -18,6 +18,8 @@ static const MskReasonType types[MSK_N_REASONS] = {
                                    "it has a local disk, and waits for its host ([host_failure] "
                                    "evacuate_local_disk_instances)",
                                    NULL},
+    [MSK_REASON_NEVER_RAN] = {"never_ran", MSK_CAUSE_EXCLUSION,
+                              "it has never run, so Nova neither evacuates nor starts it", NULL},
     [MSK_REASON_NOT_MARKED] = {"not_marked", MSK_CAUSE_SETUP, "it is not marked for recovery",
                                "give it the metadata HA_Enabled=True, or set [host_failure] "
                                "evacuate_all_instances = true"},
@@ -41,6 +43,13 @@ static const MskReasonType types[MSK_N_REASONS] = {
          NULL},
     [MSK_REASON_VTPM] = {"vtpm", MSK_CAUSE_INSTANCE, "Nova evacuates no instance with a vTPM",
                          "resize it to a flavor without hw:tpm_version, or exclude it"},
+    [MSK_REASON_VTPM_SECRET] =
+        {"vtpm", MSK_CAUSE_INSTANCE,
+         "only its owner can start it, as its vTPM needs the owner's secret in Barbican",
+         "resize it to a flavor with hw:tpm_secret_security=host"},
+    [MSK_REASON_SHARE] = {"share", MSK_CAUSE_INSTANCE,
+                          "Nova evacuates no instance with a Manila share",
+                          "detach the share and mount it in the guest, or exclude the instance"},
     [MSK_REASON_LOCAL_DISK] = {"local_disk", MSK_CAUSE_INSTANCE,
                                "it has a disk outside [host_failure] shared_storage_paths",
                                "move the disk to shared storage, or exclude the instance"},
@@ -94,6 +103,8 @@ static const MskReasonType types[MSK_N_REASONS] = {
                             "add a host, or move instances elsewhere"},
     [MSK_REASON_ROOM_UNKNOWN] = {"room_unknown", MSK_CAUSE_UNKNOWN,
                                  "the room on the other hosts is not known", NULL},
+    [MSK_REASON_HOSTS_UNKNOWN] = {"room_unknown", MSK_CAUSE_UNKNOWN,
+                                  "Nova does not list the hosts of its cell", NULL},
 };
 
 const MskReasonType *

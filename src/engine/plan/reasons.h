@@ -13,6 +13,7 @@ typedef enum {
     MSK_REASON_EXCLUDED_PROJECT,
     MSK_REASON_EXCLUDED_FLAVOR,
     MSK_REASON_LEFT_WITH_DISK,
+    MSK_REASON_NEVER_RAN,
     MSK_REASON_NOT_MARKED,
     MSK_REASON_IN_ERROR,
 
@@ -25,6 +26,8 @@ typedef enum {
 
     /* The instance itself. */
     MSK_REASON_VTPM,
+    MSK_REASON_VTPM_SECRET, /* to its restart */
+    MSK_REASON_SHARE,
     MSK_REASON_LOCAL_DISK,
     MSK_REASON_LOCAL_ISO,
     MSK_REASON_MAYBE_LOCAL_ISO,
@@ -42,6 +45,7 @@ typedef enum {
     MSK_REASON_ANTI_AFFINITY,
     MSK_REASON_NO_ROOM,
     MSK_REASON_ROOM_UNKNOWN,
+    MSK_REASON_HOSTS_UNKNOWN,
     MSK_N_REASONS, /* keep last */
 } MskReason;
 

@@ -7,6 +7,8 @@ static void
 test_the_order_of_instances(void)
 {
     MskInstance sorted[] = {
+        {.uuid = "i", .should_run = true, .priority = 1, .size = 9},
+        {.uuid = "h", .should_run = true, .priority = INT32_MIN},
         {.uuid = "g", .is_marked = true, .priority = INT32_MAX, .size = 9},
         {.uuid = "f", .is_marked = true, .size = UINT64_MAX},
         {.uuid = "e", .is_marked = true, .priority = INT32_MIN},
@@ -23,7 +25,7 @@ test_the_order_of_instances(void)
         for (int i = 0; i < (int) G_N_ELEMENTS(sorted); i++) {
             g_ptr_array_insert(instances, g_rand_int_range(random, 0, i + 1), &sorted[i]);
         }
-        msk_plan_sort(instances);
+        msk_plan_sort_moves(instances);
         for (unsigned i = 0; i < instances->len; i++) {
             g_assert_cmpstr(((const MskInstance *) g_ptr_array_index(instances, i))->uuid, ==,
                             sorted[i].uuid);
