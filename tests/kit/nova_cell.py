@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A second cell for the Nova of kit.nova, with its own database, virtual host and nova-conductor.
+
+    with second_cell(cloud.nova, "cmp5", "cmp6") as conductor:
+        conductor.kill()        # the hosts of the cell live, and their heartbeats stop
+"""
+import contextlib
+from collections.abc import Iterator
+
+from kit.daemon import Daemon, run
+from kit.host import wait_until
+from kit.keystone import PASSWORD
+from kit.nova import HERE, PYTHON, Nova
+from kit.rabbitmq import USER
+from kit.services import write_config
+
+NAME = "cell2"
+
+
+def _register(nova: Nova) -> list[object]:
+    """Makes the cell known to Nova. Returns the arguments of its programs."""
+    nova.database.create(NAME, "nova", PASSWORD)
+    nova.broker.ctl("add_vhost", NAME)
+    nova.broker.ctl("set_permissions", "-p", NAME, USER, ".*", ".*", ".*")
+    own = write_config(nova.dir / f"{NAME}.conf", {
+        "DEFAULT": {"host": NAME,
+                    "transport_url": f"{nova.broker.url().rpartition('/')[0]}/{NAME}"},
+        "database": {"connection": nova.database.url(NAME, "nova", PASSWORD)}})
+    arguments = ["--config-file", nova.config, "--config-file", own]
+    for command in (["db", "sync", "--local_cell"], ["cell_v2", "create_cell", "--name", NAME]):
+        run(["/usr/bin/nova-manage", *arguments, *command], nova.dir, f"{NAME}-{command[0]}")
+    return arguments
+
+
+@contextlib.contextmanager
+def second_cell(nova: Nova, *hosts: str) -> Iterator[Daemon]:
+    """Yields the cell's conductor once its hosts take instances. Nova keeps the cell afterwards."""
+    arguments = _register(nova)
+    conductor = Daemon(f"{NAME}-conductor", ["/usr/bin/nova-conductor", *arguments], nova.dir,
+                       lambda: True)
+    computes = Daemon(f"{NAME}-computes", [*PYTHON, HERE / "nova_computes.py",
+                                           nova.dir / f"{NAME}.socket", *hosts, "--", *arguments],
+                      nova.dir, lambda: True)
+
+    def are_mapped() -> bool:
+        listed = nova.call("GET", "/os-hypervisors")["hypervisors"]
+        return set(hosts) <= {entry["hypervisor_hostname"] for entry in listed}
+
+    try:
+        conductor.launch()
+        computes.launch()
+        for name in ("nova-scheduler", "nova-api"):  # they read the cells once
+            nova.daemons[name].kill()
+            nova.daemons[name].start()
+        wait_until(are_mapped, 240, f"the hosts of {NAME}", 0.5)
+        yield conductor
+    finally:
+        computes.kill()
+        conductor.kill()
