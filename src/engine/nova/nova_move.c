@@ -485,8 +485,10 @@ foresee_refusal(Move *self)
     g_autoptr(GError) error = NULL;
     int64_t asked_us = msk_now_us();
 
+    /* Nova 31's default policy hides the shares of other projects even from administrators. */
     if (!msk_compute_has_share(self->recovery->context->compute, &call, server->uuid,
-                               &server->has_share, &error)) {
+                               &server->has_share, &error) &&
+        error->code != MSK_ERROR_DENIED) {
         msk_recovery_failed(self->recovery, error); /* it is tried */
     }
     self->fresh_us += msk_now_us() - asked_us; /* else a slow Nova is never asked to reset it */

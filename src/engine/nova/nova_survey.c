@@ -285,7 +285,12 @@ read_shares(MskCompute *compute, MskSurvey *survey)
         g_ptr_array_extend(instances, ((MskTarget *) failed->pdata[i])->instances, NULL, NULL);
     }
     if (!run_queries(&queries, query_share, &error)) {
-        msk_survey_add_gap(survey, "which instances have Manila shares", error);
+        msk_survey_add_gap(survey,
+                           error->code == MSK_ERROR_DENIED
+                               ? "which instances have Manila shares, unless Nova's policy allows "
+                                 "os_compute_api:os-server-shares:index"
+                               : "which instances have Manila shares",
+                           error);
     }
 }
 
