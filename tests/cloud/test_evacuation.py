@@ -31,6 +31,7 @@ ORDERS = {
     "locked": {"lock": None}, "stopped": {"os-stop": None}, "paused": {"pause": None},
     "error": {"os-resetState": {"state": "error"}}, "suspended": {"suspend": None},
     "rescued": {"rescue": {}}, "shelved": {"shelve": None}, OFFLOADED: {"shelve": None},
+    "deleted": {"os-stop": None},
 }
 KILLS = 10
 GUESTS = 50
@@ -56,7 +57,7 @@ def guests_of_each_state(nova, host):
     names = [*STATES, OFFLOADED, "deleted"]
     names.remove("resized")
     made = dict(zip(names, nova.boot_many("state", host, len(names), {"HA_Enabled": "True"})))
-    # The one whose turn comes last.
+    # The one whose turn comes last: it is not marked, and will be stopped.
     nova.call("DELETE", f"/servers/{made['deleted']}/metadata/HA_Enabled")
     made["resized"] = nova.boot("resized", CRASH_HOST)
     nova.call("POST", f"/servers/{made['resized']}/action", {"migrate": {"host": host}},
@@ -65,7 +66,8 @@ def guests_of_each_state(nova, host):
     for name in ORDERS:
         for order, values in ORDERS[name].items():
             nova.act(made[name], order, values)
-        wanted[made[name]] = {"locked": "active", OFFLOADED: "shelved"}.get(name, name)
+        wanted[made[name]] = {"locked": "active", OFFLOADED: "shelved",
+                              "deleted": "stopped"}.get(name, name)
     wait_for(nova, wanted)
     nova.act(made[OFFLOADED], "shelveOffload")
     wait_for(nova, {made[OFFLOADED]: OFFLOADED})
