@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "manage/find.h"
 #include "program/compute_new.h"
+#include "store/records/instance_records.h"
 #include "store/tables/notification_rows.h"
 
 #include <string.h>
@@ -239,16 +240,29 @@ msk_manage_host_remove(MskManageCall *call, GError **error)
     g_autoptr(MskHost) host =
         inventory != NULL ? msk_manage_find_host(call, call->arguments[0], error) : NULL;
 
-    if (host == NULL) {
+    g_autoptr(MskHostRecord) status =
+        host != NULL ? msk_manage_host_status(call, host, error) : NULL;
+    g_autoptr(GPtrArray) down = NULL;
+
+    if (status == NULL ||
+        msk_store_down_list(call->store, host->uuid, &down, error) != MSK_STORE_DONE) {
         return false;
     }
+    bool is_unfinished =
+        down->len > 0 || (!msk_host_is_alive(status) && status->state != MSK_HOST_DOWN);
     MskStoreResult result =
         msk_inventory_host_delete(inventory, host->failover_segment_id, host->uuid, error);
 
     return is_done(inventory, result, host->segment, "host", host->name, error) &&
            msk_manage_record(call, error, "host remove %s", host->name) &&
            msk_manage_say(error, "Removed host %s from segment %s.", host->name,
-                          host->segment->name);
+                          host->segment->name) &&
+           (!is_unfinished ||
+            msk_manage_say(
+                error,
+                "Instances that are down on it are no longer recovered. To have them evacuated, "
+                "add the host again and run: masakari-manage host confirm-off %s",
+                host->name));
 }
 
 static bool

@@ -32,9 +32,11 @@ change_notification(MskManageCall *call, ChangeNotification change, const char *
     if (result == MSK_STORE_NOT_FOUND) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "there is no notification %s", uuid);
     } else if (result == MSK_STORE_IN_USE) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "notification %s is already being processed; to start over, cancel it first",
-                    uuid);
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_CONFLICT,
+            "notification %s is already being processed, or is due and waits for an engine or for "
+            "what 'masakari-status hosts' shows; nothing was changed",
+            uuid);
     } else if (result == MSK_STORE_ON_MAINTENANCE) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "the host of notification %s is on maintenance, or its segment is disabled; "
@@ -55,7 +57,11 @@ msk_manage_recovery_retry(MskManageCall *call, GError **error)
     return change_notification(call, msk_store_retry_now,
                                "is outdated, as its host has been evacuated or was reported again",
                                error) &&
-           msk_manage_record(call, error, "recovery retry %s", call->arguments[0]);
+           msk_manage_record(call, error, "recovery retry %s", call->arguments[0]) &&
+           msk_manage_say(error,
+                          "The recovery of notification %s is tried again now; 'masakari-status "
+                          "hosts' shows what it waits for.",
+                          call->arguments[0]);
 }
 
 static MskStoreResult
@@ -68,5 +74,9 @@ bool
 msk_manage_recovery_cancel(MskManageCall *call, GError **error)
 {
     return change_notification(call, cancel, "has ended and gets no further attempt", error) &&
-           msk_manage_record(call, error, "recovery cancel %s", call->arguments[0]);
+           msk_manage_record(call, error, "recovery cancel %s", call->arguments[0]) &&
+           msk_manage_say(error,
+                          "The recovery of notification %s is cancelled. What is down stays down "
+                          "until you run 'masakari-manage recovery retry'.",
+                          call->arguments[0]);
 }

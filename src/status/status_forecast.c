@@ -14,6 +14,7 @@
 #include "program/operator_context.h"
 #include "status/status_commands.h"
 #include "status/timeline.h"
+#include "store/records/host_states.h"
 #include "store/records/instance_records.h"
 
 #define WIDTH          100
@@ -47,12 +48,15 @@ typedef struct {
     unsigned n_excluded; /* of those that stay */
     GPtrArray *down;     /* MskInstanceRecord, of all hosts */
     GHashTable *down_by_uuid;
+    MskHostOverview hosts;
+    unsigned n_down;  /* with those of missing hosts, which have no record yet */
     GPtrArray *notes; /* char * */
 } Forecast;
 
 static void
 clear_forecast(Forecast *self)
 {
+    msk_host_overview_clear(&self->hosts);
     g_clear_pointer(&self->down_by_uuid, g_hash_table_unref);
     g_clear_pointer(&self->down, g_ptr_array_unref);
     g_clear_pointer(&self->notes, g_ptr_array_unref);
@@ -79,6 +83,7 @@ load_hosts(Forecast *self, MskProgram *program, MskSurveyScope scope, GError **e
     }
     if (self->opened == NULL ||
         msk_survey_load_hosts(self->survey, &self->opened->context, error) != MSK_STORE_DONE ||
+        msk_store_host_overview(self->store, &self->hosts, error) != MSK_STORE_DONE ||
         msk_store_down_list(self->store, NULL, &self->down, error) != MSK_STORE_DONE) {
         return false;
     }
@@ -98,6 +103,38 @@ find_down(const Forecast *self, const MskVerdict *verdict)
     const MskInstanceRecord *row = g_hash_table_lookup(self->down_by_uuid, verdict->instance->uuid);
 
     return row != NULL && g_strcmp0(row->host_uuid, verdict->source->uuid) == 0 ? row : NULL;
+}
+
+static bool
+is_on_missing_host(const Forecast *self, const MskVerdict *verdict)
+{
+    for (unsigned i = 0; verdict->instance->should_run && i < self->hosts.troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(self->hosts.troubled, i);
+
+        if (g_strcmp0(host->host->uuid, verdict->source->uuid) == 0) {
+            return host->evidence.absence != MSK_ABSENCE_NONE;
+        }
+    }
+    return false;
+}
+
+typedef struct {
+    const char *name; /* NULL unless the instance is down */
+    const char *text;
+} Outage;
+
+static Outage
+find_outage(const Forecast *self, const MskVerdict *verdict)
+{
+    const MskInstanceRecord *record = find_down(self, verdict);
+    Outage outage = {0};
+
+    if (record != NULL) {
+        outage = (Outage){msk_down_state_name(record->state), msk_down_describe(record)};
+    } else if (is_on_missing_host(self, verdict)) {
+        outage = (Outage){"host_missing", "its host is missing; see 'masakari-status hosts'"};
+    }
+    return outage;
 }
 
 static void
@@ -143,10 +180,13 @@ is_excluded(const MskVerdict *verdict)
 static void
 count_fates(Forecast *self)
 {
+    self->n_down = self->down->len;
     for (unsigned i = 0; i < self->verdicts->len; i++) {
         const MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
 
         self->n_fates[verdict->fate]++;
+        self->n_down +=
+            find_down(self, verdict) == NULL && is_on_missing_host(self, verdict) ? 1 : 0;
         self->n_excluded += is_excluded(verdict) ? 1 : 0;
     }
 }
@@ -211,7 +251,7 @@ describe_text(const char *text)
 static json_t *
 describe_verdict(const Forecast *self, const MskVerdict *verdict)
 {
-    const MskInstanceRecord *down = find_down(self, verdict);
+    Outage down = find_outage(self, verdict);
     const MskInstance *instance = verdict->instance;
     bool has_reason = verdict->reason != MSK_REASON_NONE;
     g_autofree char *text = has_reason ? msk_verdict_text(verdict) : NULL;
@@ -226,9 +266,8 @@ describe_verdict(const Forecast *self, const MskVerdict *verdict)
         is_restarted_after_hang(verdict), "outcome", msk_fate_name(verdict->fate), "target",
         describe_text(verdict->target != NULL ? verdict->target->name : NULL), "reason",
         has_reason ? msk_reason_type(verdict->reason)->name : NULL, "text", describe_text(text),
-        "local_disk", instance->disk_loss != MSK_DISK_KEPT, "down",
-        down != NULL ? msk_down_state_name(down->state) : NULL, "down_text",
-        describe_text(down != NULL ? msk_down_describe(down) : NULL));
+        "local_disk", instance->disk_loss != MSK_DISK_KEPT, "down", down.name, "down_text",
+        describe_text(down.text));
 }
 
 static json_t *
@@ -332,7 +371,7 @@ add_counts(GString *out, const Forecast *self, const char *recovered, const char
 static char *
 format_why(const Forecast *self, const MskVerdict *verdict)
 {
-    const MskInstanceRecord *down = find_down(self, verdict);
+    Outage down = find_outage(self, verdict);
     g_autofree char *reason = msk_verdict_text(verdict);
     GString *text = g_string_new(reason);
 
@@ -345,9 +384,8 @@ format_why(const Forecast *self, const MskVerdict *verdict)
         g_string_append_printf(text, "%sits local disk is lost unless the hosts share it",
                                text->len > 0 ? "; " : "");
     }
-    if (down != NULL) {
-        g_string_append_printf(text, "%sDOWN NOW: %s", text->len > 0 ? "; " : "",
-                               msk_down_describe(down));
+    if (down.name != NULL) {
+        g_string_append_printf(text, "%sDOWN NOW: %s", text->len > 0 ? "; " : "", down.text);
     }
     return g_string_free(text, FALSE);
 }
@@ -513,7 +551,7 @@ choose_shown(Forecast *self)
         MskVerdict verdict = g_array_index(self->verdicts, MskVerdict, i);
 
         if (!only_unprotected || verdict.fate != MSK_FATE_RECOVERED ||
-            find_down(self, &verdict) != NULL) {
+            find_outage(self, &verdict).name != NULL) {
             g_array_index(self->verdicts, MskVerdict, n++) = verdict;
         }
     }
@@ -547,9 +585,9 @@ add_instances(GString *out, const Forecast *self, const GPtrArray *segments)
     Table table = {.n_columns = 6, .cells = cells};
 
     add_counts(out, self, "protected against a host failure", "unprotected");
-    if (self->down->len > 0) {
+    if (self->n_down > 0) {
         g_string_append_printf(out, "Down now, and waiting for their host or storage: %u.\n",
-                               self->down->len);
+                               self->n_down);
     }
     for (unsigned i = 0; i < segments->len; i++) {
         const MskSegmentForecast *segment = g_ptr_array_index(segments, i);
