@@ -34,6 +34,7 @@ typedef struct {
     bool needs_host_return; /* auto_return is off */
     bool has_call_faults;
     bool has_clock_steps;
+    unsigned n_wrong_clocks;    /* steps of the control host that NTP has not corrected yet */
     const SimHost *engine_host; /* (nullable) */
     bool has_control_host;      /* with an engine */
 } SimSite;

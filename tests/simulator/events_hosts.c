@@ -3,6 +3,8 @@
 /* What happens to hosts, and what the engines can see of them. */
 
 #include "events.h"
+#include "engine/core/time_limits.h"
+#include "fence/proof.h"
 #include "simulated_cluster.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
@@ -55,6 +57,12 @@ sim_observe(G_GNUC_UNUSED void *data)
             if (since_us != 0 && sim_now_us() - MAX(since_us, server->unseen_us) > READ_US) {
                 server->unseen_us = 0;
             }
+            bool is_stuck =
+                server->is_evacuation_lost || (server->task_state != NULL && server->copies == 0 &&
+                                               server->crashed_on == server->host);
+
+            server->is_loss_hidden =
+                is_stuck && (server->is_loss_hidden || site.n_wrong_clocks > 0);
         }
     }
 }
@@ -81,13 +89,17 @@ lose_knowledge(const SimHost *host)
         bool is_unreported = server->crashed_on == host && server->copies == 0 &&
                              server->wish == SIM_WISH_ON && server->lost_with == NULL &&
                              server->reported_life != server->life;
+        bool is_in_spool =
+            server->host == host && server->is_boot_unreported && server->wish == SIM_WISH_ON;
 
-        if (is_unreported && !cloud.is_libvirt && server->is_off) {
+        if ((is_unreported || is_in_spool) && !cloud.is_libvirt && server->is_off) {
             server->wish = SIM_WISH_OTHER;
             server->is_given_up = true;
         }
+        bool looks_like_reboot = server->stopped_us - server->booted_us < MSK_CLOCK_SKEW_US;
+
         if (server->host == host && server->powered_itself_off &&
-            server->vm_state == MSK_VM_ACTIVE) {
+            (!server->is_off || (looks_like_reboot && nova.clock_us != 0))) {
             server->wish = SIM_WISH_OTHER;
         }
         if (server->host == host && server->migrating_to != NULL && !cloud.is_libvirt) {
@@ -148,6 +160,7 @@ static void
 follow_boot(SimHost *host)
 {
     host->holds_us[SIM_HOLD_CANCELLED] = 0; /* that was for its last failure */
+    sim_cluster_forget_failure(host);
     sim_start_fault(join_later, host);
     if (host == site.engine_host) {
         sim_start_fault(start_engine_later, host);
@@ -178,6 +191,11 @@ sim_follow_power(SimHost *host, bool is_on)
     int64_t silence_us = OF(host)->silence_us;
 
     OF(host)->silence_us = 0;
+    /* A host that has outlived its false alarm fails by itself this time. */
+    if (OF(host)->is_cut_off && host->answers_since_us != 0 &&
+        sim_now_us() - host->reported_gone_us > MSK_PROOF_FRESH_US) {
+        host->holds_us[SIM_HOLD_STORM] = 0;
+    }
     OF(host)->is_cut_off = false;
     host->answers_since_us = 0;
     lose_knowledge(host);
@@ -188,7 +206,7 @@ sim_follow_power(SimHost *host, bool is_on)
     }
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         if (cloud.servers[i].host == host &&
-            (host->holds_us[SIM_HOLD_CANCELLED] != 0 || host->holds_us[SIM_HOLD_REMOVED] != 0)) {
+            (host->may_be_cancelled || host->holds_us[SIM_HOLD_REMOVED] != 0)) {
             cloud.servers[i].is_given_up = true;
         }
     }

@@ -7,6 +7,7 @@
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
 #include "simulation.h"
+#include "store/records/instance_records.h"
 
 /* One of @host, or one that went down with it, if there is any. */
 static SimServer *
@@ -174,12 +175,25 @@ is_reachable(const SimHost *host)
     return !host->off && !host->libvirtd_down;
 }
 
-/* While its host shuts down, a stop looks like the host's. */
+static bool
+is_being_restarted(const SimServer *server)
+{
+    g_autoptr(GPtrArray) down = NULL;
+
+    g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &down, NULL), ==, MSK_STORE_DONE);
+    const MskInstanceRecord *record = msk_down_find(down, server->uuid);
+
+    return record != NULL && record->attempts.is_claimed &&
+           record->restart.own_stop != MSK_OWN_STOP_NONE;
+}
+
+/* While its host shuts down, a stop looks like the host's, and during a restart like the engine's.
+ */
 static void
 stop_guest(SimServer *server)
 {
     if (is_reachable(server->host) && server->copies != 0 && server->migrating_to == NULL &&
-        server->lost_with == NULL) {
+        server->lost_with == NULL && !(server->hangs && is_being_restarted(server))) {
         server->unseen_us = sim_now_us();
         sim_guest_stop(server);
         if (cloud.has_monitors) {
@@ -255,6 +269,8 @@ migrate_anywhere(SimServer *server)
         sim_migrate(server, target);
     } else if (is_reachable(server->host) && is_reachable(target) && server->copies != 0 &&
                server->storage_failed_on == NULL && sim_is_right(server)) {
+        server->unseen_us =
+            target->segment != server->host->segment ? sim_now_us() : server->unseen_us;
         sim_guest_migrate(server, target, chance(0.5));
     }
 }

@@ -15,6 +15,8 @@
 #define ATTEND_US (20 * SECOND) /* the operator looks at `masakari-status hosts` this often */
 #define AGAIN_US  (5 * SECOND)  /* and repeats a change that was refused */
 
+#define PATIENCE_US (600 * SECOND) /* until masakari-manage is used for it */
+
 #define RESTART "restart nova-compute"
 
 static bool is_segment_disabled;
@@ -29,6 +31,7 @@ static void
 hold(SimHost *host, SimHold what, bool is_on)
 {
     host->holds_us[what] = is_on ? sim_now_us() : 0;
+    host->may_be_cancelled = what == SIM_HOLD_CANCELLED ? is_on : host->may_be_cancelled;
 }
 
 static void
@@ -252,8 +255,10 @@ operator_disables_segment(SimHost *host)
 
 /* ---- maintenance ------------------------------------------------------------------------- */
 
+typedef enum { BY_API, BY_PYTHON_API, BY_MANAGE } Way;
+
 static bool
-set_maintenance(SimHost *host, bool by_python, bool is_on)
+set_maintenance(SimHost *host, Way way, bool is_on)
 {
     g_autoptr(MskHost) row = sim_host_row(host->name);
 
@@ -263,10 +268,12 @@ set_maintenance(SimHost *host, bool by_python, bool is_on)
     bool was_on = row->on_maintenance;
 
     row->on_maintenance = is_on;
-    if (by_python
+    if (way == BY_PYTHON_API
             ? !sim_python_set_maintenance(sim_store(), row->uuid, row->failover_segment_id, is_on)
-            : msk_store_host_update(sim_store(), row, MSK_HOST_ON_MAINTENANCE, NULL) !=
-                  MSK_STORE_DONE) {
+            : msk_store_host_update(sim_store(), row,
+                                    MSK_HOST_ON_MAINTENANCE |
+                                        (way == BY_MANAGE ? MSK_HOST_EVEN_IN_USE : 0),
+                                    NULL) != MSK_STORE_DONE) {
         return false;
     }
     g_autoptr(MskHostRecord) record = sim_host_status(host->name);
@@ -283,14 +290,17 @@ set_maintenance(SimHost *host, bool by_python, bool is_on)
 }
 
 static void
-maintain(SimHost *host, bool by_python)
+maintain(SimHost *host, Way way)
 {
-    if (host->holds_us[SIM_HOLD_MAINTENANCE] != 0 || !set_maintenance(host, by_python, true) ||
+    if (host->holds_us[SIM_HOLD_MAINTENANCE] != 0 || !set_maintenance(host, way, true) ||
         host->holds_us[SIM_HOLD_MAINTENANCE] == 0) {
         return;
     }
     let_time_pass(host);
-    while (host->holds_us[SIM_HOLD_MAINTENANCE] != 0 && !set_maintenance(host, by_python, false)) {
+    /* The API refuses that for as long as any host of the segment is being recovered. */
+    for (int64_t until_us = sim_now_us() + PATIENCE_US;
+         host->holds_us[SIM_HOLD_MAINTENANCE] != 0 &&
+         !set_maintenance(host, sim_now_us() < until_us ? way : BY_MANAGE, false);) {
         sim_sleep(AGAIN_US);
     }
     host->was_cleared = true;
@@ -299,13 +309,13 @@ maintain(SimHost *host, bool by_python)
 void
 operator_sets_maintenance(SimHost *host)
 {
-    maintain(host, cloud.has_python_api);
+    maintain(host, cloud.has_python_api ? BY_PYTHON_API : BY_API);
 }
 
 void
 python_sets_maintenance(SimHost *host)
 {
-    maintain(host, true);
+    maintain(host, BY_PYTHON_API);
 }
 
 /* ---- the compute service in Nova --------------------------------------------------------- */

@@ -3,6 +3,7 @@
 /* Outages of the services that an engine needs, and clocks that step. */
 
 #include "events.h"
+#include "simulated_cluster.h"
 #include "simulation.h"
 
 /* Outages of one service do not overlap. */
@@ -73,6 +74,10 @@ step_clock(SimHost *host, int64_t step_us)
         host->clock_us += step_us;
         return;
     }
+    for (unsigned i = 0; step_us > 0 && i < cloud.n_hosts; i++) {
+        sim_cluster_forget_failure(
+            &cloud.hosts[i]); /* that time has passed, for all an engine knows */
+    }
     database.clock_us += step_us;
     sim_machine()->clock_us += step_us;
     sim_step_engine_clocks(step_us);
@@ -93,9 +98,11 @@ clock_steps(SimHost *host)
         return;
     }
     step_clock(stepped, step_us);
+    site.n_wrong_clocks += stepped == NULL ? 1 : 0;
     if (chance(0.5)) {
         sim_start_event(SIM_HOST_FAULT, host, seconds(10));
     }
     sim_sleep(seconds(200));
     step_clock(stepped, -step_us);
+    site.n_wrong_clocks -= stepped == NULL ? 1 : 0;
 }

@@ -184,7 +184,10 @@ check_finished(const MskNotification *notification, const GPtrArray *down)
             server->wish != SIM_WISH_DELETED && !server->is_given_up &&
             !(g_str_equal(notification->type, "COMPUTE_HOST") &&
               msk_down_find(down, server->uuid) != NULL)) {
-            sim_fail("finished, and nobody has seen how %s is", server->uuid);
+            sim_fail(
+                "finished, and nobody has seen %s as its owner wants it: it should %s, and is %s",
+                server->uuid, server->wish == SIM_WISH_ON ? "run" : "not run",
+                msk_vm_state_name(server->vm_state));
         }
     }
 }

@@ -45,10 +45,45 @@ has_room(const SimServer *server)
     return found;
 }
 
+/* A Python API refuses every notification of a host that the operator does not take back. */
+static bool
+is_unheard(const SimHost *host)
+{
+    g_autoptr(MskHost) row =
+        cloud.has_python_api && !host->off && host->disabled_by_operator_us != 0
+            ? sim_host_row(host->name)
+            : NULL;
+
+    return row != NULL && row->on_maintenance;
+}
+
+/* It may run on the target of its lost evacuation, and only that host could refuse a second one. */
+static bool
+needs_operator(const SimServer *server)
+{
+    const SimHost *target = server->claimed;
+
+    return server->is_loss_hidden ||
+           (server->is_evacuation_lost && target != NULL && !target->off &&
+            (!has_room_on(server, target) || target->forced_down));
+}
+
+static bool
+waits_for_operator(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        if (cloud.servers[i].host == host && needs_operator(&cloud.servers[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 is_down(const SimServer *server)
 {
-    return !sim_is_right(server) && !server->is_given_up;
+    return !sim_is_right(server) && !server->is_given_up && !needs_operator(server) &&
+           !is_unheard(server->host);
 }
 
 static char *
@@ -96,7 +131,7 @@ is_true_of(const SimHost *host, const MskHostRecord *record)
     if (!host->off) {
         return state == MSK_HOST_IN_SERVICE ||
                (!msk_host_state_is_failed(state) && state != MSK_HOST_MAINTENANCE &&
-                (host->disabled_by_operator_us != 0 || host->reserved));
+                (host->disabled_by_operator_us != 0 || host->reserved || waits_for_operator(host)));
     }
     if (has_server_to_start(host)) {
         return msk_host_state_is_failed(state) && state != MSK_HOST_DOWN;

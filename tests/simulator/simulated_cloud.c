@@ -308,6 +308,7 @@ spawn(SimServer *server, SimHost *host)
     server->had_io_errors = false;
     server->powered_itself_off = false;
     server->is_given_up = false;
+    server->is_boot_unreported = false;
     server->lost_with = NULL;
     check_copies(server);
 }
@@ -1554,6 +1555,7 @@ sim_shut_down(SimServer *server)
     sim_log("the guest of %s powers itself off", server->uuid);
     server->copies = 0;
     server->powered_itself_off = true;
+    server->stopped_us = sim_now_us();
     /* Without the notification nobody can tell this from a crash. */
     server->wish = sim_report_shutdown(server) ? SIM_WISH_OFF : SIM_WISH_OTHER;
     begin_job(server, notice_death, (Job){0});

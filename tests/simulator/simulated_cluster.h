@@ -19,3 +19,6 @@ bool sim_cluster_has(const SimHost *host);
 
 /** sim_cluster_is_quiet: whether no report is on its way. Repetitions do not count. */
 bool sim_cluster_is_quiet(void);
+
+/** sim_cluster_forget_failure: it is in no storm with hosts that fail later. */
+void sim_cluster_forget_failure(const SimHost *host);

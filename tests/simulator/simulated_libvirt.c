@@ -852,6 +852,17 @@ sim_libvirt_restart(SimHost *host)
     }
 }
 
+static bool
+is_alone(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        if (&cloud.hosts[i] != host && cloud.hosts[i].segment == host->segment) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* libvirt starts those that have its autostart, wherever they run by now. */
 void
 sim_libvirt_boot(SimHost *host)
@@ -874,6 +885,9 @@ sim_libvirt_boot(SimHost *host)
             set_state(server, host, MSK_VM_STOPPED, MSK_STOP_UNKNOWN);
         }
         if (domain->autostart == MSK_AUTOSTART_ON) {
+            /* Where the engine leaves the flag to libvirt, that start is the owner's. */
+            server->wish =
+                is_alone(host) && server->wish == SIM_WISH_OFF ? SIM_WISH_ON : server->wish;
             boot(server, host);
         }
     }

@@ -39,6 +39,9 @@ post(const Report *report)
         server->storage_reported_us == 0) {
         server->storage_reported_us = sim_now_us();
     }
+    if (sim_is_kept(answer) && g_str_equal(report->detail, MSK_VM_EVENT_HOST_BOOTED)) {
+        server->is_boot_unreported = false;
+    }
     return answer == MSK_STORE_DONE || !cloud.is_history;
 }
 
@@ -104,6 +107,9 @@ sim_monitor_host_booted(SimHost *host)
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
+        if ((server->ran_on & bit) != 0) {
+            server->is_boot_unreported = server->host == host;
+        }
         if ((server->ran_on & bit) != 0 && cloud.has_monitors) {
             submit((Report){server, host, "LIFECYCLE", MSK_VM_EVENT_HOST_BOOTED, is_still_off,
                             .delay_us = delay_us});

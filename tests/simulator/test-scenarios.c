@@ -207,6 +207,14 @@ happen_to_host(SimHost *host, const char *what)
     return true;
 }
 
+static bool
+cancel(const SimHost *host)
+{
+    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+
+    return record->notification_uuid != NULL && sim_cancel(record->notification_uuid);
+}
+
 /* @words: <command> [<host> [refused] | <seconds>] */
 static void
 run_command(char **words)
@@ -214,8 +222,10 @@ run_command(char **words)
     static const struct {
         const char *name;
         bool (*func)(const SimHost *host);
-    } commands[] = {
-        {"confirm-off", sim_confirm_off}, {"release", sim_release}, {"return", sim_return}};
+    } commands[] = {{"confirm-off", sim_confirm_off},
+                    {"release", sim_release},
+                    {"return", sim_return},
+                    {"cancel", cancel}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
         if (strcmp(words[0], commands[i].name) == 0) {

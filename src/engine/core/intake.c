@@ -22,6 +22,7 @@ typedef struct {
     MskRecordTime arrived_at;
     MskRecordTime generated_at; /* by the monitor's clock, and no later than its arrival */
     bool is_old;                /* it has been claimed before */
+    bool is_cancelled;          /* by an operator, before it was claimed */
     bool is_late;
     bool is_impossible; /* its time: in the future, or before any spool would hold it */
 } Report;
@@ -83,15 +84,14 @@ add_failure(const Report *self, MskAbsence kind)
     msk_liveness_add_report(record, kind, at, &proof, self->claim != NULL);
 }
 
-/* A notification that asks for a recovery becomes the receipt of its next attempt. But a host that
- * has come back keeps the receipt that has still to end its open moves. */
+/* A notification that asks for a recovery becomes the receipt of its next attempt. But a host keeps
+ * the receipt that has still to end its open moves. */
 static void
 take_as_receipt(const Report *self)
 {
     MskHostRecord *record = self->change->host;
 
-    if (!record->attempts.is_claimed &&
-        (!record->has_open_moves || record->state == MSK_HOST_EVACUATING)) {
+    if (!record->attempts.is_claimed && !record->has_open_moves) {
         g_free(record->notification_uuid);
         record->notification_uuid = g_strdup(self->notification->uuid);
         record->attempts = (MskAttempts){.is_claimed = true};
@@ -133,6 +133,11 @@ note_host(const Report *self)
     MskHostSettings settings = msk_records_settings(context, record);
 
     (void) msk_host_advance(self->change, &settings, false); /* the caller takes further steps */
+    if (self->is_cancelled && has_work && record->notification_uuid == NULL) {
+        record->notification_uuid = g_strdup(self->notification->uuid);
+        record->attempts = (MskAttempts){.n_failed = 1};
+        record->wish.is_cancelled = true;
+    }
 }
 
 /* ---- the instance ------------------------------------------------------------------------ */
@@ -195,6 +200,7 @@ note(MskRecordChange *change, void *data)
                      .notification = notification,
                      .claim = segment == NULL || segment->enabled ? evidence->claim : NULL,
                      .triage = triage,
+                     .is_cancelled = evidence->claim == NULL && notification->uuid != NULL,
                      .is_old = evidence->claim != NULL &&
                                evidence->claim->attempt + evidence->claim->epoch > 2};
     const char *receipt = change->instance != NULL ? change->instance->notification_uuid

@@ -83,6 +83,9 @@ rule(Permit *self, const MskRecordChange *change)
         self->is_by_place = true;
         facts.host = place;
         facts.instance = change->instance_there;
+        if (msk_down_was_lost_with_host(facts.instance)) {
+            facts.purpose = msk_purpose_of_need(facts.instance->need);
+        }
         return place != NULL ? msk_rule(&facts) : (MskRuling){.kind = MSK_ALLOWED};
     }
     MskRuling ruling = msk_rule(&facts);
@@ -100,6 +103,11 @@ record_intent(const MskAct *act, MskRecordChange *change)
     MskInstanceRecord *instance = change->instance;
 
     change->move = act->move;
+    /* From now on, whatever becomes of this attempt. Its end says whether any move is still open.
+     */
+    if (act->kind == MSK_ACT_EVACUATE) {
+        change->host->has_open_moves = true;
+    }
     if (act->purpose == MSK_FOR_FENCING) {
         (void) msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, "its fence agents are running");
     }
@@ -169,7 +177,7 @@ ask(MskRecovery *recovery, const MskAct *act, MskComputeCall *ret_call, GError *
         return MSK_ACT_STOPPED;
     }
     if (permit.is_by_place) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "Host '%s' cannot take the instance: %s",
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "Host '%s' cannot take the instance: %s",
                     act->place, permit.ruling.reason);
         return MSK_ACT_FAILED;
     }

@@ -19,6 +19,8 @@
 /* Between the attempts after the second, the pause doubles between these two. */
 #define MSK_FIRST_RETRY_US   MSK_SECONDS(120)
 #define MSK_LONGEST_RETRY_US MSK_SECONDS(3600)
+/* But it is no longer than this while an evacuation is open, which stalls after twice this time. */
+#define MSK_OPEN_MOVES_US MSK_SECONDS(300)
 
 /* ---- an instance ----------------------------------------------------------------------------- */
 

@@ -52,7 +52,7 @@ store_beginning(MskRecordChange *change, void *data)
                !msk_host_is_alive(record)) {
         self->start = START_SUPERSEDED;
     } else if (!is_ours && record->has_open_moves && record->notification_uuid != NULL &&
-               msk_host_state_is_undecided(record->state)) {
+               msk_host_state_is_failed(record->state)) {
         self->start = START_JOINED;
         record->attempts.next = (MskRecordTime){0};
     } else if (next.action != MSK_HOST_RECOVER || msk_host_is_alive(record)) {
@@ -98,6 +98,11 @@ msk_end_host_attempt(MskRecordChange *change, void *data)
     msk_attempts_note_end(&record->attempts, recovery, change->now);
     if (is_new_failure) {
         record->attempts.next = (MskRecordTime){0};
+    } else if (record->has_open_moves && record->attempts.n_failed > 1 &&
+               !msk_attempts_are_over(&record->attempts)) {
+        /* Nothing announces that Nova has ended an evacuation, or that it has stalled. */
+        record->attempts.next.us =
+            MIN(record->attempts.next.us, change->now.us + MSK_OPEN_MOVES_US);
     }
     recovery->next_attempt = msk_to_wall(record->attempts.next, record->ahead_us);
     return true;
@@ -116,7 +121,8 @@ store_fate(MskRecordChange *change, void *data)
     MskInstanceRecord *record = change->instance;
     const MskInstanceNotice notice = {.kind = MSK_NOTICE_LEFT_BEHIND,
                                       .happened_at = change->now,
-                                      .generated_at = fate->failed_at};
+                                      .generated_at = fate->failed_at,
+                                      .received_at = fate->failed_at};
 
     if (row->status == MSK_MOVE_SUCCEEDED) {
         if (record->state != MSK_DOWN_RECOVERING && record->need != MSK_NEED_RESTART_AFTER_CRASH) {

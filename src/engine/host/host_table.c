@@ -97,7 +97,17 @@ list_failures(MskHostTable *self)
         bool is_about_to_fail = status->evidence.absence == MSK_ABSENCE_FAILED &&
                                 (status->host->segment == NULL || status->host->segment->enabled);
 
-        if ((msk_host_state_is_failed(status->state) || is_about_to_fail) &&
+        /* It runs an engine although its cluster has lost it: nothing suggests a network fault
+         * more. */
+        bool is_cut_off = msk_host_is_alive(status) &&
+                          status->evidence.standing_report == MSK_ABSENCE_FAILED &&
+                          status->evidence.alive_source == MSK_SIGN_ENGINE;
+
+        if (is_cut_off) {
+            failure.missing_since = status->evidence.reported_at;
+            failure.is_in_line = false;
+        }
+        if ((msk_host_state_is_failed(status->state) || is_about_to_fail || is_cut_off) &&
             !status->wish.maintenance) {
             g_array_append_val(self->failures, failure);
         }

@@ -178,13 +178,16 @@ check_empty(const Watch *self)
     }
     for (unsigned i = 0; i < instances->len; i++) {
         const MskInstance *instance = g_ptr_array_index(instances, i);
+        /* Its owner cannot start a stopped instance on a dead host. */
+        bool has_to_leave = instance->should_run || (instance->obstacle == MSK_REASON_NONE &&
+                                                     instance->error == MSK_NOT_IN_ERROR);
 
-        is_empty = is_empty && !(instance->should_run &&
+        is_empty = is_empty && !(has_to_leave &&
                                  (instance->is_marked || self->settings->evacuate_all_instances));
     }
     (void) store(self, is_empty ? MSK_INPUT_EVACUATED : MSK_INPUT_NEEDS_PROOF,
                  is_empty ? "its signs of life have stopped again"
-                          : "it is missing again, with instances that should run",
+                          : "it is missing again, with instances on it",
                  (MskWallTime){0});
 }
 

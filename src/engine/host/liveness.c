@@ -45,6 +45,10 @@ msk_liveness_add_sign(MskHostRecord *record, MskSign source, MskRecordTime at)
     if (source == MSK_SIGN_CLUSTER && msk_is_later(at, evidence->reported_at)) {
         evidence->standing_report = MSK_ABSENCE_NONE;
     }
+    /* That nova-compute is gone, and no longer explains a silence. */
+    if (source == MSK_SIGN_BOOT && msk_is_later(at, evidence->service_failed_at)) {
+        evidence->service_failed_at = (MskRecordTime){0};
+    }
     if (msk_is_later(at, evidence->proof_at)) {
         msk_host_record_forget_proof(record);
     }
@@ -121,6 +125,9 @@ msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at
     bool has_proof = proof->kind != MSK_PROOF_NONE && proof->when_us > evidence->alive_at.us;
     bool has_lived_since = is_old || is_repeated || (proof->kind != MSK_PROOF_NONE && !has_proof);
 
+    if (proof->kind != MSK_PROOF_NONE && record->state != MSK_HOST_EVACUATING) {
+        evidence->off_at = msk_later_of(evidence->off_at, (MskRecordTime){proof->when_us});
+    }
     if (is_repeated && was_alive && !has_proof && (is_old || !is_accepted)) {
         return; /* signs of life have outweighed it already */
     }

@@ -204,10 +204,8 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
         record->state_if_alive =
             record->state == MSK_HOST_DOWN ? MSK_HOST_RETURNING : record->state;
         record->evidence.is_in_storm = false;
-        record->evidence.off_at = (MskRecordTime){0};
     }
     if (is_new_failure || state == MSK_HOST_DEGRADED) {
-        record->wish.is_cancelled = false;
         record->wish.is_released = false;
         g_clear_pointer(&record->failure, g_free);
         if (!record->has_open_moves) { /* those belong to the last receipt */
@@ -218,6 +216,7 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
         }
     }
     if (is_new_failure || state == MSK_HOST_DEGRADED || state == MSK_HOST_RETURNING) {
+        record->wish.is_cancelled = false; /* that was for a failure which is over */
         record->attempts.next = (MskRecordTime){0};
     }
     if (state == MSK_HOST_EVACUATING) {

@@ -201,11 +201,13 @@ msk_confirm_off(const MskOperator *self, const MskHost *host, GError **error)
 bool
 msk_check_release(const MskHostRecord *status, GError **error)
 {
-    if (msk_host_record_shown_state(status) != MSK_HOST_SUSPECT) {
+    MskHostState state = msk_host_record_shown_state(status);
+
+    if (state != MSK_HOST_SUSPECT && !(state == MSK_HOST_FENCING && status->wish.is_cancelled)) {
         return refuse(status, error,
                       "is in state %s, and only a suspect host can be held by the storm, storage "
                       "and rate gates; 'masakari-status hosts' shows what it waits for",
-                      msk_host_state_name(msk_host_record_shown_state(status)));
+                      msk_host_state_name(state));
     }
     return !status->wish.is_released || status->wish.is_cancelled ||
            refuse(status, error,
@@ -338,7 +340,8 @@ store_return(MskRecordChange *change, void *data)
     }
     (void) msk_host_apply(change, MSK_INPUT_RESTORED, cause); /* or it was in service */
     msk_host_record_forget_failure(record);
-    record->has_open_moves = false; /* the backend has checked that */
+    /* An instance that a move has left in error is still repaired. */
+    record->has_open_moves = record->has_open_moves && !record->wish.is_cancelled;
     if (record->wish.maintenance) {
         msk_record_change_set_maintenance(change, false, cause);
     }

@@ -102,8 +102,10 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
     bool is_held = self->subject->checks_departures && msk_host_is_alive(self->host) &&
                    !msk_host_state_is_failed(self->host->state) &&
                    record->need >= MSK_NEED_START_AFTER_BOOT;
-    bool is_parked =
-        record->state == MSK_DOWN_WAITING && (is_held || msk_attempts_are_over(&record->attempts));
+    /* Once the engine's stop has been undone, the next stop is the owner's. */
+    bool is_left_stopped = record->restart.own_stop != MSK_OWN_STOP_NONE;
+    bool is_parked = record->state == MSK_DOWN_WAITING &&
+                     (is_held || is_left_stopped || msk_attempts_are_over(&record->attempts));
     MskWhereabouts listed = instance != NULL ? MSK_WHERE_LISTED : MSK_WHERE_UNLISTED;
     g_autoptr(GError) error = NULL;
 

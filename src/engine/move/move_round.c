@@ -487,6 +487,7 @@ run_move(MskEvacuation *self, MskMove *move)
             move->is_settled = move->outcome == MSK_HOST_ALIVE;
             return;
         }
+        move->is_held = move->is_held && move->outcome != MSK_HOST_ALIVE; /* it needs no target */
     }
     if (row->status == MSK_MOVE_PENDING && !move->is_held) {
         msk_recovery_event(self->recovery, MSK_EVENT_MOVE_STARTED,

@@ -160,7 +160,7 @@ decide_staying(const MskEvacuationFacts *facts, char **ret_reason)
     if (was_off && server->vm_state == MSK_VM_ERROR && server->task_state == NULL) {
         return MSK_STEP_STOP_ON_SOURCE;
     }
-    if (facts->is_stopping && msk_server_is_being_stopped(server)) {
+    if ((facts->is_stopping || was_off) && msk_server_is_being_stopped(server)) {
         return MSK_STEP_WAIT;
     }
     *ret_reason = g_strdup("The instance stays on its host, which is running again.");

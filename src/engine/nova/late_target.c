@@ -7,6 +7,7 @@
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/nova_state.h"
+#include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
@@ -35,22 +36,26 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
     if (actions == NULL || !msk_is_last_evacuation_ours(actions)) {
         return actions != NULL;
     }
-    if (!runs) {
-        log_warning("Instance %s does not run, and Nova shows it as being rebuilt because host %s "
-                    "has taken an old request to evacuate it. To make it usable, run: openstack "
-                    "server set --state error %s; openstack server stop %s",
-                    uuid, failed->dest_host, uuid, uuid);
-        return true;
-    }
-    const MskAct reset = {
-        .kind = MSK_ACT_RESET_TO_ACTIVE, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};
+    const MskAct reset = {.kind = runs ? MSK_ACT_RESET_TO_ACTIVE : MSK_ACT_RESET_TO_ERROR,
+                          .purpose = MSK_FOR_CLEANUP,
+                          .instance_uuid = uuid};
+    const MskAct stop = {.kind = MSK_ACT_STOP, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};
 
-    if (!msk_job_act(job, NULL, &reset, error)) {
+    g_autoptr(GPtrArray) down = NULL;
+
+    if (!runs && msk_store_down_list(job->context->store, NULL, &down, error) != MSK_STORE_DONE) {
         return false;
     }
-    log_info("Instance %s runs on host %s, and its state in Nova is active again: host %s had "
-             "taken an old request to evacuate it",
-             uuid, server->host, failed->dest_host);
+    if (!runs && (server->power_state != MSK_POWER_OFF || msk_down_find(down, uuid) != NULL)) {
+        return true; /* it has crashed, and its own recovery resets it */
+    }
+    if (!msk_job_act(job, NULL, &reset, error) ||
+        (!runs && !msk_job_act(job, NULL, &stop, error))) {
+        return false;
+    }
+    log_info("Instance %s is %s on host %s, and Nova shows that again: host %s had taken an old "
+             "request to evacuate it",
+             uuid, runs ? "running" : "stopped", server->host, failed->dest_host);
     return true;
 }
 

@@ -5,7 +5,7 @@
  * late_target: repairs Nova's record of a server after a host has taken an old request for it.
  *
  * A request to evacuate a server waits in RabbitMQ while its target is off. If the server has been
- * evacuated elsewhere by the time that host boots, the request fails, and leaves the running server
+ * evacuated elsewhere by the time that host boots, the request fails, and leaves the server
  * in error with the task "rebuilding". Its owner can do nothing with it then, and a crash would not
  * be recovered.
  *

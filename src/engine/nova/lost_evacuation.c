@@ -65,8 +65,8 @@ read_heartbeat(MskRecovery *recovery, const char *host, bool must_be_enabled)
                : 0;
 }
 
-/* Returns: how far Nova's clock is ahead of the database's at least, by the latest heartbeat.
- * @status: of any host. */
+/* Returns: how far Nova's clock is ahead of the database's at least, by the latest heartbeat. A
+ * small negative lead is only the age of that heartbeat. @status: of any host. */
 static int64_t
 read_nova_lead(MskRecovery *recovery, const MskHostRecord *status)
 {
@@ -77,7 +77,7 @@ read_nova_lead(MskRecovery *recovery, const MskHostRecord *status)
     g_autoptr(GPtrArray) services =
         msk_compute_list_services(context->compute, &call, MSK_NOVA_COMPUTE, &error);
     g_auto(MskHostView) view = {0};
-    int64_t lead_us = 0;
+    int64_t latest_us = 0;
 
     if (services == NULL || msk_host_table_view(context->hosts, status->host, &settings, &view,
                                                 &error) != MSK_STORE_DONE) {
@@ -89,24 +89,43 @@ read_nova_lead(MskRecovery *recovery, const MskHostRecord *status)
     for (unsigned i = 0; i < services->len; i++) {
         const MskComputeService *service = g_ptr_array_index(services, i);
 
-        lead_us = MAX(lead_us, service->updated_us - now_us);
+        latest_us = MAX(latest_us, service->updated_us);
     }
-    return MIN(lead_us, MSK_CLOCK_SKEW_US);
+    int64_t lead_us = latest_us - now_us;
+
+    return lead_us > 0 || lead_us < -MSK_CLOCK_SKEW_US ? lead_us : 0;
 }
 
-/* @time: by the database's clock. @nova_us: by Nova's, which is only asked for when it matters. */
+/* @time: by the database's clock; 0 is never. @nova_us: by Nova's. */
 static bool
 is_after(MskRecovery *recovery, const MskHostRecord *status, MskWallTime time, int64_t nova_us)
 {
-    return time.wall_us > nova_us || (time.wall_us + MSK_CLOCK_SKEW_US > nova_us &&
-                                      time.wall_us + read_nova_lead(recovery, status) > nova_us);
+    return time.wall_us > 0 && time.wall_us + read_nova_lead(recovery, status) > nova_us;
 }
 
 static bool
 has_failed_since(MskRecovery *recovery, const MskHostRecord *status, int64_t nova_us)
 {
-    return is_after(recovery, status, msk_to_wall(status->evacuating_at, status->ahead_us),
-                    nova_us);
+    MskRecordTime off_at = msk_later_of(status->evacuating_at, status->evidence.off_at);
+
+    return off_at.us != 0 &&
+           is_after(recovery, status, msk_to_wall(off_at, status->ahead_us), nova_us);
+}
+
+/* A host takes its requests in their order, so it has none that is older than one it has taken. */
+static bool
+has_taken_later_one(const GPtrArray *migrations, const MskMigration *migration, const char *host)
+{
+    for (unsigned i = 0; i < migrations->len; i++) {
+        const MskMigration *one = g_ptr_array_index(migrations, i);
+
+        if (one->id > migration->id && g_strcmp0(one->dest_host, host) == 0 &&
+            g_strcmp0(one->instance_uuid, migration->instance_uuid) == 0 &&
+            g_str_equal(one->status, "pre-migrating")) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* A migration names the scheduler's choice only once that host has taken the request. Until then
@@ -116,7 +135,8 @@ has_failed_since(MskRecovery *recovery, const MskHostRecord *status, int64_t nov
  * @ret_target: (out) (transfer full) (nullable) that one; otherwise the only one that is not off.
  */
 static bool
-has_failed_target(MskRecovery *recovery, const MskMigration *migration, char **ret_target)
+has_failed_target(MskRecovery *recovery, const GPtrArray *migrations, const MskMigration *migration,
+                  char **ret_target)
 {
     MskComputeCall call = msk_recovery_read(recovery);
     g_autoptr(GError) error = NULL;
@@ -133,7 +153,8 @@ has_failed_target(MskRecovery *recovery, const MskMigration *migration, char **r
     for (unsigned i = 0; i < hosts->len; i++) {
         const char *name = g_ptr_array_index(hosts, i);
 
-        if (g_str_equal(name, migration->source_host)) {
+        if (g_str_equal(name, migration->source_host) ||
+            has_taken_later_one(migrations, migration, name)) {
             continue;
         }
         g_autoptr(MskHostRecord) status = read_status(recovery, name);
@@ -203,15 +224,16 @@ was_dropped(MskRecovery *recovery, const MskMigration *migration)
 
 /* @ret_target: (out) (transfer full) (nullable) */
 static MskLoss
-find_evidence(MskRecovery *recovery, const MskMigration *migration, char **ret_target)
+find_evidence(MskRecovery *recovery, const GPtrArray *migrations, const MskMigration *migration,
+              char **ret_target)
 {
     if (was_dropped(recovery, migration)) {
         *ret_target = NULL;
         return MSK_LOSS_DROPPED;
     }
     if (migration->dest_host == NULL) {
-        return has_failed_target(recovery, migration, ret_target) ? MSK_LOSS_NOT_TAKEN
-                                                                  : MSK_LOSS_NONE;
+        return has_failed_target(recovery, migrations, migration, ret_target) ? MSK_LOSS_NOT_TAKEN
+                                                                              : MSK_LOSS_NONE;
     }
     g_autoptr(MskHostRecord) target = read_status(recovery, migration->dest_host);
 
@@ -223,7 +245,8 @@ find_evidence(MskRecovery *recovery, const MskMigration *migration, char **ret_t
         return stays_off(recovery, migration->dest_host, target) ? MSK_LOSS_NOT_TAKEN
                                                                  : MSK_LOSS_NONE;
     }
-    if (has_failed_since(recovery, target, migration->updated_us)) {
+    if (has_failed_since(recovery, target, migration->updated_us) ||
+        stays_off(recovery, migration->dest_host, target)) {
         return MSK_LOSS_TARGET_DIED;
     }
     return has_lost_its_process(recovery, migration) ? MSK_LOSS_QEMU_DIED : MSK_LOSS_NONE;
@@ -252,7 +275,7 @@ static MskLoss
 find_loss(MskRecovery *recovery, const GPtrArray *migrations, const MskMigration *migration,
           char **ret_target)
 {
-    MskLoss loss = find_evidence(recovery, migration, ret_target);
+    MskLoss loss = find_evidence(recovery, migrations, migration, ret_target);
 
     if (loss == MSK_LOSS_NONE && *ret_target != NULL &&
         read_heartbeat(recovery, *ret_target, true) > stalled_after_us(migrations, migration)) {

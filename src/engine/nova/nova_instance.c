@@ -5,6 +5,7 @@
 #include "base/host_name.h"
 #include "engine/core/recovery.h"
 #include "engine/core/time_limits.h"
+#include "engine/host/host_backend.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
 #include "engine/nova/refusals.h"
@@ -67,12 +68,16 @@ read_heartbeat(MskRecovery *recovery, const MskServer *server)
 
 /* A query for a nova-compute that is down occupies a worker of nova-api for a minute, also after
  * the engine has given it up. So the next one is sent only when the service has reported again,
- * and none while it is forced down, unless its host has been heard since its boot. */
+ * and none while it is forced down, unless its host has been heard since it came back. */
 static bool
 is_compute_down(MskRecovery *recovery, const MskServer *server, const MskObservation *details)
 {
+    const MskRecoveryContext *context = recovery->context;
+
     return (g_strcmp0(server->host_status, "DOWN") == 0 &&
-            recovery->incident != MSK_INCIDENT_HOST_BOOTED) ||
+            recovery->incident != MSK_INCIDENT_HOST_BOOTED &&
+            context->host_backend->liveness(context, server->host, MSK_RETURN_POLL_US).signs !=
+                MSK_SIGNS_STEADY) ||
            (details->heartbeat_us != 0 &&
             read_heartbeat(recovery, server) == details->heartbeat_us);
 }
@@ -163,12 +168,14 @@ wish_of(const MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
                                            .crashed_us = earliest_failure_us(recovery)});
 }
 
-/* Nova has left a task unchanged for so long that it may never end. */
+/* Nova has left a task unchanged for so long that it may never end. A heartbeat confirms that by
+ * Nova's own clock. */
 static bool
-has_old_task(const MskRecovery *recovery, const MskServer *server)
+has_old_task(MskRecovery *recovery, const MskServer *server)
 {
     return is_on_notifying_host(recovery, server) && server->updated_us != 0 &&
-           g_get_real_time() - server->updated_us > MSK_STUCK_TASK_US;
+           g_get_real_time() - server->updated_us > MSK_STUCK_TASK_US &&
+           read_heartbeat(recovery, server) - server->updated_us > MSK_STUCK_TASK_US / 2;
 }
 
 /* Whether an old task is stuck if no QEMU process runs. nova-compute waits without a time limit for
@@ -224,6 +231,16 @@ observe_stuck_task(MskRecovery *recovery, const MskServer *server, MskObservatio
     return observed == MSK_OBSERVED_UNVERIFIED ? MSK_OBSERVED_BUSY : observed;
 }
 
+/* Compares two ages instead of two clocks, as Nova's may differ from the monitor's. */
+static bool
+was_started_before_report(MskRecovery *recovery, const MskServer *server, int64_t started_us)
+{
+    int64_t report_age_us = ABS(g_get_real_time() - recovery->failed_at.wall_us);
+
+    return report_age_us < MSK_CLOCK_SKEW_US &&
+           read_heartbeat(recovery, server) - started_us > report_age_us + MSK_SYNCED_SKEW_US;
+}
+
 /* Of an instance without a task that its owner has not stopped. */
 static MskObserved
 observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrArray *actions,
@@ -252,6 +269,11 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
                                                                      : details->started_us;
 
     if (is_here && started_us < query->believed_before_us) {
+        return MSK_OBSERVED_AS_NOTIFIED;
+    }
+    /* No hypervisor can tell that a guest was given I/O errors, and no monitor says so twice. */
+    if (is_here && recovery->instance->need == MSK_NEED_RESTART_AFTER_ERRORS &&
+        query->believed_before_us != 0 && was_started_before_report(recovery, server, started_us)) {
         return MSK_OBSERVED_AS_NOTIFIED;
     }
     return ask_hypervisor(recovery, server, details);
@@ -298,6 +320,12 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     }
     details->start_obstacle = no_start != MSK_REASON_NONE ? msk_reason_type(no_start)->text : NULL;
     details->is_elsewhere = !is_on_notifying_host(recovery, server);
+    /* Only the recovery of the source knows whether the instance is to run. */
+    if (details->is_elsewhere && server->vm_state == MSK_VM_ERROR && !query->stopped_by_recovery &&
+        msk_is_last_operation_evacuation(actions) && msk_is_last_evacuation_ours(actions)) {
+        details->why = "its evacuation has failed, and the recovery of its host goes on";
+        return MSK_OBSERVED_MOVED;
+    }
     details->started_us = msk_last_start_or_move_us(actions);
     details->request_failed = msk_has_last_request_failed(actions);
     MskObserved observed = server->task_state != NULL

@@ -298,7 +298,17 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
     if (!msk_recovery_read_instance(recovery, NULL, self->row->instance_uuid, &record)) {
         return false;
     }
-    if (msk_server_is_being_stopped(self->record.server) || msk_down_was_lost_with_host(record)) {
+    if (self->record.server->vm_state == MSK_VM_ERROR && !msk_server_is_off(self->record.server)) {
+        return msk_is_last_operation_evacuation(actions) && !msk_is_last_evacuation_ours(actions) &&
+               msk_owner_wish(actions, (MskWishContext){0}) != MSK_WISH_STOPPED;
+    }
+    /* An earlier attempt stops an instance that was off, to take it out of error. */
+    bool was_off =
+        self->row->wanted == MSK_WANTED_STOPPED || self->row->wanted == MSK_WANTED_LEFT_OFF;
+    bool is_restarted = record != NULL && record->restart.own_stop != MSK_OWN_STOP_NONE;
+
+    if ((msk_server_is_being_stopped(self->record.server) && !was_off) || is_restarted ||
+        msk_down_was_lost_with_host(record)) {
         return msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
                MSK_WISH_STOPPED;
     }
@@ -309,8 +319,9 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
            msk_was_found_dead_since(actions, recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US);
 }
 
-/* Whether a server that is off, or being stopped, is to run all the same: the recovery of an
- * instance is stopping it to start it again, or its host has come back for a while without it. */
+/* Whether a server that is off, being stopped or in error is to run all the same: the recovery of
+ * an instance has stopped it to start it again, its host has come back for a while without it, or
+ * an operator's evacuation has failed. */
 static bool
 is_wanted_on(Move *self)
 {
@@ -350,8 +361,12 @@ begin(Move *self)
     const MskServer *server = self->record.server;
 
     if (self->remembered_us != self->record.read_us) {
+        bool has_failed_before = server->vm_state == MSK_VM_ERROR &&
+                                 row->wanted == MSK_WANTED_UNKNOWN &&
+                                 self->record.last_ended_id != 0;
+
         self->remembered_us = self->record.read_us;
-        row->wanted = msk_server_is_off(server) && is_wanted_on(self)
+        row->wanted = (msk_server_is_off(server) || has_failed_before) && is_wanted_on(self)
                           ? MSK_WANTED_RUNNING
                           : msk_server_wanted(server, row->wanted);
     }

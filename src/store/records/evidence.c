@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * evidence: gives each notification to the engine once, in the order of arrival, with the records
- * that it concerns. What the API refuses waits in masakari_c_refused_reports until then.
+ * that it concerns. What the API refuses, and what an operator cancels before an engine has seen
+ * it, waits in masakari_c_refused_reports until then.
  */
 #include "store/records/claim_rows.h"
 #include "store/records/record_rows.h"
@@ -9,9 +10,38 @@
 
 #include <string.h>
 
-#define MAX_REFUSED 1000 /* in one transaction */
+#define MAX_REFUSED   1000 /* in one transaction */
+#define DIGEST_LENGTH 64
 
 /* ---- refused notifications --------------------------------------------------------------- */
+
+bool
+msk_store_forget_refused(MskDb *db, const char *digest, GError **error)
+{
+    return msk_db_run(db, "DELETE FROM masakari_c_refused_reports WHERE digest = ?",
+                      MSK_DB_ARGS(MSK_DB_T(digest)), NULL, error);
+}
+
+static bool
+keep(MskDb *db, const char *host_uuid, const MskNotification *refused, const char *digest,
+     int64_t after_id, int64_t received_us, GError **error)
+{
+    return msk_store_forget_refused(db, digest, error) &&
+           msk_db_run(db,
+                      "INSERT INTO masakari_c_refused_reports (after_id, host_uuid, type, "
+                      "payload, digest, generated_at, received_at) VALUES (?, ?, ?, ?, ?, ?, ?)",
+                      MSK_DB_ARGS(MSK_DB_I(after_id), MSK_DB_T(host_uuid), MSK_DB_T(refused->type),
+                                  MSK_DB_T(refused->payload), MSK_DB_T(digest),
+                                  MSK_DB_I(refused->generated_time_us), MSK_DB_I(received_us)),
+                      NULL, error);
+}
+
+bool
+msk_store_keep_cancelled(MskDb *db, const MskNotification *cancelled, GError **error)
+{
+    return keep(db, cancelled->source_host_uuid, cancelled, cancelled->uuid, cancelled->meta.id,
+                cancelled->meta.created_at_us, error);
+}
 
 /* A monitor repeats what was refused, and only the last copy is kept. */
 bool
@@ -27,15 +57,7 @@ msk_store_keep_refused(MskDb *db, const char *host_uuid, const MskNotification *
            (db->driver->now_us(db, &now_us, error) &&
             msk_db_number(db, "SELECT MAX(id) FROM notifications", MSK_DB_NO_ARGS, &after_id,
                           error) >= 0 &&
-            msk_db_run(db, "DELETE FROM masakari_c_refused_reports WHERE digest = ?",
-                       MSK_DB_ARGS(MSK_DB_T(digest)), NULL, error) &&
-            msk_db_run(db,
-                       "INSERT INTO masakari_c_refused_reports (after_id, host_uuid, type, "
-                       "payload, digest, generated_at, received_at) VALUES (?, ?, ?, ?, ?, ?, ?)",
-                       MSK_DB_ARGS(MSK_DB_I(after_id), MSK_DB_T(host_uuid), MSK_DB_T(refused->type),
-                                   MSK_DB_T(refused->payload), MSK_DB_T(digest),
-                                   MSK_DB_I(refused->generated_time_us), MSK_DB_I(now_us)),
-                       NULL, error));
+            keep(db, host_uuid, refused, digest, after_id, now_us, error));
 }
 
 /* One waits while an earlier notification does, because the engines have no room for that. */
@@ -69,6 +91,9 @@ read_refused(MskDbStatement *row)
     self->notification.payload = msk_db_dup(row, 4);
     self->notification.generated_time_us = msk_db_int(row, 5);
     self->notification.meta.created_at_us = msk_db_int(row, 6);
+    if (strlen(msk_db_text(row, 7)) != DIGEST_LENGTH) {
+        self->notification.uuid = msk_db_dup(row, 7); /* it was cancelled */
+    }
     return self;
 }
 
@@ -126,7 +151,7 @@ msk_store_note_evidence(MskDb *db, const GPtrArray *claims, bool with_refused, M
         with_refused
             ? msk_rows_read(db,
                             "SELECT id, after_id, host_uuid, type, payload, generated_at, "
-                            "received_at FROM masakari_c_refused_reports r WHERE " IS_NEXT
+                            "received_at, digest FROM masakari_c_refused_reports r WHERE " IS_NEXT
                             " ORDER BY id LIMIT ?",
                             MSK_DB_ARGS(MSK_DB_I(MAX_REFUSED)), read_refused, free_refused, error)
             : g_ptr_array_new();

@@ -138,7 +138,8 @@ msk_host_record_forget_failure(MskHostRecord *self)
     self->evidence = (MskHostEvidence){.alive_at = self->evidence.alive_at,
                                        .alive_source = self->evidence.alive_source,
                                        .standing_report = self->evidence.standing_report,
-                                       .reported_at = self->evidence.reported_at};
+                                       .reported_at = self->evidence.reported_at,
+                                       .off_at = self->evidence.off_at};
 }
 
 void

@@ -67,7 +67,7 @@ typedef struct {
     char *proof_kind;   /* (nullable) see fence/proof.h */
     char *proof_source; /* (nullable) */
     MskRecordTime proof_at;
-    MskRecordTime off_at; /* when its recovery last checked that it is off */
+    MskRecordTime off_at; /* when it was last known to be off; this outlasts its failure */
 
     MskRecordTime service_failed_at; /* its nova-compute, which has not reported since */
 } MskHostEvidence;

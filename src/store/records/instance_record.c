@@ -16,7 +16,7 @@ static const struct {
     [MSK_NOTICE_HOST_STOPPING] = {MSK_DOWN_HOST_STOPPING, MSK_NEED_START_AFTER_BOOT, false, false},
     [MSK_NOTICE_HOST_BOOTED] = {MSK_DOWN_WAITING, MSK_NEED_START_AFTER_BOOT, false, true},
     [MSK_NOTICE_AUTOSTART_DUE] = {MSK_DOWN_WAITING, MSK_NEED_AUTOSTART, false, false},
-    [MSK_NOTICE_LEFT_BEHIND] = {MSK_DOWN_WAITING, MSK_NEED_START_AFTER_BOOT, false, false},
+    [MSK_NOTICE_LEFT_BEHIND] = {MSK_DOWN_WAITING, MSK_NEED_START_AFTER_BOOT, false, true},
     [MSK_NOTICE_STORAGE_FAILED] = {MSK_DOWN_STORAGE_FAILED, MSK_NEED_RESUME, false, false},
     [MSK_NOTICE_STORAGE_RESTORED] = {MSK_DOWN_WAITING, MSK_NEED_RESUME, true, false},
     [MSK_NOTICE_HAD_IO_ERRORS] = {MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_ERRORS, true, false},
@@ -73,11 +73,21 @@ msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const cha
     }
 }
 
+/* Whether its host has begun to shut down, and has not been seen to go down. */
+static bool
+awaits_shutdown(const MskInstanceRecord *self)
+{
+    return self->need == MSK_NEED_START_AFTER_BOOT && self->died_at.wall_us == 0;
+}
+
 /* What was needed before is still needed, unless a recovery has taken care of it since. A guest
- * that hangs has been started since it crashed. */
+ * that hangs has been started since it crashed, and one with I/O errors since its host booted. */
 static bool
 keeps_need(const MskInstanceRecord *self, MskDownNeed need)
 {
+    if (need == MSK_NEED_RESTART_AFTER_ERRORS && !awaits_shutdown(self)) {
+        return false;
+    }
     return self->state != MSK_AT_REST && self->need > need &&
            (need == MSK_NEED_RESUME ||
             (self->state != MSK_DOWN_RECOVERING && self->need >= MSK_NEED_RESTART_AFTER_ERRORS));
@@ -112,6 +122,7 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
     MskDownState state = notices[notice->kind].state;
     MskDownNeed need = notices[notice->kind].need;
     bool is_outage = self->state == MSK_DOWN_STORAGE_FAILED;
+    bool is_stopping = self->state == MSK_DOWN_HOST_STOPPING;
 
     if (notice->kind == MSK_NOTICE_STOPPED) {
         self->stopped_at = notice->generated_at;
@@ -119,12 +130,19 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
         self->since = self->state == MSK_AT_REST ? now : self->since;
         return;
     }
-    /* A guest without its disks does not answer, and goes on when they are back. */
-    if (notice->kind == MSK_NOTICE_NONE || (notice->kind == MSK_NOTICE_HANGS && is_outage)) {
+    /* A guest does not answer without its disks, nor while it shuts down. */
+    if (notice->kind == MSK_NOTICE_NONE ||
+        (notice->kind == MSK_NOTICE_HANGS && (is_outage || is_stopping))) {
         return;
+    }
+    if (is_stopping && need == MSK_NEED_RESTART_AFTER_CRASH &&
+        msk_is_later(self->since, notice->happened_at)) {
+        return; /* it has run since */
     }
     if (notices[notice->kind].is_death) {
         self->died_at = notice->received_at;
+    } else if (notice->kind == MSK_NOTICE_HOST_STOPPING) {
+        self->died_at = (MskWallTime){0};
     }
     if (need != MSK_NEED_RESUME || self->state == MSK_AT_REST) {
         note_failure(self, notice, now);
@@ -132,6 +150,9 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
     self->need = keeps_need(self, need) ? self->need : need;
     if (is_outage && !notices[notice->kind].ends_outage) {
         return;
+    }
+    if (notices[notice->kind].ends_outage && awaits_shutdown(self)) {
+        state = MSK_DOWN_HOST_STOPPING;
     }
     /* The attempt that is under way finds out at its end whether it has answered this too. */
     if (self->state == MSK_DOWN_RECOVERING && state == MSK_DOWN_WAITING &&

@@ -79,7 +79,7 @@ typedef struct {
     bool is_superseded;        /* the QEMU process of that failure has ended, or was replaced */
     bool has_left;             /* it is no longer on this host */
     MskWallTime stopped_at;    /* an orderly stop since that failure and since the last start */
-    MskWallTime died_at;       /* when the death of its QEMU process was last reported */
+    MskWallTime died_at;       /* the last notice that its QEMU process died; 0 during a shutdown */
 
     /* What was done for it. */
     MskAttempts attempts;

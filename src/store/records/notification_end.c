@@ -85,12 +85,25 @@ write_host(MskDb *db, const MskHostRecord *before, bool is_cancelled, GError **e
 static bool
 note_again(MskDb *db, const char *uuid, GError **error)
 {
-    return msk_db_run(db, "UPDATE notifications SET status = 'error' WHERE notification_uuid = ?",
+    return msk_store_forget_refused(db, uuid, error) &&
+           msk_db_run(db, "UPDATE notifications SET status = 'error' WHERE notification_uuid = ?",
                       MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error) &&
            msk_db_run(db,
                       "UPDATE masakari_c_claims SET ended_at = 0, is_noted = 0 WHERE "
                       "notification_uuid = ?",
                       MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error);
+}
+
+/* An earlier retry still waits for an engine, or for whatever holds the record. */
+static bool
+is_due_already(const Receipt *self)
+{
+    const MskAttempts *attempts = self->is_hosts           ? &self->host->attempts
+                                  : self->instance != NULL ? &self->instance->attempts
+                                                           : NULL;
+
+    return attempts != NULL && attempts->n_failed > 0 && attempts->next.us == 0 &&
+           !(self->is_hosts && self->host->wish.is_cancelled);
 }
 
 static MskStoreResult
@@ -121,6 +134,9 @@ retry_work(MskDb *db, void *data, GError **error)
     }
     bool done = false;
 
+    if (is_due_already(&receipt)) {
+        return MSK_STORE_IN_USE;
+    }
     if (receipt.is_hosts) {
         done = write_host(db, host, false, error);
     } else if (receipt.instance != NULL) {
@@ -175,9 +191,13 @@ cancel_work(MskDb *db, void *data, GError **error)
         status != MSK_NOTIFICATION_ERROR && !is_hosts && receipt.instance == NULL) {
         return MSK_STORE_DUPLICATE;
     }
+    /* A monitor reports a host only once, and the host is missing whatever the operator wants. */
+    bool has_evidence =
+        status == MSK_NOTIFICATION_NEW && g_str_equal(receipt.notification->type, "COMPUTE_HOST");
     g_autofree char *now = msk_store_now_text(db, error);
 
     return now != NULL &&
+                   (!has_evidence || msk_store_keep_cancelled(db, receipt.notification, error)) &&
                    msk_db_run(db,
                               "UPDATE notifications SET status = 'failed', message = ?, "
                               "updated_at = ? WHERE notification_uuid = ?",

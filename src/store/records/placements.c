@@ -281,16 +281,18 @@ write_change(MskDb *db, const MskPlacementChange *change, GError **error)
     if (version != (before != NULL ? before->version : 0)) {
         return MSK_STORE_IN_USE;
     }
+    bool keeps_target =
+        before != NULL && after != NULL && g_strcmp0(before->target_uuid, after->target_uuid) == 0;
     bool done = before == NULL ||
-                (set_tombstone(db, before->target_uuid, uuid, MSK_TOMBSTONE_EVACUATED, error) &&
+                ((keeps_target ||
+                  set_tombstone(db, before->target_uuid, uuid, MSK_TOMBSTONE_EVACUATED, error)) &&
                  set_tombstone(db, before->host_uuid, uuid, change->leaves, error));
 
     if (after == NULL) {
         done = done && msk_db_run(db, "DELETE FROM masakari_c_placements WHERE instance_uuid = ?",
                                   MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error);
     } else {
-        done = done && set_tombstone(db, after->target_uuid, uuid, MSK_TOMBSTONE_NONE, error) &&
-               set_tombstone(db, after->host_uuid, uuid, MSK_TOMBSTONE_NONE, error) &&
+        done = done && set_tombstone(db, after->host_uuid, uuid, MSK_TOMBSTONE_NONE, error) &&
                write_placement(db, after, version + 1, error);
     }
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;

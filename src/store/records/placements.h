@@ -109,8 +109,9 @@ typedef struct {
 bool msk_placement_differs(const MskPlacement *before, const MskPlacement *after);
 
 /**
- * msk_store_placements_change: stores all of @changes or none. The new host and the new target lose
- * their tombstones, and a target that is given up gets one.
+ * msk_store_placements_change: stores all of @changes or none. The new host loses its tombstone,
+ * and a target that is given up gets one. A target keeps the one that it has, because a stop of its
+ * old domain is not the owner's.
  *
  * Returns: DONE; IN_USE if a placement has changed since it was read.
  */

@@ -102,8 +102,8 @@ MskStoreResult msk_store_evacuations_due(MskStore *self, GError **error) G_GNUC_
 
 typedef struct {
     const MskNotification *notification; /* a refused one has no uuid */
-    const MskClaim *claim;               /* (nullable) NULL if the API has refused it */
-    char *subject;                       /* (out) (nullable) for the claim to hold, if it is free */
+    const MskClaim *claim; /* (nullable) NULL if it was refused, or cancelled while new */
+    char *subject;         /* (out) (nullable) for the claim to hold, if it is free */
     void *data;
 } MskEvidence;
 

@@ -34,7 +34,9 @@ UPDATE masakari_c_host_states SET shown_maintenance = 0
 UPDATE masakari_c_host_states SET shown_maintenance = 0, state_if_alive = 'in_service'
     WHERE state IN ('suspect', 'fencing')
     AND host_uuid IN (SELECT uuid FROM hosts WHERE on_maintenance = 0);
-UPDATE masakari_c_host_states SET state_if_alive = 'returning' WHERE state_if_alive = 'maintenance';
+UPDATE masakari_c_host_states SET maintenance = 1
+    WHERE state IN ('suspect', 'fencing') AND state_if_alive = 'maintenance';
+UPDATE masakari_c_host_states SET state_if_alive = 'in_service' WHERE state_if_alive = 'maintenance';
 UPDATE masakari_c_host_states SET absence = 'failed', standing_report = 'failed',
     missing_since = reported_at
     WHERE state IN ('suspect', 'fencing', 'evacuating', 'down');
@@ -87,6 +89,7 @@ REPLACE INTO masakari_c_instance_records (host_uuid, instance_uuid, state, need,
     LEFT JOIN masakari_c_claims c ON c.notification_uuid = d.notification_uuid
     WHERE d.state <> 'recovering' OR n.status IN ('new', 'running', 'error')
         OR c.retry_at IS NOT NULL;
+UPDATE masakari_c_instance_records SET died_at = failed_at WHERE state <> 'host_stopping';
 DELETE FROM masakari_c_down_instances;
 -- An instance that waits for its next attempt gets its record when its notification is claimed.
 UPDATE notifications SET status = 'error' WHERE status = 'failed' AND type = 'VM'
