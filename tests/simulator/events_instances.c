@@ -118,7 +118,7 @@ server_hangs(SimHost *host)
     SimServer *server = server_of(host);
 
     if (sim_runs_where_shown(server) && server->vm_state == MSK_VM_ACTIVE &&
-        server->migrating_to == NULL) {
+        server->migrating_to == NULL && !server->paused_by_storage) {
         (cloud.is_libvirt ? sim_guest_halt : sim_halt)(server);
         report_soon(server, server->host, SIM_HANGS);
     }

@@ -404,6 +404,11 @@ operator_removes_host(SimHost *host)
     hold(host, SIM_HOLD_REMOVED, false);
     hold(host, SIM_HOLD_SEGMENT, is_segment_disabled && host->segment == 0);
     g_assert_true(sim_add_host_row(host));
+    for (unsigned i = 0; cloud.is_libvirt && !host->off && i < cloud.n_servers; i++) {
+        SimServer *server = &cloud.servers[i];
+
+        server->unseen_us = server->host == host ? sim_now_us() : server->unseen_us;
+    }
     sim_log("the operator adds %s to segment %u", host->name, host->segment);
 }
 

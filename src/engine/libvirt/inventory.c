@@ -123,7 +123,8 @@ follow_placement(const Update *self, const MskPlacement *placement)
             msk_autostart_end(reading, guest); /* to a host that no segment has */
         }
         update_placement(self, guest, placement, placement->wish);
-    } else if (!reading->host->is_suspected && !msk_is_host_stopping(record)) {
+    } else if (placement->wish == MSK_GUEST_WANTED_STOPPED ||
+               (!reading->host->is_suspected && !msk_is_host_stopping(record))) {
         /* A host that shuts down ends its transient domains too, which no owner has deleted. */
         add_change(self, placement, NULL);
     }
