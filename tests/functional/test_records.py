@@ -2,6 +2,7 @@
 """Whatever becomes of a notification, nothing that should run is forgotten, no living host is
 fenced, and nothing is done against the operator. Real programs, with a model Nova."""
 import contextlib
+import json
 import time
 
 import pytest
@@ -99,6 +100,46 @@ def test_a_returning_host_that_dies_with_an_instance_is_recovered():
         done(site.services, "host confirm-off cmp1 --yes")
         wait_for(site, "cmp1", "down")
         assert nova.servers[guest].host == "cmp2" and nova.runs(guest)
+
+
+def test_a_host_whose_notification_is_cancelled_while_new_is_shown_as_missing():
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        report = site.report()
+        assert "is cancelled" in done(site.services, f"recovery cancel {report}")
+        site.engine()
+        wait_for(site, "cmp1", "suspect")
+        time.sleep(SOME_TURNS_S)
+        assert nova.orders == []
+        shown = json.loads(status(site, "instances", "--json").stdout)["instances"]
+        assert [(one["uuid"], one["down"]) for one in shown] == [(guest, "host_missing")]
+        assert "Down now, and waiting for their host or storage: 1." in status(site, "instances").stdout
+
+        assert "tried again" in done(site.services, f"recovery retry {report}")
+        wait_for(site, "cmp1", "down")
+        assert nova.evacuations(guest) == ["done"]
+
+
+def test_a_second_retry_says_that_it_changes_nothing():
+    with ModelNova() as nova, site_with(nova) as site:
+        nova.boot("cmp1")
+        engine = site.engine()
+        report = fail_for_lack_of_room(nova, site)
+        engine.stop()
+        done(site.services, f"recovery retry {report}")
+        assert "nothing was changed" in refused(site, f"recovery retry {report}")
+
+
+def test_a_dead_host_that_is_put_into_another_segment_is_still_missing():
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        site.engine()
+        fail_for_lack_of_room(nova, site)
+        segment = host_of(site, "cmp1")["segment"]
+        assert "no longer recovered" in done(site.services, "host remove cmp1")
+        done(site.services, f"host add cmp1 --segment {segment}")
+        assert waiting(site) == [guest]
+        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 120, "cmp1 to be missing", 0.5)
 
 
 def test_a_purge_keeps_a_recovery_that_waits():

@@ -29,6 +29,7 @@ typedef struct {
     SimIncident incident;
     unsigned life;
     int64_t happened_us;
+    int64_t clock_us; /* of its host then */
 } Report;
 
 static bool
@@ -47,7 +48,8 @@ static bool
 post(const Report *report)
 {
     g_autofree char *uuid =
-        sim_report_server(report->server, report->host, report->incident, report->happened_us);
+        sim_report_server(report->server, report->host, report->incident,
+                          report->happened_us + report->clock_us - report->host->clock_us);
 
     /* Nothing can tell later whether the guest still hangs, and its monitor says so only once. */
     if (uuid != NULL && report->incident == SIM_HANGS && report->server->hangs &&
@@ -74,6 +76,7 @@ send_report(void *data)
          pause_us = MIN(2 * pause_us, 15 * SECOND)) {
         sim_sleep(pause_us);
         report->happened_us = sim_now_us();
+        report->clock_us = report->host->clock_us;
         is_accepted = is_down(report) && !report->host->off && post(report);
     }
     /* No monitor reports a domain that has left its host. */
@@ -86,7 +89,7 @@ send_report(void *data)
 static void
 report_soon(SimServer *server, const SimHost *host, SimIncident incident)
 {
-    Report report = {server, host, incident, server->life, sim_now_us()};
+    Report report = {server, host, incident, server->life, sim_now_us(), host->clock_us};
 
     for (unsigned n = site.has_duplicate_reports && chance(0.5) ? 2 : 1; n > 0; n--) {
         sim_start_on_site(send_report, g_memdup2(&report, sizeof report));
@@ -219,8 +222,9 @@ may_start_by_hand(const SimServer *server)
 static void
 start_guest_on(SimServer *server, SimHost *host)
 {
-    if (is_reachable(host) && may_start_by_hand(server) && server->storage_failed_on != host &&
-        host->holds_us[SIM_HOLD_REMOVED] == 0 && sim_guest_start_on(server, host)) {
+    if (is_reachable(host) && may_start_by_hand(server) && !is_being_restarted(server) &&
+        server->storage_failed_on != host && host->holds_us[SIM_HOLD_REMOVED] == 0 &&
+        sim_guest_start_on(server, host)) {
         server->by_hand_us = server->unseen_us = sim_now_us();
     }
 }

@@ -622,6 +622,9 @@ evacuate_later(void *data)
     server->host = target;
     server->n_evacuations++;
     server->has_lost_evacuation = false;
+    if (server->is_given_up && before != MSK_VM_ACTIVE) {
+        server->wish = SIM_WISH_OTHER; /* the engine may restore the state that it has found */
+    }
     if (before == MSK_VM_STOPPED) {
         set_state(server, MSK_VM_STOPPED);
     } else {

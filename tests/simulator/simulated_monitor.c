@@ -118,38 +118,32 @@ sim_monitor_host_booted(SimHost *host)
     }
 }
 
-static void
-announce_shutdown(const SimHost *host)
-{
-    for (unsigned i = 0; i < cloud.n_servers; i++) {
-        SimServer *server = &cloud.servers[i];
-
-        /* Without the notification, the stop looks like the owner's. */
-        if (runs_on(server, host) && server->lost_with != host &&
-            !sim_is_kept(sim_report_event(server, host, "LIFECYCLE", MSK_VM_EVENT_HOST_STOPPING,
-                                          sim_now_us()))) {
-            server->is_given_up = true;
-        }
-    }
-    sim_monitor_host_goes_down(host);
-}
-
 void
 sim_host_shut_down(SimHost *host)
 {
     unsigned n_deaths = host->n_deaths;
 
     sim_log("%s shuts down", host->name);
-    announce_shutdown(host);
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        SimServer *server = &cloud.servers[i];
+
+        /* Without the notification, the stop looks like the owner's. */
+        if (runs_on(server, host) &&
+            !sim_is_kept(sim_report_event(server, host, "LIFECYCLE", MSK_VM_EVENT_HOST_STOPPING,
+                                          sim_now_us()))) {
+            server->is_given_up = true;
+        }
+    }
+    sim_monitor_host_goes_down(host);
     sim_sleep(SECOND);
-    announce_shutdown(host); /* for those that have arrived meanwhile */
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
         SimWish wish = server->wish;
 
         if (runs_on(server, host)) {
             (cloud.is_libvirt ? sim_guest_stop : sim_shut_down)(server);
-            server->wish = wish;
+            /* The monitor announces a shutdown once, so not for one that has arrived since. */
+            server->wish = server->lost_with == host ? wish : SIM_WISH_OTHER;
             server->powered_itself_off = false;
         }
     }

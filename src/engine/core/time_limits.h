@@ -133,9 +133,6 @@
 #define MSK_STALLED_US MSK_SECONDS(600)
 /* While a failed host is back, Nova is checked this often for requests that it has taken late. */
 #define MSK_LATE_TARGET_POLL_US MSK_SECONDS(30)
-/* A server that was read within this time before its lock is not read again, which spares a busy
- * Nova one query for each evacuation. */
-#define MSK_BEFORE_LOCK_US MSK_SECONDS(1)
 /* An owner cannot use a locked instance, so its unlock is tried for long. */
 #define MSK_UNLOCK_US MSK_SECONDS(900)
 

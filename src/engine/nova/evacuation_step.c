@@ -157,6 +157,9 @@ decide_staying(const MskEvacuationFacts *facts, char **ret_reason)
     const MskServer *server = facts->server;
     bool was_off = facts->wanted == MSK_WANTED_STOPPED || facts->wanted == MSK_WANTED_LEFT_OFF;
 
+    if (was_off && msk_server_is_being_rebuilt(server)) {
+        return MSK_STEP_RESET; /* see late_target.h */
+    }
     if (was_off && server->vm_state == MSK_VM_ERROR && server->task_state == NULL) {
         return MSK_STEP_STOP_ON_SOURCE;
     }

@@ -763,7 +763,7 @@ do_step(Move *self)
     if (moves_it && !self->has_place) {
         return enter_place(self);
     }
-    if (moves_it && self->record.read_us < self->locked_us - MSK_BEFORE_LOCK_US) {
+    if (moves_it && self->record.read_us < self->locked_us) {
         self->changed_us = self->locked_us; /* its owner had time to stop it before the lock */
         return MSK_DONE;
     }

@@ -46,9 +46,8 @@ int msk_store_segment_in_use(MskDb *db, const char *segment_uuid, GError **error
 /** msk_store_follow_maintenance: changes the host's wish, before the API sets on_maintenance. */
 bool msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance,
                                   bool is_only_field, GError **error);
-/** msk_store_inherit_report: a host that is added again is watched if its cluster had lost it when
- * it was removed, because no monitor reports it a second time. */
-bool msk_store_inherit_report(MskDb *db, const char *host_uuid, const char *name, GError **error);
+/** msk_store_inherit_records: for a new host, from the last removed one of that name. */
+bool msk_store_inherit_records(MskDb *db, const char *host_uuid, const char *name, GError **error);
 /** msk_store_offer_target: a host can take instances now, so evacuations that wait are due. */
 bool msk_store_offer_target(MskDb *db, GError **error);
 

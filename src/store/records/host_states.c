@@ -379,29 +379,3 @@ msk_store_write_host_record(MskDb *db, const MskHostRecord *before, const MskHos
                 "?, ?, ?, ?, ?, ?, ?, ?, ?)",
         values.of, G_N_ELEMENTS(values.of), NULL, error);
 }
-
-bool
-msk_store_inherit_report(MskDb *db, const char *host_uuid, const char *name, GError **error)
-{
-    g_autoptr(MskHostRecord) before = NULL;
-    int64_t reported_us = 0;
-    int found = msk_db_number(
-        db,
-        "SELECT CASE WHEN r.standing_report IN ('unconfirmed', 'failed') THEN r.reported_at ELSE 0 "
-        "END FROM hosts t LEFT JOIN masakari_c_host_states r ON r.host_uuid = t.uuid WHERE "
-        "t.name = ? AND t.deleted <> 0 ORDER BY t.id DESC LIMIT 1",
-        MSK_DB_ARGS(MSK_DB_T(name)), &reported_us, error);
-
-    if (found <= 0 || reported_us == 0) {
-        return found >= 0;
-    }
-    if (msk_store_read_host_record(db, host_uuid, &before, error) != MSK_STORE_DONE) {
-        return false;
-    }
-    g_autoptr(MskHostRecord) record = msk_host_record_copy(before);
-
-    /* The report of its return may have been lost meanwhile, so this justifies no fencing. */
-    record->evidence.standing_report = MSK_ABSENCE_UNCONFIRMED;
-    record->evidence.reported_at.us = reported_us;
-    return msk_store_write_host_record(db, before, record, error);
-}

@@ -142,7 +142,7 @@ create_work(MskDb *db, void *data, GError **error)
 
     if (result == MSK_STORE_DONE &&
         (!msk_store_offer_target(db, error) ||
-         !msk_store_inherit_report(db, change->key.uuid, wanted->name, error))) {
+         !msk_store_inherit_records(db, change->key.uuid, wanted->name, error))) {
         return MSK_STORE_FAILED;
     }
     return result != MSK_STORE_DONE
