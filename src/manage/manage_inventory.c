@@ -10,6 +10,8 @@
 
 #include "api/schemas.h"
 #include "base/error.h"
+#include "base/log.h"
+#include "engine/host/operator_commands.h"
 #include "manage/find.h"
 #include "program/compute_new.h"
 #include "store/records/instance_records.h"
@@ -304,6 +306,18 @@ msk_manage_host_maintenance(MskManageCall *call, GError **error)
         return msk_manage_say(error, "Host %s is %s on maintenance; nothing was changed.",
                               host->name, is_on ? "already" : "not");
     }
+    if (!is_on && (status->state == MSK_HOST_DOWN || status->state == MSK_HOST_RETURNING ||
+                   status->state == MSK_HOST_DEGRADED)) {
+        const MskRecoveryContext context = {.store = call->store};
+
+        msk_log_set_level(MSK_LOG_WARNING);
+        return msk_end_maintenance(&(MskOperator){&context, msk_manage_user(), NULL}, host,
+                                   error) &&
+               msk_manage_say(error,
+                              "Host %s is no longer on maintenance, and is %s again. Once it runs, "
+                              "take it back with: masakari-manage host return %s",
+                              host->name, msk_host_state_name(status->state), host->name);
+    }
     changes->on_maintenance = is_on;
     MskStoreResult result = msk_inventory_host_update(
         inventory, host, changes, MSK_HOST_ON_MAINTENANCE | MSK_HOST_EVEN_IN_USE, error);
@@ -313,7 +327,7 @@ msk_manage_host_maintenance(MskManageCall *call, GError **error)
                              call->arguments[1]) &&
            msk_manage_say(error,
                           is_on ? "Host %s is on maintenance: its failures are not recovered."
-                          : msk_host_is_alive(status) || status->state == MSK_HOST_DOWN
+                          : msk_host_is_alive(status)
                               ? "Host %s is back in service: its failures are recovered again."
                               : "Host %s is no longer on maintenance. It is missing, so it is "
                                 "recovered now; see 'masakari-status hosts'.",

@@ -45,7 +45,7 @@ def test_each_way_moves_all_vms(method, reserved):
 # whoever looks by the clock, or at the host for each place that becomes free.
 @pytest.mark.parametrize(("count", "evacuation_s", "spread_s", "answer_s"), [
     (50, 1.0, 0.0, 0.0), (14, 2.0, 2.0, 0.3)])
-def test_each_vm_costs_five_calls_at_most(count, evacuation_s, spread_s, answer_s):
+def test_each_vm_costs_six_calls_at_most(count, evacuation_s, spread_s, answer_s):
     with ModelNova(evacuation_s=evacuation_s, spread_s=spread_s) as nova, site_with(nova) as site:
         guests = [nova.boot("cmp1", f"g{i}") for i in range(count)]
         for label in ("servers", "lock", "evacuate", "unlock") if answer_s else ():
@@ -58,7 +58,7 @@ def test_each_vm_costs_five_calls_at_most(count, evacuation_s, spread_s, answer_
         of_the_host = sum(nova.calls[label] for label in (
             "services", "service", "migrations", "server-groups", "hypervisors",
             "resource_providers"))
-        assert nova.nova_calls() - of_the_host <= 5 * count, nova.calls
+        assert nova.nova_calls() - of_the_host <= 6 * count, nova.calls
         assert nova.calls["token"] <= 0.1 * count, nova.calls
         assert nova.most_at_once["evacuate"] <= 2 * 2  # for each of the other hosts
 

@@ -195,6 +195,7 @@ sim_follow_power(SimHost *host, bool is_on)
     if (OF(host)->is_cut_off && host->answers_since_us != 0 &&
         sim_now_us() - host->reported_gone_us > MSK_PROOF_FRESH_US) {
         host->holds_us[SIM_HOLD_STORM] = 0;
+        host->holds_us[SIM_HOLD_CANCELLED] = 0;
     }
     OF(host)->is_cut_off = false;
     host->answers_since_us = 0;

@@ -63,7 +63,9 @@ needs_operator(const SimServer *server)
 {
     const SimHost *target = server->claimed;
 
-    return server->is_loss_hidden ||
+    bool is_own_request = server->by_hand_us > server->requested_us && !server->host->off;
+
+    return server->is_loss_hidden || (server->is_evacuation_lost && is_own_request) ||
            (server->is_evacuation_lost && target != NULL && !target->off &&
             (!has_room_on(server, target) || target->forced_down));
 }

@@ -150,6 +150,7 @@ post(SimHost *host, const Report *report)
         note_report(host, report->kind,
                     answer == MSK_STORE_DONE && before != NULL &&
                         msk_host_record_shown_state(before) == MSK_HOST_IN_SERVICE &&
+                        before->evidence.absence != MSK_ABSENCE_FAILED &&
                         host->holds_us[SIM_HOLD_SEGMENT] == 0);
     }
     return answer;

@@ -136,8 +136,8 @@ note_host(const Report *self)
     if (self->is_cancelled && has_work && record->notification_uuid == NULL) {
         record->notification_uuid = g_strdup(self->notification->uuid);
         record->attempts = (MskAttempts){.n_failed = 1};
-        record->wish.is_cancelled = true;
     }
+    record->wish.is_cancelled = record->wish.is_cancelled || (self->is_cancelled && has_work);
 }
 
 /* ---- the instance ------------------------------------------------------------------------ */
@@ -167,17 +167,23 @@ note_instance(const Report *self)
         return;
     }
     /* A monitor repeats what was refused with its original time, of which the accepted copy keeps
-     * whole seconds. Only an operator's retry takes up an instance that was given up. */
+     * whole seconds. Only a later failure or an operator's retry takes up one that was given up. */
     bool is_same_second =
         record->failed_at.wall_us / G_USEC_PER_SEC == notice.generated_at.wall_us / G_USEC_PER_SEC;
     bool is_failure =
         notice.kind != MSK_NOTICE_STOPPED && notice.kind != MSK_NOTICE_STORAGE_RESTORED;
 
     if (is_failure && ((self->claim == NULL && record->state != MSK_AT_REST &&
-                        record->failed_at.wall_us == notice.generated_at.wall_us) ||
-                       (record->is_given_up && is_same_second && !self->is_old))) {
+                        record->failed_at.wall_us >= notice.generated_at.wall_us) ||
+                       (record->is_given_up && !self->is_old &&
+                        (is_same_second || msk_is_later(record->since, notice.happened_at))))) {
         return;
     }
+    /* A late one may be older than what the inventory has seen. */
+    self->change->is_owners_stop =
+        notice.kind == MSK_NOTICE_STOPPED && record->state == MSK_AT_REST && !self->is_late &&
+        !msk_host_state_is_failed(self->change->host->state) &&
+        msk_age_us(record->started_at, self->generated_at) > MSK_SYNCED_SKEW_US;
     msk_instance_record_note(record, &notice, self->change->now);
     if (asks && self->is_old) {
         record->restart = self->claim->legacy;

@@ -141,6 +141,8 @@ store_hold(MskRecordChange *change, void *data)
         (void) msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, "nothing proves yet that it is off");
     }
     if (hold->gate == msk_gate_find("storm")) {
+        (void) msk_host_apply(change, MSK_INPUT_REPORTED,
+                              "it has failed together with many others");
         record->evidence.is_in_storm = true;
     }
     msk_host_record_wait(record, hold->gate->name, hold->answer->reason, hold->answer->until);

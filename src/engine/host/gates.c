@@ -74,7 +74,12 @@ check_storm(const MskGateFacts *facts)
     int64_t until_us = msk_to_wall(count->storm_until, view->status->ahead_us).wall_us;
     bool needs_release = facts->settings->storm_needs_release;
 
-    if (is_past_limits(view->status) || facts->proof.kind == MSK_PROOF_CONFIRMED) {
+    /* It may only have waited for Nova, which the same fault has taken away. */
+    bool is_untouched = view->status->state == MSK_HOST_FENCING && facts->fencing_failure == NULL &&
+                        facts->proof.kind == MSK_PROOF_NONE && !view->status->wish.is_released;
+
+    if ((is_past_limits(view->status) && !is_untouched) ||
+        facts->proof.kind == MSK_PROOF_CONFIRMED) {
         return quietly_open;
     }
     if (until_us == 0) {

@@ -203,7 +203,8 @@ store_power(MskRecordChange *change, void *data)
 {
     Power *power = data;
 
-    if (msk_host_is_alive(change->host) || msk_liveness_loss(change->host).us != power->loss.us) {
+    if ((msk_host_is_alive(change->host) && change->host->state != MSK_HOST_DEGRADED) ||
+        msk_liveness_loss(change->host).us != power->loss.us) {
         return false;
     }
     power->proof.when_us = change->now.us;

@@ -222,6 +222,7 @@ add_silence(MskHostRecord *record, const MskLifeCheck *check)
 
     if (before == MSK_ABSENCE_NONE && (is_returning || is_reported) && (was_heard || is_overdue)) {
         go_missing(evidence, MSK_ABSENCE_SILENT, check->now);
+        record->attempts.next = (MskRecordTime){0}; /* whatever ended the earlier ones */
     }
     /* Its cluster and Nova agree. After a long time the monitor's notification of its return may
      * have been lost, so the report no longer justifies a fencing. */

@@ -77,7 +77,13 @@ step_degraded(const MskHostFacts *facts)
     if (facts->record->evidence.service_failed_at.us == 0) {
         return step(MSK_HOST_RESTORE);
     }
-    return attempt_when_due(facts, MSK_HOST_DISABLE_SERVICE);
+    MskHostStep next = attempt_when_due(facts, MSK_HOST_DISABLE_SERVICE);
+
+    /* Neither a heartbeat nor a monitor would tell of its death. */
+    return next.action != MSK_HOST_DISABLE_SERVICE &&
+                   facts->record->evidence.standing_report != MSK_ABSENCE_NONE
+               ? step(MSK_HOST_QUERY_POWER)
+               : next;
 }
 
 /* The engine fences no host on silence alone, nor one that its cluster is still trying to fence. */

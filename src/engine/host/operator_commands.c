@@ -147,9 +147,7 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
         return true;
     }
     /* Nova shows a dead host up for a minute, and a living one down while it is forced down. */
-    bool may_be_forced_down = status->host->on_maintenance;
-
-    if ((life.verdict == MSK_LIFE_UP || may_be_forced_down) &&
+    if ((life.verdict != MSK_LIFE_DEAD || status->host->on_maintenance) &&
         wait_for_sign(self, status, since_us, &life)) {
         return refuse(status, error,
                       "shows signs of life, so its instances may be running; nothing was changed. "
@@ -230,6 +228,30 @@ bool
 msk_release(const MskOperator *self, const MskHost *host, GError **error)
 {
     return store(host, store_release, &(Command){.who = self}, error);
+}
+
+/* ---- the end of a maintenance ------------------------------------------------------------ */
+
+static bool
+store_maintenance_end(MskRecordChange *change, void *data)
+{
+    MskHostRecord *record = change->host;
+
+    if (!record->wish.maintenance) {
+        return refuse(record, begin(change, data), "is not on maintenance any more");
+    }
+    (void) begin(change, data);
+    record->wish.maintenance = false;
+    msk_record_change_enter(change, record->state, "an operator ended its maintenance");
+    msk_record_change_add_event(change, (MskEventKind) (MSK_EVENT_HOST_IN_SERVICE + record->state),
+                                MSK_DETAILS("from", "maintenance", "cause", record->cause));
+    return true;
+}
+
+bool
+msk_end_maintenance(const MskOperator *self, const MskHost *host, GError **error)
+{
+    return store(host, store_maintenance_end, &(Command){.who = self}, error);
 }
 
 /* ---- give up ----------------------------------------------------------------------------- */
@@ -389,7 +411,8 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
     if (!can_return(status, life.is_forced_down, error)) {
         return false;
     }
-    bool is_up = life.verdict == MSK_LIFE_UP && msk_host_is_alive(status);
+    bool is_up = life.verdict == MSK_LIFE_UP && msk_host_is_alive(status) &&
+                 status->evidence.service_failed_at.us == 0;
 
     if (!is_up && !wait_for_sign(self, status, since_us, &life)) {
         return refuse(status, error,

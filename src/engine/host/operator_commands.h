@@ -36,3 +36,7 @@ bool msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *reco
 
 /** msk_return_host: takes all steps that bring a living host back into service. */
 bool msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error);
+
+/** msk_end_maintenance: of a host that had failed before, and still has to be taken back. Clearing
+ *  on_maintenance would say that its compute service has been enabled too. */
+bool msk_end_maintenance(const MskOperator *self, const MskHost *host, GError **error);

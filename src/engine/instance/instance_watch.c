@@ -92,6 +92,20 @@ find_instance(const Watch *self, const char *uuid, unsigned *ret_place)
     return NULL;
 }
 
+/* A cold migration leaves an instance off that waits for its start after a boot. */
+static MskWhereabouts
+locate_departed(const Watch *self, const MskInstanceRecord *record, const MskServer *server)
+{
+    if (record->state != MSK_DOWN_WAITING || record->need != MSK_NEED_START_AFTER_BOOT ||
+        msk_host_state_is_failed(self->host->state) || server->host == NULL ||
+        server->power_state != MSK_POWER_OFF) {
+        return MSK_WHERE_GONE;
+    }
+    return server->vm_state == MSK_VM_STOPPED   ? MSK_WHERE_OFF_THERE
+           : server->vm_state == MSK_VM_RESIZED ? MSK_WHERE_MIGRATING
+                                                : MSK_WHERE_GONE;
+}
+
 /* Plain KVM hosts list only what would be evacuated, so one that is missing there is asked for. So
  * is one that gets no attempt soon, which somebody else may have repaired. */
 static MskWhereabouts
@@ -99,9 +113,11 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
 {
     MskCompute *compute = self->job->context->compute;
     MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
-    bool is_held = self->subject->checks_departures && msk_host_is_alive(self->host) &&
-                   !msk_host_state_is_failed(self->host->state) &&
-                   record->need >= MSK_NEED_START_AFTER_BOOT;
+    bool is_held =
+        self->subject->checks_departures && msk_host_is_alive(self->host) &&
+        !msk_host_state_is_failed(self->host->state) &&
+        (record->need >= MSK_NEED_START_AFTER_BOOT ||
+         (record->need == MSK_NEED_RESTART_AFTER_CRASH && record->attempts.n_failed == 0));
     /* Once the engine's stop has been undone, the next stop is the owner's. */
     bool is_left_stopped = record->restart.own_stop != MSK_OWN_STOP_NONE;
     bool is_parked = record->state == MSK_DOWN_WAITING &&
@@ -121,7 +137,12 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
         return g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND) ? MSK_WHERE_GONE : listed;
     }
     if (instance == NULL && g_strcmp0(server->host, ref.host) != 0) {
-        return MSK_WHERE_GONE;
+        return locate_departed(self, record, server);
+    }
+    if (is_parked && record->need == MSK_NEED_RESTART_AFTER_CRASH && !is_left_stopped &&
+        record->stopped_at.wall_us != 0 && server->vm_state == MSK_VM_STOPPED &&
+        server->task_state == NULL) {
+        return MSK_WHERE_STOPPED;
     }
     /* A guest that hangs runs for its hypervisor, and Nova's record lags that. */
     bool runs = is_parked && server->vm_state == MSK_VM_ACTIVE &&

@@ -72,7 +72,12 @@ step_by_whereabouts(const MskInstanceFacts *facts)
         break;
     case MSK_WHERE_GONE:
         return step_when_gone(record);
+    case MSK_WHERE_MIGRATING:
+        return step(MSK_INSTANCE_WAIT, "its migration has not been confirmed");
+    case MSK_WHERE_OFF_THERE:
+        return step(record->has_left ? MSK_INSTANCE_WAIT : MSK_INSTANCE_FOLLOW, NULL);
     case MSK_WHERE_RUNS:
+    case MSK_WHERE_STOPPED:
         return step(MSK_INSTANCE_CLOSE, NULL);
     case MSK_WHERE_NOT_MARKED:
     case MSK_WHERE_UNLISTED:
@@ -137,7 +142,7 @@ step_waiting(const MskInstanceFacts *facts)
     if (!msk_attempts_are_due(&record->attempts, facts->now)) {
         return step(MSK_INSTANCE_WAIT, NULL);
     }
-    if (!is_of_host && (record->attempts.n_failed > 0 || record->has_left)) {
+    if (record->has_left || (!is_of_host && record->attempts.n_failed > 0)) {
         return step(MSK_INSTANCE_TAKE_TURN, NULL);
     }
     if (is_of_host && facts->host_answer != MSK_HOST_ANSWERS) {
@@ -170,7 +175,8 @@ msk_instance_next_step(const MskInstanceFacts *facts)
         return next;
     }
     next = step_by_whereabouts(facts);
-    if (next.action != MSK_INSTANCE_WAIT || record->state == MSK_DOWN_STORAGE_FAILED) {
+    if (next.action != MSK_INSTANCE_WAIT || next.reason != NULL ||
+        record->state == MSK_DOWN_STORAGE_FAILED) {
         return next;
     }
     return record->state == MSK_DOWN_HOST_STOPPING ? step_host_stopping(facts)

@@ -13,6 +13,10 @@ msk_guest_wish(const MskGuest *guest, MskGuestWish before, const MskInstanceReco
 {
     MskStopReason reason = guest->server->stop_reason;
 
+    if (guest->server->vm_state == MSK_VM_STOPPED && before == MSK_GUEST_WANTED_STOPPED &&
+        record == NULL) {
+        return before; /* also after a crash, if an operator has given it up */
+    }
     /* An instance that has crashed is started again; only its owner turns it off. */
     if (guest->server->vm_state != MSK_VM_STOPPED || reason == MSK_STOP_FAILURE) {
         return MSK_GUEST_WANTED_RUNNING;

@@ -61,8 +61,7 @@ queue_instance(MskHostReading *reading, const MskPlacement *placement, MskBoot b
         (guest->server->stop_reason == MSK_STOP_UNKNOWN || (guest->saved && boot == MSK_BOOT_NEW));
     bool had_autostart = placement->autostart || (guest != NULL && guest->remembers_autostart);
 
-    if (guest == NULL && boot == MSK_BOOT_NEW && reading->host->is_protected &&
-        !define_again(reading, placement, &is_lost)) {
+    if (guest == NULL && boot == MSK_BOOT_NEW && !define_again(reading, placement, &is_lost)) {
         return false;
     }
     if (!is_lost) {

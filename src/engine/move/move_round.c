@@ -116,22 +116,26 @@ list_instances(MskEvacuation *self)
     }
 }
 
+/* Its record is that of another host if it has crashed during a migration. */
 static bool
 is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
 {
-    g_autoptr(MskInstanceRecord) record = NULL;
+    g_autoptr(GPtrArray) down = NULL;
 
-    return msk_recovery_read_instance(recovery, NULL, instance->uuid, &record) &&
-           msk_down_was_lost_with_host(record);
+    return MSK_RECOVERY_STORE(recovery, msk_store_down_list, NULL, &down) == MSK_STORE_DONE &&
+           msk_down_find(down, instance->uuid) != NULL;
 }
 
+/* @last: (nullable) its last move. An earlier give-up was of another failure. */
 static bool
-is_given_up(MskRecovery *recovery, const MskInstance *instance)
+is_given_up(MskRecovery *recovery, const MskInstance *instance, const MskMoveRow *last)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
 
     return msk_recovery_read_instance(recovery, NULL, instance->uuid, &record) && record != NULL &&
-           record->is_given_up;
+           record->is_given_up &&
+           (last != NULL ||
+            msk_to_wall(record->since, record->ahead_us).wall_us > recovery->failed_at.wall_us);
 }
 
 /* A reset or a failed evacuation leaves an instance in error, so only that move, and the record
@@ -228,8 +232,8 @@ plan_instance(Plan *self, const MskInstance *instance)
     (void) g_hash_table_remove(self->last, instance->uuid);
     if (!is_unfinished && msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
         leave(self->evacuation, instance, row, msk_reason_type(instance->obstacle)->text);
-    } else if (!is_unfinished && row != NULL && wanted != MSK_WANTED_STOPPED &&
-               is_given_up(self->evacuation->recovery, instance)) {
+    } else if (!is_unfinished && wanted != MSK_WANTED_STOPPED &&
+               is_given_up(self->evacuation->recovery, instance, row)) {
         leave(self->evacuation, instance, row, "an operator has given it up");
     } else if (is_selected(self, instance, wanted) || is_unfinished) {
         add_move(self->evacuation,

@@ -67,10 +67,9 @@ GPtrArray *msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error);
 /** msk_store_read_placement: what the placement of an instance says about a host. */
 bool msk_store_read_placement(MskDb *db, const char *instance_uuid, const char *host_uuid,
                               MskPlacementView *ret, GError **error);
-/** msk_store_excuse_stop: the instance ran when its host began to shut down, so a stop that the
- *  inventory has seen since was not its owner's. */
-bool msk_store_excuse_stop(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                           GError **error);
+/** msk_store_set_placement_wish: does nothing unless the instance is placed on that host. */
+bool msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                                  bool should_run, GError **error);
 
 /** msk_store_add_notification: one of the engine's own, which the API's checks are not for.
  *  Returns: (transfer full) (nullable) its uuid. */

@@ -160,7 +160,7 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
         return;
     }
     msk_attempts_begin_anew(&self->attempts);
-    if (notice->notification_uuid != NULL && !is_outage) {
+    if (notice->notification_uuid != NULL && !is_outage && state == MSK_DOWN_WAITING) {
         state = MSK_DOWN_RECOVERING;
         g_free(self->notification_uuid);
         self->notification_uuid = g_strdup(notice->notification_uuid);

@@ -62,6 +62,15 @@ read_receipt(MskDb *db, const char *uuid, Receipt *self, GError **error)
     return MSK_STORE_DONE;
 }
 
+/* Another notification is the receipt, but both are of the same recovery. */
+static bool
+is_further_report(const Receipt *self)
+{
+    return self->host != NULL && g_str_equal(self->notification->type, "COMPUTE_HOST") &&
+           (msk_host_state_is_undecided(self->host->state) ||
+            self->host->state == MSK_HOST_EVACUATING);
+}
+
 /* The next attempt is due at once, and has the same receipt. */
 static void
 make_due(MskAttempts *attempts)
@@ -137,7 +146,7 @@ retry_work(MskDb *db, void *data, GError **error)
     if (is_due_already(&receipt)) {
         return MSK_STORE_IN_USE;
     }
-    if (receipt.is_hosts) {
+    if (receipt.is_hosts || (is_further_report(&receipt) && host->wish.is_cancelled)) {
         done = write_host(db, host, false, error);
     } else if (receipt.instance != NULL) {
         make_due(&receipt.instance->attempts);
@@ -171,7 +180,8 @@ give_up(MskDb *db, MskInstanceRecord *instance, GError **error)
     }
     instance->is_given_up = true;
     msk_instance_record_enter(instance, MSK_AT_REST, NULL, clock.now);
-    return msk_store_write_instance_record(db, NULL, instance, error);
+    return msk_store_write_instance_record(db, NULL, instance, error) &&
+           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, false, error);
 }
 
 static MskStoreResult
@@ -185,7 +195,9 @@ cancel_work(MskDb *db, void *data, GError **error)
         return result;
     }
     MskNotificationStatus status = receipt.notification->status;
-    bool is_hosts = receipt.is_hosts && !receipt.host->wish.is_cancelled;
+    bool is_hosts =
+        (receipt.is_hosts || (status == MSK_NOTIFICATION_RUNNING && is_further_report(&receipt))) &&
+        !receipt.host->wish.is_cancelled;
 
     if (status != MSK_NOTIFICATION_NEW && status != MSK_NOTIFICATION_RUNNING &&
         status != MSK_NOTIFICATION_ERROR && !is_hosts && receipt.instance == NULL) {

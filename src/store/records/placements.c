@@ -299,12 +299,17 @@ write_change(MskDb *db, const MskPlacementChange *change, GError **error)
 }
 
 bool
-msk_store_excuse_stop(MskDb *db, const char *instance_uuid, const char *host_uuid, GError **error)
+msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                             bool should_run, GError **error)
 {
-    return msk_db_run(db,
-                      "UPDATE masakari_c_placements SET wish = 'running', version = version + 1 "
-                      "WHERE instance_uuid = ? AND host_uuid = ?",
-                      MSK_DB_ARGS(MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid)), NULL, error);
+    MskGuestWish wish = should_run ? MSK_GUEST_WANTED_RUNNING : MSK_GUEST_WANTED_STOPPED;
+
+    return msk_db_run(
+        db,
+        "UPDATE masakari_c_placements SET wish = ?, version = version + 1 "
+        "WHERE instance_uuid = ? AND host_uuid = ?",
+        MSK_DB_ARGS(MSK_DB_T(wish_names[wish]), MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid)), NULL,
+        error);
 }
 
 typedef struct {

@@ -181,14 +181,25 @@ follow_instance_receipt(MskDb *db, const MskInstanceRecord *before,
                                                error);
 }
 
-/* @before, @instance: (nullable) */
+/* On plain KVM hosts the placement says whether an instance should run, and its host may fail
+ * before the inventory reads it again. @before: (nullable) */
 static bool
-follow_shutdown(MskDb *db, const MskInstanceRecord *before, const MskInstanceRecord *instance,
-                GError **error)
+follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *change,
+            GError **error)
 {
-    return instance == NULL || before == NULL || instance->state != MSK_DOWN_HOST_STOPPING ||
-           before->state == MSK_DOWN_HOST_STOPPING ||
-           msk_store_excuse_stop(db, instance->uuid, instance->host_uuid, error);
+    const MskInstanceRecord *instance = change->instance;
+
+    if (instance == NULL || before == NULL) {
+        return true;
+    }
+    bool stays_off = change->is_owners_stop || (instance->is_given_up && !before->is_given_up);
+    /* A stop that the inventory has seen since its host began to shut down was not its owner's. */
+    bool should_run =
+        (instance->state == MSK_DOWN_HOST_STOPPING && before->state != MSK_DOWN_HOST_STOPPING) ||
+        (before->is_given_up && !instance->is_given_up && instance->need != MSK_NEED_RESUME);
+
+    return (!stays_off && !should_run) ||
+           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, should_run, error);
 }
 
 static bool
@@ -311,7 +322,7 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
          msk_store_write_instance_record(db, around.instance_before, ret->instance, error)) &&
         (change.move == NULL ||
          msk_store_write_move(db, ref->notification_uuid, host->name, change.move, error)) &&
-        follow_shutdown(db, around.instance_before, ret->instance, error) &&
+        follow_wish(db, around.instance_before, &change, error) &&
         follow_return(db, around.host_before, ret->host, error) &&
         follow_host_receipt(db, around.host_before, ret->host, error) &&
         follow_instance_receipt(db, around.instance_before, ret->instance, error) &&

@@ -48,6 +48,7 @@ typedef struct {
     /* What else is stored. */
     GPtrArray *events;      /* (element-type MskEvent); a host's new state adds its own */
     const char *user;       /* (nullable) for these events */
+    bool is_owners_stop;    /* of the instance, as its monitor has reported */
     const MskMoveRow *move; /* (nullable) of the claim's notification, from this host */
     /* With a payload: an attempt begins, for the instance if there is one. Its receipt is that of
      * the last attempt if that has failed, and otherwise a new one. */
