@@ -392,3 +392,48 @@ def test_an_instance_is_not_given_up_while_its_evacuation_is_retried():
         wait_for(site, "cmp1", "down")
         moves = site.rest.get(f"/notifications/{report}/vmoves")["vmoves"]
         assert {move["status"] for move in moves} == {"failed", "ignored"}
+
+
+def test_cancelling_a_further_report_cancels_the_recovery():
+    with ModelNova() as nova, site_with(nova, duplicate_notification_detection_interval=0) as site:
+        guest = nova.boot("cmp1")
+        site.engine()
+        done(site.services, "recovery pause")
+        site.report()
+        time.sleep(SOME_TURNS_S)
+        second = site.report()
+        wait_until(lambda: site.rest.get(f"/notifications/{second}")["notification"]["status"]
+                   == "running", 60, "the second notification to be claimed", 0.3)
+        done(site.services, f"recovery cancel {second}")
+        done(site.services, "recovery resume")
+        time.sleep(SOME_TURNS_S)
+        assert nova.orders == []
+        done(site.services, f"recovery retry {second}")
+        wait_for(site, "cmp1", "down")
+        assert nova.evacuations(guest) == ["done"]
+
+
+def test_the_end_of_a_maintenance_does_not_take_an_evacuated_host_back():
+    with ModelNova() as nova, site_with(nova) as site:
+        site.engine()
+        site.end(site.report())
+        done(site.services, "host maintenance cmp1 on")
+        assert "host return cmp1" in done(site.services, "host maintenance cmp1 off")
+        assert host_of(site, "cmp1")["state"] == "down"
+
+
+def test_a_deferred_notification_does_not_undo_a_give_up():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        guest = nova.boot("cmp1")
+        site.engine()
+        done(site.services, "host maintenance cmp1 on")
+        nova.crash(guest)
+        with pytest.raises(KitError, match="409"):
+            site.report("cmp1", guest)
+        wait_until(lambda: waiting(site), 60, "the instance to be held", 0.3)
+        done(site.services, f"instance give-up {guest}")
+        done(site.services, "host maintenance cmp1 off")
+        site.end(site.post("VM", "cmp1", {"event": "LIFECYCLE", "instance_uuid": guest,
+                                          "vir_domain_event": "HOST_BOOTED"}, age_s=30))
+        assert waiting(site) == []

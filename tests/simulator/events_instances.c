@@ -21,6 +21,20 @@ server_of(const SimHost *host)
     return server;
 }
 
+/* Returns: whether an engine has begun its recovery, and with @has_stopped has requested its stop.
+ */
+static bool
+is_being_restarted(const SimServer *server, bool has_stopped)
+{
+    g_autoptr(GPtrArray) down = NULL;
+
+    g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &down, NULL), ==, MSK_STORE_DONE);
+    const MskInstanceRecord *record = msk_down_find(down, server->uuid);
+
+    return record != NULL && record->attempts.is_claimed &&
+           (!has_stopped || record->restart.own_stop != MSK_OWN_STOP_NONE);
+}
+
 /* ---- reports ----------------------------------------------------------------------------- */
 
 typedef struct {
@@ -154,6 +168,8 @@ storage_fails(SimHost *host)
         server->storage_failed_on != NULL) {
         return;
     }
+    server->impaired_life =
+        is_being_restarted(server, false) ? server->life : server->impaired_life;
     sim_storage_fail(server, chance(0.5));
     if (chance(0.3)) {
         sim_sleep(seconds(20));
@@ -178,25 +194,13 @@ is_reachable(const SimHost *host)
     return !host->off && !host->libvirtd_down;
 }
 
-static bool
-is_being_restarted(const SimServer *server)
-{
-    g_autoptr(GPtrArray) down = NULL;
-
-    g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &down, NULL), ==, MSK_STORE_DONE);
-    const MskInstanceRecord *record = msk_down_find(down, server->uuid);
-
-    return record != NULL && record->attempts.is_claimed &&
-           record->restart.own_stop != MSK_OWN_STOP_NONE;
-}
-
 /* While its host shuts down, a stop looks like the host's, and during a restart like the engine's.
  */
 static void
 stop_guest(SimServer *server)
 {
     if (is_reachable(server->host) && server->copies != 0 && server->migrating_to == NULL &&
-        server->lost_with == NULL && !(server->hangs && is_being_restarted(server))) {
+        server->lost_with == NULL && !(server->hangs && is_being_restarted(server, true))) {
         server->unseen_us = sim_now_us();
         sim_guest_stop(server);
         if (cloud.has_monitors) {
@@ -222,7 +226,7 @@ may_start_by_hand(const SimServer *server)
 static void
 start_guest_on(SimServer *server, SimHost *host)
 {
-    if (is_reachable(host) && may_start_by_hand(server) && !is_being_restarted(server) &&
+    if (is_reachable(host) && may_start_by_hand(server) && !is_being_restarted(server, true) &&
         server->storage_failed_on != host && host->holds_us[SIM_HOLD_REMOVED] == 0 &&
         sim_guest_start_on(server, host)) {
         server->by_hand_us = server->unseen_us = sim_now_us();
@@ -273,8 +277,10 @@ migrate_anywhere(SimServer *server)
         sim_migrate(server, target);
     } else if (is_reachable(server->host) && is_reachable(target) && server->copies != 0 &&
                server->storage_failed_on == NULL && sim_is_right(server)) {
-        server->unseen_us =
-            target->segment != server->host->segment ? sim_now_us() : server->unseen_us;
+        server->unseen_us = target->segment != server->host->segment ||
+                                    (target == site.engine_host && !site.has_control_host)
+                                ? sim_now_us()
+                                : server->unseen_us;
         sim_guest_migrate(server, target, chance(0.5));
     }
 }

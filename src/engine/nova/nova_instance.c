@@ -259,8 +259,10 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     }
     if (server->vm_state == MSK_VM_STOPPED) {
         /* What has been off elsewhere since before the failure is not what has failed. */
-        bool is_affected = is_here || details->started_us >= earliest_failure_us(recovery) ||
-                           query->stopped_by_recovery;
+        bool is_affected = is_here || query->stopped_by_recovery ||
+                           (details->started_us >= earliest_failure_us(recovery) &&
+                            (details->request_failed ||
+                             msk_was_found_dead_since(actions, earliest_failure_us(recovery))));
 
         return is_affected ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN : MSK_OBSERVED_MOVED;
     }
