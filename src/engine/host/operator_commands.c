@@ -147,7 +147,7 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
         return true;
     }
     /* Nova shows a dead host up for a minute, and a living one down while it is forced down. */
-    if ((life.verdict != MSK_LIFE_DEAD || status->host->on_maintenance) &&
+    if ((life.verdict == MSK_LIFE_UP || life.is_forced_down) &&
         wait_for_sign(self, status, since_us, &life)) {
         return refuse(status, error,
                       "shows signs of life, so its instances may be running; nothing was changed. "
