@@ -139,7 +139,7 @@ test_proof_and_release_belong_to_one_failure(void)
     g_assert_cmpint(advance(status, 70).action, ==, MSK_HOST_RECOVER); /* another failure */
     g_assert_cmpint(msk_host_proof(status).kind, ==, MSK_PROOF_NONE);
     g_assert_false(status->wish.is_released);
-    g_assert_cmpint(status->evidence.off_at.us, ==, 0);
+    g_assert_cmpint(status->evidence.off_at.us, ==, 50); /* that remains true */
     g_assert_cmpint(status->evidence.reported_at.us, ==, 70);
 }
 

@@ -24,7 +24,8 @@ test_a_monitor_only_fills_a_gap(void)
         const MskInstanceRecord *record;
         MskGuestWish wish;
     } rows[] = {
-        {"it was started, and has crashed", MSK_STOP_FAILURE, STOPPED, NULL, RUNNING},
+        {"it was started, and has crashed", MSK_STOP_FAILURE, STOPPED, &crashed, RUNNING},
+        {"it has crashed, and was given up", MSK_STOP_FAILURE, STOPPED, NULL, STOPPED},
         {"its owner stops it", MSK_STOP_ORDERED, RUNNING, NULL, STOPPED},
         {"its owner stops it after a boot", MSK_STOP_ORDERED, RUNNING, &booted, STOPPED},
         {"its host has stopped it", MSK_STOP_ORDERED, STOPPED, &stopping, RUNNING},
