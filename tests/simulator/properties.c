@@ -132,7 +132,9 @@ check_act(SimAct act, const SimHost *host)
 void
 check_restart(const SimServer *server, const SimHost *host)
 {
-    bool is_reported = server->reported_life == server->life; /* as crashed, or as hanging */
+    /* As crashed, or as hanging. */
+    bool is_reported =
+        server->reported_life == server->life || server->misreported_life == server->life;
     SimAct after_boot = server->has_autostart ? SIM_ACT_AUTOSTART : SIM_ACT_START_AFTER_BOOT;
 
     check_act(server->lost_with == host && !is_reported ? after_boot : SIM_ACT_RESTART, host);

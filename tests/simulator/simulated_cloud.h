@@ -84,6 +84,7 @@ typedef struct {
     bool is_boot_unreported;  /* no monitor has said yet that it ran before a boot */
     bool is_loss_hidden;      /* its evacuation or task got stuck while the control host had a wrong
                                  clock */
+    unsigned misreported_life; /* in which another host than its own has reported a crash */
     bool is_given_up;         /* by the operator, or by a limit in README.md: it may stay off */
     const SimHost *lost_with; /* (nullable) it ran until this host went down */
     const SimHost *last_ran_on;       /* of plain KVM hosts */

@@ -443,6 +443,7 @@ recover(MskEvacuation *self, Start start, const MskRecordChanged *begun)
     MskOutcome outcome = start == START_HELD ? MSK_STOPPED : pass_gates(self, start, begun);
 
     if (outcome == MSK_DONE && self->settings.dry_run) {
+        recovery->is_attempt = !begun->host->has_open_moves; /* it says nothing about those */
         end_dry_run(self);
         return;
     }

@@ -40,6 +40,9 @@ msk_liveness_add_sign(MskHostRecord *record, MskSign source, MskRecordTime at)
     MskHostEvidence *evidence = &record->evidence;
 
     if (outweighs(record, source, at)) {
+        if (record->has_open_moves && !msk_host_is_alive(record)) {
+            record->attempts.next = (MskRecordTime){0}; /* they are followed from now on */
+        }
         evidence->absence = MSK_ABSENCE_NONE;
     }
     if (source == MSK_SIGN_CLUSTER && msk_is_later(at, evidence->reported_at)) {

@@ -315,7 +315,8 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
     bool was_shut_down = record != NULL && record->stopped_at.wall_us >
                                                msk_last_start_or_move_us(actions) + G_USEC_PER_SEC;
 
-    return !was_shut_down &&
+    /* Nothing has started it since an earlier attempt found it off. */
+    return !was_shut_down && !(was_off && msk_is_last_operation_evacuation(actions)) &&
            msk_was_found_dead_since(actions, recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US);
 }
 
