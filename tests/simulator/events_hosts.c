@@ -86,13 +86,15 @@ lose_knowledge(const SimHost *host)
 {
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
-        bool is_unreported = server->crashed_on == host && server->copies == 0 &&
-                             server->wish == SIM_WISH_ON && server->lost_with == NULL &&
-                             server->reported_life != server->life;
+        bool is_unreported =
+            (server->crashed_on == host || (server->crashed_on != NULL && server->host == host)) &&
+            server->copies == 0 && server->wish == SIM_WISH_ON && server->lost_with == NULL &&
+            server->reported_life != server->life;
         bool is_in_spool =
             server->host == host && server->is_boot_unreported && server->wish == SIM_WISH_ON;
 
-        if ((is_unreported || is_in_spool) && !cloud.is_libvirt && server->is_off) {
+        if ((is_unreported || is_in_spool) && !cloud.is_libvirt &&
+            (server->is_off || server->vm_state == MSK_VM_ERROR)) {
             server->wish = SIM_WISH_OTHER;
             server->is_given_up = true;
         }
