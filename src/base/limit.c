@@ -1,30 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/task.h"
 
+/* Each has its own condition, or every free slot would wake all of them. */
+typedef struct {
+    GCond turn;
+    bool has_slot;
+} Waiter;
+
 void
 msk_limit_enter(MskLimit *self)
 {
+    Waiter waiter = {0};
+
     g_mutex_lock(&self->lock);
-    uint64_t number = self->n_came++;
-
-    while (self->n_free == 0 || self->n_entered != number) {
-        (void) msk_task_wait(&self->freed, &self->lock, INT64_MAX);
+    if (self->n_free > 0) {
+        self->n_free--;
+    } else {
+        g_cond_init(&waiter.turn);
+        g_queue_push_tail(&self->waiters, &waiter);
+        while (!waiter.has_slot) {
+            (void) msk_task_wait(&waiter.turn, &self->lock, INT64_MAX);
+        }
+        g_cond_clear(&waiter.turn);
     }
-    self->n_entered++;
-    self->n_free--;
-    bool next = self->n_free > 0 && self->n_entered < self->n_came;
-
     g_mutex_unlock(&self->lock);
-    if (next) {
-        msk_task_wake(&self->freed); /* the next waiter may have woken before its turn */
-    }
 }
 
 bool
 msk_limit_try(MskLimit *self)
 {
     g_mutex_lock(&self->lock);
-    bool free = self->n_free > 0 && self->n_entered == self->n_came;
+    bool free = self->n_free > 0;
 
     self->n_free -= free ? 1 : 0;
     g_mutex_unlock(&self->lock);
@@ -45,8 +51,13 @@ msk_limit_resize(MskLimit *self, unsigned from, unsigned to)
 
     self->n_free = (unsigned) MAX(balance, 0);
     self->n_owed = (unsigned) MAX(-balance, 0);
+    for (; self->n_free > 0 && self->waiters.length > 0; self->n_free--) {
+        Waiter *next = g_queue_pop_head(&self->waiters);
+
+        next->has_slot = true;
+        msk_task_wake(&next->turn);
+    }
     g_mutex_unlock(&self->lock);
-    msk_task_wake(&self->freed);
 }
 
 typedef struct {

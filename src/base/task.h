@@ -46,11 +46,9 @@ void msk_task_wake(GCond *changed);
 /* A counting semaphore with first-in, first-out order. Initialize a static one with MSK_LIMIT(). */
 typedef struct {
     GMutex lock; /* guards the following fields */
-    GCond freed;
-    unsigned n_free;
+    GQueue waiters;  /* a slot that is left goes to the first */
+    unsigned n_free; /* 0 while any thread waits */
     unsigned n_owed; /* slots in use that are not given out again */
-    uint64_t n_came; /* calls of msk_limit_enter() */
-    uint64_t n_entered;
 } MskLimit;
 
 #define MSK_LIMIT(n)                                                                               \

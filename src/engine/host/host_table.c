@@ -165,7 +165,8 @@ count_failures(const MskHostTable *self, const char *segment_uuid, unsigned perc
                int64_t window_us, MskHostView *view)
 {
     MskRecordTime own = view->status != NULL ? view->status->evidence.missing_since : view->now;
-    g_autoptr(GArray) times = g_array_new(FALSE, FALSE, sizeof(MskRecordTime));
+    g_autofree MskRecordTime *times = g_new0(MskRecordTime, self->failures->len + 1);
+    unsigned n_times = 0;
     MskFailureCount count = {.n_hosts = segment_uuid != NULL
                                             ? GPOINTER_TO_UINT(g_hash_table_lookup(
                                                   self->overview.segment_sizes, segment_uuid))
@@ -176,7 +177,7 @@ count_failures(const MskHostTable *self, const char *segment_uuid, unsigned perc
 
         if (msk_age_us(failure->missing_since, own) < window_us &&
             (segment_uuid == NULL || g_strcmp0(failure->segment_uuid, segment_uuid) == 0)) {
-            g_array_append_val(times, failure->missing_since);
+            times[n_times++] = failure->missing_since;
             count.n_hosts += failure->has_left_service ? 1 : 0;
             count.n_failed += msk_age_us(failure->missing_since, view->now) < window_us ? 1 : 0;
         }
@@ -184,11 +185,11 @@ count_failures(const MskHostTable *self, const char *segment_uuid, unsigned perc
     uint64_t n_allowed = percent > 0 ? MAX((uint64_t) count.n_hosts * percent / 100, 1) : UINT_MAX;
 
     if (count.n_failed > n_allowed) {
-        count.storm_until = msk_time_add(g_array_index(times, MskRecordTime, n_allowed), window_us);
+        count.storm_until = msk_time_add(times[n_allowed], window_us);
     }
-    for (unsigned i = 0; i + n_allowed < times->len; i++) {
-        MskRecordTime last = g_array_index(times, MskRecordTime, i);
-        MskRecordTime first = g_array_index(times, MskRecordTime, i + n_allowed);
+    for (unsigned i = 0; i + n_allowed < n_times; i++) {
+        MskRecordTime last = times[i];
+        MskRecordTime first = times[i + n_allowed];
 
         view->is_in_storm = view->is_in_storm || (msk_age_us(first, last) < window_us &&
                                                   msk_age_us(own, last) < window_us &&
