@@ -437,3 +437,13 @@ def test_a_deferred_notification_does_not_undo_a_give_up():
         site.end(site.post("VM", "cmp1", {"event": "LIFECYCLE", "instance_uuid": guest,
                                           "vir_domain_event": "HOST_BOOTED"}, age_s=30))
         assert waiting(site) == []
+
+
+def test_a_confirmation_outweighs_the_earlier_cancellation_of_a_new_notification():
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        done(site.services, f"recovery cancel {site.report()}")
+        done(site.services, "host confirm-off cmp1 --yes")
+        site.engine()
+        wait_for(site, "cmp1", "down")
+        assert nova.evacuations(guest) == ["done"]

@@ -78,12 +78,6 @@ note_storm(const SimHost *last)
     }
 }
 
-void
-sim_cluster_forget_failure(const SimHost *host)
-{
-    member_of(host)->failed_us = 0;
-}
-
 /* A storm is one for as long as its hosts are missing together, so an engine has to see that. */
 static void
 end_unseen_storm(void)
@@ -101,6 +95,13 @@ end_unseen_storm(void)
     }
 }
 
+void
+sim_cluster_forget_failure(const SimHost *host)
+{
+    member_of(host)->failed_us = 0;
+    end_unseen_storm();
+}
+
 static void
 note_report(SimHost *host, Kind kind, bool was_in_service)
 {
@@ -112,8 +113,7 @@ note_report(SimHost *host, Kind kind, bool was_in_service)
         host->holds_us[SIM_HOLD_STORM] = 0;
         host->holds_us[SIM_HOLD_CANCELLED] = 0;
         host->may_be_cancelled = false;
-        member->failed_us = 0;
-        end_unseen_storm();
+        sim_cluster_forget_failure(host);
         return;
     }
     host->reported_gone_us = sim_now_us();

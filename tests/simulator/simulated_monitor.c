@@ -13,6 +13,8 @@ runs_on(const SimServer *server, const SimHost *host)
 
 int64_t (*sim_monitor_delay)(void);
 
+static bool is_flushing[SIM_MAX_HOSTS];
+
 /* ---- reports that are repeated ----------------------------------------------------------- */
 
 typedef struct Report {
@@ -50,7 +52,11 @@ repeat(void *data)
 {
     g_autofree Report *report = data;
 
-    sim_sleep(report->delay_us);
+    /* A spool keeps its order, so this is sent before the notification of a shutdown. */
+    for (int64_t until_us = sim_now_us() + report->delay_us; sim_now_us() < until_us;) {
+        sim_sleep(MIN(SECOND / 2, until_us - sim_now_us()));
+        until_us = is_flushing[report->host - cloud.hosts] ? 0 : until_us;
+    }
     while (report->host->off && report->delay_us > 0) {
         sim_sleep(SECOND); /* it is in the spool */
     }
@@ -123,6 +129,14 @@ sim_host_shut_down(SimHost *host)
 {
     unsigned n_deaths = host->n_deaths;
 
+    if (cloud.is_history) {
+        is_flushing[host - cloud.hosts] = true;
+        sim_sleep(SECOND);
+        is_flushing[host - cloud.hosts] = false;
+    }
+    if (host->n_deaths != n_deaths) {
+        return;
+    }
     sim_log("%s shuts down", host->name);
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];

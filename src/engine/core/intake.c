@@ -104,6 +104,8 @@ note_host(const Report *self)
     const MskRecoveryContext *context = self->intake->context;
     MskHostRecord *record = self->change->host;
     MskTriageKind kind = self->triage.kind;
+    /* Otherwise the command has found the failure in the record, and later ones may have too. */
+    bool cancels = self->is_cancelled && !msk_host_state_is_failed(record->state);
 
     /* A Python engine sets on_maintenance when it begins, and leaves its failure in error. */
     if (!record->is_stored && record->wish.maintenance && self->claim != NULL &&
@@ -133,11 +135,11 @@ note_host(const Report *self)
     MskHostSettings settings = msk_records_settings(context, record);
 
     (void) msk_host_advance(self->change, &settings, false); /* the caller takes further steps */
-    if (self->is_cancelled && has_work && record->notification_uuid == NULL) {
+    if (cancels && has_work && record->notification_uuid == NULL) {
         record->notification_uuid = g_strdup(self->notification->uuid);
         record->attempts = (MskAttempts){.n_failed = 1};
     }
-    record->wish.is_cancelled = record->wish.is_cancelled || (self->is_cancelled && has_work);
+    record->wish.is_cancelled = record->wish.is_cancelled || (cancels && has_work);
 }
 
 /* ---- the instance ------------------------------------------------------------------------ */

@@ -79,9 +79,12 @@ msk_sign_text(MskSign source)
 /* ---- reports and proof ------------------------------------------------------------------- */
 
 static void
-go_missing(MskHostEvidence *evidence, MskAbsence kind, MskRecordTime at)
+go_missing(MskHostRecord *record, MskAbsence kind, MskRecordTime at)
 {
+    MskHostEvidence *evidence = &record->evidence;
+
     if (evidence->absence == MSK_ABSENCE_NONE) {
+        record->wish.is_cancelled = false; /* that was for an earlier failure */
         evidence->missing_since = at;
         evidence->fresh_until = (MskRecordTime){0};
     }
@@ -111,7 +114,7 @@ msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof)
         evidence->proof_kind = g_strdup(msk_proof_kind_name(proof->kind));
         evidence->proof_source = g_strdup(proof->source);
         evidence->proof_at = at;
-        go_missing(evidence, MSK_ABSENCE_FAILED, at);
+        go_missing(record, MSK_ABSENCE_FAILED, at);
     }
 }
 
@@ -146,7 +149,7 @@ msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at
     kind = is_refuted ? MSK_ABSENCE_UNCONFIRMED : kind;
     bool is_first = was_alive || evidence->absence < kind;
 
-    go_missing(evidence, kind, at);
+    go_missing(record, kind, at);
     if (is_first || is_accepted) {
         evidence->reported_at = msk_later_of(evidence->reported_at, at);
         evidence->fresh_until =
@@ -224,7 +227,7 @@ add_silence(MskHostRecord *record, const MskLifeCheck *check)
     MskAbsence before = evidence->absence;
 
     if (before == MSK_ABSENCE_NONE && (is_returning || is_reported) && (was_heard || is_overdue)) {
-        go_missing(evidence, MSK_ABSENCE_SILENT, check->now);
+        go_missing(record, MSK_ABSENCE_SILENT, check->now);
         record->attempts.next = (MskRecordTime){0}; /* whatever ended the earlier ones */
     }
     /* Its cluster and Nova agree. After a long time the monitor's notification of its return may

@@ -222,7 +222,8 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
         }
     }
     if (is_new_failure || state == MSK_HOST_DEGRADED || state == MSK_HOST_RETURNING) {
-        record->wish.is_cancelled = false; /* that was for a failure which is over */
+        /* A cancellation lasts while the host is missing, even if that began under a hold. */
+        record->wish.is_cancelled = record->wish.is_cancelled && is_new_failure;
         record->attempts.next = (MskRecordTime){0};
     }
     if (state == MSK_HOST_EVACUATING) {

@@ -121,21 +121,25 @@ static bool
 is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
 {
     g_autoptr(GPtrArray) down = NULL;
+    const MskInstanceRecord *record =
+        MSK_RECOVERY_STORE(recovery, msk_store_down_list, NULL, &down) == MSK_STORE_DONE
+            ? msk_down_find(down, instance->uuid)
+            : NULL;
 
-    return MSK_RECOVERY_STORE(recovery, msk_store_down_list, NULL, &down) == MSK_STORE_DONE &&
-           msk_down_find(down, instance->uuid) != NULL;
+    return record != NULL &&
+           (record->stopped_at.wall_us == 0 || msk_down_was_lost_with_host(record) ||
+            record->restart.own_stop != MSK_OWN_STOP_NONE);
 }
 
-/* @last: (nullable) its last move. An earlier give-up was of another failure. */
+/* An earlier give-up was of another failure. */
 static bool
-is_given_up(MskRecovery *recovery, const MskInstance *instance, const MskMoveRow *last)
+is_given_up(MskRecovery *recovery, const MskInstance *instance)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
 
     return msk_recovery_read_instance(recovery, NULL, instance->uuid, &record) && record != NULL &&
            record->is_given_up &&
-           (last != NULL ||
-            msk_to_wall(record->since, record->ahead_us).wall_us > recovery->failed_at.wall_us);
+           msk_to_wall(record->since, record->ahead_us).wall_us > recovery->failed_at.wall_us;
 }
 
 /* A reset or a failed evacuation leaves an instance in error, so only that move, and the record
@@ -210,11 +214,16 @@ is_selected(Plan *self, const MskInstance *instance, MskWanted wanted)
 
 /* It gets a row that has ended, once in each notification, so that users see why it stays. */
 static void
-leave(MskEvacuation *self, const MskInstance *instance, const MskMoveRow *last, const char *reason)
+leave(MskEvacuation *self, const MskInstance *instance, MskMoveRow *last, const char *reason)
 {
     g_autofree char *message = g_strconcat("The instance stays on its host: ", reason, NULL);
 
-    if (last == NULL || last->status != MSK_MOVE_IGNORED) {
+    if (last != NULL && last->status == MSK_MOVE_PENDING) {
+        (void) msk_move_end(last, MSK_MOVE_IGNORED, message); /* as below */
+        if (msk_evacuation_save(self, last)) {
+            tell_end(self, last);
+        }
+    } else if (last == NULL || last->status != MSK_MOVE_IGNORED) {
         MskMoveRow *row = add_row(self, instance->uuid, instance->name, MSK_WANTED_UNKNOWN);
 
         (void) msk_move_end(row, MSK_MOVE_IGNORED, message); /* it is no move of this round */
@@ -232,8 +241,8 @@ plan_instance(Plan *self, const MskInstance *instance)
     (void) g_hash_table_remove(self->last, instance->uuid);
     if (!is_unfinished && msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
         leave(self->evacuation, instance, row, msk_reason_type(instance->obstacle)->text);
-    } else if (!is_unfinished && wanted != MSK_WANTED_STOPPED &&
-               is_given_up(self->evacuation->recovery, instance, row)) {
+    } else if ((row == NULL || row->status != MSK_MOVE_ONGOING) && wanted != MSK_WANTED_STOPPED &&
+               is_given_up(self->evacuation->recovery, instance)) {
         leave(self->evacuation, instance, row, "an operator has given it up");
     } else if (is_selected(self, instance, wanted) || is_unfinished) {
         add_move(self->evacuation,

@@ -287,6 +287,12 @@ read_migrations(Move *self)
 
 /* ---- how the server is to be ------------------------------------------------------------- */
 
+static bool
+is_in_error(const MskServer *server)
+{
+    return server->vm_state == MSK_VM_ERROR && !msk_server_is_off(server);
+}
+
 /* nova-compute records every end of a QEMU process that it did not ask for in the same way. The
  * instance's record tells a guest that powered itself off from one that went down with its host. */
 static bool
@@ -298,9 +304,14 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
     if (!msk_recovery_read_instance(recovery, NULL, self->row->instance_uuid, &record)) {
         return false;
     }
-    if (self->record.server->vm_state == MSK_VM_ERROR && !msk_server_is_off(self->record.server)) {
-        return msk_is_last_operation_evacuation(actions) && !msk_is_last_evacuation_ours(actions) &&
-               msk_owner_wish(actions, (MskWishContext){0}) != MSK_WISH_STOPPED;
+    if (is_in_error(self->record.server)) {
+        bool has_failed_by_hand = msk_is_last_operation_evacuation(actions) &&
+                                  !msk_is_last_evacuation_ours(actions) &&
+                                  self->record.server->power_state != MSK_POWER_OFF;
+
+        return (self->row->wanted == MSK_WANTED_RUNNING || has_failed_by_hand) &&
+               msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
+                   MSK_WISH_STOPPED;
     }
     /* An earlier attempt stops an instance that was off, to take it out of error. */
     bool was_off =
@@ -349,7 +360,29 @@ is_wanted_on(Move *self)
                 msk_now_us() < self->deadline_us &&
                 msk_recovery_back_off(recovery, &n_tries, &call, error);
     }
-    return actions != NULL && is_wanted_by(self, actions);
+    return actions != NULL
+               ? is_wanted_by(self, actions)
+               : is_in_error(self->record.server) && self->row->wanted == MSK_WANTED_RUNNING;
+}
+
+/* An error hides how the server was. Its owner may have stopped it since a record or an earlier
+ * move said that it should run. */
+static MskWanted
+find_wanted(Move *self)
+{
+    const MskServer *server = self->record.server;
+    MskWanted before = self->row->wanted;
+    bool is_recalled = before == MSK_WANTED_RUNNING && self->row->status == MSK_MOVE_PENDING;
+
+    if (is_in_error(server) && is_recalled) {
+        return is_wanted_on(self) ? MSK_WANTED_RUNNING : MSK_WANTED_STOPPED;
+    }
+    bool has_failed_before =
+        is_in_error(server) && before == MSK_WANTED_UNKNOWN && self->record.last_ended_id != 0;
+
+    return (msk_server_is_off(server) || has_failed_before) && is_wanted_on(self)
+               ? MSK_WANTED_RUNNING
+               : msk_server_wanted(server, before);
 }
 
 /* Saved before a request on the old host, so that an engine that takes over knows what may have
@@ -362,14 +395,8 @@ begin(Move *self)
     const MskServer *server = self->record.server;
 
     if (self->remembered_us != self->record.read_us) {
-        bool has_failed_before = server->vm_state == MSK_VM_ERROR &&
-                                 row->wanted == MSK_WANTED_UNKNOWN &&
-                                 self->record.last_ended_id != 0;
-
         self->remembered_us = self->record.read_us;
-        row->wanted = (msk_server_is_off(server) || has_failed_before) && is_wanted_on(self)
-                          ? MSK_WANTED_RUNNING
-                          : msk_server_wanted(server, row->wanted);
+        row->wanted = find_wanted(self);
     }
     row->status = MSK_MOVE_ONGOING;
     row->locked = row->locked || !server->locked;

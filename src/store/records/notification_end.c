@@ -195,12 +195,12 @@ cancel_work(MskDb *db, void *data, GError **error)
         return result;
     }
     MskNotificationStatus status = receipt.notification->status;
-    bool is_hosts =
-        (receipt.is_hosts || (status == MSK_NOTIFICATION_RUNNING && is_further_report(&receipt))) &&
-        !receipt.host->wish.is_cancelled;
+    bool is_open = status == MSK_NOTIFICATION_NEW || status == MSK_NOTIFICATION_RUNNING ||
+                   status == MSK_NOTIFICATION_ERROR;
+    bool is_hosts = (receipt.is_hosts || (is_open && is_further_report(&receipt))) &&
+                    !receipt.host->wish.is_cancelled;
 
-    if (status != MSK_NOTIFICATION_NEW && status != MSK_NOTIFICATION_RUNNING &&
-        status != MSK_NOTIFICATION_ERROR && !is_hosts && receipt.instance == NULL) {
+    if (!is_open && !is_hosts && receipt.instance == NULL) {
         return MSK_STORE_DUPLICATE;
     }
     /* A monitor reports a host only once, and the host is missing whatever the operator wants. */
