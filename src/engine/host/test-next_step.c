@@ -135,6 +135,7 @@ test_proof_and_release_belong_to_one_failure(void)
     status->evidence.off_at.us = 50;
     msk_liveness_add_sign(status, MSK_SIGN_BOOT, (MskRecordTime){65});
     g_assert_cmpint(advance(status, 65).action, ==, MSK_HOST_WATCH);
+    status->wish.is_cancelled = true;
     msk_liveness_add_report(status, MSK_ABSENCE_FAILED, (MskRecordTime){70}, &(MskProof){0}, true);
     g_assert_cmpint(advance(status, 70).action, ==, MSK_HOST_RECOVER); /* another failure */
     g_assert_cmpint(msk_host_proof(status).kind, ==, MSK_PROOF_NONE);
@@ -259,7 +260,8 @@ test_the_next_step_of_every_state(void)
         {'I', MAINTENANCE, 'I', MSK_HOST_REST},
         {'I', STILL_REPORTED, 'I', MSK_HOST_WATCH},
         {'I', FAILED, 'S', MSK_HOST_RECOVER},
-        {'I', FAILED | CANCELLED | NO_ATTEMPT, 'S', MSK_HOST_RECOVER}, /* of an earlier failure */
+        {'I', FAILED | NO_ATTEMPT, 'S', MSK_HOST_RECOVER}, /* of an earlier failure */
+        {'I', FAILED | CANCELLED, 'S', MSK_HOST_HOLD},     /* since it went missing */
         {'I', FAILED | MAINTENANCE, 'I', MSK_HOST_HOLD},
         {'I', FAILED | DISABLED, 'I', MSK_HOST_HOLD},
         {'I', FAILED | DRY_RUN, 'S', MSK_HOST_RECOVER},

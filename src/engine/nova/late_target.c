@@ -41,13 +41,15 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
                           .instance_uuid = uuid};
     const MskAct stop = {.kind = MSK_ACT_STOP, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};
 
-    g_autoptr(GPtrArray) down = NULL;
+    if (!runs) {
+        g_autoptr(GPtrArray) down = NULL;
 
-    if (!runs && msk_store_down_list(job->context->store, NULL, &down, error) != MSK_STORE_DONE) {
-        return false;
-    }
-    if (!runs && (server->power_state != MSK_POWER_OFF || msk_down_find(down, uuid) != NULL)) {
-        return true; /* it has crashed, and its own recovery resets it */
+        if (msk_store_down_list(job->context->store, NULL, &down, error) != MSK_STORE_DONE) {
+            return false;
+        }
+        if (server->power_state != MSK_POWER_OFF || msk_down_find(down, uuid) != NULL) {
+            return true; /* it has crashed, and its own recovery resets it */
+        }
     }
     if (!msk_job_act(job, NULL, &reset, error) ||
         (!runs && !msk_job_act(job, NULL, &stop, error))) {
