@@ -121,10 +121,12 @@ static bool
 is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
 {
     g_autoptr(GPtrArray) down = NULL;
-    const MskInstanceRecord *record =
-        MSK_RECOVERY_STORE(recovery, msk_store_down_list, NULL, &down) == MSK_STORE_DONE
-            ? msk_down_find(down, instance->uuid)
-            : NULL;
+
+    if (MSK_RECOVERY_STORE(recovery, msk_store_down_list, NULL, &down) != MSK_STORE_DONE ||
+        down == NULL) {
+        return false;
+    }
+    const MskInstanceRecord *record = msk_down_find(down, instance->uuid);
 
     return record != NULL &&
            (record->stopped_at.wall_us == 0 || msk_down_was_lost_with_host(record) ||
