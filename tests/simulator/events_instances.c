@@ -46,6 +46,12 @@ typedef struct {
     int64_t clock_us; /* of its host then */
 } Report;
 
+static int64_t
+clock_of(const SimHost *host)
+{
+    return sim_machine()->clock_us + host->clock_us;
+}
+
 static bool
 is_down(const Report *report)
 {
@@ -63,7 +69,7 @@ post(const Report *report)
 {
     g_autofree char *uuid =
         sim_report_server(report->server, report->host, report->incident,
-                          report->happened_us + report->clock_us - report->host->clock_us);
+                          report->happened_us + report->clock_us - clock_of(report->host));
 
     /* Nothing can tell later whether the guest still hangs, and its monitor says so only once. */
     if (uuid != NULL && report->incident == SIM_HANGS && report->server->hangs &&
@@ -90,7 +96,7 @@ send_report(void *data)
          pause_us = MIN(2 * pause_us, 15 * SECOND)) {
         sim_sleep(pause_us);
         report->happened_us = sim_now_us();
-        report->clock_us = report->host->clock_us;
+        report->clock_us = clock_of(report->host);
         is_accepted = is_down(report) && !report->host->off && post(report);
     }
     /* No monitor reports a domain that has left its host. */
@@ -103,7 +109,7 @@ send_report(void *data)
 static void
 report_soon(SimServer *server, const SimHost *host, SimIncident incident)
 {
-    Report report = {server, host, incident, server->life, sim_now_us(), host->clock_us};
+    Report report = {server, host, incident, server->life, sim_now_us(), clock_of(host)};
 
     for (unsigned n = site.has_duplicate_reports && chance(0.5) ? 2 : 1; n > 0; n--) {
         sim_start_on_site(send_report, g_memdup2(&report, sizeof report));

@@ -103,8 +103,7 @@ record_intent(const MskAct *act, MskRecordChange *change)
     MskInstanceRecord *instance = change->instance;
 
     change->move = act->move;
-    /* From now on, whatever becomes of this attempt. Its end says whether any move is still open.
-     */
+    /* This attempt may be cancelled. If not, its end says whether any move is still open. */
     if (act->kind == MSK_ACT_EVACUATE) {
         change->host->has_open_moves = true;
     }

@@ -245,8 +245,12 @@ find_evidence(MskRecovery *recovery, const GPtrArray *migrations, const MskMigra
         return stays_off(recovery, migration->dest_host, target) ? MSK_LOSS_NOT_TAKEN
                                                                  : MSK_LOSS_NONE;
     }
+    /* A host that has just booted and taken the request is not known to be back yet. */
+    MskWallTime known_until = {g_get_real_time() - MSK_NOVA_DOWN_US};
+
     if (has_failed_since(recovery, target, migration->updated_us) ||
-        stays_off(recovery, migration->dest_host, target)) {
+        (stays_off(recovery, migration->dest_host, target) &&
+         is_after(recovery, target, known_until, migration->updated_us))) {
         return MSK_LOSS_TARGET_DIED;
     }
     return has_lost_its_process(recovery, migration) ? MSK_LOSS_QEMU_DIED : MSK_LOSS_NONE;
