@@ -39,6 +39,15 @@ can_be_seen(const SimHost *host)
                : !host->compute_dead && !cloud.bus_down && !cloud.away && !sim_is_silent(host);
 }
 
+static bool
+is_in(const SimHost *host, MskHostState state)
+{
+    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+
+    return record != NULL && msk_host_record_shown_state(record) == state;
+}
+
+/* What a suspect host shows of its servers may be its own shutdown. */
 void
 sim_observe(G_GNUC_UNUSED void *data)
 {
@@ -54,6 +63,10 @@ sim_observe(G_GNUC_UNUSED void *data)
             SimServer *server = &cloud.servers[i];
             int64_t since_us = server->host->answers_since_us;
 
+            if (server->unseen_us != 0 &&
+                (is_in(server->host, MSK_HOST_SUSPECT) || is_in(server->host, MSK_HOST_FENCING))) {
+                server->unseen_us = sim_now_us();
+            }
             if (since_us != 0 && sim_now_us() - MAX(since_us, server->unseen_us) > READ_US) {
                 server->unseen_us = 0;
             }
@@ -101,6 +114,7 @@ lose_knowledge(const SimHost *host)
         bool looks_like_reboot = server->stopped_us - server->booted_us < MSK_CLOCK_SKEW_US;
 
         if (server->host == host && server->powered_itself_off &&
+            server->wish != SIM_WISH_DELETED &&
             (!server->is_off || (looks_like_reboot && nova.clock_us != 0))) {
             server->wish = SIM_WISH_OTHER;
         }
@@ -201,6 +215,7 @@ sim_follow_power(SimHost *host, bool is_on)
     }
     OF(host)->is_cut_off = false;
     host->answers_since_us = 0;
+    host->reported_back_us = 0;
     lose_knowledge(host);
     sim_end_engines_on(host);
     sim_cluster_leave(host, silence_us > 0 ? silence_us : seconds(10));
@@ -216,14 +231,6 @@ sim_follow_power(SimHost *host, bool is_on)
 }
 
 /* ---- events ------------------------------------------------------------------------------ */
-
-static bool
-is_in(const SimHost *host, MskHostState state)
-{
-    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
-
-    return record != NULL && msk_host_record_shown_state(record) == state;
-}
 
 static void
 react_to_evacuation(SimHost *host)

@@ -326,9 +326,10 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
     bool was_shut_down = record != NULL && record->stopped_at.wall_us >
                                                msk_last_start_or_move_us(actions) + G_USEC_PER_SEC;
 
-    /* Nothing has started it since an earlier attempt found it off. */
-    return !was_shut_down && !(was_off && msk_is_last_operation_evacuation(actions)) &&
-           msk_was_found_dead_since(actions, recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US);
+    /* An operation on it after Nova found it off, also an earlier attempt, has left it off. */
+    return !was_shut_down &&
+           msk_was_found_dead_since(actions, MAX(recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US,
+                                                 msk_last_operation_us(actions)));
 }
 
 /* Whether a server that is off, being stopped or in error is to run all the same: the recovery of
@@ -376,6 +377,10 @@ find_wanted(Move *self)
 
     if (is_in_error(server) && is_recalled) {
         return is_wanted_on(self) ? MSK_WANTED_RUNNING : MSK_WANTED_STOPPED;
+    }
+    if (is_in_error(server) && before == MSK_WANTED_UNKNOWN &&
+        msk_server_is_being_rebuilt(server) && server->power_state == MSK_POWER_OFF) {
+        return MSK_WANTED_STOPPED; /* see late_target.h */
     }
     bool has_failed_before =
         is_in_error(server) && before == MSK_WANTED_UNKNOWN && self->record.last_ended_id != 0;
