@@ -45,7 +45,7 @@ void msk_task_wake(GCond *changed);
 
 /* A counting semaphore with first-in, first-out order. Initialize a static one with MSK_LIMIT(). */
 typedef struct {
-    GMutex lock; /* guards the following fields */
+    GMutex lock;     /* guards the following fields */
     GQueue waiters;  /* a slot that is left goes to the first */
     unsigned n_free; /* 0 while any thread waits */
     unsigned n_owed; /* slots in use that are not given out again */

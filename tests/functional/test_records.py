@@ -217,7 +217,8 @@ def test_after_a_false_alarm_a_dead_nova_compute_gets_no_host_fenced():
         wait_until(lambda: nova.calls["services"] > asked, 60, "the engine to see the silence")
         time.sleep(SOME_TURNS_S)
         assert host_of(site, "cmp1")["state"] == "degraded"
-        assert site.agents.runs() == [] and nova.evacuations(nova.guest) == []
+        # The engine may ask for the power state of a silent host.
+        assert set(site.agents.verbs()) <= {"status"} and nova.evacuations(nova.guest) == []
 
 
 def test_a_reboot_that_ends_well_counts_as_no_failure():

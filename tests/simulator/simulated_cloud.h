@@ -81,24 +81,24 @@ typedef enum {
 typedef struct {
     char *uuid;
     SimWish wish;
-    bool is_boot_unreported;  /* no monitor has said yet that it ran before a boot */
-    bool is_loss_hidden;      /* its evacuation or task got stuck while the control host had a wrong
-                                 clock */
-    unsigned misreported_life; /* in which another host than its own has reported a crash */
-    bool is_given_up;         /* by the operator, or by a limit in README.md: it may stay off */
-    const SimHost *lost_with; /* (nullable) it ran until this host went down */
-    const SimHost *last_ran_on;       /* of plain KVM hosts */
-    int64_t by_hand_us;               /* when somebody last started or evacuated it; 0: never */
-    int64_t unseen_us;                /* a change that no engine can have read from libvirt yet */
-    int64_t storage_reported_us;      /* when the API learnt of the present outage; 0: not yet */
-    unsigned copies;                  /* a bit for each host where it runs */
-    unsigned life;                    /* counts its starts */
-    int64_t booted_us;                /* of the last one, on sim_now_us() */
-    unsigned n_evacuations;           /* that ended on another host */
-    bool hangs;                       /* its guest, or a disk */
-    bool powered_itself_off;          /* its guest did, and nobody has started it since */
-    const SimHost *crashed_on;        /* (nullable) where its QEMU last died */
-    unsigned ran_on;                  /* a bit for each host that went down while it ran there */
+    bool is_boot_unreported; /* no monitor has said yet that it ran before a boot */
+    bool is_loss_hidden;     /* its evacuation or task got stuck while the control host had a wrong
+                                clock */
+    unsigned misreported_life;   /* in which another host than its own has reported a crash */
+    bool is_given_up;            /* by the operator, or by a limit in README.md: it may stay off */
+    const SimHost *lost_with;    /* (nullable) it ran until this host went down */
+    const SimHost *last_ran_on;  /* of plain KVM hosts */
+    int64_t by_hand_us;          /* when somebody last started or evacuated it; 0: never */
+    int64_t unseen_us;           /* a change that no engine can have read from libvirt yet */
+    int64_t storage_reported_us; /* when the API learnt of the present outage; 0: not yet */
+    unsigned copies;             /* a bit for each host where it runs */
+    unsigned life;               /* counts its starts */
+    int64_t booted_us;           /* of the last one, on sim_now_us() */
+    unsigned n_evacuations;      /* that ended on another host */
+    bool hangs;                  /* its guest, or a disk */
+    bool powered_itself_off;     /* its guest did, and nobody has started it since */
+    const SimHost *crashed_on;   /* (nullable) where its QEMU last died */
+    unsigned ran_on;             /* a bit for each host that went down while it ran there */
     const SimHost *storage_failed_on; /* (nullable) */
     bool paused_by_storage;
     bool had_io_errors;     /* its present guest */

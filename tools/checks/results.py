@@ -19,6 +19,7 @@ class Counts:
     passed: int = 0
     skipped: int = 0
     failures: list[str] = dataclasses.field(default_factory=list)
+    first_output: list[str] = dataclasses.field(default_factory=list)
     skip_reasons: set[str] = dataclasses.field(default_factory=set)
 
     @property
@@ -33,9 +34,11 @@ class Counts:
 
     def fail(self, name: str, *outputs: str) -> None:
         """Adds a failure, with the end of each of its outputs."""
+        lines = [line for output in outputs for line in output.rstrip().splitlines()[-LAST_LINES:]]
+        if not self.failures:
+            self.first_output = lines
         self.failures.append(name)
-        self.on_failure(name, [line for output in outputs
-                               for line in output.rstrip().splitlines()[-LAST_LINES:]])
+        self.on_failure(name, lines)
 
     def skip(self, reason: str) -> None:
         """Adds a test that did not run."""

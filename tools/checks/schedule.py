@@ -42,11 +42,14 @@ def run_stage(run: Run, name: str, plan: Plan) -> Counts:
 
 
 def summarize(run: Run, results: Mapping[str, Counts]) -> None:
-    """Names the failures again, which may have scrolled away, and prints the sums last."""
+    """Names the failures again and prints the sums last. A forge may keep only the end of the
+    output and no log, so the cause of each stage's first failure is repeated too."""
     for name, counts in results.items():
         if counts.failures:
             run.console.say(f"failed in {name}, see {run.logs.relative_to(run.root)}/{name}.log:",
-                            *(f"    {failure}" for failure in counts.failures))
+                            *(f"    {failure}" for failure in counts.failures),
+                            "    the first ended with:",
+                            *(f"    | {line[:300]}" for line in counts.first_output))
     run.console.say(f"{sum(counts.passed for counts in results.values())} passed,"
                     f" {sum(counts.failed for counts in results.values())} failed,"
                     f" {sum(counts.skipped for counts in results.values())} skipped")
