@@ -4,8 +4,8 @@
 /*
  * compute: the interface to whatever runs the instances. [DEFAULT] compute_driver selects the
  * driver: `nova` calls OpenStack's compute service; `libvirt` connects to the libvirt daemons of a
- * few hosts, and knows only hosts and servers. It fails every call that needs a cloud (services,
- * evacuation, locks, aggregates) with INVALID; see MskComputeDriver.is_cloud.
+ * few hosts. This file has what both can do. The rest is in nova_client.h and kvm_client.h, which
+ * only the backend of that driver includes.
  *
  * Every call blocks, for at most [libvirt] call_timeout (four times that to start or stop a
  * server), or [nova] call_timeout for each HTTP request. Any thread may call. At most
@@ -22,12 +22,6 @@
  *   INVALID      the peer rejects the request as invalid, or the driver does not support it
  *   INTERNAL     anything else
  * Messages name the host and the server, and what Nova said.
- *
- * Data that could not be read is an error, never an empty result. Nova omits from its lists a cell
- * whose database is unreachable, and still returns 200. So when a host's list of servers or
- * evacuations is empty, the driver checks that the host's cell responds, and a service is NOT_FOUND
- * only when all cells, or the host's cell, have responded. The exceptions are
- * msk_compute_list_changed_evacuations() and msk_compute_list_services().
  *
  * Source: api-ref of the Compute API 2.53 to 2.93; upstream masakari/compute/nova.py.
  */
@@ -65,9 +59,7 @@ typedef struct {
     bool effect_unknown;
 } MskComputeCall;
 
-/* A driver. The functions below `is_cloud` are NULL unless it is true; those from `list_guests` on
- * are NULL if it is true; all others are set. See the msk_compute_* function of the same name.
- * @call is never NULL. */
+/* A driver. See the msk_compute_* function of the same name. @call is never NULL. */
 typedef struct {
     const char *name;
     bool (*find_host)(MskCompute *self, MskComputeCall *call, const char *host, GError **error);
@@ -81,58 +73,10 @@ typedef struct {
                        GError **error);
     void (*free)(MskCompute *self);
 
-    /* It has services, locks, aggregates, and moves servers to other hosts. */
-    bool is_cloud;
-    MskComputeService *(*get_service)(MskCompute *self, MskComputeCall *call, const char *host,
-                                      const char *binary, GError **error);
-    GPtrArray *(*list_services)(MskCompute *self, MskComputeCall *call, const char *binary,
-                                GError **error);
-    bool (*set_service)(MskCompute *self, MskComputeCall *call, const MskComputeService *service,
-                        const MskServiceChange *change, GError **error);
-    GPtrArray *(*list_servers)(MskCompute *self, MskComputeCall *call, const char *host,
-                               GError **error);
-    GPtrArray *(*list_migrations)(MskCompute *self, MskComputeCall *call, const char *source_host,
-                                  GError **error);
-    GPtrArray *(*list_changed_evacuations)(MskCompute *self, MskComputeCall *call, int64_t since_us,
-                                           GError **error);
-    GPtrArray *(*list_actions)(MskCompute *self, MskComputeCall *call, const char *uuid,
-                               GError **error);
-    bool (*is_running)(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
-                       GError **error);
-    bool (*find_live_migration)(MskCompute *self, MskComputeCall *call, const char *uuid,
-                                char **ret_target, GError **error);
-    bool (*has_share)(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
-                      GError **error);
-    bool (*evacuate)(MskCompute *self, MskComputeCall *call, const char *uuid, const char *target,
-                     GError **error);
-    bool (*set_locked)(MskCompute *self, MskComputeCall *call, const char *uuid, bool locked,
-                       GError **error);
-    bool (*reset_state)(MskCompute *self, MskComputeCall *call, const char *uuid,
-                        MskVmState vm_state, GError **error);
-    GPtrArray *(*list_aggregates)(MskCompute *self, MskComputeCall *call, GError **error);
-    GPtrArray *(*list_server_groups)(MskCompute *self, MskComputeCall *call,
-                                     const char *const *uuids, int64_t timeout_us, GError **error);
-    GPtrArray *(*list_hypervisors)(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
-                                   GError **error);
-    bool (*read_room)(MskCompute *self, MskComputeCall *call, MskHypervisor *hypervisor,
-                      int64_t timeout_us, GError **error);
-    GPtrArray *(*list_allocated)(MskCompute *self, MskComputeCall *call, const char *uuid,
-                                 GError **error);
-    bool (*set_aggregate_host)(MskCompute *self, MskComputeCall *call, int64_t aggregate_id,
-                               const char *host, bool member, GError **error);
-
-    /* For hosts without a cloud, where the caller tracks which host has a server. These functions
-     * are also NULL in a program that only looks up hosts. */
-    GPtrArray *(*list_guests)(MskCompute *self, MskComputeCall *call, const char *host,
-                              GError **error);
-    bool (*get_node)(MskCompute *self, MskComputeCall *call, const char *host, MskNode *ret,
-                     GError **error);
-    bool (*define_guest)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
-                         const char *definition, GError **error);
-    bool (*undefine_guest)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
-                           GError **error);
-    bool (*set_autostart)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
-                          MskAutostart autostart, GError **error);
+    /* (nullable) (static) What only one kind of driver can do. A driver has one of the two, or none
+     * in a program that only looks up hosts. */
+    const struct MskNovaClient *nova;
+    const struct MskKvmClient *kvm;
 } MskComputeDriver;
 
 /* The head of each driver's own struct, which sets it with MSK_COMPUTE(). */
@@ -204,182 +148,4 @@ bool msk_compute_start_server(MskCompute *self, MskComputeCall *call, const MskS
 bool msk_compute_set_paused(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                             bool paused, GError **error);
 
-#define MSK_NOVA_COMPUTE   "nova-compute" /* the service of a host that runs its servers */
-#define MSK_NOVA_CONDUCTOR "nova-conductor"
-#define MSK_NOVA_SCHEDULER "nova-scheduler"
-
-/**
- * msk_compute_get_service:
- * @binary: such as %MSK_NOVA_COMPUTE.
- * @error: %MSK_ERROR_NOT_FOUND when @host (case-sensitive) has no such service.
- *
- * Returns: (transfer full) the service of a host.
- */
-MskComputeService *msk_compute_get_service(MskCompute *self, MskComputeCall *call, const char *host,
-                                           const char *binary, GError **error);
-
-/** msk_compute_list_services: @binary: (nullable) as above; NULL for all services.
- *  Returns: (transfer full) (element-type MskComputeService) those of all cells that answer. */
-GPtrArray *msk_compute_list_services(MskCompute *self, MskComputeCall *call, const char *binary,
-                                     GError **error);
-
-/**
- * msk_compute_set_service:
- * @service: of msk_compute_get_service(); only its id and names are used.
- * @change: must change at least one field.
- * @error: %MSK_ERROR_CONFLICT when forced_down cannot be cleared because the host's evacuations are
- *   not cleaned up yet: its compute service must be restarted first.
- *
- * Setting the current value is no error. Nova allows clearing forced_down during evacuations, so
- * check the migrations first. All fields are sent in one request: a host that has just died is
- * disabled and forced down together, because Nova would otherwise call a service that it still
- * considers up, and wait for the reply.
- */
-bool msk_compute_set_service(MskCompute *self, MskComputeCall *call,
-                             const MskComputeService *service, const MskServiceChange *change,
-                             GError **error);
-
-/**
- * msk_compute_list_servers: the servers of all projects on @host, from all pages. An unknown host
- * has none. Nova's filter ignores case; servers of a host whose name differs in case are omitted.
- *
- * @host: (nullable) NULL lists those of all hosts, as far as their cells answer.
- *
- * Returns: (transfer full) (element-type MskServer)
- */
-GPtrArray *msk_compute_list_servers(MskCompute *self, MskComputeCall *call, const char *host,
-                                    GError **error);
-
-/**
- * msk_compute_list_migrations: the evacuations away from @source_host, the newest first.
- *
- * An evacuation's record is there before msk_compute_evacuate() answers.
- * Returns: (transfer full) (element-type MskMigration)
- */
-GPtrArray *msk_compute_list_migrations(MskCompute *self, MskComputeCall *call,
-                                       const char *source_host, GError **error);
-
-/**
- * msk_compute_list_changed_evacuations: those whose records Nova has changed at or after @since_us,
- * or a few seconds before; of all hosts, the newest first.
- * @since_us: by the local clock; the driver corrects it by the offset seen in Nova's responses.
- *
- * For polling many evacuations with one request. Conclude nothing from a missing evacuation: it may
- * be unchanged, the clocks may be off, or its cell may be unreachable.
- * Returns: (transfer full) (element-type MskMigration)
- */
-GPtrArray *msk_compute_list_changed_evacuations(MskCompute *self, MskComputeCall *call,
-                                                int64_t since_us, GError **error);
-
-/** msk_compute_list_actions: Returns: (transfer full) (element-type MskServerAction) the instance
- * actions of a server, newest first; also of a deleted server. */
-GPtrArray *msk_compute_list_actions(MskCompute *self, MskComputeCall *call, const char *uuid,
-                                    GError **error);
-
-/**
- * msk_compute_is_running: asks the hypervisor, through nova-compute, and waits 10 s at most.
- * @ret: (out) whether the server's QEMU process runs and is not paused.
- * @error: %MSK_ERROR_UNAVAILABLE while libvirtd or nova-compute is down; any other code when the
- *   hypervisor cannot be queried at all.
- *
- * Nova stores a fault of the server for each answer but "it runs", so this is not for polling.
- */
-bool msk_compute_is_running(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
-                            GError **error);
-
-/** msk_compute_find_live_migration: @ret_target: (out) (transfer full) (nullable) the host that a
- *  server is being migrated to; NULL when it is not. */
-bool msk_compute_find_live_migration(MskCompute *self, MskComputeCall *call, const char *uuid,
-                                     char **ret_target, GError **error);
-
-/** msk_compute_has_share: @ret: (out) whether Nova has attached a Manila share to a server. */
-bool msk_compute_has_share(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
-                           GError **error);
-
-/**
- * msk_compute_evacuate: requests a server's evacuation.
- * @target: (nullable) the host to go to; NULL lets the scheduler choose.
- * @error: %MSK_ERROR_CONFLICT when its host is still in use, or its vm_state forbids it;
- *   %MSK_ERROR_NOT_FOUND for the server or the target; %MSK_ERROR_INVALID when it is on @target.
- *
- * True means only that the request was accepted: "no valid host" appears later, as a migration in
- * error and the server in MSK_VM_ERROR on its old host. Nova accepts a second evacuation of a
- * server that is being evacuated, which breaks the server: never call this twice without listing
- * the migrations in between. The request uses a new connection, so that libcurl does not repeat it
- * either.
- */
-bool msk_compute_evacuate(MskCompute *self, MskComputeCall *call, const char *uuid,
-                          const char *target, GError **error);
-
-/** msk_compute_set_locked: locks a server against its users, or unlocks it. Idempotent. */
-bool msk_compute_set_locked(MskCompute *self, MskComputeCall *call, const char *uuid, bool locked,
-                            GError **error);
-
-/** msk_compute_reset_state: @vm_state: %MSK_VM_ACTIVE or %MSK_VM_ERROR. The cloud's record is
- *  changed, and its task_state cleared; the server itself is not touched. */
-bool msk_compute_reset_state(MskCompute *self, MskComputeCall *call, const char *uuid,
-                             MskVmState vm_state, GError **error);
-
-/** msk_compute_list_aggregates: Returns: (transfer full) (element-type MskAggregate) */
-GPtrArray *msk_compute_list_aggregates(MskCompute *self, MskComputeCall *call, GError **error);
-
-/* For the next three, @timeout_us is 0 or a shorter limit for each request than the usual one. */
-
-/** msk_compute_list_server_groups: @uuids: of servers, ended by NULL. Returns: (transfer full)
- *  (element-type MskServerGroup) their groups, and perhaps others. */
-GPtrArray *msk_compute_list_server_groups(MskCompute *self, MskComputeCall *call,
-                                          const char *const *uuids, int64_t timeout_us,
-                                          GError **error);
-
-/** msk_compute_list_hypervisors: Returns: (transfer full) (element-type MskHypervisor) without
- *  their room. */
-GPtrArray *msk_compute_list_hypervisors(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
-                                        GError **error);
-
-/** msk_compute_read_room: asks Placement what @hypervisor has left, and what its servers take. */
-bool msk_compute_read_room(MskCompute *self, MskComputeCall *call, MskHypervisor *hypervisor,
-                           int64_t timeout_us, GError **error);
-
-/** msk_compute_list_allocated: asks Placement where it holds memory for a server.
- *  Returns: (transfer full) (element-type char *) the ids of these hypervisors. */
-GPtrArray *msk_compute_list_allocated(MskCompute *self, MskComputeCall *call, const char *uuid,
-                                      GError **error);
-
-/**
- * msk_compute_set_aggregate_host: adds @host to an aggregate, or takes it out.
- * @member: true to add, false to remove.
- * @error: %MSK_ERROR_CONFLICT when the host is a member already; %MSK_ERROR_INVALID when it is in
- *   another availability zone; %MSK_ERROR_NOT_FOUND for an unknown aggregate or host, or when
- *   removing a host that is no member.
- */
-bool msk_compute_set_aggregate_host(MskCompute *self, MskComputeCall *call, int64_t aggregate_id,
-                                    const char *host, bool member, GError **error);
-
-/* ---- hosts without a cloud ------------------------------------------------------------------- */
-
-/** msk_compute_list_guests: Returns: (transfer full) (element-type MskGuest) the persistent domains
- * of @host. */
-GPtrArray *msk_compute_list_guests(MskCompute *self, MskComputeCall *call, const char *host,
-                                   GError **error);
-
-/** msk_compute_get_node: Returns: whether @host answers. */
-bool msk_compute_get_node(MskCompute *self, MskComputeCall *call, const char *host, MskNode *ret,
-                          GError **error);
-
-/**
- * msk_compute_define_guest: defines or redefines a domain on a host, and checks that its disks
- * exist. It does not start the domain.
- * @error: %MSK_ERROR_INTERNAL when the host rejects the definition, or lacks a disk; in the latter
- *   case the domain stays defined.
- */
-bool msk_compute_define_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
-                              const char *definition, GError **error);
-
-/** msk_compute_undefine_guest: undefines a domain, and keeps its disks and NVRAM. @error:
- * %MSK_ERROR_CONFLICT when it runs there. */
-bool msk_compute_undefine_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
-                                GError **error);
-
-/** msk_compute_set_autostart: sets whether the host starts the domain at boot. */
-bool msk_compute_set_autostart(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
-                               MskAutostart autostart, GError **error);
+#define MSK_NOVA_COMPUTE "nova-compute" /* the service of a host that runs its servers */

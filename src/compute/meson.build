@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-compute = static_library('compute', 'cloud_records.c', 'compute.c', 'server.c',
+compute = static_library('compute', 'cloud_records.c', 'compute.c', 'kvm_client.c',
+  'nova_client.c', 'server.c',
   include_directories: inc, dependencies: config_dep)
 compute_dep = declare_dependency(link_with: compute, dependencies: config_dep)
 

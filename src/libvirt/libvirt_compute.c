@@ -2,6 +2,7 @@
 #include "libvirt/libvirt_compute.h"
 
 #include "base/error.h"
+#include "compute/kvm_client.h"
 #include "libvirt/configured_hosts.h"
 #include "libvirt/libvirt_domain.h"
 
@@ -161,6 +162,13 @@ greet(void *uri, void *libvirt)
 MskCompute *
 msk_libvirt_compute_new(MskConfig *config, GError **error)
 {
+    static const MskKvmClient client = {
+        .list_guests = list_guests,
+        .get_node = get_node,
+        .define_guest = define_guest,
+        .undefine_guest = undefine_guest,
+        .set_autostart = set_autostart,
+    };
     static const MskComputeDriver driver = {
         .name = "libvirt",
         .find_host = find_host,
@@ -169,11 +177,7 @@ msk_libvirt_compute_new(MskConfig *config, GError **error)
         .start_server = start_server,
         .set_paused = set_paused,
         .free = free_compute,
-        .list_guests = list_guests,
-        .get_node = get_node,
-        .define_guest = define_guest,
-        .undefine_guest = undefine_guest,
-        .set_autostart = set_autostart,
+        .kvm = &client,
     };
     MskConfiguredHosts *hosts = msk_configured_hosts_new(config, error);
     LibvirtCompute *self = NULL;

@@ -3,7 +3,7 @@
 
 /*
  * libvirt_compute: the driver `libvirt`: each host's own daemon says what its virtual machines are
- * doing. See compute.h.
+ * doing. See compute.h and kvm_client.h.
  */
 
 #include "compute/compute.h"

@@ -5,6 +5,7 @@
 
 #include "base/datetime.h"
 #include "base/error.h"
+#include "compute/nova_client.h"
 #include "openstack/nova_json.h"
 #include "openstack/nova_link.h"
 
@@ -904,14 +905,7 @@ free_compute(MskCompute *compute)
 MskCompute *
 msk_nova_compute_new(MskConfig *config, GError **error)
 {
-    static const MskComputeDriver driver = {
-        .name = "nova",
-        .find_host = find_host,
-        .get_server = get_server,
-        .stop_server = stop_server,
-        .start_server = start_server,
-        .free = free_compute,
-        .is_cloud = true,
+    static const MskNovaClient client = {
         .get_service = get_service,
         .list_services = list_services,
         .set_service = set_service,
@@ -923,7 +917,6 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .find_live_migration = find_live_migration,
         .has_share = has_share,
         .evacuate = evacuate,
-        .set_paused = set_paused,
         .set_locked = set_locked,
         .reset_state = reset_state,
         .list_aggregates = list_aggregates,
@@ -932,6 +925,16 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .read_room = read_room,
         .list_allocated = list_allocated,
         .set_aggregate_host = set_aggregate_host,
+    };
+    static const MskComputeDriver driver = {
+        .name = "nova",
+        .find_host = find_host,
+        .get_server = get_server,
+        .stop_server = stop_server,
+        .start_server = start_server,
+        .free = free_compute,
+        .set_paused = set_paused,
+        .nova = &client,
     };
     MskNovaLink *link = msk_nova_link_new(config, error);
     NovaCompute *self = NULL;

@@ -131,7 +131,7 @@ test_servers_by_host(void)
     MskServerRef respelled = {.uuid = UUID, .host = "H2.example.org"};
 
     g_assert_no_error(error);
-    g_assert_false(compute->driver->is_cloud);
+    g_assert_null(compute->driver->nova);
     g_autoptr(MskServer) same = msk_compute_get_server(compute, NULL, &respelled, NULL);
     g_autoptr(MskServer) server = msk_compute_get_server(compute, NULL, &ref, &error);
 
@@ -146,38 +146,6 @@ test_servers_by_host(void)
     g_assert_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND);
     g_assert_cmpint(g_unlink(file), ==, 0);
     g_assert_cmpint(g_rmdir(dir), ==, 0);
-}
-
-static void
-expect_refusal(bool answered, GError **error)
-{
-    g_assert_false(answered);
-    g_assert_error(*error, MSK_ERROR, MSK_ERROR_INVALID);
-    g_assert_nonnull(strstr((*error)->message, "libvirt"));
-    g_clear_error(error);
-}
-
-/* What needs a cloud is refused in words, not with a crash. */
-static void
-test_libvirt_is_no_cloud(void)
-{
-    g_autoptr(MskConfig) config =
-        configure((const char *const[]){"DEFAULT.compute_driver=libvirt", NULL});
-    g_autoptr(MskCompute) self = msk_compute_new(config, NULL);
-    MskComputeService service = {0};
-    MskServiceChange change = {.enabled = MSK_CHANGE_TO_FALSE};
-    GError *error = NULL;
-
-    expect_refusal(msk_compute_get_service(self, NULL, "h", "b", &error) != NULL, &error);
-    expect_refusal(msk_compute_set_service(self, NULL, &service, &change, &error), &error);
-    expect_refusal(msk_compute_list_servers(self, NULL, "h", &error) != NULL, &error);
-    expect_refusal(msk_compute_list_changed_evacuations(self, NULL, 0, &error) != NULL, &error);
-    expect_refusal(msk_compute_list_migrations(self, NULL, "h", &error) != NULL, &error);
-    expect_refusal(msk_compute_evacuate(self, NULL, UUID, NULL, &error), &error);
-    expect_refusal(msk_compute_set_locked(self, NULL, UUID, true, &error), &error);
-    expect_refusal(msk_compute_reset_state(self, NULL, UUID, MSK_VM_ERROR, &error), &error);
-    expect_refusal(msk_compute_list_aggregates(self, NULL, &error) != NULL, &error);
-    expect_refusal(msk_compute_set_aggregate_host(self, NULL, 1, "h", true, &error), &error);
 }
 
 static void
@@ -203,7 +171,6 @@ main(int argc, char **argv)
     g_test_add_func("/compute/refused_configurations", test_refused_configurations);
     g_test_add_func("/compute/find_host", test_find_host);
     g_test_add_func("/compute/servers_by_host", test_servers_by_host);
-    g_test_add_func("/compute/libvirt_is_no_cloud", test_libvirt_is_no_cloud);
     g_test_add_func("/compute/hosts_only_refuses_servers", test_hosts_only_refuses_servers);
     return g_test_run();
 }

@@ -6,6 +6,8 @@
 #include "base/error.h"
 #include "base/host_name.h"
 #include "bus/bus_link.h"
+#include "compute/kvm_client.h"
+#include "compute/nova_client.h"
 #include "openstack/keystone_session.h"
 #include "openstack/nova_json.h"
 #include "openstack/nova_link.h"

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "compute/nova_client.h"
 #include "properties.h"
 #include "simulated_monitor.h"
 #include "simulation.h"
@@ -1504,15 +1505,7 @@ free_compute(MskCompute *self)
 MskCompute *
 sim_compute_new(void)
 {
-    static const MskComputeDriver driver = {
-        .name = "nova",
-        .find_host = find_host,
-        .get_server = get_server,
-        .stop_server = stop_server,
-        .start_server = start_server,
-        .set_paused = pause_server,
-        .free = free_compute,
-        .is_cloud = true,
+    static const MskNovaClient client = {
         .get_service = get_service,
         .list_services = list_services,
         .set_service = set_service,
@@ -1532,6 +1525,16 @@ sim_compute_new(void)
         .read_room = read_room,
         .list_allocated = list_allocated,
         .set_aggregate_host = set_aggregate_host,
+    };
+    static const MskComputeDriver driver = {
+        .name = "nova",
+        .find_host = find_host,
+        .get_server = get_server,
+        .stop_server = stop_server,
+        .start_server = start_server,
+        .set_paused = pause_server,
+        .free = free_compute,
+        .nova = &client,
     };
     MskCompute *self = g_new0(MskCompute, 1);
 

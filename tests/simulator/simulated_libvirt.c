@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "compute/kvm_client.h"
 #include "properties.h"
 #include "simulated_monitor.h"
 #include "simulation.h"
@@ -674,6 +675,13 @@ free_compute(MskCompute *self)
 MskCompute *
 sim_libvirt_new(void)
 {
+    static const MskKvmClient client = {
+        .list_guests = list_guests,
+        .get_node = get_node,
+        .define_guest = define_guest,
+        .undefine_guest = undefine_guest,
+        .set_autostart = set_autostart,
+    };
     static const MskComputeDriver driver = {
         .name = "libvirt",
         .find_host = find_host,
@@ -682,11 +690,7 @@ sim_libvirt_new(void)
         .start_server = start_server,
         .set_paused = set_paused,
         .free = free_compute,
-        .list_guests = list_guests,
-        .get_node = get_node,
-        .define_guest = define_guest,
-        .undefine_guest = undefine_guest,
-        .set_autostart = set_autostart,
+        .kvm = &client,
     };
     Driver *self = g_new0(Driver, 1);
 

@@ -18,6 +18,7 @@
 #include <jansson.h>
 
 #include "base/error.h"
+#include "compute/nova_client.h"
 #include "program/compute_new.h"
 #include "openstack/nova_link.h"
 

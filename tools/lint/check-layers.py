@@ -16,6 +16,7 @@ class Rules:
         self.level = {}
         self.libraries = []
         self.guards = {}
+        self.private = {}
         for number, line in enumerate(common.read(root, 'tools/layers.txt').splitlines(), 1):
             words = line.split('#')[0].split()
             if not words:
@@ -28,6 +29,8 @@ class Rules:
                 self.libraries.append((rest[:at], set(rest[at + 1:])))
             elif kind == 'guard' and rest[-2:-1] == [':']:
                 self.guards.update({function: rest[-1] for function in rest[:-2]})
+            elif kind == 'private' and rest[1:2] == [':']:
+                self.private[rest[0]] = tuple(rest[2:])
             else:
                 raise SystemExit(f'tools/layers.txt:{number}: "{line}" is no row I know')
 
@@ -39,8 +42,12 @@ class Rules:
         return None
 
 
-def own_include(rules, folder, target):
-    """What is wrong with #include "target" in a file of folder, or None."""
+def own_include(rules, name, target):
+    """What is wrong with #include "target" in the file src/..., or None."""
+    folder = name.split('/')[1]
+    users = rules.private.get(target, ('',))
+    if not name.removeprefix('src/').startswith(users):
+        return f'"{target}" is only for {", ".join(users)}: go through the backend'
     other = target.split('/')[0]
     if '/' not in target or other not in rules.level:
         return f'"{target}" does not begin with a folder of src/: write it as "store/tables/host.h"'
@@ -84,7 +91,7 @@ def check(args):
             if found is None:
                 continue
             if found.group(1) == '"':
-                wrong = own_include(rules, folder, found.group(2))
+                wrong = own_include(rules, name, found.group(2))
             else:
                 wrong = outside_include(rules, folder, found.group(2))
             if wrong:

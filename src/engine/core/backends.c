@@ -9,7 +9,7 @@
 void
 msk_backends_open(MskRecoveryContext *context)
 {
-    if (context->compute->driver->is_cloud) {
+    if (context->compute->driver->nova != NULL) {
         context->instance_backend = &msk_nova_instance_backend;
         context->host_backend = &msk_nova_host_backend;
     } else {

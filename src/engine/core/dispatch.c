@@ -8,7 +8,7 @@
 #include "engine/core/versioned_events.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/host_recovery.h"
-#include "engine/host/process_recovery.h"
+#include "engine/nova/process_recovery.h"
 #include "engine/instance/instance_work.h"
 #include "store/tables/host_rows.h"
 

@@ -2,6 +2,8 @@
 #include "engine/core/permit.h"
 
 #include "base/error.h"
+#include "compute/kvm_client.h"
+#include "compute/nova_client.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/host_table.h"
 #include "engine/host/next_step.h"

@@ -9,6 +9,7 @@
  */
 
 #include "compute/server.h"
+#include "engine/core/context.h"
 
 typedef enum {
     /* The instance is not well. */
@@ -72,4 +73,8 @@ typedef struct MskInstanceBackend {
     MskResumeStep (*resume_step)(struct MskRecovery *recovery, const MskServer *server,
                                  MskObservation *details);
     int64_t hypervisor_interval_us; /* the least time between two queries of the hypervisor */
+
+    /** is_running: (nullable) asks the hypervisor, where a record can be out of date. Returns:
+     * false also if that is not known. */
+    bool (*is_running)(const MskRecoveryContext *context, const char *uuid);
 } MskInstanceBackend;

@@ -9,6 +9,7 @@
 #include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/liveness.h"
+#include "engine/instance/instance_backend.h"
 #include "engine/instance/next_step.h"
 
 #define MAX_STARTS   10u /* on one host at a time; more would only compete for its disks */
@@ -148,9 +149,10 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
     bool runs = is_parked && server->vm_state == MSK_VM_ACTIVE &&
                 record->need != MSK_NEED_RESTART_AFTER_HANG &&
                 record->need != MSK_NEED_RESTART_AFTER_ERRORS;
+    const MskInstanceBackend *backend = self->job->context->instance_backend;
 
-    if (runs && (!self->job->context->host_backend->has_services ||
-                 (msk_compute_is_running(compute, NULL, record->uuid, &runs, &error) && runs))) {
+    if (runs &&
+        (backend->is_running == NULL || backend->is_running(self->job->context, record->uuid))) {
         return MSK_WHERE_RUNS;
     }
     return instance == NULL && !msk_server_is_marked(server, self->settings.ha_key)

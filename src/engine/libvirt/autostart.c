@@ -2,6 +2,7 @@
 #include "engine/libvirt/autostart.h"
 
 #include "base/error.h"
+#include "compute/kvm_client.h"
 
 #define LOG_NAME "masakari.engine.guests"
 #include "base/log.h"

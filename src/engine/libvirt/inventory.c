@@ -2,6 +2,7 @@
 #include "engine/libvirt/inventory.h"
 
 #include "base/error.h"
+#include "compute/kvm_client.h"
 #include "engine/core/time_limits.h"
 #include "engine/libvirt/autostart.h"
 #include "engine/libvirt/host_boot.h"

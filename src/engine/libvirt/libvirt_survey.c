@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "compute/kvm_client.h"
 #include "engine/libvirt/definition.h"
 #include "engine/libvirt/inventory.h"
 #include "engine/plan/instance_rules.h"

@@ -2,6 +2,7 @@
 #include "engine/libvirt/probes.h"
 
 #include "base/error.h"
+#include "compute/kvm_client.h"
 #include "engine/core/time_limits.h"
 
 typedef struct {

@@ -2,6 +2,7 @@
 #include "engine/libvirt/relocation.h"
 
 #include "base/error.h"
+#include "compute/kvm_client.h"
 #include "engine/core/time_limits.h"
 #include "engine/host/next_step.h"
 #include "store/records/instance_records.h"

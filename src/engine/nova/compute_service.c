@@ -2,6 +2,7 @@
 #include "engine/nova/compute_service.h"
 
 #include "base/error.h"
+#include "compute/nova_client.h"
 #include "engine/core/hooks.h"
 #include "engine/core/time_limits.h"
 #include "engine/nova/evacuation_step.h"

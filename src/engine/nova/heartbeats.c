@@ -2,6 +2,7 @@
 #include "engine/nova/heartbeats.h"
 
 #include "base/task.h"
+#include "compute/nova_client.h"
 #include "engine/core/time_limits.h"
 #include "store/tables/host.h"
 

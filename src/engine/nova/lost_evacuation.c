@@ -2,6 +2,7 @@
 #include "engine/nova/lost_evacuation.h"
 
 #include "base/error.h"
+#include "compute/nova_client.h"
 #include "engine/core/records.h"
 #include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"

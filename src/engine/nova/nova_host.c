@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/nova/nova_host.h"
 
+#include "compute/nova_client.h"
 #include "engine/core/time_limits.h"
 #include "engine/nova/compute_service.h"
 #include "engine/nova/late_target.h"

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/host_name.h"
+#include "compute/nova_client.h"
 #include "engine/core/recovery.h"
 #include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"
@@ -372,7 +373,16 @@ resume_step(MskRecovery *recovery, const MskServer *server, MskObservation *deta
     return observed == MSK_OBSERVED_RUNNING ? MSK_RESUME_DONE : MSK_RESUME_PAUSE;
 }
 
+static bool
+hypervisor_runs(const MskRecoveryContext *context, const char *uuid)
+{
+    bool runs = false;
+
+    return msk_compute_is_running(context->compute, NULL, uuid, &runs, NULL) && runs;
+}
+
 const MskInstanceBackend msk_nova_instance_backend = {
+    .is_running = hypervisor_runs,
     .observe = observe,
     .resume_step = resume_step,
     .hypervisor_interval_us = MSK_SECONDS(1),

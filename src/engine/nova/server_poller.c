@@ -2,6 +2,7 @@
 #include "engine/nova/server_poller.h"
 
 #include "base/error.h"
+#include "compute/nova_client.h"
 #include "engine/core/recovery.h"
 
 #define MIN_INTERVAL_US INT64_C(100000)

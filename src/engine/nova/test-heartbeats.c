@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "compute/nova_client.h"
 #include "engine/nova/heartbeats.h"
 
 #include "compute/cloud_records.h"

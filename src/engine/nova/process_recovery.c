@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/process_recovery.h"
+#include "engine/nova/process_recovery.h"
 
 #include "base/error.h"
+#include "compute/nova_client.h"
 #include "engine/core/hooks.h"
 #include "engine/core/records.h"
 #include "store/records/host_states.h"

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "compute/kvm_client.h"
+
+#include "compute/driver_call.h"
+
+static const MskKvmClient *
+client_of(const MskCompute *self)
+{
+    g_assert(self->driver->kvm != NULL);
+    return self->driver->kvm;
+}
+
+GPtrArray *
+msk_compute_list_guests(MskCompute *self, MskComputeCall *call, const char *host, GError **error)
+{
+    MskDriverCall work = {0};
+    GPtrArray *result = NULL;
+
+    if (msk_driver_call_begin(&work, self, call, "list_guests")) {
+        result = client_of(self)->list_guests(self, work.call, host, &work.reason);
+    }
+    return msk_driver_call_end(&work, result != NULL, error) ? result : NULL;
+}
+
+bool
+msk_compute_get_node(MskCompute *self, MskComputeCall *call, const char *host, MskNode *ret,
+                     GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "get_node") &&
+            client_of(self)->get_node(self, work.call, host, ret, &work.reason),
+        error);
+}
+
+bool
+msk_compute_define_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                         const char *definition, GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "define_guest") &&
+            client_of(self)->define_guest(self, work.call, ref, definition, &work.reason),
+        error);
+}
+
+bool
+msk_compute_undefine_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                           GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "undefine_guest") &&
+            client_of(self)->undefine_guest(self, work.call, ref, &work.reason),
+        error);
+}
+
+bool
+msk_compute_set_autostart(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                          MskAutostart autostart, GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "set_autostart") &&
+            client_of(self)->set_autostart(self, work.call, ref, autostart, &work.reason),
+        error);
+}

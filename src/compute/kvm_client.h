@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * kvm_client: the calls that only the driver `libvirt` has. The caller tracks which host has a
+ * server. compute.h has their time limits, their threading rules and their errors.
+ */
+
+#include "compute/compute.h"
+
+/* See the msk_compute_* function of the same name. */
+typedef struct MskKvmClient {
+    GPtrArray *(*list_guests)(MskCompute *self, MskComputeCall *call, const char *host,
+                              GError **error);
+    bool (*get_node)(MskCompute *self, MskComputeCall *call, const char *host, MskNode *ret,
+                     GError **error);
+    bool (*define_guest)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                         const char *definition, GError **error);
+    bool (*undefine_guest)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                           GError **error);
+    bool (*set_autostart)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                          MskAutostart autostart, GError **error);
+} MskKvmClient;
+
+/** msk_compute_list_guests: Returns: (transfer full) (element-type MskGuest) the persistent domains
+ * of @host. */
+GPtrArray *msk_compute_list_guests(MskCompute *self, MskComputeCall *call, const char *host,
+                                   GError **error);
+
+/** msk_compute_get_node: Returns: whether @host answers. */
+bool msk_compute_get_node(MskCompute *self, MskComputeCall *call, const char *host, MskNode *ret,
+                          GError **error);
+
+/**
+ * msk_compute_define_guest: defines or redefines a domain on a host, and checks that its disks
+ * exist. It does not start the domain.
+ * @error: %MSK_ERROR_INTERNAL when the host rejects the definition, or lacks a disk; in the latter
+ *   case the domain stays defined.
+ */
+bool msk_compute_define_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                              const char *definition, GError **error);
+
+/** msk_compute_undefine_guest: undefines a domain, and keeps its disks and NVRAM. @error:
+ * %MSK_ERROR_CONFLICT when it runs there. */
+bool msk_compute_undefine_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                                GError **error);
+
+/** msk_compute_set_autostart: sets whether the host starts the domain at boot. */
+bool msk_compute_set_autostart(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                               MskAutostart autostart, GError **error);
