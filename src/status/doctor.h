@@ -43,17 +43,34 @@ typedef struct {
     bool nova_answers;   /* even if only to refuse the list of services */
 } MskDoctorFacts;
 
+typedef struct MskDoctor MskDoctor;
+typedef struct MskDoctorCheck MskDoctorCheck;
+
+/* How a cloud and plain KVM hosts are examined differently. status_doctor.c has both. */
 typedef struct {
+    void (*first_check)(MskDoctorCheck *self); /* (nullable) of Nova, beside that of the database */
+    /** examine: the checks that need the first ones. Returns: whether all have ended in time. */
+    bool (*examine)(MskDoctor *doctor, GPtrArray *findings);
+    bool has_room_in_survey; /* otherwise Placement has it */
+    bool may_rebuild_disks;  /* an evacuation replaces a disk that the hosts do not share */
+    bool may_serve_locally;  /* each host can have an API of its own, which needs no Keystone */
+    const char *noauth_remedy;
+    const char *segment_remedy; /* enables one */
+    MskFindingLevel unknown_fencing;
+    MskFindingLevel no_fence_device;
+    const char *no_fence_device_risk;
+} MskDoctorSite;
+
+struct MskDoctor {
     MskConfig *config;
     MskEngineSettings *engine; /* (nullable) NULL: they cannot be used */
-    bool is_cloud;             /* compute_driver = nova */
-    bool shared_storage;       /* the operator says that all hosts have the servers' disks */
-    bool only_cluster;         /* on a host of Pacemaker's cluster, without masakari.conf */
-    unsigned timeout_s;        /* of each check */
-    MskDoctorFacts facts;      /* of the checks that have ended */
-} MskDoctor;
+    const MskDoctorSite *site;
+    bool shared_storage;  /* the operator says that all hosts have the servers' disks */
+    bool only_cluster;    /* on a host of Pacemaker's cluster, without masakari.conf */
+    unsigned timeout_s;   /* of each check */
+    MskDoctorFacts facts; /* of the checks that have ended */
+};
 
-typedef struct MskDoctorCheck MskDoctorCheck;
 struct MskDoctorCheck {
     const char *subject; /* (static) */
     void (*run)(MskDoctorCheck *self);
@@ -75,7 +92,8 @@ void msk_doctor_database(MskDoctorCheck *self);
 void msk_doctor_broker(MskDoctorCheck *self);
 void msk_doctor_keystone(MskDoctorCheck *self);
 void msk_doctor_nova(MskDoctorCheck *self);
-void msk_doctor_survey(MskDoctorCheck *self);
+void msk_doctor_nova_survey(MskDoctorCheck *self);
+void msk_doctor_kvm_survey(MskDoctorCheck *self);
 void msk_doctor_permissions(MskDoctorCheck *self);
 void msk_doctor_placement(MskDoctorCheck *self);
 void msk_doctor_cluster(MskDoctorCheck *self);

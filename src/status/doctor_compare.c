@@ -133,14 +133,8 @@ look_at_segments(const MskDoctor *self, GPtrArray *findings)
         }
     }
     if (disabled.n > 0) {
-        msk_doctor_add(
-            findings, MSK_FINDING_WARNING, "segments",
-            self->is_cloud
-                ? "openstack segment update --is_enabled True SEGMENT"
-                : "curl -X PUT -H 'Content-Type: application/json' -H 'OpenStack-API-Version: "
-                  "instance-ha 1.2' "
-                  "-d '{\"segment\": {\"enabled\": true}}' http://API:15868/v1/segments/UUID",
-            "recovery is turned off for %s", msk_names_text(&disabled));
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "segments", self->site->segment_remedy,
+                       "recovery is turned off for %s", msk_names_text(&disabled));
     }
     if (on_maintenance.n > 0) {
         msk_doctor_add(findings, MSK_FINDING_WARNING, "segments",

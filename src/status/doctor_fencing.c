@@ -478,24 +478,18 @@ fencing_in_pacemaker(const Pacemaker *self, const char *host)
 static void
 report_unfenced(MskDoctorCheck *self, const Pacemaker *pacemaker, const MskNames *hosts)
 {
+    const MskDoctorSite *site = self->doctor->site;
+
     if (pacemaker->cluster == NULL || (pacemaker->cib == NULL && pacemaker->cluster->can_fence)) {
-        /* In a cloud it is usual that the engine is not on a host of the cluster. */
-        msk_doctor_add(self->findings,
-                       self->doctor->is_cloud ? MSK_FINDING_OK : MSK_FINDING_WARNING, "fencing",
-                       NULL,
+        msk_doctor_add(self->findings, site->unknown_fencing, "fencing", NULL,
                        "not looked at: whether Pacemaker fences %s, for which the engine has no "
                        "device; " ASK_CLUSTER,
                        msk_names_text(hosts));
         return;
     }
-    msk_doctor_add(
-        self->findings, self->doctor->is_cloud ? MSK_FINDING_WARNING : MSK_FINDING_PROBLEM,
-        "fencing", "give them one in [fencing] devices_file, unless Pacemaker fences them",
-        self->doctor->is_cloud
-            ? "no device for %s: a host that only lost its network runs on, and its instances run "
-              "twice"
-            : "no device for %s: nothing is moved from a host that is not known to be off",
-        msk_names_text(hosts));
+    msk_doctor_add(self->findings, site->no_fence_device, "fencing",
+                   "give them one in [fencing] devices_file, unless Pacemaker fences them",
+                   "no device for %s: %s", msk_names_text(hosts), site->no_fence_device_risk);
 }
 
 static void

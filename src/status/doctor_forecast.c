@@ -18,10 +18,7 @@
 static void
 tell_unlisted(MskDoctorCheck *self, unsigned status, const GError *error)
 {
-    if (!self->doctor->is_cloud) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "protection", NULL, "not known: %s",
-                       error->message);
-    } else if (status == 0 || status == GATEWAY_TIMEOUT) {
+    if (status == 0 || status == GATEWAY_TIMEOUT) {
         msk_doctor_add(
             self->findings, MSK_FINDING_WARNING, "Nova",
             "give it longer with --timeout, [nova] call_timeout, and in its load balancer",
@@ -45,16 +42,12 @@ count_instances(const MskSurvey *survey)
     return n;
 }
 
-/* Python Masakari's database has no states of hosts, and with Nova nothing else of it is needed. */
+/* @store: (nullable) NULL takes the hosts from the facts. */
 static bool
-read_survey(const MskDoctor *doctor, MskSurvey *survey, GError **error)
+read_survey(const MskDoctor *doctor, MskStore *store, MskSurvey *survey, GError **error)
 {
-    MskStoreOptions options = msk_store_options(doctor->config);
-    g_autoptr(MskStore) store = msk_store_open(&options, doctor->is_cloud ? NULL : error);
     g_autoptr(MskOperatorContext) opened =
-        store != NULL || doctor->is_cloud
-            ? msk_operator_context_new(doctor->config, store, NULL, error)
-            : NULL;
+        msk_operator_context_new(doctor->config, store, NULL, error);
     const GPtrArray *hosts = doctor->facts.hosts;
 
     if (opened == NULL || (store != NULL && msk_survey_load_hosts(survey, &opened->context,
@@ -71,21 +64,38 @@ read_survey(const MskDoctor *doctor, MskSurvey *survey, GError **error)
 }
 
 void
-msk_doctor_survey(MskDoctorCheck *self)
+msk_doctor_kvm_survey(MskDoctorCheck *self)
 {
+    MskStoreOptions options = msk_store_options(self->doctor->config);
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskStore) store = msk_store_open(&options, &error);
+
+    if (store == NULL || !read_survey(self->doctor, store, survey, &error)) {
+        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "protection", NULL, "not known: %s",
+                       error->message);
+        return;
+    }
+    self->facts.survey = g_steal_pointer(&survey);
+}
+
+/* Python Masakari's database has no states of hosts, and with Nova nothing else of it is needed. */
+void
+msk_doctor_nova_survey(MskDoctorCheck *self)
+{
+    MskStoreOptions options = msk_store_options(self->doctor->config);
+    g_autoptr(MskStore) store = msk_store_open(&options, NULL);
     g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
     g_autoptr(GError) error = NULL;
 
     survey->skips_placement = true;
-    if (!read_survey(self->doctor, survey, &error)) {
+    if (!read_survey(self->doctor, store, survey, &error)) {
         tell_unlisted(self, survey->call.status, error);
         return;
     }
-    if (self->doctor->is_cloud) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "Nova", NULL, "%u instances on %u hosts",
-                       count_instances(survey), self->doctor->facts.services->len);
-    }
-    for (unsigned i = 0; self->doctor->is_cloud && i < survey->gaps->len; i++) {
+    msk_doctor_add(self->findings, MSK_FINDING_OK, "Nova", NULL, "%u instances on %u hosts",
+                   count_instances(survey), self->doctor->facts.services->len);
+    for (unsigned i = 0; i < survey->gaps->len; i++) {
         msk_doctor_add(self->findings, MSK_FINDING_WARNING, "protection", MSK_DOCTOR_NOVA_REMEDY,
                        "the forecast does not know %s", (const char *) survey->gaps->pdata[i]);
     }
@@ -352,12 +362,12 @@ msk_doctor_compare_forecast(const MskDoctor *self, GPtrArray *findings)
     }
     g_autoptr(GArray) verdicts = msk_forecast_each_host(&survey->cloud);
 
-    if (self->is_cloud) {
+    if (self->site->may_rebuild_disks) {
         tell_local_disks(self, verdicts, findings);
     }
     tell_protection(self, verdicts, findings);
     tell_bad_metadata(verdicts, findings);
-    if (!self->is_cloud || self->facts.hypervisors != NULL) {
+    if (self->site->has_room_in_survey || self->facts.hypervisors != NULL) {
         tell_segments(&survey->cloud, verdicts, findings);
     }
 }

@@ -145,18 +145,12 @@ listens_on_loopback(const MskConfig *config)
 static void
 report_noauth(MskDoctorCheck *self)
 {
-    if (self->doctor->is_cloud) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "Keystone",
-                       "set [DEFAULT] auth_strategy = keystone, or let only the hosts' own network "
-                       "reach the API",
-                       "every client of the API is an administrator, as auth_strategy is noauth2");
-    } else if (listens_on_loopback(self->doctor->config)) {
+    if (self->doctor->site->may_serve_locally && listens_on_loopback(self->doctor->config)) {
         msk_doctor_add(self->findings, MSK_FINDING_OK, "Keystone", NULL,
                        "none is needed, as the API listens only on this machine");
     } else {
         msk_doctor_add(self->findings, MSK_FINDING_WARNING, "Keystone",
-                       "run an API on each host with [DEFAULT] masakari_api_listen = 127.0.0.1, or "
-                       "let only the hosts reach it",
+                       self->doctor->site->noauth_remedy,
                        "every client of the API is an administrator, as auth_strategy is noauth2");
     }
 }

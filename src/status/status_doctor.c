@@ -209,53 +209,92 @@ run_checks(MskDoctor *doctor, const MskDoctorCheck *kinds, size_t n, GPtrArray *
 }
 
 static bool
-examine(MskDoctor *doctor, GPtrArray *findings)
+examine_cloud(MskDoctor *doctor, GPtrArray *findings)
 {
-    static const MskDoctorCheck first[] = {
-        {.subject = "database", .run = msk_doctor_database},
-        {.subject = "broker", .run = msk_doctor_broker},
-        {.subject = "Keystone", .run = msk_doctor_keystone},
-        {.subject = "quorum", .run = msk_doctor_cluster},
-        {.subject = "host monitor", .run = msk_doctor_host_monitor},
-        {.subject = "Nova", .run = msk_doctor_nova},
-    };
     static const MskDoctorCheck lists[] = {
         {.subject = "Nova",
-         .run = msk_doctor_survey,
+         .run = msk_doctor_nova_survey,
          .unfinished = "protection, disks and room are not checked: it answers, but has not listed "
                        "all servers"},
         {.subject = "room",
          .run = msk_doctor_placement,
          .unfinished = "not known: Nova and Placement have not listed all hosts"},
     };
-    static const MskDoctorCheck inventory = {.subject = "protection", .run = msk_doctor_survey};
     static const MskDoctorCheck permissions = {.subject = "permissions",
                                                .run = msk_doctor_permissions,
                                                .unfinished =
                                                    "not checked: Nova has not answered all calls"};
-    static const MskDoctorCheck libvirt = {.subject = "libvirt", .run = msk_doctor_libvirt};
-    static const MskDoctorCheck kvm = {.subject = "hosts", .run = msk_doctor_kvm_site};
-    static const MskDoctorCheck fencing = {.subject = "fencing", .run = msk_doctor_fencing};
-    static const MskDoctorCheck container = {.subject = "container", .run = msk_doctor_container};
-    bool all_ended =
-        run_checks(doctor, first, G_N_ELEMENTS(first) - (doctor->is_cloud ? 0 : 1), findings);
+    bool all_ended = true;
 
-    if (msk_runs_in_container()) {
-        all_ended = run_checks(doctor, &container, 1, findings) && all_ended;
-    }
     if (doctor->facts.services != NULL) {
         all_ended = run_checks(doctor, lists, G_N_ELEMENTS(lists), findings) && all_ended;
     }
     if (doctor->facts.nova_answers) {
         all_ended = run_checks(doctor, &permissions, 1, findings) && all_ended;
     }
-    if (!doctor->is_cloud) { /* it needs the hosts' names */
-        all_ended = run_checks(doctor, &libvirt, 1, findings) && all_ended;
-        all_ended = run_checks(doctor, &kvm, 1, findings) && all_ended;
+    return all_ended;
+}
+
+static bool
+examine_kvm_hosts(MskDoctor *doctor, GPtrArray *findings)
+{
+    static const MskDoctorCheck libvirt = {.subject = "libvirt", .run = msk_doctor_libvirt};
+    static const MskDoctorCheck kvm = {.subject = "hosts", .run = msk_doctor_kvm_site};
+    static const MskDoctorCheck inventory = {.subject = "protection", .run = msk_doctor_kvm_survey};
+    bool all_ended = run_checks(doctor, &libvirt, 1, findings);
+
+    all_ended = run_checks(doctor, &kvm, 1, findings) && all_ended;
+    return (doctor->facts.hosts == NULL || run_checks(doctor, &inventory, 1, findings)) &&
+           all_ended;
+}
+
+static const MskDoctorSite cloud = {
+    .first_check = msk_doctor_nova,
+    .examine = examine_cloud,
+    .may_rebuild_disks = true,
+    .noauth_remedy =
+        "set [DEFAULT] auth_strategy = keystone, or let only the hosts' own network reach the API",
+    .segment_remedy = "openstack segment update --is_enabled True SEGMENT",
+    .unknown_fencing = MSK_FINDING_OK, /* the engine is rarely on a host of the cluster */
+    .no_fence_device = MSK_FINDING_WARNING,
+    .no_fence_device_risk =
+        "a host that only lost its network runs on, and its instances run twice",
+};
+
+static const MskDoctorSite kvm_hosts = {
+    .examine = examine_kvm_hosts,
+    .has_room_in_survey = true,
+    .may_serve_locally = true,
+    .noauth_remedy = "run an API on each host with [DEFAULT] masakari_api_listen = 127.0.0.1, or "
+                     "let only the hosts reach it",
+    .segment_remedy = "curl -X PUT -H 'Content-Type: application/json' -H 'OpenStack-API-Version: "
+                      "instance-ha 1.2' "
+                      "-d '{\"segment\": {\"enabled\": true}}' http://API:15868/v1/segments/UUID",
+    .unknown_fencing = MSK_FINDING_WARNING,
+    .no_fence_device = MSK_FINDING_PROBLEM,
+    .no_fence_device_risk = "nothing is moved from a host that is not known to be off",
+};
+
+static bool
+examine(MskDoctor *doctor, GPtrArray *findings)
+{
+    const MskDoctorCheck first[] = {
+        {.subject = "database", .run = msk_doctor_database},
+        {.subject = "broker", .run = msk_doctor_broker},
+        {.subject = "Keystone", .run = msk_doctor_keystone},
+        {.subject = "quorum", .run = msk_doctor_cluster},
+        {.subject = "host monitor", .run = msk_doctor_host_monitor},
+        {.subject = "Nova", .run = doctor->site->first_check},
+    };
+    static const MskDoctorCheck fencing = {.subject = "fencing", .run = msk_doctor_fencing};
+    static const MskDoctorCheck container = {.subject = "container", .run = msk_doctor_container};
+    bool all_ended = run_checks(
+        doctor, first, G_N_ELEMENTS(first) - (doctor->site->first_check != NULL ? 0 : 1), findings);
+
+    if (msk_runs_in_container()) {
+        all_ended = run_checks(doctor, &container, 1, findings) && all_ended;
     }
-    if (!doctor->is_cloud && doctor->facts.hosts != NULL) {
-        all_ended = run_checks(doctor, &inventory, 1, findings) && all_ended;
-    }
+    all_ended = doctor->site->examine(doctor, findings) && all_ended;
     msk_doctor_compare(doctor, findings);
     return run_checks(doctor, &fencing, 1, findings) && all_ended;
 }
@@ -382,7 +421,9 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_st
     g_auto(MskEngineSettings) settings = {0};
     MskDoctor doctor = {
         .config = config,
-        .is_cloud = g_str_equal(msk_config_string(config, "DEFAULT", "compute_driver"), "nova"),
+        .site = g_str_equal(msk_config_string(config, "DEFAULT", "compute_driver"), "nova")
+                    ? &cloud
+                    : &kvm_hosts,
         .shared_storage = shared_storage,
         .only_cluster = g_strcmp0(only, "cluster") == 0,
         .timeout_s = (unsigned) timeout_s,
