@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-engine_dependencies = [compute_dep, store_dep, cluster_dep, bus_dep]
+engine_dependencies = [compute_dep, store_dep, libvirt_dep, cluster_dep, bus_dep]
 engine = static_library('engine',
   'core/backends.c', 'core/dispatch.c', 'core/engine.c', 'core/engine_flows.c',
   'core/engine_lock.c', 'core/engine_metrics.c', 'core/engine_service.c', 'core/engine_settings.c',
@@ -11,7 +11,7 @@ engine = static_library('engine',
   'nova/process_recovery.c', 'instance/attempt.c', 'instance/instance_recovery.c',
   'instance/instance_resume.c', 'instance/instance_watch.c', 'instance/instance_work.c',
   'instance/next_step.c', 'instance/restart_decision.c', 'libvirt/autostart.c',
-  'libvirt/definition.c', 'libvirt/guest_search.c', 'libvirt/guest_wish.c', 'libvirt/host_boot.c',
+  'libvirt/guest_search.c', 'libvirt/guest_wish.c', 'libvirt/host_boot.c',
   'libvirt/host_reading.c', 'libvirt/inventory.c', 'libvirt/libvirt_host.c',
   'libvirt/libvirt_instance.c', 'libvirt/libvirt_move.c', 'libvirt/libvirt_survey.c',
   'libvirt/probes.c', 'libvirt/relocation.c', 'move/evacuation.c', 'move/move_round.c',
@@ -28,7 +28,7 @@ foreach name : [
     'core/engine_lock', 'core/engine_metrics', 'core/engine_settings', 'core/recovery_flow',
     'core/triage', 'core/versioned_events', 'core/wishes', 'host/gates', 'host/liveness',
     'host/next_step', 'instance/next_step',
-    'instance/restart_decision', 'libvirt/definition', 'libvirt/guest_wish', 'libvirt/host_boot',
+    'instance/restart_decision', 'libvirt/guest_wish', 'libvirt/host_boot',
     'move/pace', 'nova/evacuation_step', 'nova/heartbeats', 'nova/instance_actions',
     'nova/refusals',
     'plan/instance_rules', 'plan/planner']

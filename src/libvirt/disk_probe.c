@@ -4,10 +4,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libvirt/virterror.h>
-#include <libxml/parser.h>
-#include <libxml/xpath.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
@@ -15,6 +14,7 @@
 
 #include "base/error.h"
 #include "base/task.h"
+#include "libvirt/domain_xml.h"
 #include "libvirt/libvirt_open.h"
 
 #define BLOCK      4096
@@ -171,28 +171,17 @@ free_disk(void *data)
     g_free(self);
 }
 
-/* Returns: (transfer full) empty if there is none. */
-static char *
-evaluate(xmlXPathContextPtr context, xmlNodePtr node, const char *expression)
-{
-    xmlXPathObjectPtr found = xmlXPathNodeEval(node, (const xmlChar *) expression, context);
-    char *text = g_strdup(found != NULL ? (const char *) found->stringval : "");
-
-    xmlXPathFreeObject(found);
-    return text;
-}
-
 static Disk *
-parse_disk(xmlXPathContextPtr context, xmlNodePtr node)
+parse_disk(const MskDomainXml *node)
 {
-    g_autofree char *type = evaluate(context, node, "string(@type)");
-    g_autofree char *format = evaluate(context, node, "string(driver/@type)");
-    g_autofree char *serial = evaluate(context, node, "string(serial)");
+    g_autofree char *type = msk_domain_xml_text(node, "@type");
+    g_autofree char *format = msk_domain_xml_text(node, "driver/@type");
+    g_autofree char *serial = msk_domain_xml_text(node, "serial");
     Disk *disk = g_new0(Disk, 1);
 
-    disk->alias = evaluate(context, node, "string(alias/@name)");
-    disk->target = evaluate(context, node, "string(target/@dev)");
-    disk->path = evaluate(context, node, "string(source/@file | source/@dev)");
+    disk->alias = msk_domain_xml_text(node, "alias/@name");
+    disk->target = msk_domain_xml_text(node, "target/@dev");
+    disk->path = msk_domain_xml_text(node, "source/@file | source/@dev");
     disk->is_file = g_str_equal(type, "file");
     disk->is_raw = g_str_equal(format, "raw");
     disk->is_volume = g_uuid_string_is_valid(serial);
@@ -208,20 +197,14 @@ list_disks(virDomainPtr domain)
     if (xml == NULL) {
         return NULL;
     }
-    xmlDocPtr document = xmlReadDoc((const xmlChar *) xml, NULL, NULL,
-                                    XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-    xmlXPathContextPtr context = xmlXPathNewContext(document);
-    xmlXPathObjectPtr found =
-        xmlXPathEval((const xmlChar *) "/domain/devices/disk[source][not(readonly)]", context);
-    const xmlNodeSet *nodes = found != NULL ? found->nodesetval : NULL;
+    g_autoptr(MskDomainXml) parsed = msk_domain_xml_parse(xml, strlen(xml));
+    g_autoptr(GPtrArray) nodes =
+        msk_domain_xml_find(parsed, "/domain/devices/disk[source][not(readonly)]");
     GPtrArray *disks = g_ptr_array_new_with_free_func(free_disk);
 
-    for (int i = 0; nodes != NULL && i < nodes->nodeNr; i++) {
-        g_ptr_array_add(disks, parse_disk(context, nodes->nodeTab[i]));
+    for (unsigned i = 0; i < nodes->len; i++) {
+        g_ptr_array_add(disks, parse_disk(nodes->pdata[i]));
     }
-    xmlXPathFreeObject(found);
-    xmlXPathFreeContext(context);
-    xmlFreeDoc(document);
     free(xml); /* libvirt's, allocated by malloc */
     return disks;
 }

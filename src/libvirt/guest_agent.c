@@ -2,12 +2,11 @@
 #include "libvirt/guest_agent.h"
 
 #include "base/error.h"
+#include "libvirt/domain_xml.h"
 #include "libvirt/libvirt_open.h"
 
 #include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>
-#include <libxml/parser.h>
-#include <libxml/xpath.h>
 #include <string.h>
 
 #define CHANNEL "/domain/devices/channel[target/@name='org.qemu.guest_agent.0']"
@@ -22,46 +21,19 @@ struct MskGuestAgents {
     virConnectPtr conn; /* (nullable) under lock */
 };
 
-/* Returns: (transfer full) (nullable) the value at @expression, to be freed with xmlFree(). */
-static xmlChar *
-find_text(xmlXPathContextPtr context, const char *expression)
-{
-    xmlXPathObjectPtr found =
-        context == NULL ? NULL : xmlXPathEvalExpression((const xmlChar *) expression, context);
-    xmlChar *text = found == NULL || xmlXPathNodeSetIsEmpty(found->nodesetval)
-                        ? NULL
-                        : xmlXPathCastToString(found);
-
-    xmlXPathFreeObject(found);
-    return text;
-}
-
 MskAgentChannel
 msk_guest_agent_channel(const char *xml, size_t length, const GRegex *socket_path)
 {
-    xmlDocPtr document =
-        length > G_MAXINT32
-            ? NULL
-            : xmlReadMemory(xml, (int) length, NULL, NULL,
-                            XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-    xmlXPathContextPtr context = document == NULL ? NULL : xmlXPathNewContext(document);
-    xmlChar *name = find_text(context, CHANNEL "/target/@name");
-    xmlChar *path = find_text(context, CHANNEL "/source/@path");
-    xmlChar *state = find_text(context, CHANNEL "/target/@state");
-    MskAgentChannel channel = MSK_CHANNEL_NONE;
+    g_autoptr(MskDomainXml) domain = msk_domain_xml_parse(xml, length);
+    g_autofree char *path = msk_domain_xml_text(domain, CHANNEL "/source/@path");
+    g_autofree char *state = msk_domain_xml_text(domain, CHANNEL "/target/@state");
 
-    if (name != NULL &&
-        (socket_path == NULL || (path != NULL && g_regex_match(socket_path, (const char *) path,
-                                                               G_REGEX_MATCH_ANCHORED, NULL)))) {
-        channel = g_strcmp0((const char *) state, "disconnected") == 0 ? MSK_CHANNEL_CLOSED
-                                                                       : MSK_CHANNEL_OPEN;
+    if (!msk_domain_xml_has(domain, CHANNEL) ||
+        (socket_path != NULL &&
+         (*path == '\0' || !g_regex_match(socket_path, path, G_REGEX_MATCH_ANCHORED, NULL)))) {
+        return MSK_CHANNEL_NONE;
     }
-    xmlFree(name);
-    xmlFree(path);
-    xmlFree(state);
-    xmlXPathFreeContext(context);
-    xmlFreeDoc(document);
-    return channel;
+    return strcmp(state, "disconnected") == 0 ? MSK_CHANNEL_CLOSED : MSK_CHANNEL_OPEN;
 }
 
 /* ---- the connection ------------------------------------------------------------------------- */

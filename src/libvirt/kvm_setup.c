@@ -3,9 +3,8 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "libvirt/domain_xml.h"
 
-#include <libxml/parser.h>
-#include <libxml/xpath.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -191,42 +190,28 @@ msk_kvm_setup_is_shared(const MskKvmSetup *self, const char *path)
 /* Returns: (transfer full) (nullable) NULL unless @condition holds; else the text of @source, or
  * @fallback if that is empty. */
 static char *
-path_if(xmlXPathContext *context, const char *condition, const char *source, const char *fallback)
+path_if(const MskDomainXml *domain, const char *condition, const char *source, const char *fallback)
 {
     g_autofree char *query = g_strdup_printf("normalize-space(%s)", source);
-    xmlXPathObject *holds = xmlXPathEval((const xmlChar *) condition, context);
-    xmlXPathObject *text = xmlXPathEval((const xmlChar *) query, context);
-    char *path = NULL;
+    g_autofree char *text = msk_domain_xml_text(domain, query);
 
-    if (holds != NULL && text != NULL && xmlXPathCastToBoolean(holds)) {
-        path = g_strdup(*text->stringval != '\0' ? (const char *) text->stringval : fallback);
-    }
-    xmlXPathFreeObject(holds);
-    xmlXPathFreeObject(text);
-    return path;
+    return msk_domain_xml_has(domain, condition) ? g_strdup(*text != '\0' ? text : fallback) : NULL;
 }
 
 MskStateFiles
 msk_kvm_state_files(const char *definition)
 {
-    xmlDoc *document = xmlReadDoc((const xmlChar *) definition, NULL, NULL,
-                                  XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-    xmlXPathContext *context = document != NULL ? xmlXPathNewContext(document) : NULL;
+    g_autoptr(MskDomainXml) domain = msk_domain_xml_parse(definition, strlen(definition));
     MskStateFiles self = {0};
 
-    if (context != NULL) {
-        self.tpm = path_if(context, "/domain/devices/tpm/backend[@type='emulator']",
-                           "/domain/devices/tpm/backend/source/@path", TPM_DIRECTORY);
-        /* Variables on a block device or in the network are shared as a disk is. */
-        self.uefi =
-            path_if(context,
-                    "/domain/os[(@firmware='efi' or nvram or loader[@type='pflash' and "
-                    "@readonly='yes']) and not(loader/@stateless='yes' or "
-                    "nvram/@type='network' or nvram/@type='block')]",
-                    "concat(/domain/os/nvram, /domain/os/nvram/source/@file)", UEFI_DIRECTORY);
-    }
-    xmlXPathFreeContext(context);
-    xmlFreeDoc(document);
+    self.tpm = path_if(domain, "/domain/devices/tpm/backend[@type='emulator']",
+                       "/domain/devices/tpm/backend/source/@path", TPM_DIRECTORY);
+    /* Variables on a block device or in the network are shared as a disk is. */
+    self.uefi = path_if(domain,
+                        "/domain/os[(@firmware='efi' or nvram or loader[@type='pflash' and "
+                        "@readonly='yes']) and not(loader/@stateless='yes' or "
+                        "nvram/@type='network' or nvram/@type='block')]",
+                        "concat(/domain/os/nvram, /domain/os/nvram/source/@file)", UEFI_DIRECTORY);
     return self;
 }
 

@@ -406,86 +406,6 @@ msk_libvirt_map_state(int state, int reason, MskStopReason *ret_stop_reason)
     }
 }
 
-typedef struct {
-    GHashTable *found;
-    char *name; /* (nullable) of the <meta> that is open */
-    GString *text;
-} MetadataParser;
-
-static const char *
-local_name(const char *name)
-{
-    const char *colon = strrchr(name, ':');
-
-    return colon == NULL ? name : colon + 1;
-}
-
-static void
-on_element_start(GMarkupParseContext *context, const char *element, const char **names,
-                 const char **values, void *data, GError **error)
-{
-    MetadataParser *self = data;
-
-    (void) context;
-    (void) error;
-    g_clear_pointer(&self->name, g_free);
-    g_string_truncate(self->text, 0);
-    for (size_t i = 0; strcmp(local_name(element), "meta") == 0 && names[i] != NULL; i++) {
-        if (strcmp(names[i], "name") == 0) {
-            g_free(self->name);
-            self->name = g_strdup(values[i]);
-        }
-    }
-}
-
-static void
-on_element_end(GMarkupParseContext *context, const char *element, void *data, GError **error)
-{
-    MetadataParser *self = data;
-
-    (void) context;
-    (void) element;
-    (void) error;
-    if (self->name != NULL) {
-        g_hash_table_insert(self->found, g_steal_pointer(&self->name), g_strdup(self->text->str));
-    }
-}
-
-static void
-on_text(GMarkupParseContext *context, const char *text, size_t size, void *data, GError **error)
-{
-    MetadataParser *self = data;
-
-    (void) context;
-    (void) error;
-    g_string_append_len(self->text, text, (gssize) size);
-}
-
-bool
-msk_libvirt_parse_metadata(const char *xml, GHashTable *metadata)
-{
-    static const GMarkupParser callbacks = {
-        .start_element = on_element_start, .end_element = on_element_end, .text = on_text};
-    g_autoptr(GHashTable) found = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
-    g_autoptr(GString) text = g_string_new(NULL);
-    MetadataParser parser = {.found = found, .text = text};
-    g_autoptr(GMarkupParseContext) context =
-        g_markup_parse_context_new(&callbacks, (GMarkupParseFlags) 0, &parser, NULL);
-    bool well_formed = g_markup_parse_context_parse(context, xml, -1, NULL) &&
-                       g_markup_parse_context_end_parse(context, NULL);
-    GHashTableIter iter;
-    void *key = NULL;
-    void *value = NULL;
-
-    g_free(parser.name);
-    g_hash_table_iter_init(&iter, found);
-    while (well_formed && g_hash_table_iter_next(&iter, &key, &value)) {
-        g_hash_table_iter_steal(&iter);
-        g_hash_table_replace(metadata, key, value);
-    }
-    return well_formed;
-}
-
 /* ---- one call ---------------------------------------------------------------------------- */
 
 static void
@@ -690,81 +610,6 @@ read_uptime(virConnectPtr conn, int64_t *ret_s)
     return true;
 }
 
-typedef struct {
-    GStrvBuilder *found;
-    char *target; /* (nullable) of the disk that is open */
-    bool in_disk;
-    bool local;  /* its source is a file or a device of the host */
-    bool needed; /* the domain does not start without it */
-} DiskParser;
-
-static const char *
-attribute(const char **names, const char **values, const char *name)
-{
-    for (size_t i = 0; names[i] != NULL; i++) {
-        if (strcmp(names[i], name) == 0) {
-            return values[i];
-        }
-    }
-    return NULL;
-}
-
-static void
-on_disk_start(GMarkupParseContext *context, const char *element, const char **names,
-              const char **values, void *data, GError **error)
-{
-    DiskParser *self = data;
-
-    (void) context;
-    (void) error;
-    if (strcmp(element, "disk") == 0) {
-        self->in_disk = true;
-        self->local = false;
-        self->needed = true;
-        g_clear_pointer(&self->target, g_free);
-    } else if (self->in_disk && strcmp(element, "source") == 0) {
-        const char *policy = attribute(names, values, "startupPolicy");
-
-        self->local = self->local || attribute(names, values, "file") != NULL ||
-                      attribute(names, values, "dev") != NULL;
-        self->needed = self->needed && (policy == NULL || strcmp(policy, "mandatory") == 0);
-    } else if (self->in_disk && strcmp(element, "target") == 0) {
-        g_free(self->target);
-        self->target = g_strdup(attribute(names, values, "dev"));
-    }
-}
-
-static void
-on_disk_end(GMarkupParseContext *context, const char *element, void *data, GError **error)
-{
-    DiskParser *self = data;
-
-    (void) context;
-    (void) error;
-    if (strcmp(element, "disk") != 0) {
-        return;
-    }
-    if (self->local && self->needed && self->target != NULL) {
-        g_strv_builder_add(self->found, self->target);
-    }
-    self->in_disk = false;
-}
-
-GStrv
-msk_libvirt_list_disks(const char *xml)
-{
-    static const GMarkupParser callbacks = {.start_element = on_disk_start,
-                                            .end_element = on_disk_end};
-    g_autoptr(GStrvBuilder) found = g_strv_builder_new();
-    DiskParser parser = {.found = found};
-    g_autoptr(GMarkupParseContext) context =
-        g_markup_parse_context_new(&callbacks, (GMarkupParseFlags) 0, &parser, NULL);
-
-    (void) g_markup_parse_context_parse(context, xml, -1, NULL); /* libvirt has checked it */
-    g_free(parser.target);
-    return g_strv_builder_end(found);
-}
-
 /* The daemon looks into the disks of a domain that is off. */
 static bool
 define(const Call *call, virConnectPtr conn, GError **error)
@@ -799,7 +644,9 @@ undefine(virDomainPtr domain)
     if (xml == NULL) {
         return false;
     }
-    flags |= strstr(xml, "<tpm") != NULL ? VIR_DOMAIN_UNDEFINE_KEEP_TPM : 0;
+    g_autoptr(MskDomainXml) parsed = msk_domain_xml_parse(xml, strlen(xml));
+
+    flags |= msk_domain_xml_has(parsed, "/domain/devices/tpm") ? VIR_DOMAIN_UNDEFINE_KEEP_TPM : 0;
     free(xml); /* libvirt's, allocated by malloc */
     return virDomainUndefineFlags(domain, flags) == 0;
 }

@@ -24,12 +24,7 @@
  */
 
 #include "compute/server.h"
-
-/* The element below a domain's <metadata> in which operators tell us about it. */
-#define MSK_LIBVIRT_METADATA_URI "https://masakari-c.org/xmlns/instance/1.0"
-
-/* The element with which the engine remembers that a domain had autostart. */
-#define MSK_LIBVIRT_AUTOSTART_URI "https://masakari-c.org/xmlns/autostart/1.0"
+#include "libvirt/domain_xml.h"
 
 typedef struct MskLibvirt MskLibvirt;
 
@@ -91,15 +86,6 @@ bool msk_libvirt_set_autostart(MskLibvirt *self, const char *uri, const char *uu
                                MskAutostart autostart, GError **error);
 
 /**
- * msk_libvirt_list_disks:
- * @xml: a domain's definition.
- *
- * Pure. Returns: (transfer full) the names that the guest has for the disks that its host must find
- *   in its file system, such as "vda"; without those that it can do without.
- */
-GStrv msk_libvirt_list_disks(const char *xml);
-
-/**
  * msk_libvirt_map_state:
  * @state, @reason: virDomainState and the reason that goes with it, of virDomainGetState.
  * @ret_stop_reason: (out) set for %MSK_VM_STOPPED, else %MSK_STOP_UNKNOWN.
@@ -107,14 +93,3 @@ GStrv msk_libvirt_list_disks(const char *xml);
  * Pure. Returns: the state in Nova's words.
  */
 MskVmState msk_libvirt_map_state(int state, int reason, MskStopReason *ret_stop_reason);
-
-/**
- * msk_libvirt_parse_metadata:
- * @xml: the element, as libvirt hands it out:
- *   <masakari:instance xmlns:masakari="…"><meta name="HA_Enabled">True</meta></masakari:instance>;
- *   prefixes do not matter; anything else in it is passed over.
- * @metadata: (inout) gets one entry a <meta>; left as it was when @xml is not well-formed.
- *
- * Pure. Returns: whether @xml is well-formed.
- */
-bool msk_libvirt_parse_metadata(const char *xml, GHashTable *metadata);

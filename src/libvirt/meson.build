@@ -3,11 +3,12 @@ libxml = dependency('libxml-2.0')
 libvirt_dependencies = [compute_dep, dependency('libvirt'), dependency('libvirt-qemu'), libxml]
 libvirt_client = static_library('libvirt-client',
   'configured_hosts.c', 'disk_probe.c', 'guest_agent.c', 'kvm_setup.c', 'libvirt_compute.c',
-  'libvirt_domain.c', 'libvirt_open.c', 'libvirt_watch.c',
+  'domain_xml.c', 'libvirt_domain.c', 'libvirt_open.c', 'libvirt_watch.c',
   include_directories: inc, dependencies: libvirt_dependencies)
 libvirt_dep = declare_dependency(link_with: libvirt_client, dependencies: libvirt_dependencies)
 
-foreach name : ['disk_probe', 'guest_agent', 'kvm_setup', 'libvirt_domain', 'libvirt_watch']
+foreach name : ['disk_probe', 'domain_xml', 'guest_agent', 'kvm_setup',
+    'libvirt_domain', 'libvirt_watch']
   test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: libvirt_dep,
       link_args: name == 'libvirt_domain' ? ['-Wl,--wrap=virDomainGetInfo'] : []),
     protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'libvirt'])

@@ -302,74 +302,6 @@ test_map_state(void)
     }
 }
 
-static void
-test_parse_metadata(void)
-{
-    static const struct {
-        const char *xml;
-        const char *value; /* of HA_Enabled */
-        bool well_formed;
-        unsigned n;
-    } cases[] = {
-        {"<m:instance xmlns:m='u'><meta name='HA_Enabled'>True</meta></m:instance>", "True", true,
-         1},
-        {"<m:instance xmlns:m='u'><m:meta name='HA_Enabled'>1</m:meta><m:meta name='a'/>"
-         "</m:instance>",
-         "1", true, 2},
-        {"<i><meta name='HA_Enabled'>a</meta><meta name='HA_Enabled'>b</meta></i>", "b", true, 1},
-        {"<i><other name='HA_Enabled'>True</other></i>", NULL, true, 0},
-        {"<i><meta>True</meta></i>", NULL, true, 0},
-        {"<i><meta name='HA_Enabled'>True<x/></meta></i>", NULL, true, 0},
-        {"<i><meta name='HA_Enabled'>a&lt;&#98;</meta></i>", "a<b", true, 1},
-        {"<i/>", NULL, true, 0},
-        {"<i><meta name='HA_Enabled'>True</meta>", NULL, false, 0},
-        {"True", NULL, false, 0},
-        {"", NULL, false, 0},
-    };
-
-    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
-        g_autoptr(GHashTable) metadata =
-            g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
-
-        g_test_message("%s", cases[i].xml);
-        g_assert_cmpint(msk_libvirt_parse_metadata(cases[i].xml, metadata), ==,
-                        cases[i].well_formed);
-        g_assert_cmpstr(g_hash_table_lookup(metadata, "HA_Enabled"), ==, cases[i].value);
-        g_assert_cmpuint(g_hash_table_size(metadata), ==, cases[i].n);
-    }
-}
-
-static void
-test_list_disks(void)
-{
-    static const struct {
-        const char *xml;
-        const char *disks;
-    } cases[] = {
-        {"<domain/>", ""},
-        {"<domain><disk type='file'><source file='/a'/><target dev='vda'/></disk>"
-         "<disk type='block'><target dev='vdb'/><source dev='/dev/b'/></disk></domain>",
-         "vda vdb"},
-        /* no medium, storage without a path, and one that it can do without */
-        {"<domain><disk type='file' device='cdrom'><target dev='sda'/></disk>"
-         "<disk type='network'><source protocol='rbd' name='p/v'/><target dev='vda'/></disk>"
-         "<disk type='file'><source file='/a' startupPolicy='optional'/><target dev='sdb'/></disk>"
-         "<interface><source dev='eth0'/><target dev='tap0'/></interface></domain>",
-         ""},
-        {"<domain><disk type='file'><source file='/a'/><backingStore type='file'>"
-         "<source file='/b'/></backingStore><target dev='vda'/></disk></domain>",
-         "vda"},
-    };
-
-    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
-        g_auto(GStrv) disks = msk_libvirt_list_disks(cases[i].xml);
-        g_autofree char *found = g_strjoinv(" ", disks);
-
-        g_test_message("%s", cases[i].xml);
-        g_assert_cmpstr(found, ==, cases[i].disks);
-    }
-}
-
 int
 main(int argc, char **argv)
 {
@@ -390,7 +322,5 @@ main(int argc, char **argv)
                GUINT_TO_POINTER(HANG_MS / 2), set_up, test_listings_that_hang_stop_no_recovery,
                tear_down);
     g_test_add_func("/libvirt_domain/map_state", test_map_state);
-    g_test_add_func("/libvirt_domain/parse_metadata", test_parse_metadata);
-    g_test_add_func("/libvirt_domain/list_disks", test_list_disks);
     return g_test_run();
 }

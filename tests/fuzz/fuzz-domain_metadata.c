@@ -4,7 +4,7 @@
 
 #include "fuzz.h"
 
-#include "libvirt/libvirt_domain.h"
+#include "libvirt/domain_xml.h"
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -5,9 +5,9 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
-#include "engine/libvirt/definition.h"
 #include "engine/libvirt/inventory.h"
 #include "engine/plan/instance_rules.h"
+#include "libvirt/domain_xml.h"
 #include "store/records/kvm_hosts.h"
 #include "store/records/placements.h"
 
