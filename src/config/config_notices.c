@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config/config_notices.h"
 
-#include <string.h>
+#include "base/text.h"
 
-#define MAX_NAME 64u /* no option has a longer name */
+#include <string.h>
 
 typedef struct {
     const MskOption *const *options;
@@ -23,39 +23,13 @@ fold(const char *name)
     return g_strdelimit(g_strstrip(folded), "- ", '_');
 }
 
-/* The Levenshtein distance between @a and @b. */
-static size_t
-distance(const char *a, const char *b)
-{
-    size_t row[MAX_NAME + 1];
-    size_t length = strlen(b);
-
-    if (length > MAX_NAME || strlen(a) > MAX_NAME) {
-        return SIZE_MAX;
-    }
-    for (size_t i = 0; i <= length; i++) {
-        row[i] = i;
-    }
-    for (; *a != '\0'; a++) {
-        size_t diagonal = row[0]++;
-
-        for (size_t i = 1; i <= length; i++) {
-            size_t change = diagonal + (*a != b[i - 1]);
-
-            diagonal = row[i];
-            row[i] = MIN(change, MIN(row[i], row[i - 1]) + 1);
-        }
-    }
-    return row[length];
-}
-
 /* Whether @given looks like a misspelling of @known, and is closer to it than *@nearest. */
 static bool
 is_nearer(const char *given, const char *known, size_t *nearest)
 {
     g_autofree char *folded = fold(given);
     g_autofree char *other = fold(known);
-    size_t found = distance(folded, other);
+    size_t found = msk_edit_distance(folded, other);
 
     if (found >= *nearest || found > MAX(1, strlen(known) / 5)) {
         return false;

@@ -2,9 +2,8 @@
 #include "manage/call.h"
 
 #include "base/error.h"
-#include "base/number.h"
+#include "base/text.h"
 #include "config/log_mask.h"
-#include "store/db/store_options.h"
 #include "store/records/event_rows.h"
 
 #include <stdarg.h>
@@ -13,77 +12,15 @@
 
 #define MAX_USER_NAME 255
 
-void
-msk_manage_call_clear(MskManageCall *self)
-{
-    msk_event_notifier_free(self->inventory.events.notifier);
-    msk_store_free(self->store);
-    g_free(self->request_id);
-    g_clear_pointer(&self->options, g_hash_table_unref);
-    g_strfreev(self->arguments);
-    msk_config_unref(self->config);
-}
-
-const char *
-msk_manage_option(const MskManageCall *self, const char *name, const char *fallback)
-{
-    const char *value = g_hash_table_lookup(self->options, name);
-
-    return value != NULL ? value : fallback;
-}
-
-bool
-msk_manage_flag(const MskManageCall *self, const char *name)
-{
-    return g_hash_table_contains(self->options, name);
-}
-
-bool
-msk_manage_int_option(const MskManageCall *self, const char *name, int64_t *ret, GError **error)
-{
-    const char *text = msk_manage_option(self, name, NULL);
-
-    if (text != NULL && !msk_parse_int64(text, INT64_MIN, INT64_MAX, ret)) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s takes a whole number, not '%s'", name,
-                    text);
-        return false;
-    }
-    return true;
-}
-
-bool
-msk_manage_failed(GError **error)
-{
-    if (error != NULL && (g_error_matches(*error, MSK_ERROR, MSK_ERROR_INVALID) ||
-                          g_error_matches(*error, MSK_ERROR, MSK_ERROR_NOT_FOUND))) {
-        (*error)->code = MSK_ERROR_CONFLICT;
-    }
-    return false;
-}
-
-MskStore *
-msk_manage_store(MskManageCall *self, GError **error)
-{
-    if (self->store == NULL) {
-        const MskStoreOptions options = msk_store_options(self->config);
-
-        self->store = msk_store_open(&options, error);
-    }
-    if (self->store == NULL) {
-        msk_manage_failed(error);
-    }
-    return self->store;
-}
-
 const MskInventory *
-msk_manage_inventory(MskManageCall *self, GError **error)
+msk_manage_inventory(MskCommandCall *self, GError **error)
 {
     MskInventory *inventory = &self->inventory;
 
     if (inventory->events.notifier != NULL) {
         return inventory;
     }
-    inventory->store = msk_manage_store(self, error);
+    inventory->store = msk_command_store(self, error);
     if (inventory->store == NULL) {
         return NULL;
     }
@@ -113,16 +50,17 @@ msk_manage_user(void)
 }
 
 bool
-msk_manage_confirm(const MskManageCall *self, GError **error, const char *warning_format, ...)
+msk_manage_confirm(const MskCommandCall *self, GError **error, const char *warning_format, ...)
 {
     va_list arguments;
     char answer[16] = "";
 
-    if (msk_manage_flag(self, "--yes")) {
+    if (msk_command_flag(self, "--yes")) {
         return true;
     }
     va_start(arguments, warning_format);
-    g_autofree char *warning = g_strdup_vprintf(warning_format, arguments);
+    g_autofree char *text = g_strdup_vprintf(warning_format, arguments);
+    g_autofree char *warning = msk_printable(text);
 
     va_end(arguments);
     /* In a script, standard input belongs to the script. */
@@ -147,7 +85,8 @@ msk_manage_say(GError **error, const char *format, ...)
     va_list arguments;
 
     va_start(arguments, format);
-    g_autofree char *line = g_strdup_vprintf(format, arguments);
+    g_autofree char *text = g_strdup_vprintf(format, arguments);
+    g_autofree char *line = msk_printable(text);
 
     va_end(arguments);
     if (puts(line) == EOF || fflush(stdout) != 0) {
@@ -159,7 +98,7 @@ msk_manage_say(GError **error, const char *format, ...)
 }
 
 bool
-msk_manage_record(MskManageCall *self, GError **error, const char *format, ...)
+msk_manage_record(MskCommandCall *self, GError **error, const char *format, ...)
 {
     va_list arguments;
 

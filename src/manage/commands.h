@@ -11,31 +11,31 @@
 #include "manage/call.h"
 
 /* manage_db.c */
-bool msk_manage_db_sync(MskManageCall *call, GError **error);
-bool msk_manage_db_version(MskManageCall *call, GError **error);
-bool msk_manage_db_purge(MskManageCall *call, GError **error);
+bool msk_manage_db_sync(MskCommandCall *call, GError **error);
+bool msk_manage_db_version(MskCommandCall *call, GError **error);
+bool msk_manage_db_purge(MskCommandCall *call, GError **error);
 
 /* manage_inventory.c */
-bool msk_manage_segment_add(MskManageCall *call, GError **error);
-bool msk_manage_segment_remove(MskManageCall *call, GError **error);
-bool msk_manage_host_add(MskManageCall *call, GError **error);
-bool msk_manage_host_remove(MskManageCall *call, GError **error);
-bool msk_manage_host_maintenance(MskManageCall *call, GError **error);
+bool msk_manage_segment_add(MskCommandCall *call, GError **error);
+bool msk_manage_segment_remove(MskCommandCall *call, GError **error);
+bool msk_manage_host_add(MskCommandCall *call, GError **error);
+bool msk_manage_host_remove(MskCommandCall *call, GError **error);
+bool msk_manage_host_maintenance(MskCommandCall *call, GError **error);
 
 /* manage_host.c */
-bool msk_manage_host_confirm_off(MskManageCall *call, GError **error);
-bool msk_manage_instance_give_up(MskManageCall *call, GError **error);
-bool msk_manage_host_return(MskManageCall *call, GError **error);
-bool msk_manage_recovery_pause(MskManageCall *call, GError **error);
-bool msk_manage_recovery_resume(MskManageCall *call, GError **error);
-bool msk_manage_recovery_release(MskManageCall *call, GError **error);
+bool msk_manage_host_confirm_off(MskCommandCall *call, GError **error);
+bool msk_manage_instance_give_up(MskCommandCall *call, GError **error);
+bool msk_manage_host_return(MskCommandCall *call, GError **error);
+bool msk_manage_recovery_pause(MskCommandCall *call, GError **error);
+bool msk_manage_recovery_resume(MskCommandCall *call, GError **error);
+bool msk_manage_recovery_release(MskCommandCall *call, GError **error);
 
 /* manage_recovery.c */
-bool msk_manage_recovery_retry(MskManageCall *call, GError **error);
-bool msk_manage_recovery_cancel(MskManageCall *call, GError **error);
+bool msk_manage_recovery_retry(MskCommandCall *call, GError **error);
+bool msk_manage_recovery_cancel(MskCommandCall *call, GError **error);
 
 /* manage_policy.c */
-bool msk_manage_policy_sample(MskManageCall *call, GError **error);
-bool msk_manage_policy_show(MskManageCall *call, GError **error);
-bool msk_manage_policy_validate(MskManageCall *call, GError **error);
-bool msk_manage_policy_reference(MskManageCall *call, GError **error);
+bool msk_manage_policy_sample(MskCommandCall *call, GError **error);
+bool msk_manage_policy_show(MskCommandCall *call, GError **error);
+bool msk_manage_policy_validate(MskCommandCall *call, GError **error);
+bool msk_manage_policy_reference(MskCommandCall *call, GError **error);

@@ -10,134 +10,147 @@
 #include <sysexits.h>
 
 #include "base/error.h"
-#include "manage/command_line.h"
 #include "manage/commands.h"
 #include "program/options.h"
 
-static const MskManageCommand commands[] = {
-    {.group = "db",
-     .name = "sync",
+static const MskCommand commands[] = {
+    {.name = "db sync",
      .arguments = {"[VERSION]"},
-     .help =
-         "Create the tables, or bring them up to date. VERSION is an alembic revision of Python "
-         "Masakari at which to stop.",
+     .summary = "Create the tables, or bring them up to date",
+     .help = "VERSION is an alembic revision of Python Masakari at which to stop.",
      .run = msk_manage_db_sync},
-    {.group = "db",
-     .name = "version",
-     .help = "Print the alembic revision of the tables, or None.",
+    {.name = "db version",
+     .summary = "Print the alembic revision of the tables, or None",
      .run = msk_manage_db_version},
-    {.group = "db",
-     .name = "purge",
-     .options = {"--age_in_days N", "--max_rows N"},
-     .help = "Remove rows that were deleted, and notifications that ended, more than age_in_days "
-             "ago (default 30). Remove at most max_rows rows (default -1: all).",
+    {.name = "db purge",
+     .options = {{"--age_in_days N", "Remove what is older than N days (30)"},
+                 {"--max_rows N", "Remove at most N rows (-1: all)"}},
+     .summary = "Remove old notifications, events and deleted rows",
+     .example = "--age_in_days 90",
      .run = msk_manage_db_purge},
 
-    {.group = "segment",
-     .name = "add",
+    {.name = "segment add",
      .arguments = {"SEGMENT"},
-     .options = {"--recovery-method METHOD", "--service-type TYPE", "--description TEXT"},
-     .help = "Create a failover segment. METHOD is auto (the default), reserved_host, "
-             "auto_priority or rh_priority.",
+     .options = {{"--recovery-method METHOD",
+                  "auto (the default), reserved_host, auto_priority or rh_priority"},
+                 {"--service-type TYPE", "The API's field service_type (COMPUTE)"},
+                 {"--description TEXT", "What the segment is for"}},
+     .summary = "Create a failover segment",
+     .example = "rack1",
      .run = msk_manage_segment_add},
-    {.group = "segment",
-     .name = "remove",
+    {.name = "segment remove",
      .arguments = {"SEGMENT"},
-     .options = {"--yes"},
-     .help = "Remove a segment with its hosts. Asks for confirmation if it has any.",
+     .options = {{"--yes", "Do not ask for confirmation"}},
+     .summary = "Remove a segment with its hosts",
+     .help = "Asks for confirmation if it has any.",
+     .example = "rack1",
      .run = msk_manage_segment_remove},
 
-    {.group = "host",
-     .name = "add",
+    {.name = "host add",
      .arguments = {"HOST"},
-     .options = {"--segment SEGMENT", "--reserved", "--type TYPE", "--control-attributes TEXT"},
-     .help = "Add a host to a segment, which may be left out if there is only one. A reserved host "
-             "is a spare for the instances of a failed host.",
+     .options = {{"--segment SEGMENT", "May be left out if there is only one"},
+                 {"--reserved", "Keep it as a spare for the instances of a failed host"},
+                 {"--type TYPE", "The API's field type (COMPUTE)"},
+                 {"--control-attributes TEXT", "The API's field control_attributes (SSH)"}},
+     .summary = "Add a host to a segment",
+     .example = "cmp1 --segment rack1",
      .run = msk_manage_host_add},
-    {.group = "host",
-     .name = "remove",
+    {.name = "host remove",
      .arguments = {"HOST"},
-     .help = "Remove a host from its segment. Its failures are no longer recovered.",
+     .summary = "Remove a host from its segment",
+     .help = "Its failures are no longer recovered.",
+     .example = "cmp1",
      .run = msk_manage_host_remove},
-    {.group = "host",
-     .name = "maintenance",
+    {.name = "host maintenance",
      .arguments = {"HOST", "on|off"},
-     .help = "Put a host on maintenance, during which its failures are not recovered, or end it.",
+     .summary = "Begin or end the maintenance of a host",
+     .help = "During maintenance its failures are not recovered.",
+     .example = "cmp1 on",
      .run = msk_manage_host_maintenance},
-    {.group = "host",
-     .name = "confirm-off",
+    {.name = "host confirm-off",
      .arguments = {"HOST"},
-     .options = {"--yes"},
-     .help = "Confirm that a failed host is powered off, so that it is evacuated without fencing. "
-             "Asks first, and refuses a host that shows signs of life.",
+     .options = {{"--yes", "Do not ask for confirmation"}},
+     .summary = "Confirm that a failed host is powered off",
+     .help = "It is then evacuated without fencing. WARNING: if the host is running, its instances "
+             "run twice and corrupt their disks. The command asks first, and refuses a host that "
+             "shows signs of life.",
+     .example = "cmp3",
      .run = msk_manage_host_confirm_off},
-    {.group = "host",
-     .name = "return",
+    {.name = "host return",
      .arguments = {"HOST"},
-     .help = "Take a repaired host back into service, in Nova too.",
+     .summary = "Take a repaired host back into service, in Nova too",
+     .example = "cmp3",
      .run = msk_manage_host_return},
 
-    {.group = "recovery",
-     .name = "pause",
-     .options = {"--segment SEGMENT", "--for DURATION"},
-     .help =
-         "Fence and evacuate no host, during planned work on network or power. DURATION is a "
-         "number and a unit, such as 30m or 2h; without it the pause lasts until it is resumed.",
+    {.name = "recovery pause",
+     .options = {{"--segment SEGMENT", "Pause only the hosts of this segment"},
+                 {"--for DURATION", "End the pause after this time, such as 30m or 2h; otherwise "
+                                    "it lasts until it is resumed"}},
+     .summary = "Fence and evacuate no host for a while",
+     .help = "Use it during planned work on network or power. Crashed instances are still "
+             "restarted.",
+     .example = "--segment rack1 --for 2h",
      .run = msk_manage_recovery_pause},
-    {.group = "recovery",
-     .name = "resume",
-     .options = {"--segment SEGMENT"},
-     .help = "End the pause of a segment, or all pauses.",
+    {.name = "recovery resume",
+     .options = {{"--segment SEGMENT", "End only the pause of this segment"}},
+     .summary = "End the pause of a segment, or all pauses",
      .run = msk_manage_recovery_resume},
-    {.group = "recovery",
-     .name = "release",
+    {.name = "recovery release",
      .arguments = {"HOST..."},
-     .help = "Let failed hosts pass the storm, storage and rate gates.",
+     .summary = "Let failed hosts pass the storm, storage and rate gates",
+     .example = "cmp3 cmp4",
      .run = msk_manage_recovery_release},
-    {.group = "recovery",
-     .name = "retry",
+    {.name = "recovery retry",
      .arguments = {"NOTIFICATION"},
-     .help = "Run the recovery of a notification that has ended again, now.",
+     .summary = "Start the next attempt of a recovery now",
+     .example = "672469a9-1e29-451b-a4b3-f42341038f87",
      .run = msk_manage_recovery_retry},
-    {.group = "recovery",
-     .name = "cancel",
+    {.name = "recovery cancel",
      .arguments = {"NOTIFICATION"},
-     .help = "End the recovery of a notification as failed, without another attempt.",
+     .summary = "End a recovery as failed, without another attempt",
+     .example = "672469a9-1e29-451b-a4b3-f42341038f87",
      .run = msk_manage_recovery_cancel},
 
-    {.group = "instance",
-     .name = "give-up",
+    {.name = "instance give-up",
      .arguments = {"INSTANCE"},
-     .help = "Stop waiting to bring an instance back that is down.",
+     .summary = "Stop waiting to bring an instance back that is down",
+     .example = "456ccc5a-48c5-4800-b272-255d89e7d6c1",
      .run = msk_manage_instance_give_up},
 
-    {.group = "policy",
-     .name = "sample",
-     .help = "Print a policy.yaml with all rules, commented out.",
+    {.name = "policy sample",
+     .summary = "Print a policy.yaml with all rules, commented out",
+     .example = "> /etc/masakari/policy.yaml",
      .run = msk_manage_policy_sample},
-    {.group = "policy",
-     .name = "show",
-     .help = "Print the rules in force, as a policy.yaml.",
+    {.name = "policy show",
+     .summary = "Print the rules in force, as a policy.yaml",
      .run = msk_manage_policy_show},
-    {.group = "policy",
-     .name = "validate",
-     .help = "Check the policy files for mistakes.",
+    {.name = "policy validate",
+     .summary = "Check the policy files for mistakes",
      .run = msk_manage_policy_validate},
-    {.group = "policy",
-     .name = "reference",
-     .help = "Print all rules as a table for the documentation.",
+    {.name = "policy reference",
+     .summary = "Print all rules as a table for the documentation",
      .run = msk_manage_policy_reference},
     {0},
 };
 
-static bool
-run(MskProgram *program, const char *const *words, GError **error)
-{
-    g_auto(MskManageCall) call = {.program = program, .config = msk_program_config(program)};
-    const MskManageCommand *command = msk_manage_parse(commands, words, &call, error);
+static const MskCommandHint hints[] = {
+    {"status", "masakari-status hosts"},
+    {"hosts", "masakari-status hosts"},
+    {"host list", "masakari-status hosts"},
+    {"host show", "masakari-status hosts"},
+    {"instance list", "masakari-status instances"},
+    {"doctor", "masakari-status doctor"},
+    {0},
+};
 
-    return command != NULL && command->run(&call, error);
-}
+static const MskCommandSet command_set = {
+    .commands = commands,
+    .hints = hints,
+    .exit_statuses = "  0    success\n"
+                     "  1    the command failed, or does not apply in the present state\n"
+                     "  2    the arguments or the configuration file are invalid\n"
+                     "  75   db sync: an engine of an earlier release is running",
+};
 
 /* The exit statuses of the Python tool, which scripts rely on. */
 static int
@@ -155,14 +168,12 @@ status(const GError *error)
 int
 msk_manage_main(int argc, char **argv)
 {
-    g_autofree char *usage = msk_manage_usage(commands);
-    const MskProgramSpec spec = {
+    static const MskProgramSpec spec = {
         .name = "masakari-manage",
         .project = "masakari",
         .summary = "Manages the database, segments, hosts and recoveries of Masakari",
         .add_options = msk_options_masakari,
-        .usage = usage,
-        .run = run,
+        .commands = &command_set,
         .status = status,
     };
 

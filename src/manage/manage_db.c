@@ -16,22 +16,22 @@
 enum { DEFAULT_AGE_DAYS = 30, DAY_S = 86400 };
 
 bool
-msk_manage_db_sync(MskManageCall *call, GError **error)
+msk_manage_db_sync(MskCommandCall *call, GError **error)
 {
     MskStoreOptions options = msk_store_options(call->config);
 
     msk_service_make_state_dir(call->config); /* the default place of an SQLite database */
-    return msk_store_sync(&options, call->arguments[0], error) || msk_manage_failed(error);
+    return msk_store_sync(&options, call->arguments[0], error) || msk_command_failed(error);
 }
 
 bool
-msk_manage_db_version(MskManageCall *call, GError **error)
+msk_manage_db_version(MskCommandCall *call, GError **error)
 {
     MskStoreOptions options = msk_store_options(call->config);
     g_autofree char *version = NULL;
 
     if (!msk_store_version(&options, &version, error)) {
-        return msk_manage_failed(error);
+        return msk_command_failed(error);
     }
     return msk_manage_say(error, "%s", version != NULL ? version : "None");
 }
@@ -58,19 +58,19 @@ check_purge(int64_t age_days, int64_t max_rows, GError **error)
 }
 
 bool
-msk_manage_db_purge(MskManageCall *call, GError **error)
+msk_manage_db_purge(MskCommandCall *call, GError **error)
 {
     int64_t age_days = DEFAULT_AGE_DAYS;
     int64_t max_rows = -1;
     int64_t removed[MSK_PURGED_TABLES] = {0};
     int64_t total = 0;
 
-    if (!msk_manage_int_option(call, "--age_in_days", &age_days, error) ||
-        !msk_manage_int_option(call, "--max_rows", &max_rows, error) ||
+    if (!msk_command_int_option(call, "--age_in_days", &age_days, error) ||
+        !msk_command_int_option(call, "--max_rows", &max_rows, error) ||
         !check_purge(age_days, max_rows, error)) {
         return false;
     }
-    MskStore *store = msk_manage_store(call, error);
+    MskStore *store = msk_command_store(call, error);
 
     if (store == NULL) {
         return false;

@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "bus/wakeup.h"
 #include "engine/host/operator_commands.h"
-#include "manage/find.h"
+#include "program/find.h"
 #include "program/operator_context.h"
 #include "program/service_options.h"
 #include "store/records/host_states.h"
@@ -23,16 +23,16 @@ say_progress(const char *line)
 
 /* Returns: (nullable) (transfer full) */
 static MskHostRecord *
-find_status(MskManageCall *call, const char *name, GError **error)
+find_status(MskCommandCall *call, const char *name, GError **error)
 {
-    g_autoptr(MskHost) host = msk_manage_find_host(call, name, error);
+    g_autoptr(MskHost) host = msk_command_find_host(call, name, error);
 
-    return host != NULL ? msk_manage_host_status(call, host, error) : NULL;
+    return host != NULL ? msk_command_host_record(call, host, error) : NULL;
 }
 
 /* @ret: (out) valid as long as the result. Returns: (nullable) (transfer full) */
 static MskOperatorContext *
-open_operator(MskManageCall *call, MskOperator *ret, GError **error)
+open_operator(MskCommandCall *call, MskOperator *ret, GError **error)
 {
     const MskInventory *inventory = msk_manage_inventory(call, error);
 
@@ -43,7 +43,7 @@ open_operator(MskManageCall *call, MskOperator *ret, GError **error)
         msk_operator_context_new(call->config, inventory->store, inventory->events.notifier, error);
 
     if (opened == NULL) {
-        (void) msk_manage_failed(error);
+        (void) msk_command_failed(error);
         return NULL;
     }
     msk_log_set_level(MSK_LOG_WARNING); /* the command says itself what it does */
@@ -53,7 +53,7 @@ open_operator(MskManageCall *call, MskOperator *ret, GError **error)
 
 /* Wakes the engines, and says when something keeps them from carrying out the command. */
 static bool
-hand_to_engines(MskManageCall *call, const MskHost *host, GError **error)
+hand_to_engines(MskCommandCall *call, const MskHost *host, GError **error)
 {
     g_auto(MskHostOverview) overview = {0};
     g_autoptr(GPtrArray) engines = NULL;
@@ -90,7 +90,7 @@ say_pacemaker_step(const char *name, GError **error)
 }
 
 bool
-msk_manage_host_confirm_off(MskManageCall *call, GError **error)
+msk_manage_host_confirm_off(MskCommandCall *call, GError **error)
 {
     MskOperator who;
     g_autoptr(MskHostRecord) status = find_status(call, call->arguments[0], error);
@@ -106,7 +106,7 @@ msk_manage_host_confirm_off(MskManageCall *call, GError **error)
                               "Confirm only a host that you know is powered off. If %s is "
                               "running, its instances will run twice and corrupt their disks.",
                               name) &&
-           (msk_manage_flag(call, "--yes") || msk_check_confirm_off(&who, status, error)) &&
+           (msk_command_flag(call, "--yes") || msk_check_confirm_off(&who, status, error)) &&
            msk_confirm_off(&who, status->host, error) &&
            msk_manage_say(error, "Host %s is confirmed off, so its instances can be evacuated.",
                           name) &&
@@ -114,7 +114,7 @@ msk_manage_host_confirm_off(MskManageCall *call, GError **error)
 }
 
 bool
-msk_manage_host_return(MskManageCall *call, GError **error)
+msk_manage_host_return(MskCommandCall *call, GError **error)
 {
     MskOperator who;
     g_autoptr(MskHostRecord) status = find_status(call, call->arguments[0], error);
@@ -133,7 +133,7 @@ is_same_host(const void *a, const void *b)
 
 /* All hosts are checked before the first is released. */
 bool
-msk_manage_recovery_release(MskManageCall *call, GError **error)
+msk_manage_recovery_release(MskCommandCall *call, GError **error)
 {
     g_autoptr(GPtrArray) hosts =
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_host_record_free);
@@ -166,13 +166,13 @@ msk_manage_recovery_release(MskManageCall *call, GError **error)
 }
 
 bool
-msk_manage_instance_give_up(MskManageCall *call, GError **error)
+msk_manage_instance_give_up(MskCommandCall *call, GError **error)
 {
     const char *uuid = call->arguments[0];
     g_autoptr(GPtrArray) records = NULL;
     bool is_found = false;
 
-    if (msk_manage_store(call, error) == NULL ||
+    if (msk_command_store(call, error) == NULL ||
         msk_store_down_list(call->store, NULL, &records, error) != MSK_STORE_DONE) {
         return false;
     }
@@ -205,18 +205,18 @@ msk_manage_instance_give_up(MskManageCall *call, GError **error)
 
 /* @ret: (out) (transfer full) NULL without --segment. */
 static bool
-read_segment(MskManageCall *call, MskSegment **ret, GError **error)
+read_segment(MskCommandCall *call, MskSegment **ret, GError **error)
 {
-    const char *name = msk_manage_option(call, "--segment", NULL);
+    const char *name = msk_command_option(call, "--segment", NULL);
 
-    return msk_manage_store(call, error) != NULL &&
-           (name == NULL || (*ret = msk_manage_find_segment(call, name, error)) != NULL);
+    return msk_command_store(call, error) != NULL &&
+           (name == NULL || (*ret = msk_command_find_segment(call, name, error)) != NULL);
 }
 
 bool
-msk_manage_recovery_pause(MskManageCall *call, GError **error)
+msk_manage_recovery_pause(MskCommandCall *call, GError **error)
 {
-    const char *duration = msk_manage_option(call, "--for", NULL);
+    const char *duration = msk_command_option(call, "--for", NULL);
     g_autoptr(MskSegment) segment = NULL;
     int64_t duration_us = 0;
     MskPause *pause = NULL;
@@ -270,7 +270,7 @@ say_pauses(const GPtrArray *pauses, const char *state, GError **error)
 }
 
 bool
-msk_manage_recovery_resume(MskManageCall *call, GError **error)
+msk_manage_recovery_resume(MskCommandCall *call, GError **error)
 {
     g_autoptr(MskSegment) segment = NULL;
     g_autoptr(GPtrArray) ended = NULL;

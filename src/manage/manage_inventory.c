@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "engine/host/operator_commands.h"
-#include "manage/find.h"
+#include "program/find.h"
 #include "program/compute_new.h"
 #include "store/records/instance_records.h"
 #include "store/tables/notification_rows.h"
@@ -87,14 +87,14 @@ is_done(const MskInventory *inventory, MskStoreResult result, const MskSegment *
 /* ---- segments ----------------------------------------------------------------------------- */
 
 bool
-msk_manage_segment_add(MskManageCall *call, GError **error)
+msk_manage_segment_add(MskCommandCall *call, GError **error)
 {
     g_autoptr(MskSegment) segment = g_new0(MskSegment, 1);
 
     segment->name = g_strdup(call->arguments[0]);
-    segment->recovery_method = g_strdup(msk_manage_option(call, "--recovery-method", "auto"));
-    segment->service_type = g_strdup(msk_manage_option(call, "--service-type", "COMPUTE"));
-    segment->description = g_strdup(msk_manage_option(call, "--description", NULL));
+    segment->recovery_method = g_strdup(msk_command_option(call, "--recovery-method", "auto"));
+    segment->service_type = g_strdup(msk_command_option(call, "--service-type", "COMPUTE"));
+    segment->description = g_strdup(msk_command_option(call, "--description", NULL));
     segment->enabled = true;
     if (!check_length("--description", segment->description, error) ||
         !check_body(&msk_schema_segment_create_v12,
@@ -124,11 +124,11 @@ msk_manage_segment_add(MskManageCall *call, GError **error)
 }
 
 bool
-msk_manage_segment_remove(MskManageCall *call, GError **error)
+msk_manage_segment_remove(MskCommandCall *call, GError **error)
 {
     const MskInventory *inventory = msk_manage_inventory(call, error);
     g_autoptr(MskSegment) segment =
-        inventory != NULL ? msk_manage_find_segment(call, call->arguments[0], error) : NULL;
+        inventory != NULL ? msk_command_find_segment(call, call->arguments[0], error) : NULL;
     g_autoptr(GPtrArray) hosts = NULL;
     MskHostFilter members = MSK_HOST_FILTER_ANY;
 
@@ -159,7 +159,7 @@ msk_manage_segment_remove(MskManageCall *call, GError **error)
 
 /* Whether Nova, or without OpenStack the configuration, knows a host of this name. */
 static bool
-check_host_exists(MskManageCall *call, const char *name, GError **error)
+check_host_exists(MskCommandCall *call, const char *name, GError **error)
 {
     g_autofree char *lacks = NULL; /* the failed query repeats it */
     g_autoptr(MskCompute) compute = msk_compute_new_hosts_only(call->config, &lacks, error);
@@ -201,14 +201,14 @@ refuse_known_host(MskStore *store, const char *name, GError **error)
 }
 
 bool
-msk_manage_host_add(MskManageCall *call, GError **error)
+msk_manage_host_add(MskCommandCall *call, GError **error)
 {
     g_autoptr(MskHost) host = g_new0(MskHost, 1);
 
     host->name = g_strdup(call->arguments[0]);
-    host->type = g_strdup(msk_manage_option(call, "--type", "COMPUTE"));
-    host->control_attributes = g_strdup(msk_manage_option(call, "--control-attributes", "SSH"));
-    host->reserved = msk_manage_flag(call, "--reserved");
+    host->type = g_strdup(msk_command_option(call, "--type", "COMPUTE"));
+    host->control_attributes = g_strdup(msk_command_option(call, "--control-attributes", "SSH"));
+    host->reserved = msk_command_flag(call, "--reserved");
     if (!check_length("--control-attributes", host->control_attributes, error) ||
         !check_body(&msk_schema_host_create,
                     json_pack("{s:{s:s, s:s, s:s}}", "host", "name", host->name, "type", host->type,
@@ -217,9 +217,9 @@ msk_manage_host_add(MskManageCall *call, GError **error)
         return false;
     }
     const MskInventory *inventory = msk_manage_inventory(call, error);
-    const char *segment_name = msk_manage_option(call, "--segment", NULL);
+    const char *segment_name = msk_command_option(call, "--segment", NULL);
     g_autoptr(MskSegment) segment =
-        inventory != NULL ? msk_manage_find_segment(call, segment_name, error) : NULL;
+        inventory != NULL ? msk_command_find_segment(call, segment_name, error) : NULL;
 
     if (segment == NULL || !check_host_exists(call, host->name, error)) {
         return false;
@@ -236,14 +236,14 @@ msk_manage_host_add(MskManageCall *call, GError **error)
 }
 
 bool
-msk_manage_host_remove(MskManageCall *call, GError **error)
+msk_manage_host_remove(MskCommandCall *call, GError **error)
 {
     const MskInventory *inventory = msk_manage_inventory(call, error);
     g_autoptr(MskHost) host =
-        inventory != NULL ? msk_manage_find_host(call, call->arguments[0], error) : NULL;
+        inventory != NULL ? msk_command_find_host(call, call->arguments[0], error) : NULL;
 
     g_autoptr(MskHostRecord) status =
-        host != NULL ? msk_manage_host_status(call, host, error) : NULL;
+        host != NULL ? msk_command_host_record(call, host, error) : NULL;
     g_autoptr(GPtrArray) down = NULL;
 
     if (status == NULL ||
@@ -287,16 +287,16 @@ check_maintenance(const MskHostRecord *status, bool is_on, GError **error)
 }
 
 bool
-msk_manage_host_maintenance(MskManageCall *call, GError **error)
+msk_manage_host_maintenance(MskCommandCall *call, GError **error)
 {
     const MskInventory *inventory = msk_manage_inventory(call, error);
     g_autoptr(MskHost) host =
-        inventory != NULL ? msk_manage_find_host(call, call->arguments[0], error) : NULL;
+        inventory != NULL ? msk_command_find_host(call, call->arguments[0], error) : NULL;
     g_autoptr(MskHost) changes = g_new0(MskHost, 1);
     bool is_on = g_str_equal(call->arguments[1], "on");
 
     g_autoptr(MskHostRecord) status =
-        host != NULL ? msk_manage_host_status(call, host, error) : NULL;
+        host != NULL ? msk_command_host_record(call, host, error) : NULL;
 
     if (status == NULL || !check_maintenance(status, is_on, error)) {
         return false;

@@ -50,7 +50,7 @@ append_rule(GString *out, const char *name, json_t *check)
 }
 
 bool
-msk_manage_policy_sample(MskManageCall *call, GError **error)
+msk_manage_policy_sample(MskCommandCall *call, GError **error)
 {
     g_autoptr(GString) text =
         g_string_new("# SPDX-License-Identifier: Apache-2.0\n"
@@ -72,7 +72,7 @@ msk_manage_policy_sample(MskManageCall *call, GError **error)
 }
 
 bool
-msk_manage_policy_reference(MskManageCall *call, GError **error)
+msk_manage_policy_reference(MskCommandCall *call, GError **error)
 {
     g_autoptr(GString) text =
         g_string_new("| Rule | Default | Asked for | Meaning |\n|---|---|---|---|\n");
@@ -91,7 +91,7 @@ msk_manage_policy_reference(MskManageCall *call, GError **error)
 }
 
 bool
-msk_manage_policy_show(MskManageCall *call, GError **error)
+msk_manage_policy_show(MskCommandCall *call, GError **error)
 {
     g_autoptr(MskPolicy) policy = load(call->program, error);
     g_autoptr(GString) text = g_string_new(NULL);
@@ -110,7 +110,7 @@ msk_manage_policy_show(MskManageCall *call, GError **error)
 }
 
 bool
-msk_manage_policy_validate(MskManageCall *call, GError **error)
+msk_manage_policy_validate(MskCommandCall *call, GError **error)
 {
     g_autoptr(MskPolicy) policy = load(call->program, error);
     g_autoptr(GString) text = g_string_new(NULL);

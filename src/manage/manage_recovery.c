@@ -11,7 +11,7 @@ typedef MskStoreResult (*ChangeNotification)(MskStore *store, const char *uuid, 
 
 /* Applies @change to the notification that the argument names. */
 static bool
-change_notification(MskManageCall *call, ChangeNotification change, const char *why_useless,
+change_notification(MskCommandCall *call, ChangeNotification change, const char *why_useless,
                     GError **error)
 {
     const char *uuid = call->arguments[0];
@@ -22,7 +22,7 @@ change_notification(MskManageCall *call, ChangeNotification change, const char *
             "'%s' is not a notification UUID; 'openstack notification list' shows the UUIDs", uuid);
         return false;
     }
-    MskStore *store = msk_manage_store(call, error);
+    MskStore *store = msk_command_store(call, error);
 
     if (store == NULL) {
         return false;
@@ -52,7 +52,7 @@ change_notification(MskManageCall *call, ChangeNotification change, const char *
 }
 
 bool
-msk_manage_recovery_retry(MskManageCall *call, GError **error)
+msk_manage_recovery_retry(MskCommandCall *call, GError **error)
 {
     return change_notification(call, msk_store_retry_now,
                                "is outdated, as its host has been evacuated or was reported again",
@@ -71,7 +71,7 @@ cancel(MskStore *store, const char *uuid, GError **error)
 }
 
 bool
-msk_manage_recovery_cancel(MskManageCall *call, GError **error)
+msk_manage_recovery_cancel(MskCommandCall *call, GError **error)
 {
     return change_notification(call, cancel, "has ended and gets no further attempt", error) &&
            msk_manage_record(call, error, "recovery cancel %s", call->arguments[0]) &&

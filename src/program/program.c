@@ -5,6 +5,8 @@
 #include "config/config_doc.h"
 #include "config/log_mask.h"
 #include "config/log_output.h"
+#include "program/command_help.h"
+#include "program/command_line.h"
 #include "program/exit.h"
 #include "program/init_signals.h"
 #include "program/program_args.h"
@@ -23,6 +25,7 @@
 struct MskProgram {
     const MskProgramSpec *spec;
     MskProgramArgs args;
+    MskCommandLine line; /* of a tool */
     MskConfigSchema *schema;
     GMutex config_lock;
     MskConfig *config; /* under config_lock */
@@ -89,7 +92,7 @@ log_notices(const MskProgram *self, const MskConfig *config)
     for (size_t i = 0; notices[i] != NULL; i++) {
         log_warning("%s", notices[i]);
     }
-    if (self->spec->run == NULL && *without_effect != '\0') {
+    if (self->spec->commands == NULL && *without_effect != '\0') {
         log_info("without effect in this program: %s", without_effect);
     }
 }
@@ -378,27 +381,39 @@ run_check(MskProgram *self)
 }
 
 static int
+run_command(MskProgram *self)
+{
+    g_autoptr(GError) error = NULL;
+    g_auto(MskCommandCall) call = {.program = self,
+                                   .config = msk_program_config(self),
+                                   .arguments = g_steal_pointer(&self->line.arguments),
+                                   .options = g_steal_pointer(&self->line.options)};
+
+    if (self->line.command->run(&call, &error)) {
+        return call.exit_status;
+    }
+    complain(self->spec, error);
+    return usage_status(self->spec, error);
+}
+
+static int
 run(MskProgram *self)
 {
     const MskProgramSpec *spec = self->spec;
     g_autoptr(GError) error = NULL;
-    bool is_tool = spec->run != NULL;
-    bool ok;
 
-    ok = is_tool ? spec->run(self, (const char *const *) self->args.rest, &error)
-                 : run_daemon(self, &error);
+    if (spec->commands != NULL) {
+        return run_command(self);
+    }
+    bool ok = run_daemon(self, &error);
+
     if (spec->stop != NULL) {
         spec->stop(self);
     }
-    if (ok) {
-        return EX_OK;
-    }
-    if (!is_tool) {
+    if (!ok) {
         report_failure(self, error);
-        return msk_exit_code(error);
     }
-    complain(spec, error);
-    return usage_status(spec, error);
+    return msk_exit_code(error);
 }
 
 /* Loads the configuration and sets the log up. A failure has no log yet, it goes to stderr. */
@@ -414,10 +429,38 @@ prepare(MskProgram *self, GError **error)
         return false;
     }
     log_notices(self, self->config);
-    if (msk_config_bool(self->config, "DEFAULT", "log_options") && self->spec->run == NULL) {
+    if (msk_config_bool(self->config, "DEFAULT", "log_options") && self->spec->commands == NULL) {
         msk_config_each(self->config, log_option, NULL);
     }
     return true;
+}
+
+/* Not g_print(), which would convert the text to the locale's character set. */
+static int
+print_text(const char *text)
+{
+    return fputs(text, stdout) != EOF && fflush(stdout) == 0 ? EX_OK : EX_IOERR;
+}
+
+/* Returns: (transfer full) (nullable) NULL if help is wanted for a command that does not exist. */
+static char *
+format_help(const MskProgram *self)
+{
+    const MskProgramSpec *spec = self->spec;
+    const MskCommandLine *line = &self->line;
+
+    if (spec->commands != NULL && !self->args.help_all) {
+        return line->command != NULL ? msk_command_help(spec, line->command)
+               : line->group != NULL ? msk_command_help_group(spec, line->group)
+               : !line->has_words    ? msk_command_help_list(spec)
+                                     : NULL;
+    }
+    g_autofree char *usage = spec->commands != NULL ? msk_command_help_all(spec) : NULL;
+    g_autofree char *arguments =
+        msk_program_args_help(spec->name, spec->summary, usage, spec->check != NULL);
+    g_autofree char *options = msk_config_doc_help(self->schema);
+
+    return g_strconcat(arguments, options, NULL);
 }
 
 /* Handles the arguments that only print something. Returns whether there was one. */
@@ -430,12 +473,8 @@ print_information(const MskProgram *self, int *ret_status)
 
     if (self->args.version) {
         text = g_strdup_printf("%s %s\n", spec->name, MSK_VERSION);
-    } else if (self->args.help) {
-        g_autofree char *arguments =
-            msk_program_args_help(spec->name, spec->summary, spec->usage, spec->check != NULL);
-        g_autofree char *options = msk_config_doc_help(self->schema);
-
-        text = g_strconcat(arguments, options, NULL);
+    } else if (self->args.help || self->args.help_all || self->line.wants_help) {
+        text = format_help(self);
     } else if (self->args.sample_config) {
         text = msk_config_doc_sample(self->schema, file);
     } else if (self->args.reference) {
@@ -444,8 +483,30 @@ print_information(const MskProgram *self, int *ret_status)
     if (text == NULL) {
         return false;
     }
-    /* Not g_print(), which would convert the text to the locale's character set. */
-    *ret_status = fputs(text, stdout) != EOF && fflush(stdout) == 0 ? EX_OK : EX_IOERR;
+    *ret_status = print_text(text);
+    return true;
+}
+
+/* Returns: whether a tool has no command to run, which it has then said. */
+static bool
+refuse_command_line(const MskProgram *self, int *ret_status)
+{
+    const MskCommandLine *line = &self->line;
+
+    if (self->spec->commands == NULL || (line->command != NULL && line->mistake == NULL)) {
+        return false;
+    }
+    g_autoptr(GError) error = g_error_new_literal(MSK_ERROR, MSK_ERROR_INVALID,
+                                                  line->mistake != NULL ? line->mistake : "");
+
+    if (line->mistake != NULL) {
+        complain(self->spec, error);
+    } else {
+        g_autofree char *list = msk_command_help_list(self->spec);
+
+        (void) fputs(list, stderr); /* as in complain() */
+    }
+    *ret_status = usage_status(self->spec, error);
     return true;
 }
 
@@ -456,6 +517,7 @@ clear_program(MskProgram *self)
     msk_config_unref(self->config);
     msk_config_schema_free(self->schema);
     msk_program_args_clear(&self->args);
+    msk_command_line_clear(&self->line);
     g_main_loop_unref(self->loop);
     g_clear_error(&self->error);
     g_mutex_clear(&self->config_lock);
@@ -486,6 +548,32 @@ accepts_check(const MskProgram *self, GError **error)
     return true;
 }
 
+static bool
+read_arguments(MskProgram *self, int argc, char **argv, GError **error)
+{
+    const MskProgramSpec *spec = self->spec;
+
+    if (spec->commands != NULL) {
+        msk_command_line_parse(spec->commands, spec->name,
+                               (const char *const *) argv + MIN(argc, 1), &self->line);
+        argv = self->line.common;
+        argc = (int) g_strv_length(argv);
+    }
+    return msk_program_args_parse(argc, argv, &self->args, error) && accepts_check(self, error);
+}
+
+/* The shell's completion runs "PROGRAM --complete WORD...". */
+static int
+complete(const MskProgramSpec *spec, char **words)
+{
+    g_auto(MskCommandLine) line = {0};
+
+    msk_command_line_parse(spec->commands, spec->name, (const char *const *) words, &line);
+    g_autofree char *text = msk_command_line_complete(&line, spec->commands);
+
+    return print_text(text);
+}
+
 int
 msk_program_main(const MskProgramSpec *spec, int argc, char **argv)
 {
@@ -504,10 +592,13 @@ msk_program_main(const MskProgramSpec *spec, int argc, char **argv)
     /* A closed connection should fail the write, not kill the program. */
     (void) sigaction(SIGPIPE, &ignore, NULL);
     msk_end_at_signals_as_init();
-    if (!msk_program_args_parse(argc, argv, spec->run != NULL, &self.args, &error) ||
-        !accepts_check(&self, &error)) {
+    if (spec->commands != NULL && argc > 1 && g_str_equal(argv[1], "--complete")) {
+        return complete(spec, argv + 2);
+    }
+    if (!read_arguments(&self, argc, argv, &error)) {
         complain(spec, error);
         msk_program_args_clear(&self.args);
+        msk_command_line_clear(&self.line);
         return usage_status(spec, error);
     }
     g_mutex_init(&self.config_lock);
@@ -515,7 +606,7 @@ msk_program_main(const MskProgramSpec *spec, int argc, char **argv)
     self.schema = msk_config_schema_new();
     msk_program_add_options(self.schema);
     spec->add_options(self.schema);
-    if (!print_information(&self, &status)) {
+    if (!print_information(&self, &status) && !refuse_command_line(&self, &status)) {
         status = self.args.check          ? run_check(&self)
                  : prepare(&self, &error) ? run(&self)
                  : spec->status != NULL   ? spec->status(error)

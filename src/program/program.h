@@ -9,8 +9,8 @@
  *                     ▲                                │ (msk_program_quit) └── SIGHUP: mutable
  * options ◀────┘ reload(old)
  *
- * A daemon's spec has start; a command line tool's has run. All callbacks run on the main thread,
- * the one that iterates the default GMainContext.
+ * A daemon's spec has start; a command line tool's has commands. All callbacks run on the main
+ * thread, the one that iterates the default GMainContext.
  *
  * Common arguments: --config-file, --config-dir (repeatable), --debug, --log-file, --log-dir,
  * --use-syslog, --version, --help, --sample-config; --check where the spec has check.
@@ -25,6 +25,7 @@
 #include <stdbool.h>
 
 typedef struct MskProgram MskProgram;
+typedef struct MskCommandSet MskCommandSet; /* see command.h */
 
 typedef struct {
     const char *name;    /* "masakari-api"; also the name of its own <name>.conf */
@@ -58,16 +59,10 @@ typedef struct {
     void (*stop)(MskProgram *program);
 
     /* For tools, in place of start, reload and drain. */
-    const char *usage; /* (nullable) the arguments after the options, with lines of explanation */
+    const MskCommandSet *commands;
     /**
-     * run: @arguments: NULL-terminated, what follows the options. %MSK_ERROR_INVALID ends with
-     * EX_USAGE.
-     */
-    bool (*run)(MskProgram *program, const char *const *arguments, GError **error);
-    /**
-     * status: (nullable) for tools that keep the exit statuses of Python Masakari: the exit
-     * status for a failure, %MSK_ERROR_INVALID means invalid arguments. NULL: EX_USAGE and
-     * msk_exit_code().
+     * status: the exit status for a failure, which is that of Python Masakari's tool.
+     * %MSK_ERROR_INVALID means invalid arguments.
      */
     int (*status)(const GError *error);
 } MskProgramSpec;

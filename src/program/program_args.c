@@ -9,6 +9,7 @@ typedef struct {
     GPtrArray *overrides; /* char * */
     gboolean version;
     gboolean help;
+    gboolean help_all;
     gboolean sample_config;
     gboolean check;
     gboolean reference;
@@ -150,6 +151,7 @@ new_context(Parsed *parsed, bool can_check)
          NULL},
         {"version", 'V', 0, G_OPTION_ARG_NONE, &parsed->version, "Print the version", NULL},
         {"help", 'h', 0, G_OPTION_ARG_NONE, &parsed->help, "Print this help", NULL},
+        {"help-all", 0, G_OPTION_FLAG_HIDDEN, G_OPTION_ARG_NONE, &parsed->help_all, NULL, NULL},
         {"options-reference", 0, G_OPTION_FLAG_HIDDEN, G_OPTION_ARG_NONE, &parsed->reference, NULL,
          NULL},
         G_OPTION_ENTRY_NULL,
@@ -196,13 +198,41 @@ check_flags(char **argv, GError **error)
     return ok;
 }
 
-/* As for the Python tools, "db purge --help" asks for help. */
-static bool
-asks_for_help(char **rest)
+char **
+msk_program_args_names(void)
 {
-    const char *const *arguments = (const char *const *) rest;
+    g_autoptr(GStrvBuilder) names = g_strv_builder_new();
 
-    return g_strv_contains(arguments, "--help") || g_strv_contains(arguments, "-h");
+    g_strv_builder_add_many(names, "--config-file", "--config-dir", "--sample-config", "--version",
+                            "--help", "--help-all", NULL);
+    for (size_t i = 0; i < G_N_ELEMENTS(log_arguments); i++) {
+        g_autofree char *name = g_strconcat("--", log_arguments[i].argument, NULL);
+
+        if (log_arguments[i].help != NULL) {
+            g_strv_builder_add(names, name);
+        }
+    }
+    return g_strv_builder_end(names);
+}
+
+bool
+msk_program_args_has(const char *name, bool *ret_has_value)
+{
+    static const char *const flags[] = {
+        "--sample-config",     "--check", "--version", "--help", "--help-all",
+        "--options-reference", NULL};
+
+    *ret_has_value = g_str_equal(name, "--config-file") || g_str_equal(name, "--config-dir");
+    if (!g_str_has_prefix(name, "--")) {
+        return name[0] == '-' && name[1] != '\0' && name[1 + strspn(name + 1, "dhV")] == '\0';
+    }
+    for (size_t i = 0; i < G_N_ELEMENTS(log_arguments); i++) {
+        if (g_str_equal(name + 2, log_arguments[i].argument)) {
+            *ret_has_value = log_arguments[i].flag == NULL;
+            return true;
+        }
+    }
+    return *ret_has_value || g_strv_contains(flags, name);
 }
 
 static char **
@@ -213,7 +243,7 @@ take_overrides(GPtrArray *overrides)
 }
 
 bool
-msk_program_args_parse(int argc, char **argv, bool takes_rest, MskProgramArgs *ret, GError **error)
+msk_program_args_parse(int argc, char **argv, MskProgramArgs *ret, GError **error)
 {
     Parsed parsed = {.args.config = new_places(), .overrides = g_ptr_array_new()};
     g_autoptr(GOptionContext) context = new_context(&parsed, false);
@@ -223,13 +253,12 @@ msk_program_args_parse(int argc, char **argv, bool takes_rest, MskProgramArgs *r
     for (int i = 0; i < argc; i++) {
         copy[i] = g_strdup(argv[i]);
     }
-    g_option_context_set_strict_posix(context, takes_rest);
     bool ok = check_flags(copy, error);
 
     if (ok && !g_option_context_parse_strv(context, &copy, &cause)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s; see --help", cause->message);
         ok = false;
-    } else if (ok && !takes_rest && copy[0] != NULL && copy[1] != NULL) {
+    } else if (ok && copy[0] != NULL && copy[1] != NULL) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "unexpected argument '%s'; see --help",
                     copy[1]);
         ok = false;
@@ -239,9 +268,9 @@ msk_program_args_parse(int argc, char **argv, bool takes_rest, MskProgramArgs *r
         msk_program_args_clear(&parsed.args);
         return false;
     }
-    parsed.args.rest = g_strdupv(copy[0] != NULL ? copy + 1 : copy);
     parsed.args.version = parsed.version;
-    parsed.args.help = parsed.help || asks_for_help(parsed.args.rest);
+    parsed.args.help = parsed.help;
+    parsed.args.help_all = parsed.help_all;
     parsed.args.sample_config = parsed.sample_config;
     parsed.args.check = parsed.check;
     parsed.args.reference = parsed.reference;
@@ -254,7 +283,6 @@ msk_program_args_clear(MskProgramArgs *args)
 {
     g_clear_pointer(&args->config, g_array_unref);
     g_strfreev(args->overrides);
-    g_strfreev(args->rest);
     *args = (MskProgramArgs){0};
 }
 

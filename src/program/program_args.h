@@ -21,9 +21,9 @@ typedef struct {
 typedef struct {
     GArray *config;   /* of MskConfigPlace: what --config-file and --config-dir gave, in order */
     char **overrides; /* "DEFAULT.debug=true" and so on, for MskConfigSources */
-    char **rest;      /* what follows the options, for tools */
     bool version;
     bool help;
+    bool help_all;
     bool sample_config;
     bool check;     /* for daemons, see MskProgramSpec */
     bool reference; /* undocumented: the page of docs/reference/configuration */
@@ -31,13 +31,16 @@ typedef struct {
 
 /**
  * msk_program_args_parse:
- * @takes_rest: whether arguments without '-' are allowed.
  * @error: %MSK_ERROR_INVALID, with what is allowed.
  *
  * Returns: whether @ret was filled.
  */
-bool msk_program_args_parse(int argc, char **argv, bool takes_rest, MskProgramArgs *ret,
-                            GError **error);
+bool msk_program_args_parse(int argc, char **argv, MskProgramArgs *ret, GError **error);
+
+/** msk_program_args_has: whether all programs take the option @name, such as "--debug" or "-d". */
+bool msk_program_args_has(const char *name, bool *ret_has_value);
+/** msk_program_args_names: Returns: (transfer full) the long ones that a tool's help shows. */
+char **msk_program_args_names(void);
 
 void msk_program_args_clear(MskProgramArgs *args);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskProgramArgs, msk_program_args_clear)

@@ -8,9 +8,9 @@
 static char name[] = "prog";
 
 static bool
-parse(char **argv, bool takes_rest, MskProgramArgs *ret, GError **error)
+parse(char **argv, MskProgramArgs *ret, GError **error)
 {
-    return msk_program_args_parse((int) g_strv_length(argv), argv, takes_rest, ret, error);
+    return msk_program_args_parse((int) g_strv_length(argv), argv, ret, error);
 }
 
 static void
@@ -34,7 +34,7 @@ test_options(void)
     g_autoptr(GString) files = g_string_new(NULL);
     g_autofree char *overrides = NULL;
 
-    g_assert_true(parse(argv, false, &args, &error));
+    g_assert_true(parse(argv, &args, &error));
     g_assert_no_error(error);
     for (unsigned i = 0; i < args.config->len; i++) {
         const MskConfigPlace *place = &g_array_index(args.config, MskConfigPlace, i);
@@ -46,7 +46,6 @@ test_options(void)
     g_assert_cmpstr(overrides, ==,
                     "DEFAULT.debug=true DEFAULT.log_file=/x$$y DEFAULT.log_dir=z "
                     "DEFAULT.use_syslog=true DEFAULT.debug=false DEFAULT.log_file=/x");
-    g_assert_null(args.rest[0]);
     g_assert_false(args.help || args.version || args.sample_config || args.reference);
     for (size_t i = 1; argv[i] != NULL; i++) {
         g_free(argv[i]);
@@ -89,43 +88,25 @@ test_log_arguments(void)
         g_auto(MskProgramArgs) args = {0};
         g_autoptr(GError) error = NULL;
 
-        g_assert_true(parse(ARGUMENTS(argument), false, &args, &error));
+        g_assert_true(parse(ARGUMENTS(argument), &args, &error));
         g_assert_no_error(error);
         g_assert_cmpuint(g_strv_length(args.overrides), ==, 1);
         g_assert_cmpstr(args.overrides[0], ==, wanted);
     }
 }
 
+/* A tool hands these to the parser of all programs, so both have to agree on each of them. */
 static void
-test_rest(void)
+test_names(void)
 {
-    char option[] = "--debug";
-    char db[] = "db";
-    char later[] = "--not-ours";
-    char **argv = ARGUMENTS(option, db, later);
-    g_auto(MskProgramArgs) args = {0};
-    g_autoptr(GError) error = NULL;
+    g_auto(GStrv) names = msk_program_args_names();
 
-    g_assert_true(parse(argv, true, &args, &error));
-    g_assert_no_error(error);
-    g_assert_cmpuint(g_strv_length(args.rest), ==, 2);
-    g_assert_cmpstr(args.rest[0], ==, "db");
-    g_assert_cmpstr(args.rest[1], ==, "--not-ours");
-    g_assert_false(args.help);
-}
-
-static void
-test_help_of_a_command(void)
-{
-    static const char *const words[] = {"--help", "-h"};
-
-    for (size_t i = 0; i < G_N_ELEMENTS(words); i++) {
-        char db[] = "db";
-        g_autofree char *word = g_strdup(words[i]);
+    for (size_t i = 0; names[i] != NULL; i++) {
         g_auto(MskProgramArgs) args = {0};
+        bool has_value = false;
 
-        g_assert_true(parse(ARGUMENTS(db, word), true, &args, NULL));
-        g_assert_true(args.help);
+        g_assert_true(msk_program_args_has(names[i], &has_value));
+        g_assert_cmpint(parse(ARGUMENTS(names[i]), &args, NULL), ==, !has_value);
     }
 }
 
@@ -140,7 +121,7 @@ test_refusals(void)
         MskProgramArgs args = {.help = true};
         g_autoptr(GError) error = NULL;
 
-        g_assert_false(parse(ARGUMENTS(argument), false, &args, &error));
+        g_assert_false(parse(ARGUMENTS(argument), &args, &error));
         g_assert_error(error, MSK_ERROR, MSK_ERROR_INVALID);
         g_assert_nonnull(strstr(error->message, "--help"));
         g_assert_true(args.help); /* untouched */
@@ -192,8 +173,7 @@ main(int argc, char **argv)
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/program_args/options", test_options);
     g_test_add_func("/program_args/log_arguments", test_log_arguments);
-    g_test_add_func("/program_args/rest", test_rest);
-    g_test_add_func("/program_args/help_of_a_command", test_help_of_a_command);
+    g_test_add_func("/program_args/names", test_names);
     g_test_add_func("/program_args/refusals", test_refusals);
     g_test_add_func("/program_args/help", test_help);
     g_test_add_func("/program_args/find_files", test_find_files);

@@ -1,151 +1,104 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* masakari-status: what operators look at: reports of what happened, and checks. Each command has a
- * file of its own, see status_commands.h. */
+/* masakari-status: the table of its commands. None of them writes to the database. */
 
 #include "status/status.h"
 
 #include "base/error.h"
-#include "base/wrap.h"
+#include "program/find.h"
 #include "program/options.h"
 #include "status/status_commands.h"
-#include "store/db/store_options.h"
-
-#include <string.h>
 
 enum { USAGE = 2, UNEXPECTED = 255 };
-enum { HELP_COLUMN = 24, HELP_WIDTH = 78 };
 
-static const MskStatusCommand *const commands[] = {
-    &msk_status_hosts,  &msk_status_instances, &msk_status_what_if, &msk_status_report,
-    &msk_status_doctor, &msk_status_watch,     &msk_status_upgrade,
+static const MskCommand commands[] = {
+    {.name = "hosts",
+     .options = {{"--all", "List healthy hosts in a large cloud too"},
+                 {"--json", "Print JSON, for scripts"}},
+     .summary = "Show the state of each host, and what it waits for",
+     .help = "Where a command would help, it is printed below the host.",
+     .run = msk_status_hosts},
+    {.name = "instances",
+     .options = {{"--unprotected", "List only those that are down, would stay down, or might"},
+                 {"--json", "Print JSON, for scripts"}},
+     .summary = "Show which instances are down, and which are protected",
+     .help = "Lists each instance with its wanted state, and whether it is restarted after a crash "
+             "and evacuated when its host fails.",
+     .example = "--unprotected",
+     .run = msk_status_instances},
+    {.name = "what-if",
+     .arguments = {"HOST..."},
+     .options = {{"--json", "Print JSON, for scripts"}},
+     .summary = "Say which instances would come back if hosts failed",
+     .help = "The exit status is 1 if not all would.",
+     .example = "cmp1 cmp2",
+     .run = msk_status_what_if},
+    {.name = "doctor",
+     .options = {{"--only cluster|host|instancemonitor",
+                  "As root and without masakari.conf, check only Pacemaker's quorum and fence "
+                  "devices (cluster), or those and the setup of this KVM host without OpenStack "
+                  "(host). As the user of the instance monitor, check what it can see of its host "
+                  "(instancemonitor)"},
+                 {"--shared-storage",
+                  "All hosts share the instances' disks (Ceph, NFS), so an evacuation keeps them"},
+                 {"--timeout SECONDS", "How long each check may take (30)"},
+                 {"--json", "Print JSON, for scripts"}},
+     .summary = "Check that the deployment is ready for a host failure",
+     .help = "Prints one line for each finding. The exit status is 1 if there are warnings, and 2 "
+             "if there are problems.",
+     .run = msk_status_doctor},
+    {.name = "report",
+     .options = {{"--since TIME",
+                  "Start of the period: a local time, such as \"2026-12-23 10:00\", "
+                  "or an age, such as 90m, 2h or 7d (24h)"},
+                 {"--until TIME", "End of the period, in the same form (now)"},
+                 {"--notification UUID", "Only this notification"},
+                 {"--output FILE", "Write to this file instead of standard output"}},
+     .summary = "Write what failed, and how it was recovered",
+     .help = "The result is an HTML page with timelines.",
+     .example = "--since 7d --output week.html",
+     .run = msk_status_report},
+    {.name = "watch",
+     .options = {{"--interval SECONDS", "How often the database is polled (2)"}},
+     .summary = "Show failures and recoveries as they happen",
+     .help = "Prints one line for each change if the output is not a terminal.",
+     .example = "| tee outage.log",
+     .run = msk_status_watch},
+    {.name = "upgrade check",
+     .options = {{"--json", "Print JSON, for scripts"}},
+     .summary = "Check what has to be changed before an upgrade",
+     .run = msk_status_upgrade_check},
+    {0},
 };
 
-static int exit_status; /* of the command */
-
-MskStore *
-msk_status_open_store(MskProgram *program, GError **error)
-{
-    g_autoptr(MskConfig) config = msk_program_config(program);
-    MskStoreOptions options = msk_store_options(config);
-    MskStore *store = msk_store_open(&options, error);
-
-    if (store == NULL && error != NULL && g_error_matches(*error, MSK_ERROR, MSK_ERROR_INVALID)) {
-        (*error)->code = MSK_ERROR_CONFLICT; /* the connection string is no argument */
-    }
-    return store;
-}
-
-/* Returns: (transfer full) (nullable) the arguments that are no options. */
-static char **
-read_options(const MskStatusCommand *command, const char *const *arguments, GError **error)
-{
-    g_autoptr(GOptionContext) context = g_option_context_new(NULL);
-    g_auto(GStrv) copy = g_strdupv((char **) (uintptr_t) arguments); /* only read from */
-    g_autoptr(GError) cause = NULL;
-
-    g_option_context_set_help_enabled(context, FALSE);
-    g_option_context_add_main_entries(context, command->options, NULL);
-    if (!g_option_context_parse_strv(context, &copy, &cause)) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s: %s; see --help", command->name,
-                    cause->message);
-        return NULL;
-    }
-    if (!command->has_arguments && copy[0] != NULL && copy[1] != NULL) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s: unexpected argument '%s'; see --help",
-                    command->name, copy[1]);
-        return NULL;
-    }
-    return g_strdupv(copy[0] != NULL ? copy + 1 : copy);
-}
-
-static bool
-run(MskProgram *program, const char *const *arguments, GError **error)
-{
-    const char *name = arguments[0] != NULL ? arguments[0] : "";
-
-    for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
-        if (!g_str_equal(name, commands[i]->name)) {
-            continue;
-        }
-        if (commands[i]->options == NULL) {
-            return commands[i]->run(program, arguments + 1, &exit_status, error);
-        }
-        g_auto(GStrv) rest = read_options(commands[i], arguments, error);
-
-        return rest != NULL &&
-               commands[i]->run(program, (const char *const *) rest, &exit_status, error);
-    }
-    g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                "'%s' is not a command; see masakari-status --help", name);
-    return false;
-}
+static const MskCommandSet command_set = {
+    .commands = commands,
+    .exit_statuses =
+        "  0    success\n"
+        "  1    doctor: there are warnings; what-if: not all instances would come back\n"
+        "  2    something has to be changed, or the arguments cannot be used\n"
+        "  255  the command failed, for example because the database is unreachable",
+};
 
 static int
 status(const GError *error)
 {
-    return g_error_matches(error, MSK_ERROR, MSK_ERROR_INVALID) ? USAGE : UNEXPECTED;
-}
-
-/* ---- help -------------------------------------------------------------------------------- */
-
-static void
-add_help(GString *text, const char *what, const char *help)
-{
-    g_autofree char *margin = g_strnfill(HELP_COLUMN, ' ');
-    g_autoptr(GString) lines = g_string_new(NULL);
-    bool fits = strlen(what) + 4 <= HELP_COLUMN;
-
-    msk_append_wrapped(lines, margin, HELP_WIDTH, help);
-    g_string_append_printf(text, "  %-*s%s", HELP_COLUMN - 2, what, fits ? "" : "\n");
-    g_string_append(text, lines->str + (fits ? HELP_COLUMN : 0));
-}
-
-static char *
-format_usage(void)
-{
-    GString *text = g_string_new("COMMAND\n\nCommands:\n");
-
-    for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
-        add_help(text, commands[i]->usage, commands[i]->help);
-    }
-    for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
-        const GOptionEntry *option = commands[i]->options;
-
-        if (option != NULL) {
-            g_string_append_printf(text, "\nOptions of %s:\n", commands[i]->name);
-        }
-        for (; option != NULL && option->long_name != NULL; option++) {
-            g_autofree char *what = g_strdup_printf(
-                "--%s%s%s", option->long_name, option->arg_description != NULL ? "=" : "",
-                option->arg_description != NULL ? option->arg_description : "");
-
-            add_help(text, what, option->description);
-        }
-    }
-    g_string_append(
-        text, "\nExit status:\n"
-              "  0    success\n"
-              "  1    doctor: there are warnings; what-if: not all instances would come back\n"
-              "  2    something has to be changed, or the arguments cannot be used\n"
-              "  255  the command failed, for example because the database is unreachable");
-    return g_string_free(text, FALSE);
+    return g_error_matches(error, MSK_ERROR, MSK_ERROR_INVALID) || error->domain == MSK_UNKNOWN_NAME
+               ? USAGE
+               : UNEXPECTED;
 }
 
 int
 msk_status_main(int argc, char **argv)
 {
-    g_autofree char *usage = format_usage();
-    const MskProgramSpec spec = {
+    static const MskProgramSpec spec = {
         .name = "masakari-status",
         .project = "masakari",
         .summary = "Shows failures and their recoveries, and checks the deployment",
         .add_options = msk_options_masakari,
-        .usage = usage,
-        .run = run,
+        .commands = &command_set,
         .status = status,
     };
-    int ended = msk_program_main(&spec, argc, argv);
 
-    return ended != 0 ? ended : exit_status;
+    return msk_program_main(&spec, argc, argv);
 }

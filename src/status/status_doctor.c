@@ -21,25 +21,6 @@
 #define MAX_NAMES     5  /* in one finding */
 #define N_AT_ONCE     16 /* queries of one kind */
 
-static int timeout_s = TIMEOUT_S;
-static gboolean as_json;
-static gboolean shared_storage;
-static char *only;
-
-static const GOptionEntry options[] = {
-    {"only", 0, 0, G_OPTION_ARG_STRING, &only,
-     "as root and without masakari.conf, check only Pacemaker's quorum and fence devices "
-     "(cluster), "
-     "or those and the setup of this KVM host without OpenStack (host); as the user of the "
-     "instance monitor, check what it can see of its host (instancemonitor)",
-     "cluster|host|instancemonitor"},
-    {"shared-storage", 0, 0, G_OPTION_ARG_NONE, &shared_storage,
-     "all hosts share the instances' disks (Ceph, NFS), so an evacuation keeps them", NULL},
-    {"timeout", 0, 0, G_OPTION_ARG_INT, &timeout_s, "how long each check may take (30)", "SECONDS"},
-    {"json", 0, 0, G_OPTION_ARG_NONE, &as_json, "print the findings as JSON", NULL},
-    G_OPTION_ENTRY_NULL,
-};
-
 static const char *const level_names[] = {
     [MSK_FINDING_OK] = "OK",
     [MSK_FINDING_WARNING] = "WARNING",
@@ -401,22 +382,21 @@ load_settings(MskDoctor *doctor, MskEngineSettings *settings, GPtrArray *finding
     }
 }
 
-static bool
-run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_status,
-    GError **error)
+bool
+msk_status_doctor(MskCommandCall *call, GError **error)
 {
+    const char *only = msk_command_option(call, "--only", NULL);
+    MskConfig *config = call->config;
+    int64_t timeout_s = TIMEOUT_S;
+
+    if (!msk_command_int_option(call, "--timeout", &timeout_s, error)) {
+        return false;
+    }
     if (timeout_s < 1 || timeout_s > MAX_TIMEOUT_S) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
                     "doctor: --timeout has to be from 1 to %d seconds", MAX_TIMEOUT_S);
         return false;
     }
-    if (only != NULL && !g_str_equal(only, "cluster") && !g_str_equal(only, "host") &&
-        !g_str_equal(only, "instancemonitor")) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "doctor: --only takes 'cluster', 'host' or 'instancemonitor', not '%s'", only);
-        return false;
-    }
-    g_autoptr(MskConfig) config = msk_program_config(program);
     g_autoptr(GPtrArray) findings = g_ptr_array_new_with_free_func(free_finding);
     g_auto(MskEngineSettings) settings = {0};
     MskDoctor doctor = {
@@ -424,7 +404,7 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_st
         .site = g_str_equal(msk_config_string(config, "DEFAULT", "compute_driver"), "nova")
                     ? &cloud
                     : &kvm_hosts,
-        .shared_storage = shared_storage,
+        .shared_storage = msk_command_flag(call, "--shared-storage"),
         .only_cluster = g_strcmp0(only, "cluster") == 0,
         .timeout_s = (unsigned) timeout_s,
     };
@@ -439,9 +419,10 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_st
                                                  : examine_instance_monitor(&doctor, findings);
 
     for (unsigned i = 0; i < findings->len; i++) {
-        *ret_status = MAX(*ret_status, (int) ((MskFinding *) findings->pdata[i])->level);
+        call->exit_status =
+            MAX(call->exit_status, (int) ((MskFinding *) findings->pdata[i])->level);
     }
-    if (as_json) {
+    if (msk_command_flag(call, "--json")) {
         print_json(findings);
     } else {
         print_lines(findings);
@@ -451,17 +432,8 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, int *ret_st
         return false;
     }
     if (!all_ended) {
-        _exit(*ret_status); /* threads still use what would be freed now */
+        _exit(call->exit_status); /* threads still use what would be freed now */
     }
     clear_facts(&doctor.facts);
     return true;
 }
-
-const MskStatusCommand msk_status_doctor = {
-    .name = "doctor",
-    .usage = "doctor [OPTION...]",
-    .help = "check whether this deployment is ready for a host failure, one line per finding; exit "
-            "status 1: there are warnings, 2: there are problems",
-    .options = options,
-    .run = run,
-};

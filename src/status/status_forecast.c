@@ -23,24 +23,7 @@
 
 enum { NOT_ALL_COME_BACK = 1 };
 
-static gboolean as_json;
-static gboolean only_unprotected;
-
-static const GOptionEntry what_if_options[] = {
-    {"json", 0, 0, G_OPTION_ARG_NONE, &as_json, "print the forecast as JSON, for scripts", NULL},
-    G_OPTION_ENTRY_NULL,
-};
-
-static const GOptionEntry instances_options[] = {
-    {"unprotected", 0, 0, G_OPTION_ARG_NONE, &only_unprotected,
-     "list only the instances that are down, would stay down, or might", NULL},
-    {"json", 0, 0, G_OPTION_ARG_NONE, &as_json, "print the instances as JSON, for scripts", NULL},
-    G_OPTION_ENTRY_NULL,
-};
-
 typedef struct {
-    MskConfig *config;
-    MskStore *store;
     MskOperatorContext *opened;
     MskSurvey *survey;
     GArray *verdicts; /* MskVerdict: those that are shown */
@@ -63,28 +46,26 @@ clear_forecast(Forecast *self)
     g_clear_pointer(&self->verdicts, g_array_unref);
     g_clear_pointer(&self->survey, msk_survey_free);
     g_clear_pointer(&self->opened, msk_operator_context_free);
-    g_clear_pointer(&self->store, msk_store_free);
-    g_clear_pointer(&self->config, msk_config_unref);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Forecast, clear_forecast)
 
 /* ---- reading ----------------------------------------------------------------------------- */
 
 static bool
-load_hosts(Forecast *self, MskProgram *program, MskSurveyScope scope, GError **error)
+load_hosts(Forecast *self, MskCommandCall *call, MskSurveyScope scope, GError **error)
 {
-    self->config = msk_program_config(program);
-    self->store = msk_status_open_store(program, error);
+    MskStore *store = msk_command_store(call, error);
+
     self->survey = msk_survey_new(scope);
     self->notes = g_ptr_array_new_with_free_func(g_free);
     msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
-    if (self->store != NULL) {
-        self->opened = msk_operator_context_new(self->config, self->store, NULL, error);
+    if (store != NULL) {
+        self->opened = msk_operator_context_new(call->config, store, NULL, error);
     }
     if (self->opened == NULL ||
         msk_survey_load_hosts(self->survey, &self->opened->context, error) != MSK_STORE_DONE ||
-        msk_store_host_overview(self->store, &self->hosts, error) != MSK_STORE_DONE ||
-        msk_store_down_list(self->store, NULL, &self->down, error) != MSK_STORE_DONE) {
+        msk_store_host_overview(store, &self->hosts, error) != MSK_STORE_DONE ||
+        msk_store_down_list(store, NULL, &self->down, error) != MSK_STORE_DONE) {
         return false;
     }
     self->down_by_uuid = g_hash_table_new(g_str_hash, g_str_equal);
@@ -489,45 +470,31 @@ add_failure(GString *out, const Forecast *self, const GPtrArray *hosts)
     add_paragraphs(out, self->notes);
 }
 
-static bool
-run_what_if(MskProgram *program, const char *const *arguments, int *ret_status, GError **error)
+bool
+msk_status_what_if(MskCommandCall *call, GError **error)
 {
     g_auto(Forecast) self = {0};
     g_autoptr(GString) out = g_string_new(NULL);
     g_autoptr(GPtrArray) hosts = NULL;
 
-    if (arguments[0] == NULL) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "what-if: HOST is missing; see --help");
-        return false;
-    }
-    if (!load_hosts(&self, program, MSK_SURVEY_FAILED, error) ||
-        (hosts = fail_hosts(self.survey, arguments, error)) == NULL ||
+    if (!load_hosts(&self, call, MSK_SURVEY_FAILED, error) ||
+        (hosts = fail_hosts(self.survey, (const char *const *) call->arguments, error)) == NULL ||
         !msk_survey_read(self.survey, &self.opened->context, error)) {
         return false;
     }
     plan_failure(&self, hosts);
     count_fates(&self);
     add_notes(&self);
-    if (as_json) {
+    if (msk_command_flag(call, "--json")) {
         add_json(out, describe_forecast(&self));
     } else {
         add_failure(out, &self, hosts);
     }
     if (self.n_fates[MSK_FATE_RECOVERED] + self.n_excluded < self.verdicts->len) {
-        *ret_status = NOT_ALL_COME_BACK;
+        call->exit_status = NOT_ALL_COME_BACK;
     }
     return print(out, error);
 }
-
-const MskStatusCommand msk_status_what_if = {
-    .name = "what-if",
-    .usage = "what-if [OPTION...] HOST...",
-    .help = "say for each instance of these hosts whether it would come back if they failed "
-            "together, and if not, why; exit status 1: not all would",
-    .options = what_if_options,
-    .has_arguments = true,
-    .run = run_what_if,
-};
 
 /* ---- instances --------------------------------------------------------------------------- */
 
@@ -543,7 +510,7 @@ compare_names(const void *a, const void *b)
 }
 
 static void
-choose_shown(Forecast *self)
+choose_shown(Forecast *self, bool only_unprotected)
 {
     unsigned n = 0;
 
@@ -611,14 +578,13 @@ add_instances(GString *out, const Forecast *self, const GPtrArray *segments)
     add_paragraphs(out, self->notes);
 }
 
-static bool
-run_instances(MskProgram *program, G_GNUC_UNUSED const char *const *arguments,
-              G_GNUC_UNUSED int *ret_status, GError **error)
+bool
+msk_status_instances(MskCommandCall *call, GError **error)
 {
     g_auto(Forecast) self = {0};
     g_autoptr(GString) out = g_string_new(NULL);
 
-    if (!load_hosts(&self, program, MSK_SURVEY_ALL, error) ||
+    if (!load_hosts(&self, call, MSK_SURVEY_ALL, error) ||
         !msk_survey_read(self.survey, &self.opened->context, error)) {
         return false;
     }
@@ -628,20 +594,11 @@ run_instances(MskProgram *program, G_GNUC_UNUSED const char *const *arguments,
 
     count_fates(&self);
     add_notes(&self);
-    choose_shown(&self);
-    if (as_json) {
+    choose_shown(&self, msk_command_flag(call, "--unprotected"));
+    if (msk_command_flag(call, "--json")) {
         add_json(out, describe_instances(&self, segments));
     } else {
         add_instances(out, &self, segments);
     }
     return print(out, error);
 }
-
-const MskStatusCommand msk_status_instances = {
-    .name = "instances",
-    .usage = "instances [OPTION...]",
-    .help = "list each instance with its wanted state, and whether it is restarted after a crash "
-            "and evacuated when its host fails",
-    .options = instances_options,
-    .run = run_instances,
-};

@@ -24,21 +24,13 @@
 #define MAX_QUERIED 100 /* hosts whose instances are listed: each takes two requests to Nova */
 #define WIDTH       100
 
-static gboolean as_json;
-static gboolean show_all;
-
-static const GOptionEntry options[] = {
-    {"all", 0, 0, G_OPTION_ARG_NONE, &show_all, "list healthy hosts in a large cloud too", NULL},
-    {"json", 0, 0, G_OPTION_ARG_NONE, &as_json, "print all hosts as JSON, for scripts", NULL},
-    G_OPTION_ENTRY_NULL,
-};
-
 typedef struct {
     MskHostOverview overview;
     GPtrArray *hosts;     /* MskHostRecord, the troubled ones first */
     GPtrArray *instances; /* for the first of them: the uuids of its instances, or NULL */
     GHashTable *down;     /* a host's uuid to a GPtrArray of its MskInstanceRecord */
     unsigned counts[MSK_N_HOST_STATES];
+    bool show_all;
     unsigned n_shown;
     unsigned n_engines;
     char *failure; /* (nullable) why instances are not known */
@@ -162,7 +154,7 @@ read_picture(Picture *self, MskConfig *config, MskStore *store, GError **error)
     for (unsigned i = 0; i < engines->len; i++) {
         self->n_engines += ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0 ? 1 : 0;
     }
-    self->n_shown = self->hosts->len - (n_healthy > MAX_LISTED && !show_all ? n_healthy : 0);
+    self->n_shown = self->hosts->len - (n_healthy > MAX_LISTED && !self->show_all ? n_healthy : 0);
     read_instances(self, config, store);
     return true;
 }
@@ -438,19 +430,18 @@ format_screen(const Picture *self)
     return g_string_free(out, FALSE);
 }
 
-static bool
-run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUSED int *ret_status,
-    GError **error)
+bool
+msk_status_hosts(MskCommandCall *call, GError **error)
 {
-    g_autoptr(MskConfig) config = msk_program_config(program);
-    g_autoptr(MskStore) store = msk_status_open_store(program, error);
-    g_auto(Picture) picture = {0};
+    MskStore *store = msk_command_store(call, error);
+    g_auto(Picture) picture = {.show_all = msk_command_flag(call, "--all")};
 
     msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
-    if (store == NULL || !read_picture(&picture, config, store, error)) {
+    if (store == NULL || !read_picture(&picture, call->config, store, error)) {
         return false;
     }
-    g_autofree char *text = as_json ? format_json(&picture) : format_screen(&picture);
+    g_autofree char *text =
+        msk_command_flag(call, "--json") ? format_json(&picture) : format_screen(&picture);
 
     if (fputs(text, stdout) == EOF || fflush(stdout) != 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write to standard output");
@@ -458,12 +449,3 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUS
     }
     return true;
 }
-
-const MskStatusCommand msk_status_hosts = {
-    .name = "hosts",
-    .usage = "hosts [OPTION...]",
-    .help = "show each host with its state, what its recovery waits for, and the command that "
-            "would help",
-    .options = options,
-    .run = run,
-};

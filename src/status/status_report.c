@@ -16,23 +16,10 @@
 #define DAY_S INT64_C(86400)
 #define PAGE  500 /* notifications that are read at a time */
 
-static char *notification;
-static char *since;
-static char *until;
-static char *output;
-
-static const GOptionEntry options[] = {
-    {"notification", 0, 0, G_OPTION_ARG_STRING, &notification, "only this notification", "UUID"},
-    {"since", 0, 0, G_OPTION_ARG_STRING, &since,
-     "start of the period: a local time, such as \"2026-12-23 10:00\", or an age, such as 90m, 2h "
-     "or 7d (24h)",
-     "TIME"},
-    {"until", 0, 0, G_OPTION_ARG_STRING, &until, "end of the period, in the same form (now)",
-     "TIME"},
-    {"output", 0, 0, G_OPTION_ARG_FILENAME, &output,
-     "write the page to this file (standard output)", "FILE"},
-    G_OPTION_ENTRY_NULL,
-};
+static const char *notification;
+static const char *since;
+static const char *until;
+static const char *output;
 
 /* "90m", "2h", "7d": how long ago. */
 static bool
@@ -211,27 +198,22 @@ check_notification(GError **error)
     return true;
 }
 
-static bool
-run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUSED int *ret_status,
-    GError **error)
+bool
+msk_status_report(MskCommandCall *call, GError **error)
 {
     int64_t since_us = 0;
     int64_t until_us = 0;
 
+    notification = msk_command_option(call, "--notification", NULL);
+    since = msk_command_option(call, "--since", NULL);
+    until = msk_command_option(call, "--until", NULL);
+    output = msk_command_option(call, "--output", NULL);
     if (notification != NULL ? !check_notification(error)
                              : !read_period(&since_us, &until_us, error)) {
         return false;
     }
-    g_autoptr(MskStore) store = msk_status_open_store(program, error);
+    MskStore *store = msk_command_store(call, error);
     g_autofree char *text = store != NULL ? write_page(store, since_us, until_us, error) : NULL;
 
     return text != NULL && save(text, error);
 }
-
-const MskStatusCommand msk_status_report = {
-    .name = "report",
-    .usage = "report [OPTION...]",
-    .help = "write what failed, and how it was recovered, as an HTML page with timelines",
-    .options = options,
-    .run = run,
-};

@@ -126,45 +126,16 @@ format_json(int result, const char *details)
     return line;
 }
 
-/* "check [--json]" */
-static bool
-read_arguments(const char *const *arguments, bool *ret_json, GError **error)
+bool
+msk_status_upgrade_check(MskCommandCall *call, GError **error)
 {
-    bool check = false;
-
-    for (size_t i = 0; arguments[i] != NULL; i++) {
-        if (!check && g_str_equal(arguments[i], "check")) {
-            check = true;
-        } else if (g_str_equal(arguments[i], "--json")) {
-            *ret_json = true;
-        } else {
-            g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                        "unexpected argument '%s'; the command is: upgrade check [--json]",
-                        arguments[i]);
-            return false;
-        }
-    }
-    if (!check) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "the subcommand is missing; run: upgrade check [--json]");
-    }
-    return check;
-}
-
-static bool
-run(MskProgram *program, const char *const *arguments, int *ret_status, GError **error)
-{
-    bool as_json = false;
-
-    if (!read_arguments(arguments, &as_json, error)) {
-        return false;
-    }
-    g_autofree char *policy = find_policy(program);
+    bool as_json = msk_command_flag(call, "--json");
+    g_autofree char *policy = find_policy(call->program);
     const char *details = policy != NULL && is_json(policy) ? json_policy : NULL;
 
-    *ret_status = details != NULL ? FAILURE : SUCCESS;
-    g_autofree char *text =
-        as_json ? format_json(*ret_status, details) : format_table(*ret_status, details);
+    call->exit_status = details != NULL ? FAILURE : SUCCESS;
+    g_autofree char *text = as_json ? format_json(call->exit_status, details)
+                                    : format_table(call->exit_status, details);
 
     if (fputs(text, stdout) == EOF || fflush(stdout) != 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write to standard output");
@@ -172,10 +143,3 @@ run(MskProgram *program, const char *const *arguments, int *ret_status, GError *
     }
     return true;
 }
-
-const MskStatusCommand msk_status_upgrade = {
-    .name = "upgrade",
-    .usage = "upgrade check [--json]",
-    .help = "check whether something has to be changed before an upgrade",
-    .run = run,
-};

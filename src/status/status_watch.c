@@ -25,21 +25,12 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#define INTERVAL_S     2.0
 #define MIN_INTERVAL_S 0.2
 #define MAX_INTERVAL_S 3600.0
 #define MAX_ACTIVE     200 /* notifications, on a terminal */
 #define N_NEWEST       20  /* that are polled, whatever their status */
 #define MAX_LINE       400 /* characters of a change */
 #define BAR_WIDTH      24
-
-static double interval_s = INTERVAL_S;
-
-static const GOptionEntry options[] = {
-    {"interval", 0, 0, G_OPTION_ARG_DOUBLE, &interval_s, "how often the database is polled (2)",
-     "SECONDS"},
-    G_OPTION_ENTRY_NULL,
-};
 
 typedef struct {
     MskStore *store;
@@ -507,7 +498,7 @@ catch_signals(void)
 }
 
 static bool
-watch(Watch *self, int signals, GError **error)
+watch(Watch *self, int signals, double interval_s, GError **error)
 {
     struct pollfd interrupted = {.fd = signals, .events = POLLIN};
 
@@ -528,18 +519,20 @@ watch(Watch *self, int signals, GError **error)
     return true;
 }
 
-static bool
-run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUSED int *ret_status,
-    GError **error)
+bool
+msk_status_watch(MskCommandCall *call, GError **error)
 {
-    if (!(interval_s >= MIN_INTERVAL_S && interval_s <= MAX_INTERVAL_S)) {
+    char *end = NULL;
+    double interval_s = g_ascii_strtod(msk_command_option(call, "--interval", "2"), &end);
+
+    if (*end != '\0' || !(interval_s >= MIN_INTERVAL_S && interval_s <= MAX_INTERVAL_S)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
                     "watch: --interval has to be from %.1f to %.0f seconds", MIN_INTERVAL_S,
                     MAX_INTERVAL_S);
         return false;
     }
     int signals = catch_signals(); /* before any thread */
-    g_autoptr(MskStore) store = msk_status_open_store(program, error);
+    MskStore *store = msk_command_store(call, error);
     bool ok = false;
 
     if (store != NULL) {
@@ -554,7 +547,7 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUS
         };
 
         msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
-        ok = watch(&self, signals, error);
+        ok = watch(&self, signals, interval_s, error);
         g_hash_table_unref(self.timelines);
         g_ptr_array_unref(self.order);
         g_hash_table_unref(self.seen);
@@ -563,12 +556,3 @@ run(MskProgram *program, G_GNUC_UNUSED const char *const *arguments, G_GNUC_UNUS
     close(signals);
     return ok;
 }
-
-const MskStatusCommand msk_status_watch = {
-    .name = "watch",
-    .usage = "watch [OPTION...]",
-    .help = "show failures and recoveries as they happen; prints one line per change if the output "
-            "is not a terminal",
-    .options = options,
-    .run = run,
-};

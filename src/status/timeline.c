@@ -57,21 +57,6 @@ msk_timeline_free(MskTimeline *self)
     g_free(self);
 }
 
-char *
-msk_printable(const char *text)
-{
-    char *valid = text != NULL ? g_utf8_make_valid(text, -1) : NULL;
-
-    for (char *at = valid; at != NULL && *at != '\0'; at = g_utf8_next_char(at)) {
-        if (g_ascii_iscntrl(*at)) {
-            *at = ' ';
-        } else if ((guchar) at[0] == 0xc2 && (guchar) at[1] < 0xa0) { /* U+0080 to U+009F */
-            at[0] = at[1] = ' ';
-        }
-    }
-    return valid;
-}
-
 /* ---- times ------------------------------------------------------------------------------- */
 
 char *

@@ -13,6 +13,7 @@
  * it for display.
  */
 
+#include "base/text.h"
 #include "store/db/store.h"
 #include "store/tables/notification.h"
 
@@ -77,9 +78,6 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskTimeline, msk_timeline_free)
 
 /** msk_timeline_is_over: whether its status is finished, failed or ignored. */
 bool msk_timeline_is_over(const MskTimeline *self);
-
-/** msk_printable: @text: (nullable) Returns: (transfer full) (nullable) one line of valid UTF-8. */
-char *msk_printable(const char *text);
 
 /** msk_duration_text: Returns: (transfer full) "0.4 s", "12 s", "3 min 5 s", "2 h 10 min". */
 char *msk_duration_text(int64_t duration_us);

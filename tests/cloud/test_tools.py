@@ -112,12 +112,13 @@ def test_every_argument_of_the_python_program_is_taken(name, tmp_path):
         assert done.stdout.startswith(f"{name} "), (argument, done)
 
 
-@pytest.mark.parametrize("arguments", [
-    ["--help"], ["db", "--help"], ["db", "purge", "-h"], ["db", "sync", "--help"]])
-def test_help_is_given_for_commands_too(arguments):
+@pytest.mark.parametrize("arguments, words", [
+    (["--help"], "db purge"), (["db", "--help"], "--age_in_days"),
+    (["db", "purge", "-h"], "--age_in_days"), (["db", "sync", "--help"], "[VERSION]")])
+def test_help_is_given_for_commands_too(arguments, words):
     done = ours("masakari-manage", *arguments)
     assert (done.returncode, done.stderr) == (0, "")
-    assert "--age_in_days" in done.stdout
+    assert words in done.stdout
 
 
 def fill(server, database):

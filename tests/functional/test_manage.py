@@ -83,7 +83,7 @@ def test_a_killed_sync_is_finished_by_the_next(manage):
 
 
 @pytest.mark.parametrize("arguments, status, said", [
-    ([], EX_USAGE, "is not a command"),
+    ([], EX_USAGE, "  host confirm-off      Confirm that"),
     (["db"], EX_USAGE, "'db' is not a command; the db commands are: sync, version, purge"),
     (["db", "frobnicate"], EX_USAGE, "'db frobnicate' is not a command"),
     (["db", "sync", "1", "2"], EX_USAGE, "unexpected argument '2'; usage: masakari-manage db sync"),

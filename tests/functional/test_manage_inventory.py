@@ -183,6 +183,8 @@ def test_with_openstack_nova_has_to_know_the_host():
     ("host add cmp1 --re", {"--reserved"}),
     ("host remove cmp1 --re", set()),
     ("db purge --a", {"--age_in_days"}),
+    ("--config-file = m.conf db p", {"purge"}),
+    ("db sync --config-f", {"--config-file"}),
 ])
 def test_the_shell_completes_commands_and_their_options(typed, offered):
     script = ('source <(sed s/@program@/masakari-manage/ "$1"); shift; COMP_WORDS=("$@"); '
@@ -194,8 +196,8 @@ def test_the_shell_completes_commands_and_their_options(typed, offered):
 
 
 def test_the_manual_has_every_command():
-    shown = subprocess.run([program("masakari-manage"), "--help"], capture_output=True, text=True,
-                           check=True, timeout=60).stdout.partition("\nOptions:")[0]
+    shown = subprocess.run([program("masakari-manage"), "--help-all"], capture_output=True,
+                           text=True, check=True, timeout=60).stdout.partition("\nOptions:")[0]
     page = next((ROOT / "docs").glob("**/*manage.md")).read_text("utf-8")
     commands = re.findall(r"^  ([a-z]+ [a-z-]+)(.*)", shown, re.MULTILINE)
     assert len(commands) > 10

@@ -48,7 +48,7 @@ def test_they_say_what_the_programs_say(pages):
 
 
 def test_the_page_of_masakari_status_has_its_options():
-    said = subprocess.run([BUILD / "src/cmd/masakari-status", "--help"], capture_output=True,
+    said = subprocess.run([BUILD / "src/cmd/masakari-status", "--help-all"], capture_output=True,
                           text=True, check=True, timeout=60).stdout.split("\nOptions:\n")[0]
     options = set(re.findall(r"--[a-z-]+", said))
     page = (ROOT / "docs/reference/status.md").read_text(encoding="utf-8")

@@ -215,7 +215,7 @@ def test_only_takes_nothing_else():
     done = subprocess.run([program("masakari-status"), "doctor", "--only", "nova"], text=True,
                           capture_output=True, check=False, timeout=60)
     assert done.returncode == 2
-    assert "takes 'cluster', 'host' or 'instancemonitor', not 'nova'" in done.stderr
+    assert "expected cluster or host or instancemonitor, not 'nova'" in done.stderr
 
 
 def test_room_is_what_placement_would_find():

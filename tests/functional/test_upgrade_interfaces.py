@@ -61,7 +61,8 @@ def test_every_option_goes_on_working(release, project):
 
 def usage(build, name):
     """The flags and the commands that --help of a program shows."""
-    text = subprocess.run([program(name, build), "--help"], capture_output=True, text=True,
+    option = "--help-all" if build == BUILD else "--help"
+    text = subprocess.run([program(name, build), option], capture_output=True, text=True,
                           check=True, timeout=60).stdout
     text = text.partition("Options of the configuration")[0]
     return (set(re.findall(r"(?<!\S)\[?(--?[a-zA-Z][\w-]*=?)", text)),

@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "manage/find.h"
+#include "program/find.h"
 
 #include "base/error.h"
 #include "base/host_name.h"
 #include "store/records/host_states.h"
 
 #define MAX_LISTED 10 /* segment names in a message */
+
+GQuark
+msk_unknown_name_quark(void)
+{
+    return g_quark_from_static_string("masakari-unknown-name");
+}
 
 static void
 refuse_ambiguous_host(const GPtrArray *hosts, const MskHostNameSearch *search, GError **error)
@@ -19,14 +25,14 @@ refuse_ambiguous_host(const GPtrArray *hosts, const MskHostNameSearch *search, G
             g_string_append_printf(names, "%s%s", names->len > 0 ? ", " : "", host->name);
         }
     }
-    g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                "'%s' fits several hosts: %s; give the full name", search->wanted, names->str);
+    g_set_error(error, MSK_UNKNOWN_NAME, 0, "'%s' fits several hosts: %s; give the full name",
+                search->wanted, names->str);
 }
 
 MskHost *
-msk_manage_find_host(MskManageCall *call, const char *name, GError **error)
+msk_command_find_host(MskCommandCall *call, const char *name, GError **error)
 {
-    MskStore *store = msk_manage_store(call, error);
+    MskStore *store = msk_command_store(call, error);
     g_autoptr(GPtrArray) hosts = NULL;
     MskHostNameSearch search = {.wanted = name};
 
@@ -49,7 +55,7 @@ msk_manage_find_host(MskManageCall *call, const char *name, GError **error)
     if (search.is_ambiguous) {
         refuse_ambiguous_host(hosts, &search, error);
     } else {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+        g_set_error(error, MSK_UNKNOWN_NAME, 0,
                     "no segment has a host '%s'; check the name with 'masakari-status hosts', or "
                     "add the host with 'masakari-manage host add'",
                     name);
@@ -80,24 +86,24 @@ refuse_segment(const GPtrArray *segments, const char *name, GError **error)
         g_string_append_printf(names, " and %u more", segments->len - MAX_LISTED);
     }
     if (segments->len == 0) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+        g_set_error(error, MSK_UNKNOWN_NAME, 0,
                     "there are no segments; create one with 'masakari-manage segment add'");
     } else if (name == NULL) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+        g_set_error(error, MSK_UNKNOWN_NAME, 0,
                     "there are several segments: %s; choose one with --segment", names->str);
     } else {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "there is no segment '%s'; the segments are: %s", name, names->str);
+        g_set_error(error, MSK_UNKNOWN_NAME, 0, "there is no segment '%s'; the segments are: %s",
+                    name, names->str);
     }
 }
 
 MskSegment *
-msk_manage_find_segment(MskManageCall *call, const char *name, GError **error)
+msk_command_find_segment(MskCommandCall *call, const char *name, GError **error)
 {
     static const MskSort by_name = {.key = "name"};
     const MskPage all = {.sorts = &by_name, .n_sorts = 1, .limit = -1};
     const MskSegmentFilter any = MSK_SEGMENT_FILTER_ANY;
-    MskStore *store = msk_manage_store(call, error);
+    MskStore *store = msk_command_store(call, error);
     g_autoptr(GPtrArray) segments = NULL;
 
     if (store == NULL ||
@@ -114,7 +120,7 @@ msk_manage_find_segment(MskManageCall *call, const char *name, GError **error)
 }
 
 MskHostRecord *
-msk_manage_host_status(MskManageCall *call, const MskHost *host, GError **error)
+msk_command_host_record(MskCommandCall *call, const MskHost *host, GError **error)
 {
     MskHostRecord *status = NULL;
 
