@@ -60,6 +60,7 @@ typedef struct {
     char *instance_uuid;
     char *source_host;
     char *dest_host; /* (nullable) not chosen yet */
+    bool is_claimed; /* by that host; a request that names one has its dest_host from the start */
     char *status;    /* Nova's status string */
     MskMigrationState state;
     int64_t created_us;

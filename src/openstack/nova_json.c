@@ -324,6 +324,7 @@ migration_from(const Json *object)
     self->instance_uuid = g_strdup(instance);
     self->source_host = g_strdup(text_of(object, "source_compute"));
     self->dest_host = g_strdup(text_of(object, "dest_compute"));
+    self->is_claimed = text_of(object, "dest_node") != NULL;
     self->status = g_strdup(status);
     self->state = msk_migration_state(status);
     self->created_us = time_of(object, "created_at");

@@ -554,6 +554,7 @@ rebuild_on(const Job *job, SimHost *target)
 
     g_free(job->migration->dest_host);
     job->migration->dest_host = g_strdup(target->name);
+    job->migration->is_claimed = true;
     set_migration(job->migration, "pre-migrating");
     job->action->done_us = nova_now_us();
     if ((server->left_on & bit(target)) != 0) {
@@ -932,8 +933,9 @@ request(MskComputeCall *call, Request *request, GError **error)
             request->server->has_lost_evacuation || request->server->is_evacuation_lost;
         check_act(request->server->has_lost_evacuation ? SIM_ACT_EVACUATE_AGAIN : SIM_ACT_EVACUATE,
                   request->server->host);
-    } else if (request->server != NULL && (request->what == STOP || request->what == START) &&
-               request->server->wish != SIM_WISH_OFF) {
+    } else if (request->server != NULL &&
+               ((request->what == STOP && request->server->wish == SIM_WISH_ON) ||
+                (request->what == START && request->server->wish != SIM_WISH_OFF))) {
         check_restart(request->server, request->server->host);
     }
     SimFault fault = sim_begin_call(what);

@@ -95,6 +95,8 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
         sim_guest_pause(server, MSK_VM_PAUSED);
     } else if (strcmp(what, "reported") == 0) {
         g_free(sim_report_server(server, server->host, SIM_IS_DOWN, sim_now_us()));
+    } else if (strcmp(what, "started-on") == 0) {
+        g_assert_true(sim_guest_start_on(server, sim_find_host(argument)));
     } else if (strcmp(what, "migrated") == 0 || strcmp(what, "migrated-undefined") == 0) {
         sim_guest_migrate(server, sim_find_host(argument), strcmp(what, "migrated") != 0);
     } else {
@@ -128,6 +130,10 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
     }
     if (strcmp(what, "reported") == 0) {
         g_free(sim_report_server(server, server->host, SIM_IS_DOWN, sim_now_us()));
+        return true;
+    }
+    if (strcmp(what, "left-on") == 0) { /* a domain, of which Nova knows nothing */
+        server->left_on = 1u << (sim_find_host(argument) - cloud.hosts);
         return true;
     }
     if (strcmp(what, "cleaned-up") == 0) { /* with virsh, on the target that has forgotten it */

@@ -166,6 +166,18 @@ list_candidates(MskRecovery *recovery, MskSurvey *survey, const char *taken_uuid
     return hosts;
 }
 
+/* An evacuation can end after its attempt has, and the next one needs no target to record that. */
+static bool
+have_all_departed(const MskEvacuation *evacuation)
+{
+    for (unsigned i = 0; i < evacuation->moves->len; i++) {
+        if (g_array_index(evacuation->moves, MskMove, i).instance != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void
 use_reserved_hosts(Moving *self)
 {
@@ -198,7 +210,7 @@ use_reserved_hosts(Moving *self)
 static void
 go(Moving *self, MskWay way)
 {
-    if (way == MSK_WAY_RESERVED) {
+    if (way == MSK_WAY_RESERVED && !have_all_departed(self->evacuation)) {
         use_reserved_hosts(self);
     } else {
         run_round(self, NULL);

@@ -186,8 +186,7 @@ msk_reopen_evacuations(GPtrArray *migrations, const GPtrArray *actions, const ch
         }
         if (msk_migration_is_completed(migration)) {
             g_free(migration->status);
-            migration->status =
-                g_strdup(migration->dest_host != NULL ? "pre-migrating" : "accepted");
+            migration->status = g_strdup(migration->is_claimed ? "pre-migrating" : "accepted");
             migration->state = MSK_MIGRATION_UNDER_WAY;
             migration->updated_us = MAX(time_of(action), migration->created_us);
             has_reopened = true;

@@ -104,11 +104,15 @@ is_after(MskRecovery *recovery, const MskHostRecord *status, MskWallTime time, i
     return time.wall_us > 0 && time.wall_us + read_nova_lead(recovery, status) > nova_us;
 }
 
+/* Nova's lead is known only to within the age of a heartbeat. No host that is off boots and takes
+ * a request in so short a time. */
 static bool
 has_failed_since(MskRecovery *recovery, const MskHostRecord *status, int64_t nova_us)
 {
-    MskRecordTime off_at = msk_later_of(status->evacuating_at, status->evidence.off_at);
+    MskRecordTime off_at = status->evidence.off_at;
 
+    off_at = off_at.us != 0 ? msk_time_add(off_at, MSK_NOVA_HEARTBEAT_US) : off_at;
+    off_at = msk_later_of(status->evacuating_at, off_at);
     return off_at.us != 0 &&
            is_after(recovery, status, msk_to_wall(off_at, status->ahead_us), nova_us);
 }
@@ -410,6 +414,28 @@ last_failure(const GPtrArray *migrations, const char *uuid, const char *host)
         }
     }
     return last_id;
+}
+
+const MskMigration *
+msk_evacuation_find_repeated_failure(const GPtrArray *migrations, const char *uuid)
+{
+    const MskMigration *last = NULL;
+
+    for (unsigned i = 0; i < migrations->len; i++) {
+        const MskMigration *one = g_ptr_array_index(migrations, i);
+
+        if (!g_str_equal(one->instance_uuid, uuid)) {
+            continue;
+        }
+        if (one->state != MSK_MIGRATION_FAILED || one->dest_host == NULL) {
+            return NULL;
+        }
+        if (last != NULL) {
+            return g_str_equal(one->dest_host, last->dest_host) ? last : NULL;
+        }
+        last = one;
+    }
+    return NULL;
 }
 
 const char *

@@ -69,6 +69,12 @@ char *msk_evacuation_find_dead_end(MskRecovery *recovery);
 /** msk_loss_text: Returns: (static) the cause, and what Nova leaves to clean up, for people. */
 const char *msk_loss_text(MskLoss self);
 
+/** msk_evacuation_find_repeated_failure: Pure. @migrations: the newest first.
+ *  Returns: (nullable) the server's last evacuation, if the last two have failed on the same host.
+ */
+const MskMigration *msk_evacuation_find_repeated_failure(const GPtrArray *migrations,
+                                                         const char *uuid);
+
 /**
  * msk_evacuation_other_target: the scheduler would choose the same host again, and a request cannot
  * exclude one. Pure.

@@ -88,6 +88,12 @@ msk_nova_record_may_be_leaving(const MskNovaRecord *self)
             (msk_server_is_being_rebuilt(self->server) || self->server->vm_state == MSK_VM_ERROR));
 }
 
+static bool
+has_failed_before(const MskNovaRecord *self)
+{
+    return self->server->vm_state == MSK_VM_ERROR && self->last_ended_id != 0;
+}
+
 void
 msk_nova_record_free(MskNovaRecord *self)
 {
@@ -226,12 +232,15 @@ judge_open(Move *self, const GPtrArray *migrations)
         msk_evacuation_judge(self->recovery, migrations, self->row->instance_uuid,
                              is_slow(self) ? INT64_MAX : self->record.last_ended_id);
     const char *target = self->evacuation->reserved;
+    const MskMigration *avoided =
+        verdict.left_domain != NULL
+            ? verdict.left_domain
+            : msk_evacuation_find_repeated_failure(migrations, self->row->instance_uuid);
 
     if (verdict.open == MSK_OPEN_STALLED) {
         target = verdict.target;
-    } else if (verdict.left_domain != NULL && target == NULL) {
-        target = msk_evacuation_other_target(self->evacuation->plan->survey, migrations,
-                                             verdict.left_domain);
+    } else if (avoided != NULL && target == NULL) {
+        target = msk_evacuation_other_target(self->evacuation->plan->survey, migrations, avoided);
     }
     g_free(self->target);
     self->target = g_strdup(target);
@@ -383,10 +392,9 @@ find_wanted(Move *self)
         msk_server_is_being_rebuilt(server) && server->power_state == MSK_POWER_OFF) {
         return MSK_WANTED_STOPPED; /* see late_target.h */
     }
-    bool has_failed_before =
-        is_in_error(server) && before == MSK_WANTED_UNKNOWN && self->record.last_ended_id != 0;
+    bool is_hidden = before == MSK_WANTED_UNKNOWN && has_failed_before(&self->record);
 
-    return (msk_server_is_off(server) || has_failed_before) && is_wanted_on(self)
+    return (msk_server_is_off(server) || is_hidden) && is_wanted_on(self)
                ? MSK_WANTED_RUNNING
                : msk_server_wanted(server, before);
 }
@@ -931,7 +939,8 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
         self.record.server = msk_server_copy(self.record.server);
         self.fresh_us = self.record.read_us + MSK_DECISION_LIFETIME_US;
         self.migrations = msk_server_is_being_rebuilt(self.record.server) ||
-                                  msk_nova_record_may_be_leaving(&self.record)
+                                  msk_nova_record_may_be_leaving(&self.record) ||
+                                  has_failed_before(&self.record)
                               ? MIGRATIONS_OUTDATED
                               : MIGRATIONS_OF_PLAN;
     }

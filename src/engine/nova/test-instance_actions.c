@@ -246,6 +246,27 @@ test_which_completed_evacuations_have_not_ended(void)
     }
 }
 
+static void
+test_a_named_target_may_not_have_taken_the_request(void)
+{
+    for (int is_claimed = 0; is_claimed < 2; is_claimed++) {
+        const Action done[2] = {DID(ENGINE, "evacuate", 10)};
+        g_autoptr(GPtrArray) actions = actions_of(done);
+        g_autoptr(GPtrArray) migrations = g_ptr_array_new();
+        g_autoptr(MskMigration) migration = g_new0(MskMigration, 1);
+
+        *migration = (MskMigration){.instance_uuid = g_strdup("s1"),
+                                    .dest_host = g_strdup("spare"),
+                                    .is_claimed = is_claimed,
+                                    .status = g_strdup("completed"),
+                                    .state = MSK_MIGRATION_DONE,
+                                    .created_us = 10 * S};
+        g_ptr_array_add(migrations, migration);
+        g_assert_true(msk_reopen_evacuations(migrations, actions, "s1"));
+        g_assert_cmpstr(migration->status, ==, is_claimed ? "pre-migrating" : "accepted");
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -258,6 +279,8 @@ main(int argc, char **argv)
                     test_a_start_that_is_newer_than_the_record);
     g_test_add_func("/instance_actions/an_evacuation_is_told_from_a_rebuild",
                     test_an_evacuation_is_told_from_a_rebuild);
+    g_test_add_func("/instance_actions/a_named_target_may_not_have_taken_the_request",
+                    test_a_named_target_may_not_have_taken_the_request);
     g_test_add_func("/instance_actions/what_others_have_done_is_left_alone",
                     test_what_others_have_done_is_left_alone);
     g_test_add_func("/instance_actions/which_completed_evacuations_have_not_ended",
