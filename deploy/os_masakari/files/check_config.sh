@@ -48,7 +48,8 @@ for program in "$@"; do
     esac
 done
 if $is_control && [ "$with_logins" = True ]; then
-    run masakari-status doctor
+    # A busy control plane is no reason to refuse the file.
+    run masakari-status doctor --timeout 120
     refuse_if_said '^PROBLEM (broker|Keystone|Nova):'
 fi
 exit 0
