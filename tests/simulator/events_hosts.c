@@ -175,7 +175,9 @@ start_engine_later(SimHost *host)
 static void
 follow_boot(SimHost *host)
 {
-    host->holds_us[SIM_HOLD_CANCELLED] = 0; /* that was for its last failure */
+    /* These were for its last failure. */
+    host->holds_us[SIM_HOLD_CANCELLED] = 0;
+    host->holds_us[SIM_HOLD_STORM] = 0;
     sim_cluster_forget_failure(host);
     sim_start_fault(join_later, host);
     if (host == site.engine_host) {

@@ -88,6 +88,11 @@ send_report(void *data)
 
     sim_sleep(seconds(1) + report_delay());
     while (report->host->off) {
+        /* Nova takes a crash that nobody reports for a shutdown by the guest. */
+        if (!cloud.is_libvirt && server->host != report->host && server->life == report->life &&
+            server->vm_state == MSK_VM_STOPPED) {
+            server->is_given_up = true;
+        }
         sim_sleep(SECOND); /* its monitor is on that host */
     }
     bool is_accepted = post(report);
@@ -172,7 +177,7 @@ storage_fails(SimHost *host)
 
     if (!cloud.has_monitors || server->wish != SIM_WISH_ON || !sim_is_right(server) ||
         server->vm_state != MSK_VM_ACTIVE || server->migrating_to != NULL ||
-        server->storage_failed_on != NULL) {
+        server->storage_failed_on != NULL || sim_monitor_has_backlog(server->host)) {
         return;
     }
     server->impaired_life =
@@ -190,7 +195,11 @@ storage_fails(SimHost *host)
 void
 guest_powers_off(SimHost *host)
 {
-    sim_shut_down(server_of(host));
+    SimServer *server = server_of(host);
+
+    if (!sim_monitor_has_backlog(server->host)) {
+        sim_shut_down(server);
+    }
 }
 
 /* ---- owners and operators ---------------------------------------------------------------- */

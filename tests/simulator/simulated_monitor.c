@@ -14,6 +14,7 @@ runs_on(const SimServer *server, const SimHost *host)
 int64_t (*sim_monitor_delay)(void);
 
 static bool is_flushing[SIM_MAX_HOSTS];
+static unsigned n_delayed[SIM_MAX_HOSTS];
 
 /* ---- reports that are repeated ----------------------------------------------------------- */
 
@@ -60,6 +61,7 @@ repeat(void *data)
     while (report->host->off && report->delay_us > 0) {
         sim_sleep(SECOND); /* it is in the spool */
     }
+    n_delayed[report->host - cloud.hosts] -= report->delay_us > 0 ? 1 : 0;
     bool is_done = report->delay_us > 0 && post(report);
 
     for (int64_t pause_us = SECOND; !is_done; pause_us = MIN(2 * pause_us, 15 * SECOND)) {
@@ -73,9 +75,16 @@ submit(Report report)
 {
     report.life = report.server->life;
     report.happened_us = sim_now_us();
+    n_delayed[report.host - cloud.hosts] += report.delay_us > 0 ? 1 : 0;
     if (report.delay_us > 0 || !post(&report)) {
         sim_start_on_site(repeat, g_memdup2(&report, sizeof report));
     }
+}
+
+bool
+sim_monitor_has_backlog(const SimHost *host)
+{
+    return n_delayed[host - cloud.hosts] > 0;
 }
 
 /* ---- hosts ------------------------------------------------------------------------------- */

@@ -20,3 +20,7 @@ void sim_host_shut_down(SimHost *host);
 /** sim_storage_fail: @pauses: otherwise its guest is given errors. */
 void sim_storage_fail(SimServer *server, bool pauses);
 void sim_storage_restore(SimServer *server);
+
+/** sim_monitor_has_backlog: whether it has still to report the boot of @host. A spool keeps its
+ *  order, so it cannot report anything else before that. */
+bool sim_monitor_has_backlog(const SimHost *host);

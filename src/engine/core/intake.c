@@ -33,8 +33,10 @@ read_times(Report *self)
     const MskRecordChange *change = self->change;
     int64_t created_us = self->notification->meta.created_at_us;
     int64_t lateness_us = created_us - self->notification->generated_time_us;
-    int64_t waited_us = MAX(change->wall.wall_us - created_us, 0);
+    int64_t waited_us = change->wall.wall_us - created_us;
 
+    /* If the clock was set back since, nothing says how old it is, so it must not pass for new. */
+    waited_us = waited_us < -MSK_CLOCK_SKEW_US ? -waited_us : MAX(waited_us, 0);
     self->arrived_at = msk_time_add(change->now, -MAX(waited_us - ROUNDING_US, 0));
     self->generated_at = msk_time_add(change->now, -waited_us - MAX(lateness_us, 0));
     self->generated_at.us = MAX(self->generated_at.us, 1);

@@ -85,9 +85,12 @@ rule(Permit *self, const MskRecordChange *change)
         self->is_by_place = true;
         facts.host = place;
         facts.instance = change->instance_there;
-        if (msk_down_was_lost_with_host(facts.instance)) {
-            facts.purpose = msk_purpose_of_need(facts.instance->need);
-        }
+    }
+    /* Its host may have died and booted since the attempt began. */
+    if (is_restart(act->purpose) && msk_down_was_lost_with_host(facts.instance)) {
+        facts.purpose = msk_purpose_of_need(facts.instance->need);
+    }
+    if (self->is_by_place) {
         return place != NULL ? msk_rule(&facts) : (MskRuling){.kind = MSK_ALLOWED};
     }
     MskRuling ruling = msk_rule(&facts);

@@ -97,10 +97,9 @@ list_failures(MskHostTable *self)
         bool is_about_to_fail = status->evidence.absence == MSK_ABSENCE_FAILED &&
                                 (status->host->segment == NULL || status->host->segment->enabled);
 
-        /* A host that runs an engine although its cluster has lost it suggests a network fault. */
-        bool is_cut_off = msk_host_is_alive(status) &&
-                          status->evidence.standing_report == MSK_ABSENCE_FAILED &&
-                          status->evidence.alive_source == MSK_SIGN_ENGINE;
+        /* A host that is alive although its cluster has lost it suggests a network fault. */
+        bool is_cut_off =
+            msk_host_is_alive(status) && status->evidence.standing_report == MSK_ABSENCE_FAILED;
 
         if (is_cut_off) {
             failure.missing_since = status->evidence.reported_at;

@@ -186,7 +186,7 @@ follow_other_domain(const Update *self, const MskGuest *guest)
         return true; /* it has come here since the reading began */
     } else if (state == MSK_VM_STOPPED) {
         msk_autostart_end(reading, guest);
-        msk_mark_old_copy(reading, placement, guest);
+        msk_follow_stopped_copy(reading, placement, guest);
     } else if (state != MSK_VM_OTHER) {
         msk_follow_arrival(reading, placement);
     }

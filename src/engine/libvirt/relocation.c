@@ -269,14 +269,33 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
     }
 }
 
+/* An evacuation that has a target finds such a stop by itself. */
+static void
+follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const MskKvmHost *home)
+{
+    g_autoptr(MskPlacement) moved = msk_placement_moved(placement, reading->host);
+    MskPlacementChange change = {placement, moved, msk_arrival_tombstone(home, NULL)};
+
+    moved->wish = MSK_GUEST_WANTED_STOPPED;
+    if (placement->target_uuid == NULL &&
+        MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change, 1)) {
+        log_info("Instance %s has moved from host %s to host %s, and was stopped there",
+                 placement->uuid, home->name, reading->host->name);
+    }
+}
+
 void
-msk_mark_old_copy(MskHostReading *reading, const MskPlacement *placement, const MskGuest *guest)
+msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
+                        const MskGuest *guest)
 {
     const MskKvmHost *home = msk_kvm_hosts_find(reading->hosts, placement->host_uuid);
 
     if (guest->server->stop_reason != MSK_STOP_ORDERED ||
-        placement->wish != MSK_GUEST_WANTED_RUNNING || home == NULL || home->is_off ||
-        home->last.outage != 0) {
+        placement->wish != MSK_GUEST_WANTED_RUNNING || home == NULL) {
+        return;
+    }
+    if (home->is_off || home->last.outage != 0) {
+        follow_unseen_stop(reading, placement, home);
         return;
     }
     MskServerRef ref = {.uuid = placement->uuid, .host = home->name};

@@ -37,10 +37,13 @@ MskTombstoneKind msk_arrival_tombstone(const MskKvmHost *home, const MskSighting
  *  runs on both, the copy on a host that it had left is stopped. */
 void msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement);
 
-/** msk_mark_old_copy: for a domain that is off on the host, whose @placement names another. If it
- *  runs there, it gets a tombstone here, so that no evacuation takes the old stop for a new one. */
-void msk_mark_old_copy(MskHostReading *reading, const MskPlacement *placement,
-                       const MskGuest *guest);
+/**
+ * msk_follow_stopped_copy: for a domain without a tombstone that is off on the host, and whose
+ * @placement names another. If it runs there, it gets a tombstone here, so that its old stop is not
+ * taken for a new one. If that host is silent, the instance was started and stopped here since.
+ */
+void msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
+                             const MskGuest *guest);
 
 /** msk_settle_target: for a placement with a target, whose evacuation has ended because its host is
  *  back: finds out whether the target has started the instance. */
