@@ -4,16 +4,17 @@
 
     run-checks.py quick | check | full | STAGE...      --list shows the stages
 
-Each stage builds what it needs and writes build/logs/<stage>.log. A test is one TAP subtest of
-a meson test, one pytest case, or one lint check; a stage that cannot run counts as one failure.
-The last line is "N passed, N failed, N skipped", and the exit status is 1 when one failed.
+Each stage installs and builds what it needs, and writes build/logs/<stage>.log. A test is one TAP
+subtest of a meson test, one pytest case, or one lint check; a stage that cannot run counts as one
+failure. The last line is "N passed, N failed, N skipped". The exit status is 1 when one failed.
 """
 import argparse
 import pathlib
 import signal
+import subprocess
 import sys
 
-from checks.schedule import run_stages
+from checks.schedule import Plan, run_stages
 from checks.stage import Run
 from checks.stages import GROUPS, STAGES
 
@@ -28,11 +29,22 @@ def list_stages() -> None:
         print(f"\n{group}: {' '.join(names)}")
 
 
+def install(plans: list[Plan]) -> bool:
+    """Installs the packages. The stages install their programs, but a missing conda is said now."""
+    programs = sorted({name for plan in plans for name in plan.programs.split()})
+    sets = sorted({name for plan in plans for name in plan.packages.split()})
+    if programs and subprocess.call([ROOT / "tools/install-programs.sh", "--check", *programs]):
+        return False
+    return subprocess.call([ROOT / "tools/install-packages.sh", *sets]) == 0
+
+
 def main() -> int:
     """Runs the wanted stages."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("stage", nargs="*", default=["check"], help="a stage or a group of stages")
     parser.add_argument("--list", action="store_true", help="list the stages and the groups")
+    parser.add_argument("--continue", action="store_true", dest="continues",
+                        help="leave out the stages that have passed on this commit")
     options = parser.parse_args()
     if options.list:
         list_stages()
@@ -41,8 +53,10 @@ def main() -> int:
     for name in names:
         if name not in STAGES:
             parser.error(f"no stage '{name}'; choose from: {', '.join([*GROUPS, *STAGES])}")
+    plans = {name: STAGES[name] for name in names}
     try:
-        return 0 if run_stages(Run(ROOT), {name: STAGES[name] for name in names}) else 1
+        passed = install(list(plans.values())) and run_stages(Run(ROOT), plans, options.continues)
+        return 0 if passed else 1
     except KeyboardInterrupt:
         print("\ninterrupted")
         return 130

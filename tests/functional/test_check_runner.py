@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """tools/run-checks.py counts correctly, prints a failure at once, and cannot miss one."""
+import pathlib
 import shutil
 import subprocess
 
@@ -22,7 +23,7 @@ def counted(counts):
 def _run(tmp_path):
     """Runs made-up stages in an empty tree; returns whether they passed, and the printed lines.
     The file `printed` appears with the first failure, so that a made-up test can wait for it."""
-    def run(limit_s=120, **functions):
+    def run(limit_s=120, continues=False, **functions):
         made, printed = Run(tmp_path), []
 
         def say(*lines):
@@ -32,7 +33,7 @@ def _run(tmp_path):
 
         made.console.say = say
         plans = {name: Plan(function, limit_s) for name, function in functions.items()}
-        return run_stages(made, plans), printed
+        return run_stages(made, plans, continues), printed
 
     return run
 
@@ -138,7 +139,8 @@ def test_a_lint_failure_is_printed_while_the_stage_runs(run, tmp_path):
                  f"{WAIT.format(tmp_path)}; echo 'ok      tidy  0.1 s'; exit 1")
     _, lines = run(lint=lambda stage: stage.lint([]))
     assert lines[1:3] == ["lint: FAILED text", "    |     a.c:1: a tab"]
-    assert lines[-3:] == ["failed in lint, see build/logs/lint.log:", "    text",
+    assert lines[-5:] == ["failed in lint, see build/logs/lint.log:", "    text",
+                          "    the first ended with:", "    |     a.c:1: a tab",
                           "1 passed, 1 failed, 0 skipped"]
 
 
@@ -176,6 +178,49 @@ def test_a_stage_that_cannot_run_is_a_failure(run):
     assert (passed, lines[-1]) == (False, "1 passed, 4 failed, 0 skipped")
 
 
+def test_a_stage_that_is_stopped_leaves_no_daemon(run, tmp_path):
+    script = "setsid -f sh -c 'echo $$ >pid; exec sleep 100'; sleep 100"
+    _, lines = run(limit_s=2, hangs=lambda stage: stage.run(["sh", "-c", script]))
+    status = pathlib.Path(f"/proc/{(tmp_path / 'pid').read_text().strip()}/status")
+    assert not status.exists() or "zombie" in status.read_text(encoding="ascii")
+    assert any("that it left running" in line for line in lines)
+
+
+def git_in(directory, *words):
+    subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *words],
+                   cwd=directory, check=True, capture_output=True)
+
+
+def test_a_run_continues_with_what_has_not_passed_on_its_commit(run, tmp_path):
+    ran = []
+
+    def passes(stage):
+        ran.append(stage.name)
+        stage.counts.passed += 2
+
+    def fails(stage):
+        ran.append(stage.name)
+        stage.counts.fail("a case")
+
+    def stages_that_run(continues=True, **functions):
+        ran.clear()
+        return run(continues=continues, **functions)[1][-1], sorted(ran)
+
+    (tmp_path / ".gitignore").write_text("build\nprinted\n", encoding="ascii")
+    git_in(tmp_path, "init")
+    git_in(tmp_path, "add", "--all")
+    git_in(tmp_path, "commit", "--message", "first")
+    assert stages_that_run(a=passes, b=fails) == ("2 passed, 1 failed, 0 skipped", ["a", "b"])
+    assert stages_that_run(a=passes, b=passes) == ("4 passed, 0 failed, 0 skipped", ["b"])
+    assert stages_that_run(continues=False, a=fails)[1] == ["a"]
+    assert stages_that_run(a=passes, b=passes)[1] == ["a"], "the later failure counts"
+    (tmp_path / "edited").touch()
+    assert stages_that_run(a=passes, b=passes)[1] == ["a", "b"]
+    git_in(tmp_path, "add", "--all")
+    git_in(tmp_path, "commit", "--message", "second")
+    assert stages_that_run(a=passes, b=passes)[1] == ["a", "b"]
+
+
 def test_no_stage_is_forgotten():
     assert {name for names in GROUPS.values() for name in names} == set(STAGES)
 
@@ -188,8 +233,7 @@ def test_check_full_has_each_stage_of_check_or_its_full_variant():
 def test_lint_of_what_changed(tmp_path):
     """It sees the commits of the branch, edits and new files, and not what main has as well."""
     def git(*words):
-        subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *words],
-                       cwd=tmp_path, check=True, capture_output=True)
+        git_in(tmp_path, *words)
 
     def misspell(name, commit):
         (tmp_path / name).write_text(f"{name} rec" + "ieve\n", encoding="ascii")

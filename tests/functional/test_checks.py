@@ -15,9 +15,27 @@ pytestmark = pytest.mark.plain_build
 def test_help_lists_every_target():
     text = (ROOT / "Makefile").read_text(encoding="utf-8")
     phony = text.partition(".PHONY:")[2].replace("\\\n", " ").partition("\n")[0].split()
-    shown = subprocess.run(["make", "help"], cwd=ROOT, capture_output=True, text=True, check=True)
+    shown = subprocess.run(["make", "help-all"], cwd=ROOT, capture_output=True, text=True,
+                           check=True)
     for target in phony:
         assert f"\n  {target} " in shown.stdout, target
+    short = subprocess.run(["make", "help"], cwd=ROOT, capture_output=True, text=True, check=True)
+    assert "\n  check " in short.stdout and "\n  dist " not in short.stdout
+
+
+@pytest.mark.parametrize("words, stages", [
+    (["check"], "check"),
+    (["check", "STAGE=unit cloud"], "unit cloud"),
+    (["check-full"], "--continue full"),
+    (["check-unit"], "unit model"),
+    (["check-role-full"], "role-full"),
+    (["check-sanitizers"], "asan-full tsan-full"),
+])
+def test_a_target_chooses_its_stages(words, stages):
+    done = subprocess.run(["make", "--dry-run", "--no-print-directory", *words], cwd=ROOT,
+                          env={"PATH": os.environ["PATH"]}, capture_output=True, text=True,
+                          check=True)
+    assert done.stdout.endswith(f"run-checks.py {stages}\n")
 
 
 def test_an_unknown_package_set_is_refused():
@@ -73,7 +91,7 @@ def test_a_server_that_cannot_be_installed(tmp_path, monkeypatch):
 def test_without_conda_make_says_so_before_anything_else(tmp_path, target):
     for name in ("cat", "dirname", "make", "sed"):
         (tmp_path / name).symlink_to(shutil.which(name))
-    result = subprocess.run(["make", target, "PACKAGES=echo packages", "CHECKS=echo stages"],
+    result = subprocess.run(["make", target],
                             env={"PATH": str(tmp_path), "MSK_PROGRAMS": str(tmp_path)}, cwd=ROOT,
                             text=True, capture_output=True, check=False)
     assert (result.returncode, result.stdout) == (2, "")

@@ -4,6 +4,7 @@ import concurrent.futures as futures
 import dataclasses
 from collections.abc import Callable, Mapping
 
+from checks.passed import Pass, Passes
 from checks.results import Counts
 from checks.stage import Run, Stage, StageError
 
@@ -18,15 +19,26 @@ class Plan:
     others from the start; it has to lower its own priority."""
     function: Callable[[Stage], None]
     limit_s: float
+    packages: str = ""  # sets of tools/packages.txt
+    programs: str = ""  # names in tools/programs.txt
     in_background: bool = False
 
 
-def run_stage(run: Run, name: str, plan: Plan) -> Counts:
+def describe(name: str, counts: Counts) -> str:
+    """The beginning of a stage's line of results."""
+    return f"{name:<16}{counts.passed:5} passed {counts.failed:4} failed {counts.skipped:4} skipped"
+
+
+def run_stage(run: Run, name: str, plan: Plan, passes: Passes) -> Counts:
     """Runs one stage and prints its result. Whatever goes wrong is a failure with a name."""
     stage = Stage(run, name, plan.limit_s)
     counts = stage.counts
+    passes.forget(name)
     run.console.add_running(name, stage.describe)
     try:
+        if plan.programs:
+            # A program that cannot be installed fails the tests that need it, and no others.
+            stage.run(["tools/install-programs.sh", *plan.programs.split()])
         plan.function(stage)
         if counts.total == 0:
             raise StageError("it has no tests")
@@ -34,10 +46,13 @@ def run_stage(run: Run, name: str, plan: Plan) -> Counts:
         counts.fail(f"the stage could not run: {error}",
                     stage.log_path.read_text(encoding="utf-8", errors="replace"))
     finally:
+        n_left = stage.end_leftovers()
         run.console.remove_running(name)
-    run.console.say(f"{name:<16}{counts.passed:5} passed {counts.failed:4} failed"
-                    f" {counts.skipped:4} skipped  ({stage.elapsed_s():.0f} s)",
-                    *(f"    skipped: {reason}" for reason in sorted(counts.skip_reasons)))
+    run.console.say(f"{describe(name, counts)}  ({stage.elapsed_s():.0f} s)",
+                    *(f"    skipped: {reason}" for reason in sorted(counts.skip_reasons)),
+                    *([f"    killed {n_left} processes that it left running"] if n_left else []))
+    if counts.passed == counts.total:
+        passes.add(name, Pass(counts.passed, stage.elapsed_s()))
     return counts
 
 
@@ -55,17 +70,34 @@ def summarize(run: Run, results: Mapping[str, Counts]) -> None:
                     f" {sum(counts.skipped for counts in results.values())} skipped")
 
 
-def run_stages(run: Run, plans: Mapping[str, Plan]) -> bool:
-    """Runs all stages, also after a failure. Returns whether nothing failed."""
+def recall(run: Run, plans: Mapping[str, Plan], passes: Passes) -> dict[str, Counts]:
+    """Prints and returns the results of the stages that have passed on this commit."""
+    results = {}
+    if passes.commit is None:
+        run.console.say("the tree has uncommitted changes, so this run cannot be continued later")
+    for name in plans:
+        if earlier := passes.find(name):
+            results[name] = Counts(passed=earlier.count)
+            run.console.say(f"{describe(name, results[name])}  ({earlier.seconds:.0f} s, in an"
+                            f" earlier run on {passes.commit:.8})")
+    return results
+
+
+def run_stages(run: Run, plans: Mapping[str, Plan], continues: bool = False) -> bool:
+    """Runs all stages, also after a failure. Returns whether nothing failed. A run that continues
+    leaves out the stages that have passed on this commit."""
     run.logs.mkdir(parents=True, exist_ok=True)
     run.console.say(f"stages: {', '.join(plans)}; {SIDE_BY_SIDE} at a time, logs in"
                     f" {run.logs.relative_to(run.root)}")
+    passes = Passes(run.root)
+    results = recall(run, plans, passes) if continues else {}
     with futures.ThreadPoolExecutor(SIDE_BY_SIDE) as foreground, \
             futures.ThreadPoolExecutor(1) as background:
         try:
             jobs = {name: (background if plan.in_background else foreground).submit(
-                run_stage, run, name, plan) for name, plan in plans.items()}
-            results = {name: job.result() for name, job in jobs.items()}
+                run_stage, run, name, plan, passes)
+                    for name, plan in plans.items() if name not in results}
+            results |= {name: job.result() for name, job in jobs.items()}
         except BaseException:
             run.stopping.set()
             foreground.shutdown(wait=False, cancel_futures=True)

@@ -10,9 +10,10 @@ import subprocess
 import sys
 import threading
 import time
+import uuid
 from collections.abc import Callable, Mapping, Sequence
 
-from checks import results
+from checks import leftovers, results
 from checks.console import Console
 
 TOOLS = pathlib.Path(__file__).resolve().parents[1]
@@ -87,6 +88,7 @@ class Stage:
         self.log_path = run.logs / f"{name}.log"
         self.counts = results.Counts(on_failure=self._print_failure)
         self._run = run
+        self._mark = uuid.uuid4().hex
         self._started = time.monotonic()
         self._limit_s = limit_s
         self.log_path.write_bytes(b"")
@@ -116,8 +118,9 @@ class Stage:
             log.write(f"\n$ {' '.join(words)}\n".encode())
             log.flush()
             process = subprocess.Popen(words, cwd=self.root, stdin=subprocess.DEVNULL, stdout=log,
-                                       stderr=log, env={**os.environ, **(env or {})},
-                                       start_new_session=True)
+                                       stderr=log, start_new_session=True,
+                                       env={**os.environ, leftovers.VARIABLE: self._mark,
+                                            **(env or {})})
         try:
             while process.poll() is None:
                 if self.elapsed_s() > self._limit_s:
@@ -132,6 +135,10 @@ class Stage:
                 stop_process_group(process)
         poll()
         return process.returncode
+
+    def end_leftovers(self) -> int:
+        """Kills what its commands have left running, and returns how many processes that were."""
+        return leftovers.end(self._mark)
 
     def must(self, argv: Arguments, env: Environment = None) -> None:
         """Runs a command that has to succeed for the stage to mean anything."""

@@ -43,11 +43,6 @@ def build_tsan(stage: Stage, *targets: str) -> pathlib.Path:
     return stage.build("build-tsan", [*SANITIZER_OPTIONS, "-Db_sanitize=thread"], targets=targets)
 
 
-def install_programs(stage: Stage, *names: str) -> None:
-    """A program that cannot be installed fails the tests that need it, and no others."""
-    stage.run(["tools/install-programs.sh", *names])
-
-
 def lint_changed(stage: Stage) -> None:
     """all lint checks, on the files that have changed"""
     stage.lint(["--build", build_plain(stage), "--changed"])
@@ -110,13 +105,11 @@ def functional(stage: Stage) -> None:
 
 def functional_plain(stage: Stage) -> None:
     """the functional tests that need a build without sanitizers: demo, upgrades, memory"""
-    install_programs(stage, "grafana")
     stage.pytest(build_plain(stage), ["-m", "not full and plain_build", "tests/functional"])
 
 
 def functional_full(stage: Stage) -> None:
     """all functional tests, without sanitizers"""
-    install_programs(stage, "grafana")
     stage.pytest(build_plain(stage), ["tests/functional"])
 
 
@@ -150,13 +143,11 @@ def tsan_full(stage: Stage) -> None:
 
 def cloud(stage: Stage) -> None:
     """real MariaDB, RabbitMQ, Keystone, Nova, and Debian's Python services"""
-    install_programs(stage, "consul", "kubernetes", "mysql9")
     stage.pytest(build_plain(stage), [*NOT_FULL, "tests/cloud"])
 
 
 def cloud_full(stage: Stage) -> None:
     """the same, with the cases marked `full`"""
-    install_programs(stage)
     stage.pytest(build_plain(stage), ["tests/cloud"])
 
 
@@ -228,37 +219,43 @@ def image_full(stage: Stage) -> None:
     stage.pytest(build_plain(stage), ["tests/image"], workers=0)
 
 
+LINT = "build lint docs"
+TEST = "build test"
+GUESTS = f"{TEST} demo"
+CHAIN = f"{GUESTS} cloud cluster chain"
+IMAGE = f"{GUESTS} cluster packages container"
+
 STAGES = {
-    "lint-changed": Plan(lint_changed, 3600),
-    "style": Plan(style, 900),
-    "analysis": Plan(analysis, 5000, in_background=True),
-    "analysis-full": Plan(analysis_full, 14400, in_background=True),
-    "unit": Plan(unit, 1800),
-    "contract": Plan(contract, 1800),
-    "model": Plan(model, 1800),
-    "fuzz": Plan(fuzz, 1800),
-    "asan": Plan(asan, 1800),
-    "asan-full": Plan(asan_full, 3600),
-    "tsan": Plan(tsan, 1800),
-    "tsan-full": Plan(tsan_full, 3600),
-    "functional": Plan(functional, 2400),
-    "functional-plain": Plan(functional_plain, 2400),
-    "functional-full": Plan(functional_full, 3600),
-    "cloud": Plan(cloud, 3600),
-    "cloud-full": Plan(cloud_full, 3600),
-    "cluster": Plan(cluster, 1800),
-    "cluster-full": Plan(cluster_full, 3600),
-    "chain": Plan(chain, 3600),
-    "chain-full": Plan(chain_full, 10800),
-    "chain-installed": Plan(chain_installed, 10800),
-    "ceph": Plan(ceph, 5400),
-    "neutron": Plan(neutron, 3600),
-    "role": Plan(role, 3600),
-    "role-full": Plan(role_full, 7200),
-    "packages": Plan(packages, 2400),
-    "packages-full": Plan(packages_full, 7200),
-    "image": Plan(image, 2400),
-    "image-full": Plan(image_full, 5400),
+    "lint-changed": Plan(lint_changed, 3600, LINT),
+    "style": Plan(style, 900, LINT),
+    "analysis": Plan(analysis, 5000, LINT, in_background=True),
+    "analysis-full": Plan(analysis_full, 14400, LINT, in_background=True),
+    "unit": Plan(unit, 1800, TEST),
+    "contract": Plan(contract, 1800, TEST),
+    "model": Plan(model, 1800, TEST),
+    "fuzz": Plan(fuzz, 1800, TEST),
+    "asan": Plan(asan, 1800, TEST),
+    "asan-full": Plan(asan_full, 3600, GUESTS),
+    "tsan": Plan(tsan, 1800, GUESTS),
+    "tsan-full": Plan(tsan_full, 3600, GUESTS),
+    "functional": Plan(functional, 2400, GUESTS),
+    "functional-plain": Plan(functional_plain, 2400, GUESTS, "grafana"),
+    "functional-full": Plan(functional_full, 3600, GUESTS, "grafana"),
+    "cloud": Plan(cloud, 3600, f"{TEST} cloud", "consul kubernetes mysql9"),
+    "cloud-full": Plan(cloud_full, 3600, f"{TEST} cloud", "consul kubernetes mysql8 mysql9"),
+    "cluster": Plan(cluster, 1800, f"{TEST} cluster"),
+    "cluster-full": Plan(cluster_full, 3600, f"{TEST} cluster bench"),
+    "chain": Plan(chain, 3600, CHAIN),
+    "chain-full": Plan(chain_full, 10800, CHAIN),
+    "chain-installed": Plan(chain_installed, 10800, CHAIN),
+    "ceph": Plan(ceph, 5400, CHAIN),
+    "neutron": Plan(neutron, 3600, CHAIN),
+    "role": Plan(role, 3600, f"{TEST} role"),
+    "role-full": Plan(role_full, 7200, f"{TEST} role"),
+    "packages": Plan(packages, 2400, f"{TEST} packages"),
+    "packages-full": Plan(packages_full, 7200, f"{TEST} packages"),
+    "image": Plan(image, 2400, IMAGE),
+    "image-full": Plan(image_full, 5400, IMAGE),
 }
 
 # Stages begin in this order: the cheap ones, for an early answer, and then the longest first, so
