@@ -72,8 +72,9 @@ class Nova:
             yield Daemon(name, self._program(name), self.dir, lambda: True)
         yield Daemon("nova-api", self._program("nova-api"), self.dir,
                      lambda: answers_tcp(self.port))
-        yield Daemon("nova-computes", [*PYTHON, HERE / "nova_computes.py", self.socket,
-                                       *self.hosts, "--", *conf], self.dir, self._hosts_are_up)
+        computes = [*PYTHON, HERE / "nova_computes.py", self.socket, *self.hosts, "--", *conf]
+        yield Daemon("nova-computes", self.openstack.command(computes), self.dir,
+                     self._hosts_are_up)
 
     # -- life
 
