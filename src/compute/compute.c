@@ -47,6 +47,30 @@ static const MskOption options[] = {
      .help = "How long libvirtd may take to answer a query about an instance. A start or stop may "
              "take four times as long. After that the daemon is treated as hung, and the call is "
              "retried later."},
+    {.group = "libvirt",
+     .name = "migration_transport",
+     .type = MSK_OPTION_STRING,
+     .initial = "tunnelled",
+     .choices = STRINGS("tunnelled", "tls", "plain"),
+     .own = true,
+     .help = "How a live migration sends the memory of an instance: through the connection between "
+             "the two libvirt daemons; from QEMU to QEMU with TLS, which is faster; or the same "
+             "without encryption."},
+    {.group = "libvirt",
+     .name = "migration_uris",
+     .type = MSK_OPTION_DICT,
+     .initial = "",
+     .own = true,
+     .help = "The addresses at which QEMU receives migrations that are not tunnelled, as name:URI "
+             "pairs, such as h1:tcp://10.1.0.1,h2:tcp://10.1.0.2. By default libvirt uses the name "
+             "of the host."},
+    {.group = "libvirt",
+     .name = "migration_auto_converge",
+     .type = MSK_OPTION_BOOL,
+     .initial = "true",
+     .own = true,
+     .help = "Whether QEMU slows down a guest that changes its memory faster than the migration "
+             "sends it."},
 };
 
 enum { CALL_SECONDS, CALL_ERRORS };
@@ -182,5 +206,31 @@ msk_compute_set_paused(MskCompute *self, MskComputeCall *call, const MskServerRe
         &work,
         msk_driver_call_begin(&work, self, call, "set_paused") &&
             self->driver->set_paused(self, work.call, ref, paused, &work.reason),
+        error);
+}
+
+bool
+msk_compute_migrate_server(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                           const char *target, GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "migrate_server") &&
+            self->driver->migrate_server(self, work.call, ref, target, &work.reason),
+        error);
+}
+
+bool
+msk_compute_abort_migration(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                            GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "abort_migration") &&
+            self->driver->abort_migration(self, work.call, ref, &work.reason),
         error);
 }

@@ -71,6 +71,10 @@ typedef struct {
                          GError **error);
     bool (*set_paused)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref, bool paused,
                        GError **error);
+    bool (*migrate_server)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                           const char *target, GError **error);
+    bool (*abort_migration)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                            GError **error);
     void (*free)(MskCompute *self);
 
     /* (nullable) (static) What only one kind of driver can do. A driver has one of the two, or none
@@ -147,5 +151,18 @@ bool msk_compute_start_server(MskCompute *self, MskComputeCall *call, const MskS
 /** msk_compute_set_paused: pauses or resumes a server. With Nova it may need a moment. */
 bool msk_compute_set_paused(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                             bool paused, GError **error);
+
+/**
+ * msk_compute_migrate_server: requests a live migration. True means that it has begun; it goes on
+ * if this program ends.
+ * @target: (nullable) with Nova, whose scheduler then chooses, and otherwise checks it.
+ */
+bool msk_compute_migrate_server(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                                const char *target, GError **error);
+
+/** msk_compute_abort_migration: the server stays where it is, unless it is too late for that.
+ *  @error: %MSK_ERROR_CONFLICT when no migration can be aborted at present. */
+bool msk_compute_abort_migration(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                                 GError **error);
 
 #define MSK_NOVA_COMPUTE "nova-compute" /* the service of a host that runs its servers */

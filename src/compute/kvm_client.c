@@ -73,3 +73,29 @@ msk_compute_set_autostart(MskCompute *self, MskComputeCall *call, const MskServe
             client_of(self)->set_autostart(self, work.call, ref, autostart, &work.reason),
         error);
 }
+
+bool
+msk_compute_shut_down_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                            GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "shut_down_guest") &&
+            client_of(self)->shut_down_guest(self, work.call, ref, &work.reason),
+        error);
+}
+
+bool
+msk_compute_get_migration(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                          MskGuestMigration *ret, GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "get_migration") &&
+            client_of(self)->get_migration(self, work.call, ref, ret, &work.reason),
+        error);
+}

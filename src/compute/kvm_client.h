@@ -8,6 +8,11 @@
 
 #include "compute/compute.h"
 
+typedef struct {
+    bool is_under_way; /* or another job of libvirt is, such as a backup */
+    char *failure; /* (nullable) (owned) why the last one that this program requested has failed */
+} MskGuestMigration;
+
 /* See the msk_compute_* function of the same name. */
 typedef struct MskKvmClient {
     GPtrArray *(*list_guests)(MskCompute *self, MskComputeCall *call, const char *host,
@@ -20,6 +25,10 @@ typedef struct MskKvmClient {
                            GError **error);
     bool (*set_autostart)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                           MskAutostart autostart, GError **error);
+    bool (*shut_down_guest)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                            GError **error);
+    bool (*get_migration)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                          MskGuestMigration *ret, GError **error);
 } MskKvmClient;
 
 /** msk_compute_list_guests: Returns: (transfer full) (element-type MskGuest) the persistent domains
@@ -48,3 +57,12 @@ bool msk_compute_undefine_guest(MskCompute *self, MskComputeCall *call, const Ms
 /** msk_compute_set_autostart: sets whether the host starts the domain at boot. */
 bool msk_compute_set_autostart(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                                MskAutostart autostart, GError **error);
+
+/** msk_compute_shut_down_guest: presses its power button, which the guest may ignore. */
+bool msk_compute_shut_down_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                                 GError **error);
+
+/** msk_compute_get_migration: of a domain that leaves the host, whoever has requested it. A domain
+ *  that is off or unknown there has none. */
+bool msk_compute_get_migration(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                               MskGuestMigration *ret, GError **error);

@@ -61,6 +61,7 @@ typedef struct {
     MskVmState vm_state;
     MskStopReason stop_reason; /* of MSK_VM_STOPPED */
     char *task_state;          /* (nullable) the task in progress */
+    bool is_held_by_migration; /* libvirt has paused it for one, on the source or the target */
     MskPowerState power_state;
     bool locked;        /* against its users; administrators may act */
     char *host_status;  /* (nullable) UP, DOWN, UNKNOWN or MAINTENANCE, if reported */

@@ -21,6 +21,8 @@ engine = static_library('engine',
   'nova/nova_survey.c', 'nova/refusals.c', 'nova/server_poller.c', 'plan/forecast.c',
   'plan/instance_rules.c',
   'plan/planner.c', 'plan/reasons.c', 'plan/room_watch.c', 'plan/shared_plan.c', 'plan/survey.c',
+  'libvirt/libvirt_work.c', 'nova/nova_work.c', 'planned/next_step.c', 'planned/work_change.c',
+  'planned/work_commands.c', 'planned/work_plan.c', 'planned/work_run.c', 'planned/work_step.c',
   include_directories: inc, dependencies: engine_dependencies)
 engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependencies)
 

@@ -12,9 +12,8 @@ const char *
 msk_fence_verb_name(MskFenceVerb verb)
 {
     static const char *const names[] = {
-        [MSK_FENCE_VERB_OFF] = "off",
-        [MSK_FENCE_VERB_STATUS] = "status",
-        [MSK_FENCE_VERB_REBOOT] = "reboot",
+        [MSK_FENCE_VERB_OFF] = "off",           [MSK_FENCE_VERB_ON] = "on",
+        [MSK_FENCE_VERB_STATUS] = "status",     [MSK_FENCE_VERB_REBOOT] = "reboot",
         [MSK_FENCE_VERB_METADATA] = "metadata",
     };
 

@@ -14,6 +14,7 @@
 
 typedef enum {
     MSK_FENCE_VERB_OFF,
+    MSK_FENCE_VERB_ON,
     MSK_FENCE_VERB_STATUS,
     MSK_FENCE_VERB_REBOOT,   /* in one step (method=cycle), not as off and on */
     MSK_FENCE_VERB_METADATA, /* finds out whether the agent has a status action */

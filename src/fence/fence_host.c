@@ -7,6 +7,8 @@
 #define MAX_POLLS        5u
 #define MAX_FAILED_POLLS 2u /* each can take as long as the agent's own time-out */
 #define POLL_PAUSE_US    (2 * (int64_t) G_USEC_PER_SEC) /* a machine takes a moment to go down */
+#define POWER_ON_ROUNDS  6u
+#define BMC_BOOT_US      (20 * (int64_t) G_USEC_PER_SEC) /* between these rounds */
 
 typedef struct {
     const MskFenceRequest *request;
@@ -329,4 +331,43 @@ msk_fence_query_power(const MskFenceRequest *request, MskProof *ret_proof, char 
         }
     }
     return power;
+}
+
+bool
+msk_fence_power_on(const MskFenceRequest *request, GError **error)
+{
+    g_auto(Fencing) self = {.request = request};
+    g_autofree char *failure = NULL;
+    bool is_switched = false; /* any device, so a BMC may be booting */
+    unsigned n_switches = 0;
+
+    for (unsigned round = 0;
+         round == 0 || (failure != NULL && is_switched && round < POWER_ON_ROUNDS &&
+                        pause_for(&self, BMC_BOOT_US));
+         round++) {
+        g_clear_pointer(&failure, g_free);
+        for (unsigned i = request->plan->devices->len; i-- > 0;) {
+            if (msk_fence_agent_proves(device_at(&self, i)->agent) != MSK_PROOF_POWERED_OFF) {
+                continue;
+            }
+            n_switches++;
+            if (run_agent(&self, i, MSK_FENCE_VERB_STATUS) == MSK_FENCE_DONE) {
+                continue;
+            }
+            if (run_agent(&self, i, MSK_FENCE_VERB_ON) == MSK_FENCE_DONE) {
+                is_switched = true;
+            } else if (failure == NULL) {
+                failure = g_strdup(self.failure);
+            }
+        }
+    }
+    if (self.is_stopped) {
+        g_set_error_literal(error, MSK_ERROR, MSK_ERROR_CONFLICT, "it was cancelled");
+    } else if (n_switches == 0) {
+        g_set_error_literal(error, MSK_ERROR, MSK_ERROR_INVALID,
+                            "none of its fence devices switches power");
+    } else if (failure != NULL) {
+        g_set_error_literal(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, failure);
+    }
+    return !self.is_stopped && n_switches > 0 && failure == NULL;
 }

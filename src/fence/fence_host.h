@@ -54,3 +54,11 @@ bool msk_fence_host(const MskFenceRequest *request, MskProof *ret, GError **erro
  */
 MskFencePower msk_fence_query_power(const MskFenceRequest *request, MskProof *ret_proof,
                                     char **ret_reason);
+
+/**
+ * msk_fence_power_on: switches on every device that switches power and does not report "on". The
+ * last level comes first, because a BMC answers only while its outlet is on.
+ * @error: %MSK_ERROR_UNAVAILABLE unless all of them are on afterwards; %MSK_ERROR_CONFLICT when
+ *   wait() returned false; %MSK_ERROR_INVALID when no device switches power.
+ */
+bool msk_fence_power_on(const MskFenceRequest *request, GError **error);

@@ -5,6 +5,7 @@
 #include "compute/kvm_client.h"
 #include "libvirt/configured_hosts.h"
 #include "libvirt/libvirt_domain.h"
+#include "libvirt/migrator.h"
 
 #define MAX_CALLS_PER_HOST 8
 
@@ -13,6 +14,7 @@ typedef struct {
     MskCompute head;
     MskConfiguredHosts *hosts;
     MskLibvirt *libvirt;
+    MskMigrator *migrator;
 } LibvirtCompute;
 
 static LibvirtCompute *
@@ -143,11 +145,62 @@ set_autostart(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref
     return report(call, done, reason, error);
 }
 
+static bool
+shut_down_guest(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref, GError **error)
+{
+    GError *reason = NULL;
+    bool done = msk_libvirt_shut_down_domain(cast(compute)->libvirt, uri_of(compute, ref),
+                                             ref->uuid, &reason);
+
+    return report(call, done, reason, error);
+}
+
+/* ---- migrations -------------------------------------------------------------------------- */
+
+static bool
+migrate_server(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call, const MskServerRef *ref,
+               const char *target, GError **error)
+{
+    return msk_migrator_begin(cast(compute)->migrator, uri_of(compute, ref), ref->uuid, target,
+                              uri_of_host(compute, target), error);
+}
+
+static bool
+abort_migration(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref, GError **error)
+{
+    GError *reason = NULL;
+    bool done =
+        msk_libvirt_abort_job(cast(compute)->libvirt, uri_of(compute, ref), ref->uuid, &reason);
+
+    return report(call, done, reason, error);
+}
+
+static bool
+get_migration(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call, const MskServerRef *ref,
+              MskGuestMigration *ret, GError **error)
+{
+    const LibvirtCompute *self = cast(compute);
+    g_autoptr(GError) reason = NULL;
+    bool is_under_way = msk_migrator_is_starting(self->migrator, ref->uuid);
+
+    if (!is_under_way &&
+        !msk_libvirt_has_job(self->libvirt, uri_of(compute, ref), ref->uuid, &is_under_way,
+                             &reason) &&
+        reason->code != MSK_ERROR_NOT_FOUND) {
+        g_propagate_error(error, g_steal_pointer(&reason));
+        return false;
+    }
+    ret->is_under_way = is_under_way;
+    ret->failure = is_under_way ? NULL : msk_migrator_failure(self->migrator, ref->uuid);
+    return true;
+}
+
 static void
 free_compute(MskCompute *compute)
 {
     LibvirtCompute *self = cast(compute);
 
+    msk_migrator_free(self->migrator);
     msk_libvirt_free(self->libvirt);
     msk_configured_hosts_free(self->hosts);
     g_free(self);
@@ -168,6 +221,8 @@ msk_libvirt_compute_new(MskConfig *config, GError **error)
         .define_guest = define_guest,
         .undefine_guest = undefine_guest,
         .set_autostart = set_autostart,
+        .shut_down_guest = shut_down_guest,
+        .get_migration = get_migration,
     };
     static const MskComputeDriver driver = {
         .name = "libvirt",
@@ -176,6 +231,8 @@ msk_libvirt_compute_new(MskConfig *config, GError **error)
         .stop_server = stop_server,
         .start_server = start_server,
         .set_paused = set_paused,
+        .migrate_server = migrate_server,
+        .abort_migration = abort_migration,
         .free = free_compute,
         .kvm = &client,
     };
@@ -193,6 +250,7 @@ msk_libvirt_compute_new(MskConfig *config, GError **error)
     self = g_new0(LibvirtCompute, 1);
     self->head = MSK_COMPUTE(&driver);
     self->hosts = hosts;
+    self->migrator = msk_migrator_new(config);
     self->libvirt = msk_libvirt_new(&options);
     msk_configured_hosts_each_uri(hosts, greet, self->libvirt);
     return &self->head;

@@ -48,6 +48,9 @@ typedef enum {
     CALL_GET,
     CALL_DESTROY,
     CALL_START,
+    CALL_SHUT_DOWN,
+    CALL_GET_JOB,
+    CALL_ABORT_JOB,
     CALL_PAUSE,
     CALL_RESUME,
     CALL_DEFINE,
@@ -67,6 +70,9 @@ static const struct {
     [CALL_GET] = {"look at", false, 1},
     [CALL_DESTROY] = {"stop", false, 4},
     [CALL_START] = {"start", false, 4},
+    [CALL_SHUT_DOWN] = {"shut down", false, 1},
+    [CALL_GET_JOB] = {"query the migration of", false, 1},
+    [CALL_ABORT_JOB] = {"abort the migration of", false, 1},
     [CALL_PAUSE] = {"pause", false, 1},
     [CALL_RESUME] = {"resume", false, 1},
     [CALL_DEFINE] = {"define", false, 1},
@@ -89,6 +95,7 @@ typedef struct {
     MskServer *server;
     GPtrArray *guests;
     MskNode node;
+    bool has_job;
 } Answer;
 
 /* One call: shared by the caller and the thread that makes it. */
@@ -461,6 +468,8 @@ describe(const Call *call, virDomainPtr domain, const char *uuid)
     if (virDomainGetState(domain, &state, &reason, 0) < 0) {
         return NULL;
     }
+    server->is_held_by_migration =
+        state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_MIGRATION;
     server->name = g_strdup(virDomainGetName(domain));
     server->vm_state = msk_libvirt_map_state(state, reason, &server->stop_reason);
     if (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR) {
@@ -671,6 +680,20 @@ set_autostart(virDomainPtr domain, MskAutostart autostart)
 }
 
 static bool
+get_job(virDomainPtr domain, bool *ret)
+{
+    virDomainJobInfo info = {0};
+
+    /* A domain that is off has none. */
+    if (virDomainGetJobInfo(domain, &info) < 0 &&
+        virGetLastErrorCode() != VIR_ERR_OPERATION_INVALID) {
+        return false;
+    }
+    *ret = info.type != VIR_DOMAIN_JOB_NONE;
+    return true;
+}
+
+static bool
 act(const Call *call, virDomainPtr domain, Answer *answer)
 {
     switch (call->kind) {
@@ -681,6 +704,12 @@ act(const Call *call, virDomainPtr domain, Answer *answer)
         return virDomainDestroy(domain) == 0;
     case CALL_START:
         return virDomainCreate(domain) == 0;
+    case CALL_SHUT_DOWN:
+        return virDomainShutdown(domain) == 0;
+    case CALL_GET_JOB:
+        return get_job(domain, &answer->has_job);
+    case CALL_ABORT_JOB:
+        return virDomainAbortJob(domain) == 0;
     case CALL_PAUSE:
         return virDomainSuspend(domain) == 0;
     case CALL_RESUME:
@@ -755,7 +784,7 @@ attempt(Call *call, Answer *answer, GError **error)
 static bool
 only_reads(CallKind kind)
 {
-    return kind == CALL_GET || kind == CALL_LIST || kind == CALL_GET_NODE;
+    return kind == CALL_GET || kind == CALL_GET_JOB || kind == CALL_LIST || kind == CALL_GET_NODE;
 }
 
 /* A listing hangs when one of its domains does, and comes again every two seconds. So listings have
@@ -1134,4 +1163,28 @@ msk_libvirt_set_autostart(MskLibvirt *self, const char *uri, const char *uuid,
     Request request = {.autostart = autostart};
 
     return make_call(self, CALL_SET_AUTOSTART, uri, uuid, &request, NULL, error);
+}
+
+bool
+msk_libvirt_shut_down_domain(MskLibvirt *self, const char *uri, const char *uuid, GError **error)
+{
+    return make_call(self, CALL_SHUT_DOWN, uri, uuid, NULL, NULL, error);
+}
+
+bool
+msk_libvirt_has_job(MskLibvirt *self, const char *uri, const char *uuid, bool *ret, GError **error)
+{
+    Answer answer = {.server = NULL};
+
+    if (!make_call(self, CALL_GET_JOB, uri, uuid, NULL, &answer, error)) {
+        return false;
+    }
+    *ret = answer.has_job;
+    return true;
+}
+
+bool
+msk_libvirt_abort_job(MskLibvirt *self, const char *uri, const char *uuid, GError **error)
+{
+    return make_call(self, CALL_ABORT_JOB, uri, uuid, NULL, NULL, error);
 }

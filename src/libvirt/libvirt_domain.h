@@ -85,6 +85,17 @@ bool msk_libvirt_undefine_domain(MskLibvirt *self, const char *uri, const char *
 bool msk_libvirt_set_autostart(MskLibvirt *self, const char *uri, const char *uuid,
                                MskAutostart autostart, GError **error);
 
+/** msk_libvirt_shut_down_domain: only asks the guest. @error: CONFLICT when it is off. */
+bool msk_libvirt_shut_down_domain(MskLibvirt *self, const char *uri, const char *uuid,
+                                  GError **error);
+
+/** msk_libvirt_has_job: @ret: (out) whether a migration or another long job works on it. */
+bool msk_libvirt_has_job(MskLibvirt *self, const char *uri, const char *uuid, bool *ret,
+                         GError **error);
+
+/** msk_libvirt_abort_job: @error: CONFLICT when it has none. */
+bool msk_libvirt_abort_job(MskLibvirt *self, const char *uri, const char *uuid, GError **error);
+
 /**
  * msk_libvirt_map_state:
  * @state, @reason: virDomainState and the reason that goes with it, of virDomainGetState.

@@ -2,8 +2,10 @@
 #include "manage/call.h"
 
 #include "base/error.h"
+#include "base/log.h"
 #include "base/text.h"
 #include "config/log_mask.h"
+#include "store/records/claims.h"
 #include "store/records/event_rows.h"
 
 #include <stdarg.h>
@@ -112,6 +114,47 @@ msk_manage_record(MskCommandCall *self, GError **error, const char *format, ...)
     if (msk_store_event_add(self->store, event, error) != MSK_STORE_DONE) {
         g_prefix_error(error, "the command was carried out, but could not be recorded: ");
         return false;
+    }
+    return true;
+}
+
+static void
+say_progress(const char *line)
+{
+    (void) msk_manage_say(NULL, "%s", line); /* the last line of the command is checked */
+}
+
+MskOperatorContext *
+msk_manage_operator(MskCommandCall *call, MskOperator *ret, GError **error)
+{
+    const MskInventory *inventory = msk_manage_inventory(call, error);
+
+    if (inventory == NULL) {
+        return NULL;
+    }
+    MskOperatorContext *opened =
+        msk_operator_context_new(call->config, inventory->store, inventory->events.notifier, error);
+
+    if (opened == NULL) {
+        (void) msk_command_failed(error);
+        return NULL;
+    }
+    msk_log_set_level(MSK_LOG_WARNING); /* the command says itself what it does */
+    *ret = (MskOperator){&opened->context, msk_manage_user(), say_progress};
+    return opened;
+}
+
+bool
+msk_manage_has_engine(MskCommandCall *call, bool *ret, GError **error)
+{
+    g_autoptr(GPtrArray) engines = NULL;
+
+    if (msk_store_engine_list(call->store, &engines, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    *ret = false;
+    for (unsigned i = 0; i < engines->len; i++) {
+        *ret = *ret || ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0;
     }
     return true;
 }

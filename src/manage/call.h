@@ -3,7 +3,9 @@
 
 /* call: what the commands of masakari-manage share. Threads: main. */
 
+#include "engine/host/operator_commands.h"
 #include "program/command.h"
+#include "program/operator_context.h"
 
 /** msk_manage_inventory: the store with the API's versioned events, in the user's name.
  *  Returns: (nullable) (owned by @self) */
@@ -27,3 +29,10 @@ bool msk_manage_record(MskCommandCall *self, GError **error, const char *format,
 
 /** msk_manage_say: prints one line, without control characters, on standard output. */
 bool msk_manage_say(GError **error, const char *format, ...) G_GNUC_PRINTF(2, 3);
+
+/** msk_manage_operator: for the engine's operator commands. @ret: (out) valid as long as the
+ * result. Returns: (nullable) (transfer full) */
+MskOperatorContext *msk_manage_operator(MskCommandCall *call, MskOperator *ret, GError **error);
+
+/** msk_manage_has_engine: @ret: (out) whether any engine is running. The store is open. */
+bool msk_manage_has_engine(MskCommandCall *call, bool *ret, GError **error);

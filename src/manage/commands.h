@@ -25,10 +25,19 @@ bool msk_manage_host_maintenance(MskCommandCall *call, GError **error);
 /* manage_host.c */
 bool msk_manage_host_confirm_off(MskCommandCall *call, GError **error);
 bool msk_manage_instance_give_up(MskCommandCall *call, GError **error);
-bool msk_manage_host_return(MskCommandCall *call, GError **error);
 bool msk_manage_recovery_pause(MskCommandCall *call, GError **error);
 bool msk_manage_recovery_resume(MskCommandCall *call, GError **error);
 bool msk_manage_recovery_release(MskCommandCall *call, GError **error);
+
+/* manage_work.c */
+bool msk_manage_host_drain(MskCommandCall *call, GError **error);
+bool msk_manage_host_return(MskCommandCall *call, GError **error);
+bool msk_manage_host_power_on(MskCommandCall *call, GError **error);
+bool msk_manage_instance_move(MskCommandCall *call, GError **error);
+bool msk_manage_instance_start(MskCommandCall *call, GError **error);
+bool msk_manage_instance_stop(MskCommandCall *call, GError **error);
+bool msk_manage_work_follow(MskCommandCall *call, GError **error);
+bool msk_manage_work_cancel(MskCommandCall *call, GError **error);
 
 /* manage_recovery.c */
 bool msk_manage_recovery_retry(MskCommandCall *call, GError **error);

@@ -13,6 +13,15 @@
 #include "manage/commands.h"
 #include "program/options.h"
 
+#define DRY_RUN                                                                                    \
+    {                                                                                              \
+        "--dry-run", "Show the plan, and change nothing"                                           \
+    }
+#define NO_WAIT                                                                                    \
+    {                                                                                              \
+        "--no-wait", "Do not wait until an engine has carried it out"                              \
+    }
+
 static const MskCommand commands[] = {
     {.name = "db sync",
      .arguments = {"[VERSION]"},
@@ -76,11 +85,33 @@ static const MskCommand commands[] = {
              "shows signs of life.",
      .example = "cmp3",
      .run = msk_manage_host_confirm_off},
+    {.name = "host drain",
+     .arguments = {"HOST"},
+     .options = {DRY_RUN,
+                 {"--stop-unmovable",
+                  "Shut down the instances that the plan cannot move, after all others have moved"},
+                 NO_WAIT},
+     .summary = "Live-migrate the instances off a host, and put it on maintenance",
+     .help = "The host takes no new instances, and stays protected until it is empty. An engine "
+             "does the work, so it goes on if this command is interrupted.",
+     .example = "cmp3 --dry-run",
+     .run = msk_manage_host_drain},
     {.name = "host return",
      .arguments = {"HOST"},
+     .options = {{"--move-back", "Live-migrate the instances back that a drain or an evacuation "
+                                 "took from it, and start those that a drain stopped"},
+                 DRY_RUN,
+                 NO_WAIT},
      .summary = "Take a repaired host back into service, in Nova too",
-     .example = "cmp3",
+     .example = "cmp3 --move-back",
      .run = msk_manage_host_return},
+    {.name = "host power-on",
+     .arguments = {"HOST"},
+     .options = {DRY_RUN, NO_WAIT},
+     .summary = "Switch a host on through its fence devices",
+     .help = "If the host is being evacuated, this waits until that has ended.",
+     .example = "cmp3",
+     .run = msk_manage_host_power_on},
 
     {.name = "recovery pause",
      .options = {{"--segment SEGMENT", "Pause only the hosts of this segment"},
@@ -116,6 +147,40 @@ static const MskCommand commands[] = {
      .summary = "Stop waiting to bring an instance back that is down",
      .example = "456ccc5a-48c5-4800-b272-255d89e7d6c1",
      .run = msk_manage_instance_give_up},
+    {.name = "instance move",
+     .arguments = {"INSTANCE", "[HOST]"},
+     .options = {DRY_RUN, NO_WAIT},
+     .summary = "Move an instance to another plain KVM host",
+     .help = "One that runs is live-migrated. Without HOST the planner chooses.",
+     .example = "web1 h2",
+     .run = msk_manage_instance_move},
+    {.name = "instance start",
+     .arguments = {"INSTANCE"},
+     .options = {DRY_RUN, NO_WAIT},
+     .summary = "Start an instance on its plain KVM host",
+     .help = "The other hosts are asked first whether they run it.",
+     .example = "web1",
+     .run = msk_manage_instance_start},
+    {.name = "instance stop",
+     .arguments = {"INSTANCE"},
+     .options = {{"--force", "Power it off without asking its guest"}, DRY_RUN, NO_WAIT},
+     .summary = "Shut down an instance on a plain KVM host",
+     .example = "web1",
+     .run = msk_manage_instance_stop},
+
+    {.name = "work follow",
+     .arguments = {"NAME"},
+     .summary = "Show the progress of planned work until it ends",
+     .help = "NAME is a host or an instance. If its work has ended, this shows the result.",
+     .example = "cmp3",
+     .run = msk_manage_work_follow},
+    {.name = "work cancel",
+     .arguments = {"NAME"},
+     .options = {NO_WAIT},
+     .summary = "Cancel the planned work of a host or an instance",
+     .help = "Migrations that are under way are aborted, and what has moved stays there.",
+     .example = "cmp3",
+     .run = msk_manage_work_cancel},
 
     {.name = "policy sample",
      .summary = "Print a policy.yaml with all rules, commented out",
@@ -139,6 +204,7 @@ static const MskCommandHint hints[] = {
     {"host list", "masakari-status hosts"},
     {"host show", "masakari-status hosts"},
     {"instance list", "masakari-status instances"},
+    {"work list", "masakari-status work"},
     {"doctor", "masakari-status doctor"},
     {0},
 };

@@ -15,12 +15,6 @@
 #include "store/records/host_states.h"
 #include "store/records/pauses.h"
 
-static void
-say_progress(const char *line)
-{
-    (void) msk_manage_say(NULL, "%s", line); /* the last line of the command is checked */
-}
-
 /* Returns: (nullable) (transfer full) */
 static MskHostRecord *
 find_status(MskCommandCall *call, const char *name, GError **error)
@@ -30,43 +24,18 @@ find_status(MskCommandCall *call, const char *name, GError **error)
     return host != NULL ? msk_command_host_record(call, host, error) : NULL;
 }
 
-/* @ret: (out) valid as long as the result. Returns: (nullable) (transfer full) */
-static MskOperatorContext *
-open_operator(MskCommandCall *call, MskOperator *ret, GError **error)
-{
-    const MskInventory *inventory = msk_manage_inventory(call, error);
-
-    if (inventory == NULL) {
-        return NULL;
-    }
-    MskOperatorContext *opened =
-        msk_operator_context_new(call->config, inventory->store, inventory->events.notifier, error);
-
-    if (opened == NULL) {
-        (void) msk_command_failed(error);
-        return NULL;
-    }
-    msk_log_set_level(MSK_LOG_WARNING); /* the command says itself what it does */
-    *ret = (MskOperator){&opened->context, msk_manage_user(), say_progress};
-    return opened;
-}
-
 /* Wakes the engines, and says when something keeps them from carrying out the command. */
 static bool
 hand_to_engines(MskCommandCall *call, const MskHost *host, GError **error)
 {
     g_auto(MskHostOverview) overview = {0};
-    g_autoptr(GPtrArray) engines = NULL;
     g_autofree char *wakeup_dir = msk_service_wakeup_dir(call->config);
     bool is_running = false;
 
     (void) msk_wakeup_send(wakeup_dir); /* engines on other machines poll */
     if (msk_store_host_overview(call->store, &overview, error) != MSK_STORE_DONE ||
-        msk_store_engine_list(call->store, &engines, error) != MSK_STORE_DONE) {
+        !msk_manage_has_engine(call, &is_running, error)) {
         return false;
-    }
-    for (unsigned i = 0; i < engines->len; i++) {
-        is_running = is_running || ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0;
     }
     if (msk_pause_find(overview.pauses, host->failover_segment_id) != NULL) {
         return msk_manage_say(error, "The recovery is paused; it continues after 'masakari-manage "
@@ -94,7 +63,8 @@ msk_manage_host_confirm_off(MskCommandCall *call, GError **error)
 {
     MskOperator who;
     g_autoptr(MskHostRecord) status = find_status(call, call->arguments[0], error);
-    g_autoptr(MskOperatorContext) opened = status != NULL ? open_operator(call, &who, error) : NULL;
+    g_autoptr(MskOperatorContext) opened =
+        status != NULL ? msk_manage_operator(call, &who, error) : NULL;
 
     if (opened == NULL || !msk_check_confirm_off(&who, status, error)) {
         return false;
@@ -111,17 +81,6 @@ msk_manage_host_confirm_off(MskCommandCall *call, GError **error)
            msk_manage_say(error, "Host %s is confirmed off, so its instances can be evacuated.",
                           name) &&
            hand_to_engines(call, status->host, error) && say_pacemaker_step(name, error);
-}
-
-bool
-msk_manage_host_return(MskCommandCall *call, GError **error)
-{
-    MskOperator who;
-    g_autoptr(MskHostRecord) status = find_status(call, call->arguments[0], error);
-    g_autoptr(MskOperatorContext) opened = status != NULL ? open_operator(call, &who, error) : NULL;
-
-    return opened != NULL && msk_return_host(&who, status, error) &&
-           msk_manage_say(error, "Host %s is back in service.", status->host->name);
 }
 
 static gboolean

@@ -823,6 +823,42 @@ evacuate(MskCompute *compute, MskComputeCall *call, const char *uuid, const char
 }
 
 static bool
+migrate_server(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref,
+               const char *target, GError **error)
+{
+    return act_on_server(compute, call, "live-migrate", ref->uuid,
+                         msk_nova_live_migration_body(target), error);
+}
+
+static bool
+abort_migration(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref, GError **error)
+{
+    g_autofree char *what = g_strdup_printf("abort the migration of server %s", ref->uuid);
+    g_autofree char *list = server_path(ref->uuid, "/migrations");
+    g_auto(MskHttpAnswer) answer = {0};
+    unsigned minor = 0;
+    int64_t id = 0;
+
+    if (!msk_nova_link_minor(link_of(compute), call, &minor, error) ||
+        !get(compute, call, what, list, 0, &answer, error) ||
+        !msk_nova_parse_live_migration_id(answer.body, answer.body_length, &id, error)) {
+        return false;
+    }
+    if (id == 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "Could not %s: none is running", what);
+        return false;
+    }
+    g_autofree char *path = g_strdup_printf("%s/%" G_GINT64_FORMAT, list, id);
+    const MskNovaRequest request = {.what = what,
+                                    .method = "DELETE",
+                                    .path = path,
+                                    .minor = minor >= MSK_NOVA_ABORT_QUEUED ? MSK_NOVA_ABORT_QUEUED
+                                                                            : MSK_NOVA_FLOOR};
+
+    return change(compute, call, &request, error);
+}
+
+static bool
 set_paused(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref, bool paused,
            GError **error)
 {
@@ -932,6 +968,8 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .get_server = get_server,
         .stop_server = stop_server,
         .start_server = start_server,
+        .migrate_server = migrate_server,
+        .abort_migration = abort_migration,
         .free = free_compute,
         .set_paused = set_paused,
         .nova = &client,

@@ -432,6 +432,18 @@ msk_nova_parse_live_migration(const char *body, size_t length, char **ret_target
     return true;
 }
 
+bool
+msk_nova_parse_live_migration_id(const char *body, size_t length, int64_t *ret, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "migrations", JSON_ARRAY, error);
+    const Json *first = json_array_get(json_object_get(root, "migrations"), 0);
+
+    if (root != NULL) {
+        *ret = json_integer_value(json_object_get(first, "id"));
+    }
+    return root != NULL;
+}
+
 GPtrArray *
 msk_nova_parse_hypervisors(const char *body, size_t length, const char *host, GError **error)
 {
@@ -733,6 +745,13 @@ msk_nova_action_body_with(const char *action, const char *key, const char *value
     }
     (void) json_object_set_new(body, action, arguments); /* as above */
     return dump(body);
+}
+
+char *
+msk_nova_live_migration_body(const char *target)
+{
+    return dump(
+        json_pack("{s:{s:s?, s:s}}", "os-migrateLive", "host", target, "block_migration", "auto"));
 }
 
 char *

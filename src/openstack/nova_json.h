@@ -122,3 +122,10 @@ char *msk_nova_version_url(const char *endpoint);
 
 /** msk_nova_parse_shares: {"shares": [...]} of one server. */
 bool msk_nova_parse_shares(const char *body, size_t length, bool *ret_has_any, GError **error);
+
+/** msk_nova_live_migration_body: @target: (nullable) Returns: (transfer full) */
+char *msk_nova_live_migration_body(const char *target);
+/** msk_nova_parse_live_migration_id: @ret: (out) of the first one in a server's list; 0 for none.
+ */
+bool msk_nova_parse_live_migration_id(const char *body, size_t length, int64_t *ret,
+                                      GError **error);

@@ -4,5 +4,6 @@ status = static_library('status', 'doctor_compare.c', 'doctor_fencing.c', 'docto
   'status.c', 'status_doctor.c', 'status_hosts.c', 'status_report.c', 'status_upgrade.c',
   'status_watch.c', 'status_forecast.c', 'timeline.c',
   'doctor_account.c', 'doctor_kvm_host.c', 'doctor_kvm_site.c', 'doctor_monitor.c',
+  'status_work.c',
   include_directories: inc, dependencies: program_dep)
 status_dep = declare_dependency(link_with: status, dependencies: program_dep)

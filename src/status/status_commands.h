@@ -17,3 +17,4 @@ bool msk_status_report(MskCommandCall *call, GError **error);
 bool msk_status_upgrade_check(MskCommandCall *call, GError **error);
 bool msk_status_watch(MskCommandCall *call, GError **error);
 bool msk_status_what_if(MskCommandCall *call, GError **error);
+bool msk_status_work(MskCommandCall *call, GError **error);

@@ -415,6 +415,11 @@ format_screen(const Picture *self)
     GString *out = g_string_new(NULL);
 
     add_summary(out, self);
+    for (unsigned i = 0; i < self->overview.work->len; i++) {
+        g_autofree char *title = msk_work_title(g_ptr_array_index(self->overview.work, i));
+
+        g_string_append_printf(out, "The %s is under way; see 'masakari-status work'.\n", title);
+    }
     if (self->n_shown > 0) {
         add_hosts(out, self);
     }

@@ -31,7 +31,8 @@ OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, mas
               " masakari_c_move_states, masakari_c_pauses, atomdetails, flowdetails, logbooks,"
               " alembic_version, masakari_c_down_instances, masakari_c_host_boots,"
               " masakari_c_placements, masakari_c_tombstones, masakari_c_host_readings,"
-              " masakari_c_clock, masakari_c_instance_records, masakari_c_refused_reports")
+              " masakari_c_clock, masakari_c_instance_records, masakari_c_refused_reports,"
+              " masakari_c_work, masakari_c_origins")
 RECORDED = ROOT / "tests" / "data" / "schema-python.sql"
 
 

@@ -90,6 +90,13 @@ slow_down_moves(G_GNUC_UNUSED SimHost *host)
 }
 
 static void
+heal_hosts(G_GNUC_UNUSED SimHost *host)
+{
+    sim_set("host_failure.auto_power_on=true");
+    sim_set("host_failure.auto_move_back=true");
+}
+
+static void
 fail_launches(G_GNUC_UNUSED SimHost *host)
 {
     any_server()->n_failed_launches = 1;
@@ -123,6 +130,7 @@ static const Kind kinds[] = {
     {"clock-skew", BOTH, skew_clocks, .percent = 60},
     {"clock-step", BOTH, .percent = 25, .flag = &site.has_clock_steps},
     {"slow-evacuations", NOVA, slow_down_moves, .percent = 30},
+    {"self-healing", BOTH, heal_hosts, .percent = 20},
     {"failed-launch", NOVA, fail_launches, .percent = 20},
 
     {"host-dies", BOTH, host_dies, .weight = 10, .traits = SIM_HOST_FAULT},
@@ -152,6 +160,7 @@ static const Kind kinds[] = {
     {"confirm-off", BOTH, operator_confirms_off, .weight = 2, .traits = SIM_REACTION},
     {"release", BOTH, operator_releases, .weight = 1, .traits = SIM_REACTION},
     {"return", BOTH, operator_returns, .weight = 1, .traits = SIM_REACTION},
+    {"drain", BOTH, operator_drains, .weight = 6},
     {"retry", BOTH, operator_retries, .weight = 2, .traits = SIM_REACTION},
     {"cancel", BOTH, operator_cancels, .weight = 2, .traits = SIM_REACTION},
     {"purge", BOTH, operator_purges, .weight = 2, .traits = SIM_REACTION},

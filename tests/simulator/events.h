@@ -109,6 +109,7 @@ void sim_attend(void *data);
 void operator_confirms_off(SimHost *host);
 void operator_releases(SimHost *host);
 void operator_returns(SimHost *host);
+void operator_drains(SimHost *host);
 void operator_retries(SimHost *host);
 void operator_cancels(SimHost *host);
 void operator_purges(SimHost *host);

@@ -318,6 +318,82 @@ python_sets_maintenance(SimHost *host)
     maintain(host, BY_PYTHON_API);
 }
 
+/* ---- planned work ------------------------------------------------------------------------ */
+
+static bool
+has_open_work(const SimHost *host)
+{
+    g_autoptr(MskWork) work = sim_last_work(host);
+
+    return work != NULL && work->state == MSK_WORK_OPEN;
+}
+
+/* Failures are likely at the worst moment: of either end of a migration, or of a third host. */
+static void
+disturb_work(SimHost *host)
+{
+    bool fails = chance(0.7);
+    int64_t cancel_us = sim_now_us() + seconds(chance(0.2) ? 10 : 400);
+
+    for (bool is_cancelled = false; has_open_work(host); sim_sleep(SECOND)) {
+        for (unsigned i = 0; fails && i < cloud.n_servers; i++) {
+            SimServer *server = &cloud.servers[i];
+
+            if (server->migrating_to != NULL) {
+                SimHost *victim = chance(0.4)   ? server->host
+                                  : chance(0.6) ? server->migrating_to
+                                                : other_host();
+
+                sim_start_event(chance(0.7) ? SIM_HOST_FAULT : SIM_ANY_EVENT, victim, seconds(3));
+                fails = false;
+            }
+        }
+        if (!is_cancelled && sim_now_us() > cancel_us) {
+            is_cancelled = sim_cancel_work(host);
+        }
+    }
+}
+
+static bool
+is_on_maintenance(const SimHost *host)
+{
+    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+
+    return record != NULL && record->wish.maintenance;
+}
+
+void
+operator_drains(SimHost *host)
+{
+    SimServer *busy = chance(0.2) ? any_server() : NULL;
+
+    if (is_removed(host) || host->reserved || host->holds_us[SIM_HOLD_MAINTENANCE] != 0 ||
+        !sim_drain(host)) {
+        return;
+    }
+    if (busy != NULL) {
+        busy->never_converges = true;
+    }
+    disturb_work(host);
+    if (busy != NULL) {
+        busy->never_converges = false;
+    }
+    /* Removing the host has ended its drain, and left its compute service as it was. */
+    host->was_cleared = host->was_cleared || is_removed(host);
+    if (!is_on_maintenance(host) || host->holds_us[SIM_HOLD_MAINTENANCE] != 0) {
+        return;
+    }
+    hold(host, SIM_HOLD_MAINTENANCE, true);
+    let_time_pass(host);
+    hold(host, SIM_HOLD_MAINTENANCE, false);
+    if (host->disabled_by_operator_us == 0 && !host->off && sim_move_back(host)) {
+        disturb_work(host);
+    } else if (is_on_maintenance(host) && host->holds_us[SIM_HOLD_MAINTENANCE] == 0) {
+        (void) set_maintenance(host, BY_MANAGE, false); /* or it was removed */
+        host->was_cleared = true;
+    }
+}
+
 /* ---- the compute service in Nova --------------------------------------------------------- */
 
 void

@@ -140,6 +140,34 @@ check_restart(const SimServer *server, const SimHost *host)
     check_act(server->lost_with == host && !is_reported ? after_boot : SIM_ACT_RESTART, host);
 }
 
+/* No server is brought to a host that the operator keeps empty, or while the servers of a failed
+ * host may need the room. */
+void
+check_migration(const SimServer *server, const SimHost *target)
+{
+    if (target != NULL && has_lasted(target->holds_us[SIM_HOLD_MAINTENANCE], COMMAND_US)) {
+        sim_fail("request to migrate %s to %s, which is on maintenance", server->uuid,
+                 target->name);
+    }
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *other = &cloud.servers[i];
+
+        if (!cloud.is_history && other->evacuating && other->claimed != NULL) {
+            sim_fail("request to migrate %s while %s is being evacuated", server->uuid,
+                     other->uuid);
+        }
+    }
+}
+
+/* A host is switched on at most once for each of its deaths. */
+void
+check_power_on(SimHost *host)
+{
+    if (++host->n_power_ons > host->n_deaths) {
+        sim_fail("request to power %s on again", host->name);
+    }
+}
+
 /* A compute service that the operator has disabled stays so, with the operator's reason. */
 void
 check_service_change(SimHost *host, const MskServiceChange *change)

@@ -196,6 +196,21 @@ find_open_notification(void)
     return NULL;
 }
 
+/* Planned work ends too, or it would keep a host closed. */
+static char *
+find_open_work(void)
+{
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        g_autoptr(MskWork) work = sim_last_work(&cloud.hosts[i]);
+
+        if (work != NULL && work->state == MSK_WORK_OPEN) {
+            return g_strdup_printf("the %s of %s is still open", msk_work_kind_name(work->kind),
+                                   work->host);
+        }
+    }
+    return NULL;
+}
+
 /*
  * 7. The gauges agree with that. All engines of a simulation share them, and they are turned on
  *    only now, as they cost time.
@@ -255,5 +270,6 @@ sim_find_unsettled(void)
     found = find_false_host(hosts);
     found = found != NULL ? found : find_false_instance(instances);
     found = found != NULL ? found : find_open_notification();
+    found = found != NULL ? found : find_open_work();
     return found != NULL ? found : find_false_gauge(hosts, instances);
 }

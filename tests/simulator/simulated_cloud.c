@@ -775,7 +775,9 @@ typedef enum {
     RESET,
     EVACUATE,
     CHANGE_SERVICE,
-    ADD_TO_AGGREGATE
+    ADD_TO_AGGREGATE,
+    MIGRATE,
+    ABORT_MIGRATION
 } What;
 
 static const char *const names[] = {
@@ -789,6 +791,8 @@ static const char *const names[] = {
     [EVACUATE] = "evacuate",
     [CHANGE_SERVICE] = "change nova-compute of",
     [ADD_TO_AGGREGATE] = "add to the aggregate",
+    [MIGRATE] = "migrate",
+    [ABORT_MIGRATION] = "abort the migration of",
 };
 
 /* A request that changes something. */
@@ -801,6 +805,52 @@ typedef struct {
     const char *id;          /* (nullable) of the call */
 } Request;
 
+static void
+find_no_host(void *data)
+{
+    g_autofree Job *job = data;
+
+    sim_sleep(SECOND);
+    if (!is_replaced(job)) {
+        last_action(job->server)->failed = true;
+        end_task(job->server, job->server->vm_state);
+    }
+}
+
+/* Nova accepts the request before its scheduler and both hosts have checked it. */
+static bool
+migrate(SimServer *server, SimHost *wanted, GError **error)
+{
+    SimHost *target = choose_host(server, wanted);
+
+    if (server->task_state != NULL || server->vm_state != MSK_VM_ACTIVE) {
+        return refuse(error, MSK_ERROR_CONFLICT, "it cannot be migrated in its present state");
+    }
+    if (target != NULL && can_work(server->host) && target->n_beats_to_boot == 0) {
+        sim_migrate(server, target);
+    }
+    if (server->task_state == NULL) {
+        record(server, "live-migration", true, true);
+        server->task_state = "migrating";
+        begin_job(server, find_no_host, (Job){0});
+    }
+    last_action(server)->ours = true;
+    return true;
+}
+
+static bool
+abort_live_migration(SimServer *server, GError **error)
+{
+    if (server->migrating_to == NULL || server->evacuating ||
+        g_strcmp0(server->task_state, "migrating") != 0 || !can_work(server->host)) {
+        return refuse(error, MSK_ERROR_CONFLICT, "it has no migration");
+    }
+    server->job++;
+    server->migrating_to = NULL;
+    end_task(server, server->vm_state);
+    return true;
+}
+
 static bool
 carry_out(const Request *request, GError **error)
 {
@@ -808,6 +858,10 @@ carry_out(const Request *request, GError **error)
 
     if (server != NULL && server->vm_state == MSK_VM_DELETED) {
         return refuse(error, MSK_ERROR_NOT_FOUND, "there is no such server");
+    }
+    if (server != NULL && request->what >= MIGRATE) {
+        return request->what == MIGRATE ? migrate(server, request->host, error)
+                                        : abort_live_migration(server, error);
     }
     if (server != NULL && request->what >= RESET && server->by_hand_us != 0 &&
         sim_now_us() - server->by_hand_us < SIM_RACE_US) {
@@ -871,6 +925,9 @@ carry_out(const Request *request, GError **error)
     case ADD_TO_AGGREGATE:
         request->host->in_aggregate = true;
         return true;
+    case MIGRATE:
+    case ABORT_MIGRATION:
+        break;
     }
     g_assert_not_reached();
 }
@@ -1498,6 +1555,24 @@ evacuate_server(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const char
                    error);
 }
 
+static bool
+migrate_server(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+               const char *target, GError **error)
+{
+    Request wanted = {
+        .what = MIGRATE, .server = sim_find_server(ref->uuid), .host = sim_find_host(target)};
+
+    check_migration(wanted.server, wanted.host);
+    return request(call, &wanted, error);
+}
+
+static bool
+abort_migration(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                GError **error)
+{
+    return change_server(call, ABORT_MIGRATION, ref->uuid, error);
+}
+
 static void
 free_compute(MskCompute *self)
 {
@@ -1535,6 +1610,8 @@ sim_compute_new(void)
         .stop_server = stop_server,
         .start_server = start_server,
         .set_paused = pause_server,
+        .migrate_server = migrate_server,
+        .abort_migration = abort_migration,
         .free = free_compute,
         .nova = &client,
     };
@@ -1767,7 +1844,10 @@ migrate_later(void *data)
     g_autofree Job *job = data;
     SimServer *server = job->server;
 
-    sim_sleep(cloud.evacuation_us);
+    do {
+        sim_sleep(cloud.evacuation_us);
+    } while (server->never_converges && !is_replaced(job) && !server->host->off &&
+             can_work(job->target));
     if (is_replaced(job) || server->host->off) {
         return;
     }

@@ -55,6 +55,8 @@ typedef struct SimHost {
     char *disabled_reason;
     bool in_aggregate;
     bool reserved;
+    bool is_booting; /* a fence device has switched it on; it is still off */
+    unsigned n_power_ons;
     char *control_attributes; /* (nullable) */
     SimFence fence;
     unsigned n_fence_failures; /* so many runs of its agent fail first */
@@ -138,6 +140,7 @@ typedef struct {
     bool no_valid_host; /* the scheduler finds none */
     unsigned n_refused_stops;
     unsigned n_refused_starts;
+    bool never_converges; /* its live migration goes on until it is aborted */
     bool ignores_stops;
     bool ignores_starts;
     unsigned n_flaps;           /* so many starts are followed by a crash */

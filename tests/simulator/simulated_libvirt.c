@@ -194,11 +194,24 @@ boot(SimServer *server, SimHost *host)
 
 /* ---- requests ---------------------------------------------------------------------------- */
 
-typedef enum { STOP, START, RESUME, DEFINE, UNDEFINE, SET_AUTOSTART } What;
+typedef enum {
+    STOP,
+    START,
+    RESUME,
+    DEFINE,
+    UNDEFINE,
+    SET_AUTOSTART,
+    MIGRATE,
+    ABORT_MIGRATION,
+    SHUT_DOWN
+} What;
 
 static const char *const names[] = {
-    [STOP] = "stop",     [START] = "start",       [RESUME] = "resume",
-    [DEFINE] = "define", [UNDEFINE] = "undefine", [SET_AUTOSTART] = "set the autostart of",
+    [STOP] = "stop",           [START] = "start",
+    [RESUME] = "resume",       [DEFINE] = "define",
+    [UNDEFINE] = "undefine",   [SET_AUTOSTART] = "set the autostart of",
+    [MIGRATE] = "migrate",     [ABORT_MIGRATION] = "abort the migration of",
+    [SHUT_DOWN] = "shut down",
 };
 
 /* Something that changes a domain. */
@@ -206,6 +219,7 @@ typedef struct {
     What what;
     SimServer *server;
     SimHost *host;
+    SimHost *target;        /* of MIGRATE */
     unsigned definition;    /* of DEFINE */
     MskAutostart autostart; /* of SET_AUTOSTART */
     const char *id;         /* (nullable) of the call */
@@ -331,6 +345,32 @@ undefine(const Request *request, GError **error)
     sim_fail("no host has the definition of %s any more", server->uuid);
 }
 
+/* A migration that cannot begin fails after the request has returned. */
+static bool
+migrate(const Request *request)
+{
+    SimServer *server = request->server;
+    const SimHost *target = request->target;
+
+    /* See "What no engine can know" in README.md for the I/O errors. */
+    if (server->copies == bit(request->host) && !target->libvirtd_down && !target->full &&
+        server->storage_failed_on == NULL && sim_is_right(server)) {
+        sim_guest_migrate(server, request->target, true);
+    }
+    return true;
+}
+
+static bool
+abort_job(SimServer *server, GError **error)
+{
+    if (server->migrating_to == NULL || server->copies == 0) {
+        return refuse(error, MSK_ERROR_CONFLICT, "it has no job");
+    }
+    server->job++;
+    server->migrating_to = NULL;
+    return true;
+}
+
 static bool
 carry_out(const Request *request, GError **error)
 {
@@ -358,6 +398,12 @@ carry_out(const Request *request, GError **error)
     case SET_AUTOSTART:
         domain->autostart = request->autostart;
         return true;
+    case MIGRATE:
+        return migrate(request);
+    case ABORT_MIGRATION:
+        return abort_job(request->server, error);
+    case SHUT_DOWN:
+        return stop(request, error);
     }
     g_assert_not_reached();
 }
@@ -666,6 +712,46 @@ set_autostart(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskSer
     return request(call, wanted, error);
 }
 
+static bool
+migrate_server(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+               const char *target, GError **error)
+{
+    Request wanted = request_of(MIGRATE, ref);
+
+    wanted.target = sim_find_host(target);
+    check_migration(wanted.server, wanted.target);
+    return request(call, wanted, error);
+}
+
+static bool
+abort_migration(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                GError **error)
+{
+    return request(call, request_of(ABORT_MIGRATION, ref), error);
+}
+
+static bool
+shut_down_guest(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                GError **error)
+{
+    return request(call, request_of(SHUT_DOWN, ref), error);
+}
+
+static bool
+get_migration(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+              MskGuestMigration *ret, GError **error)
+{
+    const SimServer *server = sim_find_server(ref->uuid);
+    const SimHost *host = sim_find_host(ref->host);
+    SimFault fault;
+
+    if (!begin_read(call, host, "query a job", &fault, error)) {
+        return false;
+    }
+    ret->is_under_way = server->migrating_to != NULL && server->host == host;
+    return end_read(host, fault, error);
+}
+
 static void
 free_compute(MskCompute *self)
 {
@@ -681,6 +767,8 @@ sim_libvirt_new(void)
         .define_guest = define_guest,
         .undefine_guest = undefine_guest,
         .set_autostart = set_autostart,
+        .shut_down_guest = shut_down_guest,
+        .get_migration = get_migration,
     };
     static const MskComputeDriver driver = {
         .name = "libvirt",
@@ -689,6 +777,8 @@ sim_libvirt_new(void)
         .stop_server = stop_server,
         .start_server = start_server,
         .set_paused = set_paused,
+        .migrate_server = migrate_server,
+        .abort_migration = abort_migration,
         .free = free_compute,
         .kvm = &client,
     };
@@ -817,7 +907,9 @@ migrate_later(void *data)
     SimHost *source = server->host;
     Domain *domain = domain_of(server, source);
 
-    sim_sleep(MIGRATE_US);
+    do {
+        sim_sleep(MIGRATE_US);
+    } while (server->never_converges && !is_replaced(job) && !source->off && !job->target->off);
     server->migrating_to = NULL;
     if (is_replaced(job) || server->copies != bit(source) || source->off || job->target->off) {
         return;

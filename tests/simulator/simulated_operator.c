@@ -4,6 +4,7 @@
 
 #include "engine/core/backends.h"
 #include "engine/host/operator_commands.h"
+#include "engine/planned/work_commands.h"
 #include "simulated_libvirt.h"
 #include "simulation.h"
 #include "store/records/claims.h"
@@ -85,6 +86,81 @@ bool
 sim_return(const SimHost *host)
 {
     return run("return", msk_return_host, host);
+}
+
+static bool
+order(const MskOperator *who, const MskHostRecord *status, MskWorkKind kind, GError **error)
+{
+    g_autoptr(MskWork) wanted = msk_work_new(kind, status->host, USER);
+    g_autoptr(MskWork) work = msk_prepare_work(who, wanted, false, error);
+
+    return work != NULL && msk_check_plan(work, error) && msk_order_work(who, work, error);
+}
+
+static bool
+drain(const MskOperator *who, const MskHostRecord *status, GError **error)
+{
+    return order(who, status, MSK_WORK_DRAIN, error);
+}
+
+static bool
+move_back(const MskOperator *who, const MskHostRecord *status, GError **error)
+{
+    return (msk_host_is_in_use(who, status) || msk_return_host(who, status, error)) &&
+           order(who, status, MSK_WORK_MOVE_BACK, error);
+}
+
+static bool
+power_on(const MskOperator *who, const MskHostRecord *status, GError **error)
+{
+    return order(who, status, MSK_WORK_POWER_ON, error);
+}
+
+static bool
+cancel_work(const MskOperator *who, const MskHostRecord *status, GError **error)
+{
+    g_autoptr(MskWork) work = sim_last_work(sim_find_host(status->host->name));
+
+    g_assert_nonnull(work);
+    return msk_cancel_work(who, work, error);
+}
+
+bool
+sim_drain(const SimHost *host)
+{
+    return run("drain", drain, host);
+}
+
+bool
+sim_move_back(const SimHost *host)
+{
+    return run("return --move-back", move_back, host);
+}
+
+bool
+sim_order_power_on(const SimHost *host)
+{
+    return run("power-on", power_on, host);
+}
+
+bool
+sim_cancel_work(const SimHost *host)
+{
+    return run("work cancel", cancel_work, host);
+}
+
+MskWork *
+sim_last_work(const SimHost *host)
+{
+    g_autoptr(GPtrArray) all = NULL;
+
+    g_assert_cmpint(msk_store_work_list(sim_store(), &all, NULL), ==, MSK_STORE_DONE);
+    for (unsigned i = 0; i < all->len; i++) {
+        if (sim_find_host(((const MskWork *) all->pdata[i])->host) == host) {
+            return g_ptr_array_steal_index(all, i);
+        }
+    }
+    return NULL;
 }
 
 bool

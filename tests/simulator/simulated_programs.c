@@ -7,6 +7,7 @@
 
 #include "fence/fence_agent.h"
 #include "properties.h"
+#include "simulated_libvirt.h"
 #include "system/child_process.h"
 
 #define MAX_PROGRAMS 8
@@ -85,6 +86,21 @@ hang(const MskFenceAgentRun *run)
     }
 }
 
+/* No host boots faster than a proof expires. */
+static void
+boot(void *data)
+{
+    SimHost *host = data;
+    unsigned n_deaths = host->n_deaths;
+
+    host->is_booting = true;
+    sim_sleep(60 * SECOND);
+    if (host->off && host->is_booting && host->n_deaths == n_deaths) {
+        (cloud.is_libvirt ? sim_libvirt_boot : sim_power_on)(host);
+    }
+    host->is_booting = false;
+}
+
 static MskFenceResult
 switch_power(const MskFenceAgentRun *run, SimHost *host)
 {
@@ -98,7 +114,12 @@ switch_power(const MskFenceAgentRun *run, SimHost *host)
         return MSK_FENCE_ERROR;
     }
     if (run->verb == MSK_FENCE_VERB_OFF) {
+        host->is_booting = false;
         sim_power_off(host);
+    }
+    if (run->verb == MSK_FENCE_VERB_ON && host->off && !host->is_booting) {
+        check_power_on(host);
+        sim_start_on_site(boot, host);
     }
     return run->verb == MSK_FENCE_VERB_STATUS && host->off ? MSK_FENCE_IS_OFF : MSK_FENCE_DONE;
 }

@@ -15,6 +15,7 @@
 #include "config/config.h"
 #include "store/db/store.h"
 #include "store/records/host_record.h"
+#include "store/records/work.h"
 #include "store/tables/notification.h"
 
 /* ---- processes ------------------------------------------------------------------------------- */
@@ -158,7 +159,13 @@ MskConfig *sim_config(void);
 bool sim_confirm_off(const SimHost *host);
 bool sim_release(const SimHost *host);
 bool sim_return(const SimHost *host);
-/** sim_last_refusal: Returns: (static) what the last of these three has said. */
+bool sim_drain(const SimHost *host);
+bool sim_move_back(const SimHost *host); /* host return --move-back */
+bool sim_order_power_on(const SimHost *host);
+bool sim_cancel_work(const SimHost *host);
+/** sim_last_work: Returns: (transfer full) (nullable) its open work, or else its last. */
+MskWork *sim_last_work(const SimHost *host);
+/** sim_last_refusal: Returns: (static) what the last of these commands has said. */
 const char *sim_last_refusal(void);
 bool sim_retry(const char *notification_uuid);
 bool sim_cancel(const char *notification_uuid);

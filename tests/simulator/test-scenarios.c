@@ -228,10 +228,10 @@ run_command(char **words)
     static const struct {
         const char *name;
         bool (*func)(const SimHost *host);
-    } commands[] = {{"confirm-off", sim_confirm_off},
-                    {"release", sim_release},
-                    {"return", sim_return},
-                    {"cancel", cancel}};
+    } commands[] = {{"confirm-off", sim_confirm_off}, {"release", sim_release},
+                    {"return", sim_return},           {"drain", sim_drain},
+                    {"move-back", sim_move_back},     {"power-on", sim_order_power_on},
+                    {"cancel-work", sim_cancel_work}, {"cancel", cancel}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
         if (strcmp(words[0], commands[i].name) == 0) {
@@ -318,6 +318,13 @@ happen(void *data)
         if (g_strcmp0(sim_find_host(words[3])->disabled_reason, words[4]) != 0) {
             sim_fail("%s is not disabled with the reason '%s'", words[3], words[4]);
         }
+    } else if (strcmp(words[2], "expect-work") == 0) {
+        g_autoptr(MskWork) work = sim_last_work(sim_find_host(words[3]));
+        const char *state = work != NULL ? msk_work_state_name(work->state) : "none";
+
+        if (strcmp(state, words[4]) != 0) {
+            sim_fail("the work of %s is %s, not %s", words[3], state, words[4]);
+        }
     } else if (strcmp(words[2], "expect-order") == 0) {
         check_order(words + 3);
     } else if (strcmp(words[2], "storage") == 0) {
@@ -361,6 +368,7 @@ set_server(SimServer *server, const char *word)
     } flags[] = {{"locked", &server->locked},
                  {"forgotten-running", &server->is_forgotten_running},
                  {"nohost", &server->no_valid_host},
+                 {"never-converges", &server->never_converges},
                  {"share", &server->has_share},
                  {"never-ran", &server->has_never_run},
                  {"ignores-stops", &server->ignores_stops},
@@ -772,9 +780,10 @@ int
 main(int argc, char **argv)
 {
     static const char *const files[] = {
-        "signs_of_life", "failed_moves", "operator_edits", "lost_evacuations", "boots",
-        "storage",       "gates",        "hosts",          "instances",        "libvirt_hosts",
-        "plans",         "processes",    "returns",        "nova_services",    "nova_refusals"};
+        "signs_of_life", "failed_moves",  "operator_edits", "lost_evacuations",
+        "boots",         "storage",       "gates",          "hosts",
+        "instances",     "libvirt_hosts", "plans",          "processes",
+        "returns",       "nova_services", "nova_refusals",  "planned_work"};
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {

@@ -13,6 +13,7 @@
 #include "engine/instance/instance_watch.h"
 #include "engine/plan/forecast.h"
 #include "engine/plan/room_watch.h"
+#include "engine/planned/work_run.h"
 #include "store/records/lease_watch.h"
 #include "store/tables/notification_rows.h"
 
@@ -477,7 +478,9 @@ take_next_steps(MskEngine *self)
     }
     msk_watch_instances(self->jobs, &overview);
     msk_watch_room(self->jobs, &overview, self->without_room);
+    msk_watch_work(self->jobs, &overview, self->uuid);
     msk_engine_count_down(&overview);
+    msk_engine_count_work(overview.work);
     msk_forecast_start_job(&self->context, self->jobs);
     /* This reads every host, so it is done less often while none is troubled. */
     if (msk_metrics_are_on() &&
@@ -582,6 +585,7 @@ shut_down(MskEngine *self)
 {
     g_autoptr(GError) error = NULL;
 
+    msk_jobs_stop(self->jobs);
     if (!wait_for_threads(self, true, DRAIN_US)) {
         stop_recoveries(self, MSK_HAND_BACK);
         self->left_threads =

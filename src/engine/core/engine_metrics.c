@@ -14,6 +14,8 @@ enum {
     RECOVERY,
     MOVES,
     EVACUATE,
+    OPEN_WORK,
+    ENDED_WORK,
     HELD,
     RETURNED,
     HOSTS,
@@ -65,6 +67,14 @@ const MskMetricFamily msk_engine_metrics[] = {
                   .help = "Time from the first request of an instance move to its end, by result",
                   .labels = {"status"},
                   MSK_METRIC_BOUNDS(msk_metric_recovery_bounds)},
+    [OPEN_WORK] = {.name = "masakari_planned_work",
+                   .type = MSK_METRIC_GAUGE,
+                   .help = "Drains and other planned work that has not ended, by kind",
+                   .labels = {"kind"}},
+    [ENDED_WORK] = {.name = "masakari_planned_work_total",
+                    .type = MSK_METRIC_COUNTER,
+                    .help = "Planned work that has ended, by kind and result",
+                    .labels = {"kind", "status"}},
     [HELD] = {.name = "masakari_recoveries_held",
               .type = MSK_METRIC_GAUGE,
               .help = "Recoveries of hosts that a safety gate holds now",
@@ -187,6 +197,9 @@ msk_engine_count_event(const MskEvent *event)
         count_move("ignored", msk_event_get(event, "took_us"));
     } else if (event->kind == MSK_EVENT_MOVE_FAILED) {
         count_move("failed", msk_event_get(event, "took_us"));
+    } else if (event->kind == MSK_EVENT_WORK_DONE || event->kind == MSK_EVENT_WORK_ABANDONED) {
+        msk_metric_add(&msk_engine_metrics[ENDED_WORK], 1, msk_event_get(event, "kind"),
+                       msk_event_get(event, "status"));
     } else if (event->kind == MSK_EVENT_STALE_COPY) {
         msk_metric_add(&msk_engine_metrics[STALE_COPIES], 1, NULL, NULL);
     } else if (event->kind == MSK_EVENT_HOST_IN_SERVICE &&
@@ -291,6 +304,20 @@ msk_engine_count_down(const MskHostOverview *overview)
     }
     /* An alert sees an increase only of a counter that was there before. */
     msk_metric_add(&msk_engine_metrics[STALE_COPIES], 0, NULL, NULL);
+}
+
+void
+msk_engine_count_work(const GPtrArray *open_work)
+{
+    unsigned counts[MSK_N_WORK_KINDS] = {0};
+
+    for (unsigned i = 0; i < open_work->len; i++) {
+        counts[((const MskWork *) g_ptr_array_index(open_work, i))->kind]++;
+    }
+    for (unsigned i = 0; i < MSK_N_WORK_KINDS; i++) {
+        msk_metric_set(&msk_engine_metrics[OPEN_WORK], counts[i],
+                       msk_work_kind_name((MskWorkKind) i), NULL);
+    }
 }
 
 void

@@ -58,3 +58,6 @@ void msk_engine_count_queue(const MskQueueFigure figures[MSK_N_NOTIFICATION_STAT
 void msk_engine_count_lease(int64_t until_us);
 /** msk_engine_count_lease_lost: the lease of this engine has expired. */
 void msk_engine_count_lease_lost(void);
+
+/** msk_engine_count_work: @open_work: (element-type MskWork) */
+void msk_engine_count_work(const GPtrArray *open_work);

@@ -82,6 +82,13 @@ static const MskOption options[] = {
         .is_mutable = true, .help = (text)                                                         \
     }
 
+#define WORK_SECONDS(option, initially, text)                                                      \
+    {                                                                                              \
+        .group = "planned_work", .name = (option), .type = MSK_OPTION_INT, .initial = (initially), \
+        .unit = "seconds", .has_bounds = true, .min = 1, .max = MAX_SECONDS, .own = true,          \
+        .is_mutable = true, .help = (text)                                                         \
+    }
+
 #define OWN_LIST(option, initially, text)                                                          \
     {                                                                                              \
         .group = "host_failure", .name = (option), .type = MSK_OPTION_LIST,                        \
@@ -260,6 +267,39 @@ static const MskOption host_options[] = {
         "auto_return_after", "300",
         "How long an evacuated host must be up without interruption before auto_return returns it "
         "to service. The time doubles with each further failure within auto_return_window."),
+    {.group = "host_failure",
+     .name = "auto_power_on",
+     .type = MSK_OPTION_BOOL,
+     .initial = "false",
+     .own = true,
+     .is_mutable = true,
+     .help = "Whether the engine switches a host on through its fence devices once it has been "
+             "evacuated. It does that once for each failure, and not for a host that an operator "
+             "has confirmed off, or that failed more often than auto_return_max_failures."},
+    {.group = "host_failure",
+     .name = "auto_move_back",
+     .type = MSK_OPTION_BOOL,
+     .initial = "false",
+     .own = true,
+     .is_mutable = true,
+     .help = "Whether the instances that were taken from a host are live-migrated back after "
+             "auto_return has returned it to service."},
+    {.group = "planned_work",
+     .name = "max_concurrent_migrations",
+     .type = MSK_OPTION_INT,
+     .initial = "2",
+     .has_bounds = true,
+     .min = 1,
+     .max = 32,
+     .own = true,
+     .is_mutable = true,
+     .help = "How many live migrations a drain or a move back has under way at a time. "
+             "nova-compute queues those beyond its own max_concurrent_live_migrations."},
+    WORK_SECONDS("migration_timeout", "1800",
+                 "How long a live migration may take before it is aborted. Also how long planned "
+                 "work may wait without progress, for example for the recovery of another host."),
+    WORK_SECONDS("shutdown_timeout", "300",
+                 "How long planned work waits for an instance to stop or to start."),
     OWN_SECONDS("auto_return_window", "86400", "How long a failure counts for auto_return."),
     {.group = "host_failure",
      .name = "auto_return_max_failures",
@@ -481,6 +521,14 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
         .forecast_interval_us = msk_config_int(config, group, "forecast_interval") * G_USEC_PER_SEC,
         .rate_limit = (unsigned) msk_config_int(config, group, "rate_limit"),
         .auto_return = msk_config_bool(config, group, "auto_return"),
+        .auto_power_on = msk_config_bool(config, group, "auto_power_on"),
+        .auto_move_back = msk_config_bool(config, group, "auto_move_back"),
+        .max_migrations =
+            (unsigned) msk_config_int(config, "planned_work", "max_concurrent_migrations"),
+        .migration_timeout_us =
+            msk_config_int(config, "planned_work", "migration_timeout") * G_USEC_PER_SEC,
+        .shutdown_timeout_us =
+            msk_config_int(config, "planned_work", "shutdown_timeout") * G_USEC_PER_SEC,
         .return_after_us = msk_config_int(config, group, "auto_return_after") * G_USEC_PER_SEC,
         .return_window_us = msk_config_int(config, group, "auto_return_window") * G_USEC_PER_SEC,
         .return_max_failures = (unsigned) msk_config_int(config, group, "auto_return_max_failures"),

@@ -39,6 +39,11 @@ typedef struct {
     int64_t return_after_us;
     int64_t return_window_us;
     unsigned return_max_failures;
+    bool auto_power_on;
+    bool auto_move_back;
+    unsigned max_migrations; /* these three are of [planned_work] */
+    int64_t migration_timeout_us;
+    int64_t shutdown_timeout_us;
     const char *disarmed; /* (static) (nullable) the option that keeps hosts from being recovered */
 } MskHostSettings;
 

@@ -17,6 +17,9 @@ struct MskJobs {
     const MskRecoveryContext *context;
     char *engine_uuid;
     GHashTable *entries; /* key to the Entry of its last run */
+    GMutex lock;         /* of what follows */
+    GCond stopped;
+    bool is_stopped;
 };
 
 static void
@@ -34,6 +37,8 @@ msk_jobs_new(const MskRecoveryContext *context)
     MskJobs *self = g_new0(MskJobs, 1);
 
     self->context = context;
+    g_mutex_init(&self->lock);
+    g_cond_init(&self->stopped);
     self->entries = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_entry);
     return self;
 }
@@ -42,6 +47,8 @@ void
 msk_jobs_free(MskJobs *self)
 {
     g_hash_table_unref(self->entries);
+    g_mutex_clear(&self->lock);
+    g_cond_clear(&self->stopped);
     g_free(self->engine_uuid);
     g_free(self);
 }
@@ -90,7 +97,7 @@ msk_jobs_start(MskJobs *self, const char *key, void (*run)(const MskJob *job), v
     Entry *entry = g_new0(Entry, 1);
 
     entry->engine_uuid = g_strdup(self->engine_uuid);
-    entry->job = (MskJob){self->context, {.engine_uuid = entry->engine_uuid}, data};
+    entry->job = (MskJob){self->context, {.engine_uuid = entry->engine_uuid}, data, self};
     entry->run = run;
     entry->free_data = free_data;
     entry->began_us = msk_now_us();
@@ -110,6 +117,31 @@ msk_jobs_reap(MskJobs *self)
         n_running += reap(entry) ? 1 : 0;
     }
     return n_running;
+}
+
+void
+msk_jobs_stop(MskJobs *self)
+{
+    g_mutex_lock(&self->lock);
+    self->is_stopped = true;
+    g_mutex_unlock(&self->lock);
+    msk_task_wake(&self->stopped);
+}
+
+bool
+msk_job_sleep(const MskJob *self, int64_t duration_us)
+{
+    MskJobs *jobs = self->jobs;
+    int64_t until_us = msk_now_us() + duration_us;
+
+    g_mutex_lock(&jobs->lock);
+    while (!jobs->is_stopped && msk_now_us() < until_us) {
+        (void) msk_task_wait(&jobs->stopped, &jobs->lock, until_us); /* the loop checks why */
+    }
+    bool goes_on = !jobs->is_stopped;
+
+    g_mutex_unlock(&jobs->lock);
+    return goes_on;
 }
 
 MskComputeCall

@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * jobs: short periodic work of an engine that belongs to no notification, such as one check of a
- * host that may be returning. Each job has a thread, so that a host that hangs delays no other.
+ * jobs: work of an engine that belongs to no notification, such as one check of a host that may be
+ * returning, or a drain. Each job has a thread, so that a host that hangs delays no other.
  *
  * Threads: that of msk_engine_run().
  */
@@ -17,6 +17,7 @@ typedef struct {
     const MskRecoveryContext *context;
     MskClaimRef lease; /* for the job's writes */
     void *data;
+    MskJobs *jobs; /* (nullable) NULL for an operator's command */
 } MskJob;
 
 MskJobs *msk_jobs_new(const MskRecoveryContext *context);
@@ -36,6 +37,12 @@ void msk_jobs_start(MskJobs *self, const char *key, void (*run)(const MskJob *jo
 
 /** msk_jobs_reap: Returns: how many are still running. */
 unsigned msk_jobs_reap(MskJobs *self);
+
+/** msk_jobs_stop: the engine shuts down, so long jobs have to return. */
+void msk_jobs_stop(MskJobs *self);
+
+/** msk_job_sleep: on any thread of a job. Returns: false, at once, when the job has to return. */
+bool msk_job_sleep(const MskJob *self, int64_t duration_us);
 
 /** msk_job_call: Returns: the call for a request that changes something. Its deadline ensures that
  *  the lease is valid and the job's last query is still fresh. */

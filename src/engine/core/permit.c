@@ -217,6 +217,12 @@ send(MskCompute *compute, const MskAct *act, const char *own_host, MskComputeCal
         return msk_compute_define_guest(compute, call, &ref, act->definition, error);
     case MSK_ACT_UNDEFINE:
         return msk_compute_undefine_guest(compute, call, &ref, error);
+    case MSK_ACT_SHUT_DOWN:
+        return msk_compute_shut_down_guest(compute, call, &ref, error);
+    case MSK_ACT_MIGRATE:
+        return msk_compute_migrate_server(compute, call, &ref, act->target, error);
+    case MSK_ACT_ABORT_MIGRATION:
+        return msk_compute_abort_migration(compute, call, &ref, error);
     }
     g_assert_not_reached();
 }
@@ -290,4 +296,155 @@ msk_act_fence(MskRecovery *recovery, const MskFenceRequest *request, MskProof *r
     guarded.log = pass_line_on;
     guarded.data = &fencing;
     return msk_fence_host(&guarded, ret, error);
+}
+
+/* ---- planned work ------------------------------------------------------------------------ */
+
+typedef struct {
+    const MskWorkClaim *claim;
+    const MskWorkStep *step; /* (nullable) */
+    bool is_cleanup;
+    MskRuling ruling;
+} WorkPermit;
+
+/* Whether the step leads to the host of its work, and not away from it. */
+static bool
+is_inbound(const WorkPermit *self)
+{
+    return self->claim->work->kind == MSK_WORK_MOVE_BACK && self->step->action == MSK_STEP_MIGRATE;
+}
+
+/* A step has names, and on plain KVM hosts one that no host has leads to the default daemon. */
+static MskRuling
+rule_by_names(const WorkPermit *self, const MskRecordChange *change)
+{
+    const MskWorkStep *step = self->step;
+    bool has_placements = self->claim->job->context->host_backend->has_placements;
+    MskPlaced placed = change->placement.placed;
+
+    if (g_strcmp0(is_inbound(self) ? step->target : step->source, change->host->host->name) != 0 ||
+        (has_placements && step->target != NULL && change->place == NULL)) {
+        return forbid("one of its hosts was renamed or removed");
+    }
+    if (step->target == NULL && placed != MSK_PLACED_HERE && placed != MSK_PLACED_NOWHERE) {
+        return forbid("its record names another host, or it was deleted");
+    }
+    return (MskRuling){.kind = MSK_ALLOWED};
+}
+
+static bool
+decide_work(MskRecordChange *change, MskWork *work, void *data)
+{
+    WorkPermit *self = data;
+    const MskWorkStep *step = self->step;
+    MskHostSettings settings = msk_records_settings(self->claim->job->context, change->host);
+    MskWorkFacts facts = {
+        .work = work,
+        .step = step,
+        .open_work = change->open_work,
+        .settings = &settings,
+        .is_paused = msk_pause_find(change->pauses, work->segment_uuid) != NULL,
+        .host = change->host,
+        .source = change->host,
+        .target = change->place,
+        .instance = change->instance,
+    };
+
+    if (self->is_cleanup) {
+        return true;
+    }
+    if (step != NULL && is_inbound(self)) {
+        facts.source = change->place;
+        facts.target = change->host;
+        facts.instance = change->instance_there;
+    } else if (step != NULL && step->action == MSK_STEP_START) {
+        facts.target = change->host;
+    }
+    self->ruling = msk_rule_work(&facts);
+    if (self->ruling.kind == MSK_ALLOWED && step != NULL) {
+        self->ruling = rule_by_names(self, change);
+    }
+    if (self->ruling.kind == MSK_ALLOWED && step != NULL) {
+        msk_work_store_step(change, work, step);
+    }
+    return true;
+}
+
+static MskActResult
+ask_for_work(WorkPermit *self, GError **error)
+{
+    const MskWorkStep *step = self->step;
+    MskRecordScope scope = {.with_pauses = true, .is_read_only = step == NULL || self->is_cleanup};
+    g_autoptr(GError) reason = NULL;
+
+    if (step != NULL) {
+        scope.instance_uuid = step->instance_uuid;
+        scope.place = is_inbound(self) ? step->source : step->target;
+        scope.placement_of =
+            self->claim->job->context->host_backend->has_placements ? step->instance_uuid : NULL;
+    }
+    MskStoreResult result = msk_work_change(self->claim, scope, decide_work, self, &reason);
+
+    if (result != MSK_STORE_DONE && result != MSK_STORE_FAILED) {
+        return MSK_ACT_STOPPED;
+    }
+    if (result == MSK_STORE_DONE && self->ruling.kind == MSK_ALLOWED) {
+        return MSK_ACT_SENT;
+    }
+    g_set_error_literal(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                        reason != NULL ? reason->message : self->ruling.reason);
+    return reason != NULL || self->ruling.kind == MSK_DEFERRED ? MSK_ACT_REFUSED : MSK_ACT_FAILED;
+}
+
+MskActResult
+msk_work_act(const MskWorkClaim *claim, MskWorkStep *step, const MskAct *act,
+             MskComputeCall *ret_call, GError **error)
+{
+    MskWorkStep ongoing = *step;
+    WorkPermit permit = {
+        .claim = claim, .step = &ongoing, .is_cleanup = act->purpose == MSK_FOR_CLEANUP};
+
+    ongoing.state = MSK_STEP_ONGOING;
+    *ret_call = msk_job_call(claim->job);
+    MskActResult result = ask_for_work(&permit, error);
+
+    if (result != MSK_ACT_SENT) {
+        return result;
+    }
+    step->state = MSK_STEP_ONGOING;
+    return send(claim->job->context->compute, act, step->source, ret_call, error) ? MSK_ACT_SENT
+                                                                                  : MSK_ACT_FAILED;
+}
+
+typedef struct {
+    const MskWorkClaim *claim;
+    MskActResult result;
+    GError *refusal; /* (nullable) */
+} PowerOn;
+
+static bool
+wait_for_work_permit(int64_t delay_us, void *data)
+{
+    PowerOn *self = data;
+
+    self->result = msk_job_sleep(self->claim->job, delay_us)
+                       ? ask_for_work(&(WorkPermit){.claim = self->claim}, &self->refusal)
+                       : MSK_ACT_STOPPED;
+    return self->result == MSK_ACT_SENT;
+}
+
+MskActResult
+msk_work_power_on(const MskWorkClaim *claim, const MskFenceRequest *request, GError **error)
+{
+    PowerOn self = {.claim = claim, .result = MSK_ACT_SENT};
+    MskFenceRequest guarded = *request;
+    g_autoptr(GError) failure = NULL;
+
+    guarded.wait = wait_for_work_permit;
+    guarded.data = &self;
+    if (msk_fence_power_on(&guarded, &failure)) {
+        return MSK_ACT_SENT;
+    }
+    g_propagate_error(error, self.refusal != NULL ? self.refusal : g_steal_pointer(&failure));
+    return self.result == MSK_ACT_SENT ? MSK_ACT_FAILED : self.result;
 }

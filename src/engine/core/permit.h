@@ -13,6 +13,7 @@
 
 #include "engine/core/records.h"
 #include "engine/core/wishes.h"
+#include "engine/planned/work_change.h"
 #include "fence/fence_host.h"
 
 typedef enum {
@@ -25,6 +26,9 @@ typedef enum {
     MSK_ACT_EVACUATE,
     MSK_ACT_DEFINE,
     MSK_ACT_UNDEFINE,
+    MSK_ACT_SHUT_DOWN, /* asks the guest */
+    MSK_ACT_MIGRATE,
+    MSK_ACT_ABORT_MIGRATION,
 } MskActKind;
 
 typedef struct {
@@ -35,6 +39,7 @@ typedef struct {
      * the instance is now, or the target of its move. */
     const char *place;
     const char *definition; /* of DEFINE */
+    const char *target;     /* (nullable) of MIGRATE */
 
     /* The intent, for an engine that takes over. */
     const MskInstanceState *restart; /* (nullable) */
@@ -62,3 +67,16 @@ bool msk_job_act(const MskJob *job, const char *host_uuid, const MskAct *act, GE
  *  makes the host `fencing`. */
 bool msk_act_fence(MskRecovery *recovery, const MskFenceRequest *request, MskProof *ret,
                    GError **error);
+
+/**
+ * msk_work_act: an act of planned work, whose purpose counts only if it is CLEANUP. Otherwise the
+ * transaction stores @step as ongoing.
+ * @error: with FAILED, and with REFUSED, after which the same act may be asked for again.
+ */
+MskActResult msk_work_act(const MskWorkClaim *claim, MskWorkStep *step, const MskAct *act,
+                          MskComputeCall *ret_call, GError **error);
+
+/** msk_work_power_on: as msk_fence_power_on(), with the permit before each run of an agent.
+ *  @error: as above. */
+MskActResult msk_work_power_on(const MskWorkClaim *claim, const MskFenceRequest *request,
+                               GError **error);

@@ -143,3 +143,18 @@
 /* Nova caches a token for five minutes. */
 #define MSK_CHECK_NOVA_US       MSK_SECONDS(240)
 #define MSK_CHECK_NOVA_AGAIN_US MSK_SECONDS(30)
+
+/* ---- planned work ---------------------------------------------------------------------------- */
+
+/* The plan that a command has shown is used without a new survey if it is younger than this. */
+#define MSK_FRESH_PLAN_US MSK_SECONDS(10)
+/* A migration that is aborted has been rolled back after this time, unless one of its hosts hangs.
+ */
+#define MSK_ABORT_US MSK_SECONDS(60)
+
+/* A domain that a migration has kept paused for this long, with no process on any other host, has
+ * lost its source. libvirt's keepalive takes as long to end the migrations that it can end. */
+#define MSK_STRANDED_MIGRATION_US MSK_SECONDS(30)
+/* Work that waits makes a new plan at each turn, so its pause grows between these two. */
+#define MSK_FIRST_WORK_PAUSE_US   MSK_SECONDS(2)
+#define MSK_LONGEST_WORK_PAUSE_US MSK_SECONDS(10)

@@ -90,3 +90,102 @@ msk_purpose_of_need(MskDownNeed need)
            : need == MSK_NEED_START_AFTER_BOOT ? MSK_FOR_BOOT
                                                : MSK_FOR_RESTART;
 }
+
+/* ---- planned work ------------------------------------------------------------------------ */
+
+static MskRuling
+defer(const char *reason)
+{
+    return (MskRuling){.kind = MSK_DEFERRED, .reason = reason};
+}
+
+const char *
+msk_find_closed(const MskHostRecord *host, const GPtrArray *open_work)
+{
+    if (host->wish.maintenance) {
+        return "the host on which it is to run is on maintenance";
+    }
+    if (host->state != MSK_HOST_IN_SERVICE || !msk_host_is_alive(host)) {
+        return "the host on which it is to run is not in service";
+    }
+    return msk_work_find(open_work, MSK_WORK_DRAIN, host->host->uuid) != NULL
+               ? "the host on which it is to run is being drained"
+               : NULL;
+}
+
+static MskRuling
+rule_automatic_work(const MskWorkFacts *facts)
+{
+    const MskHost *host = facts->host->host;
+
+    if (facts->host->wish.maintenance) {
+        return forbid("the host is on maintenance");
+    }
+    if (host->segment != NULL && !host->segment->enabled) {
+        return defer("the failover segment of the host is disabled");
+    }
+    if (facts->is_paused || facts->settings->disarmed != NULL || facts->settings->dry_run) {
+        return defer("the recovery of hosts is paused, disarmed, or set to dry_run");
+    }
+    return (MskRuling){.kind = MSK_ALLOWED};
+}
+
+/* A host that boots ends its evacuation, and one that has not passed the gates would be fenced
+ * again. If instances are left for lack of room, the operator may want exactly that boot. */
+static MskRuling
+rule_power_on(const MskWorkFacts *facts)
+{
+    const MskHostRecord *host = facts->host;
+    bool has_tried = host->state == MSK_HOST_EVACUATING && host->attempts.n_failed > 0 &&
+                     !facts->work->is_automatic;
+    bool is_recovered = !msk_host_state_is_failed(host->state) || host->state == MSK_HOST_DOWN;
+
+    if (host->attempts.is_claimed || (!host->wish.maintenance && !host->wish.is_cancelled &&
+                                      (host->has_open_moves || !(is_recovered || has_tried)))) {
+        return defer("the evacuation of the host has not ended");
+    }
+    return (MskRuling){.kind = MSK_ALLOWED};
+}
+
+static bool
+is_in_other_work(const MskWorkFacts *facts)
+{
+    for (unsigned i = 0; i < facts->open_work->len; i++) {
+        const MskWork *other = g_ptr_array_index(facts->open_work, i);
+        const MskWorkStep *step = msk_work_find_step(other, facts->step->instance_uuid);
+
+        if (other != facts->work && step != NULL && step->state == MSK_STEP_ONGOING) {
+            return true;
+        }
+    }
+    return false;
+}
+
+MskRuling
+msk_rule_work(const MskWorkFacts *facts)
+{
+    const MskHostRecord *source = facts->source;
+
+    if (facts->work->cancelled_by != NULL) {
+        return defer("it is being cancelled");
+    }
+    if (facts->work->is_automatic && rule_automatic_work(facts).kind != MSK_ALLOWED) {
+        return rule_automatic_work(facts);
+    }
+    if (facts->step == NULL) {
+        return rule_power_on(facts);
+    }
+    if (source != NULL && (msk_host_state_is_failed(source->state) || !msk_host_is_alive(source))) {
+        return defer("its host is taken for dead");
+    }
+    if (facts->instance != NULL && facts->instance->state != MSK_AT_REST) {
+        return defer("its recovery has not ended; see 'masakari-status hosts'");
+    }
+    if (is_in_other_work(facts)) {
+        return defer("other planned work is moving, starting or stopping it");
+    }
+    const char *closed =
+        facts->target != NULL ? msk_find_closed(facts->target, facts->open_work) : NULL;
+
+    return closed != NULL ? forbid(closed) : (MskRuling){.kind = MSK_ALLOWED};
+}

@@ -10,6 +10,7 @@
 #include "engine/core/engine_settings.h"
 #include "store/records/host_record.h"
 #include "store/records/instance_record.h"
+#include "store/records/work.h"
 
 /* What an act is for. */
 typedef enum {
@@ -49,3 +50,23 @@ MskRuling msk_rule(const MskRulingFacts *facts);
 
 /** msk_purpose_of_need: Returns: what the acts for an instance with this need are for. */
 MskPurpose msk_purpose_of_need(MskDownNeed need);
+
+/* An act of planned work. The operator has asked for it, so the wishes that hold a recovery stop it
+ * only if an option has ordered it. */
+typedef struct {
+    const MskWork *work;
+    const MskWorkStep *step;    /* (nullable) NULL for a power-on */
+    const GPtrArray *open_work; /* MskWork */
+    const MskHostSettings *settings;
+    bool is_paused;
+    const MskHostRecord *host; /* of the work */
+    /* (nullable) Where the instance is, and where it is to run. Nova has hosts without a record. */
+    const MskHostRecord *source;
+    const MskHostRecord *target;
+    const MskInstanceRecord *instance; /* (nullable) on the source */
+} MskWorkFacts;
+
+MskRuling msk_rule_work(const MskWorkFacts *facts);
+
+/** msk_find_closed: Returns: (static) (nullable) why no instance may be brought to @host. */
+const char *msk_find_closed(const MskHostRecord *host, const GPtrArray *open_work);

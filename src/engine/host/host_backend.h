@@ -68,4 +68,6 @@ typedef struct MskHostBackend {
     /** restore: takes the next step that lets a living host take instances again.
      *  @ret_text: (out) (transfer full) (nullable) what was done, or what is missing. */
     MskRestore (*restore)(const MskRestoreRequest *request, char **ret_text);
+
+    const struct MskWorkBackend *work;
 } MskHostBackend;

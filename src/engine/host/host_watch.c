@@ -10,6 +10,7 @@
 #include "engine/host/host_fencing.h"
 #include "engine/host/life_check.h"
 #include "engine/host/next_step.h"
+#include "engine/planned/work_commands.h"
 #include "store/records/event_rows.h"
 
 #define MAX_DOUBLINGS 10
@@ -44,6 +45,7 @@ typedef struct {
     MskHostInput input; /* MSK_N_HOST_INPUTS: only the wait changes */
     const char *text;   /* the cause, or the reason of the wait */
     MskWallTime until;
+    bool moves_back;
 } Update;
 
 static bool
@@ -62,6 +64,9 @@ apply_update(MskRecordChange *change, void *data)
         msk_host_record_wait(record, MSK_WAITS_FOR_RETURN, update->text, update->until);
         return true;
     }
+    if (update->moves_back) {
+        msk_order_move_back(change);
+    }
     return msk_host_apply(change, update->input, update->text);
 }
 
@@ -69,11 +74,13 @@ apply_update(MskRecordChange *change, void *data)
 static bool
 store(const Watch *self, MskHostInput input, const char *text, MskWallTime until)
 {
-    const MskRecordScope scope = {.host_uuid = self->record->host->uuid};
+    bool moves_back = input == MSK_INPUT_RESTORED && self->record->state == MSK_HOST_RETURNING &&
+                      self->settings->auto_move_back;
+    const MskRecordScope scope = {.host_uuid = self->record->host->uuid, .with_work = moves_back};
     g_autoptr(GError) error = NULL;
     MskStoreResult result =
         msk_records_change(self->job->context, &self->job->lease, &scope, apply_update,
-                           &(Update){self->record, input, text, until}, NULL, &error);
+                           &(Update){self->record, input, text, until, moves_back}, NULL, &error);
 
     msk_outage_log_add(self->job->context->outages, result, error);
     return result == MSK_STORE_DONE;
@@ -269,6 +276,8 @@ check_host(const MskJob *job)
         restore(&self);
     } else if (action == MSK_HOST_AUTO_RETURN && check.life.signs == MSK_SIGNS_STEADY) {
         return_automatically(&self, msk_life_check_last_heard(&check));
+    } else if (action == MSK_HOST_WATCH) {
+        msk_order_power_on(job, view.status);
     }
 }
 

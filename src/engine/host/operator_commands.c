@@ -9,6 +9,7 @@
 #include "engine/host/host_backend.h"
 #include "engine/host/liveness.h"
 #include "engine/host/next_step.h"
+#include "engine/planned/work_backend.h"
 #include "store/records/host_states.h"
 
 typedef struct {
@@ -16,7 +17,7 @@ typedef struct {
     GError *refusal;
     const char *instance_uuid; /* (nullable) */
     bool is_last;              /* of its host that is down */
-    bool is_forced_down;       /* of a return */
+    bool is_forced_down;       /* of a return; or a drain has left it disabled */
 } Command;
 
 /* @format: follows "host NAME ". Returns: false. */
@@ -401,14 +402,45 @@ restore(const MskOperator *self, const MskHostRecord *status, GError **error)
     }
 }
 
+static bool
+check_no_drain(const MskOperator *self, const MskHostRecord *status, GError **error)
+{
+    g_auto(MskHostOverview) overview = {0};
+
+    return msk_store_host_overview(self->context->store, &overview, error) == MSK_STORE_DONE &&
+           (msk_work_find(overview.work, MSK_WORK_DRAIN, status->host->uuid) == NULL ||
+            refuse(status, error,
+                   "is being drained. Wait for that to end, or run: masakari-manage work cancel %s",
+                   status->host->name));
+}
+
+/* Ending the maintenance of a drained host leaves its compute service disabled. */
+static bool
+is_closed(const MskOperator *self, const MskHostRecord *status)
+{
+    const MskWorkBackend *backend = self->context->host_backend->work;
+
+    return !status->host->on_maintenance && backend->is_closed != NULL &&
+           backend->is_closed(self->context, status->host->name);
+}
+
+bool
+msk_host_is_in_use(const MskOperator *self, const MskHostRecord *status)
+{
+    return !can_return(status, false, NULL) && !status->attempts.is_claimed &&
+           !read_life(self, status).is_forced_down && !is_closed(self, status);
+}
+
 bool
 msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
     int64_t since_us = msk_now_us();
     MskLife life = read_life(self, status);
-    Command command = {.who = self, .is_forced_down = life.is_forced_down};
+    Command command = {.who = self,
+                       .is_forced_down = life.is_forced_down || is_closed(self, status)};
 
-    if (!can_return(status, life.is_forced_down, error)) {
+    if (!check_no_drain(self, status, error) ||
+        !can_return(status, command.is_forced_down, error)) {
         return false;
     }
     bool is_up = life.verdict == MSK_LIFE_UP && msk_host_is_alive(status) &&

@@ -34,6 +34,9 @@ bool msk_release(const MskOperator *self, const MskHost *host, GError **error);
 /** msk_give_up_instance: ends the record of an instance that waits. */
 bool msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, GError **error);
 
+/** msk_host_is_in_use: whether msk_return_host() has nothing to do. */
+bool msk_host_is_in_use(const MskOperator *self, const MskHostRecord *status);
+
 /** msk_return_host: takes all steps that bring a living host back into service. */
 bool msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error);
 

@@ -4,6 +4,7 @@
 #include "engine/libvirt/inventory.h"
 #include "engine/libvirt/libvirt_move.h"
 #include "engine/libvirt/libvirt_survey.h"
+#include "engine/libvirt/libvirt_work.h"
 #include "engine/libvirt/probes.h"
 #include "engine/libvirt/relocation.h"
 
@@ -75,4 +76,5 @@ const MskHostBackend msk_libvirt_host_backend = {
     .isolate = isolate,
     .move = msk_libvirt_move,
     .restore = restore,
+    .work = &msk_libvirt_work_backend,
 };

@@ -149,6 +149,50 @@ msk_libvirt_instances(const MskRecoveryContext *context, G_GNUC_UNUSED MskComput
     return list_instances(context, found->uuid, error);
 }
 
+GPtrArray *
+msk_libvirt_residents(const MskRecoveryContext *context, const char *host, GError **error)
+{
+    g_auto(MskInstanceRules) rules = msk_instance_rules(context->settings);
+    g_autoptr(GPtrArray) guests = msk_compute_list_guests(context->compute, NULL, host, error);
+    GPtrArray *instances =
+        guests != NULL ? g_ptr_array_new_with_free_func((GDestroyNotify) msk_instance_free) : NULL;
+
+    for (unsigned i = 0; guests != NULL && i < guests->len; i++) {
+        const MskGuest *guest = g_ptr_array_index(guests, i);
+        const MskServer *server = guest->server;
+        const MskPlacement record = {.uuid = server->uuid,
+                                     .name = server->name,
+                                     .definition = guest->definition,
+                                     .wish = server->vm_state != MSK_VM_STOPPED
+                                                 ? MSK_GUEST_WANTED_RUNNING
+                                                 : MSK_GUEST_WISH_UNKNOWN,
+                                     .memory_mib = server->memory_mib,
+                                     .autostart = guest->autostart};
+
+        g_ptr_array_add(instances, new_instance(&rules, msk_placement_copy(&record)));
+    }
+    return instances;
+}
+
+void
+msk_libvirt_examine(const MskRecoveryContext *context, const MskInstance *instance,
+                    MskWorkStep *step)
+{
+    const MskPlacement *record = instance->record;
+    g_auto(MskInstanceRules) rules = msk_instance_rules(context->settings);
+    g_autoptr(MskServer) server = msk_server_new(record->uuid);
+    g_auto(MskDefinition) definition = msk_definition_parse(record->definition, server->metadata);
+    MskInstance judged = {.should_run = instance->should_run};
+
+    judge_devices(&rules, &definition, &judged);
+    step->has_autostart = record->autostart;
+    if (judged.obstacle != MSK_REASON_NONE) {
+        msk_step_set(step, MSK_STEP_FAILED, msk_reason_type(judged.obstacle)->text);
+    } else if (instance->should_run && definition.has_passthrough) {
+        msk_step_set(step, MSK_STEP_FAILED, "it has a passthrough device; detach that");
+    }
+}
+
 static bool
 has_instance(const MskTarget *host, const char *uuid)
 {

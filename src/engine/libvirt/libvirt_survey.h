@@ -5,8 +5,15 @@
  * record of an instance is its MskStoredGuest. */
 
 #include "engine/plan/survey.h"
+#include "store/records/work.h"
 
 /* See MskHostBackend. */
 GPtrArray *msk_libvirt_instances(const MskRecoveryContext *context, MskComputeCall *call,
                                  const char *host, GError **error);
 bool msk_libvirt_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **error);
+
+/* See MskWorkBackend. They are as the host has them now, and not as they were stored. */
+GPtrArray *msk_libvirt_residents(const MskRecoveryContext *context, const char *host,
+                                 GError **error);
+void msk_libvirt_examine(const MskRecoveryContext *context, const MskInstance *instance,
+                         MskWorkStep *step);

@@ -12,6 +12,7 @@
 /* nova-compute disables itself with such a reason while it cannot reach libvirt. */
 #define NOVA_REASON_PREFIX "AUTO: "
 #define RESERVED_REASON    "Reserved host of Masakari."
+#define DRAIN_REASON       "Drained by Masakari for planned work."
 
 static bool
 is_disabled_by_operator(const MskRecoveryContext *context, const MskComputeService *service)
@@ -20,6 +21,7 @@ is_disabled_by_operator(const MskRecoveryContext *context, const MskComputeServi
     const char *own = msk_engine_settings_host(context->settings, NULL, 0).disable_reason;
 
     return !service->enabled && g_strcmp0(reason, own) != 0 &&
+           g_strcmp0(reason, DRAIN_REASON) != 0 &&
            g_strcmp0(reason, context->settings->process_disable_reason) != 0 &&
            (reason == NULL || !g_str_has_prefix(reason, NOVA_REASON_PREFIX));
 }
@@ -378,6 +380,47 @@ msk_nova_set_reserved_in_use(MskEvacuation *evacuation, const char *host, bool i
         leave_aggregates(evacuation, host);
     }
     return outcome;
+}
+
+/* ---- a host that is drained -------------------------------------------------------------- */
+
+static bool
+is_drained(const MskComputeService *service)
+{
+    return !service->enabled && g_strcmp0(service->disabled_reason, DRAIN_REASON) == 0;
+}
+
+bool
+msk_nova_is_closed(const MskRecoveryContext *context, const char *host)
+{
+    g_autoptr(MskComputeService) service =
+        msk_compute_get_service(context->compute, NULL, host, MSK_NOVA_COMPUTE, NULL);
+
+    return service != NULL && is_drained(service);
+}
+
+/* A host without a service has nothing to open. */
+bool
+msk_nova_set_closed(const MskJob *job, const char *host, bool is_closed, GError **error)
+{
+    const MskServiceChange change = {.enabled =
+                                         is_closed ? MSK_CHANGE_TO_FALSE : MSK_CHANGE_TO_TRUE,
+                                     .disabled_reason = is_closed ? DRAIN_REASON : NULL};
+    g_autoptr(GError) reason = NULL;
+    g_autoptr(MskComputeService) service =
+        msk_compute_get_service(job->context->compute, NULL, host, MSK_NOVA_COMPUTE, &reason);
+    MskComputeCall call = msk_job_call(job);
+
+    if (service == NULL) {
+        bool is_open = !is_closed && reason->code == MSK_ERROR_NOT_FOUND;
+
+        if (!is_open) {
+            g_propagate_error(error, g_steal_pointer(&reason));
+        }
+        return is_open;
+    }
+    return !(is_closed ? service->enabled : is_drained(service)) ||
+           set_service(job->context, &call, service, &change, NULL, error);
 }
 
 /* ---- a host that returns ----------------------------------------------------------------- */

@@ -8,6 +8,7 @@
 #include "engine/nova/nova_move.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/nova_survey.h"
+#include "engine/nova/nova_work.h"
 #include "store/tables/host_rows.h"
 
 static void *
@@ -112,4 +113,5 @@ const MskHostBackend msk_nova_host_backend = {
     .move = msk_nova_move,
     .unlock = msk_nova_unlock,
     .restore = msk_nova_restore,
+    .work = &msk_nova_work_backend,
 };

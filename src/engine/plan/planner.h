@@ -79,6 +79,7 @@ typedef struct {
     char *attributes;   /* (nullable) its control_attributes */
     bool is_reserved;
     bool is_in_service;
+    bool is_draining;   /* it takes no instances */
     bool is_suspected;  /* it was reported as failed, and its recovery has not ended */
     bool is_failed;     /* its instances are waiting for a new host, or are assumed to be */
     bool is_at_gates;   /* its evacuation has not begun, and may never begin */

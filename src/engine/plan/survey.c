@@ -117,10 +117,9 @@ msk_survey_add_host(MskSurvey *self, const MskHost *host, MskHostState state)
     return target;
 }
 
-/* Room is kept for a host that is still at the gates, but not for one that is held there for good.
- */
-static bool
-has_waiting_instances(const MskHostRecord *status, MskRecordTime now, int64_t hold_timeout_us)
+bool
+msk_host_has_waiting_instances(const MskHostRecord *status, MskRecordTime now,
+                               int64_t hold_timeout_us)
 {
     const MskHostEvidence *evidence = &status->evidence;
 
@@ -151,7 +150,8 @@ msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context, GError
         MskTarget *host =
             msk_survey_add_host(self, status->host, msk_host_record_shown_state(status));
 
-        host->is_failed = has_waiting_instances(status, overview.now, hold_timeout_us);
+        host->is_failed = msk_host_has_waiting_instances(status, overview.now, hold_timeout_us);
+        host->is_draining = msk_work_find(overview.work, MSK_WORK_DRAIN, host->uuid) != NULL;
     }
     return MSK_STORE_DONE;
 }
@@ -252,5 +252,13 @@ msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **err
     if (self->scope >= MSK_SURVEY_FAILED && backend->heartbeat_us == 0) {
         look_for_fence_devices(self, context->settings->fence_file);
     }
-    return backend->survey(context, self, error);
+    bool is_read = backend->survey(context, self, error);
+
+    for (unsigned i = 0; i < self->cloud.hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(self->cloud.hosts, i);
+
+        host->is_usable = host->is_usable && !host->is_draining;
+        host->is_in_service = host->is_in_service && !host->is_draining;
+    }
+    return is_read;
 }

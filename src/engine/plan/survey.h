@@ -42,6 +42,11 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskSurvey, msk_survey_free)
 /** msk_survey_add_host: @host: with its segment. Returns: (owned by @self) */
 MskTarget *msk_survey_add_host(MskSurvey *self, const MskHost *host, MskHostState state);
 
+/** msk_host_has_waiting_instances: whether room is kept for them. That is so while the host is at
+ *  the gates, but not if it is held there for good. Pure. */
+bool msk_host_has_waiting_instances(const MskHostRecord *status, MskRecordTime now,
+                                    int64_t hold_timeout_us);
+
 /** msk_survey_load_hosts: adds those of all segments. Hosts whose instances are waiting for a new
  *  one count as failed. Returns: DONE, FAILED. */
 MskStoreResult msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context,

@@ -211,6 +211,13 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                               0.7},
     [MSK_EVENT_EVACUATION_FAILED] = {"evacuation_failed", "{reason}", EVACUATE, 1},
 
+    [MSK_EVENT_WORK_ORDERED] = {"work_ordered", "{user} asked for the {work}", NO_TASK, 0},
+    [MSK_EVENT_WORK_CANCELLING] = {"work_cancelling", "{user} cancelled the {work}", NO_TASK, 0},
+    [MSK_EVENT_WORK_STEP] = {"work_step", "Instance {step} ({work})", NO_TASK, 0},
+    [MSK_EVENT_WORK_DONE] = {"work_done", "The {work} is complete", NO_TASK, 0},
+    [MSK_EVENT_WORK_ABANDONED] = {"work_abandoned", "The {work} was not completed: {reason}",
+                                  NO_TASK, 0},
+
     [MSK_EVENT_HOOK] = {"hook", "{line}", NO_TASK, 0},
     [MSK_EVENT_REMEDY] = {"remedy", "{remedy}", NO_TASK, 0},
 };

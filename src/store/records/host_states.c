@@ -201,6 +201,7 @@ msk_host_overview_clear(MskHostOverview *self)
     g_clear_pointer(&self->troubled, g_ptr_array_unref);
     g_clear_pointer(&self->turns, g_ptr_array_unref);
     g_clear_pointer(&self->pauses, g_ptr_array_unref);
+    g_clear_pointer(&self->work, g_ptr_array_unref);
     g_clear_pointer(&self->down, g_hash_table_unref);
     g_clear_pointer(&self->segment_sizes, g_hash_table_unref);
     self->n_hosts = 0;
@@ -251,6 +252,7 @@ overview_work(MskDb *db, void *data, GError **error)
                 (self->troubled = read_statuses(db, TROUBLED_HOSTS, MSK_DB_NO_ARGS, error)) &&
                 (self->pauses = msk_store_read_pauses(db, clock.wall.wall_us, error)) &&
                 (self->turns = msk_store_read_unclaimed_turns(db, error)) &&
+                (self->work = msk_store_read_open_work(db, error)) &&
                 (self->down = msk_store_read_down_counts(db, error)) &&
                 (!is_any_at_the_gates(self->troubled) || read_segment_sizes(db, self, error));
 

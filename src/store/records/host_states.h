@@ -14,6 +14,7 @@
 #include "store/records/host_record.h"
 #include "store/records/instance_records.h"
 #include "store/records/pauses.h"
+#include "store/records/work.h"
 
 /** msk_store_host_record: Returns: DONE with @ret (transfer full), NOT_FOUND. */
 MskStoreResult msk_store_host_record(MskStore *self, const char *host_uuid, MskHostRecord **ret,
@@ -30,6 +31,7 @@ typedef struct {
     MskWallTime wall;    /* the database's */
     GPtrArray *troubled; /* MskHostRecord */
     GPtrArray *pauses;   /* MskPause */
+    GPtrArray *work;     /* MskWork: what is open, the oldest first */
     GHashTable *down;    /* a host's uuid to its MskDownCount */
     GPtrArray *turns;    /* MskInstanceRecord: those that have their turn, and no engine yet */
     /* A segment's uuid to the number of its hosts without on_maintenance, and the sum. Empty unless

@@ -93,6 +93,7 @@ msk_store_write_move(MskDb *db, const char *notification_uuid, const char *sourc
                      const MskMoveRow *row, GError **error)
 {
     return save_vmove(db, notification_uuid, source_host, row, error) &&
+           msk_store_note_evacuated(db, notification_uuid, row, error) &&
            msk_store_write_move_state(db, row->uuid, row->wanted, row->locked, error);
 }
 

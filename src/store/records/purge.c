@@ -10,7 +10,7 @@
 /* One transaction removes at most so many rows, so that other writers wait only briefly. */
 #define BATCH 500
 
-#define MAX_DEPENDENTS 4
+#define MAX_DEPENDENTS 6
 
 /* The next attempt of a recovery has the same receipt, and needs its moves. */
 #define IS_AWAITED                                                                                 \
@@ -38,7 +38,10 @@ static const struct {
      "uuid",
      "deleted_at < ?",
      "deleted_at, id",
-     {{"masakari_c_host_states", "host_uuid"}, {"masakari_c_instance_records", "host_uuid"}}},
+     {{"masakari_c_host_states", "host_uuid"},
+      {"masakari_c_instance_records", "host_uuid"},
+      {"masakari_c_work", "host_uuid"},
+      {"masakari_c_origins", "host_uuid"}}},
     {"vmoves",
      "uuid",
      "deleted_at < ? OR NOT EXISTS (SELECT 1 FROM notifications n WHERE n.notification_uuid = "
@@ -204,13 +207,22 @@ now_work(MskDb *db, void *data, GError **error)
     return db->driver->now_us(db, data, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
-/* The events of operators' commands, which belong to no notification. They are few. */
+/* The events and the planned work of operators' commands, which belong to no notification. They are
+ * few. The power-on of a host that is still down stays, or it would be repeated. */
 static MskStoreResult
-remove_loose_events(MskDb *db, void *data, GError **error)
+remove_commands(MskDb *db, void *data, GError **error)
 {
+    const MskDbValue before = MSK_DB_I(*(const int64_t *) data);
+
     return msk_db_run(
                db, "DELETE FROM masakari_c_events WHERE notification_uuid = '' AND happened_at < ?",
-               MSK_DB_ARGS(MSK_DB_I(*(const int64_t *) data)), NULL, error)
+               &before, 1, NULL, error) &&
+                   msk_db_run(
+                       db,
+                       "DELETE FROM masakari_c_work WHERE state <> 'open' AND ordered_at < ? AND "
+                       "NOT (kind = 'power_on' AND EXISTS (SELECT 1 FROM masakari_c_host_states r "
+                       "WHERE r.host_uuid = masakari_c_work.host_uuid AND r.is_watched = 1))",
+                       &before, 1, NULL, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
@@ -252,5 +264,5 @@ msk_store_purge(MskStore *self, int64_t age_s, int64_t max_rows, int64_t ret[MSK
             left -= purge.removed;
         }
     }
-    return msk_store_write(self, remove_loose_events, &before_us, error) == MSK_STORE_DONE;
+    return msk_store_write(self, remove_commands, &before_us, error) == MSK_STORE_DONE;
 }

@@ -76,8 +76,9 @@ write_events(MskDb *db, const MskRecordChange *change, GError **error)
 
         event->at_us = change->wall.wall_us;
         event->host_uuid = g_strdup(change->host->host->uuid);
-        event->notification_uuid =
-            is_of_instance ? NULL : g_strdup(change->host->notification_uuid);
+        event->notification_uuid = is_of_instance || change->work != NULL
+                                       ? NULL
+                                       : g_strdup(change->host->notification_uuid);
         msk_event_set(event, "host", change->host->host->name);
         msk_event_set(event, "user", change->user);
         if (!msk_store_write_event(db, event, error)) {
@@ -230,6 +231,8 @@ typedef struct {
     MskInstanceRecord *instance_there;
     MskPlacementView placement;
     GPtrArray *pauses;
+    GPtrArray *open_work;
+    MskRecordTime power_on_at;
     MskHostRecord *host_before;
     MskInstanceRecord *instance_before;
 } Surroundings;
@@ -240,6 +243,7 @@ clear_surroundings(Surroundings *self)
     msk_host_record_free(self->place);
     msk_instance_record_free(self->instance_there);
     g_clear_pointer(&self->pauses, g_ptr_array_unref);
+    g_clear_pointer(&self->open_work, g_ptr_array_unref);
     msk_host_record_free(self->host_before);
     msk_instance_record_free(self->instance_before);
 }
@@ -276,6 +280,11 @@ read_scope(MskDb *db, const MskRecordScope *scope, MskWallTime wall, MskRecordCh
         !msk_store_read_placement(db, scope->placement_of, acting, &around->placement, error)) {
         return false;
     }
+    if (scope->with_work &&
+        ((around->open_work = msk_store_read_open_work(db, error)) == NULL ||
+         !msk_store_read_last_power_on(db, scope->host_uuid, &around->power_on_at, error))) {
+        return false;
+    }
     return !scope->with_pauses ||
            (around->pauses = msk_store_read_pauses(db, wall.wall_us, error)) != NULL;
 }
@@ -303,6 +312,8 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
                               .instance_there = around.instance_there,
                               .placement = around.placement,
                               .pauses = around.pauses,
+                              .open_work = around.open_work,
+                              .power_on_at = around.power_on_at,
                               .events = ret->events};
     bool is_changed = changer(&change, data);
     g_autofree char *payload = change.receipt.payload;
@@ -322,6 +333,7 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
          msk_store_write_instance_record(db, around.instance_before, ret->instance, error)) &&
         (change.move == NULL ||
          msk_store_write_move(db, ref->notification_uuid, host->name, change.move, error)) &&
+        (change.work == NULL || msk_store_write_work(db, change.work, change.done_step, error)) &&
         follow_wish(db, around.instance_before, &change, error) &&
         follow_return(db, around.host_before, ret->host, error) &&
         follow_host_receipt(db, around.host_before, ret->host, error) &&

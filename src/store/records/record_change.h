@@ -13,6 +13,7 @@
 #include "store/records/instance_record.h"
 #include "store/records/moves.h"
 #include "store/records/placements.h"
+#include "store/records/work.h"
 
 /* What the transaction reads. */
 typedef struct {
@@ -21,6 +22,7 @@ typedef struct {
     const char *place;         /* (nullable) the name of another host, which is only read */
     const char *placement_of;  /* (nullable) an instance on plain KVM hosts; it is only read */
     bool with_pauses;
+    bool with_work;
     bool is_read_only;
 } MskRecordScope;
 
@@ -44,12 +46,16 @@ typedef struct {
     const MskInstanceRecord *instance_there; /* (nullable) on @place */
     MskPlacementView placement; /* about @place if there is one, otherwise about @host */
     const GPtrArray *pauses;    /* (nullable) (element-type MskPause) */
+    GPtrArray *open_work; /* (nullable) (element-type MskWork) of all hosts, the oldest first */
+    MskRecordTime power_on_at; /* with that: when the last power-on of @host was ordered */
 
     /* What else is stored. */
-    GPtrArray *events;      /* (element-type MskEvent); a host's new state adds its own */
-    const char *user;       /* (nullable) for these events */
-    bool is_owners_stop;    /* of the instance, as its monitor has reported */
-    const MskMoveRow *move; /* (nullable) of the claim's notification, from this host */
+    GPtrArray *events;            /* (element-type MskEvent); a host's new state adds its own */
+    const char *user;             /* (nullable) for these events */
+    bool is_owners_stop;          /* of the instance, as its monitor has reported */
+    const MskMoveRow *move;       /* (nullable) of the claim's notification, from this host */
+    const MskWork *work;          /* (nullable) one of @open_work, which has changed or was added */
+    const MskWorkStep *done_step; /* (nullable) of @work: it has just been carried out */
     /* With a payload: an attempt begins, for the instance if there is one. Its receipt is that of
      * the last attempt if that has failed, and otherwise a new one. */
     MskReceipt receipt;

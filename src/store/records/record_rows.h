@@ -70,3 +70,14 @@ int msk_store_has_refused_reports(MskDb *db, GError **error);
 
 bool msk_store_write_move(MskDb *db, const char *notification_uuid, const char *source_host,
                           const MskMoveRow *row, GError **error);
+
+/** msk_store_read_open_work: Returns: (nullable) (element-type MskWork) the oldest first. */
+GPtrArray *msk_store_read_open_work(MskDb *db, GError **error);
+/** msk_store_read_last_power_on: @ret: untouched if none was ordered. */
+bool msk_store_read_last_power_on(MskDb *db, const char *host_uuid, MskRecordTime *ret,
+                                  GError **error);
+/** msk_store_write_work: @done: (nullable) a step that has changed the origin of its instance. */
+bool msk_store_write_work(MskDb *db, const MskWork *self, const MskWorkStep *done, GError **error);
+/** msk_store_note_evacuated: stores the origin of the instance if its move has succeeded. */
+bool msk_store_note_evacuated(MskDb *db, const char *notification_uuid, const MskMoveRow *row,
+                              GError **error);

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/libvirt/libvirt_work.h"
+
+#include "base/error.h"
+#include "compute/kvm_client.h"
+#include "engine/core/time_limits.h"
+#include "engine/libvirt/libvirt_survey.h"
+#include "engine/libvirt/relocation.h"
+
+#define LOG_NAME "masakari.engine.work"
+#include "base/log.h"
+
+/* The inventory may change a placement at the same moment. */
+#define RECORD_TRIES 3u
+
+/* What the database says about the instance of a step. */
+typedef struct {
+    MskKvmHosts hosts;
+    MskPlacements rows;
+    const MskPlacement *placement; /* (nullable) */
+    const MskKvmHost *home;        /* (nullable) which that names */
+    bool is_on_source;
+} Known;
+
+static void
+clear_known(Known *self)
+{
+    msk_placements_clear(&self->rows);
+    msk_kvm_hosts_clear(&self->hosts);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Known, clear_known)
+
+static bool
+read_known(const MskRecoveryContext *context, const MskWorkStep *step, Known *ret, GError **error)
+{
+    if (msk_store_placements_of_instance(context->store, step->instance_uuid, &ret->rows, error) !=
+            MSK_STORE_DONE ||
+        msk_store_kvm_hosts(context->store, &ret->hosts, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    ret->placement = msk_placements_first(&ret->rows);
+    ret->home =
+        ret->placement != NULL ? msk_kvm_hosts_find(&ret->hosts, ret->placement->host_uuid) : NULL;
+    ret->is_on_source = ret->home != NULL && g_str_equal(ret->home->name, step->source);
+    return true;
+}
+
+/* ---- where the instance is --------------------------------------------------------------- */
+
+static void
+see(MskSeen *self, MskSeenKind kind, const char *text)
+{
+    self->kind = kind;
+    if (text != NULL) {
+        g_free(self->text);
+        self->text = g_strdup(text);
+    }
+}
+
+static bool
+runs_on_target(const MskRecoveryContext *context, const MskWorkStep *step)
+{
+    const MskServerRef ref = {.uuid = step->instance_uuid, .host = step->target};
+    g_autoptr(MskServer) server =
+        step->target != NULL ? msk_compute_get_server(context->compute, NULL, &ref, NULL) : NULL;
+
+    return server != NULL &&
+           (server->vm_state == MSK_VM_ACTIVE || server->vm_state == MSK_VM_PAUSED);
+}
+
+/* For an instance of which the source has no process, or does not say.
+ * @server: (nullable) its domain there. @error: (nullable) why there is none. */
+static void
+observe_absent(const MskRecoveryContext *context, const MskWorkStep *step, const MskServer *server,
+               const GError *error, MskSeen *ret)
+{
+    g_auto(Known) known = {0};
+    g_autoptr(GError) reason = NULL;
+
+    if (runs_on_target(context, step)) {
+        ret->kind = MSK_SEEN_ELSEWHERE;
+        ret->host = g_strdup(step->target);
+    } else if (!read_known(context, step, &known, &reason)) {
+        see(ret, MSK_SEEN_UNKNOWN, reason->message);
+    } else if (known.home != NULL && !known.is_on_source) {
+        ret->kind = MSK_SEEN_ELSEWHERE;
+        ret->host = g_strdup(known.home->name);
+    } else if (server != NULL) {
+        see(ret, server->stop_reason == MSK_STOP_FAILURE ? MSK_SEEN_CRASHED : MSK_SEEN_OFF, NULL);
+    } else if (known.placement == NULL && g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
+        ret->kind = MSK_SEEN_GONE;
+    } else { /* the inventory finds out where it has gone */
+        see(ret, MSK_SEEN_UNKNOWN, error != NULL ? error->message : "its host does not have it");
+    }
+}
+
+/* The job is asked for first: once it has ended, the state is final. */
+static void
+observe(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret)
+{
+    const MskServerRef ref = {.uuid = step->instance_uuid, .host = step->source};
+    MskGuestMigration migration = {0};
+    g_autoptr(GError) error = NULL;
+
+    if (msk_compute_get_migration(context->compute, NULL, &ref, &migration, &error) &&
+        migration.is_under_way) {
+        see(ret, MSK_SEEN_BUSY, "libvirt is migrating it, or has another job for it");
+        return;
+    }
+    g_autofree char *failure = migration.failure;
+    g_autoptr(MskServer) server =
+        error == NULL ? msk_compute_get_server(context->compute, NULL, &ref, &error) : NULL;
+
+    ret->text = step->action == MSK_STEP_MIGRATE ? g_steal_pointer(&failure) : NULL;
+    if (server == NULL || server->vm_state == MSK_VM_STOPPED) {
+        observe_absent(context, step, server, error, ret);
+    } else if (server->vm_state == MSK_VM_ERROR) {
+        see(ret, MSK_SEEN_BROKEN, "it is halted by an I/O error or a crash of its guest");
+    } else if (server->vm_state == MSK_VM_OTHER && step->action != MSK_STEP_POWER_OFF) {
+        see(ret, MSK_SEEN_BUSY, "libvirt has paused it, or is starting or stopping it");
+    } else {
+        ret->kind = MSK_SEEN_RUNNING;
+    }
+}
+
+/* ---- requests ---------------------------------------------------------------------------- */
+
+/* The same hosts have to answer as before an evacuation. */
+static MskActResult
+check_runs_nowhere(const MskRecoveryContext *context, const Known *known, GError **error)
+{
+    g_auto(MskGuestSearch) search =
+        msk_guest_search(context->compute, NULL, &known->hosts, known->home, known->placement->uuid,
+                         MSK_SEARCH_QUICK);
+
+    if (search.runs != NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "it runs on %s", search.runs->host->name);
+        return MSK_ACT_FAILED;
+    }
+    for (unsigned i = 0; i < search.sightings->len; i++) {
+        const MskSighting *one = &g_array_index(search.sightings, MskSighting, i);
+
+        if (one->error != NULL && !one->host->is_off && !one->host->on_maintenance) {
+            g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                        "host %s does not say whether it runs the instance: %s", one->host->name,
+                        one->error->message);
+            return MSK_ACT_REFUSED;
+        }
+    }
+    return MSK_ACT_SENT;
+}
+
+/* Returns: (transfer full) (nullable) */
+static char *
+read_definition(const MskRecoveryContext *context, const MskWorkStep *step, GError **error)
+{
+    g_auto(MskHostReading)
+        reading = {.guests = msk_compute_list_guests(context->compute, NULL, step->source, error)};
+    const MskGuest *guest =
+        reading.guests != NULL ? msk_reading_find(&reading, step->instance_uuid) : NULL;
+
+    if (reading.guests != NULL && (guest == NULL || guest->saved)) {
+        g_set_error_literal(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                            guest == NULL ? "its host no longer has it"
+                                          : "its memory is saved on its host; start it first");
+    }
+    return guest != NULL && !guest->saved ? g_strdup(guest->definition) : NULL;
+}
+
+/* The target gets the definition, then the record follows, and the inventory undefines the source.
+ */
+static MskActResult
+relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskComputeCall *ret_call,
+         GError **error)
+{
+    const MskRecoveryContext *context = claim->job->context;
+    const MskKvmHost *target = msk_kvm_hosts_find_name(&known->hosts, step->target);
+
+    /* That clean-up could hit the new definition, which is the only one then. */
+    if (target != NULL && msk_tombstone_find(known->rows.tombstones, target->uuid,
+                                             step->instance_uuid) == MSK_TOMBSTONE_EVACUATED) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "its old domain on %s is not undefined yet", target->name);
+        return MSK_ACT_REFUSED;
+    }
+    g_autofree char *definition = read_definition(context, step, error);
+    const MskAct act = {.kind = MSK_ACT_DEFINE,
+                        .instance_uuid = step->instance_uuid,
+                        .place = step->target,
+                        .definition = definition};
+    MskActResult result =
+        definition != NULL ? msk_work_act(claim, step, &act, ret_call, error) : MSK_ACT_FAILED;
+
+    if (target == NULL || step->state != MSK_STEP_ONGOING) {
+        return result;
+    }
+    g_autoptr(MskPlacement) moved = msk_placement_moved(known->placement, target);
+    const MskPlacementChange change = {known->placement, moved, MSK_TOMBSTONE_EVACUATED};
+    const MskClaimRef *lease = &claim->job->lease;
+    g_autoptr(GError) outage = NULL;
+
+    /* A host that lacks a disk keeps the definition, and has to be cleaned. What is not stored
+     * leaves the instance on its source, where the caller finds it. */
+    moved->wish = MSK_GUEST_WANTED_STOPPED;
+    MskStoreResult stored =
+        result == MSK_ACT_SENT
+            ? msk_store_placements_change(context->store, lease, &change, 1, &outage)
+            : msk_store_tombstone_change(context->store, lease, target->uuid, step->instance_uuid,
+                                         MSK_TOMBSTONE_EVACUATED, &outage);
+
+    msk_outage_log_add(context->outages, stored, outage);
+    return result;
+}
+
+static MskActResult
+request(const MskWorkClaim *claim, MskWorkStep *step, MskComputeCall *ret_call, GError **error)
+{
+    static const MskActKind kinds[] = {[MSK_STEP_MIGRATE] = MSK_ACT_MIGRATE,
+                                       [MSK_STEP_START] = MSK_ACT_START,
+                                       [MSK_STEP_SHUT_DOWN] = MSK_ACT_SHUT_DOWN,
+                                       [MSK_STEP_POWER_OFF] = MSK_ACT_STOP};
+    const MskRecoveryContext *context = claim->job->context;
+    const MskAct act = {
+        .kind = kinds[step->action], .instance_uuid = step->instance_uuid, .target = step->target};
+    g_auto(Known) known = {0};
+
+    if (!read_known(context, step, &known, error)) {
+        return MSK_ACT_REFUSED;
+    }
+    /* If either host died now, the inventory would look for the instance in the wrong place. */
+    if (!known.is_on_source || known.placement->target_uuid != NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "the engine has not recorded it on %s yet", step->source);
+        return MSK_ACT_REFUSED;
+    }
+    if (step->action == MSK_STEP_RELOCATE) {
+        return relocate(claim, step, &known, ret_call, error);
+    }
+    MskActResult result =
+        step->action == MSK_STEP_START ? check_runs_nowhere(context, &known, error) : MSK_ACT_SENT;
+
+    return result == MSK_ACT_SENT ? msk_work_act(claim, step, &act, ret_call, error) : result;
+}
+
+/* ---- the record -------------------------------------------------------------------------- */
+
+static MskStoreResult
+store_placement(const MskJob *job, const MskWorkStep *step)
+{
+    g_auto(Known) known = {0};
+
+    if (!read_known(job->context, step, &known, NULL) || !known.is_on_source) {
+        return MSK_STORE_DONE;
+    }
+    const MskKvmHost *host =
+        step->target != NULL ? msk_kvm_hosts_find_name(&known.hosts, step->target) : NULL;
+    g_autoptr(MskPlacement) after =
+        msk_placement_moved(known.placement, host != NULL ? host : known.home);
+    const MskPlacementChange change = {known.placement, after, MSK_TOMBSTONE_MIGRATED};
+
+    after->wish = step->action == MSK_STEP_MIGRATE || step->action == MSK_STEP_START
+                      ? MSK_GUEST_WANTED_RUNNING
+                      : MSK_GUEST_WANTED_STOPPED;
+    return msk_store_placements_change(job->context->store, &job->lease, &change, 1, NULL);
+}
+
+/* The inventory would find the same within two seconds, but the host may not live that long. */
+static void
+record(const MskJob *job, const MskWorkStep *step)
+{
+    const MskServerRef ref = {.uuid = step->instance_uuid, .host = step->target};
+    MskComputeCall call = msk_job_call(job);
+    g_autoptr(GError) error = NULL;
+
+    for (unsigned i = 0; step->action != MSK_STEP_RELOCATE && i < RECORD_TRIES &&
+                         store_placement(job, step) == MSK_STORE_IN_USE;
+         i++) {
+    }
+    if (step->has_autostart && step->target != NULL &&
+        !msk_compute_set_autostart(job->context->compute, &call, &ref, MSK_AUTOSTART_ON, &error)) {
+        log_warning(
+            "Instance %s has lost its autostart on its way to host %s; set it with virsh: %s",
+            ref.uuid, ref.host, error->message);
+    }
+}
+
+const MskWorkBackend msk_libvirt_work_backend = {
+    .shortest_poll_us = MSK_SHORTEST_POLL_US,
+    .residents = msk_libvirt_residents,
+    .examine = msk_libvirt_examine,
+    .observe = observe,
+    .request = request,
+    .record = record,
+};

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/planned/next_step.h"
+
+#include "engine/host/liveness.h"
+#include "engine/plan/survey.h"
+
+void
+msk_work_turn_clear(MskWorkTurn *self)
+{
+    g_clear_pointer(&self->reason, g_free);
+}
+
+/* Giving up outweighs waiting, and otherwise the first reason counts. @reason: (transfer full) */
+static void
+hold(MskWorkTurn *self, MskWorkAction action, char *reason)
+{
+    if (action > self->action) {
+        self->action = action;
+        g_free(self->reason);
+        self->reason = g_steal_pointer(&reason);
+    }
+    g_free(reason);
+}
+
+static bool
+takes_room(const MskWork *work)
+{
+    return work->kind == MSK_WORK_DRAIN || work->kind == MSK_WORK_MOVE_BACK ||
+           work->kind == MSK_WORK_MOVE;
+}
+
+static void
+follow_own_host(MskWorkTurn *self, const MskHostRecord *host)
+{
+    const char *name = host->host->name;
+
+    if (host->state == MSK_HOST_EVACUATING || host->state == MSK_HOST_DOWN ||
+        host->state == MSK_HOST_RETURNING) {
+        self->has_host_failed = true;
+        hold(self, MSK_WORK_GIVE_UP,
+             g_strdup_printf("host %s has failed; see 'masakari-status hosts'", name));
+    } else if (host->state != MSK_HOST_IN_SERVICE || !msk_host_is_alive(host) ||
+               host->has_open_moves) {
+        self->has_host_failed = host->state == MSK_HOST_DEGRADED;
+        hold(self, MSK_WORK_WAIT,
+             g_strdup_printf("host %s may have failed; see 'masakari-status hosts'", name));
+    }
+}
+
+/* Between two attempts the plan keeps room for the instances that are left. */
+static void
+follow_failure(MskWorkTurn *self, const MskWork *work, const MskHostRecord *host, MskRecordTime now)
+{
+    bool is_between_attempts = host->state == MSK_HOST_EVACUATING && !host->attempts.is_claimed &&
+                               msk_is_later(host->attempts.next, now);
+
+    if (!is_between_attempts) {
+        hold(self, MSK_WORK_WAIT,
+             g_strdup_printf("host %s has failed, and its evacuation comes first",
+                             host->host->name));
+    } else if (work->kind == MSK_WORK_DRAIN &&
+               msk_is_later(host->evacuating_at, work->ordered_at)) {
+        hold(self, MSK_WORK_GIVE_UP,
+             g_strdup_printf(
+                 "host %s has failed, and instances of it that are still down may need this host",
+                 host->host->name));
+    }
+}
+
+MskWorkTurn
+msk_work_next_step(const MskWork *work, const MskHostOverview *overview,
+                   const MskHostSettings *settings, bool is_room_shared)
+{
+    MskWorkTurn self = {.action = MSK_WORK_GO_ON};
+
+    if (work->cancelled_by != NULL) {
+        hold(&self, MSK_WORK_GIVE_UP, g_strconcat(work->cancelled_by, " has cancelled it", NULL));
+    }
+    for (unsigned i = 0; work->kind != MSK_WORK_POWER_ON && i < overview->troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(overview->troubled, i);
+
+        if (g_str_equal(host->host->uuid, work->host_uuid)) {
+            follow_own_host(&self, host);
+        } else if (takes_room(work) &&
+                   (is_room_shared ||
+                    g_strcmp0(host->host->failover_segment_id, work->segment_uuid) == 0) &&
+                   msk_host_has_waiting_instances(host, overview->now, settings->hold_timeout_us)) {
+            follow_failure(&self, work, host, overview->now);
+        }
+    }
+    /* Each plan counts on the same free room. */
+    for (unsigned i = 0; takes_room(work) && i < overview->work->len; i++) {
+        const MskWork *other = g_ptr_array_index(overview->work, i);
+
+        if (takes_room(other) && msk_is_later(work->ordered_at, other->ordered_at) &&
+            g_strcmp0(other->segment_uuid, work->segment_uuid) == 0) {
+            g_autofree char *title = msk_work_title(other);
+
+            self.is_queued = true;
+            hold(&self, MSK_WORK_WAIT, g_strdup_printf("the %s comes first", title));
+        }
+    }
+    return self;
+}

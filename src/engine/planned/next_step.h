@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * next_step: whether planned work goes on, waits or ends, by the records. Pure.
+ *
+ * A failure comes first. While another host is being evacuated no migration begins, so that its
+ * instances get the room. If some of them find none, a drain ends and opens its host again.
+ */
+
+#include "engine/core/engine_settings.h"
+#include "store/records/host_states.h"
+
+typedef enum { MSK_WORK_GO_ON, MSK_WORK_WAIT, MSK_WORK_GIVE_UP } MskWorkAction;
+
+typedef struct {
+    MskWorkAction action;
+    char *reason;         /* (nullable) unless it goes on */
+    bool is_queued;       /* behind other work, which has time limits of its own */
+    bool has_host_failed; /* its own; the recovery decides what becomes of that host */
+} MskWorkTurn;
+
+/** msk_work_next_step: @work: one of @overview's.
+ *  @is_room_shared: instances can go to the hosts of other segments. */
+MskWorkTurn msk_work_next_step(const MskWork *work, const MskHostOverview *overview,
+                               const MskHostSettings *settings, bool is_room_shared);
+
+void msk_work_turn_clear(MskWorkTurn *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskWorkTurn, msk_work_turn_clear)

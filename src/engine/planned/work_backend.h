@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * work_backend: what planned work asks of Nova or of plain libvirt hosts. The backends are
+ * nova/nova_work.c and libvirt/libvirt_work.c.
+ *
+ * Threads: any. The functions block.
+ */
+
+#include "engine/core/permit.h"
+#include "engine/plan/planner.h"
+
+/* The instance of a step, seen from the step's source. */
+typedef enum {
+    MSK_SEEN_UNKNOWN,
+    MSK_SEEN_BUSY,    /* a migration or another task is under way */
+    MSK_SEEN_RUNNING, /* or paused */
+    MSK_SEEN_OFF,
+    MSK_SEEN_CRASHED, /* and off */
+    MSK_SEEN_BROKEN,  /* in error, and perhaps still with a process */
+    MSK_SEEN_ELSEWHERE,
+    MSK_SEEN_GONE,
+} MskSeenKind;
+
+typedef struct {
+    MskSeenKind kind;
+    char *host; /* (nullable) of ELSEWHERE */
+    /* (nullable) Why it is UNKNOWN, BUSY or BROKEN. Otherwise why its last request has failed. */
+    char *text;
+} MskSeen;
+
+static inline void
+msk_seen_clear(MskSeen *self)
+{
+    g_clear_pointer(&self->host, g_free);
+    g_clear_pointer(&self->text, g_free);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskSeen, msk_seen_clear)
+
+typedef struct MskWorkBackend {
+    int64_t shortest_poll_us; /* between two calls of observe() */
+
+    /** residents: all instances of a host, whether or not they are protected. Those that have a
+     *  process, or are about to, are marked should_run.
+     *  Returns: (transfer full) (nullable) (element-type MskInstance) */
+    GPtrArray *(*residents)(const MskRecoveryContext *context, const char *host, GError **error);
+    /** examine: fills in the step that moves one of them, and fails it if the instance is tied to
+     *  its host. */
+    void (*examine)(const MskRecoveryContext *context, const MskInstance *instance,
+                    MskWorkStep *step);
+
+    /** set_closed: (nullable) keeps new instances from a host, or undoes that. A host that an
+     *  operator has closed stays as it is. */
+    bool (*set_closed)(const MskJob *job, const char *host, bool is_closed, GError **error);
+    /** is_closed: (nullable) whether the above has closed it. Returns: false if that is unknown. */
+    bool (*is_closed)(const MskRecoveryContext *context, const char *host);
+
+    /** observe: @ret: (out) zeroed before. */
+    void (*observe)(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret);
+    /** request: carries out the action of @step, with msk_work_act(). */
+    MskActResult (*request)(const MskWorkClaim *claim, MskWorkStep *step, MskComputeCall *ret_call,
+                            GError **error);
+    /** record: (nullable) makes the backend's own records follow a step that is done. */
+    void (*record)(const MskJob *job, const MskWorkStep *step);
+} MskWorkBackend;

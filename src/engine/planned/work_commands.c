@@ -1,0 +1,350 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/planned/work_commands.h"
+
+#include <stdarg.h>
+
+#include "base/error.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/host_fencing.h"
+#include "engine/host/liveness.h"
+#include "engine/planned/work_backend.h"
+#include "engine/planned/work_plan.h"
+#include "store/records/event_rows.h"
+
+typedef struct {
+    const MskOperator *who;
+    const MskWork *work;
+    bool is_preview;
+    bool is_on_maintenance; /* (out) its host */
+    GError *refusal;
+} Command;
+
+/* Returns: false. */
+static bool G_GNUC_PRINTF(2, 3) refuse(GError **error, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    g_propagate_error(error, g_error_new_valist(MSK_ERROR, MSK_ERROR_CONFLICT, format, arguments));
+    va_end(arguments);
+    return false;
+}
+
+/* Returns: (nullable) NULL for the work of a host. */
+static const MskWorkStep *
+only_step(const MskWork *work)
+{
+    return msk_work_is_for_host(work) ? NULL : g_ptr_array_index(work->steps, 0);
+}
+
+/* ---- whether it applies ------------------------------------------------------------------ */
+
+static bool
+check_other_work(const MskWork *work, const GPtrArray *open_work, GError **error)
+{
+    const MskWorkStep *step = only_step(work);
+
+    for (unsigned i = 0; i < open_work->len; i++) {
+        const MskWork *other = g_ptr_array_index(open_work, i);
+        const MskWorkStep *others = only_step(other);
+        bool is_same =
+            step != NULL ? others != NULL && g_str_equal(step->instance_uuid, others->instance_uuid)
+                         : others == NULL && g_str_equal(work->host_uuid, other->host_uuid);
+
+        if (is_same) {
+            g_autofree char *title = msk_work_title(other);
+            const char *name = others != NULL ? others->instance_uuid : other->host;
+
+            return refuse(
+                error,
+                "the %s that %s asked for has not ended; nothing was changed. Follow it with "
+                "'masakari-manage work follow %s', or end it with 'masakari-manage work cancel %s'",
+                title, other->user, name, name);
+        }
+    }
+    return true;
+}
+
+static bool
+check_power_on(const MskHostRecord *host, GError **error)
+{
+    const char *name = host->host->name;
+
+    if (host->wish.maintenance) {
+        return true;
+    }
+    if (msk_host_is_alive(host)) {
+        return refuse(error,
+                      "host %s is not known to be off: it is %s, and has not been reported as "
+                      "failed; nothing was changed",
+                      name, msk_host_state_name(host->state));
+    }
+    return !msk_host_state_is_undecided(host->state) || host->wish.is_cancelled ||
+           refuse(error,
+                  "host %s is %s, and its recovery would fence it again; nothing was changed. Wait "
+                  "for its evacuation; 'masakari-status hosts' shows what holds it",
+                  name, msk_host_state_name(host->state));
+}
+
+static bool
+check_records(const Command *command, const MskRecordChange *change, GError **error)
+{
+    const MskWork *work = command->work;
+    const MskHostRecord *host = change->host;
+
+    if (work->kind == MSK_WORK_POWER_ON) {
+        return check_power_on(host, error);
+    }
+    /* A dry run comes before the host is taken back. */
+    if (work->kind == MSK_WORK_MOVE_BACK && command->is_preview) {
+        return true;
+    }
+    if (host->state != MSK_HOST_IN_SERVICE || !msk_host_is_alive(host)) {
+        return refuse(error,
+                      "host %s is %s; nothing was changed. Wait for its recovery, and take it back "
+                      "with 'masakari-manage host return %s'",
+                      work->host,
+                      host->state != MSK_HOST_IN_SERVICE ? msk_host_state_name(host->state)
+                                                         : "missing",
+                      work->host);
+    }
+    if (change->instance != NULL && change->instance->state != MSK_AT_REST) {
+        return refuse(error,
+                      "the instance is down, and the engine is recovering it; nothing was changed. "
+                      "To end that, run: masakari-manage instance give-up %s",
+                      change->instance->uuid);
+    }
+    const MskHostRecord *target =
+        work->kind == MSK_WORK_START || work->kind == MSK_WORK_MOVE_BACK ? host : change->place;
+    const char *closed = target != NULL ? msk_find_closed(target, change->open_work) : NULL;
+
+    return closed == NULL ||
+           refuse(
+               error,
+               "%s takes no instance: %s; nothing was changed. Take it back with 'masakari-manage "
+               "host return %s', or choose another host with 'masakari-manage instance move'",
+               target->host->name, closed, target->host->name);
+}
+
+static bool
+store_order(MskRecordChange *change, void *data)
+{
+    Command *command = data;
+
+    g_clear_error(&command->refusal);
+    command->is_on_maintenance = change->host->wish.maintenance;
+    if (!check_other_work(command->work, change->open_work, &command->refusal) ||
+        !check_records(command, change, &command->refusal)) {
+        return false;
+    }
+    if (!command->is_preview) {
+        msk_work_store_new(change, command->work);
+    }
+    return true;
+}
+
+static bool
+store(Command *command, MskRecordChanger changer, GError **error)
+{
+    const MskWorkStep *step = only_step(command->work);
+    const MskRecordScope scope = {.host_uuid = command->work->host_uuid,
+                                  .instance_uuid = step != NULL ? step->instance_uuid : NULL,
+                                  .place = step != NULL ? step->target : NULL,
+                                  .with_work = true,
+                                  .is_read_only = command->is_preview};
+    MskStoreResult result =
+        msk_records_change(command->who->context, NULL, &scope, changer, command, NULL, error);
+
+    if (result == MSK_STORE_IN_USE) {
+        g_propagate_error(error, g_steal_pointer(&command->refusal));
+    }
+    g_clear_error(&command->refusal);
+    return result == MSK_STORE_DONE ||
+           (result == MSK_STORE_NOT_FOUND &&
+            refuse(error, "host %s has just been removed by another operator",
+                   command->work->host));
+}
+
+/* ---- the commands ------------------------------------------------------------------------ */
+
+static bool
+check_instance(const MskRecoveryContext *context, const MskWork *work, GError **error)
+{
+    const MskWorkStep *step = only_step(work);
+    g_auto(MskSeen) seen = {0};
+
+    context->host_backend->work->observe(context, step, &seen);
+    if (seen.kind == MSK_SEEN_UNKNOWN) {
+        return refuse(error, "the state of the instance is not known, so nothing was changed: %s",
+                      seen.text);
+    }
+    bool is_off = seen.kind == MSK_SEEN_OFF || seen.kind == MSK_SEEN_CRASHED;
+
+    return (work->kind == MSK_WORK_START ? seen.kind != MSK_SEEN_RUNNING : !is_off) ||
+           refuse(error, "the instance is already %s on host %s; nothing was changed",
+                  is_off ? "off" : "running", step->source);
+}
+
+static bool
+is_drained(const MskRecoveryContext *context, const Command *command, const MskWork *plan)
+{
+    const MskWorkBackend *backend = context->host_backend->work;
+
+    return command->is_on_maintenance && plan->steps->len == 0 &&
+           (backend->is_closed == NULL || backend->is_closed(context, plan->host));
+}
+
+MskWork *
+msk_prepare_work(const MskOperator *self, const MskWork *wanted, bool stops_unmovable,
+                 GError **error)
+{
+    Command command = {.who = self, .work = wanted, .is_preview = true};
+    MskWorkKind kind = wanted->kind;
+
+    if (!store(&command, store_order, error) ||
+        ((kind == MSK_WORK_START || kind == MSK_WORK_STOP) &&
+         !check_instance(self->context, wanted, error))) {
+        return NULL;
+    }
+    if (kind == MSK_WORK_START || kind == MSK_WORK_STOP || kind == MSK_WORK_POWER_ON) {
+        return msk_work_copy(wanted);
+    }
+    g_autoptr(MskWork) plan = msk_plan_work(self->context, wanted, error);
+
+    if (plan != NULL && kind == MSK_WORK_DRAIN && is_drained(self->context, &command, plan)) {
+        (void) refuse(error,
+                      "host %s is already drained and on maintenance; nothing was changed. Take it "
+                      "back with 'masakari-manage host return %s --move-back'",
+                      plan->host, plan->host);
+        return NULL;
+    }
+    for (unsigned i = 0; plan != NULL && stops_unmovable && i < plan->steps->len; i++) {
+        MskWorkStep *step = g_ptr_array_index(plan->steps, i);
+
+        if (step->state == MSK_STEP_FAILED) {
+            step->action = MSK_STEP_SHUT_DOWN;
+            step->state = MSK_STEP_PENDING;
+        }
+    }
+    return g_steal_pointer(&plan);
+}
+
+bool
+msk_check_plan(const MskWork *work, GError **error)
+{
+    unsigned n_blocked = msk_work_count_steps(work, MSK_STEP_FAILED);
+    const MskWorkStep *step = only_step(work);
+
+    if (step != NULL && step->state != MSK_STEP_PENDING) {
+        return refuse(error,
+                      "the instance cannot be moved: %s; nothing was changed. Make room, choose "
+                      "another host, or stop the instance first",
+                      step->message);
+    }
+    return work->kind != MSK_WORK_DRAIN || n_blocked == 0 ||
+           refuse(error,
+                  "host %s cannot be drained, as %u of its instances cannot move; nothing was "
+                  "changed. Make room on other hosts or remove the causes above, or add "
+                  "--stop-unmovable to shut these instances down",
+                  work->host, n_blocked);
+}
+
+bool
+msk_order_work(const MskOperator *self, const MskWork *work, GError **error)
+{
+    return store(&(Command){.who = self, .work = work}, store_order, error);
+}
+
+static bool
+store_cancellation(MskRecordChange *change, void *data)
+{
+    Command *command = data;
+    MskWork *work = msk_work_find_uuid(change->open_work, command->work->uuid);
+    g_autofree char *title = msk_work_title(command->work);
+
+    g_clear_error(&command->refusal);
+    if (work == NULL) {
+        return refuse(&command->refusal, "the %s has already ended; nothing was changed", title);
+    }
+    if (work->cancelled_by != NULL) {
+        return refuse(
+            &command->refusal,
+            "%s has already cancelled the %s; it ends when what is under way has been aborted",
+            work->cancelled_by, title);
+    }
+    msk_work_store_cancellation(change, work, command->who->user);
+    if (work->engine_uuid == NULL) { /* so there is nothing to undo */
+        g_autofree char *reason = g_strconcat(work->cancelled_by, " has cancelled it", NULL);
+
+        msk_work_store_end(change, work, MSK_WORK_CANCELLED, reason);
+    }
+    return true;
+}
+
+bool
+msk_cancel_work(const MskOperator *self, const MskWork *work, GError **error)
+{
+    return store(&(Command){.who = self, .work = work}, store_cancellation, error);
+}
+
+/* ---- the options ------------------------------------------------------------------------- */
+
+static bool
+order_automatically(MskRecordChange *change, MskWorkKind kind)
+{
+    g_autoptr(MskWork) work = msk_work_new(kind, change->host->host, MSK_ENGINE_USER);
+
+    work->is_automatic = true;
+    if (msk_work_find(change->open_work, kind, work->host_uuid) != NULL) {
+        return false;
+    }
+    msk_work_store_new(change, work);
+    return true;
+}
+
+void
+msk_order_move_back(MskRecordChange *change)
+{
+    (void) order_automatically(change, MSK_WORK_MOVE_BACK); /* or an operator has done it */
+}
+
+/* An operator who has confirmed a host off may be working on it. */
+static bool
+is_due_for_power_on(const MskHostRecord *host)
+{
+    return host->state == MSK_HOST_DOWN && !host->wish.maintenance &&
+           msk_host_proof(host).kind != MSK_PROOF_CONFIRMED;
+}
+
+static bool
+store_power_on(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    return is_due_for_power_on(change->host) &&
+           !msk_is_later(change->power_on_at, change->host->evacuating_at) &&
+           order_automatically(change, MSK_WORK_POWER_ON);
+}
+
+/* What fails is tried again at the next check of the host. */
+void
+msk_order_power_on(const MskJob *job, const MskHostRecord *record)
+{
+    const MskRecoveryContext *context = job->context;
+    const MskRecordScope scope = {.host_uuid = record->host->uuid, .with_work = true};
+    MskHostSettings settings = msk_records_settings(context, record);
+    int64_t n_failures = 0;
+
+    /* Without a failure in the window, it was down long before the option was set. */
+    if (!settings.auto_power_on || !is_due_for_power_on(record) ||
+        msk_store_events_count(context->store, record->host->uuid, MSK_EVENT_HOST_EVACUATING,
+                               g_get_real_time() - settings.return_window_us, &n_failures,
+                               NULL) != MSK_STORE_DONE ||
+        n_failures == 0 || n_failures > settings.return_max_failures) {
+        return;
+    }
+    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, record->host, NULL);
+
+    if (plan != NULL && msk_records_change(context, &job->lease, &scope, store_power_on, NULL, NULL,
+                                           NULL) == MSK_STORE_DONE) {
+        context->wake(context->wake_data);
+    }
+}

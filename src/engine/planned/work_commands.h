@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * work_commands: how operators and options order planned work. The engines find it in the database.
+ * See host/operator_commands.h for @self and @error. The functions block.
+ */
+
+#include "engine/core/jobs.h"
+#include "engine/host/operator_commands.h"
+#include "store/records/record_change.h"
+
+/**
+ * msk_prepare_work: checks that the work applies, and plans its steps. It changes nothing.
+ * @wanted: new; for one instance, with its step.
+ * @stops_unmovable: a drain shuts down the instances that cannot move.
+ *
+ * Returns: (transfer full) (nullable) steps that cannot be done have failed.
+ */
+MskWork *msk_prepare_work(const MskOperator *self, const MskWork *wanted, bool stops_unmovable,
+                          GError **error);
+
+/** msk_check_plan: whether prepared work can be carried out. A move back does what it can. */
+bool msk_check_plan(const MskWork *work, GError **error);
+
+/** msk_order_work: checks prepared work again, and stores it. */
+bool msk_order_work(const MskOperator *self, const MskWork *work, GError **error);
+
+/** msk_cancel_work: its engine aborts what is under way, and then ends it. */
+bool msk_cancel_work(const MskOperator *self, const MskWork *work, GError **error);
+
+/** msk_order_power_on: for [host_failure] auto_power_on; it does nothing unless that is due. */
+void msk_order_power_on(const MskJob *job, const MskHostRecord *record);
+
+/** msk_order_move_back: for [host_failure] auto_move_back, in a change that has the work. */
+void msk_order_move_back(MskRecordChange *change);

@@ -1,0 +1,450 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/planned/work_run.h"
+
+#include "base/error.h"
+#include "engine/core/time_limits.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/host_fencing.h"
+#include "engine/planned/work_backend.h"
+#include "engine/planned/work_plan.h"
+#include "engine/planned/work_step.h"
+
+#define LOG_NAME "masakari.engine.work"
+#include "base/log.h"
+
+/* The functions that return a bool say whether there is another turn. */
+typedef struct {
+    MskWorkClaim claim;
+    const MskRecoveryContext *context;
+    const MskWorkBackend *backend;
+    int64_t progress_us; /* when a step last began or ended, on msk_now_us() */
+    bool is_planned;     /* nothing has happened since its steps were planned */
+
+    /* Of the present turn. */
+    MskHostSettings settings;
+    MskHostOverview overview;
+    MskWorkTurn turn;
+    MskWork *work; /* in the overview */
+} Run;
+
+static MskStoreResult
+store(const Run *self, MskWorkChanger changer, void *data)
+{
+    g_autoptr(GError) error = NULL;
+    MskStoreResult result =
+        msk_work_change(&self->claim, (MskRecordScope){0}, changer, data, &error);
+
+    msk_outage_log_add(self->context->outages, result, error);
+    return result;
+}
+
+/* ---- waiting and ending ------------------------------------------------------------------ */
+
+static bool
+store_reason(MskRecordChange *change, MskWork *work, void *reason)
+{
+    g_free(work->reason);
+    work->reason = g_utf8_make_valid(reason, -1);
+    change->work = work;
+    return true;
+}
+
+static bool
+pause_for(Run *self, const char *reason)
+{
+    g_autofree char *title = msk_work_title(self->work);
+    g_autofree char *text = g_strdup(reason);
+    int64_t waited_us = msk_now_us() - self->progress_us;
+
+    if (g_strcmp0(self->work->reason, reason) != 0 &&
+        store(self, store_reason, text) == MSK_STORE_DONE) {
+        log_info("The %s waits: %s", title, reason);
+    }
+    self->is_planned = false;
+    return msk_job_sleep(self->claim.job,
+                         CLAMP(waited_us / 10, MSK_FIRST_WORK_PAUSE_US, MSK_LONGEST_WORK_PAUSE_US));
+}
+
+typedef struct {
+    MskWorkState state;
+    const char *reason; /* (nullable) */
+} End;
+
+static bool
+store_end(MskRecordChange *change, MskWork *work, void *data)
+{
+    const End *end = data;
+    const MskHostRecord *host = change->host;
+
+    if (end->state == MSK_WORK_DONE && work->kind == MSK_WORK_DRAIN) {
+        g_autofree char *cause = g_strconcat(work->user, " has drained it", NULL);
+
+        /* Maintenance would hold the recovery of a host that has just been reported. */
+        if (work->cancelled_by != NULL || host->state != MSK_HOST_IN_SERVICE ||
+            host->evidence.absence != MSK_ABSENCE_NONE) {
+            return false;
+        }
+        msk_record_change_set_maintenance(change, true, cause);
+    }
+    msk_work_store_end(change, work, end->state, end->reason);
+    return true;
+}
+
+/* @reason: (nullable) NULL if it is done. */
+static bool
+end_work(Run *self, const char *reason)
+{
+    const MskWork *work = self->work;
+    End end = {reason == NULL               ? MSK_WORK_DONE
+               : work->cancelled_by != NULL ? MSK_WORK_CANCELLED
+                                            : MSK_WORK_FAILED,
+               reason};
+    bool opens = work->kind == MSK_WORK_DRAIN && reason != NULL;
+    g_autoptr(GError) error = NULL;
+
+    /* A host that has failed is opened when it is taken back. */
+    if (opens && !self->turn.has_host_failed && self->backend->set_closed != NULL &&
+        !self->backend->set_closed(self->claim.job, work->host, false, &error)) {
+        return pause_for(self, error->message);
+    }
+    if (store(self, store_end, &end) != MSK_STORE_DONE) {
+        self->is_planned = false;
+        return msk_job_sleep(self->claim.job, MSK_GATE_POLL_US);
+    }
+    if (end.state == MSK_WORK_FAILED) {
+        g_autofree char *title = msk_work_title(work);
+
+        log_warning("The %s has failed; 'masakari-status work' shows the details", title);
+    }
+    if (opens) {
+        MskStoreResult result = msk_store_evacuations_due(self->context->store, &error);
+
+        msk_outage_log_add(self->context->outages, result, error);
+    }
+    self->context->wake(self->context->wake_data);
+    return false;
+}
+
+static bool
+wait_for(Run *self, const char *reason)
+{
+    int64_t limit_us = self->settings.migration_timeout_us;
+
+    if (msk_now_us() - self->progress_us <= limit_us) {
+        return pause_for(self, reason);
+    }
+    g_autofree char *text =
+        g_strdup_printf("it has waited for %d s ([planned_work] migration_timeout): %s",
+                        (int) (limit_us / G_USEC_PER_SEC), reason);
+
+    return end_work(self, text);
+}
+
+/* When no step is left to run. */
+static bool
+finish(Run *self)
+{
+    const MskWork *work = self->work;
+    unsigned n_failed = msk_work_count_steps(work, MSK_STEP_FAILED);
+
+    if (n_failed > 0 && !msk_work_is_for_host(work)) {
+        return end_work(self, ((const MskWorkStep *) work->steps->pdata[0])->message);
+    }
+    if (n_failed > 0) {
+        g_autofree char *text =
+            g_strdup_printf("%u %s %s. Remove the cause, and run the command again", n_failed,
+                            n_failed == 1 ? "instance is" : "instances are",
+                            work->kind == MSK_WORK_DRAIN ? "still on the host" : "not back");
+
+        return end_work(self, text);
+    }
+    /* Maintenance would keep them from being restarted. */
+    if (work->kind == MSK_WORK_DRAIN &&
+        g_hash_table_contains(self->overview.down, work->host_uuid)) {
+        return wait_for(self, "instances of the host are down, and wait for their recovery; see "
+                              "'masakari-status hosts'");
+    }
+    return end_work(self, NULL);
+}
+
+/* ---- the plan ---------------------------------------------------------------------------- */
+
+static bool
+is_stop(const MskWorkStep *step)
+{
+    return step->action == MSK_STEP_SHUT_DOWN || step->action == MSK_STEP_POWER_OFF;
+}
+
+/* Only the plan that the operator has seen stops instances. A drain tries again what has come back
+ * to the host, or was blocked. */
+static void
+merge_step(MskWork *work, const MskWorkStep *planned)
+{
+    const MskWorkStep *old = msk_work_find_step(work, planned->instance_uuid);
+    MskWorkStep step = *planned;
+
+    if (old != NULL) {
+        bool has_ended = old->state == MSK_STEP_DONE || old->state == MSK_STEP_SKIPPED;
+
+        if (has_ended ? work->kind != MSK_WORK_DRAIN
+                      : is_stop(old) || (old->state == MSK_STEP_FAILED && old->n_tries > 0)) {
+            return;
+        }
+        step.n_tries = old->n_tries;
+        step.message =
+            step.message == NULL && old->state == MSK_STEP_PENDING ? old->message : step.message;
+    }
+    msk_work_put_step(work, &step);
+    if (step.state == MSK_STEP_PENDING && step.n_tries >= MSK_STEP_TRIES) {
+        msk_step_set(msk_work_find_step(work, step.instance_uuid), MSK_STEP_FAILED,
+                     "it keeps coming back to the host");
+    }
+}
+
+static bool
+store_plan(MskRecordChange *change, MskWork *work, void *data)
+{
+    const MskWork *plan = data;
+
+    for (unsigned i = 0; i < work->steps->len; i++) {
+        MskWorkStep *step = g_ptr_array_index(work->steps, i);
+
+        if ((step->state == MSK_STEP_PENDING || step->state == MSK_STEP_FAILED) &&
+            msk_work_find_step(plan, step->instance_uuid) == NULL) {
+            msk_step_set(step, MSK_STEP_SKIPPED, "it was stopped or moved meanwhile");
+        }
+    }
+    for (unsigned i = 0; i < plan->steps->len; i++) {
+        merge_step(work, g_ptr_array_index(plan->steps, i));
+    }
+    change->work = work;
+    return true;
+}
+
+static bool
+needs_plan(const MskWork *work)
+{
+    return work->kind == MSK_WORK_DRAIN ||
+           ((work->kind == MSK_WORK_MOVE_BACK || work->kind == MSK_WORK_MOVE) &&
+            (work->steps->len == 0 || msk_work_count_steps(work, MSK_STEP_PENDING) > 0));
+}
+
+static bool
+plan_anew(Run *self)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskWork) plan = msk_plan_work(self->context, self->work, &error);
+
+    if (plan == NULL) {
+        return wait_for(self, error->message);
+    }
+    self->is_planned = store(self, store_plan, plan) == MSK_STORE_DONE;
+    return self->is_planned || msk_job_sleep(self->claim.job, MSK_GATE_POLL_US);
+}
+
+/* ---- the steps --------------------------------------------------------------------------- */
+
+typedef struct {
+    const MskWorkClaim *claim;
+    GPtrArray *steps; /* MskWorkStep */
+    char **waits;     /* one for each */
+    MskLimit one_of_a_group;
+} Batch;
+
+static void
+run_one(void *data, unsigned i)
+{
+    Batch *self = data;
+    MskWorkStep *step = g_ptr_array_index(self->steps, i);
+
+    if (step->is_grouped) {
+        msk_limit_enter(&self->one_of_a_group);
+    }
+    self->waits[i] = msk_run_step(self->claim, step);
+    if (step->is_grouped) {
+        msk_limit_leave(&self->one_of_a_group);
+    }
+}
+
+/* A drain stops instances last, and only if that leaves the host empty.
+ * Returns: (transfer container) the steps in @state that can be run now. */
+static GPtrArray *
+choose_steps(const MskWork *work, MskStepState state)
+{
+    GPtrArray *steps = g_ptr_array_new();
+    bool has_moves = false;
+
+    for (unsigned i = 0; state == MSK_STEP_PENDING && i < work->steps->len; i++) {
+        const MskWorkStep *step = g_ptr_array_index(work->steps, i);
+
+        has_moves =
+            has_moves ||
+            (!is_stop(step) && (step->state == MSK_STEP_PENDING || step->state == MSK_STEP_FAILED));
+    }
+    for (unsigned i = 0; i < work->steps->len; i++) {
+        MskWorkStep *step = g_ptr_array_index(work->steps, i);
+
+        if (step->state == state && !(has_moves && is_stop(step))) {
+            g_ptr_array_add(steps, step);
+        }
+    }
+    return steps;
+}
+
+static bool
+run_steps(Run *self, GPtrArray *steps, unsigned at_once)
+{
+    g_autofree char **waits = g_new0(char *, steps->len);
+    Batch batch = {&self->claim, steps, waits, MSK_LIMIT(1)};
+    g_autofree char *reason = NULL;
+
+    msk_task_each(steps->len, at_once, run_one, &batch);
+    self->is_planned = false;
+    for (unsigned i = 0; i < steps->len; i++) {
+        const MskWorkStep *step = g_ptr_array_index(steps, i);
+
+        if (step->state != MSK_STEP_PENDING) {
+            self->progress_us = msk_now_us();
+        } else if (waits[i] != NULL && reason == NULL) {
+            reason = g_strdup_printf("instance %s: %s", step->name, waits[i]);
+        }
+        g_free(waits[i]);
+    }
+    return reason == NULL || wait_for(self, reason);
+}
+
+/* ---- a power-on -------------------------------------------------------------------------- */
+
+static void
+log_line(G_GNUC_UNUSED bool is_warning, const char *line, G_GNUC_UNUSED void *data)
+{
+    log_info("%s", line);
+}
+
+static bool
+power_on(Run *self)
+{
+    g_autoptr(MskHostRecord) record = NULL;
+    g_autoptr(GError) error = NULL;
+
+    if (msk_store_host_record(self->context->store, self->work->host_uuid, &record, NULL) !=
+        MSK_STORE_DONE) {
+        return msk_job_sleep(self->claim.job, MSK_GATE_POLL_US); /* the next turn finds out why */
+    }
+    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(self->context, record->host, &error);
+    const MskFenceRequest request = {.plan = plan,
+                                     .host = record->host->name,
+                                     .agents_dir = self->context->settings->fence_agents_dir,
+                                     .cancel_fd = -1,
+                                     .log = log_line};
+
+    if (plan == NULL) {
+        return end_work(self, error != NULL
+                                  ? error->message
+                                  : "the engine has no fence device for the host. Switch it on at "
+                                    "its BMC, or add a device to [fencing] devices_file");
+    }
+    MskActResult result = msk_work_power_on(&self->claim, &request, &error);
+
+    if (result == MSK_ACT_REFUSED) {
+        return wait_for(self, error->message);
+    }
+    return result != MSK_ACT_STOPPED &&
+           end_work(self, result == MSK_ACT_SENT ? NULL : error->message);
+}
+
+/* ---- the job ----------------------------------------------------------------------------- */
+
+static bool
+take_turn(Run *self)
+{
+    msk_work_turn_clear(&self->turn);
+    MskStoreResult result = msk_work_read(&self->claim, &self->overview, &self->turn);
+
+    if (result != MSK_STORE_DONE) {
+        return result == MSK_STORE_FAILED && msk_job_sleep(self->claim.job, MSK_GATE_POLL_US);
+    }
+    MskWork *work = self->work = msk_work_find_uuid(self->overview.work, self->claim.work->uuid);
+    g_autoptr(GPtrArray) ongoing = choose_steps(work, MSK_STEP_ONGOING);
+    g_autoptr(GPtrArray) pending = choose_steps(work, MSK_STEP_PENDING);
+    g_autoptr(GError) error = NULL;
+
+    self->settings = msk_engine_settings_host(self->context->settings, NULL, 0);
+    if (ongoing->len > 0) {
+        return run_steps(self, ongoing, ongoing->len);
+    }
+    if (self->turn.action == MSK_WORK_GIVE_UP) {
+        return end_work(self, self->turn.reason);
+    }
+    /* Also while it waits for other work, which must not bring instances here. */
+    if (work->kind == MSK_WORK_DRAIN && !self->turn.has_host_failed &&
+        self->backend->set_closed != NULL &&
+        !self->backend->set_closed(self->claim.job, work->host, true, &error)) {
+        return error->code == MSK_ERROR_UNAVAILABLE ? wait_for(self, error->message)
+                                                    : end_work(self, error->message);
+    }
+    if (self->turn.action == MSK_WORK_WAIT) {
+        self->progress_us = self->turn.is_queued ? msk_now_us() : self->progress_us;
+        return wait_for(self, self->turn.reason);
+    }
+    if (work->kind == MSK_WORK_POWER_ON) {
+        return power_on(self);
+    }
+    if (!self->is_planned && needs_plan(work)) {
+        return plan_anew(self);
+    }
+    return pending->len > 0 ? run_steps(self, pending, self->settings.max_migrations)
+                            : finish(self);
+}
+
+static bool
+claim_work(MskRecordChange *change, void *data)
+{
+    Run *self = data;
+    const char *engine_uuid = self->claim.job->lease.engine_uuid;
+    MskWork *work = msk_work_find_uuid(change->open_work, self->claim.work->uuid);
+
+    if (work == NULL || (work->is_claimed && !g_str_equal(work->engine_uuid, engine_uuid))) {
+        return false;
+    }
+    self->is_planned = work->engine_uuid == NULL &&
+                       msk_work_count_steps(work, MSK_STEP_PENDING) > 0 &&
+                       msk_age_us(work->ordered_at, change->now) < MSK_FRESH_PLAN_US;
+    g_free(work->engine_uuid);
+    work->engine_uuid = g_strdup(engine_uuid);
+    change->work = work;
+    return true;
+}
+
+static void
+run_job(const MskJob *job)
+{
+    Run self = {.claim = {job, job->data},
+                .context = job->context,
+                .backend = job->context->host_backend->work,
+                .progress_us = msk_now_us()};
+    const MskRecordScope scope = {.host_uuid = self.claim.work->host_uuid, .with_work = true};
+    g_autoptr(GError) error = NULL;
+    MskStoreResult result =
+        msk_records_change(job->context, &job->lease, &scope, claim_work, &self, NULL, &error);
+
+    msk_outage_log_add(job->context->outages, result, error);
+    while (result == MSK_STORE_DONE && msk_job_sleep(job, 0) && take_turn(&self)) {
+    }
+    msk_work_turn_clear(&self.turn);
+    msk_host_overview_clear(&self.overview);
+}
+
+void
+msk_watch_work(MskJobs *jobs, const MskHostOverview *overview, const char *engine_uuid)
+{
+    for (unsigned i = 0; i < overview->work->len; i++) {
+        const MskWork *work = g_ptr_array_index(overview->work, i);
+
+        if ((!work->is_claimed || g_strcmp0(work->engine_uuid, engine_uuid) == 0) &&
+            msk_jobs_is_due(jobs, work->uuid, MSK_GATE_POLL_US)) {
+            msk_jobs_start(jobs, work->uuid, run_job, msk_work_copy(work),
+                           (GDestroyNotify) msk_work_free);
+        }
+    }
+}

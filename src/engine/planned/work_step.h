@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * work_step: carries out one step of planned work: look at the instance, pass the permit, send the
+ * request, and follow it to its end. An engine that takes over calls the same function, and follows
+ * an ongoing step without a second request.
+ *
+ * Threads: any thread of the job. The functions block.
+ */
+
+#include "engine/planned/next_step.h"
+#include "engine/planned/work_change.h"
+
+/* How often one instance is tried. */
+#define MSK_STEP_TRIES 3u
+
+/** msk_work_read: @ret: (inout) zeroed or filled before. @ret_turn: (out) zeroed before.
+ *  Returns: DONE, FAILED, LOST (as of msk_work_change()). */
+MskStoreResult msk_work_read(const MskWorkClaim *claim, MskHostOverview *ret,
+                             MskWorkTurn *ret_turn);
+
+/** msk_run_step: @step: (inout) pending or ongoing.
+ *  Returns: (transfer full) (nullable) why it is still pending. */
+char *msk_run_step(const MskWorkClaim *claim, MskWorkStep *step);

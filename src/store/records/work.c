@@ -1,0 +1,502 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/records/work.h"
+
+#include "config/log_mask.h"
+#include "store/records/record_rows.h"
+#include "store/tables/rows.h"
+
+#define COLUMNS(w)                                                                                 \
+    w "uuid, " w "kind, " w "host_uuid, " w "user_name, " w "automatic, " w "ordered_at, " w       \
+      "state, " w "cancelled_by, " w "engine_uuid, " w "reason, " w "steps"
+#define SELECT_WORK                                                                                \
+    "SELECT " COLUMNS(                                                                             \
+        "w.") ", h.name, h.failover_segment_id, (SELECT COUNT(*) FROM masakari_c_engines e WHERE " \
+              "e.uuid = w.engine_uuid), " MSK_SELECT_CLOCK_AHEAD                                   \
+              " FROM masakari_c_work w JOIN hosts h ON h.uuid = w.host_uuid AND h.deleted = 0"
+
+static const char *const kind_names[] = {
+    [MSK_WORK_DRAIN] = "drain",       [MSK_WORK_MOVE_BACK] = "move_back",
+    [MSK_WORK_POWER_ON] = "power_on", [MSK_WORK_MOVE] = "move",
+    [MSK_WORK_START] = "start",       [MSK_WORK_STOP] = "stop",
+};
+
+static const char *const state_names[] = {
+    [MSK_WORK_OPEN] = "open",
+    [MSK_WORK_DONE] = "done",
+    [MSK_WORK_FAILED] = "failed",
+    [MSK_WORK_CANCELLED] = "cancelled",
+};
+
+static const char *const action_names[] = {
+    [MSK_STEP_MIGRATE] = "migrate",     [MSK_STEP_RELOCATE] = "relocate",
+    [MSK_STEP_START] = "start",         [MSK_STEP_SHUT_DOWN] = "shut_down",
+    [MSK_STEP_POWER_OFF] = "power_off",
+};
+
+static const char *const step_state_names[] = {
+    [MSK_STEP_PENDING] = "pending", [MSK_STEP_ONGOING] = "ongoing", [MSK_STEP_DONE] = "done",
+    [MSK_STEP_SKIPPED] = "skipped", [MSK_STEP_FAILED] = "failed",
+};
+
+const char *
+msk_work_kind_name(MskWorkKind kind)
+{
+    return kind_names[kind];
+}
+
+const char *
+msk_work_state_name(MskWorkState state)
+{
+    return state_names[state];
+}
+
+const char *
+msk_step_action_name(MskStepAction action)
+{
+    return action_names[action];
+}
+
+const char *
+msk_step_state_name(MskStepState state)
+{
+    return step_state_names[state];
+}
+
+/* ---- the structs ------------------------------------------------------------------------- */
+
+static void
+free_step(void *data)
+{
+    MskWorkStep *self = data;
+
+    g_free(self->instance_uuid);
+    g_free(self->name);
+    g_free(self->source);
+    g_free(self->target);
+    g_free(self->message);
+    g_free(self);
+}
+
+static void *
+copy_step(const void *data, G_GNUC_UNUSED void *unused)
+{
+    const MskWorkStep *self = data;
+    MskWorkStep *copy = g_memdup2(self, sizeof *self);
+
+    copy->instance_uuid = g_strdup(self->instance_uuid);
+    copy->name = g_strdup(self->name);
+    copy->source = g_strdup(self->source);
+    copy->target = g_strdup(self->target);
+    copy->message = g_strdup(self->message);
+    return copy;
+}
+
+MskWork *
+msk_work_new(MskWorkKind kind, const MskHost *host, const char *user)
+{
+    const MskWork self = {.uuid = g_uuid_string_random(),
+                          .kind = kind,
+                          .host_uuid = g_strdup(host->uuid),
+                          .host = g_strdup(host->name),
+                          .segment_uuid = g_strdup(host->failover_segment_id),
+                          .user = g_strdup(user),
+                          .steps = g_ptr_array_new_with_free_func(free_step)};
+
+    return g_memdup2(&self, sizeof self);
+}
+
+MskWork *
+msk_work_copy(const MskWork *self)
+{
+    MskWork *copy = g_memdup2(self, sizeof *self);
+
+    copy->uuid = g_strdup(self->uuid);
+    copy->host_uuid = g_strdup(self->host_uuid);
+    copy->host = g_strdup(self->host);
+    copy->segment_uuid = g_strdup(self->segment_uuid);
+    copy->user = g_strdup(self->user);
+    copy->cancelled_by = g_strdup(self->cancelled_by);
+    copy->engine_uuid = g_strdup(self->engine_uuid);
+    copy->reason = g_strdup(self->reason);
+    copy->steps = g_ptr_array_copy(self->steps, copy_step, NULL);
+    return copy;
+}
+
+void
+msk_work_free(MskWork *self)
+{
+    if (self != NULL) {
+        g_free(self->uuid);
+        g_free(self->host_uuid);
+        g_free(self->host);
+        g_free(self->segment_uuid);
+        g_free(self->user);
+        g_free(self->cancelled_by);
+        g_free(self->engine_uuid);
+        g_free(self->reason);
+        g_ptr_array_unref(self->steps);
+        g_free(self);
+    }
+}
+
+MskWorkStep *
+msk_work_add_step(MskWork *self, MskStepAction action, const char *instance_uuid, const char *name,
+                  const char *source)
+{
+    MskWorkStep *step = g_new0(MskWorkStep, 1);
+
+    step->instance_uuid = g_strdup(instance_uuid);
+    step->name = g_utf8_make_valid(name != NULL ? name : instance_uuid, -1);
+    step->action = action;
+    step->source = g_strdup(source);
+    g_ptr_array_add(self->steps, step);
+    return step;
+}
+
+MskWorkStep *
+msk_work_find_step(const MskWork *self, const char *instance_uuid)
+{
+    for (unsigned i = 0; i < self->steps->len; i++) {
+        MskWorkStep *step = g_ptr_array_index(self->steps, i);
+
+        if (g_strcmp0(step->instance_uuid, instance_uuid) == 0) {
+            return step;
+        }
+    }
+    return NULL;
+}
+
+void
+msk_work_put_step(MskWork *self, const MskWorkStep *step)
+{
+    MskWorkStep *copy = copy_step(step, NULL);
+    unsigned at = 0;
+
+    if (g_ptr_array_find(self->steps, msk_work_find_step(self, step->instance_uuid), &at)) {
+        free_step(self->steps->pdata[at]);
+        self->steps->pdata[at] = copy;
+    } else {
+        g_ptr_array_add(self->steps, copy);
+    }
+}
+
+unsigned
+msk_work_count_steps(const MskWork *self, MskStepState state)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < self->steps->len; i++) {
+        n += ((const MskWorkStep *) g_ptr_array_index(self->steps, i))->state == state ? 1 : 0;
+    }
+    return n;
+}
+
+void
+msk_step_set(MskWorkStep *self, MskStepState state, const char *message)
+{
+    char *copy = message != NULL ? g_utf8_make_valid(message, -1) : NULL;
+
+    self->state = state;
+    g_free(self->message);
+    self->message = copy;
+}
+
+const MskWork *
+msk_work_find(const GPtrArray *all, MskWorkKind kind, const char *host_uuid)
+{
+    for (unsigned i = 0; i < all->len; i++) {
+        const MskWork *work = g_ptr_array_index(all, i);
+
+        if (work->kind == kind && g_strcmp0(work->host_uuid, host_uuid) == 0) {
+            return work;
+        }
+    }
+    return NULL;
+}
+
+/* ---- for people -------------------------------------------------------------------------- */
+
+char *
+msk_work_title(const MskWork *self)
+{
+    static const char *const titles[] = {
+        [MSK_WORK_DRAIN] = "drain of host ",       [MSK_WORK_MOVE_BACK] = "move back to host ",
+        [MSK_WORK_POWER_ON] = "power-on of host ", [MSK_WORK_MOVE] = "move of instance ",
+        [MSK_WORK_START] = "start of instance ",   [MSK_WORK_STOP] = "stop of instance ",
+    };
+    const MskWorkStep *step =
+        !msk_work_is_for_host(self) && self->steps->len > 0 ? self->steps->pdata[0] : NULL;
+    g_autofree char *title =
+        g_strconcat(titles[self->kind], step != NULL ? step->name : self->host, NULL);
+
+    return msk_escape_controls(title);
+}
+
+char *
+msk_step_text(const MskWorkStep *self)
+{
+    static const char *const words[][MSK_STEP_FAILED + 1] = {
+        [MSK_STEP_MIGRATE] = {"will be migrated", "migrating", "migrated", "stays", "not migrated"},
+        [MSK_STEP_RELOCATE] = {"is off, and will be moved", "moving", "moved", "stays",
+                               "not moved"},
+        [MSK_STEP_START] = {"will be started", "starting", "started", "left alone", "not started"},
+        [MSK_STEP_SHUT_DOWN] = {"will be shut down", "shutting down", "shut down", "left alone",
+                                "not shut down"},
+        [MSK_STEP_POWER_OFF] = {"will be powered off", "powering off", "powered off", "left alone",
+                                "not powered off"},
+    };
+    bool is_blocked =
+        self->state == MSK_STEP_FAILED && self->n_tries == 0 && self->action <= MSK_STEP_RELOCATE;
+    g_autoptr(GString) text = g_string_new(self->name);
+
+    g_string_append_printf(text, ": %s",
+                           is_blocked ? "cannot move" : words[self->action][self->state]);
+    if (self->target != NULL && self->state <= MSK_STEP_DONE) {
+        g_string_append_printf(text, " to %s", self->target);
+    }
+    if (self->message != NULL) {
+        g_string_append_printf(text, ": %s", self->message);
+    }
+    return msk_escape_controls(text->str);
+}
+
+/* ---- reading ----------------------------------------------------------------------------- */
+
+/* Returns: (nullable) */
+static const char *
+text_of(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+static void
+read_steps(MskWork *self, const char *text)
+{
+    json_auto_t *steps = json_loads(text, 0, NULL);
+
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        const json_t *one = json_array_get(steps, i);
+        MskWorkStep *step = msk_work_add_step(
+            self, (MskStepAction) MSK_ROWS_INDEX(action_names, text_of(one, "action")),
+            text_of(one, "instance"), text_of(one, "name"), text_of(one, "source"));
+
+        msk_step_set(step, (MskStepState) MSK_ROWS_INDEX(step_state_names, text_of(one, "state")),
+                     text_of(one, "message"));
+        step->target = g_strdup(text_of(one, "target"));
+        step->n_tries = (unsigned) json_integer_value(json_object_get(one, "tries"));
+        step->is_grouped = json_is_true(json_object_get(one, "grouped"));
+        step->has_autostart = json_is_true(json_object_get(one, "autostart"));
+    }
+}
+
+static void *
+read_work(MskDbStatement *row)
+{
+    MskWork *self = g_new0(MskWork, 1);
+
+    self->uuid = msk_db_dup(row, 0);
+    self->kind = (MskWorkKind) MSK_ROWS_INDEX(kind_names, msk_db_text(row, 1));
+    self->host_uuid = msk_db_dup(row, 2);
+    self->user = msk_db_dup(row, 3);
+    self->is_automatic = msk_db_int(row, 4) != 0;
+    self->ordered_at.us = msk_db_int(row, 5);
+    self->state = (MskWorkState) MSK_ROWS_INDEX(state_names, msk_db_text(row, 6));
+    self->cancelled_by = msk_db_dup(row, 7);
+    self->engine_uuid = msk_rows_dup_key(row, 8);
+    self->reason = msk_db_dup(row, 9);
+    self->steps = g_ptr_array_new_with_free_func(free_step);
+    read_steps(self, msk_db_text(row, 10));
+    self->host = msk_db_dup(row, 11);
+    self->segment_uuid = msk_db_dup(row, 12);
+    self->is_claimed = msk_db_int(row, 13) != 0;
+    self->ahead_us = msk_db_int(row, 14);
+    return self;
+}
+
+GPtrArray *
+msk_store_read_open_work(MskDb *db, GError **error)
+{
+    return msk_rows_read(db, SELECT_WORK " WHERE w.state = 'open' ORDER BY w.ordered_at",
+                         MSK_DB_NO_ARGS, read_work, (GDestroyNotify) msk_work_free, error);
+}
+
+bool
+msk_store_read_last_power_on(MskDb *db, const char *host_uuid, MskRecordTime *ret, GError **error)
+{
+    return msk_db_number(db,
+                         "SELECT ordered_at FROM masakari_c_work WHERE host_uuid = ? AND kind = "
+                         "'power_on' ORDER BY ordered_at DESC LIMIT 1",
+                         MSK_DB_ARGS(MSK_DB_T(host_uuid)), &ret->us, error) >= 0;
+}
+
+typedef struct {
+    const char *sql;
+    const char *key; /* (nullable) */
+    void *(*read)(MskDbStatement *row);
+    GDestroyNotify free_row;
+    GPtrArray *found;
+} List;
+
+static MskStoreResult
+list_rows(MskDb *db, void *data, GError **error)
+{
+    List *list = data;
+    const MskDbValue key = msk_rows_key(list->key);
+
+    g_clear_pointer(&list->found, g_ptr_array_unref);
+    list->found = msk_rows_read(db, list->sql, &key, list->key != NULL ? 1 : 0, list->read,
+                                list->free_row, error);
+    return list->found != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+read_list(MskStore *store, List list, GPtrArray **ret, GError **error)
+{
+    MskStoreResult result = msk_store_read(store, list_rows, &list, error);
+
+    return msk_rows_hand_over_list(result, ret, list.found);
+}
+
+MskStoreResult
+msk_store_work(MskStore *self, const char *uuid, MskWork **ret, GError **error)
+{
+    const List list = {SELECT_WORK " WHERE w.uuid = ?", uuid, read_work,
+                       (GDestroyNotify) msk_work_free, NULL};
+    g_autoptr(GPtrArray) found = NULL;
+
+    if (read_list(self, list, &found, error) != MSK_STORE_DONE) {
+        return MSK_STORE_FAILED;
+    }
+    if (found->len == 0) {
+        return MSK_STORE_NOT_FOUND;
+    }
+    *ret = g_ptr_array_steal_index(found, 0);
+    return MSK_STORE_DONE;
+}
+
+MskStoreResult
+msk_store_work_list(MskStore *self, GPtrArray **ret, GError **error)
+{
+    const List list = {SELECT_WORK " ORDER BY w.state <> 'open', w.ordered_at DESC LIMIT 1000",
+                       NULL, read_work, (GDestroyNotify) msk_work_free, NULL};
+
+    return read_list(self, list, ret, error);
+}
+
+static void *
+read_origin(MskDbStatement *row)
+{
+    MskOrigin *self = g_new0(MskOrigin, 1);
+
+    self->instance_uuid = msk_db_dup(row, 0);
+    self->name = msk_db_dup(row, 1);
+    self->place = msk_db_dup(row, 2);
+    return self;
+}
+
+static void
+free_origin(void *data)
+{
+    MskOrigin *self = data;
+
+    g_free(self->instance_uuid);
+    g_free(self->name);
+    g_free(self->place);
+    g_free(self);
+}
+
+MskStoreResult
+msk_store_origins(MskStore *self, const char *host_uuid, GPtrArray **ret, GError **error)
+{
+    const List list = {"SELECT instance_uuid, name, place FROM masakari_c_origins WHERE host_uuid "
+                       "= ? ORDER BY instance_uuid",
+                       host_uuid, read_origin, free_origin, NULL};
+
+    return read_list(self, list, ret, error);
+}
+
+/* ---- writing ----------------------------------------------------------------------------- */
+
+static char *
+dump_steps(const MskWork *self)
+{
+    json_auto_t *steps = json_array();
+
+    for (unsigned i = 0; i < self->steps->len; i++) {
+        const MskWorkStep *step = g_ptr_array_index(self->steps, i);
+
+        (void) json_array_append_new(
+            steps,
+            json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*, s:s*, s:i, s:b, s:b}", "instance",
+                      step->instance_uuid, "name", step->name, "action", action_names[step->action],
+                      "state", step_state_names[step->state], "source", step->source, "target",
+                      step->target, "message", step->message, "tries", (int) step->n_tries,
+                      "grouped", step->is_grouped, "autostart",
+                      step->has_autostart)); /* needs only memory */
+    }
+    return json_dumps(steps, JSON_COMPACT);
+}
+
+static bool
+write_origin(MskDb *db, const char *host_uuid, const char *instance_uuid, const char *name,
+             const char *place, GError **error)
+{
+    return msk_db_run(
+        db,
+        "REPLACE INTO masakari_c_origins (instance_uuid, host_uuid, name, place) VALUES (?, ?, ?, "
+        "?)",
+        MSK_DB_ARGS(MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid), MSK_DB_T(name), MSK_DB_T(place)),
+        NULL, error);
+}
+
+/* Whatever else is done to an instance, it was moved again, or is back. */
+static bool
+follow_step(MskDb *db, const MskWork *work, const MskWorkStep *step, GError **error)
+{
+    if (work->kind == MSK_WORK_DRAIN) {
+        return write_origin(db, work->host_uuid, step->instance_uuid, step->name, step->target,
+                            error);
+    }
+    bool is_moved = work->kind == MSK_WORK_MOVE || work->kind == MSK_WORK_MOVE_BACK;
+
+    return msk_db_run(
+        db, "DELETE FROM masakari_c_origins WHERE instance_uuid = ? AND (? = 1 OR place IS NULL)",
+        MSK_DB_ARGS(MSK_DB_T(step->instance_uuid), MSK_DB_I(is_moved)), NULL, error);
+}
+
+bool
+msk_store_write_work(MskDb *db, const MskWork *self, const MskWorkStep *done, GError **error)
+{
+    g_autofree char *steps = dump_steps(self);
+    /* What has not come back by then stays where it is. */
+    bool is_back =
+        self->kind == MSK_WORK_MOVE_BACK && self->state == MSK_WORK_DONE && !self->is_automatic;
+
+    return (done == NULL || follow_step(db, self, done, error)) &&
+           (!is_back || msk_db_run(db, "DELETE FROM masakari_c_origins WHERE host_uuid = ?",
+                                   MSK_DB_ARGS(MSK_DB_T(self->host_uuid)), NULL, error)) &&
+           msk_db_run(db,
+                      "REPLACE INTO masakari_c_work (" COLUMNS(
+                          "") ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                      MSK_DB_ARGS(MSK_DB_T(self->uuid), MSK_DB_T(kind_names[self->kind]),
+                                  MSK_DB_T(self->host_uuid), MSK_DB_T(self->user),
+                                  MSK_DB_I(self->is_automatic), MSK_DB_I(self->ordered_at.us),
+                                  MSK_DB_T(state_names[self->state]), MSK_DB_T(self->cancelled_by),
+                                  msk_rows_key(self->engine_uuid), MSK_DB_T(self->reason),
+                                  MSK_DB_T(steps)),
+                      NULL, error);
+}
+
+bool
+msk_store_note_evacuated(MskDb *db, const char *notification_uuid, const MskMoveRow *row,
+                         GError **error)
+{
+    return row->status != MSK_MOVE_SUCCEEDED || row->dest_host == NULL ||
+           msk_db_run(
+               db,
+               "REPLACE INTO masakari_c_origins (instance_uuid, host_uuid, name, place) SELECT ?, "
+               "source_host_uuid, ?, ? FROM notifications WHERE notification_uuid = ?",
+               MSK_DB_ARGS(MSK_DB_T(row->instance_uuid), MSK_DB_T(row->instance_name),
+                           MSK_DB_T(row->dest_host), MSK_DB_T(notification_uuid)),
+               NULL, error);
+}
