@@ -19,6 +19,8 @@ typedef struct {
     GPtrArray *refused;  /* MskTarget: hosts that cannot have it */
     MskOutcome failure;  /* what a failed move counts as */
     int64_t deadline_us;
+    int64_t stranded_us;    /* since when is_stranded() holds, on msk_now_us(); 0: it does not */
+    bool has_ended_arrival; /* so a domain that was stopped is no sign of its owner */
 } Move;
 
 /* What one try knows. */
@@ -406,6 +408,48 @@ place(Move *self, Try *try)
     return fail(self, why);
 }
 
+/* Whether the only process of the instance waits for a migration from the dead host. libvirt keeps
+ * it for good if the source dies before it has begun to send. */
+static bool
+is_stranded(const Try *try)
+{
+    const MskSighting *runs = try->search.runs;
+    g_autofree char *blocker = find_blocker(try);
+
+    for (unsigned i = 0; i < try->search.sightings->len; i++) {
+        const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
+
+        if (one != runs && one->server != NULL && one->server->vm_state != MSK_VM_STOPPED) {
+            return false;
+        }
+    }
+    return runs != NULL && runs->host != try->source && runs->server->is_held_by_migration &&
+           blocker == NULL;
+}
+
+/* The next try sees whether it has worked. */
+static void
+end_stranded_arrival(Move *self, const Try *try)
+{
+    if (!is_stranded(try)) {
+        self->stranded_us = 0;
+    } else if (self->stranded_us == 0) {
+        self->stranded_us = msk_now_us();
+    } else if (msk_now_us() - self->stranded_us > MSK_STRANDED_MIGRATION_US) {
+        const MskAct act = {.kind = MSK_ACT_STOP,
+                            .purpose = MSK_FOR_CLEANUP,
+                            .instance_uuid = self->row->instance_uuid,
+                            .place = try->search.runs->host->name};
+        MskComputeCall call;
+
+        log_warning("Notification %s: ending the interrupted migration of instance %s on host %s",
+                    self->recovery->ref.notification_uuid, act.instance_uuid, act.place);
+        self->stranded_us = 0;
+        self->has_ended_arrival = true;
+        (void) msk_act(self->recovery, &act, &call, NULL);
+    }
+}
+
 static MskOutcome
 try_once(Move *self)
 {
@@ -423,7 +467,8 @@ try_once(Move *self)
                                   msk_recovery_read(self->recovery).request_id, &try.hosts,
                                   try.source, try.placement->uuid, MSK_SEARCH_THOROUGH);
     const MskSighting *runs = try.search.runs;
-    const MskKvmHost *stopped_on = runs == NULL ? find_owners_stop(&try) : NULL;
+    const MskKvmHost *stopped_on =
+        runs == NULL && !self->has_ended_arrival ? find_owners_stop(&try) : NULL;
 
     if (runs != NULL && runs->server->vm_state != MSK_VM_OTHER) {
         return succeed(self, &try, runs->host, MSK_GUEST_WANTED_RUNNING);
@@ -434,6 +479,7 @@ try_once(Move *self)
     if (safe != MSK_DONE) {
         return safe;
     }
+    end_stranded_arrival(self, &try);
     g_autofree char *blocker =
         runs != NULL ? g_strdup_printf("Host '%s' is still starting or stopping the instance",
                                        runs->host->name)
