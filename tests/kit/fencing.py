@@ -60,6 +60,8 @@ def turn_off():
 
 if verb == "status" and not told("lock-out"):
     sys.exit(0 if is_on() else 2)
+if verb == "on" and not told("refuse"):
+    sys.exit(0)  # the test boots the host
 if verb != "off" or told("refuse"):
     sys.exit("no access with " + options.get("password", "no password"))
 if not told("lie"):

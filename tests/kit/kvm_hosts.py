@@ -21,8 +21,9 @@ import subprocess
 import threading
 
 from kit import guest
+from kit.compute_host import STORAGE_SHIM
 from kit.fencing import Agents, plug, write_devices
-from kit.host import Host, short_directory, tail, wait_until
+from kit.host import Host, environment, short_directory, tail, wait_until
 from kit.relay import Relay
 from kit.services import Services, program
 from kit.witness import Witness
@@ -40,9 +41,10 @@ def guest_known(services, host, uuid):
 
 
 class KvmHosts:
-    """See above. fencing=False: no host has a fence device."""
+    """See above. fencing=False: no host has a fence device. nfs=True: libvirt takes the shared
+    directory for NFS, which it demands for a migration, and QEMU locks no disk."""
 
-    def __init__(self, names=("h1", "h2", "h3"), fencing=True):
+    def __init__(self, names=("h1", "h2", "h3"), fencing=True, nfs=False):
         self.dir = short_directory("kvm")
         self.names = names
         self.hosts = {}
@@ -52,6 +54,8 @@ class KvmHosts:
         self.twice = []
         self.disks = []
         self._fencing = fencing
+        self._libvirtd_env = {"LD_PRELOAD": str(STORAGE_SHIM),
+                              "MSK_SHARED_STORAGE": str(self.dir / "shared")} if nfs else {}
         self._n_engines = 0
         self._relays = contextlib.ExitStack()
         self._relayed = []
@@ -127,7 +131,11 @@ class KvmHosts:
         disk.mkdir(exist_ok=True)
         state = self.dir / f"{name}-var"
         state.mkdir(exist_ok=True)
-        host = Host(name, dir=self.dir / name, binds=[self.dir / "shared", disk, state]).up()
+        peers = [self.dir / other / "libvirt" for other in self.names if other != name]
+        for peer in peers:  # for migrations, in which one daemon connects to the other
+            peer.mkdir(parents=True, exist_ok=True)
+        host = Host(name, dir=self.dir / name,
+                    binds=[self.dir / "shared", disk, state, *peers]).up()
         self.hosts[name] = host
         host.run(["mkdir", "-p", "/etc/libvirt/qemu"])
         host.run(["mount", "--bind", disk, "/etc/libvirt/qemu"])
@@ -143,7 +151,7 @@ class KvmHosts:
                        for one in self.hosts.values()}
             self.services.options["fencing"]["devices_file"] = write_devices(
                 self.dir / "fencing.conf", devices)
-        self._libvirtds[name] = host.libvirtd()
+        self._libvirtds[name] = host.libvirtd(env=environment(**self._libvirtd_env))
         return host
 
     def stop_libvirtd(self, name):
