@@ -82,12 +82,15 @@ groups:
             Failed hosts are not evacuated. If the planned work is done, run masakari-manage
             recovery resume.
       - alert: MasakariRecoveryFailed
-        # A counter that is not there before its first event does not increase by it.
+        # A counter that is not there before its first event does not increase by it. This alert
+        # and the next end as soon as a further attempt has brought everything back.
         expr: >-
           sum by (type) (
             (masakari_notifications_total{status=~"error|failed"}
              unless masakari_notifications_total offset 10m)
             or increase(masakari_notifications_total{status=~"error|failed"}[10m])) > 0
+          and on () (sum(masakari_instances_down) > 0
+                     or sum(masakari_hosts{state=~"suspect|fencing|evacuating|degraded"}) > 0)
         labels: {severity: critical}
         annotations:
           summary: A recovery ({{ $labels.type }}) has failed
@@ -98,10 +101,12 @@ groups:
         expr: >-
           sum((masakari_moves_total{status="failed"} unless masakari_moves_total offset 10m)
               or increase(masakari_moves_total{status="failed"}[10m])) > 0
+          and on () (sum(masakari_instances_down) > 0
+                     or sum(masakari_hosts{state=~"suspect|fencing|evacuating"}) > 0)
         labels: {severity: critical}
         annotations:
-          summary: VMs could not be evacuated from a failed host
-          description: Look at the VM moves of the last COMPUTE_HOST notification.
+          summary: Instances could not be evacuated from a failed host
+          description: masakari-status report names them, each with the reason.
       - alert: MasakariSegmentToleratesNoFailure
         expr: min by (segment) (masakari_segment_tolerated_failures) < 1
         for: 30m

@@ -286,7 +286,7 @@ msk_api_host_delete(MskApiCall *call)
     const MskInventory inventory = msk_inventory_of_call(call);
     g_autoptr(GError) error = NULL;
 
-    switch ((int) msk_inventory_host_delete(&inventory, call->ids[0], call->ids[1], &error)) {
+    switch ((int) msk_inventory_host_delete(&inventory, call->ids[0], call->ids[1], true, &error)) {
     case MSK_STORE_DONE:
         msk_call_reply(call, 204, NULL);
         break;

@@ -180,13 +180,15 @@ msk_inventory_host_update(const MskInventory *self, const MskHost *stored, MskHo
 
 MskStoreResult
 msk_inventory_host_delete(const MskInventory *self, const char *segment_uuid, const char *uuid,
-                          GError **error)
+                          bool is_strict, GError **error)
 {
     g_autoptr(MskHost) host = NULL;
     /* Only for the event: if this read fails, the deletion reports the cause. */
     bool has_event = wants_events(self) && msk_store_host_get(self->store, segment_uuid, uuid,
                                                               &host, NULL) == MSK_STORE_DONE;
-    MskStoreResult result = msk_store_host_delete(self->store, segment_uuid, uuid, error);
+    MskStoreResult result = is_strict
+                                ? msk_store_host_delete(self->store, segment_uuid, uuid, error)
+                                : msk_store_host_remove(self->store, segment_uuid, uuid, error);
 
     if (result == MSK_STORE_DONE && has_event) {
         msk_api_emit_host(&self->events, "host.delete", host, NULL, NULL);

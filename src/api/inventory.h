@@ -42,5 +42,7 @@ MskStoreResult msk_inventory_host_create(const MskInventory *self, MskSegment *s
  *  of @fields; afterwards the whole row. */
 MskStoreResult msk_inventory_host_update(const MskInventory *self, const MskHost *stored,
                                          MskHost *changes, MskHostFields fields, GError **error);
+/** msk_inventory_host_delete: @is_strict: as upstream's API; otherwise see msk_store_host_remove().
+ */
 MskStoreResult msk_inventory_host_delete(const MskInventory *self, const char *segment_uuid,
-                                         const char *uuid, GError **error);
+                                         const char *uuid, bool is_strict, GError **error);

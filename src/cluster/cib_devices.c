@@ -17,6 +17,7 @@ typedef struct {
     char *id;
     char *agent;       /* (nullable) of one that is of the class stonith */
     char *template_id; /* (nullable) */
+    unsigned position; /* among all resources */
     bool is_template;
     bool is_disabled;
     bool is_opaque;         /* rules or references decide its parameters */
@@ -40,6 +41,14 @@ struct MskCib {
     GPtrArray *resources;        /* Resource */
     GHashTable *by_id;           /* to the Resources above */
     GPtrArray *levels;           /* Level */
+
+    /* So that a question about one host does not read the devices and levels of all others. The
+     * tables are keyed by a host in lower case, and have a GPtrArray for each. */
+    GHashTable *listed_devices;
+    GPtrArray *unlisted_devices; /* they may fence any host */
+    GPtrArray *watchdogs;
+    GHashTable *named_levels;
+    GPtrArray *group_levels;
 };
 
 static void
@@ -78,6 +87,11 @@ msk_cib_free(MskCib *self)
         g_hash_table_unref(self->by_id);
         g_ptr_array_unref(self->resources);
         g_ptr_array_unref(self->levels);
+        g_hash_table_unref(self->listed_devices);
+        g_ptr_array_unref(self->unlisted_devices);
+        g_ptr_array_unref(self->watchdogs);
+        g_hash_table_unref(self->named_levels);
+        g_ptr_array_unref(self->group_levels);
         g_free(self);
     }
 }
@@ -271,6 +285,76 @@ host_list_of(const Resource *self)
                                                                     : list;
 }
 
+static bool
+has_static_list(const Resource *self)
+{
+    const char *check = parameter(self, "pcmk_host_check");
+
+    return check != NULL ? g_ascii_strcasecmp(check, "static-list") == 0
+                         : host_list_of(self) != NULL || parameter(self, "pcmk_host_map") != NULL;
+}
+
+static GHashTable *
+index_new(void)
+{
+    return g_hash_table_new_full(g_str_hash, g_str_equal, g_free,
+                                 (GDestroyNotify) g_ptr_array_unref);
+}
+
+static void
+index_add(GHashTable *index, const char *host, void *item)
+{
+    g_autofree char *key = g_ascii_strdown(host, -1);
+    GPtrArray *items = g_hash_table_lookup(index, key);
+
+    if (items == NULL) {
+        items = g_ptr_array_new();
+        (void) g_hash_table_insert(index, g_steal_pointer(&key), items);
+    }
+    g_ptr_array_add(items, item);
+}
+
+/* Returns: (transfer container) */
+static GPtrArray *
+index_copy(GHashTable *index, const char *key)
+{
+    GPtrArray *items = g_hash_table_lookup(index, key);
+
+    return items != NULL ? g_ptr_array_copy(items, NULL, NULL) : g_ptr_array_new();
+}
+
+static void
+index_resource(MskCib *self, Resource *resource)
+{
+    GHashTableIter iter;
+    void *host = NULL;
+
+    if (g_strcmp0(resource->agent, WATCHDOG_AGENT) == 0) {
+        g_ptr_array_add(self->watchdogs, resource);
+    }
+    if (!has_static_list(resource)) {
+        if (resource->agent != NULL) {
+            g_ptr_array_add(self->unlisted_devices, resource);
+        }
+        return;
+    }
+    g_hash_table_iter_init(&iter, resource->host_plugs);
+    while (g_hash_table_iter_next(&iter, &host, NULL)) {
+        index_add(self->listed_devices, host, resource);
+    }
+}
+
+static void
+index_level(MskCib *self, Level *level)
+{
+    if (level->target != NULL) {
+        index_add(self->named_levels, level->target, level);
+    }
+    if (level->pattern != NULL || level->attribute != NULL) {
+        g_ptr_array_add(self->group_levels, level);
+    }
+}
+
 MskCib *
 msk_cib_parse(const char *text, size_t length, GError **error)
 {
@@ -283,6 +367,11 @@ msk_cib_parse(const char *text, size_t length, GError **error)
     self->resources = g_ptr_array_new_with_free_func(resource_free);
     self->by_id = g_hash_table_new(g_str_hash, g_str_equal);
     self->levels = g_ptr_array_new_with_free_func(level_free);
+    self->listed_devices = index_new();
+    self->unlisted_devices = g_ptr_array_new();
+    self->watchdogs = g_ptr_array_new();
+    self->named_levels = index_new();
+    self->group_levels = g_ptr_array_new();
     bool is_whole = msk_xml_read(text, length, roots, read_element, &reading, error);
 
     g_free(reading.node);
@@ -298,6 +387,11 @@ msk_cib_parse(const char *text, size_t length, GError **error)
         if (parameter(resource, "pcmk_host_map") != NULL) {
             read_host_map(resource, parameter(resource, "pcmk_host_map"));
         }
+        resource->position = i;
+        index_resource(self, resource);
+    }
+    for (unsigned i = 0; i < self->levels->len; i++) {
+        index_level(self, g_ptr_array_index(self->levels, i));
     }
     return g_steal_pointer(&self);
 }
@@ -380,15 +474,25 @@ is_device(const Resource *self)
 static bool
 may_fence(const Resource *self, const char *key)
 {
-    if (!is_device(self)) {
-        return false;
-    }
-    const char *check = parameter(self, "pcmk_host_check");
-    bool is_static = check != NULL
-                         ? g_ascii_strcasecmp(check, "static-list") == 0
-                         : host_list_of(self) != NULL || parameter(self, "pcmk_host_map") != NULL;
+    return is_device(self) &&
+           (!has_static_list(self) || g_hash_table_contains(self->host_plugs, key));
+}
 
-    return !is_static || g_hash_table_contains(self->host_plugs, key);
+static int
+compare_positions(const void *a, const void *b)
+{
+    return (int) (*(Resource *const *) a)->position - (int) (*(Resource *const *) b)->position;
+}
+
+/* Returns: (transfer container) the resources that may_fence() can be true of, in their order. */
+static GPtrArray *
+candidates_of(const MskCib *self, const char *key)
+{
+    GPtrArray *found = index_copy(self->listed_devices, key);
+
+    g_ptr_array_extend(found, self->unlisted_devices, NULL, NULL);
+    g_ptr_array_sort(found, compare_positions);
+    return found;
 }
 
 static bool
@@ -420,20 +524,13 @@ has_same_group(const Level *one, const Level *other)
 static GPtrArray *
 levels_of(const MskCib *self, const char *host, const char *key)
 {
-    GPtrArray *found = g_ptr_array_new();
+    GPtrArray *found = index_copy(self->named_levels, key);
 
-    for (unsigned i = 0; i < self->levels->len; i++) {
-        Level *level = g_ptr_array_index(self->levels, i);
-
-        if (level->target != NULL && g_ascii_strcasecmp(level->target, host) == 0) {
-            g_ptr_array_add(found, level);
-        }
-    }
     if (found->len > 0) {
         return found;
     }
-    for (unsigned i = 0; i < self->levels->len; i++) {
-        Level *level = g_ptr_array_index(self->levels, i);
+    for (unsigned i = 0; i < self->group_levels->len; i++) {
+        Level *level = g_ptr_array_index(self->group_levels, i);
 
         if (found->len > 0 ? has_same_group(level, g_ptr_array_index(found, 0))
                            : matches_group(self, level, host, key)) {
@@ -447,10 +544,8 @@ levels_of(const MskCib *self, const char *host, const char *key)
 static bool
 has_watchdog(const MskCib *self, const char *key)
 {
-    for (unsigned i = 0; i < self->resources->len; i++) {
-        const Resource *resource = g_ptr_array_index(self->resources, i);
-
-        if (g_strcmp0(resource->agent, WATCHDOG_AGENT) == 0 && !may_fence(resource, key)) {
+    for (unsigned i = 0; i < self->watchdogs->len; i++) {
+        if (!may_fence(g_ptr_array_index(self->watchdogs, i), key)) {
             return false;
         }
     }
@@ -519,11 +614,12 @@ msk_cib_fencing_of(const MskCib *self, const char *host)
 {
     g_autofree char *key = g_ascii_strdown(host, -1);
     g_autoptr(GPtrArray) levels = levels_of(self, host, key);
+    g_autoptr(GPtrArray) candidates = candidates_of(self, key);
     MskCibFencing fencing = {0};
     bool may_use_watchdog = levels->len == 0;
 
-    for (unsigned i = 0; levels->len == 0 && i < self->resources->len; i++) {
-        const Resource *device = g_ptr_array_index(self->resources, i);
+    for (unsigned i = 0; levels->len == 0 && i < candidates->len; i++) {
+        const Resource *device = g_ptr_array_index(candidates, i);
 
         if (may_fence(device, key) && !count_device(&fencing, device)) {
             fencing.may_leave_running = true;

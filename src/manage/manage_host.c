@@ -7,6 +7,7 @@
 #include "base/datetime.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "bus/wakeup.h"
 #include "engine/host/operator_commands.h"
 #include "program/find.h"
@@ -51,11 +52,13 @@ hand_to_engines(MskCommandCall *call, const MskHost *host, GError **error)
 static bool
 say_pacemaker_step(const char *name, GError **error)
 {
+    g_autofree char *quoted = msk_quoted(name);
+
     return msk_manage_say(error,
                           "If Pacemaker fences %s, it still tries to, and will power the host off "
                           "after its repair. While the host is off, run as root on a cluster "
                           "member: stonith_admin --confirm %s",
-                          name, name);
+                          quoted, quoted);
 }
 
 bool
@@ -127,37 +130,31 @@ msk_manage_recovery_release(MskCommandCall *call, GError **error)
 bool
 msk_manage_instance_give_up(MskCommandCall *call, GError **error)
 {
-    const char *uuid = call->arguments[0];
-    g_autoptr(GPtrArray) records = NULL;
-    bool is_found = false;
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
+    g_autofree char *typed = msk_quoted(call->arguments[0]);
 
-    if (msk_command_store(call, error) == NULL ||
-        msk_store_down_list(call->store, NULL, &records, error) != MSK_STORE_DONE) {
+    msk_log_set_level(MSK_LOG_WARNING);
+    g_autoptr(GPtrArray) records = msk_command_find_down(call, names, call->arguments[0], error);
+
+    if (records == NULL) {
+        return false;
+    }
+    if (records->len == 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "no instance with the UUID or the name %s waits for its recovery; nothing was "
+                    "changed. 'masakari-status hosts' lists those that do",
+                    typed);
         return false;
     }
     const MskRecoveryContext context = {.store = call->store};
     const MskOperator who = {.context = &context, .user = msk_manage_user()};
 
-    msk_log_set_level(MSK_LOG_WARNING);
     for (unsigned i = 0; i < records->len; i++) {
-        const MskInstanceRecord *record = g_ptr_array_index(records, i);
-
-        if (g_ascii_strcasecmp(record->uuid, uuid) != 0) {
-            continue;
-        }
-        if (!msk_give_up_instance(&who, record, error)) {
+        if (!msk_give_up_instance(&who, g_ptr_array_index(records, i), error)) {
             return false;
         }
-        is_found = true;
     }
-    if (!is_found) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "no instance with the UUID '%s' waits for its recovery; nothing was changed. "
-                    "'masakari-status hosts' lists those that do",
-                    uuid);
-    }
-    return is_found &&
-           msk_manage_say(error, "Instance %s is not recovered from its present failure.", uuid);
+    return msk_manage_say(error, "Instance %s is not recovered from its present failure.", typed);
 }
 
 /* ---- pauses ------------------------------------------------------------------------------ */

@@ -11,6 +11,7 @@
 #include "api/schemas.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "engine/host/operator_commands.h"
 #include "program/find.h"
 #include "program/compute_new.h"
@@ -44,28 +45,53 @@ check_length(const char *option, const char *text, GError **error)
     return true;
 }
 
+/* Returns: (transfer full) (nullable) the uuid of an open notification. */
+static char *
+find_open(MskStore *store, MskNotificationFilter filter)
+{
+    const MskPage first = {.limit = 1};
+    g_autoptr(GPtrArray) found = NULL;
+
+    filter.statuses = MSK_STATUS_BIT(MSK_NOTIFICATION_NEW) |
+                      MSK_STATUS_BIT(MSK_NOTIFICATION_RUNNING) |
+                      MSK_STATUS_BIT(MSK_NOTIFICATION_ERROR);
+    return msk_store_notification_list(store, &filter, &first, &found, NULL) == MSK_STORE_DONE &&
+                   found->len > 0
+               ? g_strdup(((const MskNotification *) found->pdata[0])->uuid)
+               : NULL;
+}
+
 static void
 refuse_in_use(MskStore *store, const MskSegment *segment, GError **error)
 {
-    const MskNotificationFilter unfinished = {
-        .failover_segment_uuid = segment->uuid,
-        .statuses = MSK_STATUS_BIT(MSK_NOTIFICATION_NEW) |
-                    MSK_STATUS_BIT(MSK_NOTIFICATION_RUNNING) |
-                    MSK_STATUS_BIT(MSK_NOTIFICATION_ERROR),
-    };
-    const MskPage first = {.limit = 1};
-    g_autoptr(GPtrArray) found = NULL;
-    const char *uuid = "NOTIFICATION";
+    const MskNotificationFilter of_segment = {.failover_segment_uuid = segment->uuid};
+    g_autofree char *uuid = find_open(store, of_segment);
 
-    if (msk_store_notification_list(store, &unfinished, &first, &found, NULL) == MSK_STORE_DONE &&
-        found->len > 0) {
-        uuid = ((const MskNotification *) found->pdata[0])->uuid;
-    }
     g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                "segment %s and its hosts cannot be changed while one of its notifications is "
-                "being processed; wait for the recovery ('masakari-status watch'), or end it with "
+                "segment %s cannot be removed while one of its notifications is being processed; "
+                "wait for the recovery ('masakari-status watch'), or end it with "
                 "'masakari-manage recovery cancel %s'",
-                segment->name, uuid);
+                segment->name, uuid != NULL ? uuid : "NOTIFICATION");
+}
+
+static void
+refuse_removal(MskStore *store, const MskHost *host, GError **error)
+{
+    const MskNotificationFilter own = {.source_host_uuid = host->uuid};
+    g_autofree char *uuid = find_open(store, own);
+
+    if (uuid != NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "host %s cannot be removed while one of its notifications is being processed; "
+                    "wait for the recovery ('masakari-status watch'), or end it with "
+                    "'masakari-manage recovery cancel %s'",
+                    host->name, uuid);
+    } else {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "host %s cannot be removed while it may be the target of an evacuation; wait "
+                    "for that ('masakari-status watch')",
+                    host->name);
+    }
 }
 
 /* Sets @error for a change that was refused. @kind, @name: what was looked up before the change.
@@ -253,8 +279,13 @@ msk_manage_host_remove(MskCommandCall *call, GError **error)
     bool is_unfinished =
         down->len > 0 || (!msk_host_is_alive(status) && status->state != MSK_HOST_DOWN);
     MskStoreResult result =
-        msk_inventory_host_delete(inventory, host->failover_segment_id, host->uuid, error);
+        msk_inventory_host_delete(inventory, host->failover_segment_id, host->uuid, false, error);
+    g_autofree char *quoted = msk_quoted(host->name);
 
+    if (result == MSK_STORE_IN_USE) {
+        refuse_removal(call->store, host, error);
+        return false;
+    }
     return is_done(inventory, result, host->segment, "host", host->name, error) &&
            msk_manage_record(call, error, "host remove %s", host->name) &&
            msk_manage_say(error, "Removed host %s from segment %s.", host->name,
@@ -264,7 +295,7 @@ msk_manage_host_remove(MskCommandCall *call, GError **error)
                 error,
                 "Instances that are down on it are no longer recovered. To have them evacuated, "
                 "add the host again and run: masakari-manage host confirm-off %s",
-                host->name));
+                quoted));
 }
 
 static bool
@@ -309,6 +340,7 @@ msk_manage_host_maintenance(MskCommandCall *call, GError **error)
     if (!is_on && (status->state == MSK_HOST_DOWN || status->state == MSK_HOST_RETURNING ||
                    status->state == MSK_HOST_DEGRADED)) {
         const MskRecoveryContext context = {.store = call->store};
+        g_autofree char *quoted = msk_quoted(host->name);
 
         msk_log_set_level(MSK_LOG_WARNING);
         return msk_end_maintenance(&(MskOperator){&context, msk_manage_user(), NULL}, host,
@@ -316,7 +348,7 @@ msk_manage_host_maintenance(MskCommandCall *call, GError **error)
                msk_manage_say(error,
                               "Host %s is no longer on maintenance, and is %s again. Once it runs, "
                               "take it back with: masakari-manage host return %s",
-                              host->name, msk_host_state_name(status->state), host->name);
+                              host->name, msk_host_state_name(status->state), quoted);
     }
     changes->on_maintenance = is_on;
     MskStoreResult result = msk_inventory_host_update(

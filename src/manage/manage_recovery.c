@@ -5,29 +5,117 @@
 #include "manage/commands.h"
 
 #include "base/error.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "program/find.h"
 #include "store/records/claims.h"
+#include "store/tables/notification_rows.h"
 
 typedef MskStoreResult (*ChangeNotification)(MskStore *store, const char *uuid, GError **error);
 
-/* Applies @change to the notification that the argument names. */
-static bool
-change_notification(MskCommandCall *call, ChangeNotification change, const char *why_useless,
-                    GError **error)
+/* The recovery that an operator means. */
+typedef struct {
+    char *uuid;    /* of its notification */
+    char *subject; /* "host cmp1" */
+} Recovery;
+
+static void
+clear_recovery(Recovery *self)
 {
-    const char *uuid = call->arguments[0];
+    g_free(self->uuid);
+    g_free(self->subject);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Recovery, clear_recovery)
 
-    if (!g_uuid_string_is_valid(uuid)) {
+/* The receipt of a recovery that has ended must not be taken: its retry would fence the host. */
+static bool
+find_of_host(MskCommandCall *call, const MskHost *host, Recovery *ret, GError **error)
+{
+    const MskNotificationFilter unclaimed = {.source_host_uuid = host->uuid,
+                                             .type = "COMPUTE_HOST",
+                                             .statuses = MSK_STATUS_BIT(MSK_NOTIFICATION_NEW)};
+    g_autoptr(MskHostRecord) record = msk_command_host_record(call, host, error);
+    g_autoptr(GPtrArray) waiting = NULL;
+    g_autofree char *name = msk_quoted(host->name);
+
+    if (record == NULL || msk_store_notification_list(call->store, &unclaimed, NULL, &waiting,
+                                                      error) != MSK_STORE_DONE) {
+        return false;
+    }
+    bool is_open = (msk_host_state_is_failed(record->state) && record->state != MSK_HOST_DOWN) ||
+                   record->state == MSK_HOST_DEGRADED || record->has_open_moves;
+
+    ret->subject = g_strconcat("host ", name, NULL);
+    if (is_open && record->notification_uuid != NULL) {
+        ret->uuid = g_strdup(record->notification_uuid);
+    } else if (waiting->len > 0) {
+        ret->uuid = g_strdup(((const MskNotification *) waiting->pdata[0])->uuid);
+    } else {
         g_set_error(
-            error, MSK_ERROR, MSK_ERROR_INVALID,
-            "'%s' is not a notification UUID; 'openstack notification list' shows the UUIDs", uuid);
-        return false;
+            error, MSK_ERROR, MSK_ERROR_CONFLICT,
+            "host %s is in state %s, and no recovery of it has begun or is left unfinished; "
+            "nothing was changed. See 'masakari-status hosts %s'",
+            name, msk_host_state_name(msk_host_record_shown_state(record)), name);
     }
-    MskStore *store = msk_command_store(call, error);
+    return ret->uuid != NULL;
+}
 
-    if (store == NULL) {
+static bool
+find_of_instance(const GPtrArray *records, const char *typed, Recovery *ret, GError **error)
+{
+    ret->subject = g_strconcat("instance ", typed, NULL);
+    for (unsigned i = 0; i < records->len && ret->uuid == NULL; i++) {
+        ret->uuid = g_strdup(((const MskInstanceRecord *) records->pdata[i])->notification_uuid);
+    }
+    if (ret->uuid == NULL) {
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_CONFLICT,
+            "the recovery of instance %s has not begun: %s. Nothing was changed; to end its "
+            "wait, run: masakari-manage instance give-up %s",
+            typed, msk_down_describe(g_ptr_array_index(records, 0)), typed);
+    }
+    return ret->uuid != NULL;
+}
+
+/* A host comes before an instance, because an owner can give an instance any name. */
+static bool
+find_recovery(MskCommandCall *call, Recovery *ret, GError **error)
+{
+    const char *name = call->arguments[0];
+    g_autofree char *typed = msk_quoted(name);
+    g_autoptr(GError) no_host = NULL;
+    g_autoptr(MskHost) host = msk_command_find_host(call, name, &no_host);
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
+
+    if (host != NULL) {
+        return find_of_host(call, host, ret, error);
+    }
+    if (!g_error_matches(no_host, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE)) {
+        g_propagate_error(error, g_steal_pointer(&no_host));
         return false;
     }
-    MskStoreResult result = change(store, uuid, error);
+    msk_log_set_level(MSK_LOG_WARNING);
+    g_autoptr(GPtrArray) records = msk_command_find_down(call, names, name, error);
+
+    if (records == NULL || records->len > 0) {
+        return records != NULL && find_of_instance(records, typed, ret, error);
+    }
+    if (!g_uuid_string_is_valid(name)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "%s is not a notification UUID, a host, or an instance that is down; "
+                    "'masakari-status hosts' shows what is being recovered",
+                    typed);
+        return false;
+    }
+    *ret = (Recovery){g_strdup(name), g_strconcat("notification ", name, NULL)};
+    return true;
+}
+
+static bool
+change_notification(MskCommandCall *call, const char *uuid, ChangeNotification change,
+                    const char *why_useless, GError **error)
+{
+    MskStoreResult result = change(call->store, uuid, error);
 
     if (result == MSK_STORE_NOT_FOUND) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "there is no notification %s", uuid);
@@ -54,14 +142,18 @@ change_notification(MskCommandCall *call, ChangeNotification change, const char 
 bool
 msk_manage_recovery_retry(MskCommandCall *call, GError **error)
 {
-    return change_notification(call, msk_store_retry_now,
+    g_auto(Recovery) recovery = {0};
+    g_autofree char *typed = msk_quoted(call->arguments[0]);
+
+    return find_recovery(call, &recovery, error) &&
+           change_notification(call, recovery.uuid, msk_store_retry_now,
                                "is outdated, as its host has been evacuated or was reported again",
                                error) &&
-           msk_manage_record(call, error, "recovery retry %s", call->arguments[0]) &&
+           msk_manage_record(call, error, "recovery retry %s", typed) &&
            msk_manage_say(error,
-                          "The recovery of notification %s is tried again now; 'masakari-status "
-                          "hosts' shows what it waits for.",
-                          call->arguments[0]);
+                          "The recovery of %s is tried again now; 'masakari-status hosts' shows "
+                          "what it waits for.",
+                          recovery.subject);
 }
 
 static MskStoreResult
@@ -73,10 +165,15 @@ cancel(MskStore *store, const char *uuid, GError **error)
 bool
 msk_manage_recovery_cancel(MskCommandCall *call, GError **error)
 {
-    return change_notification(call, cancel, "has ended and gets no further attempt", error) &&
-           msk_manage_record(call, error, "recovery cancel %s", call->arguments[0]) &&
+    g_auto(Recovery) recovery = {0};
+    g_autofree char *typed = msk_quoted(call->arguments[0]);
+
+    return find_recovery(call, &recovery, error) &&
+           change_notification(call, recovery.uuid, cancel, "has ended and gets no further attempt",
+                               error) &&
+           msk_manage_record(call, error, "recovery cancel %s", typed) &&
            msk_manage_say(error,
-                          "The recovery of notification %s is cancelled. What is down stays down "
-                          "until you run 'masakari-manage recovery retry'.",
-                          call->arguments[0]);
+                          "The recovery of %s is cancelled. What is down stays down until you "
+                          "run: masakari-manage recovery retry %s",
+                          recovery.subject, recovery.uuid);
 }

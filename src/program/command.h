@@ -35,7 +35,7 @@ typedef struct {
 typedef struct {
     const char *name; /* one or two words: "hosts", "host add" */
     /* As the help shows them: "HOST" is required, "[VERSION]" optional, "HOST..." one or more, and
-     * "on|off" one of these words. */
+     * "on|off" one of these words. "HOST|INSTANCE", in capitals, is any word. */
     const char *arguments[MSK_COMMAND_MAX_ARGUMENTS];
     MskCommandOption options[MSK_COMMAND_MAX_OPTIONS];
     const char *summary; /* a short line for the list of commands, without a full stop */

@@ -261,7 +261,7 @@ check_arguments(const MskCommand *command, char **given)
                        : g_strdup_printf("%.*s is missing", (int) strcspn(form, "."), form);
         }
         do {
-            char *mistake = check_word(form, *given++);
+            char *mistake = check_word(g_ascii_islower(*form) ? form : "WORD", *given++);
 
             if (mistake != NULL) {
                 return mistake;
@@ -343,7 +343,7 @@ complete_command(GString *out, const MskCommandLine *self)
     unsigned n_given = g_strv_length(self->arguments);
     const char *next = n_given < MSK_COMMAND_MAX_ARGUMENTS ? command->arguments[n_given] : NULL;
 
-    if (next != NULL && strchr(next, '|') != NULL) {
+    if (next != NULL && g_ascii_islower(*next)) {
         g_autofree char *choices = g_strdelimit(g_strdup(next), "|", '\n');
 
         g_string_append_printf(out, "%s\n", choices);

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/host_name.h"
+#include "base/text.h"
 #include "store/records/host_states.h"
 
 #define MAX_LISTED 10 /* segment names in a message */
@@ -25,8 +26,8 @@ refuse_ambiguous_host(const GPtrArray *hosts, const MskHostNameSearch *search, G
             g_string_append_printf(names, "%s%s", names->len > 0 ? ", " : "", host->name);
         }
     }
-    g_set_error(error, MSK_UNKNOWN_NAME, 0, "'%s' fits several hosts: %s; give the full name",
-                search->wanted, names->str);
+    g_set_error(error, MSK_UNKNOWN_NAME, MSK_NAME_FITS_SEVERAL,
+                "'%s' fits several hosts: %s; give the full name", search->wanted, names->str);
 }
 
 MskHost *
@@ -55,7 +56,7 @@ msk_command_find_host(MskCommandCall *call, const char *name, GError **error)
     if (search.is_ambiguous) {
         refuse_ambiguous_host(hosts, &search, error);
     } else {
-        g_set_error(error, MSK_UNKNOWN_NAME, 0,
+        g_set_error(error, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE,
                     "no segment has a host '%s'; check the name with 'masakari-status hosts', or "
                     "add the host with 'masakari-manage host add'",
                     name);
@@ -86,14 +87,14 @@ refuse_segment(const GPtrArray *segments, const char *name, GError **error)
         g_string_append_printf(names, " and %u more", segments->len - MAX_LISTED);
     }
     if (segments->len == 0) {
-        g_set_error(error, MSK_UNKNOWN_NAME, 0,
+        g_set_error(error, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE,
                     "there are no segments; create one with 'masakari-manage segment add'");
     } else if (name == NULL) {
-        g_set_error(error, MSK_UNKNOWN_NAME, 0,
+        g_set_error(error, MSK_UNKNOWN_NAME, MSK_NAME_FITS_SEVERAL,
                     "there are several segments: %s; choose one with --segment", names->str);
     } else {
-        g_set_error(error, MSK_UNKNOWN_NAME, 0, "there is no segment '%s'; the segments are: %s",
-                    name, names->str);
+        g_set_error(error, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE,
+                    "there is no segment '%s'; the segments are: %s", name, names->str);
     }
 }
 
@@ -130,4 +131,50 @@ msk_command_host_record(MskCommandCall *call, const MskHost *host, GError **erro
                     host->name);
     }
     return status;
+}
+
+static bool
+has_name(MskStore *store, MskInstanceNames *names, const MskInstanceRecord *record,
+         const char *name)
+{
+    g_autoptr(MskHost) host = NULL;
+
+    if (g_ascii_strcasecmp(record->uuid, name) == 0) {
+        return true;
+    }
+    return !g_uuid_string_is_valid(name) &&
+           msk_store_host_get(store, NULL, record->host_uuid, &host, NULL) == MSK_STORE_DONE &&
+           g_strcmp0(msk_instance_names_find(names, record->uuid, host->name), name) == 0;
+}
+
+GPtrArray *
+msk_command_find_down(MskCommandCall *call, MskInstanceNames *names, const char *name,
+                      GError **error)
+{
+    MskStore *store = msk_command_store(call, error);
+    g_autoptr(GPtrArray) records = NULL;
+
+    if (store == NULL || msk_store_down_list(store, NULL, &records, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    for (unsigned i = records->len; i > 0; i--) {
+        if (!has_name(store, names, g_ptr_array_index(records, i - 1), name)) {
+            g_ptr_array_remove_index(records, i - 1);
+        }
+    }
+    for (unsigned i = 1; i < records->len; i++) {
+        const MskInstanceRecord *first = g_ptr_array_index(records, 0);
+        const MskInstanceRecord *other = g_ptr_array_index(records, i);
+
+        if (g_ascii_strcasecmp(first->uuid, other->uuid) != 0) {
+            g_autofree char *quoted = msk_quoted(name);
+
+            g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                        "several instances that are down have the name %s, such as %s and %s; give "
+                        "the UUID",
+                        quoted, first->uuid, other->uuid);
+            return NULL;
+        }
+    }
+    return g_steal_pointer(&records);
 }

@@ -2,17 +2,19 @@
 #pragma once
 
 /*
- * find: the host or the segment that an operator means by a name or a UUID.
+ * find: the host, segment or instance that an operator means by a name or a UUID.
  *
  * @error: in the domain %MSK_UNKNOWN_NAME when nothing fits or several do; the message lists the
  * candidates. Threads: main.
  */
 
 #include "program/command.h"
+#include "program/instance_names.h"
 #include "store/records/host_record.h"
 
 #define MSK_UNKNOWN_NAME (msk_unknown_name_quark())
 GQuark msk_unknown_name_quark(void);
+enum { MSK_NAME_FITS_NONE, MSK_NAME_FITS_SEVERAL };
 
 /** msk_command_find_host: by the rule of base/host_name.h.
  *  Returns: (nullable) (transfer full) with its segment. */
@@ -24,3 +26,12 @@ MskHostRecord *msk_command_host_record(MskCommandCall *call, const MskHost *host
 /** msk_command_find_segment: @name: (nullable) NULL means the only segment there is. Letter case
  *  does not matter, as in the database. Returns: (nullable) (transfer full) */
 MskSegment *msk_command_find_segment(MskCommandCall *call, const char *name, GError **error);
+
+/**
+ * msk_command_find_down: the records of the instance with this name or UUID that are not at rest.
+ * @error: %MSK_ERROR_CONFLICT if several instances have that name.
+ *
+ * Returns: (nullable) (transfer full) (element-type MskInstanceRecord) empty if none is down.
+ */
+GPtrArray *msk_command_find_down(MskCommandCall *call, MskInstanceNames *names, const char *name,
+                                 GError **error);

@@ -14,6 +14,7 @@
  * writes to its own findings and facts only, and reads those of others once they have ended.
  */
 
+#include "base/text.h"
 #include "cluster/cluster_state.h"
 #include "compute/cloud_records.h"
 #include "compute/server.h"
@@ -22,7 +23,12 @@
 #include "store/db/store.h"
 #include "store/tables/host.h"
 
-typedef enum { MSK_FINDING_OK, MSK_FINDING_WARNING, MSK_FINDING_PROBLEM } MskFindingLevel;
+typedef enum {
+    MSK_FINDING_OK,
+    MSK_FINDING_NOT_CHECKED, /* and nothing is wrong with that, as on a machine without Pacemaker */
+    MSK_FINDING_WARNING,
+    MSK_FINDING_PROBLEM,
+} MskFindingLevel;
 
 typedef struct {
     MskFindingLevel level;
@@ -123,6 +129,8 @@ typedef struct {
     unsigned n;
 } MskNames;
 
+/** msk_names_add_name: quotes it, so that a user's text cannot pass for the doctor's. */
+void msk_names_add_name(MskNames *self, const char *name);
 void msk_names_add(MskNames *self, const char *format, ...) G_GNUC_PRINTF(2, 3);
 /** msk_names_text: Returns: (owned by @self) */
 const char *msk_names_text(const MskNames *self);

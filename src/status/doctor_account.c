@@ -183,13 +183,13 @@ void
 msk_doctor_account(MskNovaLink *nova, const MskKeystoneToken *token, GPtrArray *findings)
 {
     if (has_role(token, "admin")) {
-        msk_doctor_add(findings, MSK_FINDING_OK, SUBJECT, NULL,
+        msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, SUBJECT, NULL,
                        NOT_TRIED "The account has the role admin, to which Nova's default policy "
                                  "allows them");
         return;
     }
     if (has_role(token, ROLE)) {
-        msk_doctor_add(findings, MSK_FINDING_OK, SUBJECT, NULL,
+        msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, SUBJECT, NULL,
                        NOT_TRIED "The account has the role " ROLE ", to which the rules of " MANUAL
                                  " allow them");
     } else {

@@ -78,9 +78,9 @@ compare_names(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
                            "correct its name, or delete it from its segment",
                            "Nova has no nova-compute on a host %s", host->name);
         } else if (service->forced_down && !host->on_maintenance) {
-            msk_names_add(&forced, "%s", host->name);
+            msk_names_add_name(&forced, host->name);
         } else if (!service->up && !host->on_maintenance) {
-            msk_names_add(&down, "%s", host->name);
+            msk_names_add_name(&down, host->name);
         } else {
             n_good++;
         }
@@ -122,14 +122,14 @@ look_at_segments(const MskDoctor *self, GPtrArray *findings)
         const MskSegment *segment = g_ptr_array_index(self->facts.segments, i);
 
         if (!segment->enabled) {
-            msk_names_add(&disabled, "%s", segment->name);
+            msk_names_add_name(&disabled, segment->name);
         }
     }
     for (unsigned i = 0; i < self->facts.hosts->len; i++) {
         const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
 
         if (host->on_maintenance) {
-            msk_names_add(&on_maintenance, "%s", host->name);
+            msk_names_add_name(&on_maintenance, host->name);
         }
     }
     if (disabled.n > 0) {
@@ -162,7 +162,7 @@ check_witnesses(const MskDoctor *self, GPtrArray *findings)
         const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
 
         if (GPOINTER_TO_UINT(g_hash_table_lookup(sizes, host->failover_segment_id)) == 1) {
-            msk_names_add(&alone, "%s", host->name);
+            msk_names_add_name(&alone, host->name);
         }
     }
     if (alone.n > 0) {
@@ -172,7 +172,7 @@ check_witnesses(const MskDoctor *self, GPtrArray *findings)
                        "that are alone in their segment: %s",
                        msk_names_text(&alone));
     } else {
-        msk_doctor_add(findings, MSK_FINDING_OK, "cells", NULL,
+        msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, "cells", NULL,
                        "Nova may have several, so heartbeats are compared within each segment; "
                        "that a segment lies within one cell cannot be checked");
     }

@@ -47,7 +47,7 @@ check_unseen_hosts(MskDoctorCheck *self, const MskClusterState *cluster)
         const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
 
         if (host->is_unseen) {
-            msk_names_add(&unseen, "%s", host->name);
+            msk_names_add_name(&unseen, host->name);
         }
     }
     if (unseen.n > 0) {
@@ -74,8 +74,8 @@ msk_doctor_cluster(MskDoctorCheck *self)
         return;
     }
     if (cluster == NULL && error->code == MSK_ERROR_UNAVAILABLE) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "quorum", NULL,
-                       "not looked at: no Pacemaker answers on this machine; " ASK_CLUSTER);
+        msk_doctor_add(self->findings, MSK_FINDING_NOT_CHECKED, "quorum", NULL,
+                       "not checked: no Pacemaker answers on this machine; " ASK_CLUSTER);
         return;
     }
     if (cluster == NULL) {
@@ -234,7 +234,7 @@ check_remote_nodes(MskDoctorCheck *self, const MskCib *cib)
         const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
 
         if (host->is_remote && msk_cib_fencing_of(cib, host->name).assumes_reset) {
-            msk_names_add(&remotes, "%s", host->name);
+            msk_names_add_name(&remotes, host->name);
         }
     }
     if (remotes.n > 0) {
@@ -257,7 +257,7 @@ check_isolating_devices(MskDoctorCheck *self, const MskCib *cib)
         const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
 
         if (msk_cib_fencing_of(cib, host->name).may_leave_running) {
-            msk_names_add(&hosts, "%s", host->name);
+            msk_names_add_name(&hosts, host->name);
         }
     }
     if (hosts.n > 0) {
@@ -325,7 +325,7 @@ msk_doctor_cluster_fencing(MskDoctorCheck *self)
         MskCibFencing fencing = msk_cib_fencing_of(cib, host->name);
 
         if (!fencing.has_device || fencing.has_only_bmc) {
-            msk_names_add(fencing.has_device ? &lone_bmcs : &without, "%s", host->name);
+            msk_names_add_name(fencing.has_device ? &lone_bmcs : &without, host->name);
         }
     }
     if (without.n > 0) {
@@ -482,7 +482,7 @@ report_unfenced(MskDoctorCheck *self, const Pacemaker *pacemaker, const MskNames
 
     if (pacemaker->cluster == NULL || (pacemaker->cib == NULL && pacemaker->cluster->can_fence)) {
         msk_doctor_add(self->findings, site->unknown_fencing, "fencing", NULL,
-                       "not looked at: whether Pacemaker fences %s, for which the engine has no "
+                       "not checked: whether Pacemaker fences %s, for which the engine has no "
                        "device; " ASK_CLUSTER,
                        msk_names_text(hosts));
         return;
@@ -509,10 +509,10 @@ check_coverage(MskDoctorCheck *self, const GPtrArray *all)
         MskCibFencing fencing = fencing_in_pacemaker(&pacemaker, one->host->name);
 
         if (one->plan == NULL) {
-            msk_names_add(fencing.has_device ? &in_pacemaker : &without, "%s", one->host->name);
+            msk_names_add_name(fencing.has_device ? &in_pacemaker : &without, one->host->name);
         }
         if (fencing.has_device ? fencing.has_only_bmc : one->plan != NULL) {
-            msk_names_add(&lone_bmcs, "%s", one->host->name);
+            msk_names_add_name(&lone_bmcs, one->host->name);
         }
     }
     if (in_pacemaker.n > 0) {

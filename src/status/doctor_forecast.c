@@ -138,7 +138,9 @@ tell_reason(const MskDoctor *doctor, const GArray *verdicts, MskReason reason, M
         const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
 
         if (verdict->reason == reason && verdict->fate == fate) {
-            msk_names_add(&names, "%s on %s", name_of(verdict->instance), verdict->source->name);
+            g_autofree char *name = msk_quoted(name_of(verdict->instance));
+
+            msk_names_add(&names, "%s on %s", name, verdict->source->name);
         }
     }
     if (key != NULL) {
@@ -188,7 +190,9 @@ tell_bad_metadata(const GArray *verdicts, GPtrArray *findings)
         const MskInstance *instance = g_array_index(verdicts, MskVerdict, i).instance;
 
         if (instance->bad_metadata != NULL) {
-            msk_names_add(&names, "%s of %s", instance->bad_metadata, name_of(instance));
+            g_autofree char *name = msk_quoted(name_of(instance));
+
+            msk_names_add(&names, "%s of %s", instance->bad_metadata, name);
         }
     }
     if (names.n > 0) {
@@ -212,8 +216,8 @@ tell_local_disks(const MskDoctor *self, const GArray *verdicts, GPtrArray *findi
 
         if (instance->disk_loss != MSK_DISK_KEPT &&
             msk_reason_type(instance->obstacle)->cause != MSK_CAUSE_EXCLUSION) {
-            msk_names_add(instance->disk_loss == MSK_DISK_FROM_IMAGE ? &local : &ephemeral, "%s",
-                          name_of(instance));
+            msk_names_add_name(instance->disk_loss == MSK_DISK_FROM_IMAGE ? &local : &ephemeral,
+                               name_of(instance));
         }
     }
     if (local.n + ephemeral.n == 0 || self->shared_storage) {
@@ -288,7 +292,7 @@ tell_missing_room(const GArray *verdicts, const Failure *failure, GPtrArray *fin
         const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
 
         if (verdict->reason == MSK_REASON_NO_ROOM) {
-            msk_names_add(&names, "%s", name_of(verdict->instance));
+            msk_names_add_name(&names, name_of(verdict->instance));
             lacks |= verdict->lacks;
         }
     }

@@ -44,10 +44,10 @@ msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
                            "the recovery of host %s is held: %s", status->host->name,
                            advice.waits_for);
         } else if (advice.instances_wait) {
-            msk_names_add(&others, "%s", status->host->name);
+            msk_names_add_name(&others, status->host->name);
         } else if (status->wish.maintenance && status->state != MSK_HOST_DOWN &&
                    !msk_host_is_alive(status)) {
-            msk_names_add(&missing, "%s", status->host->name);
+            msk_names_add_name(&missing, status->host->name);
         }
     }
     if (missing.n > 0) {

@@ -60,8 +60,8 @@ check_locks(const MskKvmSetup *setup, GPtrArray *findings)
                                  "directory on shared storage, and restart libvirtd";
 
     if (setup->qemu_error != NULL) {
-        msk_doctor_add(findings, MSK_FINDING_OK, "virtlockd", NULL,
-                       "not looked at: %s; " MSK_ASK_HOSTS, setup->qemu_error->message);
+        msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, "virtlockd", NULL,
+                       "not checked: %s; " MSK_ASK_HOSTS, setup->qemu_error->message);
     } else if (g_strcmp0(setup->lock_manager, "sanlock") == 0) {
         msk_doctor_add(findings, MSK_FINDING_OK, "virtlockd", NULL, "libvirt uses sanlock instead");
     } else if (g_strcmp0(setup->lock_manager, "lockd") != 0) {
@@ -152,8 +152,8 @@ check_services(GPtrArray *findings)
                                               status.is_active ? NULL : services[i].hint, NULL);
 
         if (!status.is_known) {
-            msk_doctor_add(findings, MSK_FINDING_OK, "services", NULL,
-                           "not looked at: systemd does not answer");
+            msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, "services", NULL,
+                           "not checked: systemd does not answer");
             return;
         }
         if (!status.is_active && (status.is_enabled || services[i].is_required)) {
@@ -194,12 +194,13 @@ void
 msk_local_state_add(MskLocalState *self, const char *name, const char *definition)
 {
     g_auto(MskStateFiles) files = msk_kvm_state_files(definition);
+    g_autofree char *quoted = msk_quoted(name);
 
     if (is_local(self, files.tpm)) {
-        msk_names_add(&self->tpm, "%s (%s)", name, files.tpm);
+        msk_names_add(&self->tpm, "%s (%s)", quoted, files.tpm);
     }
     if (is_local(self, files.uefi)) {
-        msk_names_add(&self->uefi, "%s (%s)", name, files.uefi);
+        msk_names_add(&self->uefi, "%s (%s)", quoted, files.uefi);
     }
 }
 

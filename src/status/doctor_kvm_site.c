@@ -115,7 +115,7 @@ check_transport(MskConfig *config, const GPtrArray *hosts, GPtrArray *findings)
         const char *host = g_ptr_array_index(hosts, i);
 
         if (is_insecure(msk_configured_hosts_uri(configured, host))) {
-            msk_names_add(&insecure, "%s", host);
+            msk_names_add_name(&insecure, host);
         }
     }
     if (insecure.n > 0) {
@@ -201,8 +201,8 @@ msk_doctor_kvm_site(MskDoctorCheck *self)
         msk_doctor_kvm_setup(&setup, self->findings);
     } else {
         msk_doctor_add(
-            self->findings, MSK_FINDING_OK, "hosts", NULL,
-            "not looked at: libvirt-guests, virtlockd, certificates and services; " MSK_ASK_HOSTS);
+            self->findings, MSK_FINDING_NOT_CHECKED, "hosts", NULL,
+            "not checked: libvirt-guests, virtlockd, certificates and services; " MSK_ASK_HOSTS);
     }
     if (store == NULL) {
         return; /* the check of the database reports that */

@@ -59,8 +59,8 @@ static void
 report_unusable(MskDoctorCheck *self, const GError *error)
 {
     if (error->code == MSK_ERROR_DENIED) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, SUBJECT, NULL,
-                       "not looked at: %s; run doctor as root to check that file", error->message);
+        msk_doctor_add(self->findings, MSK_FINDING_NOT_CHECKED, SUBJECT, NULL,
+                       "not checked: %s; run doctor as root to check that file", error->message);
         return;
     }
     msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, SUBJECT,
@@ -173,8 +173,8 @@ msk_doctor_instance_monitor(MskDoctorCheck *self)
 void
 msk_doctor_container(MskDoctorCheck *self)
 {
-    msk_doctor_add(self->findings, MSK_FINDING_OK, self->subject, NULL,
-                   "not looked at: what their containers hide from the instance monitors; run "
+    msk_doctor_add(self->findings, MSK_FINDING_NOT_CHECKED, self->subject, NULL,
+                   "not checked: what their containers hide from the instance monitors; run "
                    "masakari-status doctor --only instancemonitor in each of them");
     if (msk_service_node_is_unknown(self->doctor->config)) {
         msk_doctor_add(self->findings, MSK_FINDING_WARNING, self->subject, MSK_UNKNOWN_NODE_REMEDY,

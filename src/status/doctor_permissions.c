@@ -530,7 +530,7 @@ report_trials(const GPtrArray *trials, GPtrArray *findings)
                        "Nova allows %u of the %u calls that were tried", n_allowed, n_tried);
     }
     if (not_tried.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_OK, SUBJECT, NULL,
+        msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, SUBJECT, NULL,
                        "not tried, for lack of a running instance to try them on: %s",
                        msk_names_text(&not_tried));
     }

@@ -36,7 +36,7 @@ advise_failed(const MskHostRecord *status)
                      : status->failure != NULL ? status->failure
                                                : "its recovery has failed"),
             "Remove the cause, then run",
-            g_strconcat("masakari-manage recovery retry ", status->notification_uuid, NULL), true};
+            msk_command_for_host("masakari-manage recovery retry HOST", status->host->name), true};
     }
     if (status->state == MSK_HOST_FENCING && status->evidence.proof_kind == NULL) {
         return (MskHostAdvice){g_strdup("its fence agents"),

@@ -1,72 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "status/report_page.h"
 
-#include <math.h>
+/* The report as an HTML page. */
+
+#include "status/report.h"
+
 #include <stdarg.h>
 #include <string.h>
 
 /* So that a page of a bad week stays readable, and a browser can show it. */
-#define MAX_DRAWN    100 /* notifications */
+#define MAX_DRAWN    100 /* failures */
 #define MAX_TO_DO    50
-#define MAX_SERVERS  40 /* of one try; if there are more: */
-#define MAX_SLOWEST  10 /* of those that did not fail */
+#define MAX_STEPS    12 /* the last ones of a failure */
+#define MAX_OUTAGES  40 /* of one failure; if there are more: */
+#define MAX_SLOWEST  10 /* of those that are back */
 #define MAX_MESSAGES 200
 #define MAX_TEXT     600 /* characters of a message */
 
 #define DAY_AND_TIME "%-d %b %Y, %H:%M:%S"
 #define MIN_WIDTH    0.6 /* percent, so that a step that took no time is visible */
 
-struct MskReportPage {
-    int64_t since_us;
-    int64_t until_us;
-    int64_t now_us;
-    GString *timelines;
-    GString *to_do;
-    GString *marks;        /* in the overview of the period */
-    GString *failed_marks; /* above the others */
-    GArray *back_after_us;
-    unsigned n;
-    unsigned n_hosts;
-    unsigned n_vms;
-    unsigned n_processes;
-    unsigned n_servers;
-    unsigned n_to_do;
-    unsigned n_running;
+static const char *const outage_classes[MSK_N_OUTAGE_STATES] = {
+    [MSK_OUTAGE_IS_DOWN] = "failed",    [MSK_OUTAGE_IS_BACK] = "done",
+    [MSK_OUTAGE_IS_LEFT_DOWN] = "held", [MSK_OUTAGE_IS_DROPPED] = "ignored",
+    [MSK_OUTAGE_IS_UNKNOWN] = "held",
 };
 
-static const char *const span_classes[MSK_N_SPAN_STATES] = {
-    [MSK_SPAN_DONE] = "done",       [MSK_SPAN_RUNNING] = "running", [MSK_SPAN_WAITING] = "held",
-    [MSK_SPAN_IGNORED] = "ignored", [MSK_SPAN_FAILED] = "failed",
+static const char *const result_classes[MSK_N_ENTRY_RESULTS] = {
+    [MSK_ENTRY_NEEDS_OPERATOR] = "failed", [MSK_ENTRY_OPEN] = "running",
+    [MSK_ENTRY_LEFT_DOWN] = "held",        [MSK_ENTRY_UNKNOWN] = "held",
+    [MSK_ENTRY_RECOVERED] = "done",        [MSK_ENTRY_FALSE_ALARM] = "ignored",
+    [MSK_ENTRY_NO_OUTAGE] = "ignored",
 };
-
-/* The word and the colour for a notification's status. */
-typedef struct {
-    const char *word;
-    const char *class;
-} Status;
-
-static const Status statuses[MSK_N_NOTIFICATION_STATUSES] = {
-    [MSK_NOTIFICATION_NEW] = {"waiting for an engine", "held"},
-    [MSK_NOTIFICATION_RUNNING] = {"under way", "running"},
-    [MSK_NOTIFICATION_ERROR] = {"failed, will be tried again", "failed"},
-    [MSK_NOTIFICATION_FAILED] = {"failed", "failed"},
-    [MSK_NOTIFICATION_IGNORED] = {"nothing to do", "ignored"},
-    [MSK_NOTIFICATION_FINISHED] = {"recovered", "done"},
-};
-
-/* For an instance that the engine deliberately did not start; its message gives the reason. */
-static const Status left_alone = {"left alone", "held"};
-
-static const Status *
-status_of(const MskTimeline *timeline)
-{
-    MskNotificationStatus status = timeline->notification->status;
-    bool has_reason = timeline->message != NULL && *timeline->message != '\0';
-
-    return timeline->is_left_alone || (status == MSK_NOTIFICATION_IGNORED && has_reason)
-               ? &left_alone
-               : &statuses[status];
-}
 
 static const char style[] =
     ":root{color-scheme:light dark;--page:#f4f5f7;--card:#fff;--ink:#1a1e24;--soft:#5a6472;"
@@ -81,14 +45,17 @@ static const char style[] =
     "color:var(--ink);font:.94rem/1.5 system-ui,-apple-system,'Segoe UI',Roboto,'DejaVu Sans',"
     "sans-serif;overflow-wrap:anywhere;font-variant-numeric:tabular-nums}"
     "h1{font-size:1.7rem;line-height:1.2;margin:0}h2{font-size:1.15rem;margin:0;line-height:1.35}"
-    "h3{font-size:.95rem;margin:1.5rem 0 .25rem}p{margin:.35rem 0}a{color:inherit}"
-    "small code{white-space:nowrap}code{font:.86em ui-monospace,'DejaVu Sans Mono',monospace}"
+    "p{margin:.35rem 0}a{color:inherit}"
+    "code{font:.86em ui-monospace,'DejaVu Sans Mono',monospace}"
     ".soft,small{color:var(--soft)}small{font-size:.84rem;font-weight:400}"
     ".card{background:var(--card);border:1px solid var(--line);border-radius:12px;"
     "padding:1.1rem 1.25rem;margin:1rem 0}"
     ".figures{display:grid;grid-template-columns:repeat(auto-fit,minmax(11rem,1fr));gap:1rem;"
     "margin:1.5rem 0 1rem}.figures .card{margin:0}"
     ".figures b{display:block;font-size:1.9rem;line-height:1.25;font-weight:650}"
+    ".now{font-size:1.2rem;font-weight:600;margin-top:1.2rem}"
+    ".command{display:block;margin:.3rem 0;padding:.35rem "
+    ".6rem;background:var(--page);border-radius:6px;user-select:all}"
     ".to-do{border-left:4px solid var(--failed)}.to-do li{margin:.7rem 0}.to-do ul{padding-left:"
     "1.1rem;margin:.5rem 0 0}"
     ".head{display:flex;flex-wrap:wrap;gap:.35rem .75rem;align-items:baseline;"
@@ -108,7 +75,7 @@ static const char style[] =
     ".axis{position:relative;height:1.7rem}.axis span{position:absolute;font-size:.76rem;"
     "color:var(--soft);padding-left:.25rem;white-space:nowrap}"
     "svg{display:block;width:100%;height:22px;overflow:visible}rect{fill:var(--c)}"
-    ".wait{fill:var(--line)}.area{fill:var(--done);opacity:.25}"
+    ".area{fill:var(--done);opacity:.25}"
     ".curve{fill:none;stroke:var(--done);stroke-width:2;vector-effect:non-scaling-stroke}"
     ".curve-row svg{height:90px}.why{font-size:.86rem;padding:0 .5rem .3rem 0;"
     "background:var(--card);margin:0;color:var(--soft)}"
@@ -144,8 +111,10 @@ static void G_GNUC_PRINTF(2, 3) add(GString *html, const char *format, ...)
 
 /* Appends text from a user or the engine, truncated to MAX_TEXT. */
 static void
-add_text(GString *html, const char *text)
+add_text(GString *html, const MskReport *report, const char *original)
 {
+    g_autofree char *text = msk_instance_names_put_in(report->names, original);
+
     if (g_utf8_strlen(text, -1) <= MAX_TEXT) {
         add(html, "<bdi>%s</bdi>", text);
         return;
@@ -224,397 +193,335 @@ add_axis(GString *html, const Axis *axis)
                           "</thead><tbody role=\"rowgroup\">");
 }
 
-/* @waited_from_us: a thin line leads from there to the bar; 0: none. */
-static void
-add_bar(GString *html, const Axis *axis, const MskSpan *span, const char *class,
-        int64_t waited_from_us, int64_t now_us)
-{
-    int64_t end_us = span->end_us != 0 ? span->end_us : now_us;
-    double width = MAX(percent(axis, end_us) - percent(axis, span->start_us), MIN_WIDTH);
-    double x = MIN(percent(axis, span->start_us), 100.0 - width);
-    g_autofree char *from = msk_moment_text(span->start_us, "%H:%M:%S");
-    g_autofree char *to = span->end_us != 0 ? msk_moment_text(span->end_us, "%H:%M:%S")
-                                            : g_strdup("now (still running)");
+/* A step or an outage. */
+typedef struct {
+    const char *class;
+    int64_t start_us;
+    int64_t end_us;     /* 0: not ended */
+    const char *note;   /* (nullable) */
+    const char *result; /* (nullable) in place of its duration */
+} Bar;
 
-    g_string_append(html, "<svg aria-hidden=\"true\">");
-    if (waited_from_us != 0 && x > percent(axis, waited_from_us)) {
-        add(html, "<rect class=\"wait\" x=\"%.2f%%\" y=\"45%%\" width=\"%.2f%%\" height=\"10%%\"/>",
-            percent(axis, waited_from_us), x - percent(axis, waited_from_us));
-    }
+/* The cells after the name. */
+static void
+add_bar(GString *html, const MskReport *report, const Axis *axis, const Bar *bar)
+{
+    int64_t end_us = bar->end_us != 0 ? bar->end_us : report->now_us;
+    double width = MAX(percent(axis, end_us) - percent(axis, bar->start_us), MIN_WIDTH);
+    g_autofree char *from = msk_moment_text(bar->start_us, "%H:%M:%S");
+    g_autofree char *to = bar->end_us != 0 ? msk_moment_text(end_us, "%H:%M:%S") : g_strdup("now");
+    g_autofree char *took = msk_duration_text(end_us - bar->start_us);
+
     add(html,
-        "<rect class=\"%s\" x=\"%.2f%%\" y=\"20%%\" width=\"%.2f%%\" height=\"60%%\" rx=\"3\"/>"
-        "</svg><span class=\"read\">from %s to %s</span>",
-        class, x, width, from, to);
-}
-
-static void
-add_row(GString *html, const Axis *axis, const MskSpan *span, bool is_server, int64_t now_us)
-{
-    const char *class =
-        !is_server && span->state == MSK_SPAN_DONE ? "step" : span_classes[span->state];
-    g_autofree char *took =
-        span->start_us == 0
-            ? g_strdup("not begun")
-            : msk_duration_text((span->end_us != 0 ? span->end_us : now_us) - span->start_us);
-
-    add(html, "<tr role=\"row\"><th role=\"rowheader\" scope=\"row\"><bdi title=\"%s\">%s</bdi>",
-        span->uuid != NULL ? span->uuid : span->name, span->name);
-    if (span->from != NULL && span->to != NULL) {
-        add(html, "<small><bdi>%s</bdi> → <bdi>%s</bdi></small>", span->from, span->to);
-    }
-    g_string_append(html, "</th><td role=\"cell\" class=\"time\">");
-    if (span->start_us != 0) {
-        add_bar(html, axis, span, class, is_server ? axis->start_us : 0, now_us);
-    }
-    if (span->note != NULL && *span->note != '\0') {
+        "</th><td role=\"cell\" class=\"time\"><svg aria-hidden=\"true\"><rect class=\"%s\" "
+        "x=\"%.2f%%\" y=\"20%%\" width=\"%.2f%%\" height=\"60%%\" rx=\"3\"/></svg>"
+        "<span class=\"read\">from %s to %s</span>",
+        bar->class, MIN(percent(axis, bar->start_us), 100.0 - width), width, from, to);
+    if (bar->note != NULL) {
         g_string_append(html, "<p class=\"why\">");
-        add_text(html, span->note);
+        add_text(html, report, bar->note);
         g_string_append(html, "</p>");
     }
-    add(html, "</td><td role=\"cell\">%s%s</td></tr>",
-        span->state == MSK_SPAN_FAILED ? "failed, " : "", took);
+    if (bar->result != NULL) {
+        add(html, "</td><td role=\"cell\" class=\"tone %s\">%s</td></tr>", bar->class, bar->result);
+    } else {
+        add(html, "</td><td role=\"cell\">%s%s</td></tr>", took, bar->end_us == 0 ? " so far" : "");
+    }
 }
 
-static int
-compare_times(const void *a, const void *b)
-{
-    int64_t left = *(const int64_t *) a;
-    int64_t right = *(const int64_t *) b;
-
-    return left < right ? -1 : left > right ? 1 : 0;
-}
-
-/* How many servers were back at each moment. */
 static void
-add_curve(GString *html, const Axis *axis, const GPtrArray *servers)
+add_step(GString *html, const MskReport *report, const Axis *axis, const MskHistoryStep *step)
 {
-    g_autoptr(GArray) ends = g_array_new(FALSE, FALSE, sizeof(int64_t));
+    const char *class = step->has_failed ? "failed" : step->is_hold ? "held" : "step";
+
+    g_string_append(html, "<tr role=\"row\"><th role=\"rowheader\" scope=\"row\">");
+    add_text(html, report, step->name);
+    add_bar(html, report, axis,
+            &(Bar){class, step->start_us, step->end_us, step->note,
+                   step->has_failed ? "failed" : NULL});
+}
+
+static void
+add_outage(GString *html, const MskReport *report, const Axis *axis, const MskOutage *outage)
+{
+    const char *known = msk_instance_names_find(report->names, outage->uuid, outage->entry->host);
+    g_autofree char *name = msk_printable(known != NULL ? known : outage->uuid);
+    g_autofree char *uuid = msk_printable(outage->uuid);
+    g_autofree char *target = msk_printable(outage->target);
+
+    add(html, "<tr role=\"row\"><th role=\"rowheader\" scope=\"row\"><bdi title=\"%s\">%s</bdi>",
+        uuid, name);
+    if (target != NULL) {
+        add(html, "<small>→ <bdi>%s</bdi></small>", target);
+    }
+    add_bar(html, report, axis,
+            &(Bar){outage_classes[outage->state], outage->start_us, outage->end_us, outage->reason,
+                   outage->state != MSK_OUTAGE_IS_BACK ? msk_outage_state_words(outage->state)->text
+                                                       : NULL});
+}
+
+/* Those that are not back first, then the slowest. */
+static int
+compare_interest(const void *a, const void *b)
+{
+    const MskOutage *left = *(MskOutage *const *) a;
+    const MskOutage *right = *(MskOutage *const *) b;
+    int order = (left->state == MSK_OUTAGE_IS_BACK) - (right->state == MSK_OUTAGE_IS_BACK);
+
+    if (order == 0) {
+        order = (int) left->state - (int) right->state;
+    }
+    return order != 0 ? order : (left->end_us < right->end_us) - (left->end_us > right->end_us);
+}
+
+/* How many instances were back at each moment. @outages: sorted by compare_interest(). */
+static void
+add_curve(GString *html, const Axis *axis, const GPtrArray *outages, unsigned n_back)
+{
     g_autoptr(GString) path = g_string_new("M0 100");
     double last_x = 0.0;
 
-    for (unsigned i = 0; i < servers->len; i++) {
-        const MskSpan *span = g_ptr_array_index(servers, i);
+    for (unsigned i = 1; i <= n_back; i++) {
+        const MskOutage *outage = g_ptr_array_index(outages, outages->len - i);
+        double x = percent(axis, outage->end_us) * 10;
 
-        if (span->state == MSK_SPAN_DONE) {
-            g_array_append_val(ends, span->end_us);
-        }
-    }
-    g_array_sort(ends, compare_times);
-    for (unsigned i = 0; i < ends->len; i++) {
-        double x = percent(axis, g_array_index(ends, int64_t, i)) * 10;
-
-        if (x - last_x >= 4.0 || i + 1 == ends->len) {
-            g_string_append_printf(path, "H%.0fV%.1f", x, 100.0 - 100.0 * (i + 1) / servers->len);
+        if (x - last_x >= 4.0 || i == n_back) {
+            g_string_append_printf(path, "H%.0fV%.1f", x, 100.0 - 100.0 * i / outages->len);
             last_x = x;
         }
     }
     g_string_append(path, "H1000");
     add(html,
         "<tr role=\"row\" class=\"curve-row\"><th role=\"rowheader\" scope=\"row\">Instances back"
-        "<small>%u of %u</small></th><td role=\"cell\" class=\"time\"><svg viewBox=\"0 0 1000 "
-        "100\" "
-        "preserveAspectRatio=\"none\" aria-hidden=\"true\"><path class=\"area\" d=\"%sV100Z\"/>"
-        "<path class=\"curve\" d=\"%s\"/></svg></td><td role=\"cell\"></td></tr>",
-        ends->len, servers->len, path->str, path->str);
-}
-
-/* What failed first, then what has not ended, then the slowest. */
-static int
-compare_interest(const void *a, const void *b)
-{
-    const MskSpan *left = *(MskSpan *const *) a;
-    const MskSpan *right = *(MskSpan *const *) b;
-
-    if ((left->state == MSK_SPAN_FAILED) != (right->state == MSK_SPAN_FAILED)) {
-        return left->state == MSK_SPAN_FAILED ? -1 : 1;
-    }
-    if ((left->end_us == 0) != (right->end_us == 0)) {
-        return left->end_us == 0 ? -1 : 1;
-    }
-    return left->end_us > right->end_us ? -1 : left->end_us < right->end_us ? 1 : 0;
+        "<small>%u of %u</small></th><td role=\"cell\" class=\"time\">"
+        "<svg viewBox=\"0 0 1000 100\" preserveAspectRatio=\"none\" aria-hidden=\"true\">"
+        "<path class=\"area\" d=\"%sV100Z\"/><path class=\"curve\" d=\"%s\"/></svg></td>"
+        "<td role=\"cell\"></td></tr>",
+        n_back, outages->len, path->str, path->str);
 }
 
 static void
-add_servers(GString *html, const Axis *axis, const GPtrArray *servers, int64_t now_us)
+add_outages(GString *html, const MskReport *report, const Axis *axis, const MskHistoryEntry *entry)
 {
-    g_autoptr(GPtrArray) shown = g_ptr_array_sized_new(servers->len);
+    g_autoptr(GPtrArray) shown = g_ptr_array_new();
+    unsigned n_back = entry->n_outages[MSK_OUTAGE_IS_BACK];
+    unsigned n = entry->outages->len;
 
-    for (unsigned i = 0; i < servers->len; i++) {
-        g_ptr_array_add(shown, g_ptr_array_index(servers, i));
+    g_ptr_array_extend(shown, entry->outages, NULL, NULL);
+    g_ptr_array_sort(shown, compare_interest);
+    if (n > MAX_OUTAGES) {
+        add_curve(html, axis, shown, n_back);
+        n = MIN(n - n_back + MIN(n_back, MAX_SLOWEST), MAX_OUTAGES);
     }
-    if (servers->len > MAX_SERVERS) {
-        add_curve(html, axis, servers);
-        g_ptr_array_sort(shown, compare_interest);
-    }
-    for (unsigned i = 0, n_others = 0; i < shown->len && i < MAX_SERVERS; i++) {
-        const MskSpan *span = g_ptr_array_index(shown, i);
-
-        n_others += span->state != MSK_SPAN_FAILED ? 1 : 0;
-        if (servers->len <= MAX_SERVERS || n_others <= MAX_SLOWEST) {
-            add_row(html, axis, span, true, now_us);
-        }
+    for (unsigned i = 0; i < n; i++) {
+        add_outage(html, report, axis, g_ptr_array_index(shown, i));
     }
 }
 
 static void
-add_messages(GString *html, const MskTry *try)
+add_timeline(GString *html, const MskReport *report, const MskHistoryEntry *entry)
 {
-    if (try->messages->len == 0) {
+    Axis axis = new_axis(entry->start_us, entry->end_us != 0 ? entry->end_us : report->now_us);
+    unsigned n_steps = entry->steps->len;
+
+    if (n_steps + entry->outages->len == 0) {
         return;
     }
-    g_string_append(html, "<details><summary>Engine messages</summary><ol>");
-    for (unsigned i = 0; i < MIN(try->messages->len, MAX_MESSAGES); i++) {
-        const MskSpan *message = g_ptr_array_index(try->messages, i);
+    add_axis(html, &axis);
+    for (unsigned i = n_steps - MIN(n_steps, MAX_STEPS); i < n_steps; i++) {
+        add_step(html, report, &axis, g_ptr_array_index(entry->steps, i));
+    }
+    add_outages(html, report, &axis, entry);
+    g_string_append(html, "</tbody></table>");
+    if (entry->outages->len > MAX_OUTAGES) {
+        add(html,
+            "<p class=\"soft\">Of these %u instances, those that are not back and the slowest are "
+            "shown, up to %d. The report as text or JSON has all.</p>",
+            entry->outages->len, MAX_OUTAGES);
+    }
+}
+
+/* ---- a failure --------------------------------------------------------------------------- */
+
+static void
+add_events(GString *html, const MskReport *report, const GPtrArray *events)
+{
+    if (events->len == 0) {
+        return;
+    }
+    g_string_append(html, "<details><summary>Events</summary><ol>");
+    for (unsigned i = 0; i < MIN(events->len, MAX_MESSAGES); i++) {
+        const MskEvent *event = g_ptr_array_index(events, i);
+        g_autofree char *text = msk_event_text(event);
 
         g_string_append(html, "<li><small>");
-        add_moment(html, message->start_us, "%H:%M:%S");
+        add_moment(html, event->at_us, "%H:%M:%S");
         g_string_append(html, "</small> ");
-        add_text(html, message->name);
+        add_text(html, report, text);
         g_string_append(html, "</li>");
     }
-    if (try->messages->len > MAX_MESSAGES) {
-        add(html, "<li>%u more are not shown.</li>", try->messages->len - MAX_MESSAGES);
+    if (events->len > MAX_MESSAGES) {
+        add(html, "<li>masakari-status events has %u more.</li>", events->len - MAX_MESSAGES);
     }
     g_string_append(html, "</ol></details>");
 }
 
 static void
-add_try(const MskReportPage *self, const MskTimeline *timeline, unsigned number)
+add_advice(GString *html, const MskReport *report, const MskHistoryEntry *entry)
 {
-    GString *html = self->timelines;
-    const MskTry *try = g_ptr_array_index(timeline->tries, number);
-    int64_t start_us = try->start_us != 0 ? try->start_us : timeline->reported_us;
-    int64_t end_us = try->end_us != 0 ? try->end_us : self->now_us;
+    g_autofree char *command = msk_printable(entry->command);
 
-    if (number == 0) {
-        start_us = MIN(start_us, timeline->reported_us);
-    }
-    if (timeline->tries->len > 1) {
-        add(html, "<h3>Try %u ", number + 1);
-        g_string_append(html, "<small>");
-        add_moment(html, start_us, DAY_AND_TIME);
-        g_string_append(html, "</small></h3>");
-    }
-    Axis axis = new_axis(start_us, end_us);
-
-    add_axis(html, &axis);
-    for (unsigned i = 0; i < try->steps->len; i++) {
-        add_row(html, &axis, g_ptr_array_index(try->steps, i), false, self->now_us);
-    }
-    add_servers(html, &axis, try->servers, self->now_us);
-    g_string_append(html, "</tbody></table>");
-    if (try->servers->len > MAX_SERVERS) {
-        add(html,
-            "<p class=\"soft\">Of these %u instances, those that failed and the slowest are shown, "
-            "up to %d. All are at GET /v1/notifications/%s/vmoves.</p>",
-            try->servers->len, MAX_SERVERS, timeline->notification->uuid);
-    }
-    add_messages(html, try);
-}
-
-/* ---- a notification ---------------------------------------------------------------------- */
-
-static void
-add_result(GString *html, const MskTimeline *timeline)
-{
-    int64_t last_us = 0;
-
-    for (unsigned i = 0; i < timeline->back_after_us->len; i++) {
-        last_us = MAX(last_us, g_array_index(timeline->back_after_us, int64_t, i));
-    }
-    if (timeline->n_servers > 0) {
-        g_autofree char *after = msk_duration_text(last_us);
-
-        add(html, "<p>%u of %u instance%s back", timeline->n_back, timeline->n_servers,
-            timeline->n_servers == 1 ? "" : "s");
-        if (timeline->n_back > 0) {
-            add(html, ", %s %s after the notification", timeline->n_back == 1 ? "" : "the last",
-                after);
-        }
-        g_string_append(html, ".</p>");
-    }
-    if (timeline->message != NULL && *timeline->message != '\0') {
-        g_string_append(html, "<p class=\"tone failed\">");
-        add_text(html, timeline->message);
+    if (entry->waits_for != NULL) {
+        g_string_append(html, "<p><strong>Waits for:</strong> ");
+        add_text(html, report, entry->waits_for);
         g_string_append(html, "</p>");
     }
+    if (entry->advice != NULL) {
+        add(html, "<p><strong>To do:</strong> %s%s</p>", entry->advice,
+            command != NULL ? ":" : ".");
+    }
+    if (command != NULL) {
+        add(html, "<code class=\"command\">%s</code>", command);
+    }
 }
 
 static void
-add_remedy(GString *html, const MskTimeline *timeline)
+add_entry(GString *html, const MskReport *report, unsigned number)
 {
-    add(html, "<p><strong>Remedy:</strong> %s", timeline->remedy);
-    if (timeline->can_be_retried) {
-        add(html, " Then run: <code>masakari-manage recovery retry %s</code>",
-            timeline->notification->uuid);
+    const MskHistoryEntry *entry = g_ptr_array_index(report->history->entries, number);
+    g_autofree char *title = msk_report_title(entry, report->names);
+    g_autofree char *count = msk_report_count(entry);
+    g_autofree char *took = msk_duration_text(entry->end_us - entry->start_us);
+
+    add(html,
+        "<section class=\"card failure\" id=\"f-%u\"><div class=\"head\"><h2><bdi>%s</bdi></h2>"
+        "<span class=\"pill %s\">%s</span></div><p class=\"soft\">",
+        number, title, result_classes[entry->result], msk_entry_result_words(entry->result)->text);
+    add_moment(html, entry->start_us, DAY_AND_TIME " %Z");
+    g_string_append(html, ".");
+    if (count != NULL) {
+        add(html, " %s.", count);
+    }
+    if (entry->result == MSK_ENTRY_FALSE_ALARM) {
+        add(html, " It gave a sign of life after %s, and nothing was evacuated.", took);
     }
     g_string_append(html, "</p>");
-}
-
-static void
-add_timeline(MskReportPage *self, const MskTimeline *timeline)
-{
-    GString *html = self->timelines;
-    const MskNotification *notification = timeline->notification;
-
-    add(html, "<section class=\"card\" id=\"n-%s\"><div class=\"head\"><h2><bdi>%s</bdi></h2>",
-        notification->uuid, timeline->title);
-    add(html, "<span class=\"pill %s\">%s</span></div><p class=\"soft\">Reported ",
-        status_of(timeline)->class, status_of(timeline)->word);
-    add_moment(html, timeline->reported_us, DAY_AND_TIME " %Z");
-    add(html, ": <bdi>%s</bdi>.", timeline->reported);
-    if (timeline->segment != NULL) {
-        add(html, " Segment <bdi>%s</bdi>.", timeline->segment);
+    if (entry->result != MSK_ENTRY_NEEDS_OPERATOR || number >= MAX_TO_DO) { /* else it is on top */
+        add_advice(html, report, entry);
     }
-    add(html, " <small><code>%s</code></small></p>", notification->uuid);
-    add_result(html, timeline);
-    if (timeline->remedy != NULL && self->since_us == 0) { /* else it is at the top */
-        add_remedy(html, timeline);
-    }
-    for (unsigned i = 0; i < timeline->tries->len; i++) {
-        add_try(self, timeline, i);
-    }
+    add_timeline(html, report, entry);
+    add_events(html, report, entry->events);
     g_string_append(html, "</section>\n");
-}
-
-static void
-add_to_do(MskReportPage *self, const MskTimeline *timeline)
-{
-    if (self->n_to_do++ >= MAX_TO_DO) {
-        return;
-    }
-    add(self->to_do, "<li><a href=\"#n-%s\"><strong><bdi>%s</bdi></strong></a>",
-        timeline->notification->uuid, timeline->title);
-    add_remedy(self->to_do, timeline);
-    g_string_append(self->to_do, "</li>");
-}
-
-static void
-add_mark(MskReportPage *self, const MskTimeline *timeline)
-{
-    Axis axis = {self->since_us, MAX(self->until_us - self->since_us, 1), 0};
-    g_autofree char *time = msk_moment_text(timeline->reported_us, DAY_AND_TIME);
-
-    add(timeline->remedy != NULL ? self->failed_marks : self->marks,
-        "<a href=\"#n-%s\"><circle class=\"%s\" cx=\"%.2f%%\" cy=\"50%%\" r=\"8\"><title>%s, %s: "
-        "%s</title></circle></a>",
-        timeline->notification->uuid, status_of(timeline)->class,
-        percent(&axis, timeline->reported_us), time, timeline->title, status_of(timeline)->word);
-}
-
-void
-msk_report_page_add(MskReportPage *self, const MskTimeline *timeline)
-{
-    const char *type = timeline->notification->type;
-
-    self->n++;
-    self->n_hosts += g_strcmp0(type, "COMPUTE_HOST") == 0 ? 1 : 0;
-    self->n_processes += g_strcmp0(type, "PROCESS") == 0 ? 1 : 0;
-    self->n_vms += g_strcmp0(type, "VM") == 0 ? 1 : 0;
-    self->n_servers += timeline->n_servers;
-    self->n_running += msk_timeline_is_over(timeline) ? 0 : 1;
-    g_array_append_vals(self->back_after_us, timeline->back_after_us->data,
-                        timeline->back_after_us->len);
-    if (timeline->remedy != NULL) {
-        add_to_do(self, timeline);
-    }
-    if (self->n <= MAX_DRAWN || (timeline->remedy != NULL && self->n_to_do <= MAX_TO_DO)) {
-        add_mark(self, timeline);
-        add_timeline(self, timeline);
-    }
 }
 
 /* ---- the page ---------------------------------------------------------------------------- */
 
-MskReportPage *
-msk_report_page_new(int64_t since_us, int64_t until_us)
-{
-    MskReportPage *self = g_new0(MskReportPage, 1);
-
-    self->since_us = since_us;
-    self->until_us = until_us;
-    self->now_us = g_get_real_time();
-    self->timelines = g_string_new(NULL);
-    self->to_do = g_string_new(NULL);
-    self->marks = g_string_new(NULL);
-    self->failed_marks = g_string_new(NULL);
-    self->back_after_us = g_array_new(FALSE, FALSE, sizeof(int64_t));
-    return self;
-}
-
 static void
-add_count(GString *text, unsigned n, const char *one, const char *many)
+add_figures(GString *html, const MskReport *report, const MskHistoryTotals *totals)
 {
-    if (n > 0) {
-        g_string_append_printf(text, "%s%u %s", text->len > 0 ? ", " : "", n, n == 1 ? one : many);
-    }
-}
+    unsigned n = report->history->entries->len;
+    unsigned n_back = totals->n_outages[MSK_OUTAGE_IS_BACK];
+    unsigned n_urgent = totals->n_results[MSK_ENTRY_NEEDS_OPERATOR];
+    unsigned n_open = totals->n_results[MSK_ENTRY_OPEN];
+    g_autofree char *median = n_back > 0 ? msk_duration_text(totals->median_us) : g_strdup("–");
+    g_autofree char *longest = n_back > 0 ? msk_duration_text(totals->longest_us) : g_strdup("–");
 
-static void
-add_figures(const MskReportPage *self, GString *html)
-{
-    GArray *back = self->back_after_us;
-    g_autoptr(GString) kinds = g_string_new(NULL);
-
-    add_count(kinds, self->n_hosts, "host", "hosts");
-    add_count(kinds, self->n_vms, "instance", "instances");
-    add_count(kinds, self->n_processes, "process", "processes");
     add(html,
-        "<div class=\"figures\"><div "
-        "class=\"card\"><b>%u</b>notification%s<br><small>%s</small></div>",
-        self->n, self->n == 1 ? "" : "s", kinds->str);
-    add(html, "<div class=\"card\"><b>%u<small> of %u</small></b>instance%s back</div>", back->len,
-        self->n_servers, self->n_servers == 1 ? "" : "s");
-    if (back->len > 0) {
-        g_array_sort(back, compare_times);
-        g_autofree char *median = msk_duration_text(g_array_index(back, int64_t, back->len / 2));
-        g_autofree char *longest = msk_duration_text(g_array_index(back, int64_t, back->len - 1));
-
-        add(html,
-            "<div class=\"card\"><b>%s</b>from the notification until an instance was "
-            "back<br><small>median; the slowest %s</small></div>",
-            median, longest);
-    }
+        "<div class=\"figures\"><div class=\"card\"><b>%u</b>failure%s<br><small>%u of them false "
+        "alarms</small></div>",
+        n, n == 1 ? "" : "s", totals->n_results[MSK_ENTRY_FALSE_ALARM]);
     add(html,
-        "<div class=\"card\"><b class=\"tone %s\">%u</b>need%s you<br><small>%u under way"
-        "</small></div></div>",
-        self->n_to_do > 0 ? "failed" : "done", self->n_to_do, self->n_to_do == 1 ? "s" : "",
-        self->n_running);
+        "<div class=\"card\"><b>%u<small> of %u</small></b>instance%s back<br><small>%u down, %u "
+        "left down, %u unknown</small></div>",
+        n_back, totals->n_to_recover, totals->n_to_recover == 1 ? "" : "s",
+        totals->n_outages[MSK_OUTAGE_IS_DOWN], totals->n_outages[MSK_OUTAGE_IS_LEFT_DOWN],
+        totals->n_outages[MSK_OUTAGE_IS_UNKNOWN]);
+    add(html,
+        "<div class=\"card\"><b>%s</b>from failure to running<br><small>median; the longest %s"
+        "</small></div>",
+        median, longest);
+    add(html,
+        "<div class=\"card\"><b class=\"tone %s\">%u</b>need%s you<br><small>%u more not recovered "
+        "yet</small></div></div>",
+        n_urgent > 0 ? "failed" : "ignored", n_urgent, n_urgent == 1 ? "s" : "", n_open);
 }
 
 static void
-add_period(const MskReportPage *self, GString *html)
+add_heading(GString *html, const MskReport *report, const MskHistoryTotals *totals)
 {
-    g_string_append(html, "<p class=\"soft\">");
-    if (self->since_us != 0) {
-        g_string_append(html, "Reported from ");
-        add_moment(html, self->since_us, DAY_AND_TIME);
+    g_autofree char *down = msk_down_now_text(totals->n_down, totals->n_unlisted);
+    g_autofree char *engines = msk_report_engines(report->history);
+
+    g_string_append(html, "<h1>Failures and recoveries</h1><p class=\"soft\">");
+    if (report->since_us != 0) {
+        g_string_append(html, "From ");
+        add_moment(html, report->since_us, DAY_AND_TIME);
         g_string_append(html, " to ");
-        add_moment(html, self->until_us, DAY_AND_TIME " %Z");
+        add_moment(html, report->until_us, DAY_AND_TIME " %Z");
         g_string_append(html, ". ");
     }
     g_string_append(html, "Written on ");
-    add_moment(html, self->now_us, DAY_AND_TIME " %Z");
+    add_moment(html, report->now_us, DAY_AND_TIME " %Z");
     g_string_append(html, ".</p>");
+    if (report->since_us != 0) {
+        add(html, "<p class=\"now%s\">%s</p>",
+            totals->n_down + totals->n_unlisted > 0 ? " tone failed" : "", down);
+    }
+    if (engines != NULL) {
+        add(html, "<p class=\"now tone failed\">%s</p>", engines);
+    }
 }
 
+/* Those that need the operator come first among the entries. */
 static void
-add_overview(const MskReportPage *self, GString *html)
+add_to_do(GString *html, const MskReport *report, unsigned n)
 {
+    g_string_append(html, "<section class=\"card to-do\"><h2>What needs you</h2><ul>");
+    for (unsigned i = 0; i < MIN(n, MAX_TO_DO); i++) {
+        const MskHistoryEntry *entry = g_ptr_array_index(report->history->entries, i);
+        g_autofree char *title = msk_report_title(entry, report->names);
+
+        add(html, "<li><a href=\"#f-%u\"><strong><bdi>%s</bdi></strong></a>", i, title);
+        add_advice(html, report, entry);
+        g_string_append(html, "</li>");
+    }
+    if (n > MAX_TO_DO) {
+        add(html, "<li>%u more</li>", n - MAX_TO_DO);
+    }
+    g_string_append(html, "</ul></section>");
+}
+
+/* The first entries are drawn last, so that no other mark hides them. */
+static void
+add_overview(GString *html, const MskReport *report, unsigned n)
+{
+    Axis axis = {report->since_us, MAX(report->until_us - report->since_us, 1), 0};
+
     g_string_append(html, "<div class=\"card overview\"><svg role=\"group\" aria-label=\"When they "
-                          "were reported\"><line x1=\"0\" x2=\"100%\" y1=\"50%\" y2=\"50%\"/>");
-    g_string_append(html, self->marks->str);
-    g_string_append(html, self->failed_marks->str);
+                          "began\"><line x1=\"0\" x2=\"100%\" y1=\"50%\" y2=\"50%\"/>");
+    for (unsigned i = n; i > 0; i--) {
+        const MskHistoryEntry *entry = g_ptr_array_index(report->history->entries, i - 1);
+        g_autofree char *time = msk_moment_text(entry->start_us, DAY_AND_TIME);
+        g_autofree char *title = msk_report_title(entry, report->names);
+
+        add(html,
+            "<a href=\"#f-%u\"><circle class=\"%s\" cx=\"%.2f%%\" cy=\"50%%\" r=\"8\"><title>%s, "
+            "%s: %s</title></circle></a>",
+            i - 1, result_classes[entry->result], percent(&axis, entry->start_us), time, title,
+            msk_entry_result_words(entry->result)->text);
+    }
     g_string_append(html, "</svg><div class=\"ends soft\"><small>");
-    add_moment(html, self->since_us, "%-d %b, %H:%M");
+    add_moment(html, report->since_us, "%-d %b, %H:%M");
     g_string_append(html, "</small><small>");
-    add_moment(html, self->until_us, "%-d %b, %H:%M");
+    add_moment(html, report->until_us, "%-d %b, %H:%M");
     g_string_append(html, "</small></div></div>");
 }
 
 char *
-msk_report_page_end(MskReportPage *self)
+msk_report_page(const MskReport *self)
 {
+    MskHistoryTotals totals = msk_history_totals(self->history);
+    unsigned n = self->history->entries->len;
     GString *html =
         g_string_new("<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
                      "<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">"
@@ -622,38 +529,28 @@ msk_report_page_end(MskReportPage *self)
                      "style-src 'unsafe-inline'\"><title>Failures and recoveries</title><style>");
 
     g_string_append(html, style);
-    g_string_append(html, "</style></head>\n<body><h1>Failures and recoveries</h1>");
-    add_period(self, html);
-    if (self->n == 0) {
-        g_string_append(html,
-                        "<div class=\"card\"><p>No failure was reported in this time.</p></div>");
+    g_string_append(html, "</style></head>\n<body>");
+    add_heading(html, self, &totals);
+    if (n == 0) {
+        add(html, "<div class=\"card\"><p>%s</p></div>", self->nothing);
     } else {
-        add_figures(self, html);
+        add_figures(html, self, &totals);
     }
-    if (self->n_to_do > 0 && self->since_us != 0) {
-        add(html, "<section class=\"card to-do\"><h2>What needs you</h2><ul>");
-        g_string_append(html, self->to_do->str);
-        if (self->n_to_do > MAX_TO_DO) {
-            add(html, "<li>%u more</li>", self->n_to_do - MAX_TO_DO);
-        }
-        g_string_append(html, "</ul></section>");
+    if (totals.n_results[MSK_ENTRY_NEEDS_OPERATOR] > 0) {
+        add_to_do(html, self, totals.n_results[MSK_ENTRY_NEEDS_OPERATOR]);
     }
-    if (self->n > 1 && self->since_us != 0) {
-        add_overview(self, html);
+    if (n > 1 && self->since_us != 0) {
+        add_overview(html, self, MIN(n, MAX_DRAWN));
     }
-    g_string_append(html, self->timelines->str);
-    if (self->n > MAX_DRAWN) {
+    for (unsigned i = 0; i < MIN(n, MAX_DRAWN); i++) {
+        add_entry(html, self, i);
+    }
+    if (n > MAX_DRAWN) {
         add(html,
-            "<p class=\"soft\">The newest %d of %u notifications are drawn, and older ones that "
-            "need you. For the others, choose another period with --since and --until.</p>",
-            MAX_DRAWN, self->n);
+            "<p class=\"soft\">%d of %u failures are drawn: those that have not ended, and the "
+            "newest. The report as text or JSON has all.</p>",
+            MAX_DRAWN, n);
     }
     g_string_append(html, "</body></html>\n");
-    g_string_free(self->timelines, TRUE);
-    g_string_free(self->to_do, TRUE);
-    g_string_free(self->marks, TRUE);
-    g_string_free(self->failed_marks, TRUE);
-    g_array_unref(self->back_after_us);
-    g_free(self);
     return g_string_free(html, FALSE);
 }

@@ -7,6 +7,7 @@
 #include "base/task.h"
 #include "status/doctor.h"
 #include "status/doctor_kvm.h"
+#include "status/output.h"
 #include "status/status_commands.h"
 #include "system/machine.h"
 
@@ -23,9 +24,12 @@
 
 static const char *const level_names[] = {
     [MSK_FINDING_OK] = "OK",
+    [MSK_FINDING_NOT_CHECKED] = "SKIPPED",
     [MSK_FINDING_WARNING] = "WARNING",
     [MSK_FINDING_PROBLEM] = "PROBLEM",
 };
+
+static const int exit_statuses[] = {[MSK_FINDING_WARNING] = 1, [MSK_FINDING_PROBLEM] = 2};
 
 /* ---- findings ---------------------------------------------------------------------------- */
 
@@ -75,6 +79,14 @@ msk_names_add(MskNames *self, const char *format, ...)
     }
 }
 
+void
+msk_names_add_name(MskNames *self, const char *name)
+{
+    g_autofree char *quoted = msk_quoted(name);
+
+    msk_names_add(self, "%s", quoted);
+}
+
 const char *
 msk_names_text(const MskNames *self)
 {
@@ -91,6 +103,16 @@ msk_names_clear(MskNames *self)
 }
 
 /* ---- checks with a time limit ------------------------------------------------------------ */
+
+/* Only a terminal gets it, on standard error. @subject: (nullable) NULL erases the line. */
+static void
+show_progress(const char *subject)
+{
+    if (isatty(STDERR_FILENO) == 1) {
+        (void) fprintf(stderr, "\r\033[K%s%s%s", subject != NULL ? "Checking " : "",
+                       subject != NULL ? subject : "", subject != NULL ? "..." : "");
+    }
+}
 
 static void
 run_check(void *data)
@@ -164,6 +186,7 @@ run_checks(MskDoctor *doctor, const MskDoctorCheck *kinds, size_t n, GPtrArray *
     for (size_t i = 0; i < n; i++) {
         int64_t left_ms = MAX(until_us - msk_now_us(), 0) / 1000;
 
+        show_progress(kinds[i].subject);
         if (msk_task_leave(tasks[i], (unsigned) left_ms)) {
             continue;
         }
@@ -179,6 +202,7 @@ run_checks(MskDoctor *doctor, const MskDoctorCheck *kinds, size_t n, GPtrArray *
         checks[i] = NULL;
         all_ended = false;
     }
+    show_progress(NULL);
     for (size_t i = 0; i < n; i++) {
         if (checks[i] != NULL) {
             take_findings(findings, checks[i]->findings);
@@ -236,7 +260,7 @@ static const MskDoctorSite cloud = {
     .noauth_remedy =
         "set [DEFAULT] auth_strategy = keystone, or let only the hosts' own network reach the API",
     .segment_remedy = "openstack segment update --is_enabled True SEGMENT",
-    .unknown_fencing = MSK_FINDING_OK, /* the engine is rarely on a host of the cluster */
+    .unknown_fencing = MSK_FINDING_NOT_CHECKED, /* the engine is rarely on a host of the cluster */
     .no_fence_device = MSK_FINDING_WARNING,
     .no_fence_device_risk =
         "a host that only lost its network runs on, and its instances run twice",
@@ -310,27 +334,13 @@ examine_instance_monitor(MskDoctor *doctor, GPtrArray *findings)
 
 /* ---- output ------------------------------------------------------------------------------ */
 
-/* What users typed is on one line, and contains no terminal escape sequences. */
-static char *
-one_line(const char *text)
-{
-    char *line = g_utf8_make_valid(text, -1);
-
-    for (char *at = line; *at != '\0'; at = g_utf8_next_char(at)) {
-        if (g_unichar_iscntrl(g_utf8_get_char(at))) {
-            memset(at, ' ', (size_t) (g_utf8_next_char(at) - at));
-        }
-    }
-    return line;
-}
-
 static void
 print_lines(const GPtrArray *findings)
 {
     for (unsigned i = 0; i < findings->len; i++) {
         const MskFinding *one = g_ptr_array_index(findings, i);
-        g_autofree char *text = one_line(one->text);
-        g_autofree char *remedy = one_line(one->remedy != NULL ? one->remedy : "");
+        g_autofree char *text = msk_printable(one->text);
+        g_autofree char *remedy = msk_printable(one->remedy != NULL ? one->remedy : "");
 
         (void) printf("%-7s %s: %s%s%s\n", level_names[one->level], one->subject, text,
                       *remedy != '\0' ? "; remedy: " : "", remedy); /* checked at the end */
@@ -344,15 +354,15 @@ print_json(const GPtrArray *findings)
 
     for (unsigned i = 0; i < findings->len; i++) {
         const MskFinding *one = g_ptr_array_index(findings, i);
-        g_autofree char *text = one_line(one->text);
+        g_autofree char *text = msk_printable(one->text);
 
         (void) json_array_append_new(/* fails for lack of memory only */
                                      list,
-                                     json_pack("{s:s, s:s, s:s, s:s?}", "level",
+                                     json_pack("{s:s, s:s, s:s, s:o}", "level",
                                                level_names[one->level], "subject", one->subject,
-                                               "text", text, "remedy", one->remedy));
+                                               "text", text, "remedy", msk_json_text(one->remedy)));
     }
-    (void) json_dumpf(list, stdout, JSON_INDENT(2)); /* checked at the end */
+    (void) json_dumpf(list, stdout, JSON_INDENT(2) | JSON_ENSURE_ASCII); /* checked at the end */
     (void) putchar('\n');
     json_decref(list);
 }
@@ -420,7 +430,7 @@ msk_status_doctor(MskCommandCall *call, GError **error)
 
     for (unsigned i = 0; i < findings->len; i++) {
         call->exit_status =
-            MAX(call->exit_status, (int) ((MskFinding *) findings->pdata[i])->level);
+            MAX(call->exit_status, exit_statuses[((MskFinding *) findings->pdata[i])->level]);
     }
     if (msk_command_flag(call, "--json")) {
         print_json(findings);

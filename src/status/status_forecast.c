@@ -2,8 +2,6 @@
 
 /* masakari-status what-if and instances: what the planner says about hosts that have not failed. */
 
-#include <jansson.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -11,15 +9,14 @@
 #include "base/log.h"
 #include "base/wrap.h"
 #include "engine/plan/forecast.h"
+#include "program/find.h"
 #include "program/operator_context.h"
+#include "status/output.h"
 #include "status/status_commands.h"
-#include "status/timeline.h"
 #include "store/records/host_states.h"
 #include "store/records/instance_records.h"
 
-#define WIDTH          100
-#define MAX_CELL_WIDTH 40 /* a longer name pushes only its own row to the right */
-#define MAX_COLUMNS    6
+#define WIDTH 100
 
 enum { NOT_ALL_COME_BACK = 1 };
 
@@ -32,8 +29,9 @@ typedef struct {
     GPtrArray *down;     /* MskInstanceRecord, of all hosts */
     GHashTable *down_by_uuid;
     MskHostOverview hosts;
-    unsigned n_down;  /* with those of missing hosts, which have no record yet */
-    GPtrArray *notes; /* char * */
+    unsigned n_down;     /* with those of missing hosts, which have no record yet */
+    unsigned n_down_now; /* of the verdicts; these are not among n_fates */
+    GPtrArray *notes;    /* char * */
 } Forecast;
 
 static void
@@ -158,17 +156,22 @@ is_excluded(const MskVerdict *verdict)
     return msk_reason_type(verdict->reason)->cause == MSK_CAUSE_EXCLUSION;
 }
 
+/* @is_of_present: an instance that is down is then not counted as protected, or as anything else.
+ */
 static void
-count_fates(Forecast *self)
+count_fates(Forecast *self, bool is_of_present)
 {
-    self->n_down = self->down->len;
+    self->n_down = g_hash_table_size(self->down_by_uuid);
     for (unsigned i = 0; i < self->verdicts->len; i++) {
         const MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
 
-        self->n_fates[verdict->fate]++;
-        self->n_down +=
-            find_down(self, verdict) == NULL && is_on_missing_host(self, verdict) ? 1 : 0;
-        self->n_excluded += is_excluded(verdict) ? 1 : 0;
+        if (is_of_present && find_outage(self, verdict).name != NULL) {
+            self->n_down_now++;
+            self->n_down += !g_hash_table_contains(self->down_by_uuid, verdict->instance->uuid);
+        } else {
+            self->n_fates[verdict->fate]++;
+            self->n_excluded += is_excluded(verdict) ? 1 : 0;
+        }
     }
 }
 
@@ -220,15 +223,6 @@ name_of(const MskInstance *instance)
 
 /* ---- for scripts ------------------------------------------------------------------------- */
 
-/* @text: (nullable) any bytes */
-static json_t *
-describe_text(const char *text)
-{
-    g_autofree char *valid = text != NULL ? g_utf8_make_valid(text, -1) : NULL;
-
-    return valid != NULL ? json_string(valid) : json_null();
-}
-
 static json_t *
 describe_verdict(const Forecast *self, const MskVerdict *verdict)
 {
@@ -239,16 +233,16 @@ describe_verdict(const Forecast *self, const MskVerdict *verdict)
 
     return json_pack(
         "{s:o, s:o, s:o, s:o, s:s, s:b, s:I, s:b, s:b, s:s, s:o, s:s?, s:o, s:b, s:s?, s:o}",
-        "uuid", describe_text(instance->uuid), "name", describe_text(instance->name), "host",
-        describe_text(verdict->source->name), "segment",
-        describe_text(verdict->source->segment_name), "wanted", wanted_state(self, verdict),
+        "uuid", msk_json_text(instance->uuid), "name", msk_json_text(instance->name), "host",
+        msk_json_text(verdict->source->name), "segment",
+        msk_json_text(verdict->source->segment_name), "wanted", wanted_state(self, verdict),
         "marked", instance->is_marked, "priority", (json_int_t) instance->priority,
         "restarted_after_crash", is_restarted(verdict), "restarted_after_hang",
         is_restarted_after_hang(verdict), "outcome", msk_fate_name(verdict->fate), "target",
-        describe_text(verdict->target != NULL ? verdict->target->name : NULL), "reason",
-        has_reason ? msk_reason_type(verdict->reason)->name : NULL, "text", describe_text(text),
+        msk_json_text(verdict->target != NULL ? verdict->target->name : NULL), "reason",
+        has_reason ? msk_reason_type(verdict->reason)->name : NULL, "text", msk_json_text(text),
         "local_disk", instance->disk_loss != MSK_DISK_KEPT, "down", down.name, "down_text",
-        describe_text(down.text));
+        msk_json_text(down.text));
 }
 
 static json_t *
@@ -258,63 +252,24 @@ describe_forecast(const Forecast *self)
     json_t *notes = json_array();
 
     for (unsigned i = 0; i < self->verdicts->len; i++) {
-        (void) json_array_append_new(/* needs only memory */
-                                     instances,
-                                     describe_verdict(
-                                         self, &g_array_index(self->verdicts, MskVerdict, i)));
+        msk_json_push(instances,
+                      describe_verdict(self, &g_array_index(self->verdicts, MskVerdict, i)));
     }
     for (unsigned i = 0; i < self->notes->len; i++) {
-        (void) json_array_append_new(notes, describe_text(self->notes->pdata[i])); /* as above */
+        msk_json_push(notes, msk_json_text(self->notes->pdata[i]));
     }
     return json_pack("{s:o, s:o}", "instances", instances, "notes", notes);
 }
 
-/* @root: (transfer full) */
-static void
-add_json(GString *out, json_t *root)
-{
-    g_autofree char *text = json_dumps(root, JSON_INDENT(2));
-
-    g_string_append_printf(out, "%s\n", text);
-    json_decref(root);
-}
-
 /* ---- for people -------------------------------------------------------------------------- */
-
-typedef struct {
-    unsigned n_columns;
-    GPtrArray *cells; /* char *: row after row */
-    long widths[MAX_COLUMNS];
-} Table;
-
-static void
-add_row(Table *self, const char *const *cells)
-{
-    for (unsigned i = 0; i < self->n_columns; i++) {
-        char *cell = msk_printable(cells[i]);
-
-        self->widths[i] = MAX(self->widths[i], MIN(g_utf8_strlen(cell, -1), MAX_CELL_WIDTH));
-        g_ptr_array_add(self->cells, cell);
-    }
-}
 
 /* A table without rows below its heading is left out. */
 static void
-add_table(GString *out, const Table *self)
+add_table(GString *out, const MskTable *table)
 {
-    for (unsigned i = 0; self->cells->len > self->n_columns && i < self->cells->len; i++) {
-        const char *cell = g_ptr_array_index(self->cells, i);
-        unsigned column = i % self->n_columns;
-
-        g_string_append_printf(out, "%s%s%*s", i == 0 ? "\n" : "", cell,
-                               (int) MAX(self->widths[column] - g_utf8_strlen(cell, -1), 0) + 2,
-                               "");
-        if (column == self->n_columns - 1) {
-            while (out->str[out->len - 1] == ' ') {
-                g_string_truncate(out, out->len - 1);
-            }
-            g_string_append_c(out, '\n');
-        }
+    g_string_append_c(out, '\n');
+    if (!msk_table_append(table, "", out)) {
+        g_string_truncate(out, out->len - 1);
     }
 }
 
@@ -333,7 +288,8 @@ static void
 add_counts(GString *out, const Forecast *self, const char *recovered, const char *stay)
 {
     const unsigned *n = self->n_fates;
-    unsigned n_all = n[MSK_FATE_RECOVERED] + n[MSK_FATE_UNCERTAIN] + n[MSK_FATE_STAYS];
+    unsigned n_all =
+        n[MSK_FATE_RECOVERED] + n[MSK_FATE_UNCERTAIN] + n[MSK_FATE_STAYS] + self->n_down_now;
 
     g_string_append_printf(out, "%u of %u instance%s %s", n[MSK_FATE_RECOVERED], n_all,
                            n_all == 1 ? "" : "s", recovered);
@@ -373,16 +329,6 @@ format_why(const Forecast *self, const MskVerdict *verdict)
 
 static const char *const answers[] = {
     [MSK_FATE_RECOVERED] = "yes", [MSK_FATE_UNCERTAIN] = "uncertain", [MSK_FATE_STAYS] = "no"};
-
-static bool
-print(const GString *out, GError **error)
-{
-    if (fputs(out->str, stdout) == EOF || fflush(stdout) != 0) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write to standard output");
-        return false;
-    }
-    return true;
-}
 
 /* ---- what-if ----------------------------------------------------------------------------- */
 
@@ -446,9 +392,8 @@ plan_failure(Forecast *self, GPtrArray *hosts)
 static void
 add_failure(GString *out, const Forecast *self, const GPtrArray *hosts)
 {
-    g_autoptr(GPtrArray) cells = g_ptr_array_new_with_free_func(g_free);
     g_autofree char *first = msk_printable(((const MskTarget *) hosts->pdata[0])->name);
-    Table table = {.n_columns = 6, .cells = cells};
+    g_auto(MskTable) table = {.n_columns = 6};
 
     if (hosts->len == 1) {
         g_string_append_printf(out, "If %s fails: ", first);
@@ -456,15 +401,17 @@ add_failure(GString *out, const Forecast *self, const GPtrArray *hosts)
         g_string_append_printf(out, "If these %u hosts fail: ", hosts->len);
     }
     add_counts(out, self, "would come back", "would stay down");
-    add_row(&table, (const char *[]){"INSTANCE", "HOST", "WANTED", "COMES BACK", "ON", "WHY"});
+    msk_table_add_row(&table,
+                      (const char *[]){"INSTANCE", "HOST", "WANTED", "COMES BACK", "ON", "WHY"});
     for (unsigned i = 0; i < self->verdicts->len; i++) {
         const MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
+        g_autofree char *name = msk_quoted(name_of(verdict->instance));
         g_autofree char *why = format_why(self, verdict);
 
-        add_row(&table,
-                (const char *[]){name_of(verdict->instance), verdict->source->name,
-                                 wanted_state(self, verdict), answers[verdict->fate],
-                                 verdict->target != NULL ? verdict->target->name : "-", why});
+        msk_table_add_row(
+            &table, (const char *[]){name, verdict->source->name, wanted_state(self, verdict),
+                                     answers[verdict->fate],
+                                     verdict->target != NULL ? verdict->target->name : "-", why});
     }
     add_table(out, &table);
     add_paragraphs(out, self->notes);
@@ -483,17 +430,17 @@ msk_status_what_if(MskCommandCall *call, GError **error)
         return false;
     }
     plan_failure(&self, hosts);
-    count_fates(&self);
+    count_fates(&self, false);
     add_notes(&self);
     if (msk_command_flag(call, "--json")) {
-        add_json(out, describe_forecast(&self));
+        msk_json_append(out, describe_forecast(&self));
     } else {
         add_failure(out, &self, hosts);
     }
     if (self.n_fates[MSK_FATE_RECOVERED] + self.n_excluded < self.verdicts->len) {
         call->exit_status = NOT_ALL_COME_BACK;
     }
-    return print(out, error);
+    return msk_print(out->str, error);
 }
 
 /* ---- instances --------------------------------------------------------------------------- */
@@ -509,14 +456,28 @@ compare_names(const void *a, const void *b)
                : strverscmp(name_of(left->instance), name_of(right->instance));
 }
 
-static void
-choose_shown(Forecast *self, bool only_unprotected)
+static bool
+choose_shown(Forecast *self, MskCommandCall *call, GError **error)
 {
+    const char *host_name = msk_command_option(call, "--host", NULL);
+    const char *segment_name = msk_command_option(call, "--segment", NULL);
+    bool only_unprotected = msk_command_flag(call, "--unprotected");
+    g_autoptr(MskHost) host = NULL;
+    g_autoptr(MskSegment) segment = NULL;
     unsigned n = 0;
 
+    if ((host_name != NULL && (host = msk_command_find_host(call, host_name, error)) == NULL) ||
+        (segment_name != NULL &&
+         (segment = msk_command_find_segment(call, segment_name, error)) == NULL)) {
+        return false;
+    }
     for (unsigned i = 0; i < self->verdicts->len; i++) {
         MskVerdict verdict = g_array_index(self->verdicts, MskVerdict, i);
 
+        if ((host != NULL && g_strcmp0(verdict.source->uuid, host->uuid) != 0) ||
+            (segment != NULL && g_strcmp0(verdict.source->segment_uuid, segment->uuid) != 0)) {
+            continue;
+        }
         if (!only_unprotected || verdict.fate != MSK_FATE_RECOVERED ||
             find_outage(self, &verdict).name != NULL) {
             g_array_index(self->verdicts, MskVerdict, n++) = verdict;
@@ -524,6 +485,7 @@ choose_shown(Forecast *self, bool only_unprotected)
     }
     g_array_set_size(self->verdicts, n);
     g_array_sort(self->verdicts, compare_names);
+    return true;
 }
 
 static json_t *
@@ -535,44 +497,40 @@ describe_instances(const Forecast *self, const GPtrArray *segments)
     for (unsigned i = 0; i < segments->len; i++) {
         const MskSegmentForecast *segment = g_ptr_array_index(segments, i);
 
-        (void) json_array_append_new(/* needs only memory */
-                                     list, json_pack("{s:o, s:i, s:i}", "name",
-                                                     describe_text(segment->name), "hosts",
-                                                     segment->hosts->len, "tolerated_failures",
-                                                     segment->n_tolerated));
+        msk_json_push(list,
+                      json_pack("{s:o, s:i, s:i}", "name", msk_json_text(segment->name), "hosts",
+                                segment->hosts->len, "tolerated_failures", segment->n_tolerated));
     }
-    (void) json_object_set_new(root, "segments", list); /* as above */
+    (void) json_object_set_new(root, "segments", list); /* needs only memory */
+    (void) json_object_set_new(root, "instances_down", json_integer(self->n_down));
     return root;
 }
 
 static void
 add_instances(GString *out, const Forecast *self, const GPtrArray *segments)
 {
-    g_autoptr(GPtrArray) cells = g_ptr_array_new_with_free_func(g_free);
-    Table table = {.n_columns = 6, .cells = cells};
+    g_autofree char *down = msk_down_now_text(self->n_down, 0);
+    g_auto(MskTable) table = {.n_columns = 6};
 
+    g_string_append_printf(out, "%s ", down);
     add_counts(out, self, "protected against a host failure", "unprotected");
-    if (self->n_down > 0) {
-        g_string_append_printf(out, "Down now, and waiting for their host or storage: %u.\n",
-                               self->n_down);
-    }
     for (unsigned i = 0; i < segments->len; i++) {
         const MskSegmentForecast *segment = g_ptr_array_index(segments, i);
-        g_autofree char *name = msk_printable(segment->name);
+        g_autofree char *name = msk_quoted(segment->name);
 
         g_string_append_printf(out, "Segment %s tolerates the failure of %u of its %u hosts.\n",
                                name, segment->n_tolerated, segment->hosts->len);
     }
-    add_row(&table,
-            (const char *[]){"INSTANCE", "HOST", "WANTED", "RESTARTED", "EVACUATED", "WHY"});
+    msk_table_add_row(
+        &table, (const char *[]){"INSTANCE", "HOST", "WANTED", "RESTARTED", "EVACUATED", "WHY"});
     for (unsigned i = 0; i < self->verdicts->len; i++) {
         const MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
-        const MskInstance *instance = verdict->instance;
+        g_autofree char *name = msk_quoted(name_of(verdict->instance));
         g_autofree char *why = format_why(self, verdict);
 
-        add_row(&table, (const char *[]){name_of(instance), verdict->source->name,
-                                         wanted_state(self, verdict), restart_answer(verdict),
-                                         answers[verdict->fate], why});
+        msk_table_add_row(&table,
+                          (const char *[]){name, verdict->source->name, wanted_state(self, verdict),
+                                           restart_answer(verdict), answers[verdict->fate], why});
     }
     add_table(out, &table);
     add_paragraphs(out, self->notes);
@@ -592,13 +550,15 @@ msk_status_instances(MskCommandCall *call, GError **error)
 
     g_autoptr(GPtrArray) segments = msk_forecast_segments(&self.survey->cloud, self.verdicts);
 
-    count_fates(&self);
+    count_fates(&self, true);
     add_notes(&self);
-    choose_shown(&self, msk_command_flag(call, "--unprotected"));
+    if (!choose_shown(&self, call, error)) {
+        return false;
+    }
     if (msk_command_flag(call, "--json")) {
-        add_json(out, describe_instances(&self, segments));
+        msk_json_append(out, describe_instances(&self, segments));
     } else {
         add_instances(out, &self, segments);
     }
-    return print(out, error);
+    return msk_print(out->str, error);
 }

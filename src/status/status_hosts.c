@@ -2,21 +2,18 @@
 
 /* masakari-status hosts: each host with its state, what it waits for, and what would help. */
 
-#include <jansson.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "base/datetime.h"
-#include "base/error.h"
 #include "base/log.h"
 #include "base/wrap.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/liveness.h"
+#include "program/find.h"
 #include "program/operator_context.h"
 #include "status/doctor.h"
 #include "status/host_advice.h"
+#include "status/output.h"
 #include "status/status_commands.h"
-#include "status/timeline.h"
 #include "store/records/host_states.h"
 #include "store/records/pauses.h"
 
@@ -27,7 +24,7 @@
 typedef struct {
     MskHostOverview overview;
     GPtrArray *hosts;     /* MskHostRecord, the troubled ones first */
-    GPtrArray *instances; /* for the first of them: the uuids of its instances, or NULL */
+    GPtrArray *instances; /* for the first of them: a GPtrArray of its MskInstance, or NULL */
     GHashTable *down;     /* a host's uuid to a GPtrArray of its MskInstanceRecord */
     unsigned counts[MSK_N_HOST_STATES];
     bool show_all;
@@ -74,10 +71,10 @@ compare_hosts(const void *a, const void *b, void *down)
 }
 
 static void
-free_uuids(void *uuids)
+free_instances(void *instances)
 {
-    if (uuids != NULL) {
-        g_ptr_array_unref(uuids);
+    if (instances != NULL) {
+        g_ptr_array_unref(instances);
     }
 }
 
@@ -91,16 +88,9 @@ read_instances(Picture *self, MskConfig *config, MskStore *store)
     for (unsigned i = 0; error == NULL && i < MIN(self->n_shown, MAX_QUERIED); i++) {
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
         MskComputeCall call = {0};
-        g_autoptr(GPtrArray) found = opened->context.host_backend->instances(
-            &opened->context, &call, status->host->name, &error);
-        GPtrArray *uuids = found != NULL ? g_ptr_array_new_with_free_func(g_free) : NULL;
 
-        for (unsigned j = 0; found != NULL && j < found->len; j++) {
-            const MskInstance *instance = g_ptr_array_index(found, j);
-
-            g_ptr_array_add(uuids, g_strdup(instance->uuid));
-        }
-        g_ptr_array_add(self->instances, uuids);
+        g_ptr_array_add(self->instances, opened->context.host_backend->instances(
+                                             &opened->context, &call, status->host->name, &error));
     }
     self->failure = error != NULL ? g_strdup(error->message) : NULL;
 }
@@ -128,16 +118,47 @@ read_down(Picture *self, MskStore *store, GError **error)
     return true;
 }
 
+/* Leaves only the hosts that the command line names, if it names any. */
 static bool
-read_picture(Picture *self, MskConfig *config, MskStore *store, GError **error)
+choose_hosts(GPtrArray *hosts, MskCommandCall *call, GError **error)
+{
+    const char *segment_name = msk_command_option(call, "--segment", NULL);
+    g_autoptr(MskSegment) segment = NULL;
+    g_autoptr(GHashTable) named = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+
+    if (segment_name != NULL &&
+        (segment = msk_command_find_segment(call, segment_name, error)) == NULL) {
+        return false;
+    }
+    for (char **name = call->arguments; *name != NULL; name++) {
+        g_autoptr(MskHost) host = msk_command_find_host(call, *name, error);
+
+        if (host == NULL) {
+            return false;
+        }
+        g_hash_table_add(named, g_strdup(host->uuid));
+    }
+    for (unsigned i = hosts->len; i > 0; i--) {
+        const MskHost *host = ((const MskHostRecord *) g_ptr_array_index(hosts, i - 1))->host;
+
+        if ((segment != NULL && !g_str_equal(host->failover_segment_id, segment->uuid)) ||
+            (call->arguments[0] != NULL && !g_hash_table_contains(named, host->uuid))) {
+            g_ptr_array_remove_index_fast(hosts, i - 1);
+        }
+    }
+    return true;
+}
+
+static bool
+read_picture(Picture *self, MskCommandCall *call, MskStore *store, GError **error)
 {
     g_autoptr(GPtrArray) engines = NULL;
 
-    self->instances = g_ptr_array_new_with_free_func(free_uuids);
+    self->instances = g_ptr_array_new_with_free_func(free_instances);
     if (msk_store_host_overview(store, &self->overview, error) != MSK_STORE_DONE ||
         msk_store_host_records(store, NULL, &self->hosts, error) != MSK_STORE_DONE ||
         msk_store_engine_list(store, &engines, error) != MSK_STORE_DONE ||
-        !read_down(self, store, error)) {
+        !read_down(self, store, error) || !choose_hosts(self->hosts, call, error)) {
         return false;
     }
     unsigned n_healthy = 0;
@@ -155,7 +176,7 @@ read_picture(Picture *self, MskConfig *config, MskStore *store, GError **error)
         self->n_engines += ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0 ? 1 : 0;
     }
     self->n_shown = self->hosts->len - (n_healthy > MAX_LISTED && !self->show_all ? n_healthy : 0);
-    read_instances(self, config, store);
+    read_instances(self, call->config, store);
     return true;
 }
 
@@ -171,39 +192,70 @@ segment_of(const MskHostRecord *status)
     return status->host->segment != NULL ? status->host->segment->name : "";
 }
 
+/* @instances: (nullable) Returns: (nullable) */
+static const char *
+name_in(const GPtrArray *instances, const char *uuid)
+{
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+
+        if (g_ascii_strcasecmp(instance->uuid, uuid) == 0) {
+            return instance->name != NULL && *instance->name != '\0' ? instance->name : NULL;
+        }
+    }
+    return NULL;
+}
+
+typedef struct {
+    unsigned n_instances;
+    unsigned n_unlisted; /* missing hosts whose instances are not known */
+} DownNow;
+
+/* The instances of a missing host have no records until its evacuation has left them behind. */
+static DownNow
+count_down(const Picture *self)
+{
+    DownNow count = {0};
+    g_autoptr(GHashTable) uuids = g_hash_table_new(g_str_hash, g_str_equal);
+
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
+        const GPtrArray *records = g_hash_table_lookup(self->down, status->host->uuid);
+        const GPtrArray *stranded = msk_host_is_alive(status) ? NULL : instances_of(self, i);
+
+        for (unsigned j = 0; records != NULL && j < records->len; j++) {
+            g_hash_table_add(uuids, ((MskInstanceRecord *) g_ptr_array_index(records, j))->uuid);
+        }
+        for (unsigned j = 0; stranded != NULL && j < stranded->len; j++) {
+            const MskInstance *instance = g_ptr_array_index(stranded, j);
+
+            if (instance->should_run) {
+                g_hash_table_add(uuids, (char *) (uintptr_t) instance->uuid); /* only read from */
+            }
+        }
+        count.n_unlisted +=
+            stranded == NULL && !msk_host_is_alive(status) && status->state != MSK_HOST_DOWN;
+    }
+    count.n_instances = g_hash_table_size(uuids);
+    return count;
+}
+
 /* ---- for scripts ------------------------------------------------------------------------- */
 
+/* @rows, @instances: (nullable) */
 static json_t *
-describe_time(int64_t time_us)
-{
-    g_autofree char *text = time_us != 0 ? msk_datetime_format_rest(time_us) : NULL;
-
-    return text != NULL ? json_string(text) : json_null();
-}
-
-/* @text: (nullable) any bytes */
-static json_t *
-describe_text(const char *text)
-{
-    g_autofree char *valid = text != NULL ? g_utf8_make_valid(text, -1) : NULL;
-
-    return valid != NULL ? json_string(valid) : json_null();
-}
-
-/* @rows: (nullable) */
-static json_t *
-describe_down(const GPtrArray *rows)
+describe_down(const GPtrArray *rows, const GPtrArray *instances)
 {
     json_t *all = json_array();
 
     for (unsigned i = 0; rows != NULL && i < rows->len; i++) {
         const MskInstanceRecord *row = g_ptr_array_index(rows, i);
 
-        (void) json_array_append_new(
-            all, json_pack("{s:o, s:s, s:o, s:o}", "uuid", describe_text(row->uuid), "state",
-                           msk_down_state_name(row->state), "since",
-                           describe_time(msk_to_wall(row->since, row->ahead_us).wall_us), "reason",
-                           describe_text(msk_down_describe(row)))); /* needs memory */
+        msk_json_push(all, json_pack("{s:o, s:o, s:s, s:o, s:o}", "uuid", msk_json_text(row->uuid),
+                                     "name", msk_json_text(name_in(instances, row->uuid)), "state",
+                                     msk_down_state_name(row->state), "since",
+                                     msk_json_time(msk_to_wall(row->since, row->ahead_us).wall_us),
+                                     "reason", msk_json_text(msk_down_describe(row))));
     }
     return all;
 }
@@ -221,19 +273,19 @@ describe_host(const MskHostRecord *status, const GPtrArray *instances, const GPt
     json_t *uuids = instances != NULL ? json_array() : json_null();
 
     for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
-        (void) json_array_append_new(uuids, describe_text(instances->pdata[i])); /* needs memory */
+        msk_json_push(uuids, msk_json_text(((const MskInstance *) instances->pdata[i])->uuid));
     }
     return json_pack(
         "{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:s?, s:o, s:s?, s:o, s:o, s:s?, s:o, s:o, s:o}",
-        "name", describe_text(status->host->name), "uuid", status->host->uuid, "segment",
-        describe_text(segment_of(status)), "reserved", status->host->reserved, "state",
+        "name", msk_json_text(status->host->name), "uuid", status->host->uuid, "segment",
+        msk_json_text(segment_of(status)), "reserved", status->host->reserved, "state",
         msk_host_state_name(msk_host_record_shown_state(status)), "since",
-        describe_time(msk_to_wall(status->since, status->ahead_us).wall_us), "cause",
-        describe_text(status->cause), "notification", status->notification_uuid, "instances", uuids,
-        "waits_for", status->waits_for, "reason", describe_text(advice.waits_for), "until",
-        describe_time(until.wall_us), "advice", advice.advice, "command",
-        describe_text(advice.command), "down", describe_down(down), "missing_since",
-        describe_time(msk_to_wall(missing_since, status->ahead_us).wall_us));
+        msk_json_time(msk_to_wall(status->since, status->ahead_us).wall_us), "cause",
+        msk_json_text(status->cause), "notification", status->notification_uuid, "instances", uuids,
+        "waits_for", status->waits_for, "reason", msk_json_text(advice.waits_for), "until",
+        msk_json_time(until.wall_us), "advice", advice.advice, "command",
+        msk_json_text(advice.command), "down", describe_down(down, instances), "missing_since",
+        msk_json_time(msk_to_wall(missing_since, status->ahead_us).wall_us));
 }
 
 static char *
@@ -246,22 +298,18 @@ format_json(const Picture *self)
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
         const GPtrArray *down = g_hash_table_lookup(self->down, status->host->uuid);
 
-        (void) json_array_append_new(hosts, describe_host(status, instances_of(self, i), down));
+        msk_json_push(hosts, describe_host(status, instances_of(self, i), down));
     }
     for (unsigned i = 0; i < self->overview.pauses->len; i++) {
-        const MskPause *pause = g_ptr_array_index(self->overview.pauses, i);
-
-        (void) json_array_append_new(pauses, json_pack("{s:o, s:o, s:o, s:o}", "segment",
-                                                       describe_text(pause->segment), "user",
-                                                       describe_text(pause->user), "since",
-                                                       describe_time(pause->since_us), "until",
-                                                       describe_time(pause->until_us)));
+        msk_json_push(pauses, msk_json_pause(g_ptr_array_index(self->overview.pauses, i)));
     }
-    json_auto_t *all =
-        json_pack("{s:i, s:o, s:o}", "engines", self->n_engines, "pauses", pauses, "hosts", hosts);
-    g_autofree char *text = json_dumps(all, JSON_INDENT(2));
+    DownNow down = count_down(self);
+    GString *out = g_string_new(NULL);
 
-    return g_strconcat(text, "\n", NULL);
+    msk_json_append(out, json_pack("{s:i, s:i, s:i, s:o, s:o}", "engines", self->n_engines,
+                                   "instances_down", down.n_instances, "hosts_not_counted",
+                                   down.n_unlisted, "pauses", pauses, "hosts", hosts));
+    return g_string_free(out, FALSE);
 }
 
 /* ---- for people -------------------------------------------------------------------------- */
@@ -315,24 +363,29 @@ add_details(GString *out, const MskHostRecord *status, char **last_wait)
     *last_wait = g_steal_pointer(&advice.waits_for);
 }
 
-/* One line for each state. @rows: (nullable) */
+/* One line for each reason. @rows, @instances: (nullable) */
 static void
-add_down(GString *out, const GPtrArray *rows)
+add_down(GString *out, const GPtrArray *rows, const GPtrArray *instances)
 {
-    for (unsigned state = 0; rows != NULL && state < MSK_N_DOWN_STATES; state++) {
+    g_autoptr(GHashTable) told = g_hash_table_new(g_str_hash, g_str_equal);
+
+    for (unsigned i = 0; rows != NULL && i < rows->len; i++) {
+        const char *reason = msk_down_describe(g_ptr_array_index(rows, i));
         g_auto(MskNames) names = {0};
-        const char *reason = NULL;
 
-        for (unsigned i = 0; i < rows->len; i++) {
-            const MskInstanceRecord *row = g_ptr_array_index(rows, i);
+        if (!g_hash_table_add(told, (char *) (uintptr_t) reason)) { /* only read from */
+            continue;
+        }
+        for (unsigned j = i; j < rows->len; j++) {
+            const MskInstanceRecord *row = g_ptr_array_index(rows, j);
 
-            if (row->state == state) {
-                msk_names_add(&names, "%s", row->uuid);
-                reason = msk_down_describe(row);
+            if (g_str_equal(msk_down_describe(row), reason)) {
+                const char *name = name_in(instances, row->uuid);
+
+                msk_names_add_name(&names, name != NULL ? name : row->uuid);
             }
         }
-        g_autofree char *text =
-            reason != NULL ? g_strconcat(msk_names_text(&names), ": ", reason, NULL) : NULL;
+        g_autofree char *text = g_strconcat(msk_names_text(&names), ": ", reason, NULL);
 
         add_detail(out, "instance", text);
     }
@@ -359,7 +412,7 @@ add_hosts(GString *out, const Picture *self)
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
         const GPtrArray *instances = instances_of(self, i);
         g_autofree char *since =
-            msk_moment_text(msk_to_wall(status->since, status->ahead_us).wall_us, "%b %e %H:%M:%S");
+            msk_moment_text(msk_to_wall(status->since, status->ahead_us).wall_us, MSK_SHORT_MOMENT);
         g_autofree char *count =
             instances != NULL ? g_strdup_printf("%u", instances->len) : g_strdup("?");
 
@@ -373,7 +426,7 @@ add_hosts(GString *out, const Picture *self)
                 ? "  (missing)"
                 : "");
         add_details(out, status, &last_wait);
-        add_down(out, g_hash_table_lookup(self->down, status->host->uuid));
+        add_down(out, g_hash_table_lookup(self->down, status->host->uuid), instances);
     }
 }
 
@@ -381,8 +434,11 @@ static void
 add_summary(GString *out, const Picture *self)
 {
     const char *separator = ": ";
+    DownNow down = count_down(self);
+    g_autofree char *down_text = msk_down_now_text(down.n_instances, down.n_unlisted);
 
-    g_string_append_printf(out, "%u host%s", self->hosts->len, self->hosts->len == 1 ? "" : "s");
+    g_string_append_printf(out, "%s %u host%s", down_text, self->hosts->len,
+                           self->hosts->len == 1 ? "" : "s");
     for (unsigned i = 0; i < MSK_N_HOST_STATES; i++) {
         if (self->counts[i] > 0) {
             g_string_append_printf(out, "%s%u %s", separator, self->counts[i],
@@ -393,8 +449,7 @@ add_summary(GString *out, const Picture *self)
     g_string_append(out,
                     self->hosts->len > 0 ? ".\n" : ". Add one with 'masakari-manage host add'.\n");
     if (self->n_engines == 0) {
-        g_string_append(out, "No masakari-engine is running: nothing is recovered, and these "
-                             "states may be out of date.\n");
+        g_string_append(out, MSK_NO_ENGINE_TEXT "\n");
     }
     for (unsigned i = 0; i < self->overview.pauses->len; i++) {
         const MskPause *pause = g_ptr_array_index(self->overview.pauses, i);
@@ -439,18 +494,15 @@ bool
 msk_status_hosts(MskCommandCall *call, GError **error)
 {
     MskStore *store = msk_command_store(call, error);
-    g_auto(Picture) picture = {.show_all = msk_command_flag(call, "--all")};
+    g_auto(Picture)
+        picture = {.show_all = msk_command_flag(call, "--all") || call->arguments[0] != NULL};
 
     msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
-    if (store == NULL || !read_picture(&picture, call->config, store, error)) {
+    if (store == NULL || !read_picture(&picture, call, store, error)) {
         return false;
     }
     g_autofree char *text =
         msk_command_flag(call, "--json") ? format_json(&picture) : format_screen(&picture);
 
-    if (fputs(text, stdout) == EOF || fflush(stdout) != 0) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write to standard output");
-        return false;
-    }
-    return true;
+    return msk_print(text, error);
 }

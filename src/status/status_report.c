@@ -1,169 +1,86 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* masakari-status report: writes one notification, or those of a period, as an HTML page. */
+/* masakari-status report: the failures of a period, or the one of a notification. */
 
-#include "base/datetime.h"
 #include "base/error.h"
-#include "status/report_page.h"
+#include "base/log.h"
+#include "status/report.h"
 #include "status/status_commands.h"
 #include "store/tables/notification_rows.h"
-#include "store/tables/page.h"
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
+#include <unistd.h>
 
-#define DAY_S INT64_C(86400)
-#define PAGE  500 /* notifications that are read at a time */
-
-static const char *notification;
-static const char *since;
-static const char *until;
-static const char *output;
-
-/* "90m", "2h", "7d": how long ago. */
-static bool
-parse_age(const char *text, int64_t now_us, int64_t *ret_us)
-{
-    int64_t age_us = 0;
-
-    if (!msk_duration_parse(text, &age_us)) {
-        return false;
-    }
-    *ret_us = now_us - age_us;
-    return true;
-}
-
-/* A date without a time zone is local time. */
-static bool
-parse_date(const char *text, int64_t *ret_us)
-{
-    g_autofree char *with_zone =
-        g_strconcat(text, strchr(text, ':') != NULL ? "Z" : " 00:00Z", NULL);
-    int64_t wall_us = 0;
-
-    if (!msk_datetime_parse(with_zone, &wall_us)) {
-        return msk_datetime_parse(text, ret_us);
-    }
-    g_autoptr(GDateTime) wall = g_date_time_new_from_unix_utc(wall_us / G_USEC_PER_SEC);
-    g_autoptr(GDateTime) local =
-        wall != NULL
-            ? g_date_time_new_local(g_date_time_get_year(wall), g_date_time_get_month(wall),
-                                    g_date_time_get_day_of_month(wall), g_date_time_get_hour(wall),
-                                    g_date_time_get_minute(wall), g_date_time_get_second(wall))
-            : NULL;
-
-    if (local == NULL) {
-        return false;
-    }
-    *ret_us = g_date_time_to_unix(local) * G_USEC_PER_SEC;
-    return true;
-}
+#define DAY_US (INT64_C(86400) * G_USEC_PER_SEC)
 
 static bool
-read_time(const char *option, const char *text, int64_t now_us, int64_t *ret_us, GError **error)
+read_period(const MskCommandCall *call, MskReport *report, GError **error)
 {
-    if (text == NULL || parse_age(text, now_us, ret_us) || parse_date(text, ret_us)) {
-        return true;
-    }
-    g_set_error(
-        error, MSK_ERROR, MSK_ERROR_INVALID,
-        "report: --%s '%s' is not a time; write a date, such as \"2026-12-23 10:00\", or how long "
-        "ago, such as 2h or 7d",
-        option, text);
-    return false;
-}
-
-static bool
-read_period(int64_t *ret_since_us, int64_t *ret_until_us, GError **error)
-{
-    int64_t now_us = g_get_real_time();
-
-    *ret_until_us = now_us;
-    if (!read_time("until", until, now_us, ret_until_us, error)) {
+    report->until_us = report->now_us;
+    if (!msk_time_option(call, "--until", &report->until_us, error)) {
         return false;
     }
-    *ret_since_us = *ret_until_us - DAY_S * G_USEC_PER_SEC;
-    if (!read_time("since", since, now_us, ret_since_us, error)) {
+    report->since_us = MAX(report->until_us - DAY_US, 1);
+    if (!msk_time_option(call, "--since", &report->since_us, error)) {
         return false;
     }
-    *ret_since_us = MAX(*ret_since_us, 1); /* 0 is no period */
-    if (*ret_since_us >= *ret_until_us) {
+    if (report->since_us >= report->until_us) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "report: the period ends before it begins; --since has to be before --until");
+                    "the period ends before it begins; --since has to be before --until");
         return false;
     }
     return true;
 }
 
 static bool
-add_notification(MskReportPage *page, MskStore *store, MskNotification *one, GError **error)
+check_notification(const MskCommandCall *call, const char *uuid, GError **error)
 {
-    g_autoptr(MskTimeline) timeline = msk_timeline_read(store, one, error);
-
-    if (timeline != NULL) {
-        msk_report_page_add(page, timeline);
+    if (msk_command_flag(call, "--since") || msk_command_flag(call, "--until")) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "--notification cannot be combined with --since or --until");
+        return false;
     }
-    return timeline != NULL;
-}
-
-static bool
-add_period(MskReportPage *page, MskStore *store, int64_t since_us, int64_t until_us, GError **error)
-{
-    static const MskSort newest_first[] = {{"generated_time", true}, {"id", true}};
-    const MskNotificationFilter filter = {.generated_since_us = since_us};
-    MskPage wanted = {.sorts = newest_first, .n_sorts = 2, .limit = PAGE};
-    bool more = true;
-
-    while (more) {
-        g_autoptr(GPtrArray) found = NULL;
-        MskStoreResult result = msk_store_notification_list(store, &filter, &wanted, &found, error);
-
-        if (result != MSK_STORE_DONE) {
-            return result != MSK_STORE_FAILED; /* the marker was purged meanwhile */
-        }
-        more = found->len == PAGE;
-        for (unsigned i = 0; i < found->len; i++) {
-            const MskNotification *one = g_ptr_array_index(found, i);
-
-            wanted.marker = one->meta.id;
-            if (one->generated_time_us <= until_us &&
-                !add_notification(page, store, msk_notification_copy(one), error)) {
-                return false;
-            }
-        }
+    if (!g_uuid_string_is_valid(uuid)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "'%s' is not a notification UUID; 'masakari-status notifications' lists them",
+                    uuid);
+        return false;
     }
     return true;
 }
 
-/* @since_us: 0: of one notification. */
-static char *
-write_page(MskStore *store, int64_t since_us, int64_t until_us, GError **error)
+/* @ret_nothing: (out) (transfer full) what to say if it has no failure. */
+static bool
+read_notification(MskHistory *history, MskStore *store, const char *uuid, char **ret_nothing,
+                  GError **error)
 {
-    MskNotification *one = NULL;
+    g_autoptr(MskNotification) one = NULL;
+    MskStoreResult result = msk_store_notification_get(store, uuid, &one, error);
 
-    if (since_us == 0) {
-        MskStoreResult result = msk_store_notification_get(store, notification, &one, error);
-
-        if (result == MSK_STORE_NOT_FOUND) {
-            g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                        "there is no notification %s; 'openstack notification list' shows them",
-                        notification);
-        }
-        if (result != MSK_STORE_DONE) {
-            return NULL;
-        }
+    if (result == MSK_STORE_NOT_FOUND) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "there is no notification %s; 'masakari-status notifications' lists them",
+                    uuid);
     }
-    MskReportPage *page = msk_report_page_new(since_us, until_us);
-    bool ok = one != NULL ? add_notification(page, store, one, error)
-                          : add_period(page, store, since_us, until_us, error);
-    g_autofree char *text = msk_report_page_end(page);
+    /* Its time is cut to seconds, and a late one can belong to a failure that had ended. */
+    if (result != MSK_STORE_DONE ||
+        !msk_history_read(history, store, one->meta.created_at_us - DAY_US, 0, error)) {
+        return false;
+    }
+    g_autofree char *text = g_strdup_printf(
+        "No failure is on record for notification %s. Its status is %s%s%s", uuid,
+        msk_notification_status_name(one->status), one->message != NULL ? ": " : ".",
+        one->message != NULL ? one->message : "");
 
-    return ok ? g_steal_pointer(&text) : NULL;
+    msk_history_keep_notification(history, one->uuid);
+    *ret_nothing = msk_printable(text);
+    return true;
 }
 
+/* @output: (nullable) */
 static bool
-save(const char *text, GError **error)
+save(const char *text, const char *output, GError **error)
 {
     FILE *file = output != NULL ? fopen(output, "we") : stdout;
     bool ok = file != NULL && fputs(text, file) != EOF && fflush(file) == 0;
@@ -174,46 +91,52 @@ save(const char *text, GError **error)
         reason = errno;
     }
     if (!ok) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write the page to %s: %s",
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write the report to %s: %s",
                     output != NULL ? output : "standard output", g_strerror(reason));
     }
     return ok;
 }
 
-static bool
-check_notification(GError **error)
+static char *
+format_report(const MskCommandCall *call, const MskReport *report)
 {
-    if (since != NULL || until != NULL) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "report: --notification cannot be combined with --since or --until");
-        return false;
+    bool is_terminal = !msk_command_flag(call, "--output") && isatty(STDOUT_FILENO) == 1;
+    const char *format = msk_command_option(call, "--format", is_terminal ? "text" : "html");
+
+    if (msk_command_flag(call, "--json") || g_str_equal(format, "json")) {
+        return msk_report_json(report);
     }
-    if (!g_uuid_string_is_valid(notification)) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "report: '%s' is not a notification UUID; 'openstack notification list' shows "
-                    "the UUIDs",
-                    notification);
-        return false;
-    }
-    return true;
+    return g_str_equal(format, "text") ? msk_report_text(report) : msk_report_page(report);
 }
 
 bool
 msk_status_report(MskCommandCall *call, GError **error)
 {
-    int64_t since_us = 0;
-    int64_t until_us = 0;
+    const char *uuid = msk_command_option(call, "--notification", NULL);
+    g_autoptr(MskHistory) history = msk_history_new();
+    g_autofree char *nothing = NULL;
+    MskReport report = {.history = history, .now_us = g_get_real_time()};
 
-    notification = msk_command_option(call, "--notification", NULL);
-    since = msk_command_option(call, "--since", NULL);
-    until = msk_command_option(call, "--until", NULL);
-    output = msk_command_option(call, "--output", NULL);
-    if (notification != NULL ? !check_notification(error)
-                             : !read_period(&since_us, &until_us, error)) {
+    if (uuid != NULL ? !check_notification(call, uuid, error)
+                     : !read_period(call, &report, error)) {
         return false;
     }
     MskStore *store = msk_command_store(call, error);
-    g_autofree char *text = store != NULL ? write_page(store, since_us, until_us, error) : NULL;
+    /* A monitor's clock may be ahead of this machine's. */
+    int64_t until_us = msk_command_flag(call, "--until") ? report.until_us : 0;
 
-    return text != NULL && save(text, error);
+    msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
+    if (store == NULL ||
+        (uuid != NULL ? !read_notification(history, store, uuid, &nothing, error)
+                      : !msk_history_read(history, store, report.since_us, until_us, error))) {
+        return false;
+    }
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
+
+    msk_instance_names_learn(names, history->events);
+    report.names = names;
+    report.nothing = nothing != NULL ? nothing : "No failure is on record for this period.";
+    g_autofree char *text = format_report(call, &report);
+
+    return save(text, msk_command_option(call, "--output", NULL), error);
 }

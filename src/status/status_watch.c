@@ -1,19 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /*
- * masakari-status watch: notifications and evacuations as they happen.
+ * masakari-status watch: failures and recoveries as they happen.
  *
- * On a terminal the screen is redrawn at each poll; elsewhere each change is printed as a line.
+ * On a terminal the screen is redrawn at each poll; elsewhere each event is printed as a line.
  * Ctrl-C ends it, also while it waits.
  */
 
 #include "base/error.h"
 #include "base/log.h"
+#include "status/report.h"
 #include "status/status_commands.h"
-#include "status/timeline.h"
 #include "store/records/event_rows.h"
-#include "store/tables/notification_rows.h"
-#include "store/tables/page.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -27,157 +25,37 @@
 
 #define MIN_INTERVAL_S 0.2
 #define MAX_INTERVAL_S 3600.0
-#define MAX_ACTIVE     200 /* notifications, on a terminal */
-#define N_NEWEST       20  /* that are polled, whatever their status */
-#define MAX_LINE       400 /* characters of a change */
+#define SHOWN_US       (INT64_C(3600) * G_USEC_PER_SEC) /* after a failure has ended */
+#define MAX_LINE       400                              /* characters of an event */
+#define MAX_DOWN       5 /* instances that are listed for a failure */
 #define BAR_WIDTH      24
 
 typedef struct {
     MskStore *store;
-    GHashTable *timelines; /* uuid to MskTimeline, from the last poll */
-    GPtrArray *order;      /* uuids: unfinished ones first, then the newest */
-    GHashTable *seen;      /* uuids of all notifications seen in any poll */
-    char *failure;         /* (nullable) why the last poll failed */
-    int64_t newest_id;     /* of the notifications of the last poll */
-    int64_t event_id;      /* of the last event that was read */
-    bool has_polled;
+    MskInstanceNames *names;
+    MskHistory *history;
+    char *warning;    /* (nullable) the one that was printed last */
+    int64_t event_id; /* of the last event that was printed */
+    bool has_begun;
+    bool as_json;
     bool on_terminal;
     bool has_colours;
 } Watch;
 
-/* ---- polling ----------------------------------------------------------------------------- */
+/* ---- line by line ------------------------------------------------------------------------ */
 
+/* @object: (transfer full) Standard output is flushed and checked after each poll. */
 static void
-free_timeline(void *data)
+print_json(json_t *object)
 {
-    msk_timeline_free(data);
+    (void) json_dumpf(object, stdout, JSON_ENSURE_ASCII);
+    (void) putchar('\n');
+    json_decref(object);
 }
 
-/* A notification that has ended and not changed since is not read again. */
-static bool
-is_known(const Watch *self, const MskNotification *notification)
-{
-    const MskTimeline *timeline = g_hash_table_lookup(self->timelines, notification->uuid);
-
-    return timeline != NULL && msk_timeline_is_over(timeline) &&
-           timeline->notification->status == notification->status &&
-           timeline->notification->meta.updated_at_us == notification->meta.updated_at_us;
-}
-
-static bool
-read_timelines(Watch *self, const GPtrArray *found, GHashTable *now, GPtrArray *order,
-               GError **error)
-{
-    for (unsigned i = 0; i < found->len; i++) {
-        const MskNotification *one = g_ptr_array_index(found, i);
-        MskTimeline *timeline = NULL;
-
-        if (g_hash_table_contains(now, one->uuid)) {
-            continue;
-        }
-        if (is_known(self, one)) {
-            g_autofree char *key = NULL;
-
-            (void) g_hash_table_steal_extended(self->timelines, one->uuid, (void **) &key,
-                                               (void **) &timeline); /* it is there */
-        } else {
-            timeline = msk_timeline_read(self->store, msk_notification_copy(one), error);
-        }
-        if (timeline == NULL) {
-            return false;
-        }
-        (void) g_hash_table_insert(now, g_strdup(one->uuid), timeline); /* a new one, see above */
-        g_ptr_array_add(order, g_strdup(one->uuid));
-    }
-    return true;
-}
-
-/* Adds those that were unfinished at the last poll, so that their end is printed. */
-static bool
-add_ended(const Watch *self, GPtrArray *found, GError **error)
-{
-    for (unsigned i = 0; i < self->order->len; i++) {
-        const char *uuid = g_ptr_array_index(self->order, i);
-        const MskTimeline *timeline = g_hash_table_lookup(self->timelines, uuid);
-        MskNotification *one = NULL;
-
-        if (timeline == NULL || msk_timeline_is_over(timeline)) {
-            continue;
-        }
-        if (msk_store_notification_get(self->store, uuid, &one, error) == MSK_STORE_FAILED) {
-            return false;
-        }
-        if (one != NULL) {
-            g_ptr_array_add(found, one);
-        }
-    }
-    return true;
-}
-
+/* @uuid: (nullable) of a notification. */
 static void
-free_notification(void *data)
-{
-    msk_notification_free(data);
-}
-
-static const MskSort newest_first[] = {{"id", true}};
-
-/* Line output omits nothing, however many notifications began and ended since the last poll. */
-static bool
-add_newest(const Watch *self, GPtrArray *found, GError **error)
-{
-    MskPage page = {.sorts = newest_first, .n_sorts = 1, .limit = N_NEWEST};
-
-    do {
-        GPtrArray *more = NULL;
-        MskStoreResult result = msk_store_notification_list(self->store, NULL, &page, &more, error);
-
-        if (result != MSK_STORE_DONE) {
-            return result != MSK_STORE_FAILED; /* else the marker was purged meanwhile */
-        }
-        page.marker =
-            more->len == N_NEWEST
-                ? ((const MskNotification *) g_ptr_array_index(more, N_NEWEST - 1))->meta.id
-                : 0;
-        g_ptr_array_extend_and_steal(found, more);
-    } while (self->has_polled && !self->on_terminal && page.marker > self->newest_id);
-    return true;
-}
-
-/* Returns: (transfer full) (nullable) the current timelines, by uuid. */
-static GHashTable *
-poll_timelines(Watch *self, GPtrArray *order, GError **error)
-{
-    const MskNotificationFilter active = {.statuses = MSK_STATUS_BIT(MSK_NOTIFICATION_NEW) |
-                                                      MSK_STATUS_BIT(MSK_NOTIFICATION_RUNNING) |
-                                                      MSK_STATUS_BIT(MSK_NOTIFICATION_ERROR)};
-    const MskPage first = {
-        .sorts = newest_first, .n_sorts = 1, .limit = self->on_terminal ? MAX_ACTIVE : -1};
-    g_autoptr(GHashTable) now =
-        g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_timeline);
-    g_autoptr(GPtrArray) running = NULL;
-    g_autoptr(GPtrArray) newest = g_ptr_array_new_with_free_func(free_notification);
-    g_autoptr(GPtrArray) ended = g_ptr_array_new_with_free_func(free_notification);
-
-    if (msk_store_notification_list(self->store, &active, &first, &running, error) !=
-            MSK_STORE_DONE ||
-        !add_newest(self, newest, error) || !add_ended(self, ended, error) ||
-        !read_timelines(self, running, now, order, error) ||
-        !read_timelines(self, ended, now, order, error) ||
-        !read_timelines(self, newest, now, order, error)) {
-        return NULL;
-    }
-    if (newest->len > 0) {
-        self->newest_id = ((const MskNotification *) g_ptr_array_index(newest, 0))->meta.id;
-    }
-    return g_steal_pointer(&now);
-}
-
-/* ---- changes, line by line --------------------------------------------------------------- */
-
-/* @uuid: (nullable) of a notification. @time_us: when it happened. */
-static void
-print_line(const char *uuid, int64_t time_us, const char *text)
+print_line(int64_t time_us, const char *uuid, const char *text)
 {
     g_autofree char *time = msk_moment_text(time_us, "%Y-%m-%dT%H:%M:%S%:z");
     bool is_long = g_utf8_strlen(text, -1) > MAX_LINE;
@@ -187,151 +65,78 @@ print_line(const char *uuid, int64_t time_us, const char *text)
                   is_long ? "..." : "");
 }
 
-static void G_GNUC_PRINTF(3, 4)
-    print_change(const MskTimeline *timeline, int64_t time_us, const char *format, ...)
-{
-    va_list args;
-
-    va_start(args, format);
-    g_autofree char *text = g_strdup_vprintf(format, args);
-
-    va_end(args);
-    print_line(timeline != NULL ? timeline->notification->uuid : NULL, time_us, text);
-}
-
-static unsigned
-count_messages(const MskTimeline *timeline)
-{
-    unsigned n = 0;
-
-    for (unsigned i = 0; timeline != NULL && i < timeline->tries->len; i++) {
-        n += ((const MskTry *) g_ptr_array_index(timeline->tries, i))->messages->len;
-    }
-    return n;
-}
-
+/* A line that is no event. @kind: for scripts. */
 static void
-print_new_messages(const MskTimeline *before, const MskTimeline *now)
+print_remark(const Watch *self, const char *kind, const char *remark)
 {
-    unsigned n_known = count_messages(before);
+    g_autofree char *text = msk_printable(remark);
 
-    for (unsigned i = 0, n = 0; i < now->tries->len; i++) {
-        const GPtrArray *messages = ((const MskTry *) g_ptr_array_index(now->tries, i))->messages;
+    if (self->as_json) {
+        print_json(json_pack("{s:o, s:s, s:s}", "time", msk_json_time(g_get_real_time()), "kind",
+                             kind, "text", text));
+    } else {
+        print_line(g_get_real_time(), NULL, text);
+    }
+}
 
-        for (unsigned j = 0; j < messages->len; j++) {
-            if (n++ >= n_known) {
-                const MskSpan *message = g_ptr_array_index(messages, j);
+/* What is open when the watch begins; only later events follow. */
+static bool
+print_present(Watch *self, GError **error)
+{
+    if (!msk_history_read(self->history, self->store, g_get_real_time(), 0, error)) {
+        return false;
+    }
+    MskHistoryTotals totals = msk_history_totals(self->history);
+    g_autofree char *down = msk_down_now_text(totals.n_down, totals.n_unlisted);
 
-                print_change(now, message->start_us, "%s", message->name);
+    msk_instance_names_learn(self->names, self->history->events);
+    print_remark(self, "summary", down);
+    self->event_id = self->history->last_event_id;
+    self->has_begun = true;
+    return true;
+}
+
+static bool
+print_events(Watch *self, GError **error)
+{
+    for (int64_t before = -1; before != self->event_id;) {
+        g_autoptr(GPtrArray) events = NULL;
+
+        before = self->event_id;
+        if (msk_store_events_after(self->store, &self->event_id, &events, error) !=
+            MSK_STORE_DONE) {
+            return false;
+        }
+        msk_instance_names_learn(self->names, events);
+        for (unsigned i = 0; i < events->len; i++) {
+            const MskEvent *event = g_ptr_array_index(events, i);
+            g_autofree char *text =
+                self->as_json ? NULL : msk_instance_names_event_text(self->names, event);
+
+            if (self->as_json) {
+                print_json(msk_json_event(event, self->names));
+            } else {
+                print_line(event->at_us, event->notification_uuid, text);
             }
         }
     }
+    return true;
 }
 
-/* The set of ended moves, keyed by try and instance: "0 uuid". */
-static GHashTable *
-list_ended_moves(const MskTimeline *timeline)
-{
-    GHashTable *ended = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
-
-    for (unsigned i = 0; timeline != NULL && i < timeline->tries->len; i++) {
-        const GPtrArray *servers =
-            ((const MskTry *) g_ptr_array_index(timeline->tries, i))->servers;
-
-        for (unsigned j = 0; j < servers->len; j++) {
-            MskSpan *server = g_ptr_array_index(servers, j);
-
-            if (server->end_us != 0) {
-                (void) g_hash_table_insert(ended, g_strdup_printf("%u %s", i, server->uuid),
-                                           server); /* once each */
-            }
-        }
-    }
-    return ended;
-}
-
+/* Silence must not pass for calm, so a missing database or engine is said, once. */
 static void
-print_ended_moves(const MskTimeline *before, const MskTimeline *now)
+print_news(Watch *self)
 {
-    g_autoptr(GHashTable) known = list_ended_moves(before);
-    g_autoptr(GHashTable) ended = list_ended_moves(now);
-    GHashTableIter iter;
-    void *key = NULL;
-    void *value = NULL;
+    g_autoptr(GError) error = NULL;
+    bool ok = (self->has_begun || print_present(self, &error)) && print_events(self, &error) &&
+              msk_history_read_engines(self->history, self->store, &error);
+    char *warning = ok ? msk_report_engines(self->history) : g_strdup(error->message);
 
-    g_hash_table_iter_init(&iter, ended);
-    while (g_hash_table_iter_next(&iter, &key, &value)) {
-        const MskSpan *server = value;
-
-        if (g_hash_table_contains(known, key)) {
-            continue;
-        }
-        if (server->state == MSK_SPAN_DONE) {
-            g_autofree char *took = msk_duration_text(server->end_us - server->start_us);
-
-            print_change(now, server->end_us, "instance %s is back on host %s after %s",
-                         server->name, server->to != NULL ? server->to : "?", took);
-        } else {
-            print_change(now, server->end_us, "instance %s %s: %s", server->name,
-                         server->state == MSK_SPAN_FAILED ? "was not moved" : "was left alone",
-                         server->note != NULL ? server->note : "no reason given");
-        }
+    if (warning != NULL && g_strcmp0(warning, self->warning) != 0) {
+        print_remark(self, "warning", warning);
     }
-}
-
-/* @before: (nullable) */
-static void
-print_timeline_changes(const MskTimeline *before, const MskTimeline *now)
-{
-    const char *status = msk_notification_status_name(now->notification->status);
-
-    if (before == NULL) {
-        print_change(now, now->reported_us, "%s (%s)", now->title, now->reported);
-    }
-    print_new_messages(before, now);
-    print_ended_moves(before, now);
-    if (before == NULL || before->notification->status != now->notification->status) {
-        print_change(now, MAX(now->notification->meta.updated_at_us, now->reported_us), "%s%s%s",
-                     status, now->message != NULL ? ": " : "",
-                     now->message != NULL ? now->message : "");
-    }
-}
-
-/* Skips notifications that had ended before the watch began, and those that were not read again. */
-static void
-print_changes(Watch *self, GHashTable *now, const GPtrArray *order)
-{
-    for (unsigned i = order->len; i > 0; i--) {
-        const char *uuid = g_ptr_array_index(order, i - 1);
-        const MskTimeline *timeline = g_hash_table_lookup(now, uuid);
-        const MskTimeline *before = g_hash_table_lookup(self->timelines, uuid);
-        bool is_new = g_hash_table_add(self->seen, g_strdup(uuid));
-
-        if (before != NULL || (is_new && (self->has_polled || !msk_timeline_is_over(timeline)))) {
-            print_timeline_changes(before, timeline);
-        }
-    }
-}
-
-/* The states of hosts and the commands of operators; the other events are in the timelines. */
-static void
-print_events(Watch *self)
-{
-    g_autoptr(GPtrArray) events = NULL;
-
-    if (msk_store_events_after(self->store, &self->event_id, &events, NULL) != MSK_STORE_DONE) {
-        return; /* the next poll tries again */
-    }
-    for (unsigned i = 0; i < events->len; i++) {
-        const MskEvent *event = g_ptr_array_index(events, i);
-
-        if (event->kind <= MSK_EVENT_COMMAND) {
-            g_autofree char *text = msk_event_text(event);
-            g_autofree char *line = msk_printable(text);
-
-            print_line(event->notification_uuid, event->at_us, line);
-        }
-    }
+    g_free(self->warning);
+    self->warning = warning;
 }
 
 /* ---- the picture on a terminal ----------------------------------------------------------- */
@@ -367,122 +172,117 @@ static void G_GNUC_PRINTF(3, 4) draw(Screen *self, int colour, const char *forma
     self->rows--;
 }
 
+/* @text: (nullable) any bytes */
 static void
-draw_progress(Screen *self, const MskTimeline *timeline)
+draw_detail(Screen *self, int colour, const char *label, const char *text)
 {
-    const MskTry *last = g_ptr_array_index(timeline->tries, timeline->tries->len - 1);
-    bool has_servers = last->servers->len > 0;
-    double done =
-        has_servers ? (double) (timeline->n_back + timeline->n_failed) / MAX(timeline->n_servers, 1)
-                    : last->progress;
-    int filled = (int) (CLAMP(done, 0.0, 1.0) * BAR_WIDTH);
-    g_autofree char *full = g_strnfill((gsize) filled, '#');
-    g_autofree char *empty = g_strnfill((gsize) (BAR_WIDTH - filled), '.');
+    if (text != NULL) {
+        g_autofree char *line = msk_instance_names_put_in(self->watch->names, text);
 
-    if (has_servers) {
-        draw(self, PLAIN, "  [%s%s] %u of %u instances back%s", full, empty, timeline->n_back,
-             timeline->n_servers, timeline->n_failed > 0 ? ", some failed" : "");
-    } else {
-        draw(self, PLAIN, "  [%s%s]", full, empty);
-    }
-    if (last->messages->len > 0) {
-        const MskSpan *message = g_ptr_array_index(last->messages, last->messages->len - 1);
-
-        draw(self, message->state == MSK_SPAN_WAITING ? YELLOW : PLAIN, "  %s", message->name);
-    }
-    for (unsigned i = 0; i < last->servers->len; i++) {
-        const MskSpan *server = g_ptr_array_index(last->servers, i);
-
-        if (server->state == MSK_SPAN_RUNNING) {
-            g_autofree char *since = msk_duration_text(g_get_real_time() - server->start_us);
-
-            draw(self, BLUE, "    %s: evacuating for %s", server->name, since);
-        } else if (server->state == MSK_SPAN_FAILED) {
-            draw(self, RED, "    %s: %s", server->name, server->note != NULL ? server->note : "");
-        }
+        draw(self, colour, "  %s%s", label, line);
     }
 }
 
 static void
-draw_timeline(Screen *self, const MskTimeline *timeline)
+draw_progress(Screen *self, const MskHistoryEntry *entry)
 {
-    static const int colours[MSK_N_NOTIFICATION_STATUSES] = {
-        [MSK_NOTIFICATION_NEW] = YELLOW,    [MSK_NOTIFICATION_RUNNING] = BLUE,
-        [MSK_NOTIFICATION_ERROR] = RED,     [MSK_NOTIFICATION_FAILED] = RED,
-        [MSK_NOTIFICATION_IGNORED] = PLAIN, [MSK_NOTIFICATION_FINISHED] = GREEN,
-    };
-    MskNotificationStatus status = timeline->notification->status;
-    g_autofree char *time = msk_moment_text(timeline->reported_us, "%H:%M:%S");
-    g_autofree char *took =
-        msk_duration_text((msk_timeline_is_over(timeline) ? timeline->end_us : g_get_real_time()) -
-                          timeline->reported_us);
+    g_autofree char *count = msk_report_count(entry);
+    g_autofree char *command = msk_printable(entry->command);
+    unsigned n_down = 0;
 
-    draw(self, timeline->is_left_alone ? PLAIN : colours[status], "%s  %-8s %8s  %s%s%s", time,
-         msk_notification_status_name(status), took, timeline->title,
-         timeline->message != NULL ? ": " : "", timeline->message != NULL ? timeline->message : "");
-    if (!msk_timeline_is_over(timeline) && timeline->tries->len > 0) {
-        draw_progress(self, timeline);
+    if (count != NULL && entry->outages->len > 1) {
+        size_t filled = (size_t) BAR_WIDTH * entry->n_outages[MSK_OUTAGE_IS_BACK] /
+                        (entry->outages->len - entry->n_outages[MSK_OUTAGE_IS_DROPPED]);
+        g_autofree char *full = g_strnfill(filled, '#');
+        g_autofree char *empty = g_strnfill(BAR_WIDTH - filled, '.');
+
+        draw(self, PLAIN, "  [%s%s] %s", full, empty, count);
+    }
+    draw_detail(self, YELLOW, "waits for ", entry->waits_for);
+    draw_detail(self, PLAIN, "", entry->is_urgent ? entry->advice : NULL);
+    if (entry->is_urgent && command != NULL) {
+        draw(self, BOLD, "    %s", command);
+    }
+    for (unsigned i = 0; i < entry->outages->len && self->rows > 0; i++) {
+        const MskOutage *outage = g_ptr_array_index(entry->outages, i);
+
+        if (outage->state == MSK_OUTAGE_IS_DOWN && n_down++ < MAX_DOWN) {
+            g_autofree char *name =
+                msk_instance_names_label(self->watch->names, outage->uuid, entry->host);
+            g_autofree char *label = g_strdup_printf("  %s is down: ", name);
+
+            draw_detail(self, PLAIN, label,
+                        outage->reason != NULL ? outage->reason : "it is to be evacuated");
+        }
+    }
+    if (n_down > MAX_DOWN) {
+        draw(self, PLAIN, "    and %u more", n_down - MAX_DOWN);
+    }
+}
+
+static void
+draw_entry(Screen *self, const MskHistoryEntry *entry)
+{
+    static const int colours[MSK_N_ENTRY_RESULTS] = {
+        [MSK_ENTRY_NEEDS_OPERATOR] = RED, [MSK_ENTRY_OPEN] = BLUE,
+        [MSK_ENTRY_LEFT_DOWN] = YELLOW,   [MSK_ENTRY_UNKNOWN] = YELLOW,
+        [MSK_ENTRY_RECOVERED] = GREEN,
+    };
+    g_autofree char *time = msk_moment_text(entry->start_us, "%H:%M:%S");
+    g_autofree char *title = msk_report_title(entry, self->watch->names);
+    g_autofree char *took = msk_duration_text(
+        (entry->end_us != 0 ? entry->end_us : g_get_real_time()) - entry->start_us);
+
+    draw(self, colours[entry->result], "%s  %-18s %11s  %s", time,
+         msk_entry_result_words(entry->result)->text, took, title);
+    if (entry->end_us == 0) {
+        draw_progress(self, entry);
+    }
+}
+
+static void
+draw_history(Screen *self, const MskHistory *history)
+{
+    MskHistoryTotals totals = msk_history_totals(history);
+    g_autofree char *down = msk_down_now_text(totals.n_down, totals.n_unlisted);
+    g_autofree char *engines = msk_report_engines(history);
+
+    msk_instance_names_learn(self->watch->names, history->events);
+    draw(self, totals.n_down + totals.n_unlisted > 0 ? RED : PLAIN, "%s", down);
+    if (engines != NULL) {
+        draw(self, RED, "%s", engines);
+    }
+    if (history->entries->len == 0) {
+        draw(self, PLAIN, "No failure is on record for the last hour.");
+    }
+    for (unsigned i = 0; i < history->entries->len && self->rows > 0; i++) {
+        draw_entry(self, g_ptr_array_index(history->entries, i));
     }
 }
 
 static void
 draw_all(const Watch *self)
 {
-    struct winsize size = {.ws_col = 80, .ws_row = 24};
+    g_autoptr(GError) error = NULL;
+    bool ok = msk_history_read(self->history, self->store, g_get_real_time() - SHOWN_US, 0, &error);
+    struct winsize size = {0};
     g_autofree char *time = msk_moment_text(g_get_real_time(), "%H:%M:%S %Z");
 
-    (void) ioctl(STDOUT_FILENO, TIOCGWINSZ, &size); /* else it is as above */
-    Screen screen = {self, MAX(size.ws_col, 20), MAX(size.ws_row, 4) - 1};
+    (void) ioctl(STDOUT_FILENO, TIOCGWINSZ, &size); /* a terminal need not know its size */
+    Screen screen = {self, size.ws_col > 0 ? size.ws_col : 80,
+                     (size.ws_row > 1 ? size.ws_row : 24) - 1};
 
     (void) fputs("\033[H", stdout); /* flushed and checked by the caller */
     draw(&screen, BOLD, "Failures and recoveries at %s. Press Ctrl-C to quit.", time);
-    if (self->failure != NULL) {
-        draw(&screen, RED, "%s", self->failure);
-    } else if (self->order->len == 0) {
-        draw(&screen, PLAIN, "No failure was reported yet.");
-    }
-    for (unsigned i = 0; i < self->order->len; i++) {
-        const MskTimeline *timeline =
-            g_hash_table_lookup(self->timelines, g_ptr_array_index(self->order, i));
-
-        if (timeline != NULL) { /* else the last poll failed midway */
-            draw_timeline(&screen, timeline);
-        }
+    if (ok) {
+        draw_history(&screen, self->history);
+    } else {
+        draw_detail(&screen, RED, "", error->message);
     }
     (void) fputs("\033[J", stdout);
 }
 
 /* ---- the command ------------------------------------------------------------------------- */
-
-static void
-poll_and_print(Watch *self)
-{
-    g_autoptr(GError) error = NULL;
-    g_autoptr(GPtrArray) order = g_ptr_array_new_with_free_func(g_free);
-    GHashTable *now = poll_timelines(self, order, &error);
-
-    if (now == NULL) {
-        if (!self->on_terminal && self->failure == NULL) {
-            print_change(NULL, g_get_real_time(), "%s", error->message);
-        }
-        g_free(self->failure);
-        self->failure = g_strdup(error->message);
-    } else {
-        if (!self->on_terminal) {
-            print_changes(self, now, order);
-            print_events(self);
-        }
-        g_clear_pointer(&self->failure, g_free);
-        g_hash_table_unref(self->timelines);
-        g_ptr_array_unref(self->order);
-        self->timelines = now;
-        self->order = g_steal_pointer(&order);
-        self->has_polled = true;
-    }
-    if (self->on_terminal) {
-        draw_all(self);
-    }
-}
 
 /* From now on Ctrl-C is read from a descriptor, so that nothing is left half drawn. */
 static int
@@ -504,7 +304,11 @@ watch(Watch *self, int signals, double interval_s, GError **error)
 
     (void) fputs(self->on_terminal ? "\033[2J\033[?25l" : "", stdout); /* checked below */
     do {
-        poll_and_print(self);
+        if (self->on_terminal) {
+            draw_all(self);
+        } else {
+            print_news(self);
+        }
         if (fflush(stdout) != 0) {
             if (errno == EPIPE) {
                 return true; /* the reader has closed the pipe */
@@ -527,32 +331,26 @@ msk_status_watch(MskCommandCall *call, GError **error)
 
     if (*end != '\0' || !(interval_s >= MIN_INTERVAL_S && interval_s <= MAX_INTERVAL_S)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "watch: --interval has to be from %.1f to %.0f seconds", MIN_INTERVAL_S,
+                    "--interval has to be from %.1f to %.0f seconds", MIN_INTERVAL_S,
                     MAX_INTERVAL_S);
         return false;
     }
     int signals = catch_signals(); /* before any thread */
     MskStore *store = msk_command_store(call, error);
-    bool ok = false;
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
+    g_autoptr(MskHistory) history = msk_history_new();
+    bool as_json = msk_command_flag(call, "--json");
+    Watch self = {.store = store,
+                  .names = names,
+                  .history = history,
+                  .as_json = as_json,
+                  .on_terminal = !as_json && isatty(STDOUT_FILENO) == 1,
+                  .has_colours = g_getenv("NO_COLOR") == NULL};
 
-    if (store != NULL) {
-        Watch self = {
-            .store = store,
-            .timelines = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_timeline),
-            .order = g_ptr_array_new_with_free_func(g_free),
-            .seen = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL),
-            .event_id = -1,
-            .on_terminal = isatty(STDOUT_FILENO) == 1,
-            .has_colours = g_getenv("NO_COLOR") == NULL,
-        };
+    msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
+    bool ok = store != NULL && watch(&self, signals, interval_s, error);
 
-        msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
-        ok = watch(&self, signals, interval_s, error);
-        g_hash_table_unref(self.timelines);
-        g_ptr_array_unref(self.order);
-        g_hash_table_unref(self.seen);
-        g_free(self.failure);
-    }
+    g_free(self.warning);
     close(signals);
     return ok;
 }

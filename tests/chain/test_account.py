@@ -18,7 +18,7 @@ def permissions(chain):
 def test_the_account_restarts_an_instance_and_cannot_delete_it(chain):
     with Instance(chain, "restricted", "cmp1") as instance, least_privileged(chain):
         lines = permissions(chain)
-        assert all(line.startswith("OK") for line in lines), lines
+        assert all(line.startswith(("OK", "SKIPPED")) for line in lines), lines
         one(lines, "OK", "permissions", "may read server groups")
         one(lines, "OK", "permissions", "refuses the account a call")
 

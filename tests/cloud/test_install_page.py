@@ -121,8 +121,9 @@ def test_installation_by_hand_recovers_an_instance(cloud, shell, port):
                 shell(block)
         # Its other subjects, such as room, depend on what earlier tests left in the cloud.
         doctor = shell(shell_blocks(PAGE, "9.")[0].rstrip() + " || true")
-        for subject in ("database", "engine", "broker", "Keystone", "Nova", "fencing"):
+        for subject in ("database", "engine", "broker", "Keystone", "Nova"):
             assert re.search(rf"(?m)^OK +{subject}:", doctor), doctor
+        assert re.search(r"(?m)^(OK|SKIPPED) +fencing:", doctor), doctor
         assert not re.search(r"PROBLEM +(permissions|names|fencing)", doctor), doctor
 
         # The page asks for an instance that has been running for over a minute.

@@ -47,7 +47,7 @@ def unknown_options(program, path, tmp_path):
     home = {**os.environ, "HOME": str(tmp_path), "OS_MASAKARI_CONFIG_DIR": str(tmp_path)}
     command = [BUILD / "src/cmd" / program, "--config-file", path, "--log-file", log, "--debug"]
     if program == "masakari-manage":
-        command += ["nothing"]
+        command += ["policy", "reference"]
     done = subprocess.run(command, env=home, capture_output=True, text=True, timeout=60,
                           check=False)
     assert "must be" not in done.stderr

@@ -189,7 +189,8 @@ def test_metadata_that_cannot_be_read_are_named_and_stay_text():
         site.segment_of("auto", "cmp1", "cmp2")
         uuid = nova.boot("cmp1", name, metadata={"HA_Priority": "9" * 30, "HA_Exclude": "`id`"})
         nova.group("affinity", nova.boot("cmp2", "tied"), name=name)
-        line = one(doctor(site.services)[1], "WARNING", "metadata", "HA_Priority, HA_Exclude of a")
+        line = one(doctor(site.services)[1], "WARNING", "metadata",
+                   "HA_Priority, HA_Exclude of 'a [2J $(id)';")
         assert "`" not in line and "$" not in line.partition("remedy:")[2]
         for arguments in ("what-if", "cmp1", "cmp2"), ("instances",):
             assert "\x1b" not in run_status(site.services, *arguments).stdout
@@ -234,7 +235,7 @@ def test_instances_and_the_gauges_agree():
         return {(sample.name, *sample.labels.values()): sample.value
                 for family in text_string_to_metric_families(page) for sample in family.samples}
 
-    hosts = ("cmp1", "cmp2", "cmp3", "cmp4")
+    hosts = ("cmp1", "cmp2", "cmp3", "cmp4", "cmp5")  # three are a majority
     with ModelNova(hosts) as nova, Site(nova) as site:
         nova.shrink_hosts()
         segment = site.segment_of("auto", *hosts, name="rack")
@@ -242,11 +243,11 @@ def test_instances_and_the_gauges_agree():
             nova.boot(host, f"web-{host}", ram=2000)
         nova.boot("cmp1", "win", extra_specs=VTPM, vm_state="stopped")
         shown = json.loads(run_status(site.services, "instances", "--json").stdout)
-        assert shown["segments"] == [{"name": "rack", "hosts": 4, "tolerated_failures": 2}]
+        assert shown["segments"] == [{"name": "rack", "hosts": 5, "tolerated_failures": 2}]
         assert [(row["name"], row["wanted"], row["outcome"]) for row in shown["instances"]][:2] == [
             ("web-cmp1", "running", "recovered"), ("win", "stopped", "stays")]
         screen = run_status(site.services, "instances", "--unprotected").stdout
-        assert "4 of 5 instances protected" in screen and "vTPM" in screen and "web" not in screen
+        assert "5 of 6 instances protected" in screen and "vTPM" in screen and "web" not in screen
 
         site.services.options["metrics"] = {"engine_port": port}
         site.services.options["host_failure"]["forecast_interval"] = 1
@@ -256,6 +257,7 @@ def test_instances_and_the_gauges_agree():
         assert gauges()["masakari_instances_unprotected", "vtpm"] == 1
         nova.boot("cmp2", "large", ram=2000)
         nova.boot("cmp3", "large", ram=2000)
+        nova.boot("cmp4", "large", ram=2000)
         site.rest.put(f"/segments/{segment}", {"segment": {"name": "row"}})
         wait_until(lambda: gauges().get((tolerated, "row")) == 1, 60, "the next forecast")
         assert (tolerated, "rack") not in gauges()

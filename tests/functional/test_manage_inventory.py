@@ -108,13 +108,14 @@ def test_bad_input_is_explained_and_changes_nothing(services):
 def test_a_segment_in_use_is_not_changed(services):
     notification = Reports(services.rest).report("cmp1.a")
     before = inventory(services)
-    for line in "host remove cmp1.b", "segment remove rack1 --yes":
+    for line in "host remove cmp1.a", "segment remove rack1 --yes":
         result = manage(services, line)
         assert result.returncode == 1 and f"recovery cancel {notification}" in result.stderr
     assert inventory(services) == before
     assert "Host cmp1.b is on maintenance" in done(services, "host maintenance cmp1.b on")
-    done(services, f"recovery cancel {notification}")
-    assert done(services, "segment remove rack1 --yes") == "Removed segment rack1 with 2 hosts.\n"
+    assert "Removed host cmp1.b" in done(services, "host remove cmp1.b")
+    done(services, "recovery cancel cmp1.a")
+    assert done(services, "segment remove rack1 --yes") == "Removed segment rack1 with 1 host.\n"
 
 
 @pytest.mark.parametrize("answer, is_removed", [("\n", False), ("yesterday\n", False),

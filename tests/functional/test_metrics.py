@@ -260,8 +260,10 @@ ALERT_SERIES = {
     "MasakariInstanceRanTwice": {"masakari_stale_copies_stopped_total": "0x9 1x40"},
     "MasakariRecoveryPaused": {"masakari_recovery_paused_seconds": "14000+15x50"},
     "MasakariRecoveryFailed":
-        {'masakari_notifications_total{type="VM",status="failed"}': "_x9 1x40"},
-    "MasakariMovesFail": {'masakari_moves_total{status="failed"}': "_x9 1x40"},
+        {'masakari_notifications_total{type="VM",status="failed"}': "_x9 1x40",
+         'masakari_instances_down{state="waiting"}': "0x9 1x40"},
+    "MasakariMovesFail": {'masakari_moves_total{status="failed"}': "_x9 1x40",
+                          'masakari_hosts{state="evacuating"}': "0x9 1x40"},
     "MasakariSegmentToleratesNoFailure":
         {'masakari_segment_tolerated_failures{segment="rack"}': "0x50"},
     "MasakariInstancesUnprotected": {'masakari_instances_unprotected{reason="vtpm"}': "2x50"},
@@ -289,7 +291,12 @@ def test_each_alert_tells_of_its_failure_and_of_no_other(tmp_path, step):
     lives = {"masakari_engine_lease_end_seconds": "1000000x50",
              'masakari_instances_unprotected{reason="excluded"}': "9x50",
              'masakari_hosts{state="in_service"}': "3x50"}
-    cases = {"MasakariNoEngine": {}, "": lives,
+    # A host's first attempt fails for one instance, and its second one succeeds.
+    went_well = {'masakari_notifications_total{type="COMPUTE_HOST",status="error"}': "_x19 1x30",
+                 'masakari_moves_total{status="failed"}': "_x19 1x30",
+                 'masakari_hosts{state="evacuating"}': "0x15 1x9 0x25",
+                 'masakari_instances_down{state="waiting"}': "0x19 1x5 0x25"}
+    cases = {"MasakariNoEngine": {}, "": {**lives, **went_well},
              **{alert: {**lives, **series} for alert, series in ALERT_SERIES.items()
                 if SLOW_ALERTS.get(alert, 15) == step}}
     tests = [{

@@ -113,7 +113,9 @@ def test_a_host_whose_notification_is_cancelled_while_new_is_shown_as_missing():
         assert nova.orders == []
         shown = json.loads(status(site, "instances", "--json").stdout)["instances"]
         assert [(one["uuid"], one["down"]) for one in shown] == [(guest, "host_missing")]
-        assert "for their host or storage: 1." in status(site, "instances").stdout
+        assert status(site, "instances").stdout.startswith(
+            "1 instance is down now. 0 of 1 instance protected")
+        assert status(site, "hosts").stdout.startswith("1 instance is down now. ")
 
         assert "tried again" in done(site.services, f"recovery retry {report}")
         wait_for(site, "cmp1", "down")

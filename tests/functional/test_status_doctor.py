@@ -53,7 +53,7 @@ def test_a_deployment_that_is_ready():
         site.engine()
         with_keystone(site, nova)
         status, lines = doctor(site.services)
-        assert status == 0 and all(line.startswith("OK ") for line in lines), lines
+        assert status == 0 and all(line.startswith(("OK ", "SKIPPED ")) for line in lines), lines
         for subject in ("database", "engine", "broker", "Keystone", "Nova", "quorum", "names",
                         "protection", "disks", "room", "fencing"):
             one(lines, "OK", subject)
@@ -89,7 +89,7 @@ def test_what_is_wrong_is_told_with_its_remedy():
         f"remedy: openstack segment host update --name cmp2.example.org {site.segment} ")
     one(lines, "PROBLEM", "names", "no nova-compute on a host gone")
     one(lines, "WARNING", "protection", "1 of 5 instances stay", "its host is in no segment",
-        "lonely server on far")
+        "'lonely server' on far")
     one(lines, "WARNING", "protection", "1 of 5 instances stay", "unmarked", "HA_Enabled=True")
     one(lines, "WARNING", "room", "rack 1 has no room for 2 of 3 instances", "host cmp1",
         "too little is free: memory;")
@@ -174,8 +174,8 @@ def test_nothing_is_claimed_of_a_cluster_that_is_not_seen():
     with ModelNova() as nova, site_of(nova, "cmp1", "cmp2") as site:
         _, elsewhere = doctor(site.services, failing="crm_mon")
         _, unread = doctor(site.services, fenced="cmp1", failing="cibadmin")
-    one(elsewhere, "OK", "quorum", "not looked at", command)
-    one(elsewhere, "OK", "fencing", "not looked at", "cmp1", "cmp2", command)
+    one(elsewhere, "SKIPPED", "quorum", "not checked", command)
+    one(elsewhere, "SKIPPED", "fencing", "not checked", "cmp1", "cmp2", command)
     one(unread, "WARNING", "fencing", "devices are not known", "Not connected")
     assert not any("run twice" in line for line in elsewhere + unread)
 
@@ -316,7 +316,7 @@ def test_json_is_for_scripts():
     findings = json.loads("\n".join(lines))
     assert status == 2
     assert {"level": "OK", "subject": "database", "text": "it answers", "remedy": None} in findings
-    assert {finding["level"] for finding in findings} == {"OK", "WARNING", "PROBLEM"}
+    assert {finding["level"] for finding in findings} == {"OK", "SKIPPED", "WARNING", "PROBLEM"}
 
 
 def test_a_database_that_is_away_ends_no_other():
@@ -358,7 +358,7 @@ def test_hosts_without_openstack():
             r"(h3:[^,]*socket=)[^,]*", rf"\1{site.dir}/none", uris)
         del site.services.options["fencing"]["devices_file"]
         status, lines = doctor(site.services)
-        one(doctor(site.services, failing="crm_mon")[1], "WARNING", "fencing", "not looked at")
+        one(doctor(site.services, failing="crm_mon")[1], "WARNING", "fencing", "not checked")
     assert status == 2
     one(lines, "OK", "libvirt", "2 of 3 hosts answer")
     one(lines, "PROBLEM", "libvirt", "host h3", "remedy: see that its libvirtd runs")

@@ -99,7 +99,7 @@ def test_the_hosts_together():
         one(lines, "WARNING", "redundancy", "an engine runs only on host h1")
         one(lines, "WARNING", "redundancy", "the database has 1 node and stops when host h1 fails")
         one(lines, "WARNING", "disks", "UEFI variables", "efi (/var/lib/libvirt/qemu/nvram/efi.fd)")
-        one(lines, "OK", "hosts", "not looked at", "doctor --only host")
+        one(lines, "SKIPPED", "hosts", "not checked", "doctor --only host")
         one(lines, "OK", "Keystone", "only on this machine")
 
         services.options["DEFAULT"]["host"] = "control"

@@ -60,14 +60,14 @@ def fixture_findings(nova):
 
 
 def complaints(lines):
-    return [line for line in lines if not line.startswith("OK ")]
+    return [line for line in lines if not line.startswith(("OK ", "SKIPPED "))]
 
 
 def test_an_account_that_may_do_everything(nova, findings):
     nova.boot("cmp1")
     lines = findings()
     one(lines, "OK", "permissions", "Nova allows 13 of the 13 calls")
-    one(lines, "OK", "permissions", "not tried", "stop, start, pause", "has the role admin")
+    one(lines, "SKIPPED", "permissions", "not tried", "stop, start, pause", "has the role admin")
     assert len(lines) == 2
 
 
@@ -134,12 +134,13 @@ def test_a_hypervisor_that_cannot_be_asked(nova, findings):
 
 def test_diagnostics_are_asked_of_a_running_instance_only(nova, findings):
     """Those of any other would add a fault to its record, or take a minute."""
-    one(findings(), "OK", "permissions", "not tried, for lack of", "GET /servers/{id},", "evacuate")
+    one(findings(), "SKIPPED", "permissions", "not tried, for lack of",
+        "GET /servers/{id},", "evacuate")
     nova.kill_host("cmp2", ago_s=90)
     nova.boot("cmp2")
     nova.boot("cmp1", vm_state="stopped")
     nova.boot("cmp1", task_state="rebooting")
-    assert one(findings(), "OK", "permissions", "for lack of").endswith(
+    assert one(findings(), "SKIPPED", "permissions", "for lack of").endswith(
         "on: GET /servers/{id}/diagnostics")
     running = nova.boot("cmp1")
     nova.boot("cmp2")

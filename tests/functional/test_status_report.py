@@ -1,17 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """masakari-status report: recoveries as a page, in a real browser."""
 import contextlib
+import json
 import pathlib
 import re
 import sqlite3
 import subprocess
+import time
 
 import pytest
 
 from fakes.nova import ModelNova
 from kit.browser import Browser
-from kit.recovery_site import Site
+from kit.host import wait_until
+from kit.recovery_site import HOST_BACK, Site, site_with
 from kit.services import program
+from test_records import boot_host, fail_for_lack_of_room
 
 pytestmark = [pytest.mark.one_thread, pytest.mark.xdist_group("browser")]
 
@@ -52,73 +56,117 @@ def check_page(browser, page):
     assert browser.complaints() == []
 
 
-@contextlib.contextmanager
-def recovered(method="auto"):
-    """(site, the reports): a dead host with servers, a server, one that cannot be fenced."""
-    with ModelNova(hosts=("cmp1", "cmp2", "cmp3")) as nova, Site(nova) as site:
+def failures(site, *arguments):
+    """{(kind, host): failure} of the report as JSON."""
+    found = json.loads(report(site.services.config_file(), "--json", *arguments))["failures"]
+    by_key = {(one["kind"], one["host"]): one for one in found}
+    assert len(by_key) == len(found), found
+    return by_key
+
+
+def wait_for_result(site, kind, host, result):
+    """The failure, once it has that result."""
+    def look():
+        found = failures(site).get((kind, host))
+        return found if found and found["result"] == result else None
+
+    return wait_until(look, 90, f"the failure of {host} ({kind}) to be {result}", 0.3)
+
+
+def results(failure):
+    return {one["name"]: one["result"] for one in failure["instances"]}
+
+
+def post_storage(site, host, guest, event):
+    site.end(site.post("VM", host, {"event": "IO_ERROR", "instance_uuid": guest,
+                                    "vir_domain_event": event}))
+
+
+def test_a_page_tells_what_happened(browser, tmp_path):
+    """An evacuation, a crash, a storage outage, a false alarm and a host that cannot be fenced."""
+    hosts = [f"cmp{number}" for number in range(1, 8)]
+    with ModelNova(hosts=hosts) as nova, Site(nova) as site:
         devices = site.services.dir / "fencing.conf"
         devices.write_text("[cmp3]\nagent = fence_missing\n")
         devices.chmod(0o600)
         site.services.options["fencing"] = {"devices_file": devices}
         site.services.options["host_failure"]["hold_timeout"] = 2
-        site.segment_of(method, "cmp1", "cmp2", "cmp3", name=HOSTILE)
+        site.segment_of("auto", *hosts)
         nova.boot("cmp1", HOSTILE)
         nova.boot("cmp1", "web")
-        guest = nova.boot("cmp2", "db")
+        nova.boot("cmp1", "was-off", vm_state="stopped")
+        guest, blocked = nova.boot("cmp2", "db"), nova.boot("cmp4", "files")
         nova.kill_host("cmp1", ago_s=90)
         site.engine()
-        reports = [site.report("cmp1"), site.report("cmp2", guest),
-                   site.post("PROCESS", "cmp2", {"event": "STOPPED", "process_name": HOSTILE})]
-        for one in reports:
+        host = site.report("cmp1")
+        for one in (host, site.report("cmp2", guest)):
             site.end(one)
+        site.end(site.post("COMPUTE_HOST", "cmp5", {
+            "event": "STOPPED", "cluster_status": "OFFLINE", "host_status": "UNKNOWN"}))
+        assert "masakari-manage host confirm-off cmp5" in report(site.services.config_file())
+        site.end(site.post("COMPUTE_HOST", "cmp5", HOST_BACK))
+        wait_for_result(site, "host", "cmp5", "false_alarm")
         nova.kill_host("cmp3", ago_s=90)
-        reports.append(site.report("cmp3"))
-        site.end(reports[-1])
-        yield site, reports
+        site.end(site.report("cmp3"))
+        post_storage(site, "cmp4", blocked, "STORAGE_FAILED")
 
-
-def test_a_page_tells_what_happened(browser, tmp_path):
-    with recovered() as (site, (host, guest, process, unfenced)):
         config = site.services.config_file()
         page = tmp_path / "report.html"
         assert report(config, "--output", page) == ""
         check_page(browser, page)
-
-        titles = browser.run(TEXTS, "section h2")
-        assert "Host cmp1 failed" in titles and "Host cmp3 failed" in titles
-        assert browser.run(TEXTS, f"#n-{host} .pill") == ["recovered"]
-        assert browser.run(TEXTS, f"#n-{guest} .pill") == ["recovered"]
-        assert browser.run(TEXTS, f"#n-{unfenced} .pill") == ["failed"]
-        assert browser.run(TEXTS, ".to-do li > a") == ["Host cmp3 failed"]
-        assert "masakari-manage host confirm-off cmp3" in browser.run(TEXTS, ".to-do li")[0]
-        held = browser.run(TEXTS, f"#n-{unfenced} tbody tr")
-        assert any("Fence the host" in row and "fence_missing" in row for row in held), held
+        assert dict(zip(browser.run(TEXTS, ".failure h2"), browser.run(TEXTS, ".pill"))) == {
+            "Storage failed on host cmp4": "needs you", "Host cmp3 failed": "needs you",
+            "Host cmp5 was taken for failed": "false alarm", "Host cmp1 failed": "recovered",
+            "Instance db crashed on host cmp2": "recovered"}
+        assert browser.run(TEXTS, ".now") == [
+            "1 instance is down now, and so are those of 1 missing host."]
+        assert browser.run(TEXTS, ".figures b")[1::2] == ["3 of 4", "2"]
+        assert browser.run(TEXTS, ".command") == ["masakari-manage host confirm-off cmp3"]
+        rows = browser.run(TEXTS, "tbody tr")
+        assert any("Fence the host" in row and "fence_missing" in row for row in rows), rows
 
         # What users typed is text, and no part of the page.
         assert browser.run("return document.querySelectorAll('b b, img, script').length") == 0
         assert browser.run("return document.title") == "Failures and recoveries"
-        names = browser.run(TEXTS, f"#n-{host} tbody th bdi:first-child")
-        assert HOSTILE in names and "web" in names
-        assert any(HOSTILE in text for text in browser.run(TEXTS, f"#n-{process} h2"))
-        assert any(HOSTILE in text for text in browser.run(TEXTS, f"#n-{host} p.soft"))
+        assert {HOSTILE, "web", "files"} < set(browser.run(TEXTS, "tbody th bdi:first-child"))
 
-        # Each server has a bar that is seen, and ends after it begins.
+        # Each instance that is back has a bar that is seen, and ends after it begins.
         bars = browser.run(
-            "return [...document.querySelectorAll(arguments[0])].map(bar => "
-            "[bar.getBoundingClientRect().width, bar.getBoundingClientRect().right])",
-            f"#n-{host} rect.done")
-        assert len(bars) == 2 and all(width >= 2 and right < 1280 for width, right in bars), bars
+            "return [...document.querySelectorAll('rect.done')].map(bar => "
+            "[bar.getBoundingClientRect().width, bar.getBoundingClientRect().right])")
+        assert len(bars) == 3 and all(width >= 2 and right < 1280 for width, right in bars), bars
 
-        one = report(config, "--notification", host)
-        assert "web" in one and unfenced not in one
-        assert "No failure was reported" in report(config, "--since", "2020-01-01 10:00", "--until",
+        one, = failures(site, "--notification", host).values()
+        assert results(one) == {HOSTILE: "back", "web": "back"}
+        assert all(each["moved_to"] and each["outage_seconds"] > 0 for each in one["instances"])
+        assert "No failure is on record" in report(config, "--since", "2020-01-01 10:00", "--until",
                                                    "2020-01-02")
+        post_storage(site, "cmp4", blocked, "STORAGE_RESTORED")
+        assert results(wait_for_result(site, "storage", "cmp4", "recovered")) == {"files": "back"}
 
 
-def test_servers_that_were_left_alone_are_not_back():
+def test_an_outage_lasts_from_a_failed_evacuation_until_the_instance_runs_after_the_boot():
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1", "web; remedy: \x1b[2J")
+        site.engine()
+        fail_for_lack_of_room(nova, site)
+        failed = wait_for_result(site, "host", "cmp1", "needs_operator")
+        assert failed["command"] == "masakari-manage recovery retry cmp1"
+        text = report(site.services.config_file(), "--format", "text")
+        assert text.startswith("1 instance is down now.\n") and "0 of 1 instance back" in text
+        assert re.search(r"\n  'web; remedy:  \[2J' +DOWN ", text), text
+
+        boot_host(nova, site, guest)
+        outage, = wait_for_result(site, "host", "cmp1", "recovered")["instances"]
+        assert nova.runs(guest) and outage["moved_to"] is None
+        assert outage["failed_at"] == failed["instances"][0]["failed_at"]
+
+
+def test_instances_that_were_left_alone_are_not_back():
     with ModelNova() as nova, Site(nova) as site:
         site.services.options["instance_failure"]["process_all_instances"] = "false"
-        site.segment_of("auto", "cmp1", "cmp2")
+        site.services.options["host_failure"]["evacuate_all_instances"] = "false"
+        site.segment_of("auto", "cmp1", "cmp2", "cmp3")
         marked = {"HA_Enabled": "True"}
         site.engine()
         unmarked, elsewhere, _ = [
@@ -126,86 +174,90 @@ def test_servers_that_were_left_alone_are_not_back():
             for guest in (nova.boot("cmp1"), nova.boot("cmp2", metadata=marked),
                           nova.boot("cmp1", metadata=marked))]
         config = site.services.config_file()
-        assert "<b>1<small> of 1</small></b>instance back" in report(config)
-        for uuid, why in (unmarked, "it is not Ha_Enabled"), (elsewhere, "it is on another host"):
-            page = report(config, "--notification", uuid)
-            assert ">left alone</span>" in page and f"The instance was left alone, as {why}" in page
-            assert "median" not in page and "1 of 1" not in page
+        assert "<b>1<small> of 2</small></b>instances back" in report(config)
+        for uuid, result, why in ((unmarked, "left_down", "it is not Ha_Enabled"),
+                                  (elsewhere, "not_needed", "it is on another host")):
+            outage, = failures(site, "--notification", uuid)["crash", "cmp1"]["instances"]
+            assert (outage["result"], outage["running_at"]) == (result, None)
+            assert outage["reason"].startswith(why)
+
+        errors = nova.boot("cmp2", "errors")
+        post_storage(site, "cmp2", errors, "STORAGE_FAILED")
+        post_storage(site, "cmp2", errors, "IO_ERROR_REPORT")
+        nova.boot("cmp3", "stays")
+        nova.boot("cmp3", "moves", metadata=marked)
+        nova.kill_host("cmp3", ago_s=90)
+
+        def shown():
+            found = json.loads(report(config, "--json"))
+            return found["instances_down"], {one["kind"]: results(one) for one in found["failures"]
+                                             if one["host"] != "cmp1"}
+
+        wait_until(lambda: shown() == (0, {"storage": {"errors": "left_down"}}), 60, "the storage")
+        site.finish(site.report("cmp3"))
+        assert shown() == (1, {"storage": {"errors": "left_down"},
+                               "host": {"stays": "left_down", "moves": "back"}})
 
 
-def test_a_server_that_the_flow_does_not_start_is_not_back():
+def test_an_instance_that_the_flow_does_not_start_is_not_back():
     with ModelNova() as nova, Site(nova) as site:
         site.services.options["taskflow_driver_recovery_flows"] = {
             "instance_failure_recovery_tasks": "pre:['stop_instance_task'],main:[],post:[]"}
         site.segment_of("auto", "cmp1")
         site.engine()
         site.finish(site.report("cmp1", nova.boot("cmp1")))
-        page = report(site.services.config_file())
-    assert "the flow has no task that starts it" in page and "median" not in page
+        outage, = failures(site)["crash", "cmp1"]["instances"]
+    assert outage["result"] == "left_down" and "no task that starts it" in outage["reason"]
 
 
-def test_a_host_that_may_be_on_waits_for_a_person():
-    with ModelNova(hosts=("cmp1", "cmp2")) as nova, Site(nova) as site:
-        site.segment_of("auto", "cmp1", "cmp2")
-        site.engine()
-        site.end(site.post("COMPUTE_HOST", "cmp1", {
-            "event": "STOPPED", "cluster_status": "OFFLINE", "host_status": "UNKNOWN"}))
+def test_without_an_engine_the_page_is_not_calm():
+    with ModelNova() as nova, site_with(nova) as site:
+        uuid = site.report()
         config = site.services.config_file()
-        remedy = "masakari-manage host confirm-off cmp1"
-        assert remedy in report(config)
-
-        site.end(site.post("COMPUTE_HOST", "cmp1", {
-            "event": "STARTED", "cluster_status": "ONLINE", "host_status": "NORMAL"}))
-        assert remedy not in report(config)
+        assert "No masakari-engine is running" in report(config)
+        assert "Its status is new." in report(config, "--notification", uuid)
 
 
-def copies(services, table, count, **values):
-    """Adds copies of the rows of a table; `values` are SQL, with n from 1."""
-    with contextlib.closing(sqlite3.connect(services.dir / "masakari.sqlite")) as database:
-        columns = [row[1] for row in database.execute(f"PRAGMA table_info({table})")]
-        columns.remove("id")
-        database.execute(
-            f"WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c WHERE n < {count})"
-            f" INSERT INTO {table} ({', '.join(columns)})"
-            f" SELECT {', '.join(values.get(each, each) for each in columns)} FROM {table}, c")
+def page_of(tmp_path, events):
+    """The page of a database with these (seconds ago, kind, instance, details) of one host."""
+    config = pathlib.Path(tmp_path, "m.conf")
+    config.write_text(f"[database]\nconnection = sqlite:///{tmp_path}/m.sqlite\n")
+    subprocess.run([program("masakari-manage"), "--config-file", config, "db", "sync"], check=True,
+                   timeout=60)
+    now = time.time()
+    with contextlib.closing(sqlite3.connect(tmp_path / "m.sqlite")) as database:
+        database.executemany(
+            "INSERT INTO masakari_c_events (happened_at, kind, notification_uuid, host_uuid,"
+            " instance_uuid, details) VALUES (?, ?, '', 'h', ?, ?)",
+            [(int((now - ago_s) * 1e6), kind, f"i{number}", json.dumps(
+                {"host": "cmp1", "instance": f"i{number}", "name": f"vm-{number}", **details}))
+             for ago_s, kind, number, details in events])
         database.commit()
+    report(config, "--output", tmp_path / "report.html")
+    return tmp_path / "report.html"
 
 
-def test_thousands_of_servers_stay_readable(browser, tmp_path):
-    with ModelNova() as nova, Site(nova) as site:
-        site.segment_of("auto", "cmp1", "cmp2")
-        nova.boot("cmp1", "one")
-        nova.kill_host("cmp1", ago_s=90)
-        site.engine()
-        host = site.report("cmp1")
-        site.end(host)
-        copies(site.services, "vmoves", 3000, uuid="printf('%08x', n)",
-               instance_uuid="printf('%08x', n)", instance_name="'vm-' || n",
-               status="CASE n WHEN 77 THEN 'failed' ELSE status END",
-               end_time="datetime(end_time, '+' || (n % 500) || ' seconds')")
-        page = tmp_path / "report.html"
-        report(site.services.config_file(), "--notification", host, "--output", page)
+def test_thousands_of_instances_stay_readable(browser, tmp_path):
+    page = page_of(tmp_path, [
+        *((600, "instance_down", number, {"failure": "host"}) for number in range(3001)),
+        *((number % 500, "move_failed" if number == 77 else "move_succeeded", number, {})
+          for number in range(3001))])
     assert page.stat().st_size < 100_000
     check_page(browser, page)
     rows = browser.run(TEXTS, "tbody th")
-    assert "Instances back3000 of 3001" in rows and len(rows) < 20
-    assert [name for name in rows if name.startswith("vm-")][0].startswith("vm-77")
+    assert rows[:2] == ["Instances back3000 of 3001", "vm-77"] and len(rows) < 20
+    assert browser.run(TEXTS, ".pill") == ["result unknown"], "no record waits for vm-77"
     assert "Of these 3001 instances" in browser.run(TEXTS, "section > p.soft")[-1]
 
 
-def test_thousands_of_reports_stay_readable(browser, tmp_path):
-    with ModelNova() as nova, Site(nova) as site:
-        site.segment_of("auto", "cmp1")
-        site.report("cmp1", nova.boot("cmp1"))
-        copies(site.services, "notifications", 3000, notification_uuid="printf('%08x', n)",
-               status="CASE n % 100 WHEN 0 THEN 'failed' ELSE 'finished' END", message="'Why not.'",
-               generated_time="datetime(generated_time, '-' || n || ' seconds')")
-        page = tmp_path / "report.html"
-        report(site.services.config_file(), "--output", page)
+def test_thousands_of_failures_stay_readable(browser, tmp_path):
+    page = page_of(tmp_path, [
+        (4000 - number - took_s, kind, number, {"failure": "crash", "reason": "of an option"})
+        for number in range(3001) for took_s, kind in (
+            (0, "instance_down"), (2, "left_off" if number % 100 == 1 else "instance_runs"))])
     check_page(browser, page)
-    assert browser.run(TEXTS, ".figures b")[::3] == ["3001", "30"]
-    assert len(browser.run(TEXTS, "section h2")) < 140
-    assert "Remove the cause: Why not." in browser.run(TEXTS, ".to-do li")[-1]
+    assert browser.run(TEXTS, ".figures b") == ["3001", "2971 of 3001", "2 s", "0"]
+    assert len(browser.run(TEXTS, "section h2")) == 100
     assert browser.run("return [...document.querySelectorAll('a')].every(link => "
                        "document.getElementById(link.getAttribute('href').slice(1)))")
 
@@ -234,5 +286,5 @@ def test_what_cannot_be_read_or_written_is_named(tmp_path):
     assert f"there is no notification {missing}" in report(config, "--notification", missing,
                                                            status=255)
     said = report(config, "--output", tmp_path / "no" / "page", status=255)
-    assert f"cannot write the page to {tmp_path}/no/page: No such file" in said
+    assert f"cannot write the report to {tmp_path}/no/page: No such file" in said
     assert "<title>" in report(config)

@@ -2,6 +2,7 @@
 """masakari-status watch, into a pipe and on a terminal."""
 import contextlib
 import fcntl
+import json
 import os
 import pathlib
 import re
@@ -24,10 +25,10 @@ pytestmark = pytest.mark.one_thread
 class Watcher:
     """The command, and what it has written."""
 
-    def __init__(self, services, out=subprocess.PIPE, **kwargs):
+    def __init__(self, services, *arguments, out=subprocess.PIPE):
         self.popen = subprocess.Popen(
             [program("masakari-status"), "--config-file", services.config_file(), "watch",
-             "--interval", "0.2"], stdout=out, stderr=subprocess.PIPE, **kwargs)
+             "--interval", "0.2", *arguments], stdout=out, stderr=subprocess.PIPE)
         self.fd = self.popen.stdout.fileno() if out == subprocess.PIPE else None
         self.text = ""
         wait_until(self._reads, 60, "it to open the database")
@@ -65,48 +66,45 @@ def test_each_change_is_a_line():
         assert engine.stop() == 0
         watcher = Watcher(site.services)
         try:
+            watcher.wait("No masakari-engine is running")
             report = site.report()
-            watcher.wait(f"{report} new")
+            watcher.wait("Notifications that wait for one, and are not shown here: 1.")
             site.engine()
             site.end(report)
-            watcher.wait(f"{report} finished")
+            watcher.wait("Evacuation process completed!")
         finally:
             watcher.interrupt()
     lines = watcher.text.splitlines()
     assert old not in watcher.text, "what was over before is no news"
     assert len(lines) == len(set(lines)) and "\x1b" not in watcher.text
     for line in lines:
-        assert re.match(rf"\d{{4}}-\d\d-\d\dT\d\d:\d\d:\d\d[+-]\d\d:\d\d {report} \S", line), line
-    assert "Host cmp1 failed (event STOPPED" in lines[0]
-    assert sum(" is back on host cmp" in line for line in lines) == len(guests)
+        assert re.match(rf"\d{{4}}-\d\d-\d\dT\d\d:\d\d:\d\d[+-]\d\d:\d\d ({report}|-) \S",
+                        line), line
+    assert lines[0].endswith(" - No instance is known to be down.")
+    assert "Host cmp1 is suspect" in watcher.text
+    for number, guest in enumerate(guests):
+        assert f"Instance 'vm{number} [31m' is now on host cmp" in watcher.text
+        assert guest not in watcher.text
     assert sum("Evacuation process completed!" in line for line in lines) == 1
 
 
-def test_no_line_is_lost_when_many_begin_and_end_between_two_looks():
+def test_no_event_is_lost_when_many_come_between_two_polls():
     with ModelNova() as nova, site_with(nova) as site:
-        def ended(kind, count):
-            return [site.end(site.post("PROCESS", "cmp2", {
-                "event": "STARTED", "process_name": f"{kind}{number}"}))["notification_uuid"]
-                for number in range(count)]
-
-        engine = site.engine()
-        old = ended("old", 25)
-        assert engine.stop() == 0
-        watcher = Watcher(site.services)
+        watcher = Watcher(site.services, "--json")
         try:
-            watcher.wait(f"{site.report('cmp2', nova.boot('cmp2'))} new")
+            watcher.wait('"summary"')
+            new = [f"new-{number}" for number in range(2500)]
             with contextlib.closing(sqlite3.connect(site.services.dir / "masakari.sqlite")) as db:
-                columns = "created_at, deleted, generated_time, type, payload, source_host_uuid"
-                new = [f"new-{number}" for number in range(65)]
                 db.executemany(
-                    f"INSERT INTO notifications (notification_uuid, status, {columns}) SELECT ?,"
-                    f" 'finished', {columns} FROM notifications WHERE id = 1", zip(new))
+                    "INSERT INTO masakari_c_events (happened_at, kind, notification_uuid,"
+                    " host_uuid, instance_uuid, details) VALUES (1, 'planning', ?, '', '', '{}')",
+                    zip(new))
                 db.commit()
-            watcher.wait(f"{new[-1]} finished")
+            watcher.wait(new[-1])
         finally:
             watcher.interrupt()
-    assert re.findall(r" (new-\d+) finished", watcher.text) == new
-    assert not any(uuid in watcher.text for uuid in old)
+        events = [json.loads(line) for line in watcher.read().splitlines()]
+    assert [one["notification"] for one in events if one["kind"] == "planning"] == new
 
 
 def test_a_terminal_shows_the_progress():
@@ -115,17 +113,17 @@ def test_a_terminal_shows_the_progress():
     with ModelNova(evacuation_s=3.0) as nova, site_with(nova) as site:
         for number in range(20):
             nova.boot("cmp1", f"vm{number}")
-        watcher = Watcher(site.services, slave)
+        watcher = Watcher(site.services, out=slave)
         watcher.fd = master
         os.close(slave)
         try:
-            watcher.wait("No failure was reported yet.")
+            watcher.wait("No failure is on record for the last hour.")
             site.engine()
             report = site.report()
             watcher.wait("of 20 instances back")
-            watcher.wait(": evacuating for ")
+            watcher.wait(" instances are down now.")
             site.end(report)
-            watcher.wait("finished")
+            watcher.wait("  recovered  ")
         finally:
             watcher.interrupt()
         text = watcher.read()
@@ -139,15 +137,16 @@ def test_a_terminal_shows_the_progress():
 def test_it_goes_on_when_the_database_is_back_and_ends_with_its_reader():
     with ModelNova() as nova, site_with(nova) as site:
         watcher = Watcher(site.services)
-        watcher.wait(site.report())
+        watcher.wait("No masakari-engine is running")
         database = site.services.dir / "masakari.sqlite"
         away = database.with_suffix(".away")
         database.rename(away)
         watcher.wait("masakari.sqlite")
         away.rename(database)
-        watcher.wait(f"{site.report('cmp2')} Host cmp2 failed")
+        site.services.manage("recovery", "pause")
+        watcher.wait("paused the recovery of all hosts")
         watcher.popen.stdout.close()
-        site.post("PROCESS", "cmp2", {"event": "STOPPED", "process_name": "nova-compute"})
+        site.services.manage("recovery", "resume")
         assert watcher.popen.wait(60) == 0
         assert watcher.popen.stderr.read() == b""
         watcher.popen.stderr.close()

@@ -150,7 +150,8 @@ class Hosts:
         said = self.type(name, f"set +e\n{shell_blocks(PAGE, '8.')[0]}true")
         assert "OK      virtlockd: " in said, said
         return [line for line in said.splitlines()
-                if not line.startswith("OK ") and "the host's own BMC" not in line]
+                if not line.startswith(("OK ", "SKIPPED "))
+                and "the host's own BMC" not in line]
 
     def wait_ready(self):
         for name in NAMES:

@@ -6,7 +6,7 @@ simulator_suites = get_option('b_sanitize').contains('thread') ? ['simulator'] :
 wrapped = []
 foreach name : ['g_get_real_time', 'g_get_monotonic_time', 'g_uuid_string_random', 'msk_store_look',
     'msk_store_read', 'msk_store_write', 'msk_store_claim_finish',
-    'msk_child_process_run', 'msk_fence_agent_run']
+    'msk_store_write_event', 'msk_child_process_run', 'msk_fence_agent_run']
   wrapped += '-Wl,--wrap=' + name
 endforeach
 simulation = static_library('simulation', 'properties.c', 'simulated_cloud.c',
@@ -20,7 +20,8 @@ test('scenarios', executable('test-scenarios', 'test-scenarios.c',
 
 histories = executable('test-histories', 'test-histories.c', 'events.c', 'events_hosts.c',
   'events_instances.c', 'events_operator.c', 'events_services.c', 'properties_settled.c',
-  'simulated_cluster.c', link_with: simulation, link_args: wrapped, dependencies: engine_dep)
+  'simulated_cluster.c', '../../src/status/history.c', '../../src/status/host_advice.c',
+  link_with: simulation, link_args: wrapped, dependencies: engine_dep)
 test('histories', histories, args: ['--histories=120'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
 test('libvirt-histories', histories, args: ['--libvirt', '--histories=80'],

@@ -222,3 +222,31 @@ check_finished(const MskNotification *notification, const GPtrArray *down)
         }
     }
 }
+
+/*
+ * No outage ends as "back" unless the server has run since it began.
+ */
+void
+check_event(const MskEvent *event)
+{
+    SimServer *server = sim_find_server(msk_event_get(event, "instance"));
+    bool is_moved = event->kind == MSK_EVENT_MOVE_SUCCEEDED;
+    bool is_back = event->kind == MSK_EVENT_INSTANCE_RUNS ||
+                   (is_moved && msk_event_get(event, "stays_off") == NULL);
+
+    if (server == NULL) {
+        return;
+    }
+    if (event->kind == MSK_EVENT_INSTANCE_DOWN && !server->is_in_outage) {
+        server->is_in_outage = true;
+        server->dead_life = server->copies == 0 ? server->life + 1 : 0;
+    }
+    if (is_back && server->is_in_outage && server->copies == 0 &&
+        server->dead_life == server->life + 1) {
+        sim_fail("%s is reported as back, and has not run since it failed", server->uuid);
+    }
+    if (is_back || is_moved || event->kind == MSK_EVENT_LEFT_OFF ||
+        event->kind == MSK_EVENT_INSTANCE_DROPPED || event->kind == MSK_EVENT_MOVE_IGNORED) {
+        server->is_in_outage = false;
+    }
+}

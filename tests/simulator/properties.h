@@ -10,6 +10,7 @@
  */
 
 #include "simulated_cloud.h"
+#include "store/records/event.h"
 #include "store/tables/notification.h"
 
 /* So long after the last fault, everything has to be settled. It allows for Nova's comparison of
@@ -33,6 +34,8 @@ typedef enum {
 void check_request(const SimServer *server, const char *what);
 /** check_copies: something has become of the server. */
 void check_copies(const SimServer *server);
+/** check_event: it is about to be stored. */
+void check_event(const MskEvent *event);
 /** check_act: an engine sends a request that does @act to @host, or to a server of it. */
 void check_act(SimAct act, const SimHost *host);
 /** check_restart: the same, for a request that stops, starts or resumes @server on @host. */

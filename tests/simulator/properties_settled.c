@@ -7,6 +7,7 @@
 #include "engine/core/engine_metrics.h"
 #include "properties.h"
 #include "simulation.h"
+#include "status/history.h"
 #include "store/records/host_states.h"
 
 /*
@@ -255,6 +256,52 @@ find_false_gauge(const GPtrArray *hosts, const GPtrArray *instances)
                : NULL;
 }
 
+/*
+ * 8. `report` and `watch` agree with the truth. They show no server as down that is as its owner
+ *    wants it, and each that is down either by itself or by its host, which is not recovered.
+ */
+static bool
+shows_as_down(const MskHistoryEntry *entry, const SimServer *server)
+{
+    for (unsigned i = 0; i < entry->outages->len; i++) {
+        const MskOutage *outage = g_ptr_array_index(entry->outages, i);
+
+        if (outage->state == MSK_OUTAGE_IS_DOWN && g_str_equal(outage->uuid, server->uuid)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static char *
+find_false_report(void)
+{
+    g_autoptr(MskHistory) history = msk_history_new();
+
+    g_assert_true(msk_history_read(history, sim_store(), 1, 0, NULL));
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+        bool is_listed = false;
+        bool is_host_open = false;
+
+        for (unsigned j = 0; j < history->entries->len; j++) {
+            const MskHistoryEntry *entry = g_ptr_array_index(history->entries, j);
+
+            is_listed = is_listed || shows_as_down(entry, server);
+            is_host_open = is_host_open || (entry->host_state == MSK_ENTRY_HOST_FAILED &&
+                                            sim_find_host(entry->host) == server->host);
+        }
+        if (is_listed && sim_is_right(server) && server->wish != SIM_WISH_OTHER) {
+            return g_strdup_printf("%s is as its owner wants it, and is reported as down",
+                                   server->uuid);
+        }
+        if (!is_listed && !is_host_open && server->wish == SIM_WISH_ON && is_down(server)) {
+            return g_strdup_printf("%s is down, and the report does not say so", server->uuid);
+        }
+    }
+    return NULL;
+}
+
 char *
 sim_find_unsettled(void)
 {
@@ -271,5 +318,6 @@ sim_find_unsettled(void)
     found = found != NULL ? found : find_false_instance(instances);
     found = found != NULL ? found : find_open_notification();
     found = found != NULL ? found : find_open_work();
-    return found != NULL ? found : find_false_gauge(hosts, instances);
+    found = found != NULL ? found : find_false_gauge(hosts, instances);
+    return found != NULL ? found : find_false_report();
 }

@@ -153,6 +153,8 @@ typedef struct {
     int64_t stopped_us;   /* when its owner last asked Nova to stop it; 0: never */
     int64_t requested_us; /* when it last requested a change; 0: never */
     char *requested_by;   /* (nullable) the id of that request */
+    bool is_in_outage;    /* by the events */
+    unsigned dead_life;   /* its life + 1 if it had no QEMU process when that outage was recorded */
     int64_t seen_us;      /* when Nova last showed it as it should be, and it was so */
 } SimServer;
 

@@ -323,6 +323,17 @@ WRAP_ACCESS(msk_store_look, NULL)
 WRAP_ACCESS(msk_store_read, NULL)
 WRAP_ACCESS(msk_store_write, "write to the database")
 
+struct MskDb;
+bool __real_msk_store_write_event(struct MskDb *db, const MskEvent *event, GError **error);
+bool __wrap_msk_store_write_event(struct MskDb *db, const MskEvent *event, GError **error);
+
+bool
+__wrap_msk_store_write_event(struct MskDb *db, const MskEvent *event, GError **error)
+{
+    check_event(event);
+    return __real_msk_store_write_event(db, event, error);
+}
+
 MskStoreResult __real_msk_store_claim_finish(MskStore *self, const MskClaimRef *ref,
                                              MskNotificationStatus status, const char *message,
                                              const char *book, const MskFlowProgress *flow,

@@ -28,7 +28,7 @@
   vars:
     _masakari_doubts: >-
       {{
-        _masakari_readiness.stdout_lines | reject('match', 'OK ') | list
+        _masakari_readiness.stdout_lines | reject('match', '(OK|SKIPPED) ') | list
           + (_masakari_canary | length == 0) | ternary(['No server was seen to come back: masakari_canary names no image and flavor.'], [])
       }}
   when: _masakari_doubts | length > 0

@@ -78,11 +78,12 @@ typedef struct MskRecovery {
 
     bool ended;
     MskNotificationStatus status;
-    bool reverted;       /* the work was given up, or there was none */
-    const char *reason;  /* (static) for the log */
-    char *message;       /* (nullable) for users */
-    bool try_again;      /* after the second attempt too */
-    bool has_open_moves; /* of a host */
+    bool reverted;           /* the work was given up, or there was none */
+    const char *reason;      /* (static) for the log */
+    char *message;           /* (nullable) for users */
+    bool try_again;          /* after the second attempt too */
+    bool has_open_moves;     /* of a host */
+    MskOutageEnd outage_end; /* of an instance */
     bool has_found_it_alive;
     MskWallTime next_attempt; /* as its record has planned it; 0: none */
 } MskRecovery;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/gates.h"
 
+#include "base/text.h"
 #include <stdarg.h>
 #include <string.h>
 
@@ -352,8 +353,7 @@ char *
 msk_command_for_host(const char *command, const char *host)
 {
     GString *text = g_string_new(command);
-    bool is_plain = host[strspn(host, G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "._-")] == '\0';
-    g_autofree char *word = is_plain ? g_strdup(host) : g_shell_quote(host);
+    g_autofree char *word = msk_quoted(host);
 
     (void) g_string_replace(text, "HOST", word, 1); /* not every command names one */
     return g_string_free(text, FALSE);

@@ -107,9 +107,24 @@ msk_attempt_finish(MskAttempt *self, const char *reason)
 }
 
 void
-msk_attempt_skip(MskAttempt *self, const char *why)
+msk_attempt_event(MskAttempt *self, MskEventKind kind, const char *reason)
 {
-    msk_recovery_event(self->recovery, MSK_EVENT_SKIPPED, MSK_DETAILS("reason", why));
+    msk_recovery_event(
+        self->recovery, kind,
+        MSK_DETAILS("reason", reason, "name", self->server != NULL ? self->server->name : NULL));
+}
+
+void
+msk_attempt_note_result(MskAttempt *self, MskOutageResult result, const char *reason)
+{
+    self->recovery->outage_end = (MskOutageEnd){result, reason, {g_get_real_time()}};
+}
+
+void
+msk_attempt_skip(MskAttempt *self, MskOutageResult result, const char *why)
+{
+    msk_attempt_event(self, MSK_EVENT_SKIPPED, why);
+    msk_attempt_note_result(self, result, why);
     (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_FINISHED, true,
                             "skipped: the instance is not to be restarted", NULL);
 }
@@ -119,6 +134,7 @@ ignore(MskAttempt *self)
 {
     msk_recovery_event(self->recovery, MSK_EVENT_IGNORED,
                        MSK_DETAILS("state", msk_vm_state_name(self->server->vm_state)));
+    msk_attempt_note_result(self, MSK_OUTAGE_DROPPED, "its owner has paused or rescued it");
     (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_IGNORED, true,
                             "ignored: the instance is paused or rescued", NULL);
 }
@@ -293,7 +309,8 @@ check_storage_elsewhere(MskAttempt *self)
         return false;
     }
     if (there != NULL && there->state == MSK_DOWN_STORAGE_FAILED) {
-        msk_attempt_skip(self, "it is on another host now, and waits there for its storage");
+        msk_attempt_skip(self, MSK_OUTAGE_DROPPED,
+                         "it is on another host now, and waits there for its storage");
         return false;
     }
     return true;
@@ -316,24 +333,30 @@ wait_for_change(MskAttempt *self, MskObserved observed)
 }
 
 static MskVerdict
-conclude(MskAttempt *self, MskRestart decision)
+conclude(MskAttempt *self, MskObserved observed, MskRestart decision)
 {
     switch (decision) {
     case MSK_RESTART:
+        msk_attempt_note_result(self, MSK_OUTAGE_UNSAID, NULL); /* it may have died again */
         return MSK_VERDICT_RESTART;
     case MSK_RESTART_DONE:
+        msk_attempt_note_result(self, MSK_OUTAGE_RUNS, NULL);
         return MSK_VERDICT_RUNNING;
     case MSK_RESTART_NOT_NEEDED:
-        msk_attempt_skip(self, self->observation.why);
+        msk_attempt_skip(self,
+                         observed == MSK_OBSERVED_RUNNING && !self->observation.is_elsewhere
+                             ? MSK_OUTAGE_RUNS
+                             : MSK_OUTAGE_DROPPED,
+                         self->observation.why);
         break;
     case MSK_RESTART_STOPPED:
-        msk_attempt_skip(self, "it was stopped on purpose");
+        msk_attempt_skip(self, MSK_OUTAGE_DROPPED, "it was stopped on purpose");
         break;
     case MSK_RESTART_PAUSED:
         ignore(self);
         break;
     case MSK_RESTART_DELETED:
-        msk_attempt_skip(self, "it was deleted");
+        msk_attempt_skip(self, MSK_OUTAGE_DROPPED, "it was deleted");
         break;
     case MSK_RESTART_FORBIDDEN:
         fail(self, MSK_RETRY_UNTIL_DONE, "it is not known whether its owner has stopped it");
@@ -361,7 +384,7 @@ msk_attempt_decide(MskAttempt *self)
         bool has_answered = msk_attempt_read_record(self);
 
         if (!is_enabled(self)) {
-            msk_attempt_skip(self, "it is not Ha_Enabled");
+            msk_attempt_skip(self, MSK_OUTAGE_LEFT_DOWN, "it is not Ha_Enabled");
             return MSK_VERDICT_ENDED;
         }
         MskObserved observed = has_answered ? observe(self) : MSK_OBSERVED_UNKNOWN;
@@ -383,7 +406,7 @@ msk_attempt_decide(MskAttempt *self)
             self->valid_until_us =
                 MAX(asked_us + MSK_DECISION_LIFETIME_US,
                     self->observation.answered_us + MSK_SLOW_DECISION_LIFETIME_US);
-            self->verdict = conclude(self, decision);
+            self->verdict = conclude(self, observed, decision);
             return self->verdict;
         }
         if (observed == MSK_OBSERVED_UNVERIFIED && previous != observed) {

@@ -93,7 +93,13 @@ void msk_attempt_fail_phase(MskAttempt *self, MskRetry retry);
 void msk_attempt_refuse_stop(MskAttempt *self, const char *why);
 
 /** msk_attempt_skip: the instance is not to be restarted. */
-void msk_attempt_skip(MskAttempt *self, const char *why);
+void msk_attempt_skip(MskAttempt *self, MskOutageResult result, const char *why);
+
+/** msk_attempt_event: an event that also has the instance's name, if that is known. */
+void msk_attempt_event(MskAttempt *self, MskEventKind kind, const char *reason);
+
+/** msk_attempt_note_result: what was last seen of the instance. @reason: (static) (nullable) */
+void msk_attempt_note_result(MskAttempt *self, MskOutageResult result, const char *reason);
 
 /** msk_attempt_finish: runs the last hooks first. @reason: (static) */
 void msk_attempt_finish(MskAttempt *self, const char *reason);

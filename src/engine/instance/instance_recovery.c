@@ -273,7 +273,7 @@ start_instance(MskAttempt *self)
     if (!pause_in_crash_loop(self)) {
         return MSK_PHASE_ENDED;
     }
-    msk_recovery_event(self->recovery, MSK_EVENT_STARTING, NULL);
+    msk_attempt_event(self, MSK_EVENT_STARTING, NULL);
     msk_attempt_start_clock(self, settings_of(self)->wait_period_after_power_on_us);
     for (Request last = REQUEST_NONE; last != REQUEST_FINAL; last = continue_start(self, last)) {
         MskVerdict verdict = msk_attempt_decide(self);

@@ -44,8 +44,10 @@ finish(MskAttempt *self, MskResumeStep step)
 {
     bool was_resumed = step == MSK_RESUME_DONE && self->n_starts > 0;
 
-    msk_recovery_event(self->recovery, was_resumed ? MSK_EVENT_UNPAUSED : MSK_EVENT_SKIPPED,
-                       MSK_DETAILS("reason", "it is not paused by an I/O error"));
+    msk_attempt_event(self, was_resumed ? MSK_EVENT_UNPAUSED : MSK_EVENT_SKIPPED,
+                      "it is not paused by an I/O error");
+    msk_attempt_note_result(self, step == MSK_RESUME_DONE ? MSK_OUTAGE_RUNS : MSK_OUTAGE_DROPPED,
+                            "it was stopped, paused, moved or deleted meanwhile");
     (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_FINISHED, !was_resumed,
                             was_resumed ? "the instance was resumed" : "the instance is not paused",
                             NULL);

@@ -226,14 +226,15 @@ next_step(Watch *self, const MskInstanceRecord *record)
     bool needs_list = self->subject->checks_departures && record->state < MSK_DOWN_RECOVERING;
 
     if (!read_placement(self, record, &facts.placement)) {
-        return (MskInstanceStep){MSK_INSTANCE_WAIT, NULL};
+        return (MskInstanceStep){.action = MSK_INSTANCE_WAIT};
     }
     for (;;) {
         if (needs_list && list_instances(self)) {
             facts.instance = find_instance(self, record->uuid, NULL);
             facts.where = locate(self, record, facts.instance);
         } else if (needs_list && !self->subject->checks_departures) {
-            return (MskInstanceStep){MSK_INSTANCE_WAIT, self->list_error->message};
+            return (MskInstanceStep){.action = MSK_INSTANCE_WAIT,
+                                     .reason = self->list_error->message};
         }
         MskInstanceStep next = msk_instance_next_step(&facts);
 
@@ -265,6 +266,9 @@ give_turn(const Watch *self, MskRecordChange *change)
     if (record->need == MSK_NEED_RESTART_AFTER_ERRORS && instance != NULL &&
         !instance->is_restarted) {
         record->need = MSK_NEED_RESUME;
+        change->outage_end = (MskOutageEnd){
+            .result = MSK_OUTAGE_LEFT_DOWN,
+            .reason = "it is not marked for a restart, although its guest has had I/O errors"};
     }
     /* From now on the instance may run there, so no earlier proof of fencing holds. */
     if (record->need >= MSK_NEED_START_AFTER_BOOT && msk_host_is_alive(change->host)) {
@@ -304,6 +308,7 @@ apply_update(MskRecordChange *change, void *data)
     if (update->step.action == MSK_INSTANCE_TAKE_TURN) {
         give_turn(update->watch, change);
     } else if (update->step.action == MSK_INSTANCE_CLOSE) {
+        change->outage_end = update->step.end;
         close_record(change, update->step.reason);
     } else if (update->step.action == MSK_INSTANCE_FOLLOW) {
         if (record->state == MSK_DOWN_STORAGE_FAILED) { /* that was the storage of this host */
@@ -321,18 +326,17 @@ apply_update(MskRecordChange *change, void *data)
 
 /* What fails is tried again by the next job. */
 static bool
-store(const Watch *self, const MskInstanceRecord *record, MskInstanceAction action,
-      const char *reason)
+store(const Watch *self, const MskInstanceRecord *record, MskInstanceStep step)
 {
     const MskRecoveryContext *context = self->job->context;
     const MskRecordScope scope = {.host_uuid = record->host_uuid, .instance_uuid = record->uuid};
-    Update update = {self, record, {action, reason}};
+    Update update = {self, record, step};
     g_autoptr(GError) error = NULL;
     MskStoreResult result =
         msk_records_change(context, &self->job->lease, &scope, apply_update, &update, NULL, &error);
 
     msk_outage_log_add(context->outages, result, error);
-    if (result == MSK_STORE_DONE && action == MSK_INSTANCE_TAKE_TURN) {
+    if (result == MSK_STORE_DONE && step.action == MSK_INSTANCE_TAKE_TURN) {
         context->wake(context->wake_data);
     }
     return result == MSK_STORE_DONE;
@@ -348,10 +352,9 @@ take_step(Watch *self, MskInstanceRecord *record)
         g_ptr_array_add(self->queue, record);
     } else if (next.action == MSK_INSTANCE_CLOSE || next.action == MSK_INSTANCE_FOLLOW ||
                (next.action == MSK_INSTANCE_TAKE_TURN && may_get_turn)) {
-        (void) store(self, record, next.action, next.reason); /* or the next job does it */
+        (void) store(self, record, next); /* or the next job does it */
     } else if (next.action == MSK_INSTANCE_WAIT && next.reason != NULL && may_get_turn &&
-               g_strcmp0(record->reason, next.reason) != 0 &&
-               store(self, record, next.action, next.reason)) {
+               g_strcmp0(record->reason, next.reason) != 0 && store(self, record, next)) {
         log_info("Instance %s of host %s waits: %s", record->uuid, self->host->host->name,
                  next.reason);
     }
@@ -387,7 +390,8 @@ serve_after_boot(const Watch *self)
         }
         first = first != NULL ? first : instance;
         if (!has_same_rank(first, instance) ||
-            (!is_starting && !store(self, record, MSK_INSTANCE_TAKE_TURN, NULL))) {
+            (!is_starting &&
+             !store(self, record, (MskInstanceStep){.action = MSK_INSTANCE_TAKE_TURN}))) {
             return;
         }
         n_starting++;
@@ -428,7 +432,9 @@ serve_after_outage(const Watch *self)
         }
     }
     if (next != NULL) {
-        (void) store(self, next, MSK_INSTANCE_TAKE_TURN, NULL); /* or the next job does it */
+        (void) store(
+            self, next,
+            (MskInstanceStep){.action = MSK_INSTANCE_TAKE_TURN}); /* or the next job does it */
     }
 }
 

@@ -56,7 +56,7 @@ end_without_turn(MskRecovery *recovery, const MskInstanceRecord *record)
         g_auto(MskAttempt) attempt = {.recovery = recovery};
 
         if (msk_attempt_begin(&attempt)) {
-            msk_attempt_skip(&attempt, "it needs no recovery any more");
+            msk_attempt_skip(&attempt, MSK_OUTAGE_UNSAID, "it needs no recovery any more");
         }
     } else if (had_errors && recovery->claim->attempt == 1) {
         end_with_event(recovery, status, MSK_EVENT_STORAGE_RESTORED, NULL);
@@ -151,6 +151,7 @@ msk_end_instance_attempt(MskRecordChange *change, void *data)
         return true; /* a later notification has the next turn */
     }
     if (is_done && is_answered && has_turn) {
+        change->outage_end = recovery->outage_end;
         msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
     } else if (is_done) {
         g_clear_pointer(&record->notification_uuid, g_free);

@@ -3,12 +3,20 @@
 
 #include "engine/core/wishes.h"
 
+#define GONE       "it was moved or deleted"
 #define NOT_MARKED "it is not marked, and [host_failure] evacuate_all_instances is false"
 
 static MskInstanceStep
 step(MskInstanceAction action, const char *reason)
 {
-    return (MskInstanceStep){action, reason};
+    return (MskInstanceStep){.action = action, .reason = reason};
+}
+
+static MskInstanceStep
+drop(const char *reason)
+{
+    return (MskInstanceStep){.action = MSK_INSTANCE_CLOSE,
+                             .end = {.result = MSK_OUTAGE_DROPPED, .reason = reason}};
 }
 
 /* ---- whether it is still wanted ---------------------------------------------------------- */
@@ -19,7 +27,7 @@ step_when_gone(const MskInstanceRecord *record)
 {
     if (record->need != MSK_NEED_RESTART_AFTER_CRASH || record->state == MSK_DOWN_HOST_STOPPING ||
         msk_attempts_are_over(&record->attempts)) {
-        return step(MSK_INSTANCE_CLOSE, NULL);
+        return drop(GONE);
     }
     return step(record->has_left ? MSK_INSTANCE_WAIT : MSK_INSTANCE_FOLLOW, NULL);
 }
@@ -49,11 +57,11 @@ step_by_placement(const MskInstanceFacts *facts)
         break;
     case MSK_PLACED_ELSEWHERE:
         if (waits_for_start || facts->where == MSK_WHERE_GONE) {
-            return step(MSK_INSTANCE_CLOSE, NULL);
+            return drop(GONE);
         }
         break;
     case MSK_PLACED_LEFT:
-        return step(MSK_INSTANCE_CLOSE, NULL);
+        return drop(GONE);
     }
     return step(MSK_INSTANCE_WAIT, NULL);
 }
@@ -77,8 +85,9 @@ step_by_whereabouts(const MskInstanceFacts *facts)
     case MSK_WHERE_OFF_THERE:
         return step(record->has_left ? MSK_INSTANCE_WAIT : MSK_INSTANCE_FOLLOW, NULL);
     case MSK_WHERE_RUNS:
+        return (MskInstanceStep){.action = MSK_INSTANCE_CLOSE, .end = {.result = MSK_OUTAGE_RUNS}};
     case MSK_WHERE_STOPPED:
-        return step(MSK_INSTANCE_CLOSE, NULL);
+        return drop("it was stopped on purpose");
     case MSK_WHERE_NOT_MARKED:
     case MSK_WHERE_UNLISTED:
         if (is_of_host) { /* a crash or a storage outage concerns unlisted instances too */

@@ -58,6 +58,7 @@ typedef enum {
 typedef struct {
     MskInstanceAction action;
     const char *reason; /* (static) (nullable) */
+    MskOutageEnd end;   /* of CLOSE without a reason */
 } MskInstanceStep;
 
 MskInstanceStep msk_instance_next_step(const MskInstanceFacts *facts);

@@ -84,10 +84,37 @@ tell_end(MskEvacuation *self, const MskMoveRow *row)
     g_autofree char *took = row->start_us > 0
                                 ? g_strdup_printf("%" G_GINT64_FORMAT, row->end_us - row->start_us)
                                 : NULL;
+    /* Plain KVM hosts need no wanted state; their move says why it has started nothing. */
+    bool runs = row->wanted != MSK_WANTED_UNKNOWN ? row->wanted == MSK_WANTED_RUNNING
+                                                  : row->message == NULL;
 
     msk_recovery_event(self->recovery, kind,
                        MSK_DETAILS("instance", row->instance_uuid, "target", row->dest_host,
-                                   "reason", row->message, "took_us", took));
+                                   "reason", row->message, "took_us", took, "name",
+                                   row->instance_name, "stays_off", runs ? NULL : "true"));
+}
+
+/* Instances have no record while their host's record stands for them, so their outages are noted
+ * here. @left_because: (nullable) why the instance is not moved. */
+static void
+tell_outage(const MskEvacuation *self, const MskInstance *instance, MskWanted wanted,
+            const char *left_because)
+{
+    g_autofree char *failed_us =
+        g_strdup_printf("%" G_GINT64_FORMAT, self->recovery->failed_at.wall_us);
+
+    if (self->is_alive ||
+        (wanted != MSK_WANTED_UNKNOWN ? wanted != MSK_WANTED_RUNNING : !instance->should_run)) {
+        return;
+    }
+    msk_recovery_event(self->recovery, MSK_EVENT_INSTANCE_DOWN,
+                       MSK_DETAILS("instance", instance->uuid, "name", instance->name, "failure",
+                                   msk_failure_name(MSK_FAILURE_HOST), "cause",
+                                   msk_failure_text(MSK_FAILURE_HOST), "failed_us", failed_us));
+    if (left_because != NULL) {
+        msk_recovery_event(self->recovery, MSK_EVENT_LEFT_OFF,
+                           MSK_DETAILS("instance", instance->uuid, "reason", left_because));
+    }
 }
 
 static bool
@@ -242,15 +269,20 @@ plan_instance(Plan *self, const MskInstance *instance)
 
     (void) g_hash_table_remove(self->last, instance->uuid);
     if (!is_unfinished && msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
+        tell_outage(self->evacuation, instance, wanted, "it is excluded from evacuations");
         leave(self->evacuation, instance, row, msk_reason_type(instance->obstacle)->text);
     } else if ((row == NULL || row->status != MSK_MOVE_ONGOING) && wanted != MSK_WANTED_STOPPED &&
                is_given_up(self->evacuation->recovery, instance)) {
         leave(self->evacuation, instance, row, "an operator has given it up");
     } else if (is_selected(self, instance, wanted) || is_unfinished) {
+        tell_outage(self->evacuation, instance, wanted, NULL);
         add_move(self->evacuation,
                  is_unfinished ? row
                                : add_row(self->evacuation, instance->uuid, instance->name, wanted),
                  instance);
+    } else {
+        tell_outage(self->evacuation, instance, wanted,
+                    "the options of [host_failure] do not select it for an evacuation");
     }
 }
 

@@ -100,6 +100,28 @@ count_tolerated(const MskCloud *cloud, const GPtrArray *hosts)
     return good;
 }
 
+/* Hosts are fenced and reported only while a majority of their cluster is left, or one of two. The
+ * segment is taken to be that cluster. With Nova its hosts may also be remote nodes, without votes,
+ * so one failure is always allowed there. */
+static unsigned
+count_spare_votes(const MskCloud *cloud, const char *segment_uuid)
+{
+    unsigned n_members = 0;
+    unsigned n_dead = 0;
+
+    for (unsigned i = 0; i < cloud->hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(cloud->hosts, i);
+
+        if (g_strcmp0(host->segment_uuid, segment_uuid) == 0) {
+            n_members++;
+            n_dead += host->is_dead ? 1 : 0;
+        }
+    }
+    unsigned n_spare = n_members == 2 ? 1 : (n_members - 1) / 2;
+
+    return MAX(n_spare - MIN(n_dead, n_spare), cloud->has_scheduler ? 1 : 0);
+}
+
 static void
 free_segment(void *data)
 {
@@ -134,7 +156,7 @@ msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts)
 
         if (segment == NULL) {
             segment = g_new0(MskSegmentForecast, 1);
-            *segment = (MskSegmentForecast){host->segment_name, g_ptr_array_new(), 0};
+            *segment = (MskSegmentForecast){.name = host->segment_name, .hosts = g_ptr_array_new()};
             g_hash_table_insert(by_uuid, host->segment_uuid, segment);
             g_ptr_array_add(segments, segment);
         }
@@ -146,7 +168,9 @@ msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts)
 
         g_ptr_array_sort(segment->hosts, largest_first);
         if (!g_hash_table_contains(short_of_hosts, any->segment_uuid)) {
-            segment->n_tolerated = count_tolerated(cloud, segment->hosts);
+            segment->n_placed = count_tolerated(cloud, segment->hosts);
+            segment->n_tolerated =
+                MIN(segment->n_placed, count_spare_votes(cloud, any->segment_uuid));
         }
     }
     return segments;

@@ -13,7 +13,8 @@ GArray *msk_forecast_each_host(const MskCloud *cloud);
 typedef struct {
     const char *name;
     GPtrArray *hosts;     /* MskTarget: those that can fail, the largest first */
-    unsigned n_tolerated; /* failures after which the other hosts have a place for all instances */
+    unsigned n_placed;    /* failures after which the other hosts have a place for all instances */
+    unsigned n_tolerated; /* of these, how many leave the segment its quorum */
 } MskSegmentForecast;
 
 /**

@@ -78,6 +78,7 @@ typedef struct {
     char *segment_name; /* (nullable) */
     char *attributes;   /* (nullable) its control_attributes */
     bool is_reserved;
+    bool is_dead; /* it has failed, and has not come back */
     bool is_in_service;
     bool is_draining;   /* it takes no instances */
     bool is_suspected;  /* it was reported as failed, and its recovery has not ended */

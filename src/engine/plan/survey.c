@@ -104,6 +104,7 @@ msk_survey_add_host(MskSurvey *self, const MskHost *host, MskHostState state)
     target->segment_name = g_strdup(host->segment != NULL ? host->segment->name : "");
     target->attributes = g_strdup(host->control_attributes);
     target->is_reserved = host->reserved;
+    target->is_dead = msk_host_state_is_failed(state);
     target->is_in_service = state == MSK_HOST_IN_SERVICE;
     target->is_suspected = msk_host_state_is_failed(state) && state != MSK_HOST_DOWN;
     target->is_at_gates = state != MSK_HOST_EVACUATING && target->is_suspected;

@@ -306,7 +306,7 @@ test_tolerated_failures(void)
     static const char *const names[] = {"a", "b", "c", "d", "e", "f"};
     static const struct {
         int64_t free_mib;
-        unsigned n_tolerated;
+        unsigned n_placed;
     } rows[] = {{9, 0}, {10, 3}, {20, 4}, {49, 4}, {50, 5}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
@@ -322,8 +322,11 @@ test_tolerated_failures(void)
         g_autoptr(GPtrArray) segments = msk_forecast_segments(&survey->cloud, verdicts);
 
         g_assert_cmpuint(verdicts->len, ==, 2 * G_N_ELEMENTS(names));
+        g_assert_cmpuint(((const MskSegmentForecast *) segments->pdata[0])->n_placed, ==,
+                         rows[i].n_placed);
+        /* Four of the six hosts are a majority. */
         g_assert_cmpuint(((const MskSegmentForecast *) segments->pdata[0])->n_tolerated, ==,
-                         rows[i].n_tolerated);
+                         MIN(rows[i].n_placed, 2));
     }
 }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/records/event.h"
 
+#include "base/number.h"
+
 #include <string.h>
 
 #define NO_TASK MSK_EVENT_NO_TASK
@@ -34,6 +36,14 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
     [MSK_EVENT_PAUSED] = {"paused", "{user} paused the recovery of {scope} {until}", NO_TASK, 0},
     [MSK_EVENT_RESUMED] = {"resumed", "{user} resumed the recovery of {scope}", NO_TASK, 0},
     [MSK_EVENT_COMMAND] = {"command", "{user} ran: masakari-manage {command}", NO_TASK, 0},
+
+    [MSK_EVENT_INSTANCE_DOWN] = {"instance_down",
+                                 "Instance {instance} on host {host} is down: {cause}", NO_TASK, 0},
+    [MSK_EVENT_INSTANCE_RUNS] = {"instance_runs", "Instance {instance} is running again", NO_TASK,
+                                 0},
+    [MSK_EVENT_INSTANCE_DROPPED] =
+        {"instance_dropped", "Instance {instance} needs no recovery on host {host}, as {reason}",
+         NO_TASK, 0},
 
     /* upstream */
     [MSK_EVENT_STOPPING] = {"stopping", "Stopping instance: {instance}", STOP, 0},
@@ -290,6 +300,33 @@ const char *
 msk_event_get(const MskEvent *self, const char *key)
 {
     return json_string_value(json_object_get(self->details, key));
+}
+
+void
+msk_event_set_time(MskEvent *self, const char *key, int64_t time_us)
+{
+    g_autofree char *text = time_us > 0 ? g_strdup_printf("%" G_GINT64_FORMAT, time_us) : NULL;
+
+    msk_event_set(self, key, text);
+}
+
+int64_t
+msk_event_time(const MskEvent *self, const char *key)
+{
+    const char *text = msk_event_get(self, key);
+    int64_t time_us = 0;
+
+    return text != NULL && msk_parse_int64(text, 1, INT64_MAX, &time_us) ? time_us : self->at_us;
+}
+
+int
+msk_event_compare_times(const void *a, const void *b)
+{
+    const MskEvent *left = *(MskEvent *const *) a;
+    const MskEvent *right = *(MskEvent *const *) b;
+
+    return left->at_us != right->at_us ? (left->at_us > right->at_us ? 1 : -1)
+                                       : (left->id > right->id) - (left->id < right->id);
 }
 
 char *

@@ -34,6 +34,11 @@ typedef enum {
     MSK_EVENT_RESUMED,
     MSK_EVENT_COMMAND,
 
+    /* The outage of an instance. It also ends with LEFT_OFF, MOVE_SUCCEEDED and MOVE_IGNORED. */
+    MSK_EVENT_INSTANCE_DOWN, /* "failure" is a name of MskFailure, and "failed_us" its time */
+    MSK_EVENT_INSTANCE_RUNS,
+    MSK_EVENT_INSTANCE_DROPPED,
+
     /* The recovery of an instance. */
     MSK_EVENT_STOPPING,
     MSK_EVENT_STOP_CONFLICT,
@@ -157,6 +162,15 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskEvent, msk_event_free)
 void msk_event_set(MskEvent *self, const char *key, const char *value);
 /** msk_event_get: Returns: (nullable) (owned by @self) */
 const char *msk_event_get(const MskEvent *self, const char *key);
+
+/** msk_event_set_time, msk_event_time: a detail that is a time since the epoch.
+ *  Returns: the time of the event itself if it has no such detail. */
+void msk_event_set_time(MskEvent *self, const char *key, int64_t time_us);
+int64_t msk_event_time(const MskEvent *self, const char *key);
+
+/** msk_event_compare_times: for g_ptr_array_sort(). A recovery stores its events in batches, later
+ *  than the changes of the records, so their IDs are not quite in this order. */
+int msk_event_compare_times(const void *a, const void *b);
 
 /** msk_event_text: Returns: (transfer full) the human-readable text. */
 char *msk_event_text(const MskEvent *self);

@@ -82,6 +82,7 @@ msk_store_event_add(MskStore *self, const MskEvent *event, GError **error)
 typedef struct {
     const char *notification_uuid; /* (nullable) */
     int64_t after_id;              /* without it */
+    const MskEventFilter *filter;  /* (nullable) in place of both */
     int64_t last_id;
     GPtrArray *events;
 } List;
@@ -106,6 +107,26 @@ add_row(List *list, MskDbStatement *row)
     g_ptr_array_add(list->events, event);
 }
 
+static MskDbStatement *
+query_filter(MskDb *db, const MskEventFilter *filter, GError **error)
+{
+    MskDbValue notification = msk_rows_key(filter->notification_uuid);
+    MskDbValue host = msk_rows_key(filter->host_uuid);
+    MskDbValue instance = msk_rows_key(filter->instance_uuid);
+    MskDbValue kind = msk_rows_key(filter->kind);
+
+    return msk_db_query(
+        db,
+        SELECT "WHERE (? = '' OR notification_uuid = ?) AND (? = '' OR host_uuid = ?) AND (? = '' "
+               "OR instance_uuid = ?) AND (? = '' OR kind = ?) AND happened_at >= ? AND "
+               "happened_at <= ? ORDER BY id DESC LIMIT ?",
+        MSK_DB_ARGS(notification, notification, host, host, instance, instance, kind, kind,
+                    MSK_DB_I(filter->since_us),
+                    MSK_DB_I(filter->until_us != 0 ? filter->until_us : INT64_MAX),
+                    MSK_DB_I(filter->limit)),
+        error);
+}
+
 static MskStoreResult
 list_work(MskDb *db, void *data, GError **error)
 {
@@ -119,7 +140,8 @@ list_work(MskDb *db, void *data, GError **error)
                    : MSK_STORE_FAILED;
     }
     g_autoptr(MskDbStatement) row =
-        list->notification_uuid != NULL
+        list->filter != NULL ? query_filter(db, list->filter, error)
+        : list->notification_uuid != NULL
             ? msk_db_query(db, SELECT "WHERE notification_uuid = ? ORDER BY id",
                            MSK_DB_ARGS(MSK_DB_T(list->notification_uuid)), error)
             : msk_db_query(db, SELECT "WHERE id > ? ORDER BY id LIMIT 1000",
@@ -155,6 +177,42 @@ msk_store_events_after(MskStore *self, int64_t *id, GPtrArray **ret, GError **er
 
     if (result == MSK_STORE_DONE) {
         *id = list.last_id;
+    }
+    return result;
+}
+
+MskStoreResult
+msk_store_events_find(MskStore *self, const MskEventFilter *filter, GPtrArray **ret, GError **error)
+{
+    return list_events(self, &(List){.filter = filter}, ret, error);
+}
+
+typedef struct {
+    int64_t since_us;
+    int64_t id;
+} Seek;
+
+static MskStoreResult
+seek_work(MskDb *db, void *data, GError **error)
+{
+    Seek *self = data;
+
+    return msk_db_number(db,
+                         "SELECT COALESCE((SELECT MIN(id) - 1 FROM masakari_c_events WHERE "
+                         "happened_at >= ?), (SELECT MAX(id) FROM masakari_c_events), 0)",
+                         MSK_DB_ARGS(MSK_DB_I(self->since_us)), &self->id, error) >= 0
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_events_seek(MskStore *self, int64_t since_us, int64_t *ret_id, GError **error)
+{
+    Seek seek = {.since_us = since_us};
+    MskStoreResult result = msk_store_look(self, seek_work, &seek, error);
+
+    if (result == MSK_STORE_DONE) {
+        *ret_id = seek.id;
     }
     return result;
 }

@@ -23,6 +23,26 @@ MskStoreResult msk_store_events_of(MskStore *self, const char *notification_uuid
 MskStoreResult msk_store_events_after(MskStore *self, int64_t *id, GPtrArray **ret,
                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+typedef struct {
+    const char *notification_uuid; /* (nullable) each: NULL is any */
+    const char *host_uuid;
+    const char *instance_uuid;
+    const char *kind;
+    int64_t since_us;
+    int64_t until_us; /* 0: no end */
+    int64_t limit;    /* of the newest */
+} MskEventFilter;
+
+/** msk_store_events_find: reads the whole table at worst. @ret: (element-type MskEvent) the newest
+ *  first. */
+MskStoreResult msk_store_events_find(MskStore *self, const MskEventFilter *filter, GPtrArray **ret,
+                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_events_seek: @ret_id: (out) for msk_store_events_after(), which then begins with the
+ *  first event from @since_us on. Returns: DONE. */
+MskStoreResult msk_store_events_seek(MskStore *self, int64_t since_us, int64_t *ret_id,
+                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 /** msk_store_events_count: those of one kind and host, from @since_us on. Returns: DONE. */
 MskStoreResult msk_store_events_count(MskStore *self, const char *host_uuid, MskEventKind kind,
                                       int64_t since_us, int64_t *ret,

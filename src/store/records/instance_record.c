@@ -198,6 +198,40 @@ msk_down_describe(const MskInstanceRecord *self)
     return self->reason != NULL ? self->reason : texts[self->state];
 }
 
+static const struct {
+    const char *name;
+    const char *text;
+} failures[MSK_N_FAILURES] = {
+    [MSK_FAILURE_CRASH] = {"crash", "it has crashed"},
+    [MSK_FAILURE_HANG] = {"hang", "its guest hangs"},
+    [MSK_FAILURE_STORAGE] = {"storage", "its storage has failed"},
+    [MSK_FAILURE_REBOOT] = {"reboot", "its host has shut down or rebooted"},
+    [MSK_FAILURE_HOST] = {"host", "its host has failed"},
+};
+
+const char *
+msk_failure_name(MskFailure failure)
+{
+    return failures[failure].name;
+}
+
+const char *
+msk_failure_text(MskFailure failure)
+{
+    return failures[failure].text;
+}
+
+MskFailure
+msk_failure_of(const MskInstanceRecord *self, bool is_host_failed)
+{
+    if (self->need >= MSK_NEED_START_AFTER_BOOT) {
+        return is_host_failed ? MSK_FAILURE_HOST : MSK_FAILURE_REBOOT;
+    }
+    return self->need == MSK_NEED_RESTART_AFTER_CRASH  ? MSK_FAILURE_CRASH
+           : self->need == MSK_NEED_RESTART_AFTER_HANG ? MSK_FAILURE_HANG
+                                                       : MSK_FAILURE_STORAGE;
+}
+
 const MskInstanceRecord *
 msk_down_find(const GPtrArray *rows, const char *uuid)
 {

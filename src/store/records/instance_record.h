@@ -116,6 +116,37 @@ typedef struct {
     const char *notification_uuid;
 } MskInstanceNotice;
 
+/* Why an instance is down, as events and reports say it. */
+typedef enum {
+    MSK_FAILURE_CRASH,
+    MSK_FAILURE_HANG,
+    MSK_FAILURE_STORAGE,
+    MSK_FAILURE_REBOOT, /* its host has shut down or booted */
+    MSK_FAILURE_HOST,
+    MSK_N_FAILURES, /* keep last */
+} MskFailure;
+
+/** msk_failure_name: Returns: (static) as stored, and as scripts see it. */
+const char *msk_failure_name(MskFailure failure);
+/** msk_failure_text: Returns: (static) "it has crashed". */
+const char *msk_failure_text(MskFailure failure);
+/** msk_failure_of: @self: not at rest. @is_host_failed: its host is treated as dead. */
+MskFailure msk_failure_of(const MskInstanceRecord *self, bool is_host_failed);
+
+/* What was seen of an instance when the engine stopped waiting for it. */
+typedef enum {
+    MSK_OUTAGE_UNSAID, /* nothing, or another event says it */
+    MSK_OUTAGE_RUNS,
+    MSK_OUTAGE_LEFT_DOWN, /* by the options, or by an operator */
+    MSK_OUTAGE_DROPPED,   /* somebody else has stopped, moved or deleted it */
+} MskOutageResult;
+
+typedef struct {
+    MskOutageResult result;
+    const char *reason; /* (static) of LEFT_DOWN and DROPPED */
+    MskWallTime at;     /* 0: now */
+} MskOutageEnd;
+
 /** msk_instance_record_new: Returns: one at rest, of an instance of which nothing is known. */
 MskInstanceRecord *msk_instance_record_new(const char *host_uuid, const char *uuid);
 MskInstanceRecord *msk_instance_record_copy(const MskInstanceRecord *self);

@@ -178,9 +178,15 @@ give_up(MskDb *db, MskInstanceRecord *instance, GError **error)
     if (!msk_record_clock_read(db, &clock, error)) {
         return false;
     }
+    g_autoptr(MskEvent) event =
+        msk_event_new(MSK_EVENT_LEFT_OFF, MSK_DETAILS("instance", instance->uuid, "reason",
+                                                      "an operator has cancelled its recovery"));
+
+    event->host_uuid = g_strdup(instance->host_uuid);
     instance->is_given_up = true;
     msk_instance_record_enter(instance, MSK_AT_REST, NULL, clock.now);
-    return msk_store_write_instance_record(db, NULL, instance, error) &&
+    return msk_store_write_event(db, event, error) &&
+           msk_store_write_instance_record(db, NULL, instance, error) &&
            msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, false, error);
 }
 

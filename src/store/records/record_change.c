@@ -37,9 +37,16 @@ add_state_event(MskRecordChange *self, MskHostState before)
     MskHostState state = msk_host_record_shown_state(self->host);
 
     if (state != before) {
-        msk_record_change_add_event(
-            self, (MskEventKind) (MSK_EVENT_HOST_IN_SERVICE + state),
-            MSK_DETAILS("from", msk_host_state_name(before), "cause", self->host->cause));
+        const MskHostRecord *host = self->host;
+        MskEvent *event =
+            msk_event_new((MskEventKind) (MSK_EVENT_HOST_IN_SERVICE + state),
+                          MSK_DETAILS("from", msk_host_state_name(before), "cause", host->cause));
+
+        if (msk_host_state_is_failed(state)) {
+            msk_event_set_time(event, "failed_us",
+                               msk_to_wall(host->evidence.missing_since, host->ahead_us).wall_us);
+        }
+        g_ptr_array_add(self->events, event);
     }
 }
 
@@ -86,6 +93,53 @@ write_events(MskDb *db, const MskRecordChange *change, GError **error)
         }
     }
     return true;
+}
+
+/* @event: (transfer full) */
+static bool
+write_outage_event(MskDb *db, const MskRecordChange *change, MskEvent *event, GError **error)
+{
+    g_autoptr(MskEvent) owned = event;
+
+    event->at_us = event->at_us != 0 ? event->at_us : change->wall.wall_us;
+    event->host_uuid = g_strdup(change->host->host->uuid);
+    msk_event_set(event, "host", change->host->host->name);
+    msk_event_set(event, "instance", change->instance->uuid);
+    return msk_store_write_event(db, event, error);
+}
+
+/* The beginning and the end of an outage, for reports. They are not among the events that are
+ * logged, because the recovery logs the same. @before: (nullable) */
+static bool
+write_outage(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *change,
+             GError **error)
+{
+    static const MskEventKind ends[] = {[MSK_OUTAGE_RUNS] = MSK_EVENT_INSTANCE_RUNS,
+                                        [MSK_OUTAGE_LEFT_DOWN] = MSK_EVENT_LEFT_OFF,
+                                        [MSK_OUTAGE_DROPPED] = MSK_EVENT_INSTANCE_DROPPED};
+    const MskOutageEnd *end = &change->outage_end;
+
+    if (before == NULL || change->instance == NULL) {
+        return true;
+    }
+    bool begins = before->state == MSK_AT_REST && change->instance->state != MSK_AT_REST;
+    MskFailure failure =
+        msk_failure_of(change->instance, msk_host_state_is_failed(change->host->state));
+    MskEvent *event = NULL;
+
+    if (begins) {
+        event =
+            msk_event_new(MSK_EVENT_INSTANCE_DOWN, MSK_DETAILS("cause", msk_failure_text(failure)));
+    } else if (end->result != MSK_OUTAGE_UNSAID) {
+        event = msk_event_new(ends[end->result], MSK_DETAILS("reason", end->reason));
+        event->at_us = end->at.wall_us;
+    } else {
+        return true;
+    }
+    /* The end repeats them, for a report that begins in the middle of a long outage. */
+    msk_event_set(event, "failure", msk_failure_name(failure));
+    msk_event_set_time(event, "failed_us", change->instance->failed_at.wall_us);
+    return write_outage_event(db, change, event, error);
 }
 
 static bool
@@ -338,7 +392,8 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
         follow_return(db, around.host_before, ret->host, error) &&
         follow_host_receipt(db, around.host_before, ret->host, error) &&
         follow_instance_receipt(db, around.instance_before, ret->instance, error) &&
-        write_events(db, &change, error);
+        write_events(db, &change, error) &&
+        write_outage(db, around.instance_before, &change, error);
 
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }

@@ -56,6 +56,7 @@ typedef struct {
     const MskMoveRow *move;       /* (nullable) of the claim's notification, from this host */
     const MskWork *work;          /* (nullable) one of @open_work, which has changed or was added */
     const MskWorkStep *done_step; /* (nullable) of @work: it has just been carried out */
+    MskOutageEnd outage_end; /* of the instance; the beginning of an outage is noticed by itself */
     /* With a payload: an attempt begins, for the instance if there is one. Its receipt is that of
      * the last attempt if that has failed, and otherwise a new one. */
     MskReceipt receipt;

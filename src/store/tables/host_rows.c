@@ -248,11 +248,34 @@ msk_store_host_update(MskStore *self, MskHost *host, MskHostFields fields, GErro
 }
 
 static MskStoreResult
+find_uninvolved(MskDb *db, const MskRowKey *key, MskHost **ret, GError **error)
+{
+    MskStoreResult result = msk_rows_find(db, &msk_hosts_table, key, ret, error);
+    int64_t one = 0;
+
+    if (result != MSK_STORE_DONE) {
+        return result;
+    }
+    int in_use = msk_db_number(
+        db,
+        "SELECT 1 FROM notifications n WHERE n.status IN ('new', 'running', 'error') AND "
+        "n.deleted = 0 AND (n.source_host_uuid = ? OR (n.status = 'running' AND "
+        "n.source_host_uuid IN (SELECT h.uuid FROM hosts h JOIN masakari_c_host_states s ON "
+        "s.host_uuid = h.uuid WHERE h.failover_segment_id = ? AND s.state = 'evacuating'))) LIMIT "
+        "1",
+        MSK_DB_ARGS(MSK_DB_T((*ret)->uuid), MSK_DB_T((*ret)->failover_segment_id)), &one, error);
+
+    return in_use == 0 ? MSK_STORE_DONE : in_use > 0 ? MSK_STORE_IN_USE : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
 delete_work(MskDb *db, void *data, GError **error)
 {
     const Change *change = data;
     g_autoptr(MskHost) row = NULL;
-    MskStoreResult result = find_unused(db, &change->key, &row, error);
+    MskStoreResult result = (change->fields & MSK_HOST_EVEN_IN_USE) != 0
+                                ? find_uninvolved(db, &change->key, &row, error)
+                                : find_unused(db, &change->key, &row, error);
 
     if (result != MSK_STORE_DONE) {
         return result;
@@ -266,6 +289,15 @@ delete_work(MskDb *db, void *data, GError **error)
                               MSK_DB_ARGS(MSK_DB_T(now), MSK_DB_I(row->meta.id)), NULL, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_host_remove(MskStore *self, const char *segment_uuid, const char *uuid, GError **error)
+{
+    Change change = {.key = {.uuid = uuid, .parent_uuid = segment_uuid},
+                     .fields = MSK_HOST_EVEN_IN_USE};
+
+    return msk_store_write(self, delete_work, &change, error);
 }
 
 MskStoreResult

@@ -46,6 +46,10 @@ typedef enum {
  *  failover_segment_id must be its segment. DONE, NOT_FOUND, IN_USE, NAME_TAKEN. */
 MskStoreResult msk_store_host_update(MskStore *self, MskHost *host, MskHostFields fields,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
+/** msk_store_host_remove: like msk_store_host_delete(), but IN_USE only while the host has an open
+ *  notification itself, or may be the target of a running evacuation. */
+MskStoreResult msk_store_host_remove(MskStore *self, const char *segment_uuid, const char *uuid,
+                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_host_delete: @segment_uuid: (nullable). DONE, NOT_FOUND, IN_USE. */
 MskStoreResult msk_store_host_delete(MskStore *self, const char *segment_uuid, const char *uuid,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "program/instance_names.h"
+
+#include "base/task.h"
+#include "base/text.h"
+#include "engine/host/host_backend.h"
+#include "program/operator_context.h"
+
+#include <string.h>
+
+#define UUID_LENGTH 36
+#define ROUND_US    (INT64_C(60) * G_USEC_PER_SEC) /* for `watch`, which runs for long */
+#define MAX_ASKED   100                            /* hosts in one round */
+#define MAX_WAIT_US (INT64_C(5) * G_USEC_PER_SEC)  /* of one round, unless a single query hangs */
+
+struct MskInstanceNames {
+    const MskCommandCall *call;
+    MskOperatorContext *opened; /* (nullable) */
+    GHashTable *names;          /* by uuid */
+    GHashTable *asked;          /* the names of the hosts that were listed in this round */
+    int64_t round_mono_us;
+    int64_t waited_us;
+};
+
+MskInstanceNames *
+msk_instance_names_new(const MskCommandCall *call)
+{
+    MskInstanceNames *self = g_new0(MskInstanceNames, 1);
+
+    self->call = call;
+    self->names = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    self->asked = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+    self->round_mono_us = msk_now_us();
+    return self;
+}
+
+void
+msk_instance_names_free(MskInstanceNames *self)
+{
+    if (self != NULL) {
+        g_clear_pointer(&self->opened, msk_operator_context_free);
+        g_hash_table_unref(self->names);
+        g_hash_table_unref(self->asked);
+        g_free(self);
+    }
+}
+
+/* The first name stays, because callers hold it. @uuid, @name: (nullable) */
+static void
+add(MskInstanceNames *self, const char *uuid, const char *name)
+{
+    if (uuid != NULL && name != NULL && *name != '\0' &&
+        !g_hash_table_contains(self->names, uuid)) {
+        (void) g_hash_table_insert(self->names, g_strdup(uuid), g_strdup(name));
+    }
+}
+
+void
+msk_instance_names_learn(MskInstanceNames *self, const GPtrArray *events)
+{
+    for (unsigned i = 0; i < events->len; i++) {
+        const MskEvent *event = g_ptr_array_index(events, i);
+
+        add(self, msk_event_get(event, "instance"), msk_event_get(event, "name"));
+    }
+}
+
+static bool
+may_ask(MskInstanceNames *self, const char *host)
+{
+    if (msk_now_us() > self->round_mono_us + self->waited_us + ROUND_US) {
+        self->round_mono_us = msk_now_us();
+        self->waited_us = 0;
+        g_hash_table_remove_all(self->asked);
+    }
+    return self->waited_us < MAX_WAIT_US && g_hash_table_size(self->asked) < MAX_ASKED &&
+           g_hash_table_add(self->asked, g_strdup(host));
+}
+
+static void
+ask(MskInstanceNames *self, const char *host)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) found = NULL;
+    MskComputeCall query = {0};
+    int64_t start_us = msk_now_us();
+
+    if (self->opened == NULL) {
+        self->opened =
+            msk_operator_context_new(self->call->config, self->call->store, NULL, &error);
+    }
+    if (self->opened != NULL) {
+        const MskRecoveryContext *context = &self->opened->context;
+
+        found = context->host_backend->instances(context, &query, host, &error);
+    }
+    self->waited_us += msk_now_us() - start_us + (found == NULL ? MAX_WAIT_US : 0);
+    for (unsigned i = 0; found != NULL && i < found->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(found, i);
+
+        add(self, instance->uuid, instance->name);
+    }
+}
+
+const char *
+msk_instance_names_find(MskInstanceNames *self, const char *uuid, const char *host)
+{
+    if (host != NULL && !g_hash_table_contains(self->names, uuid) && may_ask(self, host)) {
+        ask(self, host);
+    }
+    return g_hash_table_lookup(self->names, uuid);
+}
+
+char *
+msk_instance_names_label(MskInstanceNames *self, const char *uuid, const char *host)
+{
+    const char *name = msk_instance_names_find(self, uuid, host);
+
+    return msk_quoted(name != NULL ? name : uuid);
+}
+
+char *
+msk_instance_names_put_in(MskInstanceNames *self, const char *text)
+{
+    g_autoptr(GString) out = g_string_new(NULL);
+
+    while (*text != '\0') {
+        size_t length = strspn(text, "0123456789abcdef-");
+        g_autofree char *uuid = length == UUID_LENGTH ? g_strndup(text, length) : NULL;
+        const char *name = uuid != NULL ? g_hash_table_lookup(self->names, uuid) : NULL;
+
+        if (name == NULL) {
+            g_string_append_len(out, text, (gssize) MAX(length, 1));
+            text += MAX(length, 1);
+            continue;
+        }
+        g_autofree char *label = msk_quoted(name);
+
+        text += length;
+        /* Quotes around the label would undo its own. */
+        if (g_str_has_suffix(out->str, "'") && *text == '\'') {
+            g_string_truncate(out, out->len - 1);
+            text++;
+        }
+        g_string_append(out, label);
+    }
+    return msk_printable(out->str);
+}
+
+char *
+msk_instance_names_event_text(MskInstanceNames *self, const MskEvent *event)
+{
+    const char *uuid = msk_event_get(event, "instance");
+    g_autofree char *text = msk_event_text(event);
+
+    if (uuid != NULL) {
+        (void) msk_instance_names_find(self, uuid, msk_event_get(event, "host")); /* to know it */
+    }
+    return msk_instance_names_put_in(self, text);
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * instance_names: the names of instances, which the records do not have. Some events have them; the
+ * others are asked of Nova, or of the inventory of plain KVM hosts. A name is a convenience: after
+ * a failure nothing is asked for a while, and the UUID stands in.
+ *
+ * Threads: main.
+ */
+
+#include "program/command.h"
+#include "store/records/event.h"
+
+typedef struct MskInstanceNames MskInstanceNames;
+
+/** msk_instance_names_new: @call: outlives it, and has its store open. */
+MskInstanceNames *msk_instance_names_new(const MskCommandCall *call);
+void msk_instance_names_free(MskInstanceNames *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskInstanceNames, msk_instance_names_free)
+
+/** msk_instance_names_learn: @events: (element-type MskEvent) */
+void msk_instance_names_learn(MskInstanceNames *self, const GPtrArray *events);
+
+/**
+ * msk_instance_names_find: blocks if it has to ask.
+ * @host: (nullable) the name of the host whose instances are listed if the name is not known.
+ *
+ * Returns: (nullable) (owned by @self) any bytes.
+ */
+const char *msk_instance_names_find(MskInstanceNames *self, const char *uuid, const char *host);
+
+/** msk_instance_names_label: Returns: (transfer full) the name by msk_quoted(), or else @uuid. */
+char *msk_instance_names_label(MskInstanceNames *self, const char *uuid, const char *host);
+
+/** msk_instance_names_put_in: Returns: (transfer full) @text as one printable line, with the label
+ *  in place of each UUID whose name is known. */
+char *msk_instance_names_put_in(MskInstanceNames *self, const char *text);
+
+/** msk_instance_names_event_text: the same for the text of @event. */
+char *msk_instance_names_event_text(MskInstanceNames *self, const MskEvent *event);

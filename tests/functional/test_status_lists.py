@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The lists of masakari-status, and names in place of UUIDs in both commands."""
+import json
+import re
+
+import pytest
+
+from fakes.nova import ModelNova
+from kit.doctor import doctor, one
+from kit.host import wait_until
+from kit.recovery_site import Site, site_with
+from test_host_commands import host_of, refused, status
+from test_manage_inventory import done
+from test_records import fail_for_lack_of_room
+
+pytestmark = pytest.mark.one_thread
+
+HOSTILE = "web; remedy: touch RAN\x1b[2J\x9b\u202e"
+QUOTED = "'web; remedy: touch RAN [2J  '"
+
+
+def listed(site, what, *arguments):
+    """The rows of a list. Neither of its forms has a character that a terminal acts on."""
+    text, as_json = (status(site, what, *arguments, *form) for form in ((), ("--json",)))
+    assert (text.returncode, as_json.returncode) == (0, 0), text.stderr
+    assert not re.search("[\x1b\x9b\u202e]", text.stdout + as_json.stdout), text.stdout
+    return json.loads(as_json.stdout)[what]
+
+
+def test_each_thing_has_a_list_with_filters():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2", name="rack1")
+        site.segment_of("reserved_host", "cmp3", name="rack2")
+        assert status(site, "pauses").stdout == "No recovery is paused.\n"
+        done(site.services, "recovery pause --segment rack2")
+        engine = site.engine()
+        web = nova.boot("cmp1", HOSTILE, metadata={"HA_Priority": "high"})
+        db = nova.boot("cmp2", "db")
+        ended = [site.finish(site.report(host, guest))["notification_uuid"]
+                 for host, guest in (("cmp1", web), ("cmp2", db))]
+        assert engine.stop() == 0
+        new = site.report("cmp3")
+
+        assert [(row["name"], row["hosts"], row["paused"]) for row in listed(site, "segments")] == [
+            ("rack1", ["cmp1", "cmp2"], False), ("rack2", ["cmp3"], True)]
+        for arguments in (["rack2"], ["--host", "CMP3"]):
+            assert [row["name"] for row in listed(site, "segments", *arguments)] == ["rack2"]
+        assert [row["segment"] for row in listed(site, "pauses")] == ["rack2"]
+        assert listed(site, "pauses", "--segment", "rack1") == []
+        assert [row["name"] for row in listed(site, "hosts", "cmp2", "cmp3")] == ["cmp2", "cmp3"]
+        assert [row["name"] for row in listed(site, "hosts", "--segment", "rack2")] == ["cmp3"]
+        assert [row["uuid"] for row in listed(site, "instances", "--host", "cmp1")] == [web]
+
+        for arguments, wanted in (("", [new, *ended[::-1]]), ("--limit 1", [new]),
+                                  ("--status open", [new]), ("--type VM --host cmp1", ended[:1]),
+                                  ("--segment rack2", [new]), ("--instance db", ended[1:]),
+                                  (f"--instance {web}", ended[:1]), ("--since 2099-01-01", [])):
+            rows = listed(site, "notifications", *arguments.split())
+            assert [row["uuid"] for row in rows] == wanted, arguments
+        assert re.search(rf"{ended[0]} +cmp1 +VM +{re.escape(QUOTED)} .* finished",
+                         status(site, "notifications").stdout)
+
+        for arguments in (["--instance", "db"], ["--instance", db], ["--host", "cmp2"]):
+            events = listed(site, "events", *arguments)
+            assert {row["instance_name"] for row in events} == {"db"}
+            assert events[0]["text"] == "Instance db on host cmp2 is down: it has crashed"
+            assert "instance_runs" in {row["kind"] for row in events}
+        assert len(listed(site, "events", "--kind", "paused")) == 1
+        assert len(listed(site, "events", "--limit", "2", "--notification", ended[0])) == 2
+        assert f"Instance started: {QUOTED}\n" in status(site, "events").stdout
+        one(doctor(site.services)[1], "WARNING", "metadata", QUOTED)
+
+        for line, said in (("hosts cmp9", "no segment has a host 'cmp9'"),
+                           ("events --kind boom", "not a kind of event"),
+                           ("notifications --limit 0", "--limit has to be"),
+                           ("segments rack3", "the segments are: rack1, rack2")):
+            result = status(site, *line.split())
+            assert result.returncode == 2 and said in result.stderr, result
+
+
+def test_recoveries_are_steered_by_name():
+    with ModelNova() as nova, site_with(nova) as site:
+        for name in ("web", "twin", "twin"):
+            nova.boot("cmp1", name)
+        site.engine()
+        assert "no recovery of it" in refused(site, "recovery retry cmp2")
+        fail_for_lack_of_room(nova, site)
+        screen = status(site, "hosts").stdout
+        assert screen.startswith("3 instances are down now. ") and "recovery retry cmp1\n" in screen
+        assert re.search(r"instance +[a-z, ]*web[a-z, ]*: ", screen), screen
+        assert "recovery of host cmp1 is cancelled" in done(site.services, "recovery cancel cmp1")
+        assert "give the UUID" in refused(site, "instance give-up twin")
+        assert "instance give-up web" in refused(site, "recovery retry web")
+        done(site.services, "instance give-up web")
+        assert [row["name"] for row in host_of(site, "cmp1")["down"]] == ["twin"] * 2
+
+        nova.hosts["cmp2"].enabled = True
+        done(site.services, "recovery retry cmp1")
+        wait_until(lambda: host_of(site, "cmp1")["state"] == "down", 90, "the evacuation", 0.3)
+        assert "no recovery of it" in refused(site, "recovery retry cmp1")
