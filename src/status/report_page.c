@@ -247,12 +247,13 @@ add_outage(GString *html, const MskReport *report, const Axis *axis, const MskOu
     const char *known = msk_instance_names_find(report->names, outage->uuid, outage->entry->host);
     g_autofree char *name = msk_printable(known != NULL ? known : outage->uuid);
     g_autofree char *uuid = msk_printable(outage->uuid);
+    g_autofree char *source = msk_printable(outage->entry->host);
     g_autofree char *target = msk_printable(outage->target);
 
     add(html, "<tr role=\"row\"><th role=\"rowheader\" scope=\"row\"><bdi title=\"%s\">%s</bdi>",
         uuid, name);
     if (target != NULL) {
-        add(html, "<small>→ <bdi>%s</bdi></small>", target);
+        add(html, "<small><bdi>%s</bdi> → <bdi>%s</bdi></small>", source, target);
     }
     add_bar(html, report, axis,
             &(Bar){outage_classes[outage->state], outage->start_us, outage->end_us, outage->reason,

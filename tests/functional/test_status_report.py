@@ -123,6 +123,7 @@ def test_a_page_tells_what_happened(browser, tmp_path):
         assert browser.run(TEXTS, ".figures b")[1::2] == ["3 of 4", "2"]
         assert browser.run(TEXTS, ".command") == ["masakari-manage host confirm-off cmp3"]
         rows = browser.run(TEXTS, "tbody tr")
+        assert any(row.startswith("webcmp1 → cmp") for row in rows), rows
         assert any("Fence the host" in row and "fence_missing" in row for row in rows), rows
 
         # What users typed is text, and no part of the page.
