@@ -57,7 +57,7 @@ subdir('deploy/systemd')
 subdir('deploy/completion')
 
 # What an installation takes: the programs, and what tools/gen-man asks.
-alias_target('programs', programs, schema_dump)
+alias_target('programs', programs, blocklist_agent, schema_dump)
 
 test('lint-selftest', files('tools/lint/selftest'), protocol: 'tap', suite: 'lint', timeout: 120)
 

@@ -42,7 +42,7 @@ What the monitors on compute hosts share.
 %setup -q
 
 %build
-meson setup rpm-build --buildtype=release --prefix=%{_prefix} --bindir=%{_bindir} \
+meson setup rpm-build --buildtype=release --prefix=%{_prefix} --bindir=%{_bindir} --sbindir=%{_sbindir} \
     --datadir=%{_datadir} --mandir=%{_mandir} --sysconfdir=%{_sysconfdir} -Dwerror=false
 ninja -C rpm-build programs
 
@@ -81,6 +81,7 @@ usermod -a -G libvirt,haclient masakari
 %license LICENSE
 %{_bindir}/masakari-manage
 %{_bindir}/masakari-status
+%{_sbindir}/fence_ceph_blocklist
 /usr/libexec/masakari-c
 %{_unitdir}/masakari-upgrade-database.service
 %{_datadir}/bash-completion/completions/masakari-manage

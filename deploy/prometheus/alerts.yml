@@ -47,6 +47,22 @@ groups:
           description: >-
             {{ $value }} hosts are out of service. masakari-status hosts names them; take a
             repaired one back with masakari-manage host return.
+      - alert: MasakariHostWithoutStorage
+        expr: max by (fault) (masakari_hosts_without_storage) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} hosts cannot use a storage; the {{ $labels.fault }} is at fault"
+          description: >-
+            Their instances on that storage are stalled. masakari-status hosts names the storage.
+      - alert: MasakariHostBlocklisted
+        expr: max(masakari_hosts_blocklisted) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} hosts are on Ceph's blocklist"
+          description: >-
+            They cannot use Ceph. masakari-status hosts says why the entry stays.
       - alert: MasakariStorageFailed
         expr: max(masakari_instances_down{state="storage_failed"}) > 0
         for: 1m

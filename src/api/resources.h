@@ -35,5 +35,7 @@ void msk_api_notifications_list(MskApiCall *call);
 void msk_api_notification_show(MskApiCall *call);
 void msk_api_notification_create(MskApiCall *call);
 
+void msk_api_storage_report_create(MskApiCall *call);
+
 void msk_api_vmoves_list(MskApiCall *call);
 void msk_api_vmove_show(MskApiCall *call);

@@ -76,6 +76,10 @@ static const MskRoute routes[] = {
     {"PUT", "notifications/{notification}/vmoves/{id}", "update", NOT_ALLOWED},
     {"DELETE", "notifications/{notification}/vmoves/{id}", "delete", NOT_ALLOWED},
     {"GET", "notifications/{notification}/vmoves/{id}/edit", "edit", NOT_ALLOWED},
+
+    /* The rule of notifications, so that the monitors' accounts need no change. */
+    {"POST", "storage-reports", "create", POLICY("notifications:create"),
+     msk_api_storage_report_create, &msk_schema_storage_report_create, NULL},
 };
 
 /* @ret: where each {…} begins and how long it is. */

@@ -231,3 +231,16 @@ const MskSchema msk_schema_payload_vm = {
     .fields = FIELDS({"instance_uuid", &uuid}, {"vir_domain_event", &text}, {"event", &text}),
     .required = WORDS("instance_uuid", "vir_domain_event", "event"),
 };
+
+/* ---- storage reports ---------------------------------------------------------------------- */
+
+/* The handler checks the lists. A monitor of a later release may send more. */
+static const MskSchema anything = {0};
+static const MskSchema storage_report = {
+    OBJECT,
+    .fields = FIELDS({"hostname", &hostname}),
+    .others = &anything,
+    .required = WORDS("hostname", "storages"),
+};
+
+const MskSchema msk_schema_storage_report_create = ONLY("storage_report", storage_report);

@@ -4,9 +4,13 @@
 
 #include "program/monitor_program.h"
 #include "monitor/instance/instance_monitor.h"
+#include "monitor/storage/probe_main.h"
 
 int
 main(int argc, char **argv)
 {
+    if (g_strcmp0(argv[0], MSK_PROBE_PROGRAM) == 0) {
+        return msk_probe_main();
+    }
     return msk_monitor_main(&msk_instance_monitor, argc, argv);
 }

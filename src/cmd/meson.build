@@ -14,3 +14,7 @@ foreach name, main : {
   programs += executable(name, main, dependencies: [manage_dep, status_dep], install: true,
     install_dir: get_option('bindir'))
 endforeach
+
+# Among the other fence agents, where the engine and Pacemaker look for it.
+blocklist_agent = executable('fence_ceph_blocklist', 'fence_ceph_blocklist.c',
+  dependencies: fence_dep, install: true, install_dir: get_option('sbindir'))

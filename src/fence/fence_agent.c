@@ -36,7 +36,9 @@ msk_fence_agent_proves(const char *agent)
                                                    "fence_scsi",
                                                    NULL};
 
-    if (g_strv_contains(leave_it_running, agent)) {
+    /* Sites have written agents of their own for Ceph's blocklist. */
+    if (g_strv_contains(leave_it_running, agent) || strstr(agent, "blocklist") != NULL ||
+        strstr(agent, "blacklist") != NULL) {
         return MSK_PROOF_NONE;
     }
     return g_str_equal(agent, "fence_kdump") ? MSK_PROOF_CRASH_DUMP

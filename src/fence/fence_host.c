@@ -2,6 +2,7 @@
 #include "fence/fence_host.h"
 
 #include "base/error.h"
+#include "fence/blocklist.h"
 #include "fence/fence_agent.h"
 
 #define MAX_POLLS        5u
@@ -14,6 +15,7 @@ typedef struct {
     const MskFenceRequest *request;
     bool is_stopped;
     char *failure;                        /* (nullable) why the last device did not confirm */
+    char *cut_off;                        /* (nullable) see blocklist.h */
     char *refusal[MSK_FENCE_MAX_DEVICES]; /* (nullable) the output of a device's failed "off" */
     bool hangs[MSK_FENCE_MAX_DEVICES];    /* its "status" ran into the time-out */
 } Fencing;
@@ -22,6 +24,7 @@ static void
 fencing_clear(Fencing *self)
 {
     g_free(self->failure);
+    g_free(self->cut_off);
     for (size_t i = 0; i < G_N_ELEMENTS(self->refusal); i++) {
         g_free(self->refusal[i]);
     }
@@ -122,6 +125,10 @@ run_agent(Fencing *self, unsigned index, MskFenceVerb verb)
                              msk_fence_verb_name(verb), self->request->host,
                              result_name(verb, result), *said != '\0' ? ": " : "", said));
     note_failure(self, index, verb, result, said);
+    if (result == MSK_FENCE_IS_OFF && g_str_equal(run.device->agent, MSK_BLOCKLIST_AGENT)) {
+        g_free(self->cut_off);
+        self->cut_off = msk_cut_off_find(said);
+    }
     if (verb == MSK_FENCE_VERB_STATUS) {
         self->hangs[index] = result == MSK_FENCE_TIMEOUT;
     } else {
@@ -192,6 +199,9 @@ fence_with_device(Fencing *self, unsigned index, MskProofKind kind, bool is_retr
     if (kind == MSK_PROOF_POWERED_OFF) {
         return switch_off(self, index, is_retry);
     }
+    if (kind == MSK_PROOF_CUT_OFF) {
+        return switch_off(self, index, is_retry) && self->cut_off != NULL;
+    }
     /* The "off" of fence_sbd succeeds at once if an earlier run has left its message on the disk,
      * although the host may not have read it yet. Its "reboot" always waits for msgwait. */
     MskFenceVerb verb = kind == MSK_PROOF_WATCHDOG ? MSK_FENCE_VERB_REBOOT : MSK_FENCE_VERB_OFF;
@@ -215,7 +225,11 @@ fence_with_level(Fencing *self, unsigned first, bool is_retry)
     MskProofKind weakest = MSK_PROOF_NONE;
 
     for (unsigned i = first; i < end_of_level(self, first); i++) {
-        MskProofKind kind = msk_fence_agent_proves(device_at(self, i)->agent);
+        const char *agent = device_at(self, i)->agent;
+        MskProofKind kind =
+            self->request->ret_cut_off != NULL && g_str_equal(agent, MSK_BLOCKLIST_AGENT)
+                ? MSK_PROOF_CUT_OFF
+                : msk_fence_agent_proves(agent);
 
         if (!fence_with_device(self, i, kind, is_retry)) {
             return MSK_PROOF_NONE;
@@ -265,6 +279,9 @@ msk_fence_host(const MskFenceRequest *request, MskProof *ret, GError **error)
 
     g_assert(request->plan->devices->len > 0);
     if (fence_once(&self, false, ret) || fence_once(&self, true, ret)) {
+        if (ret->kind == MSK_PROOF_CUT_OFF) {
+            *request->ret_cut_off = g_steal_pointer(&self.cut_off);
+        }
         return true;
     }
     if (!pause_for(&self, 0)) {

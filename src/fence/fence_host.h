@@ -36,11 +36,14 @@ typedef struct {
     /** log: (nullable) one line for each run of an agent, and a warning for a failed level. */
     void (*log)(bool is_warning, const char *line, void *data);
     void *data; /* of both callbacks */
+    /* (out) (nullable) (transfer full) Set with the proof cut_off, see blocklist.h. Without it, the
+     * blocklist proves nothing. */
+    char **ret_cut_off;
 } MskFenceRequest;
 
 /**
  * msk_fence_host:
- * @ret: (out) powered_off, crash_dump or watchdog, dated by g_get_real_time().
+ * @ret: (out) powered_off, crash_dump, watchdog or cut_off, dated by g_get_real_time().
  * @error: %MSK_ERROR_UNAVAILABLE with what the last device said; %MSK_ERROR_CONFLICT when wait()
  *   returned false.
  */

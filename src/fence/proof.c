@@ -22,6 +22,7 @@ static const struct {
     [MSK_PROOF_WATCHDOG] = {"watchdog", "reset by its watchdog", false},
     [MSK_PROOF_CRASH_DUMP] = {"crash_dump", "writing a crash dump", false},
     [MSK_PROOF_CONFIRMED] = {"confirmed", "confirmed to be off", true},
+    [MSK_PROOF_CUT_OFF] = {"cut_off", "cut off from Ceph", false},
 };
 
 MskProof
@@ -115,7 +116,7 @@ msk_proof_from_payload(const json_t *payload, int64_t generated_us, int64_t rece
         msk_proof_kind_from_name(json_string_value(json_object_get(payload, FENCED_HOW)));
     int64_t when_us = generated_us;
 
-    if (!json_is_true(json_object_get(payload, FENCED)) ||
+    if (!json_is_true(json_object_get(payload, FENCED)) || kind == MSK_PROOF_CUT_OFF ||
         (at != NULL &&
          (!json_is_string(at) || !msk_datetime_parse(json_string_value(at), &when_us)))) {
         return (MskProof){0};

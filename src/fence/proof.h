@@ -12,8 +12,11 @@
  *   watchdog      the host's watchdog has reset it         the same
  *   crash_dump    the host runs its crash kernel           the same
  *   unspecified   a monitor sent only "fenced": true       the same
+ *   cut_off       it is on Ceph's blocklist                the same
  *
- * The last four prove only that the old instances are gone. The host may be booting.
+ * The four after confirmed prove only that the old instances are gone. The host may be booting.
+ * cut_off does not even prove that, and covers only some instances (blocklist.h). Only the engine
+ * knows which, so no notification carries it.
  *
  * Pure; any thread.
  */
@@ -37,6 +40,7 @@ typedef enum {
     MSK_PROOF_WATCHDOG,
     MSK_PROOF_CRASH_DUMP,
     MSK_PROOF_CONFIRMED,
+    MSK_PROOF_CUT_OFF,
 } MskProofKind;
 
 /* Plain data: copy it by assignment. */

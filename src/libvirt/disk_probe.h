@@ -20,13 +20,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* From good to bad: a domain has the health of its worst disk. */
-typedef enum {
-    MSK_STORAGE_OK,
-    MSK_STORAGE_UNKNOWN,
-    MSK_STORAGE_HUNG, /* said by the caller, of a probe that has not returned in time */
-    MSK_STORAGE_FAILED,
-} MskStorageHealth;
+#include "base/storage_health.h"
 
 typedef enum {
     MSK_PROBED_GUEST_UNKNOWN, /* libvirt does not answer */

@@ -15,7 +15,7 @@ enum {
     PAUSE_FIRST_MS = 200,
     PAUSE_LAST_MS = 3000,
     SLOW_CONNECT_MS = 5000,
-    N_EVENTS = 9,
+    N_EVENTS = 11,
 };
 
 G_STATIC_ASSERT((int) MSK_DOMAIN_EVENT_LIFECYCLE == (int) VIR_DOMAIN_EVENT_ID_LIFECYCLE);
@@ -248,6 +248,20 @@ on_disk_change(virConnectPtr conn, virDomainPtr domain, const char *old_path, co
     emit(data, domain, MSK_DOMAIN_EVENT_DISK_CHANGE, -1, -1);
 }
 
+static void
+on_device(virConnectPtr conn, virDomainPtr domain, const char *alias, void *data)
+{
+    char uuid[VIR_UUID_STRING_BUFLEN];
+    const MskLibvirtWatch *watch = ((Link *) data)->watch;
+
+    (void) conn;
+    (void) alias;
+    if (watch != NULL && watch->callbacks->devices_changed != NULL &&
+        virDomainGetUUIDString(domain, uuid) == 0) {
+        watch->callbacks->devices_changed(uuid, watch->data);
+    }
+}
+
 /* libvirt calls each with the arguments that its id promises; the step over void (*)(void) tells
  * the compiler that the change of type is meant. */
 #define CALLBACK(function) VIR_DOMAIN_EVENT_CALLBACK((void (*)(void))(function))
@@ -265,6 +279,8 @@ static const struct {
     {VIR_DOMAIN_EVENT_ID_IO_ERROR_REASON, CALLBACK(on_io_error_reason)},
     {VIR_DOMAIN_EVENT_ID_CONTROL_ERROR, CALLBACK(on_control_error)},
     {VIR_DOMAIN_EVENT_ID_DISK_CHANGE, CALLBACK(on_disk_change)},
+    {VIR_DOMAIN_EVENT_ID_DEVICE_ADDED, CALLBACK(on_device)},
+    {VIR_DOMAIN_EVENT_ID_DEVICE_REMOVED, CALLBACK(on_device)},
 };
 
 /* ---- blocking calls, on the worker --------------------------------------------------------- */

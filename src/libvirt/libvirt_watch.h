@@ -109,6 +109,8 @@ typedef struct {
 
 typedef struct {
     void (*event)(const MskDomainEvent *event, void *data);
+    /** devices_changed: (nullable) one was attached to a running domain, or detached. */
+    void (*devices_changed)(const char *uuid, void *data);
     /** listed: (nullable) all domains, after a connect or msk_libvirt_watch_list. */
     void (*listed)(const MskDomainList *list, void *data);
     /** connected: the list follows at once. */

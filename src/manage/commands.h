@@ -23,6 +23,7 @@ bool msk_manage_host_remove(MskCommandCall *call, GError **error);
 bool msk_manage_host_maintenance(MskCommandCall *call, GError **error);
 
 /* manage_host.c */
+bool msk_manage_host_fence(MskCommandCall *call, GError **error);
 bool msk_manage_host_confirm_off(MskCommandCall *call, GError **error);
 bool msk_manage_instance_give_up(MskCommandCall *call, GError **error);
 bool msk_manage_recovery_pause(MskCommandCall *call, GError **error);

@@ -62,6 +62,25 @@ say_pacemaker_step(const char *name, GError **error)
 }
 
 bool
+msk_manage_host_fence(MskCommandCall *call, GError **error)
+{
+    MskOperator who;
+    g_autoptr(MskHostRecord) status = find_status(call, call->arguments[0], error);
+    g_autoptr(MskOperatorContext) opened =
+        status != NULL ? msk_manage_operator(call, &who, error) : NULL;
+
+    return opened != NULL && msk_check_fence(&who, status, error) &&
+           msk_manage_confirm(call, error,
+                              "Fencing %s also ends its instances that do not use that storage.",
+                              status->host->name) &&
+           msk_request_fence(&who, status->host, error) &&
+           msk_manage_say(error,
+                          "Host %s is fenced and evacuated unless its storage returns first.",
+                          status->host->name) &&
+           hand_to_engines(call, status->host, error);
+}
+
+bool
 msk_manage_host_confirm_off(MskCommandCall *call, GError **error)
 {
     MskOperator who;

@@ -232,7 +232,7 @@ msk_manage_host_power_on(MskCommandCall *call, GError **error)
         host != NULL ? msk_manage_operator(call, &who, error) : NULL;
     g_autoptr(GError) unreadable = NULL;
     g_autoptr(MskFencePlan) plan =
-        opened != NULL ? msk_host_fence_plan(who.context, host, &unreadable) : NULL;
+        opened != NULL ? msk_host_fence_plan(who.context, host, false, &unreadable) : NULL;
 
     if (opened != NULL && plan == NULL && unreadable == NULL) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,

@@ -9,8 +9,63 @@
 #include "status/host_advice.h"
 #include "store/records/host_states.h"
 #include "store/records/pauses.h"
+#include "store/records/storage_reports.h"
 
 #define MAX_HELD 10 /* hosts that get a finding of their own */
+
+/* @ret_unknown, @ret_warned: (inout) */
+static void
+note_probes(const MskStorageReport *report, const char *host, MskNames *ret_unknown,
+            MskNames *ret_warned)
+{
+    for (unsigned i = 0; report != NULL && i < report->storages->len; i++) {
+        const MskStorage *one = &g_array_index(report->storages, MskStorage, i);
+
+        if (one->health == MSK_STORAGE_UNKNOWN) {
+            msk_names_add(ret_unknown, "%s on %s (%s)", one->name, host,
+                          one->cause != NULL ? one->cause : "no result yet");
+        }
+        if (one->warning != NULL) {
+            msk_names_add(ret_warned, "%s on %s (%s)", one->name, host, one->warning);
+        }
+    }
+}
+
+static void
+check_storages(MskStore *store, GPtrArray *findings)
+{
+    g_autoptr(GPtrArray) records = NULL;
+    g_autoptr(GHashTable) reports = NULL;
+    g_auto(MskNames) unknown = {0};
+    g_auto(MskNames) warned = {0};
+
+    if (msk_store_host_records(store, NULL, &records, NULL) != MSK_STORE_DONE ||
+        msk_store_storage_reports(store, false, &reports, NULL) != MSK_STORE_DONE) {
+        return;
+    }
+    for (unsigned i = 0; i < records->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(records, i);
+        g_autofree char *text = msk_host_storage_text(status);
+
+        if (text != NULL) {
+            msk_doctor_add(
+                findings,
+                status->storage.blocked_at.us != 0 ? MSK_FINDING_WARNING : MSK_FINDING_PROBLEM,
+                "storage", "see 'masakari-status hosts'", "%s: %s", status->host->name, text);
+        }
+        note_probes(g_hash_table_lookup(reports, status->host->uuid), status->host->name, &unknown,
+                    &warned);
+    }
+    if (unknown.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "storage",
+                       "check [storage] in the configuration of the instance monitor",
+                       "these probes cannot detect an outage: %s", msk_names_text(&unknown));
+    }
+    if (warned.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "storage", NULL,
+                       "evacuated instances may not start: %s", msk_names_text(&warned));
+    }
+}
 
 void
 msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
@@ -23,6 +78,7 @@ msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
     if (msk_store_host_overview(store, &overview, NULL) != MSK_STORE_DONE) {
         return; /* the check of the database tells of that */
     }
+    check_storages(store, findings);
     for (unsigned i = 0; i < overview.pauses->len; i++) {
         const MskPause *pause = g_ptr_array_index(overview.pauses, i);
         g_autofree char *scope = msk_pause_scope(pause);

@@ -101,3 +101,19 @@ msk_host_advise(const MskHostRecord *status)
         g_strdup(status->wait_reason), advice[state],
         msk_command_for_host("masakari-manage host return HOST", status->host->name), false};
 }
+
+char *
+msk_host_storage_text(const MskHostRecord *status)
+{
+    const MskHostStorage *storage = &status->storage;
+    const char *reason = storage->wait_reason != NULL ? storage->wait_reason : "";
+
+    if (storage->blocked_at.us != 0) {
+        return g_strconcat("it is on Ceph's blocklist", *reason != '\0' ? ": " : "", reason, NULL);
+    }
+    if (!msk_host_lacks_storage(status)) {
+        return NULL;
+    }
+    return g_strconcat(storage->problem != NULL ? storage->problem : "a storage is lost",
+                       *reason != '\0' ? "; the host is not fenced: " : "", reason, NULL);
+}

@@ -18,3 +18,7 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHostAdvice, msk_host_advice_clear)
 
 /** msk_host_advice_remedy: Returns: (transfer full) (nullable) advice and command in one line. */
 char *msk_host_advice_remedy(const MskHostAdvice *self);
+
+/** msk_host_storage_text: Returns: (transfer full) (nullable) that the host lacks a storage or is
+ * on Ceph's blocklist, and why that stays so. */
+char *msk_host_storage_text(const MskHostRecord *status);

@@ -414,7 +414,8 @@ msk_status_doctor(MskCommandCall *call, GError **error)
         .site = g_str_equal(msk_config_string(config, "DEFAULT", "compute_driver"), "nova")
                     ? &cloud
                     : &kvm_hosts,
-        .shared_storage = msk_command_flag(call, "--shared-storage"),
+        .shared_storage = msk_command_flag(call, "--shared-storage") ||
+                          msk_config_bool(config, "host_failure", "shared_instance_disks"),
         .only_cluster = g_strcmp0(only, "cluster") == 0,
         .timeout_s = (unsigned) timeout_s,
     };

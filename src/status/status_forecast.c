@@ -97,6 +97,19 @@ is_on_missing_host(const Forecast *self, const MskVerdict *verdict)
     return false;
 }
 
+static bool
+is_stalled(const Forecast *self, const MskVerdict *verdict)
+{
+    for (unsigned i = 0; verdict->instance->should_run && i < self->hosts.troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(self->hosts.troubled, i);
+
+        if (g_strcmp0(host->host->uuid, verdict->source->uuid) == 0) {
+            return msk_host_stalls(host, verdict->instance->uuid);
+        }
+    }
+    return false;
+}
+
 typedef struct {
     const char *name; /* NULL unless the instance is down */
     const char *text;
@@ -112,6 +125,9 @@ find_outage(const Forecast *self, const MskVerdict *verdict)
         outage = (Outage){msk_down_state_name(record->state), msk_down_describe(record)};
     } else if (is_on_missing_host(self, verdict)) {
         outage = (Outage){"host_missing", "its host is missing; see 'masakari-status hosts'"};
+    } else if (is_stalled(self, verdict)) {
+        outage =
+            (Outage){"no_storage", "its host cannot reach its disks; see 'masakari-status hosts'"};
     }
     return outage;
 }

@@ -49,7 +49,8 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Picture, clear_picture)
 static bool
 needs_mention(const MskHostRecord *status, GHashTable *down)
 {
-    return !msk_host_is_alive(status) || g_hash_table_contains(down, status->host->uuid);
+    return !msk_host_is_alive(status) || msk_host_lacks_storage(status) ||
+           status->storage.blocked_at.us != 0 || g_hash_table_contains(down, status->host->uuid);
 }
 
 static int
@@ -261,6 +262,19 @@ describe_down(const GPtrArray *rows, const GPtrArray *instances)
 }
 
 static json_t *
+describe_storage(const MskHostRecord *status)
+{
+    const MskHostStorage *storage = &status->storage;
+    bool is_lost = msk_host_lacks_storage(status);
+
+    return json_pack("{s:o, s:o, s:b, s:b, s:o}", "lost_since",
+                     msk_json_time(msk_to_wall(storage->lost_at, status->ahead_us).wall_us),
+                     "problem", msk_json_text(is_lost ? storage->problem : NULL), "shared_outage",
+                     is_lost && storage->is_shared_outage, "blocklisted",
+                     storage->blocked_at.us != 0, "reason", msk_json_text(storage->wait_reason));
+}
+
+static json_t *
 describe_host(const MskHostRecord *status, const GPtrArray *instances, const GPtrArray *down)
 {
     g_auto(MskHostAdvice) advice = msk_host_advise(status);
@@ -276,7 +290,7 @@ describe_host(const MskHostRecord *status, const GPtrArray *instances, const GPt
         msk_json_push(uuids, msk_json_text(((const MskInstance *) instances->pdata[i])->uuid));
     }
     return json_pack(
-        "{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:s?, s:o, s:s?, s:o, s:o, s:s?, s:o, s:o, s:o}",
+        "{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:s?, s:o, s:s?, s:o, s:o, s:s?, s:o, s:o, s:o, s:o}",
         "name", msk_json_text(status->host->name), "uuid", status->host->uuid, "segment",
         msk_json_text(segment_of(status)), "reserved", status->host->reserved, "state",
         msk_host_state_name(msk_host_record_shown_state(status)), "since",
@@ -285,7 +299,8 @@ describe_host(const MskHostRecord *status, const GPtrArray *instances, const GPt
         "waits_for", status->waits_for, "reason", msk_json_text(advice.waits_for), "until",
         msk_json_time(until.wall_us), "advice", advice.advice, "command",
         msk_json_text(advice.command), "down", describe_down(down, instances), "missing_since",
-        msk_json_time(msk_to_wall(missing_since, status->ahead_us).wall_us));
+        msk_json_time(msk_to_wall(missing_since, status->ahead_us).wall_us), "storage",
+        describe_storage(status));
 }
 
 static char *
@@ -425,6 +440,9 @@ add_hosts(GString *out, const Picture *self)
                     !msk_host_state_is_failed(msk_host_record_shown_state(status))
                 ? "  (missing)"
                 : "");
+        g_autofree char *storage = msk_host_storage_text(status);
+
+        add_detail(out, "storage", storage);
         add_details(out, status, &last_wait);
         add_down(out, g_hash_table_lookup(self->down, status->host->uuid), instances);
     }

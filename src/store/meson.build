@@ -7,9 +7,10 @@ common_steps = ['0001-8f848eb45d03', '0002-8bdf5929c5a6', '0003-13adff5efb9a', '
                 '0005-claims', '0006-moves']
 foreach kind, own_steps : {
   'sqlite': ['0007-guests', '0008-indexes', '0009-states', '0010-converted', '0011-down-instances',
-             '0012-records', '0013-placements', '0014-work'],
+             '0012-records', '0013-placements', '0014-work', '0015-storage'],
   'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted',
-              '0012-down-instances', '0013-records', '0014-placements', '0015-work'],
+              '0012-down-instances', '0013-records', '0014-placements', '0015-work',
+              '0016-storage'],
 }
   steps = []
   foreach step : common_steps + own_steps
@@ -32,6 +33,7 @@ store = static_library('store',
   'records/instance_records.c', 'records/kvm_hosts.c', 'records/lease_watch.c', 'records/moves.c',
   'records/notification_end.c', 'records/pauses.c', 'records/placements.c', 'records/purge.c',
   'records/record_change.c', 'records/record_clock.c', 'records/reserved_hosts.c',
+  'records/storage_report.c', 'records/storage_reports.c',
   'records/upgrade.c', 'records/work.c', 'tables/host.c', 'tables/host_rows.c', 'tables/list_query.c',
   'tables/notification.c', 'tables/notification_create.c', 'tables/notification_rows.c',
   'tables/notification_status.c', 'tables/progress.c', 'tables/progress_rows.c',
@@ -48,6 +50,7 @@ foreach name : [
     'records/growth', 'records/instance_record', 'records/record_clock',
     'records/host_states', 'records/instance_records', 'records/lease_watch', 'records/pauses',
     'records/placements', 'records/purge', 'records/reserved_hosts', 'records/upgrade',
+    'records/storage_reports',
     'tables/host', 'tables/host_rows', 'tables/list_query', 'tables/notification',
     'tables/notification_rows', 'tables/progress', 'tables/progress_rows', 'tables/queue_rows',
     'tables/segment', 'tables/segment_rows', 'tables/vmove', 'tables/vmove_rows']

@@ -17,7 +17,8 @@ from kit.services import Services
 STORE_TESTS = ["db", "list_query", "segment_rows", "host_rows", "notification_rows", "engine_rows",
                "claim_rows", "progress_rows", "queue_rows", "vmove_rows", "reserved_hosts",
                "placements", "purge", "store", "store_lost_answer", "event", "host_states",
-               "instance_records", "pauses", "upgrade", "evidence", "record_clock"]
+               "instance_records", "pauses", "upgrade", "evidence", "record_clock",
+               "storage_reports"]
 # MySQL has no clusters of Galera, whose nodes a connection could wait for.
 NOT_OF_MYSQL = "/store/a_connection_waits_for_other_nodes_where_that_is_wanted"
 # Each beside the others.
@@ -32,7 +33,7 @@ OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, mas
               " alembic_version, masakari_c_down_instances, masakari_c_host_boots,"
               " masakari_c_placements, masakari_c_tombstones, masakari_c_host_readings,"
               " masakari_c_clock, masakari_c_instance_records, masakari_c_refused_reports,"
-              " masakari_c_work, masakari_c_origins")
+              " masakari_c_work, masakari_c_origins, masakari_c_storage_reports")
 RECORDED = ROOT / "tests" / "data" / "schema-python.sql"
 
 

@@ -255,6 +255,8 @@ ALERT_SERIES = {
     "MasakariHostNotRecovered": {'masakari_hosts{state="suspect"}': "1x20 0x30",
                                  'masakari_hosts{state="fencing"}': "0x20 1x30"},
     "MasakariHostOutOfService": {'masakari_hosts{state="down"}': "1x50"},
+    "MasakariHostWithoutStorage": {'masakari_hosts_without_storage{fault="host"}': "0x9 1x40"},
+    "MasakariHostBlocklisted": {"masakari_hosts_blocklisted": "0x9 1x40"},
     "MasakariStorageFailed": {'masakari_instances_down{state="storage_failed"}': "0x9 1x40"},
     "MasakariInstancesWait": {'masakari_instances_down{state="waiting"}': "1x50"},
     "MasakariInstanceRanTwice": {"masakari_stale_copies_stopped_total": "0x9 1x40"},
@@ -281,7 +283,8 @@ ALERT_SERIES = {
                             "masakari_monitor_post_failures_total": "0+1x50"},
 }
 # The seconds between the samples of the alerts that wait for more than ten minutes.
-SLOW_ALERTS = {"MasakariHostNotRecovered": 30, "MasakariHostOutOfService": 2400,
+SLOW_ALERTS = {"MasakariHostBlocklisted": 120,
+               "MasakariHostNotRecovered": 30, "MasakariHostOutOfService": 2400,
                "MasakariSegmentToleratesNoFailure": 120, "MasakariInstancesUnprotected": 120,
                "MasakariForecastOutdated": 120, "MasakariInstancesWait": 30}
 

@@ -303,6 +303,10 @@ class Host:
         return [str(BUILD / "tests" / "kit" / "hostns"), "run", "--init", str(self.init_pid),
                 "--cwd", str(cwd), *options, "--", *map(str, argv)]
 
+    def command(self, argv):
+        """What runs a command inside, for a caller outside."""
+        return [str(word) for word in self._argv(argv, "/")]
+
     def run(self, argv, check=True, timeout=60, cwd="/", env=None, text=True, input=None):
         """Runs a command inside to its end; returns subprocess.CompletedProcess."""
         result = subprocess.run(self._argv(argv, cwd), capture_output=True, text=text,

@@ -53,6 +53,8 @@ class KvmHosts:
         self.agents = None
         self.twice = []
         self.disks = []
+        self.binds = []
+        self.monitor_options = {}
         self._fencing = fencing
         self._libvirtd_env = {"LD_PRELOAD": str(STORAGE_SHIM),
                               "MSK_SHARED_STORAGE": str(self.dir / "shared")} if nfs else {}
@@ -80,7 +82,7 @@ class KvmHosts:
         assert not written, f"two guests at a time wrote on each of {written}"
 
     def _up(self):
-        (self.dir / "shared").mkdir()
+        (self.dir / "shared").mkdir(exist_ok=True)
         self.agents = Agents(self.dir / "agents")
         options = self.services.options
         options["libvirt"] = {"call_timeout": 3, "host_uris": ",".join(
@@ -135,7 +137,7 @@ class KvmHosts:
         for peer in peers:  # for migrations, in which one daemon connects to the other
             peer.mkdir(parents=True, exist_ok=True)
         host = Host(name, dir=self.dir / name,
-                    binds=[self.dir / "shared", disk, state, *peers]).up()
+                    binds=[self.dir / "shared", disk, state, *peers, *self.binds]).up()
         self.hosts[name] = host
         host.run(["mkdir", "-p", "/etc/libvirt/qemu"])
         host.run(["mount", "--bind", disk, "/etc/libvirt/qemu"])
@@ -151,8 +153,11 @@ class KvmHosts:
                        for one in self.hosts.values()}
             self.services.options["fencing"]["devices_file"] = write_devices(
                 self.dir / "fencing.conf", devices)
-        self._libvirtds[name] = host.libvirtd(env=environment(**self._libvirtd_env))
+        self._libvirtds[name] = self._start_libvirtd(host)
         return host
+
+    def _start_libvirtd(self, host):
+        return host.libvirtd(env=environment(**self._libvirtd_env))
 
     def stop_libvirtd(self, name):
         """The guests of the host go on running."""
@@ -165,6 +170,7 @@ class KvmHosts:
             self._relays.enter_context(Relay(self.services.port, self.hosts[name]))
         own = Services(self.dir / f"{name}-var", host=self.hosts[name])
         own.monitor_options["api"]["endpoint"] = f"http://127.0.0.1:{self.services.port}/v1"
+        own.monitor_options.update(self.monitor_options)
         return own.monitor()
 
     def wait_remembered(self, name, *uuids):
@@ -196,6 +202,17 @@ class KvmHosts:
                         name = command.partition(" -name guest=")[2].partition(",")[0]
                         seen.setdefault(name, set()).add(host.name)
             self.twice += [(name, hosts) for name, hosts in seen.items() if len(hosts) > 1]
+
+    def stop_looking_for_twins(self):
+        """For a guest whose old QEMU is left running, cut off from its disk."""
+        self._over.set()
+        self._witness.join()
+        self.twice.clear()
+
+    def sql(self, query):
+        """The rows of a query of the database."""
+        with sqlite3.connect(self.services.dir / "masakari.sqlite", timeout=60) as database:
+            return database.execute(query).fetchall()
 
     def change_segment(self, **values):
         """As an operator does it."""

@@ -4,6 +4,7 @@
 #include "base/vm_events.h"
 #include "simulated_libvirt.h"
 #include "simulation.h"
+#include "store/records/storage_reports.h"
 
 static bool
 runs_on(const SimServer *server, const SimHost *host)
@@ -225,4 +226,63 @@ sim_storage_restore(SimServer *server)
     submit((Report){server, host, "IO_ERROR",
                     had_errors ? MSK_VM_EVENT_HAD_IO_ERRORS : MSK_VM_EVENT_STORAGE_RESTORED,
                     .is_true = had_errors ? still_has_errors : has_storage});
+}
+
+/* ---- storage probes ---------------------------------------------------------------------- */
+
+static struct {
+    const char *health;
+    int64_t since_us;
+} probes[SIM_MAX_HOSTS];
+
+static void
+report_storage(const SimHost *host)
+{
+    size_t at = (size_t) (host - cloud.hosts);
+    json_auto_t *storages = json_pack("[{s:s, s:s, s:s, s:I}]", "name", "rbd:vms", "health",
+                                      probes[at].health, "source", "fsid", "seconds",
+                                      (json_int_t) ((sim_now_us() - probes[at].since_us) / SECOND));
+    json_auto_t *users = json_array();
+    g_auto(MskRecordChanged) changed = {0};
+
+    g_autoptr(MskStorageReport) report = msk_storage_report_parse(storages, users, NULL);
+
+    g_assert_nonnull(report);
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        MskStorageUser user = {.storages = 1, .runs = true};
+
+        if (runs_on(&cloud.servers[i], host)) {
+            (void) g_strlcpy(user.uuid, cloud.servers[i].uuid, sizeof user.uuid); /* short */
+            g_array_append_val(report->users, user);
+        }
+    }
+    if (msk_store_storage_report_put(sim_store(), host->name, report, &changed, NULL) !=
+        MSK_STORE_DONE) {
+        sim_log("the storage report of %s is lost", host->name);
+    }
+}
+
+static void
+probe_storages(void *data G_GNUC_UNUSED)
+{
+    for (;; sim_sleep(MSK_STORAGE_OUTAGE_REPORT_S * SECOND)) {
+        for (unsigned i = 0; i < cloud.n_hosts; i++) {
+            if (!cloud.hosts[i].off && !g_str_equal(probes[i].health, "silent")) {
+                report_storage(&cloud.hosts[i]);
+            }
+        }
+    }
+}
+
+void
+sim_probe_finds(const SimHost *host, const char *health)
+{
+    if (probes[0].health == NULL) {
+        for (unsigned i = 0; i < SIM_MAX_HOSTS; i++) {
+            probes[i].health = "ok";
+        }
+        msk_task_start("probes", probe_storages, NULL);
+    }
+    probes[host - cloud.hosts].health = health;
+    probes[host - cloud.hosts].since_us = sim_now_us();
 }

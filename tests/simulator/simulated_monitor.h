@@ -24,3 +24,7 @@ void sim_storage_restore(SimServer *server);
 /** sim_monitor_has_backlog: whether it has still to report the boot of @host. A spool keeps its
  *  order, so it cannot report anything else before that. */
 bool sim_monitor_has_backlog(const SimHost *host);
+
+/** sim_probe_finds: from now on the monitors report one pool, which each instance uses, and that of
+ *  @host finds it so. @health: its name, or "silent" for a monitor that sends nothing. */
+void sim_probe_finds(const SimHost *host, const char *health);

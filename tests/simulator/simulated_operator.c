@@ -76,6 +76,18 @@ sim_confirm_off(const SimHost *host)
     return run("confirm-off", confirm_off, host);
 }
 
+static bool
+request_fence(const MskOperator *who, const MskHostRecord *status, GError **error)
+{
+    return msk_check_fence(who, status, error) && msk_request_fence(who, status->host, error);
+}
+
+bool
+sim_request_fence(const SimHost *host)
+{
+    return run("fence", request_fence, host);
+}
+
 bool
 sim_release(const SimHost *host)
 {

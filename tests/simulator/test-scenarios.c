@@ -231,7 +231,8 @@ run_command(char **words)
     } commands[] = {{"confirm-off", sim_confirm_off}, {"release", sim_release},
                     {"return", sim_return},           {"drain", sim_drain},
                     {"move-back", sim_move_back},     {"power-on", sim_order_power_on},
-                    {"cancel-work", sim_cancel_work}, {"cancel", cancel}};
+                    {"cancel-work", sim_cancel_work}, {"cancel", cancel},
+                    {"fence", sim_request_fence}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
         if (strcmp(words[0], commands[i].name) == 0) {
@@ -329,6 +330,10 @@ happen(void *data)
         check_order(words + 3);
     } else if (strcmp(words[2], "storage") == 0) {
         happen_to_storage(words + 3);
+    } else if (strcmp(words[2], "probe") == 0) {
+        for (char **host = words + 4; *host != NULL; host++) {
+            sim_probe_finds(sim_find_host(*host), words[3]);
+        }
     } else if (strcmp(words[2], "operator") == 0) {
         run_command(words + 3);
     } else if (strcmp(words[2], "policy") == 0) {
@@ -780,10 +785,10 @@ int
 main(int argc, char **argv)
 {
     static const char *const files[] = {
-        "signs_of_life", "failed_moves",  "operator_edits", "lost_evacuations",
-        "boots",         "storage",       "gates",          "hosts",
-        "instances",     "libvirt_hosts", "plans",          "processes",
-        "returns",       "nova_services", "nova_refusals",  "planned_work"};
+        "signs_of_life", "failed_moves", "operator_edits", "lost_evacuations", "boots",
+        "storage",       "gates",        "hosts",          "instances",        "libvirt_hosts",
+        "plans",         "processes",    "returns",        "nova_services",    "nova_refusals",
+        "planned_work",  "storage_loss"};
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {

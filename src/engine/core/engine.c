@@ -10,6 +10,7 @@
 #include "engine/core/records.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/host_watch.h"
+#include "engine/host/storage_watch.h"
 #include "engine/instance/instance_watch.h"
 #include "engine/plan/forecast.h"
 #include "engine/plan/room_watch.h"
@@ -476,6 +477,7 @@ take_next_steps(MskEngine *self)
             return false;
         }
     }
+    msk_watch_storage(&self->context, self->jobs, &overview);
     msk_watch_instances(self->jobs, &overview);
     msk_watch_room(self->jobs, &overview, self->without_room);
     msk_watch_work(self->jobs, &overview, self->uuid);

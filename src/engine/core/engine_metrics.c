@@ -20,6 +20,8 @@ enum {
     RETURNED,
     HOSTS,
     MISSING,
+    WITHOUT_STORAGE,
+    BLOCKLISTED,
     PAUSED,
     DOWN,
     STALE_COPIES,
@@ -90,6 +92,14 @@ const MskMetricFamily msk_engine_metrics[] = {
                  .type = MSK_METRIC_GAUGE,
                  .help = "Hosts that are missing, and that maintenance, a disabled segment or a "
                          "dry run keeps from being recovered"},
+    [WITHOUT_STORAGE] = {.name = "masakari_hosts_without_storage",
+                         .type = MSK_METRIC_GAUGE,
+                         .help = "Living hosts that have lost a storage, by whether the host or "
+                                 "the storage is at fault",
+                         .labels = {"fault"}},
+    [BLOCKLISTED] = {.name = "masakari_hosts_blocklisted",
+                     .type = MSK_METRIC_GAUGE,
+                     .help = "Hosts that the engine has put on Ceph's blocklist"},
     [PAUSED] = {.name = "masakari_recovery_paused_seconds",
                 .type = MSK_METRIC_GAUGE,
                 .help = "Age of the oldest pause of host recoveries; 0 when there is none"},
@@ -223,6 +233,27 @@ msk_engine_count_gate(const char *was, const char *is)
     }
 }
 
+static void
+count_storage(const MskHostOverview *overview)
+{
+    unsigned n_by_host = 0;
+    unsigned n_by_storage = 0;
+    unsigned n_blocked = 0;
+
+    for (unsigned i = 0; i < overview->troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(overview->troubled, i);
+
+        if (msk_host_lacks_storage(host) && (msk_host_is_alive(host) || host->storage.is_cause)) {
+            n_by_storage += host->storage.is_shared_outage ? 1 : 0;
+            n_by_host += host->storage.is_shared_outage || host->wish.maintenance ? 0 : 1;
+        }
+        n_blocked += host->storage.blocked_at.us != 0 ? 1 : 0;
+    }
+    msk_metric_set(&msk_engine_metrics[WITHOUT_STORAGE], n_by_host, "host", NULL);
+    msk_metric_set(&msk_engine_metrics[WITHOUT_STORAGE], n_by_storage, "storage", NULL);
+    msk_metric_set(&msk_engine_metrics[BLOCKLISTED], n_blocked, NULL, NULL);
+}
+
 void
 msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES], const MskHostOverview *overview)
 {
@@ -242,6 +273,7 @@ msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES], const MskHostOve
                          ? 1
                          : 0;
     }
+    count_storage(overview);
     msk_metric_set(&msk_engine_metrics[MISSING], n_missing, NULL, NULL);
     msk_metric_set(&msk_engine_metrics[PAUSED],
                    oldest != NULL ? seconds(overview->wall.wall_us - oldest->since_us) : 0, NULL,

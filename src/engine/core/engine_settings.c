@@ -136,6 +136,37 @@ static const MskOption host_options[] = {
      .help = "With Nova, whether instances with a root or ephemeral disk that is not a volume are "
              "evacuated. Unless the hosts share those disks, Nova rebuilds such an instance from "
              "its image, and its data is lost. With false it waits for its host's return."},
+    {.group = "host_failure",
+     .name = "shared_instance_disks",
+     .is_mutable = true,
+     .type = MSK_OPTION_BOOL,
+     .initial = "false",
+     .own = true,
+     .help = "Whether all hosts share the root and ephemeral disks of instances, as with Nova's "
+             "images_type = rbd or an instances directory on NFS. Then the engine and all commands "
+             "take none of them for a local disk."},
+    {.group = "host_failure",
+     .name = "fence_on_storage_loss",
+     .is_mutable = true,
+     .type = MSK_OPTION_BOOL,
+     .initial = "false",
+     .own = true,
+     .help = "Whether a living host that has lost a storage for storage_loss_timeout, while other "
+             "hosts reach it, is powered off and evacuated. That happens only if all its running "
+             "instances can run elsewhere, and it has a fence device in [fencing] devices_file. "
+             "Otherwise such a host is only shown, and gets no new instances."},
+    {.group = "host_failure",
+     .name = "storage_loss_timeout",
+     .is_mutable = true,
+     .type = MSK_OPTION_INT,
+     .initial = "180",
+     .unit = "seconds",
+     .has_bounds = true,
+     .min = 30,
+     .max = MAX_SECONDS,
+     .own = true,
+     .help = "For how long a host must have been without a storage, and other hosts must have "
+             "reached it, before fence_on_storage_loss applies."},
     OWN_LIST("shared_storage_paths", "",
              "Without OpenStack, the directories and files that all hosts of a segment see under "
              "the same path, such as /srv/vms,/dev/mapper. An instance that needs a disk or ISO "
@@ -362,6 +393,15 @@ static const MskOption fence_options[] = {
              "is known to be down, like a host without fence devices. Otherwise the recovery is "
              "held while fencing is retried, and the attempt fails after [host_failure] "
              "hold_timeout."},
+    {.group = "fencing",
+     .name = "accept_blocklist",
+     .type = MSK_OPTION_BOOL,
+     .initial = "false",
+     .own = true,
+     .help = "Whether a host's device with the agent fence_ceph_blocklist is its last fencing "
+             "level. Only instances whose writable disks are all in that Ceph cluster are then "
+             "evacuated. Their old guests may keep running, and may still use the network. With "
+             "false, that device only releases the locks of a host that is proven to be off."},
 };
 
 void
@@ -516,6 +556,9 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
         .priority_projects = intern_list(config, "priority_projects"),
         .shared_paths = intern_list(config, "shared_storage_paths"),
         .evacuate_local_disks = msk_config_bool(config, group, "evacuate_local_disk_instances"),
+        .shares_disks = msk_config_bool(config, group, "shared_instance_disks"),
+        .fences_on_storage_loss = msk_config_bool(config, group, "fence_on_storage_loss"),
+        .storage_loss_us = msk_config_int(config, group, "storage_loss_timeout") * G_USEC_PER_SEC,
         .max_priority = msk_config_int(config, group, "max_priority"),
         .max_evacuations = (unsigned) msk_config_int(config, group, "max_concurrent_evacuations"),
         .forecast_interval_us = msk_config_int(config, group, "forecast_interval") * G_USEC_PER_SEC,
@@ -560,6 +603,7 @@ msk_engine_settings_load_options(const MskConfig *config, MskEngineSettings *ret
     ret->fence_file = g_strdup(msk_config_string(config, "fencing", "devices_file"));
     ret->fence_agents_dir = g_strdup(msk_config_string(config, "fencing", "agents_dir"));
     ret->fence_fallback = msk_config_bool(config, "fencing", "fallback_to_heartbeat");
+    ret->accepts_blocklist = msk_config_bool(config, "fencing", "accept_blocklist");
     return msk_engine_settings_load_gates(ret, config, error);
 }
 

@@ -32,6 +32,9 @@ typedef struct {
     const char *priority_projects;
     const char *shared_paths;
     bool evacuate_local_disks;
+    bool shares_disks; /* shared_instance_disks */
+    bool fences_on_storage_loss;
+    int64_t storage_loss_us;
     int64_t max_priority;
     unsigned max_evacuations; /* max_concurrent_evacuations */
     int64_t forecast_interval_us;
@@ -70,6 +73,7 @@ typedef struct {
     char *fence_file;              /* (nullable) [fencing] devices_file */
     char *fence_agents_dir;
     bool fence_fallback;
+    bool accepts_blocklist;
 
     MskEngineFlows *flows;
 } MskEngineSettings;

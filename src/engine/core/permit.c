@@ -99,6 +99,10 @@ rule(Permit *self, const MskRecordChange *change)
         self->is_by_place = true;
         return forbid("that host is on maintenance");
     }
+    if (ruling.kind == MSK_ALLOWED && place != NULL && msk_host_is_no_target(place)) {
+        self->is_by_place = true;
+        return forbid("that host does not reach its storage");
+    }
     return ruling;
 }
 

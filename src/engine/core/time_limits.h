@@ -158,3 +158,19 @@
 /* Work that waits makes a new plan at each turn, so its pause grows between these two. */
 #define MSK_FIRST_WORK_PAUSE_US   MSK_SECONDS(2)
 #define MSK_LONGEST_WORK_PAUSE_US MSK_SECONDS(10)
+
+/* ---- the storage of a host ------------------------------------------------------------------- */
+
+/* Every host that loses a storage has reported that after this time. A guest on Ceph also needs up
+ * to this long to go on when its storage is back. */
+#define MSK_STORAGE_KNOWN_US MSK_SECONDS(30)
+/* Each check whether a host can be evacuated lists its instances, and reads the room of all others.
+ */
+#define MSK_STORAGE_PLAN_US MSK_SECONDS(15)
+/* Nova is asked this often to disable or enable a host, and the agent to end a blocklist entry. */
+#define MSK_STORAGE_RETRY_US MSK_SECONDS(10)
+/* Ceph drops the watches of a dead client after 30 s by itself. */
+#define MSK_CEPH_WATCH_US MSK_SECONDS(30)
+/* A monitor that was silent for longer before its host failed may have missed a new disk. That is
+ * one report period, and the time in which a cluster reports a host that it cannot fence. */
+#define MSK_LAST_REPORT_US MSK_SECONDS(300)

@@ -34,13 +34,18 @@ rule_by_evidence(const MskRulingFacts *facts)
         facts->instance->state == MSK_DOWN_STORAGE_FAILED) {
         return forbid("its storage has failed");
     }
+    if (is_host_needed && facts->instance != NULL && msk_host_stalls(host, facts->instance->uuid)) {
+        return forbid("its host has lost its storage; it comes back with that storage, or with the "
+                      "evacuation of the host");
+    }
     if (!is_host_needed && host->wish.is_cancelled) {
         return forbid("an operator has cancelled the recovery of its host");
     }
     bool has_passed_gates = host->state == MSK_HOST_EVACUATING;
     bool is_refuted =
         facts->purpose == MSK_FOR_FENCING
-            ? facts->is_own_host || host->evidence.absence != MSK_ABSENCE_FAILED
+            ? facts->is_own_host || host->evidence.absence != MSK_ABSENCE_FAILED ||
+                  (host->storage.is_cause && !msk_host_lacks_storage(host))
             : facts->purpose == MSK_FOR_EVACUATION &&
                   (facts->is_own_host || msk_host_is_alive(host) || !has_passed_gates);
 

@@ -203,7 +203,11 @@ static MskFencePlan *
 read_devices(Keeper *self)
 {
     g_autoptr(GError) error = NULL;
-    MskFencePlan *plan = msk_host_fence_plan(self->recovery->context, self->recovery->host, &error);
+    const MskRecoveryContext *context = self->recovery->context;
+    /* The signs of life of a host that has only lost its storage would void that proof at once. */
+    MskFencePlan *plan = msk_host_fence_plan(
+        context, self->recovery->host,
+        context->settings->accepts_blocklist && !self->view.status->storage.is_cause, &error);
 
     self->devices = plan != NULL || error != NULL ? MSK_DEVICES_SOME : MSK_DEVICES_NONE;
     self->devices_read_at = now();
@@ -216,13 +220,24 @@ read_devices(Keeper *self)
     return plan;
 }
 
+typedef struct {
+    MskProof proof;
+    const char *cut_off; /* (nullable) */
+} Fenced;
+
 static bool
 store_proof(MskRecordChange *change, void *data)
 {
-    MskProof *proof = data;
+    Fenced *fenced = data;
+    MskHostStorage *storage = &change->host->storage;
 
-    proof->when_us = change->now.us;
-    msk_liveness_add_proof(change->host, proof);
+    fenced->proof.when_us = change->now.us;
+    msk_liveness_add_proof(change->host, &fenced->proof);
+    if (fenced->cut_off != NULL) {
+        g_free(storage->cut_off);
+        storage->cut_off = g_strdup(fenced->cut_off);
+        msk_record_change_add_event(change, MSK_EVENT_HOST_BLOCKED, NULL);
+    }
     /* Its monitor may have reported it back just before it lost its power. */
     if (!change->host->wish.maintenance) {
         (void) msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, "it was fenced");
@@ -267,8 +282,9 @@ fence(Keeper *self)
         set_holder(self, NULL); /* so that a failure is told */
     }
     g_clear_pointer(&self->fencing_failure, g_free);
+    g_autofree char *cut_off = NULL;
     MskProof proof = msk_host_fence(self->evacuation, plan, self->view.status->evidence.proof_at,
-                                    &self->fencing_failure);
+                                    &self->fencing_failure, &cut_off);
 
     self->fencing_ended_at = now();
     if (proof.kind == MSK_PROOF_NONE) {
@@ -276,7 +292,7 @@ fence(Keeper *self)
                                   self->fencing_failure == NULL ? MSK_HOST_TABLE_AGE_US : 0);
     }
     set_holder(self, NULL);
-    return msk_recovery_change(self->recovery, store_proof, &proof, NULL);
+    return msk_recovery_change(self->recovery, store_proof, &(Fenced){proof, cut_off}, NULL);
 }
 
 /* ---- all gates are open ------------------------------------------------------------------ */

@@ -34,6 +34,12 @@ host_of(const MskGateFacts *facts)
     return facts->view->status->host->name;
 }
 
+static bool
+is_alive_without_storage(const MskGateFacts *facts)
+{
+    return facts->view->status->storage.is_cause && facts->proof.kind == MSK_PROOF_NONE;
+}
+
 /* ---- what operators want ----------------------------------------------------------------- */
 
 static MskGateAnswer
@@ -131,6 +137,18 @@ check_storage(const MskGateFacts *facts)
     const MskHostView *view = facts->view;
     unsigned n_others = MAX(view->segment.n_hosts, 1) - 1;
 
+    /* No release opens this: the host lives, and nothing else speaks against it. */
+    if (is_alive_without_storage(facts) && view->storage_objection != NULL) {
+        return answer(MSK_GATE_CLOSED, 0, "host '%s' is not fenced for its storage: %s",
+                      host_of(facts), view->storage_objection);
+    }
+    if (view->storage_outage != NULL && !view->status->wish.is_released &&
+        view->status->state != MSK_HOST_EVACUATING) {
+        return answer(MSK_GATE_CLOSED, 0,
+                      "storage %s is full, or most hosts of the failover segment have lost it, so "
+                      "the instances could not be started there",
+                      view->storage_outage);
+    }
     if (is_past_limits(view->status) || 2 * view->n_without_storage <= n_others ||
         view->n_without_storage == 0) {
         return quietly_open;
@@ -183,7 +201,8 @@ open_by_proof(const MskGateFacts *facts)
 {
     g_autofree char *proof = msk_proof_describe(&facts->proof);
 
-    return answer(MSK_GATE_OPEN, 0, "host '%s' is off: %s", host_of(facts), proof);
+    return answer(MSK_GATE_OPEN, 0, "host '%s' is %s%s", host_of(facts),
+                  facts->proof.kind == MSK_PROOF_CUT_OFF ? "" : "off: ", proof);
 }
 
 static MskGateAnswer
@@ -195,11 +214,12 @@ watch_longer(const MskGateFacts *facts)
                   host_of(facts));
 }
 
-/* With heartbeats, the next gate decides. */
+/* With heartbeats, the next gate decides. But nova-compute can hang on a lost storage, while the
+ * guests would write again when it is back. */
 static MskGateAnswer
 check_without_devices(const MskGateFacts *facts)
 {
-    if (facts->heartbeat_us > 0) {
+    if (facts->heartbeat_us > 0 && !is_alive_without_storage(facts)) {
         return quietly_open;
     }
     if (facts->proof.kind != MSK_PROOF_NONE) {
@@ -240,7 +260,8 @@ check_fencing(const MskGateFacts *facts)
     if (facts->devices == MSK_DEVICES_NONE || !is_renewable(facts)) {
         return check_without_devices(facts);
     }
-    if (facts->fencing_failure != NULL && facts->falls_back && has_heartbeats) {
+    if (facts->fencing_failure != NULL && facts->falls_back && has_heartbeats &&
+        !is_alive_without_storage(facts)) {
         return answer(MSK_GATE_OPEN, 0,
                       "fencing failed, so Nova's heartbeat decides instead ([fencing] "
                       "fallback_to_heartbeat = true): %s",
@@ -257,7 +278,7 @@ check_fencing(const MskGateFacts *facts)
     if (facts->settings->dry_run) {
         return answer(MSK_GATE_OPEN, 0, "Dry run: host '%s' would be fenced now", host_of(facts));
     }
-    if (!facts->is_report_fresh && !has_stayed_silent(facts)) {
+    if (!facts->is_report_fresh && !has_stayed_silent(facts) && !is_alive_without_storage(facts)) {
         return watch_longer(facts);
     }
     return (MskGateAnswer){.position = MSK_GATE_NEEDS_FENCING};

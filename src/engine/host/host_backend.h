@@ -65,6 +65,13 @@ typedef struct MskHostBackend {
     /** unlock: (nullable) one try to give the engine's lock back. Returns: whether it has none. */
     bool (*unlock)(MskRecovery *recovery, MskMoveRow *row);
 
+    /** set_closed: (nullable) keeps a scheduler from choosing a living host, or undoes that. What
+     * an operator has changed stays as it is. */
+    bool (*set_closed)(const MskJob *job, const char *host, bool is_closed, GError **error);
+    /** residents: Returns: (transfer full) (nullable) (element-type char *) the uuids of the
+     *  instances that may run on @host, and cannot have run elsewhere since they last did. */
+    GPtrArray *(*residents)(const MskRecoveryContext *context, const MskHost *host, GError **error);
+
     /** restore: takes the next step that lets a living host take instances again.
      *  @ret_text: (out) (transfer full) (nullable) what was done, or what is missing. */
     MskRestore (*restore)(const MskRestoreRequest *request, char **ret_text);

@@ -7,13 +7,18 @@
 #include "base/error.h"
 #include "engine/core/permit.h"
 #include "engine/core/time_limits.h"
+#include "engine/host/blocklist_watch.h"
 #include "engine/host/life_check.h"
+#include "engine/host/liveness.h"
+#include "fence/blocklist.h"
 #include "fence/fence_file.h"
 #include "fence/fence_host.h"
 #include "store/tables/host_rows.h"
 
 #define LOG_NAME "masakari.engine.fencing"
 #include "base/log.h"
+
+#define RELEASE_TIMEOUT_S 6u /* the evacuation waits for that */
 
 typedef struct {
     MskEvacuation *evacuation;
@@ -38,13 +43,43 @@ list_host_names(const void *data, GError **error)
     return msk_host_list_names(hosts);
 }
 
-MskFencePlan *
-msk_host_fence_plan(const MskRecoveryContext *context, const MskHost *host, GError **error)
+static MskFencePlan *
+load_plan(const MskRecoveryContext *context, const MskHost *host, GError **error)
 {
     const MskFenceHost wanted = {host->name, host->control_attributes, list_host_names, context};
     MskFencePlan *plan = NULL;
 
     return msk_fence_file_load(context->settings->fence_file, &wanted, &plan, error) ? plan : NULL;
+}
+
+static const MskFenceDevice *
+last_device(const MskFencePlan *plan)
+{
+    return g_ptr_array_index(plan->devices, plan->devices->len - 1);
+}
+
+MskFencePlan *
+msk_host_fence_plan(const MskRecoveryContext *context, const MskHost *host, bool with_blocklist,
+                    GError **error)
+{
+    g_autoptr(MskFencePlan) plan = load_plan(context, host, error);
+    g_autoptr(MskFenceDevice) blocklist = plan != NULL ? msk_fence_plan_take_blocklist(plan) : NULL;
+
+    if (blocklist != NULL && with_blocklist) {
+        if (plan->devices->len > 0) {
+            blocklist->level = MAX(blocklist->level, last_device(plan)->level + 1);
+        }
+        g_ptr_array_add(plan->devices, g_steal_pointer(&blocklist));
+    }
+    return plan != NULL && plan->devices->len > 0 ? g_steal_pointer(&plan) : NULL;
+}
+
+MskFenceDevice *
+msk_host_blocklist(const MskRecoveryContext *context, const MskHost *host, GError **error)
+{
+    g_autoptr(MskFencePlan) plan = load_plan(context, host, error);
+
+    return plan != NULL ? msk_fence_plan_take_blocklist(plan) : NULL;
 }
 
 static bool
@@ -117,11 +152,17 @@ cancel_if_pointless(void *data)
 
 MskProof
 msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, MskRecordTime known_proof,
-               char **ret_failure)
+               char **ret_failure, char **ret_cut_off)
 {
     Fencing self = {
         .evacuation = evacuation, .known_proof = known_proof, .checked_at = {msk_now_us()}};
+    bool may_run = !g_str_equal(last_device(plan)->agent, MSK_BLOCKLIST_AGENT);
 
+    if (!may_run &&
+        (!msk_recovery_change(evacuation->recovery, msk_note_blocking, &may_run, NULL) ||
+         !may_run)) {
+        return (MskProof){0};
+    }
     self.request = (MskFenceRequest){
         .plan = plan,
         .host = evacuation->host,
@@ -130,6 +171,7 @@ msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, MskRecordTim
         .wait = wait_for_next_run,
         .log = log_line,
         .data = &self,
+        .ret_cut_off = ret_cut_off,
     };
     msk_recovery_each(evacuation->recovery, 1, 1, run_agents, cancel_if_pointless, &self);
     if (self.error != NULL && !self.is_cancelled && self.error->code != MSK_ERROR_CONFLICT) {
@@ -139,6 +181,38 @@ msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, MskRecordTim
     g_clear_error(&self.error);
     msk_host_view_clear(&self.view);
     return self.proof;
+}
+
+/* A host that is only rebooting would find itself on the blocklist. */
+void
+msk_host_release_locks(MskEvacuation *evacuation)
+{
+    MskRecovery *recovery = evacuation->recovery;
+    g_autoptr(MskFenceDevice) device = msk_host_blocklist(recovery->context, recovery->host, NULL);
+    g_auto(MskHostView) view = {0};
+
+    if (device == NULL || !msk_evacuation_read_view(evacuation, &view) || view.status == NULL) {
+        return;
+    }
+    MskProof proof = msk_host_proof(view.status);
+    g_autoptr(MskFencePlan) plan = msk_fence_plan_new();
+    g_autofree char *failure = NULL;
+    g_autofree char *cut_off = NULL;
+
+    if (!msk_proof_stays_off(&proof) ||
+        msk_age_us(view.status->evacuating_at, view.now) >= MSK_CEPH_WATCH_US) {
+        return;
+    }
+    device->timeout_s = MIN(device->timeout_s, RELEASE_TIMEOUT_S);
+    g_ptr_array_add(plan->devices, g_steal_pointer(&device));
+    if (msk_host_fence(evacuation, plan, view.status->evidence.proof_at, &failure, &cut_off).kind !=
+        MSK_PROOF_NONE) {
+        msk_recovery_event(recovery, MSK_EVENT_HOST_BLOCKED, NULL);
+    } else if (failure != NULL) {
+        log_warning("Notification %s: the locks of host %s in Ceph were not released, so its "
+                    "instances may wait for them for 30 s: %s",
+                    recovery->ref.notification_uuid, evacuation->host, failure);
+    }
 }
 
 static bool
@@ -157,7 +231,7 @@ MskProof
 msk_host_query_power(const MskRecoveryContext *context, const MskHost *host)
 {
     g_autoptr(GError) error = NULL;
-    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, host, &error);
+    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, host, false, &error);
     const MskFenceRequest request = {.plan = plan,
                                      .host = host->name,
                                      .agents_dir = context->settings->fence_agents_dir,

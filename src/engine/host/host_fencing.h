@@ -7,10 +7,14 @@
 #include "fence/fence_plan.h"
 #include "fence/proof.h"
 
-/** msk_host_fence_plan: Returns: (transfer full) (nullable) NULL without @error if the host has no
- *  fence device. */
+/** msk_host_fence_plan: @with_blocklist: as the last level, because it proves least.
+ *  Returns: (transfer full) (nullable) NULL without @error if the host has no fence device. */
 MskFencePlan *msk_host_fence_plan(const MskRecoveryContext *context, const MskHost *host,
-                                  GError **error);
+                                  bool with_blocklist, GError **error);
+
+/** msk_host_blocklist: Returns: the same for its device with the agent fence_ceph_blocklist. */
+MskFenceDevice *msk_host_blocklist(const MskRecoveryContext *context, const MskHost *host,
+                                   GError **error);
 
 /** msk_host_query_power: switches nothing. Returns: proof if its devices say that it is off. */
 MskProof msk_host_query_power(const MskRecoveryContext *context, const MskHost *host);
@@ -20,6 +24,11 @@ MskProof msk_host_query_power(const MskRecoveryContext *context, const MskHost *
  * elsewhere, and when the recovery is stopped.
  * @known_proof: the time of the proof that is stored already, or 0.
  * @ret_failure: (out) (transfer full) set if the agents have ended without proof.
+ * @ret_cut_off: (out) (transfer full) set with the proof cut_off; see fence/blocklist.h.
  */
 MskProof msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan,
-                        MskRecordTime known_proof, char **ret_failure);
+                        MskRecordTime known_proof, char **ret_failure, char **ret_cut_off);
+
+/** msk_host_release_locks: puts a host that has just been proven off on Ceph's blocklist, if it has
+ *  that device. Otherwise each new QEMU process waits 30 s for the lock of its predecessor. */
+void msk_host_release_locks(MskEvacuation *evacuation);

@@ -6,6 +6,7 @@
 #include "engine/core/time_limits.h"
 #include "engine/host/gatekeeper.h"
 #include "engine/host/host_backend.h"
+#include "engine/host/host_fencing.h"
 #include "engine/host/life_check.h"
 #include "engine/host/next_step.h"
 #include "engine/move/move_round.h"
@@ -446,6 +447,9 @@ recover(MskEvacuation *self, Start start, const MskRecordChanged *begun)
         recovery->is_attempt = !begun->host->has_open_moves; /* it says nothing about those */
         end_dry_run(self);
         return;
+    }
+    if (outcome == MSK_DONE && start == START_AT_GATES) {
+        msk_host_release_locks(self);
     }
     if (outcome == MSK_DONE || outcome == MSK_HOST_ALIVE) {
         outcome = evacuate(self, outcome);

@@ -7,6 +7,7 @@
 #include "engine/core/time_limits.h"
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"
+#include "engine/host/storage_step.h"
 #include "store/records/pauses.h"
 
 /* A host that is taken for dead. The strings belong to the overview. */
@@ -28,9 +29,10 @@ struct MskHostTable {
     _Atomic bool is_expired;
     MskLimit one_reads; /* protects what follows */
     MskHostOverview overview;
-    GArray *failures;    /* Failure, the latest first */
-    GHashTable *watches; /* a host's uuid to its Watch */
-    int64_t read_us;     /* on msk_now_us() */
+    MskStorageCensus *census; /* (nullable) */
+    GArray *failures;         /* Failure, the latest first */
+    GHashTable *watches;      /* a host's uuid to its Watch */
+    int64_t read_us;          /* on msk_now_us() */
 };
 
 void
@@ -38,6 +40,7 @@ msk_host_view_clear(MskHostView *self)
 {
     msk_host_record_free(self->status);
     g_free(self->pause);
+    g_free(self->storage_outage);
     *self = (MskHostView){0};
 }
 
@@ -56,6 +59,7 @@ msk_host_table_new(MskStore *store)
 void
 msk_host_table_free(MskHostTable *self)
 {
+    msk_storage_census_free(self->census);
     msk_host_overview_clear(&self->overview);
     g_array_unref(self->failures);
     g_clear_pointer(&self->watches, g_hash_table_unref);
@@ -148,6 +152,8 @@ refresh(MskHostTable *self, GError **error)
     }
     msk_host_overview_clear(&self->overview);
     self->overview = overview;
+    msk_storage_census_free(self->census);
+    self->census = msk_storage_census_new(&self->overview);
     self->read_us = msk_now_us();
     list_failures(self);
     list_watches(self);
@@ -292,6 +298,11 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
     view.all =
         count_failures(self, NULL, settings->storm_percent, settings->storm_window_us, &view);
     view.n_without_storage = count_without_storage(self, segment);
+    view.storage_outage = g_strdup(msk_storage_find_outage(self->census, host));
+    if (view.status != NULL) {
+        view.storage_objection = msk_storage_objection(
+            &(MskStorageFacts){view.status, self->census, settings, pause != NULL, view.now});
+    }
     count_ahead(self, host->uuid, settings->storm_window_us, &view);
     count_evacuating(self, host->uuid, &view);
     return view;
@@ -322,9 +333,10 @@ msk_host_table_list_failed(MskHostTable *self, int64_t max_age_us, GPtrArray **r
     for (unsigned i = 0; *ret != NULL && i < self->overview.troubled->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
 
-        if (msk_host_state_is_failed(status->state) &&
-            msk_age_us(msk_later_of(status->evidence.missing_since, status->evidence.reported_at),
-                       self->overview.now) < max_age_us) {
+        if ((msk_host_state_is_failed(status->state) &&
+             msk_age_us(msk_later_of(status->evidence.missing_since, status->evidence.reported_at),
+                        self->overview.now) < max_age_us) ||
+            (msk_storage_may_close(status) && status->storage.closure != MSK_HOST_CLOSED)) {
             g_ptr_array_add(*ret, g_strdup(status->host->name));
         }
     }

@@ -31,7 +31,9 @@ typedef struct {
     bool is_in_storm; /* too many hosts failed around its own failure, however long ago */
     MskFailureCount segment;
     MskFailureCount all;
-    unsigned n_without_storage; /* other living hosts of the segment whose storage has failed */
+    unsigned n_without_storage;    /* other living hosts of the segment whose storage has failed */
+    char *storage_outage;          /* (nullable) see msk_storage_find_outage() */
+    const char *storage_objection; /* (static) (nullable) see msk_storage_objection() */
     unsigned n_ahead;           /* hosts whose evacuation began within the window, or comes first */
     MskRecordTime rate_free_at; /* when the oldest of these evacuations leaves the window; or 0 */
     unsigned n_evacuating_others;  /* hosts whose instances are being moved now, */
@@ -53,6 +55,7 @@ MskStoreResult msk_host_table_view(MskHostTable *self, const MskHost *host,
                                    GError **error);
 
 /** msk_host_table_list_failed: @ret: (out) (element-type char *) the names of the hosts that are
- *  taken for dead, and were reported within @max_age_us. Returns: DONE, FAILED. */
+ *  taken for dead and were reported within @max_age_us, or that are still to be closed because of
+ *  their storage. Returns: DONE, FAILED. */
 MskStoreResult msk_host_table_list_failed(MskHostTable *self, int64_t max_age_us, GPtrArray **ret,
                                           GError **error);

@@ -107,6 +107,13 @@ restore(const Watch *self)
     const MskRestoreRequest request = {.status = record, .job = self->job};
     MskRestore result = MSK_RESTORE_STEP;
 
+    if (msk_host_is_no_target(record)) {
+        note_wait(self, MSK_LOG_INFO,
+                  g_strdup(record->storage.blocked_at.us != 0 ? "it is still on Ceph's blocklist"
+                                                              : "it does not reach its storage"),
+                  (MskWallTime){0});
+        return;
+    }
     for (unsigned i = 0; i < MAX_STEPS && result == MSK_RESTORE_STEP; i++) {
         g_autofree char *text = NULL;
 
@@ -336,7 +343,7 @@ describe_failure(const MskHostRecord *record)
                                      "OFFLINE", "host_status", "NORMAL");
     MskProof proof = msk_host_proof(record);
 
-    if (proof.kind != MSK_PROOF_NONE) {
+    if (proof.kind != MSK_PROOF_NONE && proof.kind != MSK_PROOF_CUT_OFF) {
         proof.when_us = msk_to_wall(record->evidence.proof_at, record->ahead_us).wall_us;
         msk_proof_to_payload(&proof, payload);
     }

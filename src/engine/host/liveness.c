@@ -27,9 +27,10 @@ msk_liveness_loss(const MskHostRecord *record)
 static bool
 outweighs(const MskHostRecord *record, MskSign source, MskRecordTime at)
 {
-    bool may_be_dying = (source == MSK_SIGN_BACKEND || source == MSK_SIGN_MONITOR) &&
-                        record->state != MSK_HOST_EVACUATING && record->state != MSK_HOST_DOWN &&
-                        !msk_is_later(at, record->evidence.fresh_until);
+    bool may_be_dying =
+        (source == MSK_SIGN_BACKEND || source == MSK_SIGN_MONITOR) &&
+        record->state != MSK_HOST_EVACUATING && record->state != MSK_HOST_DOWN &&
+        (record->storage.is_cause || !msk_is_later(at, record->evidence.fresh_until));
 
     return msk_is_later(at, host_loss(record)) && !may_be_dying;
 }
@@ -44,6 +45,7 @@ msk_liveness_add_sign(MskHostRecord *record, MskSign source, MskRecordTime at)
             record->attempts.next = (MskRecordTime){0}; /* they are followed from now on */
         }
         evidence->absence = MSK_ABSENCE_NONE;
+        record->storage.is_cause = false;
     }
     if (source == MSK_SIGN_CLUSTER && msk_is_later(at, evidence->reported_at)) {
         evidence->standing_report = MSK_ABSENCE_NONE;
@@ -91,6 +93,24 @@ go_missing(MskHostRecord *record, MskAbsence kind, MskRecordTime at)
     evidence->absence = MAX(evidence->absence, kind);
 }
 
+void
+msk_liveness_add_storage_loss(MskHostRecord *record, MskRecordTime now)
+{
+    go_missing(record, MSK_ABSENCE_FAILED, now);
+    record->storage.is_cause = true;
+    record->attempts.next = (MskRecordTime){0};
+}
+
+void
+msk_liveness_drop_storage_loss(MskHostRecord *record, MskRecordTime now)
+{
+    record->storage.is_cause = false;
+    record->evidence.absence = MSK_ABSENCE_UNCONFIRMED;
+    if (record->state == MSK_HOST_FENCING) {
+        record->evidence.fresh_until = msk_time_add(now, MSK_PROOF_FRESH_US);
+    }
+}
+
 MskProof
 msk_host_proof(const MskHostRecord *record)
 {
@@ -115,6 +135,11 @@ msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof)
         evidence->proof_source = g_strdup(proof->source);
         evidence->proof_at = at;
         go_missing(record, MSK_ABSENCE_FAILED, at);
+        /* The instances that the blocklist did not cover have waited for this. */
+        if (proof->kind != MSK_PROOF_CUT_OFF && record->storage.cut_off != NULL) {
+            g_clear_pointer(&record->storage.cut_off, g_free);
+            record->attempts.next = (MskRecordTime){0};
+        }
     }
 }
 
@@ -150,6 +175,9 @@ msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at
     bool is_first = was_alive || evidence->absence < kind;
 
     go_missing(record, kind, at);
+    if (kind == MSK_ABSENCE_FAILED && !is_old) {
+        record->storage.is_cause = false; /* it is an ordinary failure from now on */
+    }
     if (is_first || is_accepted) {
         evidence->reported_at = msk_later_of(evidence->reported_at, at);
         evidence->fresh_until =

@@ -6,11 +6,12 @@
  * its record, and msk_host_is_alive() is the only answer. Pure.
  *
  * The later word counts: a report or a proof makes a host missing, and a later sign of life makes
- * it alive again. There are two exceptions.
+ * it alive again. There are three exceptions.
  *
  * - A host that is shutting down, or is cut off from its cluster only, still has heartbeats and
  *   monitors. So for 30 s after its failure these do not outweigh the report, although they void
  *   every earlier proof. Its boot, its return to the cluster and an engine on it count at once.
+ * - A host that is to be fenced because it has lost its storage has both as well, until it is off.
  * - Silence makes a host missing only if no monitor would report it: it is returning, or its
  * cluster has lost it already.
  */
@@ -35,6 +36,13 @@ void msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTi
 
 /** msk_liveness_add_proof: unless a sign of life or another proof is later. */
 void msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof);
+
+/** msk_liveness_add_storage_loss: the host counts as failed, although it lives. */
+void msk_liveness_add_storage_loss(MskHostRecord *record, MskRecordTime now);
+
+/** msk_liveness_drop_storage_loss: it is not to be fenced after all. Its next sign of life makes it
+ *  alive, as an agent may have powered it off already. */
+void msk_liveness_drop_storage_loss(MskHostRecord *record, MskRecordTime now);
 
 /** msk_host_proof: Returns: the stored proof, which may have expired. Its time is that of the
  *  records. */

@@ -46,6 +46,9 @@ begin_failure(const MskHostFacts *facts)
     if (msk_host_record_awaits_boot(record)) {
         return step(MSK_HOST_WATCH);
     }
+    if (record->storage.is_cause) {
+        return enter_by(MSK_INPUT_REPORTED, "it has lost a storage that other hosts reach");
+    }
     if (record->evidence.absence == MSK_ABSENCE_FAILED) {
         return enter_by(MSK_INPUT_REPORTED, g_strcmp0(record->evidence.proof_kind, "confirmed") == 0
                                                 ? "an operator says that it is off"
@@ -229,6 +232,11 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
     if (state == MSK_HOST_EVACUATING) {
         record->evacuating_at = change->now;
         record->host->reserved = false;
+        /* Its isolation and its return take care of its compute service from now on. */
+        record->storage.closure = MSK_HOST_OPEN;
+        record->storage.is_cause = false;
+        record->storage.wish = MSK_LOSS_BY_OPTIONS;
+        g_clear_pointer(&record->storage.wait_reason, g_free);
     }
     msk_record_change_enter(change, state, cause);
     if (state == MSK_HOST_FENCING && record->evidence.absence != MSK_ABSENCE_FAILED) {

@@ -9,8 +9,10 @@
 #include "engine/host/host_backend.h"
 #include "engine/host/liveness.h"
 #include "engine/host/next_step.h"
+#include "engine/host/storage_watch.h"
 #include "engine/planned/work_backend.h"
 #include "store/records/host_states.h"
+#include "store/records/storage_reports.h"
 
 typedef struct {
     const MskOperator *who;
@@ -195,6 +197,63 @@ msk_confirm_off(const MskOperator *self, const MskHost *host, GError **error)
     return store(host, store_confirmation, &(Command){.who = self}, error);
 }
 
+/* ---- fence ------------------------------------------------------------------------------- */
+
+static bool
+can_be_fenced(const MskHostRecord *status, GError **error)
+{
+    MskHostState state = msk_host_record_shown_state(status);
+
+    if (state != MSK_HOST_IN_SERVICE && state != MSK_HOST_DEGRADED) {
+        return refuse(status, error,
+                      "is in state %s; nothing was changed. 'masakari-status hosts' shows what it "
+                      "waits for",
+                      msk_host_state_name(state));
+    }
+    if (!msk_host_lacks_storage(status)) {
+        return refuse(status, error,
+                      "has not lost a storage, and this command fences no other host; nothing was "
+                      "changed");
+    }
+    if (status->storage.is_shared_outage) {
+        return refuse(status, error,
+                      "is not at fault: its storage is full, or most hosts have lost it (%s). "
+                      "Nothing was changed",
+                      status->storage.problem);
+    }
+    return status->storage.wish != MSK_LOSS_FENCE ||
+           refuse(status, error,
+                  "is to be fenced already; 'masakari-status hosts' shows what it waits for");
+}
+
+bool
+msk_check_fence(const MskOperator *self, const MskHostRecord *status, GError **error)
+{
+    if (!can_be_fenced(status, error)) {
+        return false;
+    }
+    g_autofree char *obstacle = msk_storage_find_obstacle(self->context, status, false);
+
+    return obstacle == NULL || refuse(status, error, "is not fenced: %s", obstacle);
+}
+
+static bool
+store_fence_request(MskRecordChange *change, void *data)
+{
+    if (!can_be_fenced(change->host, begin(change, data))) {
+        return false;
+    }
+    change->host->storage.wish = MSK_LOSS_FENCE;
+    msk_record_change_add_event(change, MSK_EVENT_FENCE_REQUESTED, NULL);
+    return true;
+}
+
+bool
+msk_request_fence(const MskOperator *self, const MskHost *host, GError **error)
+{
+    return store(host, store_fence_request, &(Command){.who = self}, error);
+}
+
 /* ---- release ----------------------------------------------------------------------------- */
 
 bool
@@ -202,7 +261,11 @@ msk_check_release(const MskHostRecord *status, GError **error)
 {
     MskHostState state = msk_host_record_shown_state(status);
 
-    if (state != MSK_HOST_SUSPECT && !(state == MSK_HOST_FENCING && status->wish.is_cancelled)) {
+    bool waits_for_storage =
+        msk_host_state_is_failed(state) && g_strcmp0(status->waits_for, "storage") == 0;
+
+    if (state != MSK_HOST_SUSPECT && !waits_for_storage &&
+        !(state == MSK_HOST_FENCING && status->wish.is_cancelled)) {
         return refuse(status, error,
                       "is in state %s, and only a suspect host can be held by the storm, storage "
                       "and rate gates; 'masakari-status hosts' shows what it waits for",
@@ -431,9 +494,46 @@ msk_host_is_in_use(const MskOperator *self, const MskHostRecord *status)
            !read_life(self, status).is_forced_down && !is_closed(self, status);
 }
 
+/* An outage that its monitor no longer confirms ends only by the operator's word.
+ * @ret_has_ended: (out) whether it has. */
+static bool
+check_storage(const MskOperator *self, const MskHostRecord *status, bool *ret_has_ended,
+              GError **error)
+{
+    if (status->storage.blocked_at.us != 0) {
+        return refuse(status, error, "is still on Ceph's blocklist: %s",
+                      status->storage.wait_reason != NULL
+                          ? status->storage.wait_reason
+                          : "masakari-engine removes the entry once the host is up, and has no "
+                            "stale instance");
+    }
+    if (!msk_host_lacks_storage(status)) {
+        return true;
+    }
+    MskStoreResult result =
+        msk_store_storage_report_forget(self->context->store, status->host->uuid, error);
+
+    *ret_has_ended = result == MSK_STORE_DONE;
+    if (*ret_has_ended) {
+        say(self, status, "its storage outage is no longer confirmed, and is forgotten");
+    }
+    return result != MSK_STORE_FAILED &&
+           (*ret_has_ended || status->storage.is_shared_outage ||
+            refuse(status, error, "does not reach its storage (%s). Repair that first",
+                   status->storage.problem));
+}
+
 bool
 msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
+    bool has_outage_ended = false;
+
+    if (!status->attempts.is_claimed && !check_storage(self, status, &has_outage_ended, error)) {
+        return false;
+    }
+    if (has_outage_ended && msk_host_record_is_at_rest(status) && !status->wish.maintenance) {
+        return true;
+    }
     int64_t since_us = msk_now_us();
     MskLife life = read_life(self, status);
     Command command = {.who = self,

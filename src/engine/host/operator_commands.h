@@ -28,6 +28,11 @@ bool msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status,
 /** msk_confirm_off: stores the proof. The next attempt for the host is due at once. */
 bool msk_confirm_off(const MskOperator *self, const MskHost *host, GError **error);
 
+/** msk_check_fence: whether the host has lost a storage, and its instances can run elsewhere. */
+bool msk_check_fence(const MskOperator *self, const MskHostRecord *status, GError **error);
+/** msk_request_fence: for its present outage, as [host_failure] fence_on_storage_loss would. */
+bool msk_request_fence(const MskOperator *self, const MskHost *host, GError **error);
+
 bool msk_check_release(const MskHostRecord *status, GError **error);
 bool msk_release(const MskOperator *self, const MskHost *host, GError **error);
 

@@ -131,7 +131,8 @@ step_waiting(const MskInstanceFacts *facts)
     bool is_of_host = record->need >= MSK_NEED_START_AFTER_BOOT;
     const MskRulingFacts act = {.purpose = msk_purpose_of_need(record->need),
                                 .settings = facts->settings,
-                                .host = facts->host};
+                                .host = facts->host,
+                                .instance = record};
     MskRuling ruling = msk_rule(&act);
 
     if (ruling.kind != MSK_ALLOWED && !record->has_left) {

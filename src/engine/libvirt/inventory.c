@@ -155,6 +155,23 @@ undefine(MskHostReading *reading, const char *uuid)
                              reading->host->uuid, uuid, left); /* or the next reading does it */
 }
 
+/* It has outlived the fencing of its host, and its disks have changed since. So it must end even if
+ * the instance has been stopped or deleted on its new host. */
+static void
+end_cut_off_copy(MskHostReading *reading, const char *uuid)
+{
+    g_autoptr(GError) error = NULL;
+
+    if (msk_reading_clean_up(reading, MSK_ACT_STOP, uuid, NULL, &error)) {
+        log_info("Instance %s was evacuated while host %s was cut off from Ceph; its old QEMU "
+                 "process there was ended",
+                 uuid, reading->host->name);
+    } else if (error->code != MSK_ERROR_CONFLICT && error->code != MSK_ERROR_NOT_FOUND) {
+        msk_reading_problem(reading, "the old QEMU process of instance %s cannot be ended: %s",
+                            uuid, error->message);
+    }
+}
+
 static bool
 follow_other_domain(const Update *self, const MskGuest *guest)
 {
@@ -170,6 +187,10 @@ follow_other_domain(const Update *self, const MskGuest *guest)
         if (tombstone == MSK_TOMBSTONE_EVACUATED) {
             undefine(reading, uuid);
         }
+        return true;
+    }
+    if (reading->host->is_cut_off && tombstone == MSK_TOMBSTONE_EVACUATED) {
+        end_cut_off_copy(reading, uuid);
         return true;
     }
     if (!MSK_READING_STORE(reading, msk_store_placements_of_instance, uuid, &rows)) {

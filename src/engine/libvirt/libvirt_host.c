@@ -39,6 +39,26 @@ isolate(MskEvacuation *evacuation, G_GNUC_UNUSED GError **error)
                : MSK_STOPPED;
 }
 
+static GPtrArray *
+residents(const MskRecoveryContext *context, const MskHost *host, GError **error)
+{
+    g_auto(MskPlacements) rows = {0};
+
+    if (msk_store_placements_of_host(context->store, host->uuid, &rows, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    GPtrArray *uuids = g_ptr_array_new_with_free_func(g_free);
+
+    for (unsigned i = 0; i < rows.placements->len; i++) {
+        const MskPlacement *placement = g_ptr_array_index(rows.placements, i);
+
+        if (g_str_equal(placement->host_uuid, host->uuid) && placement->target_uuid == NULL) {
+            g_ptr_array_add(uuids, g_strdup(placement->uuid));
+        }
+    }
+    return uuids;
+}
+
 /* inventory.c cleans the host up as soon as it answers. */
 static MskRestore
 restore(const MskRestoreRequest *request, char **ret_text)
@@ -75,6 +95,7 @@ const MskHostBackend msk_libvirt_host_backend = {
     .survey = msk_libvirt_survey,
     .isolate = isolate,
     .move = msk_libvirt_move,
+    .residents = residents,
     .restore = restore,
     .work = &msk_libvirt_work_backend,
 };

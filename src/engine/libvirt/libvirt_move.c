@@ -103,6 +103,14 @@ describe_blocker(const MskSighting *sighting, bool is_target)
 static char *
 find_blocker(const Try *try)
 {
+    const MskKvmHost *target = msk_kvm_hosts_find(&try->hosts, try->placement->target_uuid);
+
+    if (target != NULL && target->is_off && target->is_cut_off) {
+        return g_strdup_printf("The instance may have been started on host '%s', which is only cut "
+                               "off from Ceph. Power that host off, and run 'masakari-manage host "
+                               "confirm-off %s'",
+                               target->name, target->name);
+    }
     for (unsigned i = 0; i < try->search.sightings->len; i++) {
         const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
         const MskKvmHost *host = one->host;
@@ -278,6 +286,8 @@ refuse_unavailable(Move *self, const Try *try)
         const MskSighting *sighting = msk_guest_search_find(&try->search, target->uuid);
 
         if ((sighting == NULL || sighting->host->is_off || sighting->host->on_maintenance ||
+             (sighting->host->is_no_target &&
+              g_strcmp0(target->uuid, try->placement->target_uuid) != 0) ||
              (sighting->error != NULL && sighting->host->last.outage != 0)) &&
             !g_ptr_array_find(self->refused, target, NULL)) {
             g_ptr_array_add(self->refused, target);

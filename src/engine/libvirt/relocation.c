@@ -325,8 +325,8 @@ msk_settle_target(MskHostReading *reading, const MskPlacement *placement)
 
     if (search.runs != NULL) {
         (void) store_move(reading, placement, search.runs->host, MSK_TOMBSTONE_EVACUATED);
-    } else if (target != NULL && target->segment_uuid != NULL && !target->is_off &&
-               (there == NULL || there->error != NULL)) {
+    } else if (target != NULL && target->segment_uuid != NULL &&
+               (!target->is_off || target->is_cut_off) && (there == NULL || there->error != NULL)) {
         msk_reading_problem(reading,
                             "instance %s is not started, as its evacuation may have started it on "
                             "host %s, which does not answer. Start libvirtd there, or if that host "

@@ -157,6 +157,18 @@ defer_for_service(const MskEvacuation *self, MskRuling *ruling)
     }
 }
 
+/* The outage can begin after the gates, or between two attempts. */
+static void
+defer_for_storage(const MskEvacuation *self, const MskHostView *view, MskRuling *ruling)
+{
+    if (ruling->kind == MSK_ALLOWED && !self->is_alive && self->moves->len > 0 &&
+        view->storage_outage != NULL && !view->status->wish.is_released) {
+        *ruling = (MskRuling){MSK_DEFERRED,
+                              "a storage of its instances is full, or most hosts have lost it",
+                              "storage"};
+    }
+}
+
 static bool
 note_hold(MskEvacuation *self, MskHostView *view, const MskRuling *ruling)
 {
@@ -167,8 +179,9 @@ note_hold(MskEvacuation *self, MskHostView *view, const MskRuling *ruling)
         return true;
     }
     msk_engine_count_gate(self->gate, gate);
-    const char *end =
-        is_held_for_service(self) ? "Nova's services are up again" : "the pause has ended";
+    const char *end = is_held_for_service(self)               ? "Nova's services are up again"
+                      : g_strcmp0(self->gate, "storage") == 0 ? "the storage outage has ended"
+                                                              : "the pause has ended";
 
     msk_recovery_event(self->recovery, gate != NULL ? MSK_EVENT_GATE_HELD : MSK_EVENT_GATE_OPEN,
                        MSK_DETAILS("gate", gate != NULL ? gate : self->gate, "reason",
@@ -197,6 +210,7 @@ check(MskEvacuation *self)
     }
     MskRuling ruling = msk_evacuation_rule(self, &view, MSK_FOR_EVACUATION);
 
+    defer_for_storage(self, &view, &ruling);
     defer_for_service(self, &ruling);
     if (ruling.kind == MSK_FORBIDDEN) {
         msk_recovery_hold(recovery, ruling.reason);

@@ -5,6 +5,8 @@
 #include "engine/core/time_limits.h"
 #include "engine/host/host_backend.h"
 #include "engine/move/move_turn.h"
+#include "fence/blocklist.h"
+#include "store/records/storage_reports.h"
 
 #define MAX_THREADS (2 * MSK_PACE_CEILING)
 
@@ -477,6 +479,46 @@ take_verdict(const MskEvacuation *self, MskMove *move)
                     move->row->status == MSK_MOVE_PENDING && !instance->is_leaving;
 }
 
+/* A move that has begun was covered, or had a stronger proof.
+ * Returns: false when the recovery was stopped. */
+static bool
+hold_what_is_not_cut_off(MskEvacuation *self)
+{
+    MskRecovery *recovery = self->recovery;
+    g_auto(MskHostView) view = {0};
+    g_autoptr(MskStorageReport) report = NULL;
+
+    if (MSK_RECOVERY_RETRY(recovery, msk_host_table_view, recovery->context->hosts, recovery->host,
+                           &self->settings, &view) != MSK_STORE_DONE) {
+        return false;
+    }
+    const MskHostRecord *record = view.status;
+
+    if (record == NULL || record->storage.cut_off == NULL) {
+        return true;
+    }
+    if (MSK_RECOVERY_STORE(recovery, msk_store_storage_report, recovery->host->uuid, &report) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    if (report != NULL &&
+        msk_age_us(report->reported_at, record->evidence.missing_since) > MSK_LAST_REPORT_US) {
+        g_clear_pointer(&report, msk_storage_report_free);
+    }
+    for (unsigned i = 0; i < self->moves->len; i++) {
+        MskMove *move = move_at(self, i);
+
+        if (move->instance != NULL && move->row->status == MSK_MOVE_PENDING &&
+            !msk_cut_off_covers(record->storage.cut_off, report, move->instance->uuid)) {
+            move->verdict = (MskVerdict){.instance = move->instance,
+                                         .fate = MSK_FATE_STAYS,
+                                         .reason = MSK_REASON_NOT_CUT_OFF};
+            move->is_held = true;
+        }
+    }
+    return true;
+}
+
 static MskOutcome
 consult_planner(MskEvacuation *self)
 {
@@ -495,6 +537,9 @@ consult_planner(MskEvacuation *self)
         if (move_at(self, i)->instance != NULL) {
             take_verdict(self, move_at(self, i));
         }
+    }
+    if (!hold_what_is_not_cut_off(self)) {
+        return MSK_STOPPED;
     }
     if (!backend_of(self)->chooses_targets) {
         allot_memory(self);

@@ -11,6 +11,7 @@
 #define JOIN_TRIES 3u
 /* nova-compute disables itself with such a reason while it cannot reach libvirt. */
 #define NOVA_REASON_PREFIX "AUTO: "
+#define STORAGE_REASON     "Masakari detected storage failed."
 #define RESERVED_REASON    "Reserved host of Masakari."
 #define DRAIN_REASON       "Drained by Masakari for planned work."
 
@@ -23,6 +24,7 @@ is_disabled_by_operator(const MskRecoveryContext *context, const MskComputeServi
     return !service->enabled && g_strcmp0(reason, own) != 0 &&
            g_strcmp0(reason, DRAIN_REASON) != 0 &&
            g_strcmp0(reason, context->settings->process_disable_reason) != 0 &&
+           g_strcmp0(reason, STORAGE_REASON) != 0 &&
            (reason == NULL || !g_str_has_prefix(reason, NOVA_REASON_PREFIX));
 }
 
@@ -419,7 +421,9 @@ msk_nova_set_closed(const MskJob *job, const char *host, bool is_closed, GError 
         }
         return is_open;
     }
-    return !(is_closed ? service->enabled : is_drained(service)) ||
+    return !(is_closed
+                 ? service->enabled || g_strcmp0(service->disabled_reason, STORAGE_REASON) == 0
+                 : is_drained(service)) ||
            set_service(job->context, &call, service, &change, NULL, error);
 }
 
@@ -523,4 +527,26 @@ msk_nova_restore(const MskRestoreRequest *request, char **ret_text)
         *ret_text = g_strdup("its compute service is enabled");
     }
     return MSK_RESTORE_STEP;
+}
+
+/* ---- a host without storage -------------------------------------------------------------- */
+
+bool
+msk_nova_close_for_storage(const MskJob *job, const char *host, bool is_closed, GError **error)
+{
+    const MskServiceChange change = {.enabled =
+                                         is_closed ? MSK_CHANGE_TO_FALSE : MSK_CHANGE_TO_TRUE,
+                                     .disabled_reason = is_closed ? STORAGE_REASON : NULL};
+    g_autoptr(MskComputeService) service =
+        msk_compute_get_service(job->context->compute, NULL, host, MSK_NOVA_COMPUTE, error);
+
+    if (service == NULL) {
+        return false;
+    }
+    bool is_due =
+        is_closed ? service->enabled
+                  : !service->enabled && g_strcmp0(service->disabled_reason, STORAGE_REASON) == 0;
+    MskComputeCall call = msk_job_call(job);
+
+    return !is_due || set_service(job->context, &call, service, &change, NULL, error);
 }

@@ -113,7 +113,8 @@ has_failed_since(MskRecovery *recovery, const MskHostRecord *status, int64_t nov
 
     off_at = off_at.us != 0 ? msk_time_add(off_at, MSK_NOVA_HEARTBEAT_US) : off_at;
     off_at = msk_later_of(status->evacuating_at, off_at);
-    return off_at.us != 0 &&
+    /* The blocklist says nothing about an instance that was only arriving. */
+    return off_at.us != 0 && status->storage.cut_off == NULL &&
            is_after(recovery, status, msk_to_wall(off_at, status->ahead_us), nova_us);
 }
 

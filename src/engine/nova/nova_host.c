@@ -96,6 +96,24 @@ find_missing_service(const MskRecoveryContext *context, int64_t max_age_us)
                : NULL;
 }
 
+/* An evacuation that has left an instance in error may have started it on its target first. */
+static GPtrArray *
+residents(const MskRecoveryContext *context, const MskHost *host, GError **error)
+{
+    MskComputeCall call = {0};
+    g_autoptr(GPtrArray) instances = msk_nova_instances(context, &call, host->name, error);
+    GPtrArray *uuids = instances != NULL ? g_ptr_array_new_with_free_func(g_free) : NULL;
+
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+
+        if (!instance->is_leaving && instance->error != MSK_IN_ERROR_BY_MOVE) {
+            g_ptr_array_add(uuids, g_strdup(instance->uuid));
+        }
+    }
+    return uuids;
+}
+
 const MskHostBackend msk_nova_host_backend = {
     .heartbeat_us = MSK_NOVA_HEARTBEAT_US,
     .has_services = true,
@@ -112,6 +130,8 @@ const MskHostBackend msk_nova_host_backend = {
     .set_reserved_in_use = msk_nova_set_reserved_in_use,
     .move = msk_nova_move,
     .unlock = msk_nova_unlock,
+    .set_closed = msk_nova_close_for_storage,
+    .residents = residents,
     .restore = msk_nova_restore,
     .work = &msk_nova_work_backend,
 };

@@ -115,6 +115,7 @@ msk_instance_rules_apply(const MskInstanceRules *self, const MskServer *server,
                          MskInstance *instance)
 {
     check_metadata(self, server, instance);
+    instance->disk_loss = self->host.shares_disks ? MSK_DISK_KEPT : instance->disk_loss;
     instance->is_marked = msk_server_is_marked(server, self->host.ha_key);
     instance->is_restarted = self->restarts_all || msk_server_is_marked(server, self->restart_key);
     instance->priority = msk_server_priority(server);

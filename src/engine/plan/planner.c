@@ -22,6 +22,7 @@ msk_target_free(MskTarget *self)
     g_free(self->segment_uuid);
     g_free(self->segment_name);
     g_free(self->attributes);
+    g_free(self->stalled);
     g_free(self->zone);
     g_clear_pointer(&self->instances, g_ptr_array_unref);
     g_free(self);
@@ -397,6 +398,8 @@ first_verdict(const MskTarget *source, const MskInstance *instance)
         verdict.reason = source->obstacle;
     } else if (instance->obstacle != MSK_REASON_NONE) {
         verdict.reason = instance->obstacle;
+    } else if (source->stalled != NULL && strstr(source->stalled, instance->uuid) != NULL) {
+        verdict.reason = MSK_REASON_STORAGE_OUTAGE;
     } else if (instance->is_leaving) {
         verdict.fate = MSK_FATE_RECOVERED;
     } else {

@@ -85,9 +85,11 @@ typedef struct {
     bool is_failed;     /* its instances are waiting for a new host, or are assumed to be */
     bool is_at_gates;   /* its evacuation has not begun, and may never begin */
     bool must_answer;   /* it is not known to be off, so it may be running any instance */
+    bool lacks_storage; /* so it is no target, whatever the backend says */
     MskWay ways[2];     /* of its recovery; the second is for the instances that the first leaves */
     MskReason obstacle; /* to its recovery */
     MskReason doubt;
+    char *stalled; /* (nullable) the uuids of its instances whose storage is itself at fault */
 
     /* From the backend: */
     GPtrArray *instances; /* (nullable) MskInstance; NULL: not listed */

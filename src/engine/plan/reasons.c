@@ -41,6 +41,14 @@ static const MskReasonType types[MSK_N_REASONS] = {
         {"no_fence_device", MSK_CAUSE_UNKNOWN,
          "the engine has no fence device for its host, and Pacemaker cannot be queried from here",
          NULL},
+    [MSK_REASON_STORAGE_OUTAGE] = {"storage_outage", MSK_CAUSE_SETUP,
+                                   "its storage is full, or most hosts have lost it",
+                                   "repair the storage; masakari-status hosts names it"},
+    [MSK_REASON_NOT_CUT_OFF] =
+        {"not_cut_off", MSK_CAUSE_CAPACITY,
+         "its host is only cut off from Ceph, and that is not known to cover all its writable "
+         "disks. It waits for proof that the host is off, such as masakari-manage host confirm-off",
+         "power the host off, and run: masakari-manage host confirm-off HOST"},
     [MSK_REASON_VTPM] = {"vtpm", MSK_CAUSE_INSTANCE, "Nova evacuates no instance with a vTPM",
                          "resize it to a flavor without hw:tpm_version, or exclude it"},
     [MSK_REASON_VTPM_SECRET] =

@@ -105,6 +105,7 @@ choose_sources(MskSurvey *survey, const MskTarget *own, const char *reserved)
                             host->ways[0] == MSK_WAY_ANY_HOST && host->obstacle == MSK_REASON_NONE);
         if (host->is_failed) {
             host->obstacle = MSK_REASON_NONE;
+            g_clear_pointer(&host->stalled, g_free); /* the storage gate decides */
             host->ways[0] = MSK_WAY_ANY_HOST;
             host->ways[1] = MSK_WAY_NONE;
         }

@@ -6,7 +6,9 @@
 #include "cluster/crm_mon.h"
 #include "engine/host/host_backend.h"
 #include "engine/move/recovery_method.h"
+#include "fence/blocklist.h"
 #include "fence/fence_file.h"
+#include "store/records/storage_reports.h"
 
 static void
 free_group(void *data)
@@ -153,6 +155,10 @@ msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context, GError
 
         host->is_failed = msk_host_has_waiting_instances(status, overview.now, hold_timeout_us);
         host->is_draining = msk_work_find(overview.work, MSK_WORK_DRAIN, host->uuid) != NULL;
+        host->lacks_storage = msk_host_is_no_target(status);
+        if (status->storage.is_shared_outage && host->stalled == NULL) {
+            host->stalled = g_strdup(status->storage.instances);
+        }
     }
     return MSK_STORE_DONE;
 }
@@ -219,10 +225,21 @@ look_for_pacemakers_devices(const MskSurvey *self, const GPtrArray *hosts)
     g_clear_pointer(&cluster, msk_cluster_state_free);
 }
 
+/* @devices: (nullable) */
+static bool
+can_fence(MskFencePlan *devices, bool accepts_blocklist)
+{
+    if (devices != NULL && !accepts_blocklist) {
+        msk_fence_device_free(msk_fence_plan_take_blocklist(devices));
+    }
+    return devices != NULL && devices->devices->len > 0;
+}
+
 /* A file or a section that cannot be read gives a host no device; the doctor says why. */
 static void
-look_for_fence_devices(const MskSurvey *self, const char *path)
+look_for_fence_devices(const MskSurvey *self, const MskEngineSettings *settings)
 {
+    const char *path = settings->fence_file;
     g_autoptr(GError) error = NULL;
     g_autoptr(MskFenceFile) file = path != NULL ? msk_fence_file_in_force(path, &error) : NULL;
     g_autoptr(GPtrArray) without = g_ptr_array_new();
@@ -233,13 +250,43 @@ look_for_fence_devices(const MskSurvey *self, const char *path)
         MskFencePlan *devices = NULL;
 
         if (host->obstacle == MSK_REASON_NONE && host->must_answer &&
-            (!msk_fence_file_find(file, &wanted, &devices, NULL) || devices == NULL)) {
+            (!msk_fence_file_find(file, &wanted, &devices, NULL) ||
+             !can_fence(devices, settings->accepts_blocklist))) {
             g_ptr_array_add(without, host);
         }
         msk_fence_plan_free(devices);
     }
     if (without->len > 0) {
         look_for_pacemakers_devices(self, without);
+    }
+}
+
+/* ---- storage ----------------------------------------------------------------------------- */
+
+/* Nova does not tell whether a root disk is in Ceph or on NFS, but the host's monitor does. */
+static void
+recognize_shared_disks(MskSurvey *self, MskStore *store)
+{
+    g_autoptr(GHashTable) reports = NULL;
+    g_autoptr(GError) error = NULL;
+
+    if (msk_store_storage_reports(store, true, &reports, &error) != MSK_STORE_DONE) {
+        msk_survey_add_gap(self, "which disks the hosts share", error);
+        return;
+    }
+    for (unsigned i = 0; i < self->cloud.hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(self->cloud.hosts, i);
+        const MskStorageReport *report =
+            host->uuid != NULL ? g_hash_table_lookup(reports, host->uuid) : NULL;
+
+        for (unsigned k = 0; host->instances != NULL && k < host->instances->len; k++) {
+            MskInstance *instance = g_ptr_array_index(host->instances, k);
+            const MskStorageUser *user = msk_storage_report_user(report, instance->uuid);
+
+            if (user != NULL && !user->has_local_disk) {
+                instance->disk_loss = MSK_DISK_KEPT;
+            }
+        }
     }
 }
 
@@ -251,7 +298,7 @@ msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **err
     self->cloud.has_scheduler = backend->chooses_targets;
     /* Where silence proves nothing, only a fence device opens the gates. */
     if (self->scope >= MSK_SURVEY_FAILED && backend->heartbeat_us == 0) {
-        look_for_fence_devices(self, context->settings->fence_file);
+        look_for_fence_devices(self, context->settings);
     }
     bool is_read = backend->survey(context, self, error);
 
@@ -260,6 +307,12 @@ msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **err
 
         host->is_usable = host->is_usable && !host->is_draining;
         host->is_in_service = host->is_in_service && !host->is_draining;
+        host->is_usable = host->is_usable && !host->lacks_storage;
+        host->is_reachable = host->is_reachable && !host->lacks_storage;
+    }
+    if (is_read && self->scope >= MSK_SURVEY_FAILED && backend->chooses_targets &&
+        context->store != NULL) {
+        recognize_shared_disks(self, context->store);
     }
     return is_read;
 }

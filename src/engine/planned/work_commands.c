@@ -341,7 +341,7 @@ msk_order_power_on(const MskJob *job, const MskHostRecord *record)
         n_failures == 0 || n_failures > settings.return_max_failures) {
         return;
     }
-    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, record->host, NULL);
+    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, record->host, false, NULL);
 
     if (plan != NULL && msk_records_change(context, &job->lease, &scope, store_power_on, NULL, NULL,
                                            NULL) == MSK_STORE_DONE) {

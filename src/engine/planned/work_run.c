@@ -331,7 +331,7 @@ power_on(Run *self)
         MSK_STORE_DONE) {
         return msk_job_sleep(self->claim.job, MSK_GATE_POLL_US); /* the next turn finds out why */
     }
-    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(self->context, record->host, &error);
+    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(self->context, record->host, false, &error);
     const MskFenceRequest request = {.plan = plan,
                                      .host = record->host->name,
                                      .agents_dir = self->context->settings->fence_agents_dir,

@@ -268,7 +268,19 @@ msk_monitor_outdate(MskMonitor *self, const char *subject, bool (*matches)(const
 bool
 msk_monitor_get(MskMonitor *self, const char *path, MskHttpDone done, void *data)
 {
-    return msk_notifier_get(self->notifier, path, done, data);
+    return msk_notifier_request(self->notifier, path, NULL, done, data);
+}
+
+bool
+msk_monitor_post(MskMonitor *self, const char *path, const char *body, MskHttpDone done, void *data)
+{
+    return msk_notifier_request(self->notifier, path, body, done, data);
+}
+
+void
+msk_monitor_renew_token(MskMonitor *self)
+{
+    msk_notifier_renew_token(self->notifier);
 }
 
 void

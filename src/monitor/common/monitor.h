@@ -145,6 +145,13 @@ bool msk_monitor_outdate(MskMonitor *self, const char *subject,
  */
 bool msk_monitor_get(MskMonitor *self, const char *path, MskHttpDone done, void *data);
 
+/** msk_monitor_post: the same with a JSON @body, which is neither spooled nor repeated. */
+bool msk_monitor_post(MskMonitor *self, const char *path, const char *body, MskHttpDone done,
+                      void *data);
+
+/** msk_monitor_renew_token: the API has answered one of these two with 401. */
+void msk_monitor_renew_token(MskMonitor *self);
+
 /**
  * msk_monitor_release: allows the reports of an earlier run to be sent. Call it once recheck
  * can give a reliable answer.

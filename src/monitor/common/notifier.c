@@ -690,7 +690,8 @@ msk_notifier_free(MskNotifier *self)
 }
 
 bool
-msk_notifier_get(MskNotifier *self, const char *path, MskHttpDone on_answer, void *data)
+msk_notifier_request(MskNotifier *self, const char *path, const char *body, MskHttpDone on_answer,
+                     void *data)
 {
     g_auto(MskApiTarget) target = {0};
     g_autofree char *url = NULL;
@@ -703,12 +704,23 @@ msk_notifier_get(MskNotifier *self, const char *path, MskHttpDone on_answer, voi
     headers = headers_of(&target);
     (void) msk_http_client_send_async(/* it is cancelled with the client */
                                       self->http,
-                                      &(MskHttpClientRequest){.method = "GET",
-                                                              .url = url,
-                                                              .headers =
-                                                                  (const char *const *) headers},
+                                      &(MskHttpClientRequest){
+                                          .method = body != NULL ? "POST" : "GET",
+                                          .body = body,
+                                          .url = url,
+                                          .headers = (const char *const *) headers},
                                       on_answer, data);
     return true;
+}
+
+void
+msk_notifier_renew_token(MskNotifier *self)
+{
+    g_auto(MskApiTarget) target = {0};
+
+    if (find_target(self, &target)) {
+        (void) msk_api_access_reject(self->access, target.token); /* the caller tries again later */
+    }
 }
 
 bool

@@ -84,12 +84,17 @@ bool msk_notifier_outdate(MskNotifier *self, const char *subject,
                           bool (*matches)(const MskReport *report));
 
 /**
- * msk_notifier_get: sends the API a GET for @path, such as "/segments".
+ * msk_notifier_request: sends the API one request for @path, such as "/segments".
+ * @body: (nullable) JSON for a POST; NULL for a GET.
  * @done: as in http_client.h; not called after msk_notifier_free().
  *
  * Returns: false if no endpoint or token is available yet.
  */
-bool msk_notifier_get(MskNotifier *self, const char *path, MskHttpDone done, void *data);
+bool msk_notifier_request(MskNotifier *self, const char *path, const char *body, MskHttpDone done,
+                          void *data);
+
+/** msk_notifier_renew_token: the API has answered such a request with 401. */
+void msk_notifier_renew_token(MskNotifier *self);
 
 /** msk_notifier_release: allows the reports of an earlier run to be sent. */
 void msk_notifier_release(MskNotifier *self);

@@ -10,6 +10,7 @@
 #include "monitor/instance/restriction_log.h"
 #include "monitor/instance/restrictions.h"
 #include "monitor/instance/storage_watch.h"
+#include "monitor/storage/storage_monitor.h"
 #include "system/qemu_process.h"
 #include "system/systemd_unit.h"
 
@@ -40,6 +41,7 @@ typedef struct {
     GHashTable *domains;             /* uuid to MskDomainWatch, owned */
     int64_t forgot_mono_us;          /* when the last entry was dropped: older lists may have it */
     MskStorageWatch *storage;        /* NULL for --check */
+    MskStorageMonitor *probes;       /* (nullable) */
     MskRestrictionLog *restrictions; /* NULL for --check */
     bool is_host_stopping;           /* the saved state stays as it was when that began */
     bool first_start;                /* no saved state, and no listing yet */
@@ -336,6 +338,9 @@ on_event(const MskDomainEvent *event, void *data)
         event->type == MSK_LIFECYCLE_STARTED) {
         msk_restriction_log_check(self->restrictions);
     }
+    if (event->id == MSK_DOMAIN_EVENT_LIFECYCLE) {
+        msk_storage_monitor_changed(self->probes, event->uuid);
+    }
     if (self->storage != NULL && !msk_storage_watch_event(self->storage, event)) {
         return;
     }
@@ -509,6 +514,7 @@ on_connected(void *data)
     const InstanceMonitor *self = data;
 
     log_info("connected to libvirt at %s", self->uri);
+    msk_storage_monitor_changed(self->probes, NULL);
     if (self->restrictions != NULL) {
         msk_restriction_log_check(self->restrictions);
     }
@@ -529,8 +535,15 @@ on_disconnected(const GError *reason, void *data)
                 reason->message);
 }
 
+static void
+on_devices_changed(const char *uuid, void *data)
+{
+    msk_storage_monitor_changed(((const InstanceMonitor *) data)->probes, uuid);
+}
+
 static const MskLibvirtWatchCallbacks libvirt_callbacks = {
     .event = on_event,
+    .devices_changed = on_devices_changed,
     .listed = on_listed,
     .connected = on_connected,
     .disconnected = on_disconnected,
@@ -667,7 +680,10 @@ static void *
 start(MskMonitor *monitor, MskConfig *config, GError **error)
 {
     (void) error; /* an unreachable libvirt is retried */
-    return watch_new(monitor, NULL, msk_monitor_state_dir(monitor), config);
+    InstanceMonitor *self = watch_new(monitor, NULL, msk_monitor_state_dir(monitor), config);
+
+    self->probes = msk_storage_monitor_new(monitor, config);
+    return self;
 }
 
 static void
@@ -696,6 +712,7 @@ free_watch(void *watch)
         (void) g_source_remove(self->sigterm_source); /* it never ends by itself */
     }
     msk_restriction_log_free(self->restrictions);
+    msk_storage_monitor_free(self->probes);
     msk_storage_watch_free(self->storage);
     msk_libvirt_watch_free(self->libvirt);
     if (self->save_source != 0) {

@@ -23,6 +23,40 @@ static const MskOption options[] = {
      .unit = "seconds",
      .help = "The longest delay between attempts to post a notification; the first delays are "
              "shorter."},
+    {.group = "storage",
+     .name = "enabled",
+     .type = MSK_OPTION_BOOL,
+     .initial = "true",
+     .own = true,
+     .help = "Whether the instance monitor probes the RBD pools, shared directories and block "
+             "devices on which the domains of its host have disks."},
+    {.group = "storage",
+     .name = "probes",
+     .type = MSK_OPTION_LIST,
+     .initial = "",
+     .own = true,
+     .help = "Storages that are probed even while no domain uses them, such as "
+             "rbd:vms,dir:/srv/vms,block:/dev/mapper/shared. List them on all hosts, so that a "
+             "host without instances is known to be a good target."},
+    {.group = "storage",
+     .name = "ceph_conf",
+     .type = MSK_OPTION_STRING,
+     .own = true,
+     .help = "The ceph.conf for the pools in 'probes'; by default Ceph's own. A pool that a domain "
+             "uses is reached with that domain's monitors and secret."},
+    {.group = "storage",
+     .name = "ceph_user",
+     .type = MSK_OPTION_STRING,
+     .own = true,
+     .help = "The Ceph user, without 'client.', for the pools in 'probes', and for those whose "
+             "secret libvirt keeps private. The monitor must be able to read its keyring."},
+    {.group = "storage",
+     .name = "write_probe",
+     .type = MSK_OPTION_STRING,
+     .own = true,
+     .help = "If this is set, each probe also creates and removes an object or a file of this "
+             "name, followed by a dot and the host's name, in each pool and directory. That finds "
+             "a storage that is full or read-only. Block devices are never written to."},
 };
 
 void

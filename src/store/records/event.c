@@ -28,6 +28,18 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
     [MSK_EVENT_HOST_MAINTENANCE] = {"host_maintenance", "Host {host} is on maintenance: {cause}",
                                     NO_TASK, 0},
 
+    [MSK_EVENT_HOST_LOST_STORAGE] = {"host_lost_storage",
+                                     "Host {host} has lost a storage: {reason}", NO_TASK, 0},
+    [MSK_EVENT_HOST_HAS_STORAGE] = {"host_has_storage",
+                                    "The storage outage of host {host} has ended", NO_TASK, 0},
+    [MSK_EVENT_HOST_BLOCKED] = {"host_blocked", "Host {host} was put on Ceph's blocklist", NO_TASK,
+                                0},
+    [MSK_EVENT_HOST_UNBLOCKED] = {"host_unblocked", "Host {host} is no longer on Ceph's blocklist",
+                                  NO_TASK, 0},
+
+    [MSK_EVENT_FENCE_REQUESTED] =
+        {"fence_requested", "{user} asked for host {host} to be fenced, as it has lost a storage",
+         NO_TASK, 0},
     [MSK_EVENT_CONFIRMED_OFF] = {"confirmed_off", "{user} confirmed that host {host} is off",
                                  NO_TASK, 0},
     [MSK_EVENT_RELEASED] = {"released",
@@ -211,7 +223,7 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                                NO_TASK, 0},
     [MSK_EVENT_TARGET_FAILED] = {"target_failed",
                                  "Instance '{instance}' waits, because Nova could still send it to "
-                                 "host '{target}', which was reported as failed",
+                                 "host '{target}', which was reported as failed or has no storage",
                                  NO_TASK, 0},
     [MSK_EVENT_EVACUATION_LOST] = {"evacuation_lost",
                                    "Requesting the evacuation of instance '{instance}' again. The "

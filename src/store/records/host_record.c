@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/records/host_record.h"
 
+#include <string.h>
+
 const char *
 msk_host_state_name(MskHostState state)
 {
@@ -44,6 +46,56 @@ msk_host_record_is_at_rest(const MskHostRecord *self)
     return self->state == MSK_HOST_IN_SERVICE && self->evidence.absence == MSK_ABSENCE_NONE &&
            self->evidence.standing_report == MSK_ABSENCE_NONE &&
            self->evidence.service_failed_at.us == 0 && !self->has_open_moves;
+}
+
+bool
+msk_host_record_has_storage_work(const MskHostRecord *self)
+{
+    return msk_host_lacks_storage(self) || self->storage.is_cause ||
+           self->storage.closure != MSK_HOST_OPEN || self->storage.blocked_at.us != 0;
+}
+
+bool
+msk_host_lacks_storage(const MskHostRecord *self)
+{
+    return self->storage.lost_at.us != 0;
+}
+
+bool
+msk_host_is_no_target(const MskHostRecord *self)
+{
+    return (msk_host_lacks_storage(self) && !self->storage.is_shared_outage) ||
+           self->storage.blocked_at.us != 0;
+}
+
+bool
+msk_host_outage_hit(const MskHostRecord *self, const char *instance_uuid)
+{
+    if (self->storage.instances == NULL) {
+        return false;
+    }
+    g_autofree char *word = g_strconcat(" ", instance_uuid, " ", NULL);
+
+    return strcasestr(self->storage.instances, word) != NULL;
+}
+
+bool
+msk_host_stalls(const MskHostRecord *self, const char *instance_uuid)
+{
+    return msk_host_lacks_storage(self) && msk_host_outage_hit(self, instance_uuid);
+}
+
+void
+msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now)
+{
+    MskHostStorage *storage = &self->storage;
+
+    storage->lost_at = (MskRecordTime){0};
+    storage->back_at = now;
+    storage->is_shared_outage = false;
+    storage->wish = MSK_LOSS_BY_OPTIONS;
+    g_clear_pointer(&storage->problem, g_free);
+    g_clear_pointer(&storage->wait_reason, g_free);
 }
 
 bool
@@ -135,6 +187,7 @@ void
 msk_host_record_forget_failure(MskHostRecord *self)
 {
     msk_host_record_forget_proof(self);
+    self->storage.is_cause = false;
     self->evidence = (MskHostEvidence){.alive_at = self->evidence.alive_at,
                                        .alive_source = self->evidence.alive_source,
                                        .standing_report = self->evidence.standing_report,
@@ -161,6 +214,10 @@ msk_host_record_copy(const MskHostRecord *self)
     copy->host = msk_host_copy(self->host);
     copy->evidence.proof_kind = g_strdup(self->evidence.proof_kind);
     copy->evidence.proof_source = g_strdup(self->evidence.proof_source);
+    copy->storage.problem = g_strdup(self->storage.problem);
+    copy->storage.instances = g_strdup(self->storage.instances);
+    copy->storage.wait_reason = g_strdup(self->storage.wait_reason);
+    copy->storage.cut_off = g_strdup(self->storage.cut_off);
     copy->cause = g_strdup(self->cause);
     copy->notification_uuid = g_strdup(self->notification_uuid);
     copy->failure = g_strdup(self->failure);
@@ -177,6 +234,10 @@ msk_host_record_free(MskHostRecord *self)
     }
     msk_host_free(self->host);
     msk_host_record_forget_proof(self);
+    g_free(self->storage.problem);
+    g_free(self->storage.instances);
+    g_free(self->storage.wait_reason);
+    g_free(self->storage.cut_off);
     g_free(self->cause);
     g_free(self->notification_uuid);
     g_free(self->failure);

@@ -72,6 +72,36 @@ typedef struct {
     MskRecordTime service_failed_at; /* its nova-compute, which has not reported since */
 } MskHostEvidence;
 
+/* The operator's word on the present loss of a storage. */
+typedef enum {
+    MSK_LOSS_BY_OPTIONS,
+    MSK_LOSS_FENCE,
+    MSK_LOSS_KEEP, /* its recovery was cancelled */
+} MskLossWish;
+
+/* Whether the scheduler was told to avoid the host. */
+typedef enum { MSK_HOST_OPEN, MSK_HOST_CLOSING, MSK_HOST_CLOSED } MskClosure;
+
+typedef struct {
+    /* From its monitor's last report; see storage_reports.h. */
+    MskRecordTime lost_at; /* 0 unless a storage is lost */
+    MskRecordTime back_at; /* when the last outage ended, or ceased to be shared */
+    char *problem;         /* (nullable) human-readable */
+    char *instances;       /* (nullable) those of the last outage: uuids, each between blanks */
+
+    /* What follows from that; see engine/host/storage_step.h. */
+    bool is_shared_outage; /* the storage is at fault, and not this host */
+    bool is_cause;         /* the host counts as failed because of it, although it lives */
+    MskLossWish wish;
+    MskClosure closure;
+    char *wait_reason; /* (nullable) why it is not fenced, or not taken off the blocklist */
+
+    /* Ceph's blocklist; see engine/host/blocklist_watch.h. */
+    MskRecordTime blocked_at;    /* 0 unless it may have an entry there */
+    MskRecordTime lifting_until; /* until then an agent may be removing that entry */
+    char *cut_off;               /* (nullable) what is blocked, while that is the only proof */
+} MskHostStorage;
+
 typedef struct {
     MskHost *host;    /* with its segment */
     bool is_stored;   /* otherwise all of this follows from the table hosts */
@@ -80,6 +110,7 @@ typedef struct {
 
     MskHostWish wish;
     MskHostEvidence evidence;
+    MskHostStorage storage;
 
     MskHostState state;
     MskRecordTime since;         /* of the state that is shown */
@@ -111,6 +142,22 @@ MskHostState msk_host_record_shown_state(const MskHostRecord *self);
 
 /** msk_host_record_is_at_rest: whether the engine has nothing to do or to watch for it. */
 bool msk_host_record_is_at_rest(const MskHostRecord *self);
+
+/** msk_host_record_has_storage_work: the same for its storage, which is watched by itself. */
+bool msk_host_record_has_storage_work(const MskHostRecord *self);
+
+bool msk_host_lacks_storage(const MskHostRecord *self);
+
+/** msk_host_is_no_target: whether it cannot reach a storage that other hosts can. */
+bool msk_host_is_no_target(const MskHostRecord *self);
+
+/** msk_host_outage_hit: whether the instance had a disk on a storage that was lost last. */
+bool msk_host_outage_hit(const MskHostRecord *self, const char *instance_uuid);
+
+/** msk_host_stalls: whether the instance cannot reach its disks on this host now. */
+bool msk_host_stalls(const MskHostRecord *self, const char *instance_uuid);
+
+void msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now);
 
 /** msk_host_record_awaits_boot: whether it was taken back, empty, and has not been heard since. */
 bool msk_host_record_awaits_boot(const MskHostRecord *self);

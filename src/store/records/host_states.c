@@ -14,11 +14,17 @@
       "service_failed_at, " r "n_failed_attempts, " r "next_attempt_at, " r                        \
       "notification_uuid, " r "failure, " r "waits_for, " r "wait_reason, " r "wait_until, " r     \
       "shown_maintenance"
-#define N_RECORD_COLUMNS 29
-#define IS_CLAIMED       MSK_HAS_OPEN_CLAIM("r.notification_uuid")
+#define STORAGE(r)                                                                                 \
+    r "storage_lost_at, " r "storage_back_at, " r "storage_problem, " r "storage_instances, " r    \
+      "is_shared_outage, " r "storage_is_cause, " r "loss_wish, " r "closure, " r                  \
+      "storage_wait_reason, " r "blocked_at, " r "lifting_until, " r "cut_off"
+#define N_STORAGE_COLUMNS 12
+#define N_RECORD_COLUMNS  29
+#define IS_CLAIMED        MSK_HAS_OPEN_CLAIM("r.notification_uuid")
 #define COLUMNS                                                                                    \
     "SELECT " MSK_SELECT_HOST ", " RECORD("r.") ", CASE WHEN " IS_CLAIMED                          \
-                                                " THEN 1 ELSE 0 END, " MSK_SELECT_CLOCK_AHEAD " "
+                                                " THEN 1 ELSE 0 END, " MSK_SELECT_CLOCK_AHEAD      \
+                                                ", " STORAGE("r.") " "
 #define SEGMENT                                                                                    \
     "LEFT JOIN failover_segments s ON s.uuid = t.failover_segment_id WHERE t.deleted = 0"
 #define ALL_HOSTS                                                                                  \
@@ -39,6 +45,10 @@ static const char *const sign_names[] = {
     [MSK_SIGN_BOOT] = "boot",       [MSK_SIGN_CLUSTER] = "cluster",
     [MSK_SIGN_ENGINE] = "engine",   [MSK_SIGN_OPERATOR] = "operator",
 };
+static const char *const loss_wish_names[] = {
+    [MSK_LOSS_BY_OPTIONS] = "none", [MSK_LOSS_FENCE] = "fence", [MSK_LOSS_KEEP] = "keep"};
+static const char *const closure_names[] = {
+    [MSK_HOST_OPEN] = "open", [MSK_HOST_CLOSING] = "closing", [MSK_HOST_CLOSED] = "closed"};
 
 /* ---- reading ----------------------------------------------------------------------------- */
 
@@ -52,6 +62,23 @@ state_from_name(const char *name)
         }
     }
     return MSK_HOST_IN_SERVICE;
+}
+
+static void
+read_storage(MskDbStatement *row, int column, MskHostStorage *ret)
+{
+    ret->lost_at.us = msk_db_int(row, column++);
+    ret->back_at.us = msk_db_int(row, column++);
+    ret->problem = msk_db_dup(row, column++);
+    ret->instances = msk_db_dup(row, column++);
+    ret->is_shared_outage = msk_db_int(row, column++) != 0;
+    ret->is_cause = msk_db_int(row, column++) != 0;
+    ret->wish = (MskLossWish) MSK_ROWS_INDEX(loss_wish_names, msk_db_text(row, column++));
+    ret->closure = (MskClosure) MSK_ROWS_INDEX(closure_names, msk_db_text(row, column++));
+    ret->wait_reason = msk_db_dup(row, column++);
+    ret->blocked_at.us = msk_db_int(row, column++);
+    ret->lifting_until.us = msk_db_int(row, column++);
+    ret->cut_off = msk_db_dup(row, column);
 }
 
 static void *
@@ -97,6 +124,7 @@ read_status(MskDbStatement *row)
 
     self->attempts.is_claimed = msk_db_int(row, column + 1) != 0;
     self->ahead_us = msk_db_int(row, column + 2);
+    read_storage(row, column + 3, &self->storage);
 
     const MskRowMeta *meta = &self->host->meta;
     MskRecordTime changed_at = {MAX(meta->created_at_us, meta->updated_at_us) + self->ahead_us};
@@ -204,6 +232,7 @@ msk_host_overview_clear(MskHostOverview *self)
     g_clear_pointer(&self->work, g_ptr_array_unref);
     g_clear_pointer(&self->down, g_hash_table_unref);
     g_clear_pointer(&self->segment_sizes, g_hash_table_unref);
+    g_clear_pointer(&self->storage_reports, g_hash_table_unref);
     self->n_hosts = 0;
 }
 
@@ -218,6 +247,20 @@ is_any_at_the_gates(const GPtrArray *troubled)
         }
     }
     return false;
+}
+
+static bool
+read_storage_reports(MskDb *db, MskHostOverview *self, GError **error)
+{
+    for (unsigned i = 0; i < self->troubled->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->troubled, i);
+
+        if (msk_host_lacks_storage(status) && status->state != MSK_HOST_DOWN) {
+            self->storage_reports = msk_store_read_storage_reports(db, false, error);
+            return self->storage_reports != NULL;
+        }
+    }
+    return true;
 }
 
 static bool
@@ -254,6 +297,7 @@ overview_work(MskDb *db, void *data, GError **error)
                 (self->turns = msk_store_read_unclaimed_turns(db, error)) &&
                 (self->work = msk_store_read_open_work(db, error)) &&
                 (self->down = msk_store_read_down_counts(db, error)) &&
+                read_storage_reports(db, self, error) &&
                 (!is_any_at_the_gates(self->troubled) || read_segment_sizes(db, self, error));
 
     self->now = clock.now;
@@ -311,13 +355,14 @@ msk_store_host_counts(MskStore *self, int64_t ret[MSK_N_HOST_STATES], GError **e
 /* ---- writing ----------------------------------------------------------------------------- */
 
 typedef struct {
-    MskDbValue of[N_RECORD_COLUMNS + 2];
+    MskDbValue of[N_RECORD_COLUMNS + N_STORAGE_COLUMNS + 2];
 } Values;
 
 static Values
 values_of(const MskHostRecord *self)
 {
     const MskHostEvidence *evidence = &self->evidence;
+    const MskHostStorage *storage = &self->storage;
 
     return (Values){{
         MSK_DB_T(msk_host_state_name(self->state)),
@@ -351,7 +396,19 @@ values_of(const MskHostRecord *self)
         MSK_DB_T(self->wait_reason),
         MSK_DB_I(self->wait_until.wall_us),
         MSK_DB_I(self->host->on_maintenance),
-        MSK_DB_I(!msk_host_record_is_at_rest(self)),
+        MSK_DB_I(storage->lost_at.us),
+        MSK_DB_I(storage->back_at.us),
+        MSK_DB_T(storage->problem),
+        MSK_DB_T(storage->instances),
+        MSK_DB_I(storage->is_shared_outage),
+        MSK_DB_I(storage->is_cause),
+        MSK_DB_T(loss_wish_names[storage->wish]),
+        MSK_DB_T(closure_names[storage->closure]),
+        MSK_DB_T(storage->wait_reason),
+        MSK_DB_I(storage->blocked_at.us),
+        MSK_DB_I(storage->lifting_until.us),
+        MSK_DB_T(storage->cut_off),
+        MSK_DB_I(!msk_host_record_is_at_rest(self) || msk_host_record_has_storage_work(self)),
         MSK_DB_T(self->host->uuid),
     }};
 }
@@ -375,9 +432,9 @@ msk_store_write_host_record(MskDb *db, const MskHostRecord *before, const MskHos
     }
     return msk_db_run(
         db,
-        "REPLACE INTO masakari_c_host_states (" RECORD(
+        "REPLACE INTO masakari_c_host_states (" RECORD("") ", " STORAGE(
             "") ", is_watched, host_uuid) "
                 "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, "
-                "?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
         values.of, G_N_ELEMENTS(values.of), NULL, error);
 }

@@ -38,6 +38,9 @@ typedef struct {
      * a host has yet to pass the gates. */
     GHashTable *segment_sizes;
     unsigned n_hosts;
+    /* (nullable) A host's uuid to its MskStorageReport, without the users. NULL unless a host has
+     * lost a storage. */
+    GHashTable *storage_reports;
 } MskHostOverview;
 
 void msk_host_overview_clear(MskHostOverview *self);

@@ -98,6 +98,8 @@ add_record(MskKvmHost *self, const MskHostRecord *record, MskRecordTime now)
     self->on_maintenance = record->wish.maintenance;
     self->is_protected = !self->on_maintenance && host->segment != NULL && host->segment->enabled;
     self->is_off = record->state == MSK_HOST_EVACUATING || record->state == MSK_HOST_DOWN;
+    self->is_cut_off = record->storage.cut_off != NULL;
+    self->is_no_target = msk_host_is_no_target(record);
     self->is_suspected = !self->is_off && record->evidence.absence != MSK_ABSENCE_NONE;
     self->state_age_us = msk_age_us(record->since, now);
 }

@@ -38,6 +38,8 @@ typedef struct {
     bool is_alone;        /* its segment has no other host */
     bool is_suspected;    /* it is missing, and not proved to be off */
     bool is_off;          /* it was proved to be off, and has not returned */
+    bool is_cut_off;      /* that proof is only Ceph's blocklist, so its instances may still run */
+    bool is_no_target;    /* see msk_host_is_no_target() */
     int64_t state_age_us; /* for how long its record has been in its state */
     bool is_registered;   /* see msk_store_kvm_host_register() */
     MskLastReading last;

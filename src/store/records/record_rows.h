@@ -39,6 +39,9 @@ GPtrArray *msk_store_read_unclaimed_turns(MskDb *db, GError **error);
 /** msk_store_read_down_counts: Returns: (nullable) a host's uuid to its MskDownCount. */
 GHashTable *msk_store_read_down_counts(MskDb *db, GError **error);
 
+/** msk_store_read_storage_reports: Returns: (nullable) as msk_store_storage_reports(). */
+GHashTable *msk_store_read_storage_reports(MskDb *db, bool with_users, GError **error);
+
 /* These write only what differs from @before, which may be NULL for an instance. */
 bool msk_store_write_host_record(MskDb *db, const MskHostRecord *before, const MskHostRecord *self,
                                  GError **error);

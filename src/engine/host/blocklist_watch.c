@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/blocklist_watch.h"
+
+#include "engine/core/records.h"
+#include "engine/core/time_limits.h"
+#include "engine/host/host_backend.h"
+#include "engine/host/host_fencing.h"
+#include "engine/host/liveness.h"
+#include "engine/host/storage_watch.h"
+#include "fence/fence_agent.h"
+#include "store/records/storage_reports.h"
+
+bool
+msk_note_blocking(MskRecordChange *change, void *data)
+{
+    bool *is_allowed = data;
+
+    *is_allowed = !msk_is_later(change->host->storage.lifting_until, change->now);
+    if (*is_allowed) {
+        change->host->storage.blocked_at = change->now;
+    }
+    return *is_allowed;
+}
+
+/* An attempt may be running the agent, or be moving instances on the strength of its entry. */
+static bool
+is_due(const MskHostRecord *record, MskRecordTime now)
+{
+    const MskHostStorage *storage = &record->storage;
+
+    if (storage->blocked_at.us == 0 || record->attempts.is_claimed ||
+        msk_is_later(storage->lifting_until, now)) {
+        return false;
+    }
+    if (msk_host_is_alive(record)) {
+        return !msk_host_state_is_failed(record->state);
+    }
+    return storage->cut_off == NULL && !msk_host_state_is_undecided(record->state) &&
+           msk_age_us(storage->blocked_at, now) >= MSK_CEPH_WATCH_US;
+}
+
+/* Returns: (transfer full) (nullable) why a stale QEMU process may exist on the host. */
+static char *
+find_stale(const MskRecoveryContext *context, const MskHostRecord *record)
+{
+    g_autoptr(MskStorageReport) report = NULL;
+    g_autoptr(GError) error = NULL;
+
+    if (record->has_open_moves && !record->wish.is_cancelled) {
+        return g_strdup("an evacuation from it has not ended");
+    }
+    if (msk_store_storage_report(context->store, record->host->uuid, &report, &error) !=
+        MSK_STORE_DONE) {
+        return g_strdup(error->message);
+    }
+    if (report == NULL || !msk_is_later(report->reported_at, record->storage.blocked_at)) {
+        return g_strdup("its instance monitor has not said yet which QEMU processes it has");
+    }
+    g_autoptr(GPtrArray) residents =
+        context->host_backend->residents(context, record->host, &error);
+
+    if (residents == NULL) {
+        return g_strconcat("its instances cannot be listed: ", error->message, NULL);
+    }
+    for (unsigned i = 0; i < report->users->len; i++) {
+        const MskStorageUser *user = &g_array_index(report->users, MskStorageUser, i);
+
+        if (user->runs &&
+            !g_ptr_array_find_with_equal_func(residents, user->uuid, g_str_equal, NULL)) {
+            return g_strdup_printf("the old QEMU process of instance %s still runs there. %s",
+                                   user->uuid,
+                                   context->host_backend->has_services
+                                       ? "Restart nova-compute on that host, or reboot it"
+                                       : "The engine stops it; if that fails, reboot the host");
+        }
+    }
+    return NULL;
+}
+
+typedef struct {
+    const MskHostRecord *seen;
+    int64_t timeout_us;
+} Lifting;
+
+/* A request that fails may still be on its way to Ceph, so only a success ends that time early. */
+static bool
+store_beginning(MskRecordChange *change, void *data)
+{
+    const Lifting *self = data;
+    MskHostRecord *record = change->host;
+
+    if (!is_due(record, change->now) ||
+        record->storage.blocked_at.us != self->seen->storage.blocked_at.us) {
+        return false;
+    }
+    record->storage.lifting_until = msk_time_add(change->now, self->timeout_us + MSK_IN_FLIGHT_US);
+    return true;
+}
+
+static bool
+store_end(MskRecordChange *change, void *data)
+{
+    const Lifting *self = data;
+    MskHostStorage *storage = &change->host->storage;
+
+    if (storage->blocked_at.us != self->seen->storage.blocked_at.us) {
+        return false;
+    }
+    storage->blocked_at = storage->lifting_until = (MskRecordTime){0};
+    g_clear_pointer(&storage->cut_off, g_free);
+    g_clear_pointer(&storage->wait_reason, g_free);
+    msk_record_change_add_event(change, MSK_EVENT_HOST_UNBLOCKED, NULL);
+    return true;
+}
+
+static bool
+store(const MskJob *job, MskRecordChanger changer, Lifting *lifting)
+{
+    const MskRecordScope scope = {.host_uuid = lifting->seen->host->uuid};
+    g_autoptr(GError) error = NULL;
+    MskStoreResult result =
+        msk_records_change(job->context, &job->lease, &scope, changer, lifting, NULL, &error);
+
+    msk_outage_log_add(job->context->outages, result, error);
+    return result == MSK_STORE_DONE;
+}
+
+static MskFenceResult
+run_agent(const MskJob *job, const MskFenceDevice *device, MskFenceVerb verb, char **ret_output)
+{
+    const MskFenceAgentRun run = {job->context->settings->fence_agents_dir, device, verb, -1};
+
+    g_clear_pointer(ret_output, g_free);
+    return msk_fence_agent_run(&run, ret_output);
+}
+
+/* An entry that an operator has removed protects nothing any more, so only the record is left. */
+static void
+lift(const MskJob *job)
+{
+    const MskHostRecord *record = job->data;
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskFenceDevice) device = msk_host_blocklist(job->context, record->host, &error);
+    g_autofree char *stale =
+        record->storage.cut_off != NULL ? find_stale(job->context, record) : NULL;
+    g_autofree char *said = NULL;
+
+    if (device == NULL) {
+        msk_storage_note_wait(job, record,
+                              error != NULL ? error->message
+                                            : "its device fence_ceph_blocklist is no longer "
+                                              "configured; add it again");
+        return;
+    }
+    if (stale != NULL && run_agent(job, device, MSK_FENCE_VERB_STATUS, &said) != MSK_FENCE_DONE) {
+        msk_storage_note_wait(job, record, stale);
+        return;
+    }
+    Lifting lifting = {.seen = record, .timeout_us = MSK_SECONDS(device->timeout_s)};
+
+    if (!store(job, store_beginning, &lifting)) {
+        return;
+    }
+    if (run_agent(job, device, MSK_FENCE_VERB_ON, &said) == MSK_FENCE_DONE) {
+        (void) store(job, store_end, &lifting); /* or the next job does it */
+    } else {
+        g_autofree char *reason = g_strconcat("its agent cannot remove the entry: ", said, NULL);
+
+        msk_storage_note_wait(job, record, reason);
+    }
+}
+
+void
+msk_watch_blocklist(MskJobs *jobs, const MskHostRecord *record, MskRecordTime now)
+{
+    g_autofree char *key = g_strconcat("blocklist of ", record->host->uuid, NULL);
+
+    if (is_due(record, now) && msk_jobs_is_due(jobs, key, MSK_STORAGE_RETRY_US)) {
+        msk_jobs_start(jobs, key, lift, msk_host_record_copy(record),
+                       (GDestroyNotify) msk_host_record_free);
+    }
+}

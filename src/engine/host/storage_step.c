@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/storage_step.h"
+
+#include "engine/core/time_limits.h"
+#include "engine/host/liveness.h"
+#include "store/records/storage_reports.h"
+
+/* A host that reaches a storage. */
+typedef struct {
+    const MskStorageReport *report;
+    const MskStorage *storage;
+} Witness;
+
+typedef struct {
+    const char *segment_uuid;
+    const char *name;
+    unsigned n_lost;
+    bool is_full;
+    GArray *witnesses; /* Witness */
+} Tally;
+
+struct MskStorageCensus {
+    GHashTable *reports; /* (nullable) of the overview */
+    GHashTable *tallies; /* "segment name" to Tally */
+    GPtrArray *outages;  /* Tally: those of the storages that are at fault */
+};
+
+/* ---- the census -------------------------------------------------------------------------- */
+
+static void
+free_tally(void *data)
+{
+    g_array_unref(((Tally *) data)->witnesses);
+    g_free(data);
+}
+
+static Tally *
+tally_of(const MskStorageCensus *self, const MskStorageReport *report, const MskStorage *storage)
+{
+    g_autofree char *key = g_strconcat(report->segment_uuid, " ", storage->name, NULL);
+    Tally *tally = g_hash_table_lookup(self->tallies, key);
+
+    if (tally == NULL) {
+        tally = g_new0(Tally, 1);
+        tally->segment_uuid = report->segment_uuid;
+        tally->name = storage->name;
+        tally->witnesses = g_array_new(FALSE, FALSE, sizeof(Witness));
+        (void) g_hash_table_insert(self->tallies, g_steal_pointer(&key), tally); /* it is new */
+    }
+    return tally;
+}
+
+/* The last word of a host that has just died still counts against the storage. One that is out of
+ * service says nothing about it. @record: (nullable) NULL if it is at rest. */
+static void
+count_report(const MskStorageCensus *self, const MskStorageReport *report,
+             const MskHostRecord *record, MskRecordTime now)
+{
+    bool is_alive = record == NULL || msk_host_is_alive(record);
+    bool is_in_use = record != NULL && !record->wish.maintenance &&
+                     record->state != MSK_HOST_EVACUATING && record->state != MSK_HOST_DOWN &&
+                     record->state != MSK_HOST_RETURNING;
+
+    for (unsigned i = 0; i < report->storages->len; i++) {
+        const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
+        Tally *tally = tally_of(self, report, storage);
+
+        if (msk_storage_is_broken(storage->known) && is_in_use) {
+            tally->n_lost++;
+            tally->is_full = tally->is_full || (storage->known == MSK_STORAGE_FULL && is_alive);
+        } else if (storage->health == MSK_STORAGE_OK && is_alive &&
+                   msk_storage_report_is_fresh(report, MSK_STORAGE_REPORT_S, now)) {
+            Witness witness = {report, storage};
+
+            g_array_append_val(tally->witnesses, witness);
+        }
+    }
+}
+
+static bool
+is_at_fault(const Tally *tally)
+{
+    return tally->is_full || (tally->n_lost > 1 && tally->n_lost > tally->witnesses->len);
+}
+
+MskStorageCensus *
+msk_storage_census_new(const MskHostOverview *overview)
+{
+    MskStorageCensus *self = g_new0(MskStorageCensus, 1);
+    GHashTableIter iter;
+    void *value = NULL;
+
+    self->reports = overview->storage_reports;
+    self->tallies = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_tally);
+    self->outages = g_ptr_array_new();
+    if (self->reports == NULL) {
+        return self;
+    }
+    g_autoptr(GHashTable) records = g_hash_table_new(g_str_hash, g_str_equal);
+
+    for (unsigned i = 0; i < overview->troubled->len; i++) {
+        MskHostRecord *record = g_ptr_array_index(overview->troubled, i);
+
+        (void) g_hash_table_insert(records, record->host->uuid, record); /* each host once */
+    }
+    g_hash_table_iter_init(&iter, self->reports);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        const MskStorageReport *report = value;
+
+        count_report(self, report, g_hash_table_lookup(records, report->host_uuid), overview->now);
+    }
+    g_hash_table_iter_init(&iter, self->tallies);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        if (is_at_fault(value)) {
+            g_ptr_array_add(self->outages, value);
+        }
+    }
+    return self;
+}
+
+void
+msk_storage_census_free(MskStorageCensus *self)
+{
+    if (self != NULL) {
+        g_ptr_array_unref(self->outages);
+        g_hash_table_unref(self->tallies);
+        g_free(self);
+    }
+}
+
+/* Returns: (nullable) */
+static const MskStorageReport *
+report_of(const MskStorageCensus *self, const MskHost *host)
+{
+    return self->reports != NULL ? g_hash_table_lookup(self->reports, host->uuid) : NULL;
+}
+
+const char *
+msk_storage_find_outage(const MskStorageCensus *self, const MskHost *host)
+{
+    const MskStorageReport *report = report_of(self, host);
+
+    for (unsigned i = 0; i < self->outages->len; i++) {
+        const Tally *tally = g_ptr_array_index(self->outages, i);
+        const MskStorage *own = msk_storage_report_find(report, tally->name);
+
+        if (g_strcmp0(tally->segment_uuid, host->failover_segment_id) == 0 &&
+            (report == NULL || (own != NULL && own->is_used))) {
+            return tally->name;
+        }
+    }
+    return NULL;
+}
+
+bool
+msk_storage_is_shared_outage(const MskStorageCensus *self, const MskHostRecord *record)
+{
+    const MskStorageReport *report = report_of(self, record->host);
+    bool is_shared = report != NULL && msk_host_lacks_storage(record);
+
+    for (unsigned i = 0; is_shared && i < report->storages->len; i++) {
+        const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
+
+        is_shared =
+            !msk_storage_is_broken(storage->known) || is_at_fault(tally_of(self, report, storage));
+    }
+    return is_shared;
+}
+
+/* ---- fencing ----------------------------------------------------------------------------- */
+
+/* At the beginning of a common outage a witness may not have noticed it yet, and at its end the
+ * hosts come back one by one. So a witness must have reached the very same storage well after the
+ * loss began, and for the whole waiting time. */
+static bool
+is_reached_by_others(const MskStorageFacts *facts, const MskStorageReport *report,
+                     const MskStorage *storage, int64_t wait_us)
+{
+    const Tally *tally = tally_of(facts->census, report, storage);
+    MskRecordTime known_at =
+        msk_time_add(report->reported_at, MSK_STORAGE_KNOWN_US - storage->lasted_us);
+    unsigned n = 0;
+
+    for (unsigned i = 0; storage->source != NULL && i < tally->witnesses->len; i++) {
+        const Witness *one = &g_array_index(tally->witnesses, Witness, i);
+
+        n += msk_is_later(one->report->reported_at, known_at) &&
+                     one->storage->lasted_us >= wait_us &&
+                     g_strcmp0(one->storage->source, storage->source) == 0
+                 ? 1
+                 : 0;
+    }
+    return n > 0 && n >= tally->n_lost;
+}
+
+static const char *
+object_by_evidence(const MskStorageFacts *facts)
+{
+    const MskStorageReport *report = report_of(facts->census, facts->record->host);
+    bool is_requested = facts->record->storage.wish == MSK_LOSS_FENCE;
+    int64_t wait_us = is_requested ? MSK_STORAGE_KNOWN_US : facts->settings->storage_loss_us;
+    const char *objection = "its monitor does not confirm the outage any more";
+
+    if (report == NULL ||
+        !msk_storage_report_is_fresh(report, MSK_STORAGE_OUTAGE_REPORT_S, facts->now)) {
+        return objection;
+    }
+    for (unsigned i = 0; i < report->storages->len; i++) {
+        const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
+
+        if (storage->health != MSK_STORAGE_HUNG && storage->health != MSK_STORAGE_FAILED) {
+            continue;
+        }
+        if (!storage->is_used && !is_requested) {
+            objection = "none of its instances uses that storage";
+        } else if (storage->lasted_us < wait_us) {
+            objection = is_requested ? "the outage has to last for 30 s first"
+                                     : "the outage has not lasted for [host_failure] "
+                                       "storage_loss_timeout yet";
+        } else if (is_reached_by_others(facts, report, storage, wait_us)) {
+            return NULL;
+        } else {
+            objection = "too few other hosts have confirmed that they reach that storage; list it "
+                        "in [storage] probes on all hosts";
+        }
+    }
+    return objection;
+}
+
+static const char *
+object_by_wishes(const MskStorageFacts *facts)
+{
+    const MskHostRecord *record = facts->record;
+    const MskHostSettings *settings = facts->settings;
+
+    if (record->storage.wish == MSK_LOSS_KEEP ||
+        (record->storage.is_cause && record->wish.is_cancelled)) {
+        return "an operator has cancelled its recovery";
+    }
+    if (record->wish.maintenance) {
+        return "it is on maintenance";
+    }
+    if (record->host->segment != NULL && !record->host->segment->enabled) {
+        return "its failover segment is disabled";
+    }
+    if (record->storage.wish != MSK_LOSS_FENCE && !settings->fences_on_storage_loss) {
+        return "[host_failure] fence_on_storage_loss is false";
+    }
+    if (facts->is_paused || settings->disarmed != NULL || settings->dry_run) {
+        return "the recovery of hosts is paused, disarmed or in a dry run";
+    }
+    return NULL;
+}
+
+const char *
+msk_storage_objection(const MskStorageFacts *facts)
+{
+    const MskHostRecord *record = facts->record;
+
+    if (!msk_host_lacks_storage(record)) {
+        return "it has not lost a storage";
+    }
+    if (msk_storage_is_shared_outage(facts->census, record) ||
+        msk_storage_find_outage(facts->census, record->host) != NULL) {
+        return "the storage itself is at fault, so its instances could not run elsewhere";
+    }
+    if (record->evidence.alive_source == MSK_SIGN_ENGINE &&
+        msk_is_later(record->evidence.alive_at, record->storage.lost_at)) {
+        return msk_sign_text(MSK_SIGN_ENGINE);
+    }
+    const char *objection = object_by_wishes(facts);
+
+    return objection != NULL ? objection : object_by_evidence(facts);
+}
+
+/* ---- new instances ----------------------------------------------------------------------- */
+
+bool
+msk_storage_may_close(const MskHostRecord *record)
+{
+    return msk_host_is_no_target(record) && !record->wish.maintenance &&
+           (record->host->segment == NULL || record->host->segment->enabled) &&
+           (msk_host_is_alive(record) || record->storage.is_cause);
+}
+
+/* The hosts of a common outage lose the storage, and get it back, one by one. The waits keep their
+ * services from being changed for that. */
+MskClosure
+msk_storage_wanted_closure(const MskHostRecord *record, const MskHostSettings *settings,
+                           MskRecordTime now)
+{
+    const MskHostStorage *storage = &record->storage;
+    int64_t steady_us = msk_age_us(msk_later_of(storage->lost_at, storage->back_at), now);
+
+    if (msk_storage_may_close(record) && !settings->dry_run && steady_us >= MSK_STORAGE_KNOWN_US) {
+        return MSK_HOST_CLOSED;
+    }
+    bool is_well = !msk_host_lacks_storage(record) && !msk_host_is_no_target(record) &&
+                   steady_us >= MSK_STORAGE_RETRY_US;
+
+    return (is_well || (storage->is_shared_outage && !msk_host_is_no_target(record))) &&
+                   msk_host_record_shown_state(record) == MSK_HOST_IN_SERVICE
+               ? MSK_HOST_OPEN
+               : storage->closure;
+}

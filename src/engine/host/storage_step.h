@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * storage_step: what follows when hosts have lost a storage. Pure.
+ *
+ *   it is full, or most hosts that probe it have lost it
+ *       the storage is at fault: nothing that needs it is fenced, moved or restarted
+ *   otherwise the host is at fault
+ *       it is no target, and its compute service is disabled
+ *       if that lasts, and the operator wants it: it counts as failed, and passes the gates
+ *
+ * Only a monitor's fresh word that a storage is hung or has failed, and the later word of other
+ * hosts that it works, can get a host fenced. Silence and `unknown` never do.
+ */
+
+#include "engine/core/engine_settings.h"
+#include "store/records/host_states.h"
+#include "store/records/storage_report.h"
+
+/* For each storage of each segment: which hosts reach it, and which have lost it. */
+typedef struct MskStorageCensus MskStorageCensus;
+
+/** msk_storage_census_new: @overview: outlives it. */
+MskStorageCensus *msk_storage_census_new(const MskHostOverview *overview);
+/** msk_storage_census_free: @self: (nullable) */
+void msk_storage_census_free(MskStorageCensus *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskStorageCensus, msk_storage_census_free)
+
+/** msk_storage_find_outage: Returns: (nullable) (owned by the overview) the name of a storage that
+ *  is at fault, and that the instances of @host use, or may use. */
+const char *msk_storage_find_outage(const MskStorageCensus *self, const MskHost *host);
+
+/** msk_storage_is_shared_outage: whether each storage that the host has lost is at fault itself. */
+bool msk_storage_is_shared_outage(const MskStorageCensus *self, const MskHostRecord *record);
+
+typedef struct {
+    const MskHostRecord *record;
+    const MskStorageCensus *census;
+    const MskHostSettings *settings;
+    bool is_paused;
+    MskRecordTime now;
+} MskStorageFacts;
+
+/** msk_storage_objection: Returns: (static) (nullable) why the evidence or the operator's wishes do
+ *  not let the host be fenced now. storage_watch.h has the conditions that need the planner. */
+const char *msk_storage_objection(const MskStorageFacts *facts);
+
+/** msk_storage_may_close: whether the engine keeps the scheduler from choosing it, or soon will. */
+bool msk_storage_may_close(const MskHostRecord *record);
+
+/** msk_storage_wanted_closure: Returns: OPEN or CLOSED; the present one if nothing is due. */
+MskClosure msk_storage_wanted_closure(const MskHostRecord *record, const MskHostSettings *settings,
+                                      MskRecordTime now);

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * storage_watch: takes the steps of storage_step.h and blocklist_watch.h for each host that has
+ * lost a storage, or may be on Ceph's blocklist.
+ *
+ * Every engine does this. Each step can be taken twice, and a host counts as failed only while each
+ * new check finds that it should.
+ */
+
+#include "engine/core/jobs.h"
+#include "store/records/host_states.h"
+
+void msk_watch_storage(const MskRecoveryContext *context, MskJobs *jobs,
+                       const MskHostOverview *overview);
+
+/**
+ * msk_storage_find_obstacle: whether the host can be powered off, and all that runs there would run
+ * elsewhere. Blocks.
+ * @needs_victim: at least one of these instances must be on the lost storage.
+ *
+ * Returns: (transfer full) (nullable) why not, for people.
+ */
+char *msk_storage_find_obstacle(const MskRecoveryContext *context, const MskHostRecord *record,
+                                bool needs_victim);
+
+/** msk_storage_note_wait: stores MskHostStorage.wait_reason, and logs it if it is new. */
+void msk_storage_note_wait(const MskJob *job, const MskHostRecord *seen, const char *reason);

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "fence/blocklist.h"
+
+#include <arpa/inet.h>
+#include <string.h>
+
+#include "base/number.h"
+
+#define BEGINNING "Ceph cluster "
+#define MIDDLE    " blocks "
+
+static bool
+bit_of(const MskAddressRange *self, unsigned i)
+{
+    return (self->bytes[i / 8] & (0x80u >> (i % 8))) != 0;
+}
+
+bool
+msk_range_parse(const char *text, MskAddressRange *ret)
+{
+    const char *slash = strchr(text, '/');
+    g_autofree char *address = g_strndup(text, strcspn(text, "/"));
+    MskAddressRange range = {.family = strchr(address, ':') != NULL ? AF_INET6 : AF_INET};
+    unsigned n_all = range.family == AF_INET6 ? 128 : 32;
+    int64_t n_bits = n_all;
+
+    if (inet_pton(range.family, address, range.bytes) != 1 ||
+        (slash != NULL && !msk_parse_int64(slash + 1, 1, n_all, &n_bits))) {
+        return false;
+    }
+    range.n_bits = (unsigned) n_bits;
+    for (unsigned i = range.n_bits; i < n_all; i++) {
+        if (bit_of(&range, i)) {
+            return false; /* 10.0.0.7/24 is mostly copied from `ip address`, and means one host */
+        }
+    }
+    *ret = range;
+    return true;
+}
+
+char *
+msk_range_text(const MskAddressRange *self)
+{
+    char address[INET6_ADDRSTRLEN] = "";
+
+    (void) inet_ntop(self->family, self->bytes, address, sizeof address); /* it fits */
+    return g_strdup_printf("%s/%u", address, self->n_bits);
+}
+
+bool
+msk_ranges_overlap(const MskAddressRange *one, const MskAddressRange *other)
+{
+    for (unsigned i = 0; i < MIN(one->n_bits, other->n_bits); i++) {
+        if (bit_of(one, i) != bit_of(other, i)) {
+            return false;
+        }
+    }
+    return one->family == other->family;
+}
+
+char *
+msk_cut_off_line(const char *fsid, const GArray *ranges)
+{
+    GString *line = g_string_new(NULL);
+
+    g_string_printf(line, BEGINNING "%s" MIDDLE, fsid);
+    for (unsigned i = 0; i < ranges->len; i++) {
+        g_autofree char *text = msk_range_text(&g_array_index(ranges, MskAddressRange, i));
+
+        g_string_append_printf(line, "%s%s", i > 0 ? "," : "", text);
+    }
+    return g_string_free(line, FALSE);
+}
+
+char *
+msk_cut_off_find(const char *output)
+{
+    const char *line = strstr(output, BEGINNING);
+    const char *middle = line != NULL ? strstr(line, MIDDLE) : NULL;
+
+    if (middle == NULL) {
+        return NULL;
+    }
+    const char *ranges = middle + strlen(MIDDLE);
+
+    return g_strndup(line, (size_t) (ranges - line) + strcspn(ranges, " \n"));
+}
+
+static bool
+blocks(const char *line, const MskStorage *storage)
+{
+    MskAddressRange own;
+
+    if (!g_str_has_prefix(storage->name, MSK_STORAGE_RBD) || storage->source == NULL ||
+        storage->address == NULL || !msk_range_parse(storage->address, &own)) {
+        return false;
+    }
+    g_autofree char *beginning = g_strconcat(BEGINNING, storage->source, MIDDLE, NULL);
+    g_auto(GStrv) ranges =
+        g_strsplit(g_str_has_prefix(line, beginning) ? line + strlen(beginning) : "", ",", 0);
+
+    for (size_t i = 0; ranges[i] != NULL; i++) {
+        MskAddressRange range;
+
+        if (msk_range_parse(ranges[i], &range) && msk_ranges_overlap(&range, &own)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+msk_cut_off_covers(const char *line, const MskStorageReport *report, const char *instance_uuid)
+{
+    const MskStorageUser *user = msk_storage_report_user(report, instance_uuid);
+
+    if (user == NULL || user->has_other_disk || user->storages == 0) {
+        return false;
+    }
+    for (unsigned i = 0; i < report->storages->len; i++) {
+        if ((user->storages & (UINT32_C(1) << i)) != 0 &&
+            !blocks(line, &g_array_index(report->storages, MskStorage, i))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+MskFenceDevice *
+msk_fence_plan_take_blocklist(MskFencePlan *plan)
+{
+    MskFenceDevice *first = NULL;
+
+    for (unsigned i = plan->devices->len; i > 0; i--) {
+        const MskFenceDevice *device = g_ptr_array_index(plan->devices, i - 1);
+
+        if (g_str_equal(device->agent, MSK_BLOCKLIST_AGENT)) {
+            msk_fence_device_free(first);
+            first = g_ptr_array_steal_index(plan->devices, i - 1);
+        }
+    }
+    return first;
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * domain_disks: where the domains of a host have their writable disks. It reads definitions and
+ * secrets only, so it works while a storage hangs.
+ *
+ * Threads: any.
+ * Source: libvirt's "Domain XML format", "Hard drives, floppy disks, CDROMs".
+ */
+
+#include <glib.h>
+#include <stdbool.h>
+
+typedef enum { MSK_DISK_FILE, MSK_DISK_BLOCK, MSK_DISK_RBD, MSK_DISK_OTHER } MskDiskKind;
+
+/* A text that the definition does not have is empty. */
+typedef struct {
+    MskDiskKind kind;
+    char *path;     /* of a file or a device; the pool of an RBD image */
+    bool is_remote; /* a network disk, or a volume that Nova connects to the host */
+
+    /* How QEMU reaches Ceph. */
+    char *monitors;
+    char *conf;
+    char *user;
+    char *secret; /* the UUID or the usage of libvirt's secret */
+    char *key;    /* (nullable) its value in Base64, if libvirt gives it away */
+} MskDomainDisk;
+
+typedef struct {
+    char *uuid;
+    bool runs;
+    GPtrArray *disks; /* MskDomainDisk */
+} MskDomainDisks;
+
+void msk_domain_disks_free(MskDomainDisks *self);
+
+/** msk_domain_disks_parse: without the keys. Pure. Returns: (transfer full) */
+MskDomainDisks *msk_domain_disks_parse(const char *uuid, const char *xml);
+
+/**
+ * msk_domain_disks_read: Blocks.
+ * @uuids: (nullable) NULL for all domains. One that does not exist is left out.
+ * @error: %MSK_ERROR_UNAVAILABLE.
+ *
+ * Returns: (transfer full) (nullable) (element-type MskDomainDisks)
+ */
+GPtrArray *msk_domain_disks_read(const char *uri, const char *const *uuids, GError **error);

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * probe: the health of one storage, as a child process (probe_main.h) finds it. There is one such
+ * process for each storage, so a probe that hangs delays no other and does not pile up.
+ *
+ * A storage that has not worked since its process began is `unknown`, however it fails: a wrong
+ * address looks exactly like a lost network, and must not get a host fenced.
+ *
+ * Threads: belongs to the thread that iterates the default GMainContext.
+ */
+
+#include "store/records/storage_report.h"
+
+typedef struct MskProbe MskProbe;
+
+/** msk_probe_new: @input: see probe_main.h; a reference is taken. With the key "mistake" nothing is
+ *  probed, and that is the cause. @changed: called from the main loop. */
+MskProbe *msk_probe_new(const char *name, json_t *input, void (*changed)(void *data), void *data);
+void msk_probe_free(MskProbe *self);
+
+/** msk_probe_input: Returns: (owned by @self) */
+json_t *msk_probe_input(const MskProbe *self);
+
+MskStorageHealth msk_probe_health(const MskProbe *self);
+
+/** msk_probe_result: Returns: (transfer full) */
+MskStorage msk_probe_result(const MskProbe *self);

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * probe_main: the child process that probes one storage, again and again. It stays, because to load
+ * librados and to connect costs as much as a thousand probes. It reads what to probe from its
+ * standard input, so that no key is on a command line, and prints one line for each probe.
+ *
+ *   input   {"kind": "rbd", "dir" or "block", "path": s, "write": s, "of_domain": b,
+ *            "conf": s, "monitors": s, "user": s, "key": s}        all but the first two optional
+ *   a line  the "storages" of store/records/storage_report.h, with one entry
+ */
+
+#include "store/records/storage_report.h"
+
+/* The monitor starts its own program under this name. */
+#define MSK_PROBE_PROGRAM "masakari-storage-probe"
+
+/* The cause of a failure that no wrong setting can explain. */
+#define MSK_PROBE_BLOCKLISTED "this host is on Ceph's blocklist"
+
+/** msk_probe_main: Returns: an exit status, once its parent is gone. */
+int msk_probe_main(void);
+
+/** msk_probe_path: one probe of the kind "dir" or "block". Blocks for as long as the storage hangs.
+ *  @ret: (out) zeroed before. */
+void msk_probe_path(const json_t *input, MskStorage *ret);

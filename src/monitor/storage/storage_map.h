@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * storage_map: which storages a host has, and which domain uses which. However many disks are in a
+ * pool, on a file system or behind an iSCSI target, that is one storage. Pure.
+ */
+
+#include <jansson.h>
+
+#include "libvirt/domain_disks.h"
+
+typedef struct {
+    const char *const *listed; /* [storage] probes */
+    const char *ceph_conf;     /* (nullable) */
+    const char *ceph_user;     /* (nullable) */
+    const char *write_name;    /* (nullable) of this host's object or file */
+    char *const *mounts;       /* see system/mounts.h */
+    bool (*can_read)(const char *device);
+} MskStorageSetup;
+
+/**
+ * msk_storage_map:
+ * @domains: (element-type MskDomainDisks) in the same order each time.
+ *
+ * Returns: (transfer full)
+ *   {"storages": {name: the input of its probe, see probe_main.h},
+ *    "domains": {uuid: {"storages": [name], "runs": b, "other_disk": b, "local_disk": b}}}
+ */
+json_t *msk_storage_map(const MskStorageSetup *setup, const GPtrArray *domains);

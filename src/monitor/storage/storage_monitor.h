@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * storage_monitor: the part of the instance monitor that keeps a probe for each storage of the
+ * host, and tells the API what they find.
+ *
+ *   libvirt's events ─▶ the domains' disks ─▶ storage_map.h ─▶ probe.h ─▶ POST /storage-reports
+ *
+ * A report is not spooled: only the present state counts, and the engine has to know how old it is.
+ * A host that has never had such a storage sends none. <state_dir>/has-storage remembers that it
+ * has, because the engine then needs to hear that the storage or its instances are gone.
+ *
+ * Threads: belongs to the thread that iterates the default GMainContext; a worker asks libvirt.
+ */
+
+#include "monitor/common/monitor.h"
+
+typedef struct MskStorageMonitor MskStorageMonitor;
+
+/** msk_storage_monitor_new: @monitor: outlives it. Returns: (nullable) NULL if it is turned off. */
+MskStorageMonitor *msk_storage_monitor_new(MskMonitor *monitor, MskConfig *config);
+/** msk_storage_monitor_free: only when the main loop will not run again. @self: (nullable) */
+void msk_storage_monitor_free(MskStorageMonitor *self);
+
+/** msk_storage_monitor_changed: the disks or the state of a domain may have changed.
+ *  @self: (nullable) @uuid: (nullable) NULL for all domains. */
+void msk_storage_monitor_changed(MskStorageMonitor *self, const char *uuid);

@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "store/records/storage_reports.h"
+
+#include "store/records/record_rows.h"
+#include "store/tables/rows.h"
+
+#define SELECT(instances)                                                                          \
+    "SELECT r.host_uuid, h.failover_segment_id, r.reported_at, r.storages, " instances             \
+    " FROM masakari_c_storage_reports r JOIN hosts h ON h.uuid = r.host_uuid WHERE h.deleted = 0"
+#define DELAY_S 5
+
+/* One report may be lost. */
+bool
+msk_storage_report_is_fresh(const MskStorageReport *self, int interval_s, MskRecordTime now)
+{
+    return msk_age_us(self->reported_at, now) <=
+           (int64_t) (2 * interval_s + DELAY_S) * G_USEC_PER_SEC;
+}
+
+/* ---- reading ----------------------------------------------------------------------------- */
+
+static void *
+read_report(MskDbStatement *row)
+{
+    json_auto_t *storages = json_loads(msk_db_text(row, 3), 0, NULL);
+    json_auto_t *users = json_loads(msk_db_text(row, 4), 0, NULL);
+    MskStorageReport *self = msk_storage_report_parse(storages, users, NULL);
+
+    /* A damaged row proves nothing, and the next report replaces it. */
+    self = self != NULL ? self : msk_storage_report_new();
+    self->host_uuid = msk_db_dup(row, 0);
+    self->segment_uuid = msk_db_dup(row, 1);
+    self->reported_at.us = msk_db_int(row, 2);
+    return self;
+}
+
+static bool
+read_one(MskDb *db, const char *host_uuid, MskStorageReport **ret, GError **error)
+{
+    g_autoptr(GPtrArray) found = msk_rows_read(db, SELECT("r.instances") " AND r.host_uuid = ?",
+                                               MSK_DB_ARGS(MSK_DB_T(host_uuid)), read_report,
+                                               (GDestroyNotify) msk_storage_report_free, error);
+
+    msk_storage_report_free(*ret);
+    *ret = found != NULL && found->len > 0 ? g_ptr_array_steal_index(found, 0) : NULL;
+    return found != NULL;
+}
+
+GHashTable *
+msk_store_read_storage_reports(MskDb *db, bool with_users, GError **error)
+{
+    g_autoptr(GPtrArray) found =
+        msk_rows_read(db, with_users ? SELECT("r.instances") : SELECT("'[]'"), MSK_DB_NO_ARGS,
+                      read_report, (GDestroyNotify) msk_storage_report_free, error);
+
+    if (found == NULL) {
+        return NULL;
+    }
+    GHashTable *all = g_hash_table_new_full(g_str_hash, g_str_equal, NULL,
+                                            (GDestroyNotify) msk_storage_report_free);
+
+    while (found->len > 0) {
+        MskStorageReport *report = g_ptr_array_steal_index(found, found->len - 1);
+
+        (void) g_hash_table_replace(all, report->host_uuid, report); /* each host once */
+    }
+    return all;
+}
+
+typedef struct {
+    const char *host_uuid; /* (nullable) NULL for all */
+    bool with_users;
+    MskStorageReport *one;
+    GHashTable *all;
+} Query;
+
+static MskStoreResult
+query_work(MskDb *db, void *data, GError **error)
+{
+    Query *self = data;
+
+    g_clear_pointer(&self->all, g_hash_table_unref);
+    bool done =
+        self->host_uuid != NULL
+            ? read_one(db, self->host_uuid, &self->one, error)
+            : (self->all = msk_store_read_storage_reports(db, self->with_users, error)) != NULL;
+
+    return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_storage_report(MskStore *self, const char *host_uuid, MskStorageReport **ret,
+                         GError **error)
+{
+    Query query = {.host_uuid = host_uuid};
+    MskStoreResult result = msk_store_look(self, query_work, &query, error);
+
+    if (result == MSK_STORE_DONE) {
+        *ret = g_steal_pointer(&query.one);
+    }
+    msk_storage_report_free(query.one);
+    return result;
+}
+
+MskStoreResult
+msk_store_storage_reports(MskStore *self, bool with_users, GHashTable **ret, GError **error)
+{
+    Query query = {.with_users = with_users};
+    MskStoreResult result = msk_store_look(self, query_work, &query, error);
+
+    if (result == MSK_STORE_DONE) {
+        *ret = g_steal_pointer(&query.all);
+    }
+    g_clear_pointer(&query.all, g_hash_table_unref);
+    return result;
+}
+
+/* ---- the host's record ------------------------------------------------------------------- */
+
+/* @self: (nullable) Returns: a bit for each storage whose outage has not been seen to end. */
+static uint32_t
+find_lost(const MskStorageReport *self)
+{
+    uint32_t lost = 0;
+
+    for (unsigned i = 0; self != NULL && i < self->storages->len; i++) {
+        if (msk_storage_is_broken(g_array_index(self->storages, MskStorage, i).known)) {
+            lost |= UINT32_C(1) << i;
+        }
+    }
+    return lost;
+}
+
+static void
+describe_outage(const MskStorageReport *report, uint32_t lost, MskHostStorage *ret)
+{
+    GString *problem = g_string_new(NULL);
+    GString *instances = g_string_new(NULL);
+
+    for (unsigned i = 0; i < report->storages->len; i++) {
+        if ((lost & (UINT32_C(1) << i)) != 0) {
+            g_autofree char *text =
+                msk_storage_describe(&g_array_index(report->storages, MskStorage, i));
+
+            g_string_append_printf(problem, "%s%s", problem->len > 0 ? "; " : "", text);
+        }
+    }
+    for (unsigned i = 0; i < report->users->len; i++) {
+        const MskStorageUser *user = &g_array_index(report->users, MskStorageUser, i);
+
+        if ((user->storages & lost) != 0) {
+            g_string_append_printf(instances, " %s ", user->uuid);
+        }
+    }
+    g_free(ret->problem);
+    g_free(ret->instances);
+    ret->problem = g_string_free(problem, FALSE);
+    ret->instances = g_string_free(instances, FALSE);
+}
+
+/* @data: (nullable) the report. */
+static bool
+follow_report(MskRecordChange *change, void *data)
+{
+    MskHostStorage *storage = &change->host->storage;
+    uint32_t lost = find_lost(data);
+    bool was_lost = msk_host_lacks_storage(change->host);
+
+    if (lost != 0) {
+        describe_outage(data, lost, storage);
+    }
+    if (lost != 0 && !was_lost) {
+        storage->lost_at = change->now;
+        msk_record_change_add_event(change, MSK_EVENT_HOST_LOST_STORAGE,
+                                    MSK_DETAILS("reason", storage->problem));
+    } else if (lost == 0 && was_lost) {
+        msk_host_record_end_outage(change->host, change->now);
+        msk_record_change_add_event(change, MSK_EVENT_HOST_HAS_STORAGE, NULL);
+    }
+    return lost != 0 || was_lost;
+}
+
+/* @report: (nullable) */
+static bool
+change_record(MskDb *db, MskRecordClock *clock, const char *host_uuid, MskStorageReport *report,
+              MskRecordChanged *ret, GError **error)
+{
+    const MskRecordScope scope = {.host_uuid = host_uuid};
+    MskStoreResult result =
+        msk_store_change_records(db, clock, NULL, &scope, follow_report, report, ret, error);
+
+    return result != MSK_STORE_FAILED && (result != MSK_STORE_DONE || find_lost(report) != 0 ||
+                                          msk_store_offer_target(db, error));
+}
+
+/* ---- writing ----------------------------------------------------------------------------- */
+
+static bool
+write_report(MskDb *db, const char *host_uuid, const MskStorageReport *report, GError **error)
+{
+    json_auto_t *storages = msk_storage_report_storages(report);
+    json_auto_t *users = msk_storage_report_users(report);
+    g_autofree char *storages_text = json_dumps(storages, JSON_COMPACT);
+    g_autofree char *users_text = json_dumps(users, JSON_COMPACT);
+
+    return msk_db_run(db,
+                      "REPLACE INTO masakari_c_storage_reports (host_uuid, reported_at, storages, "
+                      "instances) VALUES (?, ?, ?, ?)",
+                      MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_I(report->reported_at.us),
+                                  MSK_DB_T(storages_text), MSK_DB_T(users_text)),
+                      NULL, error);
+}
+
+typedef struct {
+    const char *host; /* its name to put a report, its uuid to forget one */
+    MskStorageReport *report;
+    MskRecordChanged changed;
+} Write;
+
+static MskStoreResult
+put_work(MskDb *db, void *data, GError **error)
+{
+    Write *self = data;
+    g_autofree char *sql = g_strdup_printf(
+        "SELECT uuid FROM hosts WHERE name = ?%s AND deleted = 0", db->driver->collate);
+    g_autoptr(GPtrArray) hosts =
+        msk_rows_read_texts(db, sql, MSK_DB_ARGS(MSK_DB_T(self->host)), error);
+    g_autoptr(MskStorageReport) last = NULL;
+    MskRecordClock clock;
+
+    msk_record_changed_clear(&self->changed);
+    if (hosts == NULL || hosts->len == 0) {
+        return hosts == NULL ? MSK_STORE_FAILED : MSK_STORE_NOT_FOUND;
+    }
+    const char *uuid = g_ptr_array_index(hosts, 0);
+
+    if (!read_one(db, uuid, &last, error) || !msk_record_clock_read(db, &clock, error)) {
+        return MSK_STORE_FAILED;
+    }
+    msk_storage_report_follow(self->report, last);
+    self->report->reported_at = clock.now;
+    bool done = write_report(db, uuid, self->report, error) &&
+                ((find_lost(last) | find_lost(self->report)) == 0 ||
+                 change_record(db, &clock, uuid, self->report, &self->changed, error)) &&
+                msk_record_clock_save(db, &clock, error);
+
+    return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_storage_report_put(MskStore *self, const char *host_name, MskStorageReport *report,
+                             MskRecordChanged *ret, GError **error)
+{
+    Write put = {.host = host_name, .report = report};
+    MskStoreResult result = msk_store_write(self, put_work, &put, error);
+
+    if (result == MSK_STORE_DONE) {
+        *ret = put.changed;
+    } else {
+        msk_record_changed_clear(&put.changed);
+    }
+    return result;
+}
+
+static MskStoreResult
+forget_work(MskDb *db, void *data, GError **error)
+{
+    Write *self = data;
+    g_autoptr(MskStorageReport) last = NULL;
+    MskRecordClock clock;
+
+    if (!read_one(db, self->host, &last, error) || !msk_record_clock_read(db, &clock, error)) {
+        return MSK_STORE_FAILED;
+    }
+    for (unsigned i = 0; last != NULL && i < last->storages->len; i++) {
+        if (msk_storage_is_broken(g_array_index(last->storages, MskStorage, i).health) &&
+            msk_storage_report_is_fresh(last, MSK_STORAGE_REPORT_S, clock.now)) {
+            return MSK_STORE_IN_USE;
+        }
+    }
+    bool done = msk_db_run(db, "DELETE FROM masakari_c_storage_reports WHERE host_uuid = ?",
+                           MSK_DB_ARGS(MSK_DB_T(self->host)), NULL, error) &&
+                change_record(db, &clock, self->host, NULL, &self->changed, error) &&
+                msk_record_clock_save(db, &clock, error);
+
+    return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_storage_report_forget(MskStore *self, const char *host_uuid, GError **error)
+{
+    Write forget = {.host = host_uuid};
+    MskStoreResult result = msk_store_write(self, forget_work, &forget, error);
+
+    msk_record_changed_clear(&forget.changed);
+    return result;
+}
