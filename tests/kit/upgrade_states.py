@@ -234,7 +234,7 @@ class ReleasedServices(Services):
     """Its database and its API are those of a release."""
 
     def __init__(self, release: pathlib.Path) -> None:
-        super().__init__()
+        super().__init__(name="control")  # an engine takes its own host for alive
         self.release = release
 
     def db_sync(self, build: pathlib.Path | None = None) -> None:
