@@ -215,10 +215,10 @@ msk_manage_host_return(MskCommandCall *call, GError **error)
     if (!is_in_use && !is_dry_run && !msk_return_host(&who, status, error)) {
         return false;
     }
-    return msk_manage_say(error, "Host %s %s in service.", host->name,
-                          is_in_use    ? "is already"
-                          : is_dry_run ? "would be taken back"
-                                       : "is back") &&
+    return msk_manage_say(error, "Host %s %s.", host->name,
+                          is_in_use    ? "is already in service"
+                          : is_dry_run ? "would be taken back, if it is alive and has no recovery"
+                                       : "is back in service") &&
            (!moves_back || order_for_host(call, &who, MSK_WORK_MOVE_BACK, host, error));
 }
 

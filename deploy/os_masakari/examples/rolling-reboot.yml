@@ -10,10 +10,20 @@
   gather_facts: false
   become: "{{ masakari_reboot_become | default(true) }}"
   vars:
-    _manage: "{{ masakari_reboot_manage | default(['masakari-manage']) }}"
+    _programs: "{{ _engine.stdout | default('') | regex_findall('path=([^ ]*/)masakari-engine ') | first | default('') }}"
+    _manage: "{{ masakari_reboot_manage | default([_programs ~ 'masakari-manage']) }}"
     _control_host: "{{ masakari_reboot_control_host | default(groups['masakari_api'][0]) }}"
     _host: "{{ masakari_reboot_host_name | default(inventory_hostname) }}"
   tasks:
+    # The role's default way to install puts the programs into a directory that is not in PATH.
+    - name: Find the programs
+      ansible.builtin.command:
+        argv: [systemctl, show, --property=ExecStart, masakari-engine]
+      delegate_to: "{{ _control_host }}"
+      register: _engine
+      changed_when: false
+      when: masakari_reboot_manage is not defined
+
     - name: Drain the host
       ansible.builtin.command:
         argv: "{{ _manage + ['host', 'drain', _host] + masakari_reboot_drain_options | default([]) }}"

@@ -113,6 +113,9 @@ msk_find_closed(const MskHostRecord *host, const GPtrArray *open_work)
     if (host->state != MSK_HOST_IN_SERVICE || !msk_host_is_alive(host)) {
         return "the host on which it is to run is not in service";
     }
+    if (msk_host_is_no_target(host)) {
+        return "the host on which it is to run does not reach its storage";
+    }
     return msk_work_find(open_work, MSK_WORK_DRAIN, host->host->uuid) != NULL
                ? "the host on which it is to run is being drained"
                : NULL;
@@ -135,18 +138,15 @@ rule_automatic_work(const MskWorkFacts *facts)
     return (MskRuling){.kind = MSK_ALLOWED};
 }
 
-/* A host that boots ends its evacuation, and one that has not passed the gates would be fenced
- * again. If instances are left for lack of room, the operator may want exactly that boot. */
+/* The next attempt of its recovery would fence it again during its boot, or trust the old proof. */
 static MskRuling
 rule_power_on(const MskWorkFacts *facts)
 {
     const MskHostRecord *host = facts->host;
-    bool has_tried = host->state == MSK_HOST_EVACUATING && host->attempts.n_failed > 0 &&
-                     !facts->work->is_automatic;
     bool is_recovered = !msk_host_state_is_failed(host->state) || host->state == MSK_HOST_DOWN;
 
     if (host->attempts.is_claimed || (!host->wish.maintenance && !host->wish.is_cancelled &&
-                                      (host->has_open_moves || !(is_recovered || has_tried)))) {
+                                      (host->has_open_moves || !is_recovered))) {
         return defer("the evacuation of the host has not ended");
     }
     return (MskRuling){.kind = MSK_ALLOWED};

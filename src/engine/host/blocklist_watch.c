@@ -10,6 +10,9 @@
 #include "fence/fence_agent.h"
 #include "store/records/storage_reports.h"
 
+#define LOG_NAME "masakari.engine.fencing"
+#include "base/log.h"
+
 bool
 msk_note_blocking(MskRecordChange *change, void *data)
 {
@@ -53,7 +56,10 @@ find_stale(const MskRecoveryContext *context, const MskHostRecord *record)
         MSK_STORE_DONE) {
         return g_strdup(error->message);
     }
-    if (report == NULL || !msk_is_later(report->reported_at, record->storage.blocked_at)) {
+    if (report == NULL) {
+        return NULL; /* then the proof has covered no instance */
+    }
+    if (!msk_is_later(report->reported_at, record->storage.blocked_at)) {
         return g_strdup("its instance monitor has not said yet which QEMU processes it has");
     }
     g_autoptr(GPtrArray) residents =
@@ -144,7 +150,16 @@ lift(const MskJob *job)
     g_autofree char *stale =
         record->storage.cut_off != NULL ? find_stale(job->context, record) : NULL;
     g_autofree char *said = NULL;
+    Lifting lifting = {.seen = record};
 
+    /* The way out for a device that has never worked. No evacuation has relied on this entry. */
+    if (device == NULL && error == NULL && record->storage.cut_off == NULL) {
+        log_warning("Host %s has no device fence_ceph_blocklist any more. If 'ceph osd blocklist "
+                    "ls' shows an address of it, remove that by hand",
+                    record->host->name);
+        (void) store(job, store_end, &lifting); /* or the next job does it */
+        return;
+    }
     if (device == NULL) {
         msk_storage_note_wait(job, record,
                               error != NULL ? error->message
@@ -156,8 +171,7 @@ lift(const MskJob *job)
         msk_storage_note_wait(job, record, stale);
         return;
     }
-    Lifting lifting = {.seen = record, .timeout_us = MSK_SECONDS(device->timeout_s)};
-
+    lifting.timeout_us = MSK_SECONDS(device->timeout_s);
     if (!store(job, store_beginning, &lifting)) {
         return;
     }

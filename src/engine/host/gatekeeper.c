@@ -8,6 +8,7 @@
 #include "engine/host/gates.h"
 #include "engine/host/host_backend.h"
 #include "engine/host/host_fencing.h"
+#include "fence/blocklist.h"
 #include "engine/host/life_check.h"
 #include "engine/host/next_step.h"
 
@@ -276,6 +277,16 @@ fence(Keeper *self)
 
     if (plan == NULL) {
         return true;
+    }
+    MskGateFacts facts = facts_of(self);
+
+    /* The next sign of life would void that proof, and Ceph refuses the old guests for good. */
+    if (!msk_has_stayed_silent(&facts)) {
+        g_autoptr(MskFenceDevice) later = msk_fence_plan_take_blocklist(plan);
+
+        if (later != NULL && plan->devices->len == 0) {
+            return msk_recovery_pause(self->recovery, MSK_GATE_POLL_US);
+        }
     }
     if (self->fencing_failure == NULL) {
         msk_recovery_event(self->recovery, MSK_EVENT_FENCING, NULL);

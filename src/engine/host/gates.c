@@ -184,8 +184,8 @@ has_just_come_back(const MskGateFacts *facts)
            msk_age_us(evidence->alive_at, facts->view->now) < facts->settings->heartbeat_age_us;
 }
 
-static bool
-has_stayed_silent(const MskGateFacts *facts)
+bool
+msk_has_stayed_silent(const MskGateFacts *facts)
 {
     const MskLife *life = &facts->life;
 
@@ -223,7 +223,7 @@ check_without_devices(const MskGateFacts *facts)
         return quietly_open;
     }
     if (facts->proof.kind != MSK_PROOF_NONE) {
-        return has_stayed_silent(facts) ? open_by_proof(facts) : watch_longer(facts);
+        return msk_has_stayed_silent(facts) ? open_by_proof(facts) : watch_longer(facts);
     }
     return answer(MSK_GATE_CLOSED, 0,
                   "nothing proves that host '%s' is off, and it has no fence device in [fencing] "
@@ -278,7 +278,8 @@ check_fencing(const MskGateFacts *facts)
     if (facts->settings->dry_run) {
         return answer(MSK_GATE_OPEN, 0, "Dry run: host '%s' would be fenced now", host_of(facts));
     }
-    if (!facts->is_report_fresh && !has_stayed_silent(facts) && !is_alive_without_storage(facts)) {
+    if (!facts->is_report_fresh && !msk_has_stayed_silent(facts) &&
+        !is_alive_without_storage(facts)) {
         return watch_longer(facts);
     }
     return (MskGateAnswer){.position = MSK_GATE_NEEDS_FENCING};

@@ -79,3 +79,6 @@ char *msk_gate_remedy(const MskGate *self, const char *host);
 char *msk_resume_command(const MskPause *pause);
 /** msk_command_for_host: Returns: (transfer full) @command with HOST replaced, quoted if needed. */
 char *msk_command_for_host(const char *command, const char *host);
+
+/** msk_has_stayed_silent: whether the backend has missed the host for as long as that takes. */
+bool msk_has_stayed_silent(const MskGateFacts *facts);

@@ -14,7 +14,9 @@ typedef struct {
 typedef struct {
     const char *segment_uuid;
     const char *name;
+    unsigned n_hosts; /* that report it */
     unsigned n_lost;
+    unsigned n_lost_earlier; /* by hosts that have not reported for a while */
     bool is_full;
     GArray *witnesses; /* Witness */
 } Tally;
@@ -57,6 +59,7 @@ count_report(const MskStorageCensus *self, const MskStorageReport *report,
              const MskHostRecord *record, MskRecordTime now)
 {
     bool is_alive = record == NULL || msk_host_is_alive(record);
+    bool is_fresh = msk_storage_report_is_fresh(report, MSK_STORAGE_REPORT_S, now);
     bool is_in_use = record != NULL && !record->wish.maintenance &&
                      record->state != MSK_HOST_EVACUATING && record->state != MSK_HOST_DOWN &&
                      record->state != MSK_HOST_RETURNING;
@@ -65,11 +68,12 @@ count_report(const MskStorageCensus *self, const MskStorageReport *report,
         const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
         Tally *tally = tally_of(self, report, storage);
 
+        tally->n_hosts++;
         if (msk_storage_is_broken(storage->known) && is_in_use) {
-            tally->n_lost++;
+            tally->n_lost += is_fresh ? 1 : 0;
+            tally->n_lost_earlier += is_fresh ? 0 : 1;
             tally->is_full = tally->is_full || (storage->known == MSK_STORAGE_FULL && is_alive);
-        } else if (storage->health == MSK_STORAGE_OK && is_alive &&
-                   msk_storage_report_is_fresh(report, MSK_STORAGE_REPORT_S, now)) {
+        } else if (storage->health == MSK_STORAGE_OK && is_alive && is_fresh) {
             Witness witness = {report, storage};
 
             g_array_append_val(tally->witnesses, witness);
@@ -77,10 +81,15 @@ count_report(const MskStorageCensus *self, const MskStorageReport *report,
     }
 }
 
+/* Dead hosts never take back their last word, so it counts only until a host reaches the storage.
+ */
 static bool
 is_at_fault(const Tally *tally)
 {
-    return tally->is_full || (tally->n_lost > 1 && tally->n_lost > tally->witnesses->len);
+    unsigned n_witnesses = tally->witnesses->len;
+    unsigned n_lost = tally->n_lost + (n_witnesses == 0 ? tally->n_lost_earlier : 0);
+
+    return tally->is_full || (n_lost > 1 && n_lost > n_witnesses);
 }
 
 MskStorageCensus *
@@ -160,9 +169,11 @@ msk_storage_is_shared_outage(const MskStorageCensus *self, const MskHostRecord *
 
     for (unsigned i = 0; is_shared && i < report->storages->len; i++) {
         const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
+        const Tally *tally = tally_of(self, report, storage);
 
+        /* Nothing speaks against its only user, and no other host's instances need it. */
         is_shared =
-            !msk_storage_is_broken(storage->known) || is_at_fault(tally_of(self, report, storage));
+            !msk_storage_is_broken(storage->known) || is_at_fault(tally) || tally->n_hosts == 1;
     }
     return is_shared;
 }
@@ -190,7 +201,7 @@ is_reached_by_others(const MskStorageFacts *facts, const MskStorageReport *repor
                  ? 1
                  : 0;
     }
-    return n > 0 && n >= tally->n_lost;
+    return n > 0 && n >= tally->n_lost + tally->n_lost_earlier;
 }
 
 static const char *

@@ -501,7 +501,10 @@ msk_nova_restore(const MskRestoreRequest *request, char **ret_text)
     if (!is_lift && !service->up) {
         return waiting(ret_text, "Nova shows its compute service down; start nova-compute there");
     }
-    if (!is_lift && (service->enabled || is_foreign)) {
+    /* A reserved host is kept disabled, so that the scheduler leaves it empty. */
+    bool is_spare = request->status->host->reserved && is_disabled_by_operator(context, service);
+
+    if (!is_lift && (service->enabled || is_foreign || is_spare)) {
         return MSK_RESTORE_DONE;
     }
     const MskServiceChange change = {.forced_down = is_lift ? MSK_CHANGE_TO_FALSE : MSK_CHANGE_NONE,

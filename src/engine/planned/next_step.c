@@ -93,7 +93,7 @@ msk_work_next_step(const MskWork *work, const MskHostOverview *overview,
         const MskWork *other = g_ptr_array_index(overview->work, i);
 
         if (takes_room(other) && msk_is_later(work->ordered_at, other->ordered_at) &&
-            g_strcmp0(other->segment_uuid, work->segment_uuid) == 0) {
+            (is_room_shared || g_strcmp0(other->segment_uuid, work->segment_uuid) == 0)) {
             g_autofree char *title = msk_work_title(other);
 
             self.is_queued = true;

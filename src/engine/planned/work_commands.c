@@ -79,6 +79,14 @@ check_power_on(const MskHostRecord *host, GError **error)
                       "failed; nothing was changed",
                       name, msk_host_state_name(host->state));
     }
+    if (host->state == MSK_HOST_EVACUATING && host->attempts.n_failed > 0 &&
+        !host->wish.is_cancelled) {
+        return refuse(error,
+                      "instances are left on host %s, and the next attempt to evacuate them would "
+                      "fence it again; nothing was changed. Hold that with 'masakari-manage host "
+                      "maintenance %s on', power it on, and take it back",
+                      name, name);
+    }
     return !msk_host_state_is_undecided(host->state) || host->wish.is_cancelled ||
            refuse(error,
                   "host %s is %s, and its recovery would fence it again; nothing was changed. Wait "

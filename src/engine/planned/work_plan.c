@@ -106,10 +106,11 @@ examine(const Planning *self, MskWorkStep *step, GError **error)
         msk_step_set(step, MSK_STEP_FAILED, "its host has failed");
         return true;
     }
-    /* What an instance has left can be off for good. */
-    if (is_known &&
-        (host->must_answer || host->uuid == NULL || self->plan->kind != MSK_WORK_MOVE_BACK) &&
-        !add_source(self, host, error)) {
+    if (self->plan->kind == MSK_WORK_MOVE_BACK && host->uuid != NULL && !host->must_answer) {
+        msk_step_set(step, MSK_STEP_FAILED, "its host is not in service; take that one back first");
+        return true;
+    }
+    if (is_known && !add_source(self, host, error)) {
         return false;
     }
     const MskInstance *instance = find_instance(host, step->instance_uuid);

@@ -74,7 +74,7 @@ static bool
 store_end(MskRecordChange *change, MskWork *work, void *data)
 {
     const End *end = data;
-    const MskHostRecord *host = change->host;
+    MskHostRecord *host = change->host;
 
     if (end->state == MSK_WORK_DONE && work->kind == MSK_WORK_DRAIN) {
         g_autofree char *cause = g_strconcat(work->user, " has drained it", NULL);
@@ -86,8 +86,30 @@ store_end(MskRecordChange *change, MskWork *work, void *data)
         }
         msk_record_change_set_maintenance(change, true, cause);
     }
+    /* A drain that ends otherwise has enabled the compute service. */
+    if (end->state != MSK_WORK_DONE && work->kind == MSK_WORK_DRAIN &&
+        host->storage.closure == MSK_HOST_CLOSED) {
+        host->storage.closure = MSK_HOST_CLOSING;
+    }
     msk_work_store_end(change, work, end->state, end->reason);
     return true;
+}
+
+/* A host that has failed or is on maintenance is opened when it is taken back. */
+static bool
+open_host(const Run *self, GError **error)
+{
+    g_autoptr(MskHostRecord) record = NULL;
+
+    if (self->turn.has_host_failed || self->backend->set_closed == NULL) {
+        return true;
+    }
+    if (msk_store_host_record(self->context->store, self->work->host_uuid, &record, error) ==
+        MSK_STORE_FAILED) {
+        return false;
+    }
+    return (record != NULL && record->wish.maintenance) ||
+           self->backend->set_closed(self->claim.job, self->work->host, false, error);
 }
 
 /* @reason: (nullable) NULL if it is done. */
@@ -102,9 +124,7 @@ end_work(Run *self, const char *reason)
     bool opens = work->kind == MSK_WORK_DRAIN && reason != NULL;
     g_autoptr(GError) error = NULL;
 
-    /* A host that has failed is opened when it is taken back. */
-    if (opens && !self->turn.has_host_failed && self->backend->set_closed != NULL &&
-        !self->backend->set_closed(self->claim.job, work->host, false, &error)) {
+    if (opens && !open_host(self, &error)) {
         return pause_for(self, error->message);
     }
     if (store(self, store_end, &end) != MSK_STORE_DONE) {
@@ -152,9 +172,9 @@ finish(Run *self)
     }
     if (n_failed > 0) {
         g_autofree char *text =
-            g_strdup_printf("%u %s %s. Remove the cause, and run the command again", n_failed,
+            g_strdup_printf("%u %s not %s. Remove the cause, and run the command again", n_failed,
                             n_failed == 1 ? "instance is" : "instances are",
-                            work->kind == MSK_WORK_DRAIN ? "still on the host" : "not back");
+                            work->kind == MSK_WORK_DRAIN ? "drained" : "back");
 
         return end_work(self, text);
     }
@@ -175,8 +195,8 @@ is_stop(const MskWorkStep *step)
     return step->action == MSK_STEP_SHUT_DOWN || step->action == MSK_STEP_POWER_OFF;
 }
 
-/* Only the plan that the operator has seen stops instances. A drain tries again what has come back
- * to the host, or was blocked. */
+/* Only the plan that the operator has seen stops instances, and not one that can move by now. A
+ * drain tries again what has come back to the host, or was blocked. */
 static void
 merge_step(MskWork *work, const MskWorkStep *planned)
 {
@@ -185,9 +205,10 @@ merge_step(MskWork *work, const MskWorkStep *planned)
 
     if (old != NULL) {
         bool has_ended = old->state == MSK_STEP_DONE || old->state == MSK_STEP_SKIPPED;
+        bool keeps_stop = is_stop(old) && (old->n_tries > 0 || planned->state != MSK_STEP_PENDING);
 
         if (has_ended ? work->kind != MSK_WORK_DRAIN
-                      : is_stop(old) || (old->state == MSK_STEP_FAILED && old->n_tries > 0)) {
+                      : keeps_stop || (old->state == MSK_STEP_FAILED && old->n_tries > 0)) {
             return;
         }
         step.n_tries = old->n_tries;
@@ -209,7 +230,9 @@ store_plan(MskRecordChange *change, MskWork *work, void *data)
     for (unsigned i = 0; i < work->steps->len; i++) {
         MskWorkStep *step = g_ptr_array_index(work->steps, i);
 
-        if ((step->state == MSK_STEP_PENDING || step->state == MSK_STEP_FAILED) &&
+        /* A try that has failed may be the reason why the instance no longer runs there. */
+        if ((step->state == MSK_STEP_PENDING ||
+             (step->state == MSK_STEP_FAILED && step->n_tries == 0)) &&
             msk_work_find_step(plan, step->instance_uuid) == NULL) {
             msk_step_set(step, MSK_STEP_SKIPPED, "it was stopped or moved meanwhile");
         }

@@ -226,6 +226,8 @@ conclude(const Step *self, const MskSeen *seen)
         end(self, MSK_STEP_DONE, self->step->message);
     } else if (seen->kind == MSK_SEEN_UNKNOWN || seen->kind == MSK_SEEN_BUSY || !is_settled) {
         return;
+    } else if (action == MSK_STEP_MIGRATE && seen->kind == MSK_SEEN_BROKEN) {
+        end(self, MSK_STEP_FAILED, seen->text);
     } else if (stops && seen->kind == MSK_SEEN_CRASHED) {
         end(self, MSK_STEP_FAILED, "it has crashed instead, and may be restarted");
     } else if (!stops || !self->is_acknowledged ||

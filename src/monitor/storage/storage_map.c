@@ -155,6 +155,19 @@ add_device(const MskStorageSetup *setup, const MskDomainDisk *disk, json_t *stor
                : NULL;
 }
 
+/* That a directory is listed in [storage] probes does not make it shared. */
+static bool
+is_shared_file(const MskStorageSetup *setup, const MskDomainDisk *disk)
+{
+    if (disk->kind != MSK_DISK_FILE || *disk->path == '\0') {
+        return false;
+    }
+    g_autofree char *file = g_canonicalize_filename(disk->path, "/");
+    g_auto(MskMount) mount = msk_mounts_find(setup->mounts, file);
+
+    return mount.is_shared;
+}
+
 static json_t *
 add_domain(const MskStorageSetup *setup, const MskDomainDisks *domain, json_t *storages)
 {
@@ -174,8 +187,7 @@ add_domain(const MskStorageSetup *setup, const MskDomainDisks *domain, json_t *s
             (void) json_array_append_new(names, json_string(name)); /* needs only memory */
         }
         has_other_disk = has_other_disk || name == NULL;
-        has_local_disk =
-            has_local_disk || (!disk->is_remote && (name == NULL || disk->kind == MSK_DISK_BLOCK));
+        has_local_disk = has_local_disk || (!disk->is_remote && !is_shared_file(setup, disk));
     }
     return json_pack("{s:o, s:b, s:b, s:b}", "storages", names, "runs", domain->runs, "other_disk",
                      has_other_disk, "local_disk", has_local_disk);
