@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "events.h"
 
+#include "simulated_monitor.h"
 #include "simulated_programs.h"
 
 GRand *dice;
@@ -66,6 +67,31 @@ run_engine_on(SimHost *host)
 }
 
 static void
+fence_on_storage_loss(G_GNUC_UNUSED SimHost *host)
+{
+    sim_set("host_failure.fence_on_storage_loss=true");
+}
+
+/* A Python API takes no storage reports. */
+static void
+lose_storage(SimHost *host)
+{
+    static const char *const findings[] = {"hung", "hung", "failed", "unknown", "full", "silent"};
+    const char *health = findings[g_rand_int_range(dice, 0, G_N_ELEMENTS(findings))];
+    bool is_common = chance(0.3);
+
+    for (unsigned turn = 0; turn < 2 && !cloud.has_python_api; turn++) {
+        for (unsigned i = 0; i < cloud.n_hosts; i++) {
+            if (is_common || &cloud.hosts[i] == host) {
+                sim_probe_finds(&cloud.hosts[i], turn == 0 ? health : "ok");
+                sim_sleep(seconds(8));
+            }
+        }
+        sim_sleep(turn == 0 ? seconds(600) : 0);
+    }
+}
+
+static void
 use_python_api(G_GNUC_UNUSED SimHost *host)
 {
     cloud.has_python_api = true;
@@ -127,6 +153,7 @@ static const Kind kinds[] = {
     {"call-faults", BOTH, .percent = 30, .flag = &site.has_call_faults},
     {"engine-on-host", BOTH, run_engine_on, .percent = 20},
     {"python-api", BOTH, use_python_api, .percent = 15},
+    {"fence-on-storage-loss", BOTH, fence_on_storage_loss, .percent = 70},
     {"clock-skew", BOTH, skew_clocks, .percent = 60},
     {"clock-step", BOTH, .percent = 25, .flag = &site.has_clock_steps},
     {"slow-evacuations", NOVA, slow_down_moves, .percent = 30},
@@ -149,6 +176,7 @@ static const Kind kinds[] = {
     {"crash-in-operation", NOVA, server_crashes_around_operation, .weight = 5},
     {"wrong-host", BOTH, wrong_host_reports, .weight = 1},
     {"storage", BOTH, storage_fails, .weight = 4},
+    {"storage-loss", BOTH, lose_storage, .weight = 4},
     {"guest-powers-off", NOVA, guest_powers_off, .weight = 1},
     {"stop", BOTH, owner_stops, .weight = 2, .traits = SIM_REACTION},
     {"start", BOTH, owner_starts, .weight = 3, .traits = SIM_REACTION},

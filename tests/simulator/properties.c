@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "simulated_monitor.h"
 #include "simulation.h"
 #include "store/records/instance_records.h"
 
@@ -74,6 +75,9 @@ find_sign_of_life(const SimHost *host)
     }
     if (sim_machine()->host == host || has_lasted(sim_engine_since_us(host), NOTICE_US)) {
         return "an engine runs on it";
+    }
+    if (sim_probe_justifies_fencing(host)) {
+        return NULL;
     }
     if (has_lasted(host->reported_back_us, NOTICE_US)) {
         return "a monitor has reported that it is back";

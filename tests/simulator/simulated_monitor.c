@@ -233,6 +233,7 @@ sim_storage_restore(SimServer *server)
 static struct {
     const char *health;
     int64_t since_us;
+    bool justifies_fencing;
 } probes[SIM_MAX_HOSTS];
 
 static void
@@ -243,6 +244,9 @@ report_storage(const SimHost *host)
                                       probes[at].health, "source", "fsid", "seconds",
                                       (json_int_t) ((sim_now_us() - probes[at].since_us) / SECOND));
     json_auto_t *users = json_array();
+    bool justifies_fencing =
+        (g_str_equal(probes[at].health, "hung") || g_str_equal(probes[at].health, "failed")) &&
+        sim_now_us() - probes[at].since_us >= 180 * SECOND;
     g_auto(MskRecordChanged) changed = {0};
 
     g_autoptr(MskStorageReport) report = msk_storage_report_parse(storages, users, NULL);
@@ -259,7 +263,9 @@ report_storage(const SimHost *host)
     if (msk_store_storage_report_put(sim_store(), host->name, report, &changed, NULL) !=
         MSK_STORE_DONE) {
         sim_log("the storage report of %s is lost", host->name);
+        return;
     }
+    probes[at].justifies_fencing = justifies_fencing;
 }
 
 static void
@@ -285,4 +291,10 @@ sim_probe_finds(const SimHost *host, const char *health)
     }
     probes[host - cloud.hosts].health = health;
     probes[host - cloud.hosts].since_us = sim_now_us();
+}
+
+bool
+sim_probe_justifies_fencing(const SimHost *host)
+{
+    return probes[host - cloud.hosts].justifies_fencing;
 }

@@ -28,3 +28,7 @@ bool sim_monitor_has_backlog(const SimHost *host);
 /** sim_probe_finds: from now on the monitors report one pool, which each instance uses, and that of
  *  @host finds it so. @health: its name, or "silent" for a monitor that sends nothing. */
 void sim_probe_finds(const SimHost *host, const char *health);
+
+/** sim_probe_justifies_fencing: whether its last report is of a pool that has hung or failed for
+ *  the default timeout. */
+bool sim_probe_justifies_fencing(const SimHost *host);
