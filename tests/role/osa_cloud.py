@@ -160,7 +160,10 @@ class Cloud:
              "ansible-playbook", "--inventory", "/etc/site/hosts.yml", playbook,
              "--extra-vars", json.dumps(variables), *arguments], check=False, timeout=1800))
         if ok and play.status != 0:
-            raise KitError(f"the playbook ended with status {play.status}:\n{play.text[-8000:]}")
+            # Last, because a summary shows only the end of a message.
+            fatal = re.findall(r"^(?:fatal|failed):.*", play.text, re.MULTILINE)[:2]
+            raise KitError("\n".join([f"the playbook ended with status {play.status}:",
+                                      play.text[-8000:], *fatal]))
         return play
 
     def configure(self, *arguments, **variables):

@@ -48,8 +48,14 @@ for program in "$@"; do
     esac
 done
 if $is_control && [ "$with_logins" = True ]; then
-    # A busy control plane is no reason to refuse the file.
-    run masakari-status doctor --timeout 120
-    refuse_if_said '^PROBLEM (broker|Keystone|Nova):'
+    problems='^PROBLEM (broker|Keystone|Nova):'
+    # A busy service or a dropped connection is no reason to refuse the file. A wrong password is
+    # not tried again, as Keystone may lock the account.
+    for pause in 0 5 10; do
+        sleep $pause
+        run masakari-status doctor --timeout 120
+        echo "$said" | grep -E "$problems" | grep -q -v -E '\(40[01]\)' || break
+    done
+    refuse_if_said "$problems"
 fi
 exit 0
