@@ -87,6 +87,7 @@ usermod -a -G libvirt,haclient masakari
 %{_datadir}/bash-completion/completions/masakari-manage
 %{_datadir}/bash-completion/completions/masakari-status
 %{_mandir}/man5/masakari.conf.5*
+%{_mandir}/man8/fence_ceph_blocklist.8*
 %{_mandir}/man8/masakari-manage*.8*
 %{_mandir}/man8/masakari-status.8*
 %{_sysusersdir}/masakari.conf

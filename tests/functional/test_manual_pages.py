@@ -26,8 +26,8 @@ def test_every_program_and_file_has_one(pages):
     programs = {path.name for path in (BUILD / "src/cmd").glob("masakari-*") if path.is_file()}
     assert len(programs) >= 4
     assert {path.name for path in pages.glob("*/*")} == {
-        *(f"{name}.8" for name in programs), "masakari-manage-policy.8", "masakari.conf.5",
-        "masakarimonitors.conf.5"}
+        *(f"{name}.8" for name in programs), "fence_ceph_blocklist.8",
+        "masakari-manage-policy.8", "masakari.conf.5", "masakarimonitors.conf.5"}
 
 
 def test_troff_takes_them(pages):
