@@ -62,7 +62,7 @@ bool msk_compute_set_autostart(MskCompute *self, MskComputeCall *call, const Msk
 bool msk_compute_shut_down_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                                  GError **error);
 
-/** msk_compute_get_migration: of a domain that leaves the host, whoever has requested it. A domain
- *  that is off or unknown there has none. */
+/** msk_compute_get_migration: reads the state of a domain's outgoing migration, also of one that
+ *  was started with virsh. A domain that is off or not defined on the host has no migration. */
 bool msk_compute_get_migration(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                                MskGuestMigration *ret, GError **error);
