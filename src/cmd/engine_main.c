@@ -8,7 +8,7 @@
 
 #include "bus/event_notifier.h"
 #include "engine/core/engine_metrics.h"
-#include "engine/core/engine_service.h"
+#include "engine/loop/engine_service.h"
 #include "fence/device_check.h"
 #include "fence/fence_file.h"
 #include "program/compute_new.h"

@@ -3,7 +3,7 @@
 
 /* call: what the commands of masakari-manage share. Threads: main. */
 
-#include "engine/host/operator_commands.h"
+#include "engine/failure/operator_commands.h"
 #include "program/command.h"
 #include "program/operator_context.h"
 

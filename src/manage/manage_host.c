@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* masakari-manage's commands for failed hosts. engine/host/operator_commands.c does the work. */
+/* masakari-manage's commands for failed hosts. engine/failure/operator_commands.c does the work. */
 
 #include "manage/commands.h"
 
@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "bus/wakeup.h"
-#include "engine/host/operator_commands.h"
+#include "engine/failure/operator_commands.h"
 #include "program/find.h"
 #include "program/operator_context.h"
 #include "program/service_options.h"

@@ -12,9 +12,9 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "engine/host/operator_commands.h"
-#include "program/find.h"
+#include "engine/failure/operator_commands.h"
 #include "program/compute_new.h"
+#include "program/find.h"
 #include "store/records/instance_records.h"
 #include "store/tables/notification_rows.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/task.h"
 #include "base/text.h"
-#include "engine/host/host_backend.h"
+#include "engine/core/host_backend.h"
 #include "program/operator_context.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "program/operator_context.h"
 
-#include "engine/core/backends.h"
+#include "engine/loop/backends.h"
 #include "program/compute_new.h"
 
 MskOperatorContext *

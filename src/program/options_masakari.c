@@ -7,7 +7,7 @@
 #include "compute/compute.h"
 #include "config/accepted.h"
 #include "config/policy.h"
-#include "engine/core/engine_settings.h"
+#include "engine/settings/engine_settings.h"
 #include "fence/device_check.h"
 #include "openstack/nova_link.h"
 #include "program/metrics_options.h"

@@ -18,8 +18,8 @@
 #include "cluster/cluster_state.h"
 #include "compute/cloud_records.h"
 #include "compute/server.h"
-#include "engine/core/engine_settings.h"
 #include "engine/plan/survey.h"
+#include "engine/settings/engine_settings.h"
 #include "store/db/store.h"
 #include "store/tables/host.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 #include "base/wrap.h"
-#include "engine/host/host_backend.h"
+#include "engine/core/host_backend.h"
 #include "engine/host/liveness.h"
 #include "program/find.h"
 #include "program/operator_context.h"

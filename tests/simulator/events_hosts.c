@@ -2,8 +2,8 @@
 
 /* What happens to hosts, and what the engines can see of them. */
 
+#include "engine/settings/time_limits.h"
 #include "events.h"
-#include "engine/core/time_limits.h"
 #include "fence/proof.h"
 #include "simulated_cluster.h"
 #include "simulated_libvirt.h"

@@ -2,8 +2,8 @@
 
 /* The commands of masakari-manage, through the functions that it calls. */
 
-#include "engine/core/backends.h"
-#include "engine/host/operator_commands.h"
+#include "engine/failure/operator_commands.h"
+#include "engine/loop/backends.h"
 #include "engine/planned/work_commands.h"
 #include "simulated_libvirt.h"
 #include "simulation.h"

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "engine/core/engine.h"
-#include "engine/core/engine_settings.h"
+#include "engine/loop/engine.h"
+#include "engine/settings/engine_settings.h"
 #include "properties.h"
 #include "simulated_database.h"
 #include "simulated_libvirt.h"

@@ -6,8 +6,8 @@
 #include "base/task.h"
 #include "bus/event_notifier.h"
 #include "compute/compute.h"
-#include "engine/core/engine_settings.h"
 #include "engine/core/outage_log.h"
+#include "engine/settings/engine_settings.h"
 #include "store/db/store.h"
 
 typedef struct {

@@ -7,7 +7,7 @@
  */
 
 #include "base/metrics.h"
-#include "engine/plan/reasons.h"
+#include "engine/core/reasons.h"
 #include "store/db/store.h"
 #include "store/records/claims.h"
 #include "store/records/host_states.h"

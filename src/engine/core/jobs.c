@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/core/jobs.h"
 
-#include "engine/core/time_limits.h"
+#include "engine/settings/time_limits.h"
 
 typedef struct {
     MskJob job;

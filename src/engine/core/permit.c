@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "compute/kvm_client.h"
 #include "compute/nova_client.h"
-#include "engine/host/host_backend.h"
+#include "engine/core/host_backend.h"
 #include "engine/host/host_table.h"
 #include "engine/host/next_step.h"
 #include "store/records/pauses.h"

@@ -13,7 +13,7 @@
 
 #include "engine/core/records.h"
 #include "engine/core/wishes.h"
-#include "engine/planned/work_change.h"
+#include "engine/core/work_change.h"
 #include "fence/fence_host.h"
 
 typedef enum {

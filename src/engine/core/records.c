@@ -6,10 +6,10 @@
 #include "base/host_name.h"
 #include "base/log.h"
 #include "engine/core/engine_metrics.h"
-#include "engine/core/time_limits.h"
 #include "engine/core/versioned_events.h"
 #include "engine/host/host_table.h"
 #include "engine/host/liveness.h"
+#include "engine/settings/time_limits.h"
 #include "store/tables/host_rows.h"
 
 void

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "engine/core/engine_metrics.h"
-#include "engine/core/time_limits.h"
+#include "engine/settings/time_limits.h"
 #include "store/tables/progress_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"

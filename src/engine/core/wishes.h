@@ -7,7 +7,7 @@
  * docs/reference/engine.md has the table.
  */
 
-#include "engine/core/engine_settings.h"
+#include "engine/settings/engine_settings.h"
 #include "store/records/host_record.h"
 #include "store/records/instance_record.h"
 #include "store/records/work.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/datetime.h"
-#include "engine/core/time_limits.h"
+#include "engine/settings/time_limits.h"
 
 static const MskGateAnswer quietly_open = {.position = MSK_GATE_OPEN};
 

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/task.h"
-#include "engine/core/time_limits.h"
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"
 #include "engine/host/storage_step.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/pauses.h"
 
 /* A host that is taken for dead. The strings belong to the overview. */

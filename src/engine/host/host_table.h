@@ -8,7 +8,7 @@
  * Threads: any.
  */
 
-#include "engine/core/engine_settings.h"
+#include "engine/settings/engine_settings.h"
 #include "store/records/host_states.h"
 
 typedef struct MskHostTable MskHostTable;

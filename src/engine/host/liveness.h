@@ -16,8 +16,8 @@
  * cluster has lost it already.
  */
 
-#include "engine/core/engine_settings.h"
 #include "engine/host/life.h"
+#include "engine/settings/engine_settings.h"
 #include "fence/proof.h"
 #include "store/records/host_record.h"
 

@@ -11,7 +11,7 @@
  * two seconds. So a notification that is lost, refused or repeated costs time, and nothing else.
  */
 
-#include "engine/core/engine_settings.h"
+#include "engine/settings/engine_settings.h"
 #include "store/records/record_change.h"
 
 typedef enum {

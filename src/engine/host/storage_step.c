@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/storage_step.h"
 
-#include "engine/core/time_limits.h"
 #include "engine/host/liveness.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/storage_reports.h"
 
 /* A host that reaches a storage. */

@@ -14,7 +14,7 @@
  * hosts that it works, can get a host fenced. Silence and `unknown` never do.
  */
 
-#include "engine/core/engine_settings.h"
+#include "engine/settings/engine_settings.h"
 #include "store/records/host_states.h"
 #include "store/records/storage_report.h"
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "engine/core/time_limits.h"
+#include "engine/settings/time_limits.h"
 
 #define NOW_US   INT64_C(1767225600000000)
 #define UNTIL_US (NOW_US + MSK_SECONDS(300))

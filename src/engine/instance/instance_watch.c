@@ -5,12 +5,12 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "engine/core/host_backend.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
 #include "engine/host/liveness.h"
 #include "engine/instance/instance_backend.h"
 #include "engine/instance/next_step.h"
+#include "engine/settings/time_limits.h"
 
 #define MAX_STARTS   10u /* on one host at a time; more would only compete for its disks */
 #define POLL_DIVISOR 60  /* a host that is ready is noticed this part of the wait late */

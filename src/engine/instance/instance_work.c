@@ -2,10 +2,10 @@
 #include "engine/instance/instance_work.h"
 
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
 #include "engine/instance/attempt.h"
 #include "engine/instance/instance_recovery.h"
 #include "engine/instance/instance_resume.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/event_rows.h"
 
 /* ---- notifications that start nothing ---------------------------------------------------- */

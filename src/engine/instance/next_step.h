@@ -9,8 +9,8 @@
  * down, and that its owner still wants it to run.
  */
 
-#include "engine/core/engine_settings.h"
 #include "engine/plan/planner.h"
+#include "engine/settings/engine_settings.h"
 #include "store/records/host_record.h"
 #include "store/records/instance_record.h"
 #include "store/records/placements.h"

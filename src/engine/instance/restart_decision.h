@@ -16,7 +16,7 @@
 
 #include "engine/core/recovery.h"
 #include "engine/instance/instance_backend.h"
-#include "engine/core/time_limits.h"
+#include "engine/settings/time_limits.h"
 
 /* What a recovery knows of the failure, and of what has happened since. */
 typedef struct {

@@ -3,13 +3,13 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
-#include "engine/core/time_limits.h"
 #include "engine/libvirt/autostart.h"
-#include "engine/libvirt/host_boot.h"
 #include "engine/libvirt/guest_wish.h"
+#include "engine/libvirt/host_boot.h"
 #include "engine/libvirt/probes.h"
 #include "engine/libvirt/relocation.h"
 #include "engine/plan/planner.h"
+#include "engine/settings/time_limits.h"
 
 #define LOG_NAME "masakari.engine.guests"
 #include "base/log.h"

@@ -9,6 +9,6 @@
  *   move         libvirt_move.c
  */
 
-#include "engine/host/host_backend.h"
+#include "engine/core/host_backend.h"
 
 extern const MskHostBackend msk_libvirt_host_backend;

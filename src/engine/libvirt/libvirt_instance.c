@@ -3,8 +3,8 @@
 
 #include "base/error.h"
 #include "engine/core/recovery.h"
-#include "engine/core/time_limits.h"
 #include "engine/libvirt/relocation.h"
+#include "engine/settings/time_limits.h"
 
 static MskObserved
 moved(MskObservation *details, const char *why)

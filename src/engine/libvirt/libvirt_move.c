@@ -2,8 +2,8 @@
 #include "engine/libvirt/libvirt_move.h"
 
 #include "base/error.h"
-#include "engine/core/time_limits.h"
 #include "engine/libvirt/relocation.h"
+#include "engine/settings/time_limits.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

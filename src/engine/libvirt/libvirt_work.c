@@ -3,9 +3,9 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
-#include "engine/core/time_limits.h"
 #include "engine/libvirt/libvirt_survey.h"
 #include "engine/libvirt/relocation.h"
+#include "engine/settings/time_limits.h"
 
 #define LOG_NAME "masakari.engine.work"
 #include "base/log.h"

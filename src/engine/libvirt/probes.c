@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
-#include "engine/core/time_limits.h"
+#include "engine/settings/time_limits.h"
 
 typedef struct {
     MskLife life;

@@ -3,8 +3,8 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
-#include "engine/core/time_limits.h"
 #include "engine/host/next_step.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.guests"

@@ -2,11 +2,11 @@
 #include "engine/move/evacuation.h"
 
 #include "engine/core/engine_metrics.h"
+#include "engine/core/host_backend.h"
+#include "engine/core/life_check.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
 #include "engine/host/gates.h"
-#include "engine/host/host_backend.h"
-#include "engine/host/life_check.h"
+#include "engine/settings/time_limits.h"
 
 static void
 load_settings(MskEvacuation *self)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/move/move_round.h"
 
+#include "engine/core/host_backend.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
 #include "engine/move/move_turn.h"
+#include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
 #include "store/records/storage_reports.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/move/move_turn.h"
 
-#include "engine/core/time_limits.h"
+#include "engine/settings/time_limits.h"
 
 static bool
 are_mates(const MskInstance *instance, const char *uuid)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/move/pace.h"
 
-#include "engine/core/time_limits.h"
+#include "engine/settings/time_limits.h"
 
 /* nova-compute builds ten instances at a time, but they compete for its disks. */
 #define PLACES_PER_TARGET 2u

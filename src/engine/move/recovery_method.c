@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/move/recovery_method.h"
 
+#include "engine/core/host_backend.h"
 #include "engine/core/versioned_events.h"
-#include "engine/host/host_backend.h"
 #include "engine/move/move_round.h"
 #include "store/records/reserved_hosts.h"
 #include "store/tables/host_rows.h"

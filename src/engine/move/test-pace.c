@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/move/pace.h"
 
-#include "engine/core/time_limits.h"
+#include "engine/settings/time_limits.h"
 
 static void
 test_the_shares_of_all_hosts_add_up(void)

@@ -4,9 +4,9 @@
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/core/hooks.h"
-#include "engine/core/time_limits.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/nova_state.h"
+#include "engine/settings/time_limits.h"
 
 #define JOIN_TRIES 3u
 /* nova-compute disables itself with such a reason while it cannot reach libvirt. */

@@ -4,7 +4,7 @@
 /* compute_service: changes the nova-compute service of a failed, reserved or returning host. See
  * MskHostBackend for the functions. */
 
-#include "engine/host/host_backend.h"
+#include "engine/core/host_backend.h"
 
 MskOutcome msk_nova_isolate(MskEvacuation *evacuation, GError **error);
 MskOutcome msk_nova_set_reserved_in_use(MskEvacuation *evacuation, const char *host, bool in_use,

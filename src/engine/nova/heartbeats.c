@@ -3,7 +3,7 @@
 
 #include "base/task.h"
 #include "compute/nova_client.h"
-#include "engine/core/time_limits.h"
+#include "engine/settings/time_limits.h"
 #include "store/tables/host.h"
 
 #define LOG_NAME "masakari.engine.manager"

@@ -4,10 +4,10 @@
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/core/permit.h"
-#include "engine/core/time_limits.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/nova_state.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.manager"

@@ -3,14 +3,14 @@
 
 #include "base/error.h"
 #include "compute/nova_client.h"
+#include "engine/core/host_backend.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
 #include "engine/host/host_table.h"
 #include "engine/host/liveness.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/nova_survey.h"
+#include "engine/settings/time_limits.h"
 #include "store/tables/host_rows.h"
 
 #define MAX_DOUBLINGS 3

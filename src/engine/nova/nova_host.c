@@ -2,13 +2,13 @@
 #include "engine/nova/nova_host.h"
 
 #include "compute/nova_client.h"
-#include "engine/core/time_limits.h"
 #include "engine/nova/compute_service.h"
 #include "engine/nova/late_target.h"
 #include "engine/nova/nova_move.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/nova_survey.h"
 #include "engine/nova/nova_work.h"
+#include "engine/settings/time_limits.h"
 #include "store/tables/host_rows.h"
 
 static void *

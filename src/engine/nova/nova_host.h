@@ -9,6 +9,6 @@
  *   move                          nova_move.c, which does what evacuation_step.c decides
  */
 
-#include "engine/host/host_backend.h"
+#include "engine/core/host_backend.h"
 
 extern const MskHostBackend msk_nova_host_backend;

@@ -4,12 +4,12 @@
 #include "base/error.h"
 #include "base/host_name.h"
 #include "compute/nova_client.h"
+#include "engine/core/host_backend.h"
 #include "engine/core/recovery.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
 #include "engine/nova/refusals.h"
+#include "engine/settings/time_limits.h"
 
 #define GATEWAY_TIMEOUT  504
 #define ACTIONS_RULE     "os_compute_api:os-instance-actions:list"

@@ -4,12 +4,12 @@
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/core/permit.h"
-#include "engine/core/time_limits.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/refusals.h"
+#include "engine/settings/time_limits.h"
 
 #define UNLOCK_TRIES    3u
 #define UNCERTAIN_TRIES 3u /* of an evacuation, in one attempt */

@@ -3,12 +3,12 @@
 
 #include "base/error.h"
 #include "compute/nova_client.h"
-#include "engine/core/time_limits.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/nova_move.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/refusals.h"
 #include "engine/plan/instance_rules.h"
+#include "engine/settings/time_limits.h"
 
 #define DEFAULT_ZONE "nova" /* of hosts that no aggregate gives one */
 #define FIRST_HOSTS  32u    /* whose room a recovery reads before it plans for the first time */

@@ -3,6 +3,6 @@
 
 /* nova_work: planned work with Nova's live migrations, whose targets its scheduler chooses. */
 
-#include "engine/planned/work_backend.h"
+#include "engine/core/work_backend.h"
 
 extern const MskWorkBackend msk_nova_work_backend;

@@ -11,7 +11,7 @@
  */
 
 #include "compute/server.h"
-#include "engine/plan/reasons.h"
+#include "engine/core/reasons.h"
 
 typedef enum {
     MSK_REFUSAL_PASSING,   /* it ends by itself, so the request is repeated */

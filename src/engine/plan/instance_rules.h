@@ -4,8 +4,8 @@
 /* instance_rules: what the operator's options and the owner's metadata make of an instance. Pure.
  */
 
-#include "engine/core/engine_settings.h"
 #include "engine/plan/planner.h"
+#include "engine/settings/engine_settings.h"
 
 /* Without Nova, instances that have the same value here are kept on different hosts. */
 #define MSK_APART_KEY "HA_AntiAffinity"

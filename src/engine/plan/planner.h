@@ -15,7 +15,7 @@
 
 #include "compute/cloud_records.h"
 #include "compute/server.h"
-#include "engine/plan/reasons.h"
+#include "engine/core/reasons.h"
 
 typedef enum {
     MSK_NOT_IN_ERROR,

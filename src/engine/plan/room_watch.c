@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/plan/room_watch.h"
 
-#include "engine/core/time_limits.h"
 #include "engine/plan/survey.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/record_change.h"
 
 /* Returns: whether an instance that was in @without_room has a place now. */

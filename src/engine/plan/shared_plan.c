@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/plan/shared_plan.h"
 
-#include "engine/core/time_limits.h"
+#include "engine/settings/time_limits.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

@@ -4,7 +4,7 @@
 #include "base/host_name.h"
 #include "cluster/cib_devices.h"
 #include "cluster/crm_mon.h"
-#include "engine/host/host_backend.h"
+#include "engine/core/host_backend.h"
 #include "engine/move/recovery_method.h"
 #include "fence/blocklist.h"
 #include "fence/fence_file.h"

@@ -8,7 +8,7 @@
  * instances get the room. If some of them find none, a drain ends and opens its host again.
  */
 
-#include "engine/core/engine_settings.h"
+#include "engine/settings/engine_settings.h"
 #include "store/records/host_states.h"
 
 typedef enum { MSK_WORK_GO_ON, MSK_WORK_WAIT, MSK_WORK_GIVE_UP } MskWorkAction;

@@ -4,10 +4,10 @@
 #include <stdarg.h>
 
 #include "base/error.h"
-#include "engine/host/host_backend.h"
-#include "engine/host/host_fencing.h"
+#include "engine/core/host_backend.h"
+#include "engine/core/work_backend.h"
+#include "engine/failure/host_fencing.h"
 #include "engine/host/liveness.h"
-#include "engine/planned/work_backend.h"
 #include "engine/planned/work_plan.h"
 #include "store/records/event_rows.h"
 

@@ -3,11 +3,11 @@
 
 /*
  * work_commands: how operators and options order planned work. The engines find it in the database.
- * See host/operator_commands.h for @self and @error. The functions block.
+ * See failure/operator_commands.h for @self and @error. The functions block.
  */
 
 #include "engine/core/jobs.h"
-#include "engine/host/operator_commands.h"
+#include "engine/failure/operator_commands.h"
 #include "store/records/record_change.h"
 
 /**

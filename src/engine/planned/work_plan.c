@@ -2,10 +2,10 @@
 #include "engine/planned/work_plan.h"
 
 #include "base/error.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
+#include "engine/core/host_backend.h"
+#include "engine/core/work_backend.h"
 #include "engine/plan/forecast.h"
-#include "engine/planned/work_backend.h"
+#include "engine/settings/time_limits.h"
 
 typedef struct {
     const MskRecoveryContext *context;

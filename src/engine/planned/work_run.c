@@ -2,12 +2,12 @@
 #include "engine/planned/work_run.h"
 
 #include "base/error.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
-#include "engine/host/host_fencing.h"
-#include "engine/planned/work_backend.h"
+#include "engine/core/host_backend.h"
+#include "engine/core/work_backend.h"
+#include "engine/failure/host_fencing.h"
 #include "engine/planned/work_plan.h"
 #include "engine/planned/work_step.h"
+#include "engine/settings/time_limits.h"
 
 #define LOG_NAME "masakari.engine.work"
 #include "base/log.h"

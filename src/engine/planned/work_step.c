@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/planned/work_step.h"
 
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
-#include "engine/planned/work_backend.h"
+#include "engine/core/host_backend.h"
+#include "engine/core/work_backend.h"
+#include "engine/settings/time_limits.h"
 
 typedef struct {
     const MskWorkClaim *claim;

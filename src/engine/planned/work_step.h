@@ -9,8 +9,8 @@
  * Threads: any thread of the job. The functions block.
  */
 
+#include "engine/core/work_change.h"
 #include "engine/planned/next_step.h"
-#include "engine/planned/work_change.h"
 
 /* How often one instance is tried. */
 #define MSK_STEP_TRIES 3u

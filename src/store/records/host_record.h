@@ -96,7 +96,7 @@ typedef struct {
     MskClosure closure;
     char *wait_reason; /* (nullable) why it is not fenced, or not taken off the blocklist */
 
-    /* Ceph's blocklist; see engine/host/blocklist_watch.h. */
+    /* Ceph's blocklist; see engine/failure/blocklist_watch.h. */
     MskRecordTime blocked_at;    /* 0 unless it may have an entry there */
     MskRecordTime lifting_until; /* until then an agent may be removing that entry */
     char *cut_off;               /* (nullable) what is blocked, while that is the only proof */

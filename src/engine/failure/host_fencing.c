@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/host_fencing.h"
+#include "engine/failure/host_fencing.h"
 
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "base/error.h"
+#include "engine/core/life_check.h"
 #include "engine/core/permit.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/blocklist_watch.h"
-#include "engine/host/life_check.h"
+#include "engine/failure/blocklist_watch.h"
 #include "engine/host/liveness.h"
+#include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
 #include "fence/fence_file.h"
 #include "fence/fence_host.h"

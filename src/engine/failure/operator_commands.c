@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/operator_commands.h"
+#include "engine/failure/operator_commands.h"
 
 #include <stdarg.h>
 
 #include "base/error.h"
+#include "engine/core/host_backend.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
+#include "engine/core/work_backend.h"
+#include "engine/failure/storage_watch.h"
 #include "engine/host/liveness.h"
 #include "engine/host/next_step.h"
-#include "engine/host/storage_watch.h"
-#include "engine/planned/work_backend.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/host_states.h"
 #include "store/records/storage_reports.h"
 

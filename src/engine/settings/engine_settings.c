@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/core/engine_settings.h"
+#include "engine/settings/engine_settings.h"
 
 #include <string.h>
 

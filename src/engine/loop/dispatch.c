@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/core/dispatch.h"
+#include "engine/loop/dispatch.h"
 
 #include "base/datetime.h"
 #include "engine/core/engine_metrics.h"
-#include "engine/core/intake.h"
+#include "engine/core/host_backend.h"
 #include "engine/core/records.h"
 #include "engine/core/versioned_events.h"
-#include "engine/host/host_backend.h"
-#include "engine/host/host_recovery.h"
-#include "engine/nova/process_recovery.h"
+#include "engine/failure/host_recovery.h"
 #include "engine/instance/instance_work.h"
+#include "engine/loop/intake.h"
+#include "engine/nova/process_recovery.h"
 #include "store/tables/host_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"

@@ -18,7 +18,7 @@
 
 #include "bus/event_notifier.h"
 #include "compute/compute.h"
-#include "engine/core/engine_settings.h"
+#include "engine/settings/engine_settings.h"
 #include "store/db/store.h"
 
 typedef struct MskEngine MskEngine;

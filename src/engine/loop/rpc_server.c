@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/core/rpc_server.h"
+#include "engine/loop/rpc_server.h"
 
 #include <string.h>
 

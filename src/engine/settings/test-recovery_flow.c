@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/core/recovery_flow.h"
+#include "engine/settings/recovery_flow.h"
 
 #include <string.h>
 

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/host_recovery.h"
+#include "engine/failure/host_recovery.h"
 
 #include "engine/core/hooks.h"
+#include "engine/core/host_backend.h"
+#include "engine/core/life_check.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/gatekeeper.h"
-#include "engine/host/host_backend.h"
-#include "engine/host/host_fencing.h"
-#include "engine/host/life_check.h"
+#include "engine/failure/gatekeeper.h"
+#include "engine/failure/host_fencing.h"
 #include "engine/host/next_step.h"
 #include "engine/move/move_round.h"
 #include "engine/move/recovery_method.h"
+#include "engine/settings/time_limits.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #define LOG_NAME "masakari.engine.manager"
 
-#include "engine/host/storage_watch.h"
+#include "engine/failure/storage_watch.h"
 
 #include "base/host_name.h"
 #include "base/log.h"
+#include "engine/core/host_backend.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/blocklist_watch.h"
-#include "engine/host/host_backend.h"
-#include "engine/host/host_fencing.h"
+#include "engine/failure/blocklist_watch.h"
+#include "engine/failure/host_fencing.h"
 #include "engine/host/liveness.h"
 #include "engine/host/next_step.h"
 #include "engine/host/storage_step.h"
+#include "engine/settings/time_limits.h"
 
 /* What the engine's loop has found for one host. */
 typedef struct {

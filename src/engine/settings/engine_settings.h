@@ -6,8 +6,8 @@
  * ones again on SIGHUP. Source: upstream masakari/conf/engine.py and engine_driver.py.
  */
 
-#include "engine/core/engine_flows.h"
 #include "config/config.h"
+#include "engine/settings/engine_flows.h"
 
 /* The options of [host_failure]. All of them can change while the engine runs. */
 typedef struct {

@@ -9,8 +9,8 @@
  */
 
 #include "base/task.h"
-#include "engine/core/recovery_flow.h"
 #include "config/config.h"
+#include "engine/settings/recovery_flow.h"
 
 /* A program that a flow names. */
 typedef struct {

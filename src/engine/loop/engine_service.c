@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/core/engine_service.h"
+#include "engine/loop/engine_service.h"
 
 #include "base/task.h"
 #include "bus/wakeup.h"
-#include "engine/core/rpc_server.h"
+#include "engine/loop/rpc_server.h"
 
 struct MskEngineService {
     MskEngine *engine;

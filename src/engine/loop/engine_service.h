@@ -9,7 +9,7 @@
  */
 
 #include "bus/bus_settings.h"
-#include "engine/core/engine.h"
+#include "engine/loop/engine.h"
 
 typedef struct MskEngineService MskEngineService;
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/core/intake.h"
+#include "engine/loop/intake.h"
 
 #include "base/datetime.h"
+#include "engine/core/host_backend.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
 #include "engine/host/liveness.h"
 #include "engine/host/next_step.h"
+#include "engine/settings/time_limits.h"
 
 /* Upstream's columns keep whole seconds. */
 #define ROUNDING_US MSK_SECONDS(1)

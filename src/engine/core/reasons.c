@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/plan/reasons.h"
+#include "engine/core/reasons.h"
 
 #include <glib.h>
 

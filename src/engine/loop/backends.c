@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/core/backends.h"
+#include "engine/loop/backends.h"
 
 #include "engine/libvirt/libvirt_host.h"
 #include "engine/libvirt/libvirt_instance.h"

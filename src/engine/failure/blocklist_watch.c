@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/blocklist_watch.h"
+#include "engine/failure/blocklist_watch.h"
 
+#include "engine/core/host_backend.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
-#include "engine/host/host_fencing.h"
+#include "engine/failure/host_fencing.h"
+#include "engine/failure/storage_watch.h"
 #include "engine/host/liveness.h"
-#include "engine/host/storage_watch.h"
+#include "engine/settings/time_limits.h"
 #include "fence/fence_agent.h"
 #include "store/records/storage_reports.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/core/engine_flows.h"
+#include "engine/settings/engine_flows.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/core/engine_lock.h"
+#include "engine/loop/engine_lock.h"
 
 #include <fcntl.h>
 #include <glib/gstdio.h>

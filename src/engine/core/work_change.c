@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/planned/work_change.h"
+#include "engine/core/work_change.h"
 
 MskWork *
 msk_work_find_uuid(const GPtrArray *all, const char *uuid)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/life_check.h"
+#include "engine/core/life_check.h"
 
+#include "engine/core/host_backend.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
 #include "engine/host/next_step.h"
+#include "engine/settings/time_limits.h"
 
 typedef struct {
     const MskLifeCheck *check;

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "engine/host/gatekeeper.h"
+#include "engine/failure/gatekeeper.h"
 
 #include "base/host_name.h"
 #include "engine/core/engine_metrics.h"
+#include "engine/core/host_backend.h"
+#include "engine/core/life_check.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
+#include "engine/failure/host_fencing.h"
 #include "engine/host/gates.h"
-#include "engine/host/host_backend.h"
-#include "engine/host/host_fencing.h"
-#include "fence/blocklist.h"
-#include "engine/host/life_check.h"
 #include "engine/host/next_step.h"
+#include "engine/settings/time_limits.h"
+#include "fence/blocklist.h"
 
 typedef struct {
     MskEvacuation *evacuation;

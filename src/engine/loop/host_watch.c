@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #define LOG_NAME "masakari.engine.manager"
 
-#include "engine/host/host_watch.h"
+#include "engine/loop/host_watch.h"
 
 #include "base/log.h"
+#include "engine/core/host_backend.h"
+#include "engine/core/life_check.h"
 #include "engine/core/records.h"
-#include "engine/core/time_limits.h"
-#include "engine/host/host_backend.h"
-#include "engine/host/host_fencing.h"
-#include "engine/host/life_check.h"
+#include "engine/failure/host_fencing.h"
 #include "engine/host/next_step.h"
 #include "engine/planned/work_commands.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/event_rows.h"
 
 #define MAX_DOUBLINGS 10
