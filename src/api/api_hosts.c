@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/number.h"
+#include "store/records/host_edit.h"
 #include "store/tables/host_rows.h"
 #include "store/tables/page.h"
 #include "store/tables/segment_rows.h"

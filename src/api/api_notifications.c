@@ -11,9 +11,10 @@
 #include "api/uuid_like.h"
 #include "api/views.h"
 #include "base/datetime.h"
+#include "store/records/notification_create.h"
+#include "store/records/progress_rows.h"
 #include "store/tables/notification_rows.h"
 #include "store/tables/page.h"
-#include "store/tables/progress_rows.h"
 
 #include <string.h>
 

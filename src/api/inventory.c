@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "api/inventory.h"
 
+#include "store/records/host_edit.h"
+
 #define DATABASE_FAILED "The database failed."
 
 MskInventory

@@ -2,9 +2,9 @@
 #include "api/views.h"
 
 #include "base/datetime.h"
+#include "store/records/progress.h"
 #include "store/tables/host.h"
 #include "store/tables/notification.h"
-#include "store/tables/progress.h"
 #include "store/tables/vmove.h"
 
 static void

@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "manage/commands.h"
 #include "program/options.h"
+#include "store/records/upgrade.h"
 
 #define DRY_RUN                                                                                    \
     {                                                                                              \

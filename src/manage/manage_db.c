@@ -10,6 +10,7 @@
 #include "program/service_options.h"
 #include "store/db/store_options.h"
 #include "store/records/purge.h"
+#include "store/records/upgrade.h"
 
 #include <inttypes.h>
 

@@ -4,6 +4,7 @@
 #include "base/task.h"
 #include "base/text.h"
 #include "engine/core/host_backend.h"
+#include "engine/plan/planner.h"
 #include "program/operator_context.h"
 
 #include <string.h>

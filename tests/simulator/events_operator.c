@@ -8,6 +8,7 @@
 #include "simulated_database.h"
 #include "simulation.h"
 #include "store/records/claims.h"
+#include "store/records/host_edit.h"
 #include "store/records/purge.h"
 #include "store/tables/host_rows.h"
 #include "store/tables/segment_rows.h"

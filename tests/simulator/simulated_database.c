@@ -2,6 +2,8 @@
 #include "simulated_database.h"
 
 #include "store/db/store_private.h"
+#include "store/records/upgrade.h"
+#include "store/tables/rows.h"
 
 static bool is_writing;
 

@@ -22,6 +22,8 @@
 #include "base/number.h"
 #include "store/db/store.h"
 #include "store/records/claims.h"
+#include "store/records/host_edit.h"
+#include "store/records/notification_create.h"
 #include "store/tables/host_rows.h"
 #include "store/tables/notification_rows.h"
 #include "store/tables/segment_rows.h"

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Folders of src/ include only what tools/layers.txt lets them; model/ stays pure."""
+"""Folders of src/ include only what tools/layers.txt lets them."""
 
 import re
 
@@ -8,12 +8,14 @@ import common
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+(["<])([^">]+)[">]')
 FUNCTION = re.compile(r'\bmsk_\w+')
+TEST = re.compile(r'/test[-_]')
 COMMENT = re.compile(r'/\*.*?\*/', re.DOTALL)
 
 
 class Rules:
     def __init__(self, root):
         self.level = {}
+        self.parts = {}
         self.libraries = []
         self.guards = {}
         self.private = {}
@@ -24,6 +26,10 @@ class Rules:
             kind, rest = words[0], words[1:]
             if kind == 'layer':
                 self.level.update({folder: number for folder in rest})
+            elif kind == 'parts' and rest[1:2] == [':']:
+                rows = ' '.join(rest[2:]).split('<')
+                self.parts[rest[0]] = {part: level for level, row in enumerate(rows)
+                                       for part in row.split()}
             elif kind == 'library' and ':' in rest:
                 at = rest.index(':')
                 self.libraries.append((rest[:at], set(rest[at + 1:])))
@@ -42,6 +48,17 @@ class Rules:
         return None
 
 
+def part_include(levels: dict[str, int], part: str, target: str) -> str | None:
+    """What is wrong when a subfolder includes "target" of the same folder, or None."""
+    other = target.split('/')[1]
+    if part not in levels or other not in levels:
+        return f'{part if part not in levels else other} is in no row of tools/layers.txt'
+    if other != part and levels[other] >= levels[part]:
+        return (f'{part}/ may not include "{target}": tools/layers.txt puts {other}/ '
+                f'{"beside" if levels[other] == levels[part] else "above"} it')
+    return None
+
+
 def own_include(rules, name, target):
     """What is wrong with #include "target" in the file src/..., or None."""
     folder = name.split('/')[1]
@@ -54,6 +71,8 @@ def own_include(rules, name, target):
     if other != folder and rules.level[other] >= rules.level[folder]:
         return (f'{folder}/ may not include "{target}": tools/layers.txt puts {other}/ '
                 f'{"beside" if rules.level[other] == rules.level[folder] else "above"} it')
+    if other == folder and folder in rules.parts and not TEST.search(name):
+        return part_include(rules.parts[folder], name.split('/')[2], target)
     return None
 
 

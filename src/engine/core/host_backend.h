@@ -9,9 +9,23 @@
  */
 
 #include "engine/core/jobs.h"
+#include "engine/core/recovery.h"
 #include "engine/host/life.h"
-#include "engine/move/evacuation.h"
-#include "engine/plan/survey.h"
+#include "store/records/host_record.h"
+#include "store/records/moves.h"
+
+typedef struct MskSurvey MskSurvey;         /* plan/survey.h */
+typedef struct MskEvacuation MskEvacuation; /* move/evacuation.h */
+typedef struct MskMove MskMove;             /* the same */
+
+/* How a step of the recovery has ended. */
+typedef enum {
+    MSK_DONE,
+    MSK_RETRY_LATER, /* it has failed, and the cause can pass */
+    MSK_NEVER,       /* it has failed, and would again */
+    MSK_HOST_ALIVE,  /* the host lives, so its instances stay there */
+    MSK_STOPPED,     /* the recovery has ended, lost its claim, or was cancelled */
+} MskOutcome;
 
 typedef enum {
     MSK_RESTORE_DONE,

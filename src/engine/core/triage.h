@@ -11,8 +11,8 @@
 #include "fence/proof.h"
 #include "store/records/host_record.h"
 #include "store/records/instance_record.h"
+#include "store/records/progress.h"
 #include "store/tables/notification.h"
-#include "store/tables/progress.h"
 
 typedef enum {
     MSK_TRIAGE_RECOVER_INSTANCE, /* with instance_uuid and notice */

@@ -9,7 +9,8 @@
  */
 
 #include "engine/core/permit.h"
-#include "engine/plan/planner.h"
+
+typedef struct MskInstance MskInstance; /* plan/planner.h */
 
 /* The instance of a step, seen from the step's source. */
 typedef enum {

@@ -5,8 +5,8 @@
 
 #include "bus/bus_listener.h"
 #include "bus/rpc_objects.h"
+#include "store/records/progress_rows.h"
 #include "store/tables/notification_rows.h"
-#include "store/tables/progress_rows.h"
 
 #define LOG_NAME "masakari.engine.rpc_server"
 #include "base/log.h"

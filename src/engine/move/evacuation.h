@@ -8,6 +8,7 @@
  * Threads: any thread of the recovery, unless a comment says otherwise.
  */
 
+#include "engine/core/host_backend.h"
 #include "engine/core/recovery.h"
 #include "engine/core/wishes.h"
 #include "engine/host/host_table.h"
@@ -18,17 +19,8 @@
 /* The built-in tasks of the flow. */
 enum { MSK_HOST_TASK_DISABLE, MSK_HOST_TASK_PREPARE, MSK_HOST_TASK_EVACUATE };
 
-/* How a step of the recovery has ended. */
-typedef enum {
-    MSK_DONE,
-    MSK_RETRY_LATER, /* it has failed, and the cause can pass */
-    MSK_NEVER,       /* it has failed, and would again */
-    MSK_HOST_ALIVE,  /* the host lives, so its instances stay there */
-    MSK_STOPPED,     /* the recovery has ended, lost its claim, or was cancelled */
-} MskOutcome;
-
 /* One instance in one round of moves. Only one thread at a time uses it. */
-typedef struct {
+typedef struct MskMove {
     MskMoveRow *row;
     const MskInstance *instance; /* (nullable) NULL: an earlier try may have moved it */
     MskVerdict verdict;          /* with an instance; it points into the round's plan */
@@ -49,7 +41,7 @@ typedef struct {
 
 void msk_listing_clear(MskListing *self);
 
-typedef struct {
+typedef struct MskEvacuation {
     MskRecovery *recovery;
     const char *host;
     MskHostSettings settings; /* reloaded until the gates are open */

@@ -7,30 +7,12 @@
 #include "store/records/reserved_hosts.h"
 #include "store/tables/host_rows.h"
 
-static const MskRecoveryMethod methods[] = {
-    {"auto", MSK_WAY_ANY_HOST, MSK_WAY_NONE}, /* also for an unknown name */
-    {"reserved_host", MSK_WAY_RESERVED, MSK_WAY_NONE},
-    {"auto_priority", MSK_WAY_ANY_HOST, MSK_WAY_RESERVED},
-    {"rh_priority", MSK_WAY_RESERVED, MSK_WAY_ANY_HOST},
-};
-
 typedef struct {
     MskEvacuation *evacuation;
     MskRecovery *recovery;
     unsigned n_rounds;
     MskOutcome outcome; /* of the last one; RETRY_LATER before the first */
 } Moving;
-
-const MskRecoveryMethod *
-msk_recovery_method(const MskHost *host)
-{
-    for (size_t i = 0; host->segment != NULL && i < G_N_ELEMENTS(methods); i++) {
-        if (g_strcmp0(host->segment->recovery_method, methods[i].name) == 0) {
-            return &methods[i];
-        }
-    }
-    return &methods[0];
-}
 
 static bool
 has_failed(const Moving *self)

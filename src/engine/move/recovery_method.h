@@ -12,15 +12,6 @@
 
 #include "engine/move/evacuation.h"
 
-typedef struct {
-    const char *name;
-    MskWay first;
-    MskWay second; /* for the instances that the first way has left */
-} MskRecoveryMethod;
-
-/** msk_recovery_method: the method of the host's segment. */
-const MskRecoveryMethod *msk_recovery_method(const MskHost *host);
-
 /** msk_move_by_method: runs the round that is planned, and further ones for the instances that are
  *  left. Returns: as msk_round_run(); with RETRY_LATER and NEVER the recovery has ended. */
 MskOutcome msk_move_by_method(MskEvacuation *evacuation);

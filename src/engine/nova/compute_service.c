@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/core/hooks.h"
+#include "engine/move/evacuation.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/nova_state.h"
 #include "engine/settings/time_limits.h"

@@ -37,7 +37,7 @@ typedef struct {
 } MskGroup;
 
 /* An instance, the same for both backends. Its constant strings belong to @record. */
-typedef struct {
+typedef struct MskInstance {
     const char *uuid;
     const char *name; /* (nullable) */
     bool is_marked;   /* its metadata ask for its recovery */

@@ -5,9 +5,9 @@
 #include "cluster/cib_devices.h"
 #include "cluster/crm_mon.h"
 #include "engine/core/host_backend.h"
-#include "engine/move/recovery_method.h"
 #include "fence/blocklist.h"
 #include "fence/fence_file.h"
+#include "store/records/host_states.h"
 #include "store/records/storage_reports.h"
 
 static void
@@ -90,6 +90,24 @@ msk_survey_host(MskSurvey *self, const char *name)
         g_hash_table_insert(self->by_name, host->name, host);
     }
     return host;
+}
+
+static const MskRecoveryMethod methods[] = {
+    {"auto", MSK_WAY_ANY_HOST, MSK_WAY_NONE}, /* also for an unknown name */
+    {"reserved_host", MSK_WAY_RESERVED, MSK_WAY_NONE},
+    {"auto_priority", MSK_WAY_ANY_HOST, MSK_WAY_RESERVED},
+    {"rh_priority", MSK_WAY_RESERVED, MSK_WAY_ANY_HOST},
+};
+
+const MskRecoveryMethod *
+msk_recovery_method(const MskHost *host)
+{
+    for (size_t i = 0; host->segment != NULL && i < G_N_ELEMENTS(methods); i++) {
+        if (g_strcmp0(host->segment->recovery_method, methods[i].name) == 0) {
+            return &methods[i];
+        }
+    }
+    return &methods[0];
 }
 
 MskTarget *

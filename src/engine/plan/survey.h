@@ -22,7 +22,7 @@ typedef enum {
     MSK_SURVEY_ALL,      /* all instances, and all room */
 } MskSurveyScope;
 
-typedef struct {
+typedef struct MskSurvey {
     MskSurveyScope scope;
     bool skips_placement; /* the caller reads that itself; see nova_survey.h */
     int64_t until_us;     /* 0, or when groups and room are given up, on msk_now_us() */
@@ -33,6 +33,15 @@ typedef struct {
     GPtrArray *groups;   /* MskGroup */
     GPtrArray *gaps;     /* char *: what could not be read, for people */
 } MskSurvey;
+
+typedef struct {
+    const char *name;
+    MskWay first;
+    MskWay second; /* for the instances that the first way has left */
+} MskRecoveryMethod;
+
+/** msk_recovery_method: the method of the host's segment. */
+const MskRecoveryMethod *msk_recovery_method(const MskHost *host);
 
 /** msk_survey_new: Returns: (transfer full) one without hosts. */
 MskSurvey *msk_survey_new(MskSurveyScope scope);

@@ -151,6 +151,15 @@ bool msk_db_run(MskDb *db, const char *sql, const MskDbValue *values, size_t n_v
 int msk_db_number(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values,
                   int64_t *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+/** msk_rows_read: all rows of a SELECT. @read: makes a struct of one. Returns: (transfer full)
+ *  (nullable) NULL with @error. */
+GPtrArray *msk_rows_read(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values,
+                         void *(*read)(MskDbStatement *row), GDestroyNotify free_row,
+                         GError **error);
+/** msk_rows_read_texts: msk_rows_read() of the first column. (element-type char*) */
+GPtrArray *msk_rows_read_texts(MskDb *db, const char *sql, const MskDbValue *values,
+                               size_t n_values, GError **error);
+
 /* Columns of the present row, counted from 0. NULL reads as 0, NULL, false. */
 int64_t msk_db_int(MskDbStatement *statement, int column);
 /** msk_db_text: Returns: (nullable) valid until the next step */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/db/mariadb_private.h"
-#include "store/tables/rows.h"
 
 #include "base/error.h"
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/db/migrations.h"
 #include "store/db/store_private.h"
-#include "store/records/upgrade.h"
 
 #include "base/error.h"
 
@@ -27,6 +26,7 @@ static const char *const taskflow_revisions[] = {
 
 typedef struct {
     const MskMigration *steps;
+    MskPrepareStep prepare_step;
     const MskMigration *step; /* the one at hand */
     const char *location;     /* for messages */
     /* What the Python tool has left: */
@@ -234,7 +234,7 @@ apply(MskDb *db, void *data, GError **error)
     if (applied != 0) {
         return applied > 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
     }
-    return msk_upgrade_prepare_step(db, sync->step, error) &&
+    return sync->prepare_step(db, sync->step, error) &&
                    db->driver->script(db, sync->step->sql, error) &&
                    (sync->step->adds != NULL || record(db, sync->step->name, error))
                ? MSK_STORE_DONE
@@ -440,7 +440,8 @@ sync_with_retries(const MskDbDriver *driver, const char *location, const MskStor
 }
 
 bool
-msk_store_sync(const MskStoreOptions *options, const char *version, GError **error)
+msk_store_migrate(const MskStoreOptions *options, const char *version, MskPrepareStep prepare_step,
+                  GError **error)
 {
     g_autofree char *location = NULL;
     const MskDbDriver *driver = msk_store_locate(options, &location, error);
@@ -449,7 +450,7 @@ msk_store_sync(const MskStoreOptions *options, const char *version, GError **err
         return false;
     }
     g_autofree char *name = driver->describe(location);
-    Sync sync = {.steps = driver->migrations, .location = name};
+    Sync sync = {.steps = driver->migrations, .prepare_step = prepare_step, .location = name};
     int last = last_wanted(sync.steps, version, error);
 
     if (last < 0) {

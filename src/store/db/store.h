@@ -66,20 +66,6 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskStore, msk_store_free)
 /** msk_store_ping: whether the database answers (for a health check). Blocks. */
 bool msk_store_ping(MskStore *self, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-#define MSK_STORE_OLD_ENGINE (msk_store_old_engine_quark())
-GQuark msk_store_old_engine_quark(void);
-
-/* Migrations, for masakari-manage: both work on a database of any version, also a missing one. */
-/**
- * msk_store_sync:
- * @version: (nullable) an alembic revision of the Python service, such as "13adff5efb9a"; NULL for
- *   the newest. Never goes back.
- * @error: %MSK_ERROR_INVALID for an unknown version or connection string; %MSK_ERROR_CONFLICT when
- *   the schema is newer than this program, or someone else's. Of the domain %MSK_STORE_OLD_ENGINE
- *   while an engine of an earlier release is running.
- */
-bool msk_store_sync(const MskStoreOptions *options, const char *version,
-                    GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_version: @ret_version: (out) (transfer full) (nullable) the alembic revision, NULL
  *  when not yet synced. A missing file is not created. */
 bool msk_store_version(const MskStoreOptions *options, char **ret_version,

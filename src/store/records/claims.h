@@ -3,12 +3,12 @@
 
 /* claims: how engines share the notifications. */
 
-#include "store/records/instance_record.h"
 #include "store/db/store.h"
+#include "store/records/instance_record.h"
 #include "store/records/lease_watch.h"
+#include "store/records/progress.h"
 #include "store/tables/notification.h"
 #include "store/tables/notification_status.h"
-#include "store/tables/progress.h"
 
 /*
  *   new ──claim──▶ running, claim (engine, epoch) ──finish──▶ finished | ignored | failed | error
@@ -160,3 +160,13 @@ MskStoreResult msk_store_claim_finish(MskStore *self, const MskClaimRef *ref,
                                       MskNotificationStatus status, const char *message,
                                       const char *book, const MskFlowProgress *flow,
                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/**
+ * msk_store_notification_expire:
+ * @age_s: rows new, running or error whose generated_time is older by the database's clock become
+ *   failed, except those that an engine claimed less than @age_s ago and has not ended.
+ * @ret_uuids: (out) (transfer full) (element-type char*) those that were changed now; at most 500,
+ *   so call again while any are.
+ */
+MskStoreResult msk_store_notification_expire(MskStore *self, int64_t age_s, GPtrArray **ret_uuids,
+                                             GError **error) G_GNUC_WARN_UNUSED_RESULT;

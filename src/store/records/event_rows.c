@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "store/db/store_private.h"
+#include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
 #define SELECT                                                                                     \

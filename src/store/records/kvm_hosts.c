@@ -4,6 +4,7 @@
 #include "store/db/store_private.h"
 #include "store/records/host_states.h"
 #include "store/records/record_clock.h"
+#include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
 static void

@@ -2,6 +2,7 @@
 #include "store/records/pauses.h"
 
 #include "store/db/store_private.h"
+#include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
 void

@@ -2,6 +2,7 @@
 #include "store/records/placements.h"
 
 #include "store/db/store_private.h"
+#include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
 #define COLUMNS                                                                                    \

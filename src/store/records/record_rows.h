@@ -6,6 +6,7 @@
 #include "store/db/store_private.h"
 #include "store/records/record_change.h"
 #include "store/records/record_clock.h"
+#include "store/tables/rows.h"
 
 /* An SQL condition: an engine works on that notification, or is about to take it over. */
 #define MSK_HAS_OPEN_CLAIM(column)                                                                 \
@@ -84,3 +85,49 @@ bool msk_store_write_work(MskDb *db, const MskWork *self, const MskWorkStep *don
 /** msk_store_note_evacuated: stores the origin of the instance if its move has succeeded. */
 bool msk_store_note_evacuated(MskDb *db, const char *notification_uuid, const MskMoveRow *row,
                               GError **error);
+
+/** msk_store_follow_maintenance: changes the host's wish, before the API sets on_maintenance. */
+bool msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance,
+                                  bool is_only_field, GError **error);
+/** msk_store_inherit_records: for a new host, from the last removed one of that name. */
+bool msk_store_inherit_records(MskDb *db, const char *host_uuid, const char *name, GError **error);
+/** msk_store_offer_target: a host can take instances now, so evacuations that wait are due. */
+bool msk_store_offer_target(MskDb *db, GError **error);
+
+/** msk_store_keep_refused: the evidence of a notification that the API answers with 409. */
+bool msk_store_keep_refused(MskDb *db, const char *host_uuid, const MskNotification *refused,
+                            GError **error);
+
+/** msk_store_keep_cancelled: the same for a new one that is cancelled. Its uuid is its digest. */
+bool msk_store_keep_cancelled(MskDb *db, const MskNotification *cancelled, GError **error);
+bool msk_store_forget_refused(MskDb *db, const char *digest, GError **error);
+
+bool msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wanted, bool locked,
+                                GError **error);
+bool msk_store_write_event(MskDb *db, const MskEvent *event, GError **error);
+/** msk_store_read_pauses: Returns: (nullable) (element-type MskPause) those that are in force. */
+GPtrArray *msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error);
+/** msk_store_read_placement: what the placement of an instance says about a host. */
+bool msk_store_read_placement(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                              MskPlacementView *ret, GError **error);
+/** msk_store_set_placement_wish: does nothing unless the instance is placed on that host. */
+bool msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                                  bool should_run, GError **error);
+
+/** msk_store_add_notification: one of the engine's own, which the API's checks are not for.
+ *  Returns: (transfer full) (nullable) its uuid. */
+char *msk_store_add_notification(MskDb *db, const MskHost *host, const char *type,
+                                 const char *payload, int64_t generated_us, GError **error);
+
+/** msk_store_check_claim: @ref: (nullable) DONE while it is still its owner's, else LOST. */
+MskStoreResult msk_store_check_claim(MskDb *db, const MskClaimRef *ref, GError **error);
+/** msk_store_peek_claim: the same in a transaction that only reads. */
+MskStoreResult msk_store_peek_claim(MskDb *db, const MskClaimRef *ref, GError **error);
+
+/** msk_store_write_flow: msk_store_progress_save within a transaction, the claim checked. */
+bool msk_store_write_flow(MskDb *db, const char *notification_uuid, const char *book,
+                          const MskFlowProgress *flow, GError **error);
+
+/** msk_upgrade_prepare_step: the MskPrepareStep of msk_store_sync(). It can be repeated, because
+ *  MariaDB commits it before the SQL of @step has succeeded. */
+bool msk_upgrade_prepare_step(MskDb *db, const MskMigration *step, GError **error);

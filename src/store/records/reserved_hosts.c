@@ -2,6 +2,7 @@
 #include "store/records/reserved_hosts.h"
 
 #include "store/db/store_private.h"
+#include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
 typedef struct {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/records/event_rows.h"
-#include "store/tables/progress_rows.h"
+#include "store/records/progress_rows.h"
 #include "store/test_fixture.h"
 
 #define ENGINE       "aaaaaaaa-0000-4000-8000-000000000001"

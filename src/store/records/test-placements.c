@@ -2,8 +2,10 @@
 #include "store/records/placements.h"
 
 #include "store/db/store_private.h"
+#include "store/records/host_edit.h"
 #include "store/records/kvm_hosts.h"
 #include "store/records/purge.h"
+#include "store/records/record_rows.h"
 #include "store/tables/host_rows.h"
 #include "store/test_fixture.h"
 

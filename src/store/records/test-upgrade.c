@@ -6,6 +6,7 @@
 #include "store/records/kvm_hosts.h"
 #include "store/records/moves.h"
 #include "store/records/placements.h"
+#include "store/records/record_rows.h"
 #include "store/records/reserved_hosts.h"
 #include "store/records/upgrade.h"
 #include "store/test_fixture.h"

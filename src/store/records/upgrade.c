@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "store/db/store_private.h"
 #include "store/records/claim_rows.h"
+#include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
 typedef struct {
@@ -280,4 +281,10 @@ msk_upgrade_prepare_step(MskDb *db, const MskMigration *step, GError **error)
         return retire_old_engines(db, error);
     }
     return !g_str_has_suffix(step->name, "-converted") || convert(db, error);
+}
+
+bool
+msk_store_sync(const MskStoreOptions *options, const char *version, GError **error)
+{
+    return msk_store_migrate(options, version, msk_upgrade_prepare_step, error);
 }

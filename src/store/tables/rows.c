@@ -7,33 +7,6 @@
 
 #include <string.h>
 
-GPtrArray *
-msk_rows_read(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values,
-              void *(*read)(MskDbStatement *row), GDestroyNotify free_row, GError **error)
-{
-    g_autoptr(GPtrArray) rows = g_ptr_array_new_with_free_func(free_row);
-    g_autoptr(MskDbStatement) row = msk_db_query(db, sql, values, n_values, error);
-    int more = row != NULL ? msk_db_step(row, error) : -1;
-
-    for (; more == 1; more = msk_db_step(row, error)) {
-        g_ptr_array_add(rows, read(row));
-    }
-    return more == 0 ? g_steal_pointer(&rows) : NULL;
-}
-
-static void *
-read_text(MskDbStatement *row)
-{
-    return msk_db_dup(row, 0);
-}
-
-GPtrArray *
-msk_rows_read_texts(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values,
-                    GError **error)
-{
-    return msk_rows_read(db, sql, values, n_values, read_text, g_free, error);
-}
-
 void
 msk_rows_read_meta(MskDbStatement *row, int first, MskRowMeta *ret)
 {

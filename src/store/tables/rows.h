@@ -15,15 +15,6 @@
 
 #define MSK_ROWS_UUID_LENGTH 36 /* of the columns that hold one */
 
-/** msk_rows_read: all rows of a SELECT. @read: makes a struct of one. Returns: (transfer full)
- *  (nullable) NULL with @error. */
-GPtrArray *msk_rows_read(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values,
-                         void *(*read)(MskDbStatement *row), GDestroyNotify free_row,
-                         GError **error);
-/** msk_rows_read_texts: msk_rows_read() of the first column. (element-type char*) */
-GPtrArray *msk_rows_read_texts(MskDb *db, const char *sql, const MskDbValue *values,
-                               size_t n_values, GError **error);
-
 /* The columns of MSK_SELECT_META, from column @first on. */
 void msk_rows_read_meta(MskDbStatement *row, int first, MskRowMeta *ret);
 /** msk_rows_read_segment: of all its columns, from @first on. Returns: (transfer full) */
@@ -79,6 +70,14 @@ MskStoreResult msk_rows_list(MskStore *store, const MskTable *table, const void 
 MskStoreResult msk_rows_write_named(MskDb *db, const MskTable *table, int64_t id, const char *name,
                                     const char *sql, const MskDbValue *values, size_t n_values,
                                     GError **error);
+
+/** msk_store_segment_in_use: 1 when a host of the segment has a notification that is new, running
+ *  or error; 0 when none has; -1 with @error. */
+int msk_store_segment_in_use(MskDb *db, const char *segment_uuid, GError **error);
+/** msk_store_read_notification: as msk_store_notification_get; work may run again, so it frees what
+ *  *@ret held before: it is NULL at first. */
+MskStoreResult msk_store_read_notification(MskDb *db, const char *uuid, MskNotification **ret,
+                                           GError **error);
 
 /** msk_rows_replace_text: makes *@text a copy of @wanted; @changed: (inout) true if that differs.
  */

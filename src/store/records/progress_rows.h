@@ -4,7 +4,7 @@
 /* progress_rows: the progress of recoveries, in taskflow's tables. */
 
 #include "store/records/claims.h"
-#include "store/tables/progress.h"
+#include "store/records/progress.h"
 
 /**
  * msk_store_progress_save:

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/tables/progress.h"
+#include "store/records/progress.h"
 
 static const char *const state_names[MSK_N_PROGRESS_STATES] = {
     [MSK_PROGRESS_PENDING] = "PENDING",

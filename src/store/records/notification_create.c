@@ -5,6 +5,8 @@
 
 #include "base/error.h"
 #include "base/vm_events.h"
+#include "store/records/notification_create.h"
+#include "store/records/record_rows.h"
 #include "store/tables/notification_rows.h"
 
 #include <jansson.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/tables/progress.h"
+#include "store/records/progress.h"
 
 static void
 test_states_have_the_words_of_taskflow(void)

@@ -2,7 +2,9 @@
 #include "store/db/store_private.h"
 
 #include "base/datetime.h"
-#include "store/tables/progress_rows.h"
+#include "store/records/progress_rows.h"
+
+#include "store/records/record_rows.h"
 
 #include <jansson.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "store/db/db.h"
 
 #include "store/records/claims.h"
-#include "store/tables/progress_rows.h"
+#include "store/records/progress_rows.h"
 #include "store/test_fixture.h"
 
 #define ENGINE "aaaaaaaa-0000-4000-8000-000000000001"
