@@ -90,8 +90,9 @@ class LibvirtNova(Nova):
     def takes_instances(self, *hosts: str) -> bool:
         """Whether the scheduler would choose these hosts."""
         services = self.services()
-        return self._hosts_are_up(*hosts) and all(
-            services[host]["status"] == "enabled" for host in hosts)
+        return (self._hosts_are_up(*hosts)
+                and all(services[host]["status"] == "enabled" for host in hosts)
+                and self.providers("COMPUTE_STATUS_DISABLED").isdisjoint(hosts))
 
 
 class NovaRest(KeystoneRest):

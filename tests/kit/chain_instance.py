@@ -237,4 +237,7 @@ class Instance:
 
     def _diagnostics(self) -> str:
         status, _, body = self.chain.admin.call("GET", f"/servers/{self.id}/diagnostics")
-        return f"Nova's diagnostics answer {status} {str(body)[:200]}"
+        # An instance that found no host is in cell0, which the timeline does not read.
+        server = self.chain.admin.call("GET", f"/servers/{self.id}")[2].get("server", {})
+        return (f"its fault is {server.get('fault', {}).get('message')};"
+                f" Nova's diagnostics answer {status} {str(body)[:200]}")

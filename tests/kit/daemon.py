@@ -152,7 +152,9 @@ def entry_point(module: str, name: str, first: str = "pass") -> list[str]:
 
 UWSGI = ("/usr/bin/uwsgi", "--plugins", "python3", "--master", "--no-orphans", "--die-on-term",
          "--enable-threads", "--lazy-apps", "--buffer-size", "65535", "--disable-logging",
-         "--rem-header", "Content-Length")
+         "--rem-header", "Content-Length",
+         # uwsgi closes each connection. After a 204, a client would otherwise try to use it again.
+         "--add-header", "Connection: close")
 
 
 def uwsgi(port, application, processes=1, threads=4, tls=None):

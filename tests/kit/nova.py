@@ -151,7 +151,15 @@ class Nova:
         states = {name: entry["state"] for name, entry in self.services().items()}
         mapped = {entry["hypervisor_hostname"]
                   for entry in self.call("GET", "/os-hypervisors")["hypervisors"]}
-        return all(name in mapped and states.get(name) == "up" for name in names or self.hosts)
+        return (all(name in mapped and states.get(name) == "up" for name in names or self.hosts)
+                and self.providers("COMPUTE_NODE").issuperset(names or self.hosts))
+
+    def providers(self, traits: str) -> set[str]:
+        """The hosts that have these traits in Placement. A new nova-compute reports its inventory,
+        and then its traits, some seconds after Nova has begun to list it as up."""
+        found = self._send("GET", f"{self.placement_url}/resource_providers?required={traits}",
+                           None, (), "placement 1.22")
+        return {provider["name"] for provider in found["resource_providers"]}
 
     def _order(self, *words):
         with socket.socket(socket.AF_UNIX) as orders:
@@ -190,13 +198,16 @@ class Nova:
 
     def call(self, method, path, body=None, ok=(), version="2.53"):
         """The body of a call as the administrator."""
+        return self._send(method, self.url + path, body, ok, f"compute {version}")
+
+    def _send(self, method, url, body, ok, version):
         if self._token is None:
             self._token = self.keystone.token()
         request = urllib.request.Request(
-            self.url + path, method=method,
+            url, method=method,
             data=None if body is None else json.dumps(body).encode(),
             headers={"Content-Type": "application/json", "X-Auth-Token": self._token,
-                     "OpenStack-API-Version": f"compute {version}"})
+                     "OpenStack-API-Version": version})
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         try:
             with opener.open(request, timeout=120) as response:
@@ -205,7 +216,7 @@ class Nova:
         except urllib.error.HTTPError as error:
             if error.code in ok:
                 return None
-            raise KitError(f"Nova answered {method} {path} with {error.code}:"
+            raise KitError(f"{method} {url} was answered with {error.code}:"
                            f" {error.read()[:500]!r}") from error
 
     def services(self):
