@@ -1351,7 +1351,7 @@ read_room(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         const SimServer *server = &cloud.servers[i];
 
-        if (server->host == host || server->claimed == host) {
+        if (server->host == host || server->claimed == host || server->migrating_to == host) {
             g_hash_table_insert(hypervisor->taken, g_strdup(server->uuid),
                                 g_memdup2(&slot, sizeof slot));
         }

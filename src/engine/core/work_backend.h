@@ -56,6 +56,9 @@ typedef struct MskWorkBackend {
     bool (*set_closed)(const MskJob *job, const char *host, bool is_closed, GError **error);
     /** is_closed: (nullable) whether the above has closed it. Returns: false if that is unknown. */
     bool (*is_closed)(const MskRecoveryContext *context, const char *host);
+    /** find_arrival: (nullable) for a closed host that has no running instance left.
+     *  Returns: (transfer full) (nullable) why one may still be on its way there. */
+    char *(*find_arrival)(const MskRecoveryContext *context, const char *host);
 
     /** observe: @ret: (out) zeroed before. */
     void (*observe)(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret);

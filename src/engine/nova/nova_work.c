@@ -69,6 +69,58 @@ examine(const MskRecoveryContext *context, const MskInstance *instance, MskWorkS
     }
 }
 
+/* An allocation can also belong to a migration, or be left over from an instance that is at rest
+ * elsewhere. Returns: (nullable) the uuid of an instance; NULL also with @error. */
+static const char *
+find_arriving(const MskRecoveryContext *context, const MskHypervisor *hypervisor, GError **error)
+{
+    GHashTableIter iter;
+    void *uuid = NULL;
+
+    g_hash_table_iter_init(&iter, hypervisor->taken);
+    while (g_hash_table_iter_next(&iter, &uuid, NULL)) {
+        g_autoptr(GError) reason = NULL;
+        g_autoptr(MskServer) server =
+            msk_compute_get_server(context->compute, NULL, &(MskServerRef){.uuid = uuid}, &reason);
+
+        if (server == NULL && reason->code != MSK_ERROR_NOT_FOUND) {
+            g_propagate_error(error, g_steal_pointer(&reason));
+            return NULL;
+        }
+        if (server != NULL &&
+            (server->task_state != NULL || server->vm_state == MSK_VM_BUILDING ||
+             (g_strcmp0(server->host, hypervisor->host) == 0 && has_process(server)))) {
+            return uuid;
+        }
+    }
+    return NULL;
+}
+
+/* The scheduler may have chosen the host before it was disabled. Until such an instance has
+ * arrived, only Placement connects it with the host. An account that Placement refuses,
+ * which `doctor` reports, has to do without this check. */
+static char *
+find_arrival(const MskRecoveryContext *context, const char *host)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) all = msk_compute_list_hypervisors(context->compute, NULL, 0, &error);
+
+    for (unsigned i = 0; all != NULL && error == NULL && i < all->len; i++) {
+        MskHypervisor *one = g_ptr_array_index(all, i);
+        bool is_read = g_strcmp0(one->host, host) == 0 &&
+                       msk_compute_read_room(context->compute, NULL, one, 0, &error);
+        const char *uuid = is_read ? find_arriving(context, one, &error) : NULL;
+
+        if (uuid != NULL) {
+            return g_strdup_printf("instance %s is on its way to the host", uuid);
+        }
+    }
+    return g_error_matches(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE)
+               ? g_strconcat("it is not known whether an instance is on its way to the host: ",
+                             error->message, NULL)
+               : NULL;
+}
+
 /* The source cleans up after the record names the target, and must not be switched off before. */
 static bool
 is_cleaned_up(const MskRecoveryContext *context, const char *uuid)
@@ -153,6 +205,7 @@ const MskWorkBackend msk_nova_work_backend = {
     .examine = examine,
     .set_closed = msk_nova_set_closed,
     .is_closed = msk_nova_is_closed,
+    .find_arrival = find_arrival,
     .observe = observe,
     .request = request,
 };

@@ -184,7 +184,11 @@ finish(Run *self)
         return wait_for(self, "instances of the host are down, and wait for their recovery; see "
                               "'masakari-status hosts'");
     }
-    return end_work(self, NULL);
+    g_autofree char *arrival = work->kind == MSK_WORK_DRAIN && self->backend->find_arrival != NULL
+                                   ? self->backend->find_arrival(self->context, work->host)
+                                   : NULL;
+
+    return arrival != NULL ? wait_for(self, arrival) : end_work(self, NULL);
 }
 
 /* ---- the plan ---------------------------------------------------------------------------- */
