@@ -224,6 +224,7 @@ read_devices(Keeper *self)
 typedef struct {
     MskProof proof;
     const char *cut_off; /* (nullable) */
+    MskMonoTime proven_at;
 } Fenced;
 
 static bool
@@ -244,6 +245,26 @@ store_proof(MskRecordChange *change, void *data)
         (void) msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, "it was fenced");
     }
     return true;
+}
+
+/* The proof is dated when it is stored, so it would outweigh a boot during an outage of the
+ * database. An entry of the blocklist outlasts a boot. Returns: IN_USE if it is too old. */
+static MskStoreResult
+store_fresh_proof(MskRecovery *recovery, Fenced *fenced, GError **error)
+{
+    const MskRecordScope scope = {.host_uuid = recovery->host->uuid};
+
+    if (fenced->cut_off == NULL && elapsed_us(fenced->proven_at) > MSK_PROOF_FRESH_US) {
+        return MSK_STORE_IN_USE;
+    }
+    return msk_records_change(recovery->context, &recovery->ref, &scope, store_proof, fenced, NULL,
+                              error);
+}
+
+static bool
+change_nothing(G_GNUC_UNUSED MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    return false;
 }
 
 /* An engine on the host vouches for it as soon as it reads the record. Its lease only shows that it
@@ -295,15 +316,22 @@ fence(Keeper *self)
     g_clear_pointer(&self->fencing_failure, g_free);
     g_autofree char *cut_off = NULL;
     MskProof proof = msk_host_fence(self->evacuation, plan, self->view.status->evidence.proof_at,
-                                    &self->fencing_failure, &cut_off);
+                                    &self->fencing_failure, &cut_off, &self->fencing_ended_at);
 
-    self->fencing_ended_at = now();
     if (proof.kind == MSK_PROOF_NONE) {
         return msk_recovery_pause(self->recovery,
                                   self->fencing_failure == NULL ? MSK_HOST_TABLE_AGE_US : 0);
     }
     set_holder(self, NULL);
-    return msk_recovery_change(self->recovery, store_proof, &(Fenced){proof, cut_off}, NULL);
+    Fenced fenced = {.proof = proof, .cut_off = cut_off, .proven_at = self->fencing_ended_at};
+    MskRecovery *recovery = self->recovery;
+
+    if (MSK_RECOVERY_RETRY(recovery, store_fresh_proof, recovery, &fenced) == MSK_STORE_DONE) {
+        return true;
+    }
+    /* Once the database is back, the engine reads what has arrived before it fences again. */
+    return msk_recovery_change(recovery, change_nothing, NULL, NULL) &&
+           msk_recovery_pause(recovery, MSK_ENGINE_SIGN_US);
 }
 
 /* ---- all gates are open ------------------------------------------------------------------ */

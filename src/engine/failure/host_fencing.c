@@ -29,6 +29,7 @@ typedef struct {
     _Atomic bool is_cancelled;
     MskProof proof;
     GError *error;
+    MskMonoTime *ended_at;
 } Fencing;
 
 static GPtrArray *
@@ -112,6 +113,7 @@ run_agents(void *data, G_GNUC_UNUSED unsigned i)
     if (!msk_act_fence(self->evacuation->recovery, &self->request, &self->proof, &self->error)) {
         self->proof = (MskProof){0};
     }
+    self->ended_at->mono_us = msk_now_us();
 }
 
 /* An agent can hang for minutes, and the next one must not fence a host that has lived since. */
@@ -152,12 +154,15 @@ cancel_if_pointless(void *data)
 
 MskProof
 msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, MskRecordTime known_proof,
-               char **ret_failure, char **ret_cut_off)
+               char **ret_failure, char **ret_cut_off, MskMonoTime *ret_ended_at)
 {
-    Fencing self = {
-        .evacuation = evacuation, .known_proof = known_proof, .checked_at = {msk_now_us()}};
+    Fencing self = {.evacuation = evacuation,
+                    .known_proof = known_proof,
+                    .checked_at = {msk_now_us()},
+                    .ended_at = ret_ended_at};
     bool may_run = !g_str_equal(last_device(plan)->agent, MSK_BLOCKLIST_AGENT);
 
+    *ret_ended_at = self.checked_at;
     if (!may_run &&
         (!msk_recovery_change(evacuation->recovery, msk_note_blocking, &may_run, NULL) ||
          !may_run)) {
@@ -205,8 +210,9 @@ msk_host_release_locks(MskEvacuation *evacuation)
     }
     device->timeout_s = MIN(device->timeout_s, RELEASE_TIMEOUT_S);
     g_ptr_array_add(plan->devices, g_steal_pointer(&device));
-    if (msk_host_fence(evacuation, plan, view.status->evidence.proof_at, &failure, &cut_off).kind !=
-        MSK_PROOF_NONE) {
+    if (msk_host_fence(evacuation, plan, view.status->evidence.proof_at, &failure, &cut_off,
+                       &(MskMonoTime){0})
+            .kind != MSK_PROOF_NONE) {
         msk_recovery_event(recovery, MSK_EVENT_HOST_BLOCKED, NULL);
     } else if (failure != NULL) {
         log_warning("Notification %s: the locks of host %s in Ceph were not released, so its "

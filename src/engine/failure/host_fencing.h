@@ -25,9 +25,11 @@ MskProof msk_host_query_power(const MskRecoveryContext *context, const MskHost *
  * @known_proof: the time of the proof that is stored already, or 0.
  * @ret_failure: (out) (transfer full) set if the agents have ended without proof.
  * @ret_cut_off: (out) (transfer full) set with the proof cut_off; see fence/blocklist.h.
+ * @ret_ended_at: (out) when the agents have ended; the database can delay the return.
  */
 MskProof msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan,
-                        MskRecordTime known_proof, char **ret_failure, char **ret_cut_off);
+                        MskRecordTime known_proof, char **ret_failure, char **ret_cut_off,
+                        MskMonoTime *ret_ended_at);
 
 /** msk_host_release_locks: puts a host that has just been proven off on Ceph's blocklist, if it has
  *  that device. Otherwise each new QEMU process waits 30 s for the lock of its predecessor. */
