@@ -180,6 +180,12 @@ msk_api_notification_create(MskApiCall *call)
                   "already under maintenance.",
                   host, notification->type);
         break;
+    case MSK_STORE_BUSY:
+        msk_fault(call, 409,
+                  "Notification received from host %s is deferred, as the guest may only be "
+                  "waiting for its storage. Send it again if the hang lasts.",
+                  host);
+        break;
     case MSK_STORE_DUPLICATE:
         msk_fault(call, 409, "Notification received from host %s of type %s is duplicate.", host,
                   notification->type);

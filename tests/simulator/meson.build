@@ -26,3 +26,13 @@ test('histories', histories, args: ['--histories=120'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
 test('libvirt-histories', histories, args: ['--libvirt', '--histories=80'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+
+# Histories that have found a fault which no scenario shows. They change with the table of events.
+foreach name, arguments : {
+  'hang-during-a-storage-outage': ['--libvirt', '--seed=701587'],
+  'receipt-of-a-removed-host': ['--libvirt', '--seed=704014'],
+  'shutdown-before-a-resize-is-confirmed': ['--seed=702942'],
+}
+  test(name, histories, args: ['--histories=1', arguments],
+    protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+endforeach

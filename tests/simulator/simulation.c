@@ -654,6 +654,7 @@ sim_post(const SimHost *host, const char *type, const char *payload, int64_t gen
     sim_log("%s reports: %s %s: %s", host->name, type, payload,
             result == MSK_STORE_DONE             ? "accepted"
             : result == MSK_STORE_ON_MAINTENANCE ? "the host is on maintenance"
+            : result == MSK_STORE_BUSY           ? "the guest may wait for its storage"
             : result == MSK_STORE_NOT_FOUND      ? "the host is in no segment"
                                                  : "it is known");
     sim_wake_engines();

@@ -146,17 +146,6 @@ note_host(const Report *self)
 
 /* ---- the instance ------------------------------------------------------------------------ */
 
-/* Such a guest does not answer, and goes on by itself. */
-static bool
-waits_for_disks(const MskRecordChange *change)
-{
-    const MskHostRecord *host = change->host;
-
-    return msk_host_outage_hit(host, change->instance->uuid) &&
-           (msk_host_lacks_storage(host) ||
-            msk_age_us(host->storage.back_at, change->now) < 2 * MSK_STORAGE_KNOWN_US);
-}
-
 static void
 note_instance(const Report *self)
 {
@@ -178,7 +167,9 @@ note_instance(const Report *self)
     };
 
     /* Nothing can check later whether a guest still hangs; its monitor says so again if it does. */
-    if (notice.kind == MSK_NOTICE_HANGS && (!asks || is_stale || waits_for_disks(self->change))) {
+    if (notice.kind == MSK_NOTICE_HANGS &&
+        (!asks || is_stale ||
+         msk_guest_may_wait_for_disks(self->change->host, record->uuid, self->change->now))) {
         return;
     }
     /* A monitor repeats what was refused with its original time, of which the accepted copy keeps

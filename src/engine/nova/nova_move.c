@@ -393,10 +393,12 @@ find_wanted(Move *self)
         return MSK_WANTED_STOPPED; /* see late_target.h */
     }
     bool is_hidden = before == MSK_WANTED_UNKNOWN && has_failed_before(&self->record);
+    /* Until a resize is confirmed, only the power state shows that Nova has found it off. */
+    bool is_off = msk_server_is_off(server) ||
+                  (server->vm_state == MSK_VM_RESIZED && server->power_state == MSK_POWER_OFF);
 
-    return (msk_server_is_off(server) || is_hidden) && is_wanted_on(self)
-               ? MSK_WANTED_RUNNING
-               : msk_server_wanted(server, before);
+    return (is_off || is_hidden) && is_wanted_on(self) ? MSK_WANTED_RUNNING
+                                                       : msk_server_wanted(server, before);
 }
 
 /* Saved before a request on the old host, so that an engine that takes over knows what may have

@@ -294,8 +294,10 @@ msk_store_claim_receipt(MskDb *db, const char *engine_uuid, const MskHost *host,
         (uuid != NULL && msk_store_read_notification(db, uuid, &old, error) == MSK_STORE_FAILED)) {
         return NULL;
     }
-    /* One that is running without a claim belongs to a Python engine. */
+    /* One that is running without a claim belongs to a Python engine. A record that a host has
+     * inherited can name one of the removed host. */
     if (old == NULL || old->status == MSK_NOTIFICATION_RUNNING ||
+        g_strcmp0(old->source_host_uuid, host->uuid) != 0 ||
         !g_str_equal(old->type, receipt->type)) {
         g_clear_pointer(&old, msk_notification_free);
         uuid = made = msk_store_add_notification(db, host, receipt->type, receipt->payload,

@@ -245,3 +245,13 @@ msk_host_record_free(MskHostRecord *self)
     g_free(self->wait_reason);
     g_free(self);
 }
+
+/* Ceph's clients take up to half a minute to notice that it is back. */
+bool
+msk_guest_may_wait_for_disks(const MskHostRecord *self, const char *instance_uuid,
+                             MskRecordTime now)
+{
+    return msk_host_outage_hit(self, instance_uuid) &&
+           (msk_host_lacks_storage(self) ||
+            msk_age_us(self->storage.back_at, now) < G_TIME_SPAN_MINUTE);
+}

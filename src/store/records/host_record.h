@@ -154,6 +154,10 @@ bool msk_host_is_no_target(const MskHostRecord *self);
 /** msk_host_outage_hit: whether the instance had a disk on a storage that was lost last. */
 bool msk_host_outage_hit(const MskHostRecord *self, const char *instance_uuid);
 
+/** msk_guest_may_wait_for_disks: such a guest does not answer, and goes on by itself. */
+bool msk_guest_may_wait_for_disks(const MskHostRecord *self, const char *instance_uuid,
+                                  MskRecordTime now);
+
 /** msk_host_stalls: whether the instance cannot reach its disks on this host now. */
 bool msk_host_stalls(const MskHostRecord *self, const char *instance_uuid);
 

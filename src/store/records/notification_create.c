@@ -291,6 +291,28 @@ msk_store_add_notification(MskDb *db, const MskHost *host, const char *type, con
                : NULL;
 }
 
+/* Only its monitor can tell whether a guest still hangs once it has its disks again. A monitor
+ * repeats a refused notification for as long as that is true. */
+static MskStoreResult
+check_hang(MskDb *db, const Create *create, GError **error)
+{
+    const char *event = json_string_value(json_object_get(create->payload, "event"));
+    const char *instance = json_string_value(json_object_get(create->payload, "instance_uuid"));
+    g_autoptr(MskHostRecord) host = NULL;
+    MskRecordClock clock;
+
+    if (instance == NULL || g_strcmp0(event, "QEMU_GUEST_AGENT_ERROR") != 0) {
+        return MSK_STORE_DONE;
+    }
+    if (!msk_record_clock_read(db, &clock, error) ||
+        msk_store_read_host_record(db, create->made->source_host_uuid, &host, error) ==
+            MSK_STORE_FAILED) {
+        return MSK_STORE_FAILED;
+    }
+    return host != NULL && msk_guest_may_wait_for_disks(host, instance, clock.now) ? MSK_STORE_BUSY
+                                                                                   : MSK_STORE_DONE;
+}
+
 static MskStoreResult
 create_work(MskDb *db, void *data, GError **error)
 {
@@ -301,6 +323,7 @@ create_work(MskDb *db, void *data, GError **error)
     create->is_repost = false;
     MskStoreResult result = check(db, create, create->made, error);
 
+    result = result == MSK_STORE_DONE ? check_hang(db, create, error) : result;
     create->refusal = result;
     if (result == MSK_STORE_ON_MAINTENANCE ||
         (result == MSK_STORE_DUPLICATE && !create->is_repost)) {

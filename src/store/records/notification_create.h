@@ -21,8 +21,8 @@
  * one's minus the interval, unless its recovery ended before this notification was generated: then
  * it is a separate failure. A row with exactly the same generated_time is always a duplicate.
  *
- * Returns: DONE, NOT_FOUND (no such host), ON_MAINTENANCE, DUPLICATE. When DONE, the row outlives
- *   a power cut.
+ * Returns: DONE, NOT_FOUND (no such host), ON_MAINTENANCE, DUPLICATE, BUSY (the hang of a guest
+ * that may only wait for its storage). When DONE, the row outlives a power cut.
  */
 MskStoreResult msk_store_notification_create(MskStore *self, const char *host_name,
                                              int64_t duplicate_interval_s,
