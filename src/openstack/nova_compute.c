@@ -23,6 +23,8 @@
 
 /* A list that has not come by then may be waiting for a cell that hangs. */
 #define CHECK_CELL_AFTER_US INT64_C(1000000)
+/* Half of Nova's default service_down_time. */
+#define RECENT_HEARTBEAT_US (INT64_C(30) * G_USEC_PER_SEC)
 
 typedef struct {
     MskCompute head;
@@ -88,6 +90,34 @@ check_all_cells(MskCompute *compute, MskComputeCall *call, const char *host, GEr
            is_not_found(reason, error); /* no such hypervisor, in any of them */
 }
 
+/* Nova reads the rows at once, waits a minute for a cell that hangs, and only then compares their
+ * heartbeats with its clock. Such a list shows every service as down. */
+static GPtrArray *
+read_services(MskCompute *compute, MskComputeCall *call, const char *what, const char *path,
+              unsigned minor, GError **error)
+{
+    int64_t asked_mono_us = g_get_monotonic_time();
+    g_auto(MskHttpAnswer) answer = {0};
+    GPtrArray *services = get(compute, call, what, path, minor, &answer, error)
+                              ? msk_nova_parse_services(answer.body, answer.body_length, error)
+                              : NULL;
+    int64_t took_us = g_get_monotonic_time() - asked_mono_us;
+    int64_t asked_us = g_get_real_time() - took_us;
+    int64_t ahead_us = 0;
+
+    if (services == NULL || took_us < RECENT_HEARTBEAT_US) {
+        return services;
+    }
+    (void) msk_nova_link_clock(link_of(compute), &ahead_us); /* or the clocks are taken to agree */
+    for (unsigned i = 0; i < services->len; i++) {
+        MskComputeService *one = g_ptr_array_index(services, i);
+
+        one->up = one->up || (!one->forced_down &&
+                              one->updated_us > asked_us + ahead_us - RECENT_HEARTBEAT_US);
+    }
+    return services;
+}
+
 static MskComputeService *
 get_service(MskCompute *compute, MskComputeCall *call, const char *host, const char *binary,
             GError **error)
@@ -97,7 +127,6 @@ get_service(MskCompute *compute, MskComputeCall *call, const char *host, const c
     g_autofree char *binary_text = g_uri_escape_string(binary, NULL, false);
     g_autofree char *path =
         g_strdup_printf("/os-services?host=%s&binary=%s", host_text, binary_text);
-    g_auto(MskHttpAnswer) answer = {0};
     g_autoptr(GPtrArray) services = NULL;
     unsigned minor = 0;
 
@@ -106,11 +135,8 @@ get_service(MskCompute *compute, MskComputeCall *call, const char *host, const c
     }
     bool tells_down_cells = minor >= MSK_NOVA_DOWN_CELLS;
 
-    if (!get(compute, call, what, path, tells_down_cells ? MSK_NOVA_DOWN_CELLS : MSK_NOVA_FLOOR,
-             &answer, error)) {
-        return NULL;
-    }
-    services = msk_nova_parse_services(answer.body, answer.body_length, error);
+    services = read_services(compute, call, what, path,
+                             tells_down_cells ? MSK_NOVA_DOWN_CELLS : MSK_NOVA_FLOOR, error);
     if (services == NULL) {
         return NULL;
     }
@@ -468,11 +494,8 @@ list_services(MskCompute *compute, MskComputeCall *call, const char *binary, GEr
     g_autofree char *what = g_strjoin(" ", "list the services", binary, NULL);
     g_autofree char *binary_text = binary != NULL ? g_uri_escape_string(binary, NULL, false) : NULL;
     g_autofree char *path = g_strjoin("?binary=", "/os-services", binary_text, NULL);
-    g_auto(MskHttpAnswer) answer = {0};
 
-    return get(compute, call, what, path, 0, &answer, error)
-               ? msk_nova_parse_services(answer.body, answer.body_length, error)
-               : NULL;
+    return read_services(compute, call, what, path, 0, error);
 }
 
 static GPtrArray *

@@ -10,8 +10,9 @@ from fakes.nova import ModelNova
 from kit.cloud import Cloud
 from kit.forecast import run_status
 from kit.host import wait_until
-from kit.nova_cell import second_cell
+from kit.nova_cell import hanging, second_cell
 from kit.nova_driver import Driver
+from kit.openstack import chosen
 from kit.python_twin import client_options
 from kit.recovery_site import HOST_GONE, cloud_site
 
@@ -35,7 +36,7 @@ CASES = [
 
 @pytest.fixture(scope="module", name="own_cloud")
 def fixture_own_cloud():
-    made = Cloud(hosts=("cmp1", "cmp2"))
+    made = Cloud(hosts=("cmp1", "cmp2"), openstack=chosen())
     made.nova.heartbeat_s, made.nova.down_s = 2, 20
     with made:
         yield made
@@ -106,3 +107,21 @@ def test_a_living_host_is_left_alone_when_the_conductor_of_its_cell_dies(own_clo
         time.sleep(3 * nova.heartbeat_s)
         services = nova.services()
         assert services["cmp2"]["state"] == "up" and not services["cmp5"]["forced_down"]
+
+
+@pytest.mark.timeout(1500)
+def test_a_host_is_evacuated_while_another_cell_hangs():
+    """With Nova's default times, by which every heartbeat in such a late list has expired."""
+    cloud = Cloud(hosts=("cmp1", "cmp2"), openstack=chosen())
+    nova = cloud.nova
+    nova.heartbeat_s, nova.down_s = 10, 60
+    with cloud, second_cell(nova, "cmp5"), cloud_site(cloud) as site:
+        guest = nova.boot("healthy", "cmp1")
+        site.segment_of("auto", "cmp1", "cmp2")
+        site.engine()
+        with hanging(nova):
+            nova.kill_host("cmp1")
+            site.post("COMPUTE_HOST", "cmp1", FENCED)
+            wait_until(lambda: cloud.mariadb.sql(
+                f"SELECT 1 FROM instances WHERE uuid = '{guest}' AND host = 'cmp2'", "nova"),
+                600, "the evacuation", 1)

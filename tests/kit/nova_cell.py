@@ -7,7 +7,7 @@
 import contextlib
 from collections.abc import Iterator
 
-from kit.daemon import Daemon, run
+from kit.daemon import Daemon, entry_point, run
 from kit.host import wait_until
 from kit.keystone import PASSWORD
 from kit.nova import HERE, PYTHON, Nova
@@ -27,8 +27,9 @@ def _register(nova: Nova) -> list[object]:
                     "transport_url": f"{nova.broker.url().rpartition('/')[0]}/{NAME}"},
         "database": {"connection": nova.database.url(NAME, "nova", PASSWORD)}})
     arguments = ["--config-file", nova.config, "--config-file", own]
+    manage = nova.openstack.command(entry_point("nova.cmd.manage", "nova-manage"))
     for command in (["db", "sync", "--local_cell"], ["cell_v2", "create_cell", "--name", NAME]):
-        run(["/usr/bin/nova-manage", *arguments, *command], nova.dir, f"{NAME}-{command[0]}")
+        run([*manage, *arguments, *command], nova.dir, f"{NAME}-{command[0]}")
     return arguments
 
 
@@ -36,11 +37,13 @@ def _register(nova: Nova) -> list[object]:
 def second_cell(nova: Nova, *hosts: str) -> Iterator[Daemon]:
     """Yields the cell's conductor once its hosts take instances. Nova keeps the cell afterwards."""
     arguments = _register(nova)
-    conductor = Daemon(f"{NAME}-conductor", ["/usr/bin/nova-conductor", *arguments], nova.dir,
-                       lambda: True)
-    computes = Daemon(f"{NAME}-computes", [*PYTHON, HERE / "nova_computes.py",
-                                           nova.dir / f"{NAME}.socket", *hosts, "--", *arguments],
-                      nova.dir, lambda: True)
+    conductor, computes = (
+        Daemon(f"{NAME}-{name}", nova.openstack.command([*argv, *arguments]), nova.dir,
+               lambda: True)
+        for name, argv in {
+            "conductor": entry_point("nova.cmd.conductor", "nova-conductor"),
+            "computes": [*PYTHON, HERE / "nova_computes.py", nova.dir / f"{NAME}.socket", *hosts,
+                         "--"]}.items())
 
     def are_mapped() -> bool:
         listed = nova.call("GET", "/os-hypervisors")["hypervisors"]
@@ -57,3 +60,12 @@ def second_cell(nova: Nova, *hosts: str) -> Iterator[Daemon]:
     finally:
         computes.kill()
         conductor.kill()
+
+
+@contextlib.contextmanager
+def hanging(nova: Nova) -> Iterator[None]:
+    """The database of the second cell answers no query inside this block."""
+    with nova.database.rows(NAME) as execute:
+        tables = [f"`{name}` WRITE" for name, in execute("SHOW TABLES").fetchall()]
+        execute(f"LOCK TABLES {', '.join(tables)}")
+        yield

@@ -427,6 +427,7 @@ wait_at_gates(Keeper *self)
             }
         } else if (answer.position == MSK_GATE_NEEDS_DEVICES) {
             msk_fence_plan_free(read_devices(self));
+            continue; /* a check that a hanging cell delays outlasts them every time */
         } else if (answer.position == MSK_GATE_NEEDS_FENCING) {
             goes_on = fence(self);
         } else if (!note_hold(self, gate, &answer)) {

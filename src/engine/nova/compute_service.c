@@ -125,7 +125,7 @@ read_all_services(void *data)
     int64_t asked_us = msk_now_us();
     /* After a failure the next check asks again, and logs it. */
     g_autoptr(GPtrArray) services =
-        msk_heartbeats_list(msk_nova_state(context)->heartbeats, context->compute, &call, NULL);
+        msk_heartbeats_read(msk_nova_state(context)->heartbeats, context->compute, &call, NULL);
 
     if (services != NULL && asked_us - evacuation->off_us < MSK_SETTLE_US) {
         msk_evacuation_set_off(evacuation, asked_us + MSK_MOVE_POLL_US);

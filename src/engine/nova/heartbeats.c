@@ -254,8 +254,8 @@ has_recent_list(const MskHeartbeats *self, int64_t max_age_us)
     return self->listed_us != 0 && msk_now_us() - self->listed_us < max_age_us;
 }
 
-static GPtrArray *
-read_list(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call, GError **error)
+GPtrArray *
+msk_heartbeats_read(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call, GError **error)
 {
     int64_t asked_us = msk_now_us();
     GPtrArray *services = msk_compute_list_services(compute, call, NULL, error);
@@ -273,7 +273,7 @@ msk_heartbeats_list(MskHeartbeats *self, MskCompute *compute, MskComputeCall *ca
     GPtrArray *services = has_recent_list(self, 0) ? msk_services_copy(self->listed) : NULL;
 
     g_mutex_unlock(&self->lock);
-    return services != NULL ? services : read_list(self, compute, call, error);
+    return services != NULL ? services : msk_heartbeats_read(self, compute, call, error);
 }
 
 int64_t
@@ -291,7 +291,7 @@ query_nova(MskHeartbeats *self, MskCompute *compute)
 {
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
-    g_autoptr(GPtrArray) services = read_list(self, compute, &call, &error);
+    g_autoptr(GPtrArray) services = msk_heartbeats_read(self, compute, &call, &error);
 
     if (services != NULL && self->failure != NULL) {
         log_info("Nova is reachable again");

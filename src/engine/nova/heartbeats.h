@@ -45,8 +45,11 @@ void msk_heartbeats_free(MskHeartbeats *self);
  *  @asked_us: when Nova was asked for them, on msk_now_us(). */
 void msk_heartbeats_add(MskHeartbeats *self, const GPtrArray *services, int64_t asked_us);
 
-/** msk_heartbeats_list: asks Nova for them and adds them, unless a slow answer has just come.
- *  Blocks. Returns: (transfer full) (nullable) (element-type MskComputeService) */
+/** msk_heartbeats_read: asks Nova for them and adds them. Blocks.
+ *  Returns: (transfer full) (nullable) (element-type MskComputeService) */
+GPtrArray *msk_heartbeats_read(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call,
+                               GError **error);
+/** msk_heartbeats_list: the same, unless a slow answer has just come. */
 GPtrArray *msk_heartbeats_list(MskHeartbeats *self, MskCompute *compute, MskComputeCall *call,
                                GError **error);
 
