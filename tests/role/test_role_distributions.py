@@ -99,3 +99,12 @@ def test_it_renders_for_ipv6_and_for_an_older_release(cloud):
         "masakari_pki_san": "DNS:trixie,IP:fd00::5"}
     assert re.findall(r"@([^,/]+)", rendered["templates"]["masakari.conf.j2"])[:4] == [
         "[fd00::2]:5672", "[fd00::3]:5672", "broker:5672", "[fd00::1]:3306"]
+
+
+def test_it_renders_the_settings_for_storage(cloud):
+    files = render(cloud, [], masakari_storage_probes=["rbd:vms", "dir:/srv"],
+                   masakari_fence_on_storage_loss=True)["trixie"]["templates"]
+    assert ("[storage]\nprobes = rbd:vms,dir:/srv\nceph_user = cinder"
+            in files["masakarimonitors.conf.j2"])
+    assert ("[host_failure]\nshared_instance_disks = False\nfence_on_storage_loss = True\n"
+            in files["masakari.conf.j2"])

@@ -157,6 +157,19 @@ masakari_process_list_extra: []
 # A list that is written to process_list.yaml in place of the two above.
 masakari_monitors_process_overrides: []
 
+## Storage
+
+# Storages that each compute host probes even while no instance uses them, such as [rbd:vms, dir:/var/lib/nova/instances].
+masakari_storage_probes: []
+# The Ceph user, without "client.", for the pools in that list.
+masakari_storage_ceph_user: "{{ nova_ceph_client | default('cinder') }}"
+# More groups of the instance monitor, such as the one that may read the keyring of that Ceph user. They must exist.
+masakari_storage_groups: []
+# Whether the disks that Nova makes from images are shared, in Ceph or in a shared instance directory.
+masakari_shared_instance_disks: false
+# Whether a host that alone has lost a storage is fenced and evacuated. The engine needs fence devices of its own for that.
+masakari_fence_on_storage_loss: false
+
 ## Database
 
 # The host that makes the database and its user.

@@ -58,6 +58,8 @@ _masakari_systemd_services: >-
   {%-   set service = masakari_services[name] -%}
   {%-   set settings = {'ExecStart': service.execstarts, 'User': masakari_system_user_name, 'Group': masakari_system_group_name} -%}
   {%-   set _ = settings.update({'SupplementaryGroups': masakari_monitor_libvirt_group} if name.endswith('instancemonitor') else {}) -%}
+  {%-   set _ = settings.update({'SupplementaryGroups': ([masakari_monitor_libvirt_group] + masakari_storage_groups) | join(' ')}
+          if name == 'masakari-instancemonitor' else {}) -%}
   {%-   set _ = units.append({'service_name': service.service_name, 'execstarts': service.execstarts, 'load': false,
           'config_overrides': shipped[name ~ '.service'] | combine({'Unit': {'X-Program': 'masakari-c'}, 'Service': settings},
             service.config_overrides, recursive=true)}) -%}
