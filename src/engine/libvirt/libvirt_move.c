@@ -83,6 +83,13 @@ static char *
 describe_blocker(const MskSighting *sighting, bool is_target)
 {
     const char *name = sighting->host->name;
+
+    if (sighting->host->is_no_target) {
+        return g_strdup_printf("Host '%s' has lost its storage, and does not say whether it runs "
+                               "the instance: %s. Repair the storage, or run 'masakari-manage host "
+                               "fence %s'",
+                               name, sighting->error->message, name);
+    }
     GString *text = g_string_new(NULL);
 
     g_string_printf(text,
@@ -418,8 +425,18 @@ place(Move *self, Try *try)
     return fail(self, why);
 }
 
-/* Whether the only process of the instance waits for a migration from the dead host. libvirt keeps
- * it for good if the source dies before it has begun to send. */
+/* Whether our own start waits for a storage that its host alone has lost. */
+static bool
+is_hanging_start(const Try *try)
+{
+    const MskSighting *runs = try->search.runs;
+
+    return runs != NULL && runs->host->is_no_target &&
+           g_strcmp0(runs->host->uuid, try->placement->target_uuid) == 0;
+}
+
+/* Whether the only process of the instance is such a start, or waits for a migration from the dead
+ * host. libvirt keeps that one for good if the source dies before it has begun to send. */
 static bool
 is_stranded(const Try *try)
 {
@@ -433,13 +450,14 @@ is_stranded(const Try *try)
             return false;
         }
     }
-    return runs != NULL && runs->host != try->source && runs->server->is_held_by_migration &&
-           blocker == NULL;
+    return runs != NULL && runs->host != try->source &&
+           (runs->server->is_held_by_migration || is_hanging_start(try)) && blocker == NULL;
 }
 
-/* The next try sees whether it has worked. */
+/* The next try sees whether it has worked. The target stays recorded, and so has to answer before
+ * any other start, until libvirt has confirmed that the process is gone. */
 static void
-end_stranded_arrival(Move *self, const Try *try)
+end_stranded_arrival(Move *self, Try *try)
 {
     if (!is_stranded(try)) {
         self->stranded_us = 0;
@@ -452,11 +470,15 @@ end_stranded_arrival(Move *self, const Try *try)
                             .place = try->search.runs->host->name};
         MskComputeCall call;
 
-        log_warning("Notification %s: ending the interrupted migration of instance %s on host %s",
-                    self->recovery->ref.notification_uuid, act.instance_uuid, act.place);
+        log_warning("Notification %s: ending the %s of instance %s on host %s",
+                    self->recovery->ref.notification_uuid,
+                    is_hanging_start(try) ? "hanging start" : "interrupted migration",
+                    act.instance_uuid, act.place);
         self->stranded_us = 0;
         self->has_ended_arrival = true;
-        (void) msk_act(self->recovery, &act, &call, NULL);
+        if (msk_act(self->recovery, &act, &call, NULL) == MSK_ACT_SENT && is_hanging_start(try)) {
+            (void) store_target(self, try, NULL); /* or the start hangs and is ended once more */
+        }
     }
 }
 

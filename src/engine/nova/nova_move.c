@@ -27,14 +27,15 @@ typedef struct {
     MskRecovery *recovery;
     MskMoveRow *row;
     MskEvacuationFacts facts;
-    MskOutcome outcome;     /* once the move has ended */
-    bool has_place;         /* it counts against the limit of pace.h */
-    bool has_ended;         /* Nova has told that the evacuation has, since the last wait */
-    bool is_source_cleaned; /* nova-compute has started there, and removed the domain */
-    bool is_timed;          /* its speed is still to be noted */
-    unsigned n_uncertain;   /* refusals of its evacuation */
-    char *target;           /* (nullable) of the next request; NULL leaves it to the scheduler */
-    int64_t lost_id;        /* of the last migration that was given up */
+    MskOutcome outcome;            /* once the move has ended */
+    bool is_restarted_after_crash; /* by its metadata and the options */
+    bool has_place;                /* it counts against the limit of pace.h */
+    bool has_ended;                /* Nova has told that the evacuation has, since the last wait */
+    bool is_source_cleaned;        /* nova-compute has started there, and removed the domain */
+    bool is_timed;                 /* its speed is still to be noted */
+    unsigned n_uncertain;          /* refusals of its evacuation */
+    char *target;    /* (nullable) of the next request; NULL leaves it to the scheduler */
+    int64_t lost_id; /* of the last migration that was given up */
 
     /* Times are on msk_now_us(). */
     MskNovaRecord record;
@@ -335,11 +336,16 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
     }
     bool was_shut_down = record != NULL && record->stopped_at.wall_us >
                                                msk_last_start_or_move_us(actions) + G_USEC_PER_SEC;
+    /* It may have waited long for its restart, such as for the storage that its host had lost. */
+    bool awaits_restart = record != NULL && record->state != MSK_AT_REST &&
+                          record->need == MSK_NEED_RESTART_AFTER_CRASH &&
+                          self->is_restarted_after_crash;
+    int64_t failed_us = awaits_restart ? MIN(record->failed_at.wall_us, recovery->failed_at.wall_us)
+                                       : recovery->failed_at.wall_us;
 
     /* An operation on it after Nova found it off, also an earlier attempt, has left it off. */
-    return !was_shut_down &&
-           msk_was_found_dead_since(actions, MAX(recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US,
-                                                 msk_last_operation_us(actions)));
+    return !was_shut_down && msk_was_found_dead_since(actions, MAX(failed_us - MSK_CLOCK_SKEW_US,
+                                                                   msk_last_operation_us(actions)));
 }
 
 /* Whether a server that is off, being stopped or in error is to run all the same: the recovery of
@@ -937,6 +943,7 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
     }
     self.target = g_strdup(evacuation->reserved);
     if (move->instance != NULL) {
+        self.is_restarted_after_crash = move->instance->is_restarted;
         self.record = *(const MskNovaRecord *) move->instance->record;
         self.record.server = msk_server_copy(self.record.server);
         self.fresh_us = self.record.read_us + MSK_DECISION_LIFETIME_US;

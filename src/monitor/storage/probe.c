@@ -32,6 +32,7 @@ struct MskProbe {
     bool has_result;
     MskStorage result;
     int64_t since_mono_us;
+    MskProbe *predecessor; /* (nullable) it has worked, and goes on until this one has */
 };
 
 /* ---- results ----------------------------------------------------------------------------- */
@@ -72,7 +73,9 @@ take_result(MskProbe *self, MskStorage *found)
     self->has_worked = self->has_worked || found->health == MSK_STORAGE_OK ||
                        found->health == MSK_STORAGE_FULL ||
                        g_strcmp0(found->cause, MSK_PROBE_BLOCKLISTED) == 0;
-    if (msk_storage_is_broken(found->health) && !self->has_worked) {
+    if (self->has_worked) {
+        g_clear_pointer(&self->predecessor, msk_probe_free);
+    } else if (msk_storage_is_broken(found->health)) {
         g_autofree char *cause = found->cause;
 
         found->health = MSK_STORAGE_UNKNOWN;
@@ -265,14 +268,36 @@ msk_probe_new(const char *name, json_t *input, void (*changed)(void *data), void
 }
 
 void
+msk_probe_take_over(MskProbe *self, MskProbe *old)
+{
+    if (old->has_worked) {
+        self->predecessor = old;
+    } else {
+        self->predecessor = g_steal_pointer(&old->predecessor);
+        msk_probe_free(old);
+    }
+}
+
+void
 msk_probe_free(MskProbe *self)
 {
-    end_process(self);
-    msk_storage_clear(&self->result);
-    (void) g_string_free(self->line, TRUE); /* returns NULL */
-    json_decref(self->input);
-    g_free(self->name);
-    g_free(self);
+    for (MskProbe *next = NULL; self != NULL; self = next) {
+        next = self->predecessor;
+        end_process(self);
+        msk_storage_clear(&self->result);
+        (void) g_string_free(self->line, TRUE); /* returns NULL */
+        json_decref(self->input);
+        g_free(self->name);
+        g_free(self);
+    }
+}
+
+static const MskProbe *
+deciding_probe(const MskProbe *self)
+{
+    return self->predecessor != NULL && msk_storage_is_broken(self->predecessor->result.health)
+               ? self->predecessor
+               : self;
 }
 
 json_t *
@@ -284,20 +309,23 @@ msk_probe_input(const MskProbe *self)
 MskStorageHealth
 msk_probe_health(const MskProbe *self)
 {
-    return self->result.health;
+    return deciding_probe(self)->result.health;
 }
 
 MskStorage
 msk_probe_result(const MskProbe *self)
 {
-    const MskStorage *result = &self->result;
+    const MskProbe *deciding = deciding_probe(self);
+    const MskStorage *result = &deciding->result;
 
+    /* The address is always this one's: the blocklist covers only disks in the cluster it reaches.
+     */
     return (MskStorage){.name = g_strdup(self->name),
                         .health = result->health,
                         .known = result->health,
                         .cause = g_strdup(result->cause),
-                        .lasted_us = g_get_monotonic_time() - self->since_mono_us,
+                        .lasted_us = g_get_monotonic_time() - deciding->since_mono_us,
                         .source = g_strdup(result->source),
-                        .address = g_strdup(result->address),
+                        .address = g_strdup(self->result.address),
                         .warning = g_strdup(result->warning)};
 }

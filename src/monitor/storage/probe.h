@@ -20,6 +20,11 @@ typedef struct MskProbe MskProbe;
 MskProbe *msk_probe_new(const char *name, json_t *input, void (*changed)(void *data), void *data);
 void msk_probe_free(MskProbe *self);
 
+/** msk_probe_take_over: @self, which is new, reaches the storage of @old in another way. It cannot
+ *  tell an outage from wrong settings until it has worked, so @old goes on to detect outages.
+ *  @old: (transfer full) */
+void msk_probe_take_over(MskProbe *self, MskProbe *old);
+
 /** msk_probe_input: Returns: (owned by @self) */
 json_t *msk_probe_input(const MskProbe *self);
 

@@ -225,7 +225,8 @@ start_probes(MskStorageMonitor *self, json_t *wanted)
 
     json_object_foreach(wanted, name, input)
     {
-        const MskProbe *probe = g_tree_lookup(self->probes, name);
+        GTreeNode *node = g_tree_lookup_node(self->probes, name);
+        MskProbe *probe = node != NULL ? g_tree_node_value(node) : NULL;
 
         if (probe == NULL && g_tree_nnodes(self->probes) >= MSK_MAX_STORAGES) {
             if (!self->has_too_many) {
@@ -234,8 +235,14 @@ start_probes(MskStorageMonitor *self, json_t *wanted)
             }
             self->has_too_many = true;
         } else if (probe == NULL || needs_new_process(probe, input)) {
-            g_tree_replace(self->probes, g_strdup(name),
-                           msk_probe_new(name, input, on_probe_changed, self));
+            char *key = node != NULL ? g_tree_node_key(node) : g_strdup(name);
+            MskProbe *next = msk_probe_new(name, input, on_probe_changed, self);
+
+            if (probe != NULL) {
+                (void) g_tree_steal(self->probes, name); /* it is there */
+                msk_probe_take_over(next, probe);
+            }
+            g_tree_insert(self->probes, key, next);
         }
     }
 }

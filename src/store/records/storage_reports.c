@@ -211,6 +211,40 @@ write_report(MskDb *db, const char *host_uuid, const MskStorageReport *report, G
                       NULL, error);
 }
 
+/* After its boot an evacuated host has no domain left, so its monitor no longer probes the storage
+ * that it had lost. That does not show that the storage is back. @last: (nullable) */
+static bool
+keep_unprobed(MskDb *db, const MskStorageReport *last, MskStorageReport *report, GError **error)
+{
+    g_autoptr(MskHostRecord) host = NULL;
+
+    if (last == NULL || find_lost(last) == 0) {
+        return true;
+    }
+    if (msk_store_read_host_record(db, last->host_uuid, &host, error) == MSK_STORE_FAILED) {
+        return false;
+    }
+    bool is_evacuated =
+        host != NULL && (host->state == MSK_HOST_EVACUATING || host->state == MSK_HOST_DOWN ||
+                         host->state == MSK_HOST_RETURNING);
+
+    for (unsigned i = 0; is_evacuated && i < last->storages->len; i++) {
+        const MskStorage *before = &g_array_index(last->storages, MskStorage, i);
+
+        if (msk_storage_is_broken(before->known) && report->storages->len < MSK_MAX_STORAGES &&
+            msk_storage_report_find(report, before->name) == NULL) {
+            MskStorage kept = {
+                .name = g_strdup(before->name),
+                .health = MSK_STORAGE_UNKNOWN,
+                .cause = g_strdup("it is no longer probed. List it in [storage] probes, or check "
+                                  "it yourself and run 'masakari-manage host return'")};
+
+            g_array_append_val(report->storages, kept);
+        }
+    }
+    return true;
+}
+
 typedef struct {
     const char *host; /* its name to put a report, its uuid to forget one */
     MskStorageReport *report;
@@ -234,7 +268,8 @@ put_work(MskDb *db, void *data, GError **error)
     }
     const char *uuid = g_ptr_array_index(hosts, 0);
 
-    if (!read_one(db, uuid, &last, error) || !msk_record_clock_read(db, &clock, error)) {
+    if (!read_one(db, uuid, &last, error) || !keep_unprobed(db, last, self->report, error) ||
+        !msk_record_clock_read(db, &clock, error)) {
         return MSK_STORE_FAILED;
     }
     msk_storage_report_follow(self->report, last);
