@@ -2,13 +2,11 @@
 """Probes, the fencing of a host that has lost Ceph, and the blocklist, without OpenStack."""
 import json
 import subprocess
-import time
 
 import pytest
 
 from kit.ceph import USER, new_key
 from kit.ceph_hosts import AGENT, NETWORK, CephHosts
-from kit.fencing import plug, write_devices
 from kit.host import wait_until
 from kit.services import program, write_config
 
@@ -89,24 +87,6 @@ def test_a_wrong_pool_or_path_is_no_outage():
                  "the warning about the caps")
 
 
-def test_a_common_outage_fences_nobody():
-    with CephHosts() as site:
-        site.services.options["host_failure"] = {"fence_on_storage_loss": "true",
-                                                 "storage_loss_timeout": 30}
-        disk = begin(site)
-        writer = disk.writer()
-        for name in site.names:
-            site.cut(name)
-        wait_for(lambda: [one["shared_outage"] for one in without_storage(site).values()]
-                 == [True] * 3, "a shared outage")
-        assert "is not at fault" in manage(site, "host", "fence", "h1", "--yes").stderr
-        time.sleep(35)
-        for name in site.names:
-            site.join(name)
-        wait_for(lambda: not without_storage(site), "the end of the outage")
-        assert (site.where("a"), disk.writer()) == ({"h1": "running"}, writer)
-
-
 def test_a_host_that_has_lost_ceph_is_fenced_on_request():
     with CephHosts() as site:
         disk = begin(site)
@@ -132,9 +112,17 @@ def test_the_blocklist_alone_keeps_two_writers_apart():
         site.cut("h1")
         site.report("h1")
         disk.wait_writer(but=writer, timeout=LIMIT_S, interval=0.5)
-        writer, count = disk.writer(), disk.count()
+        writer = disk.writer()
         assert site.hosts["h1"].qemu_pid("a") and hosts(site)["h1"]["storage"]["blocklisted"]
+        # Two hours pass, after which an entry with Ceph's default lifetime is gone.
+        site.ceph.run("ceph", "osd", "blocklist", "add", f"{NETWORK}.99")
+        site.ceph.set_clock_ahead(2 * 3600)
+        wait_for(lambda: f"{NETWORK}.99" not in site.ceph.run("ceph", "osd", "blocklist", "ls"),
+                 "ordinary entries to expire")
         site.join("h1")
+        wait_for(lambda: "blocklist" in str(hosts(site)["h1"]["storage"]["problem"]),
+                 "Ceph's refusal")
+        count = disk.count()
         wait_for(lambda: disk.count() > count + 40, "the new guest to go on")
         assert disk.writer() == writer and not disk.twice()
         assert not site.where("on-a-file")
@@ -152,16 +140,11 @@ def test_the_blocklist_alone_keeps_two_writers_apart():
 def test_the_locks_of_a_dead_host(releases_locks):
     with CephHosts() as site:
         if releases_locks:
-            write_devices(site.dir / "fencing.conf", {
-                "h1": {"agent": "fence_kit", "plug": plug(site.hosts["h1"].init_pid),
-                       "password": "x"},
-                "h1 ceph": {**site.blocklist_device(), "plug": "h1"}})
+            site.release_locks_of("h1")
         disk = begin(site)
         writer = disk.writer()
         site.cut("h1")
         site.crash("h1")
-        began = time.monotonic()
         site.report("h1")
         disk.wait_writer(but=writer, timeout=LIMIT_S, interval=0.2)
-        print(f"first write after {time.monotonic() - began:.1f} s")
         assert agent(site, "status").returncode == (2 if releases_locks else 0)

@@ -15,7 +15,7 @@ import struct
 import uuid
 
 from kit.daemon import SYSTEM_PATH
-from kit.host import Host, Process, environment, wait_until
+from kit.host import BUILD, Host, Process, environment, wait_until
 from kit.openstack import OpenStack
 from kit.services import write_config
 from kit.witness import SECTOR, Witness
@@ -23,6 +23,7 @@ from kit.witness import SECTOR, Witness
 INSTANCE_POOL, VOLUME_POOL = POOLS = ("vms", "volumes")
 USER = "openstack"
 LIMIT_S = 300
+CLOCK_SHIFT = BUILD / "tests" / "kit" / "clock_shift.so"
 READER = pathlib.Path(__file__).with_name("ceph_reader.py")
 
 # `profile rbd` lets a QEMU put its dead predecessor on the blocklist, and so break its lock.
@@ -102,13 +103,20 @@ class Ceph:
         """The image of a guest that runs witness.S."""
         return RbdWitness(self.dir / "reader", pool, image)
 
-    def _env(self) -> dict[str, str]:
-        return environment(PATH=SYSTEM_PATH, CEPH_CONF=str(self.config))
+    def set_clock_ahead(self, seconds: int) -> None:
+        """That of the daemons, by which the entries of the blocklist expire."""
+        with open(self.dir / "clock", "r+b") as clock:
+            clock.write(struct.pack("=q", seconds))
+
+    def _env(self, **more: str) -> dict[str, str]:
+        return environment(PATH=SYSTEM_PATH, CEPH_CONF=str(self.config), **more)
 
     def _spawn(self, name: str, *arguments: object) -> None:
         (self._host.dir / "log" / f"{name}.log").symlink_to(self.dir / "log" / f"{name}.log")
+        clock = {"LD_PRELOAD": str(CLOCK_SHIFT), "MSK_CLOCK_SHIFT": str(self.dir / "clock")}
+        env = self._env(**clock) if name.startswith("ceph-") else self._env()
         self._programs.append(self._host.spawn(self._openstack.command([name, *arguments]),
-                                               name=name, env=self._env()))
+                                               name=name, env=env))
 
     def _is_ready(self) -> bool:
         for program in self._programs:
@@ -118,6 +126,7 @@ class Ceph:
     def _write_files(self) -> None:
         for name in ("log", "mon", "mgr", "osd", "modules"):
             (self.dir / name).mkdir(parents=True)
+        (self.dir / "clock").write_bytes(struct.pack("=q", 0))
         keyring = write_config(self.dir / "keyring", {
             name: {"key": self._keys[name],
                    **{f"caps {daemon}": f'"{cap}"' for daemon, cap in caps.items()}}

@@ -11,7 +11,7 @@ import subprocess
 
 from kit import guest
 from kit.ceph import INSTANCE_POOL, USER, Ceph
-from kit.fencing import write_devices
+from kit.fencing import plug, write_devices
 from kit.host import Host, environment, wait_until
 from kit.kvm_hosts import KvmHosts
 from kit.openstack import Unpacked
@@ -22,11 +22,18 @@ NETWORK = "10.77.0"
 AGENT = "fence_ceph_blocklist"
 
 
+def add_agent(directory, switch):
+    """Lets an engine, which is outside of Ceph's network, run the agent on the switch."""
+    command = shlex.join(switch.command([program(AGENT)]))
+    (directory / AGENT).write_text(f'#!/bin/sh\nexec {command} "$@"\n', encoding="utf-8")
+    (directory / AGENT).chmod(0o755)
+
+
 class CephHosts(KvmHosts):
     """See above. Each monitor probes the pool."""
 
-    def __init__(self, fencing=True):
-        super().__init__(fencing=fencing)
+    def __init__(self, **options):
+        super().__init__(**options)
         self.openstack = Unpacked("openstack", "ceph").make()
         (self.dir / "ceph").mkdir()
         self.switch = Host("switch", dir=self.dir / "switch",
@@ -45,11 +52,7 @@ class CephHosts(KvmHosts):
         self.switch.run(["ip", "link", "set", "br0", "up"])
         self.ceph.start()
         super()._up()
-        # The engine is outside of that network.
-        agent = self.agents.dir / AGENT
-        command = shlex.join(self.switch.command([program(AGENT)]))
-        agent.write_text(f'#!/bin/sh\nexec {command} "$@"\n', encoding="utf-8")
-        agent.chmod(0o755)
+        add_agent(self.agents.dir, self.switch)
         return self
 
     def close(self):
@@ -94,6 +97,12 @@ class CephHosts(KvmHosts):
         self.services.options["fencing"]["devices_file"] = write_devices(
             self.dir / "fencing.conf",
             {name: {**self.blocklist_device(), "plug": name} for name in self.names})
+
+    def release_locks_of(self, name):
+        """Gives a host the blocklist beside its power switch, for engines that start later."""
+        write_devices(self.dir / "fencing.conf", {
+            name: {"agent": "fence_kit", "plug": plug(self.hosts[name].init_pid), "password": "x"},
+            f"{name} ceph": {**self.blocklist_device(), "plug": name}})
 
     def rbd_guest(self, host, name):
         """Starts a guest, and returns its disk once it writes and an engine knows it."""

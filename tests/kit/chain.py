@@ -148,6 +148,7 @@ class Chain:
                                self.monitoring.api_options)
         self.hosts = {name: ComputeHost(name, self.dir / name, self.cluster, control, self.timeline)
                       for name in HOSTS}
+        self.at_boot = lambda host: None  # runs before libvirtd starts
         self._say = say
 
     def __enter__(self) -> "Chain":
@@ -196,6 +197,7 @@ class Chain:
     def _prepare_host(self, name: str) -> None:
         # A real Corosync runs with real-time priority. Starved, it would have a host fenced.
         os.setpriority(os.PRIO_PROCESS, self.cluster.programs[f"corosync {name}"].pid, -15)
+        self.at_boot(self.cluster[name])
         self.hosts[name].prepare()
 
     def _start_more_services(self) -> None:

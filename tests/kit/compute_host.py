@@ -47,6 +47,7 @@ class ComputeHost:
         self.dir = directory
         self.programs: dict[str, Process] = {}
         self.nova_options: dict[str, dict[str, object]] = {}  # added to those of nova-compute
+        self.monitor_options: dict[str, dict[str, object]] = {}  # whole sections
         self._cluster = cluster
         self._control = control
         self._timeline = timeline
@@ -155,5 +156,6 @@ class ComputeHost:
     def _monitor(self) -> Process:
         services = Services(self.dir, host=self.node)
         services.monitor_options["api"] = self._control.monitor_api
+        services.monitor_options.update(self.monitor_options)
         del services.monitor_options["DEFAULT"]["debug"]
         return services.monitor()

@@ -54,6 +54,7 @@ class KvmHosts:
         self.twice = []
         self.disks = []
         self.binds = []
+        self.at_boot = lambda host: None  # runs before libvirtd starts
         self.monitor_options = {}
         self._fencing = fencing
         self._libvirtd_env = {"LD_PRELOAD": str(STORAGE_SHIM),
@@ -153,6 +154,7 @@ class KvmHosts:
                        for one in self.hosts.values()}
             self.services.options["fencing"]["devices_file"] = write_devices(
                 self.dir / "fencing.conf", devices)
+        self.at_boot(host)
         self._libvirtds[name] = self._start_libvirtd(host)
         return host
 
