@@ -101,17 +101,23 @@ def test_a_rolling_reboot(tmp_path):
         (tmp_path / "tasks.yml").write_text(json.dumps([
             {"copy": {"dest": str(asked), "content": "{{ inventory_hostname }}"}},
             {"wait_for": {"path": str(asked), "state": "absent"}}]))
+        for name, line in {
+                "bin/systemctl": f"echo 'ExecStart={{ path={tmp_path}/masakari-engine ; pid=0 }}'",
+                "masakari-manage": f"exec {program('masakari-manage')} \"$@\""
+                                   f" --config-file {site.services.config_file()}"}.items():
+            (tmp_path / name).parent.mkdir(exist_ok=True)
+            (tmp_path / name).write_text(f"#!/bin/sh\n{line}\n")
+            (tmp_path / name).chmod(0o755)
         variables = {
             "masakari_reboot_hosts": "all", "masakari_reboot_control_host": "h1",
             "masakari_reboot_tasks": str(tmp_path / "tasks.yml"), "masakari_reboot_become": False,
-            "masakari_reboot_manage": [str(program("masakari-manage")), "--config-file",
-                                       str(site.services.config_file())],
             "ansible_python_interpreter": "/usr/bin/python3"}
         rebooted = []
         with open(tmp_path / "log", "w", encoding="utf-8") as log, subprocess.Popen(
                 ["ansible-playbook", "-i", "h1,h2,h3", "-c", "local", "-e", json.dumps(variables),
                  PLAYBOOK], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                env={**os.environ, "LC_ALL": "C.UTF-8", "HOME": str(tmp_path)}) as ansible:
+                env={**os.environ, "LC_ALL": "C.UTF-8", "HOME": str(tmp_path),
+                     "PATH": f"{tmp_path}/bin:{os.environ['PATH']}"}) as ansible:
             while wait_until(lambda: asked.exists() or ansible.poll() is not None, 300,
                              "the playbook") and asked.exists():
                 rebooted.append(asked.read_text())
