@@ -99,7 +99,8 @@ rule(Permit *self, const MskRecordChange *change)
         self->is_by_place = true;
         return forbid("that host is on maintenance");
     }
-    if (ruling.kind == MSK_ALLOWED && place != NULL && msk_host_is_no_target(place)) {
+    if (ruling.kind == MSK_ALLOWED && place != NULL && msk_host_is_no_target(place) &&
+        act->kind != MSK_ACT_STOP) {
         self->is_by_place = true;
         return forbid("that host does not reach its storage");
     }

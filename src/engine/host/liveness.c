@@ -191,6 +191,26 @@ msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at
     msk_liveness_add_proof(record, proof);
 }
 
+/* Not for an old report that the host has refuted, nor if a dead nova-compute explains its silence.
+ */
+bool
+msk_liveness_accept_unconfirmed(MskHostRecord *record)
+{
+    MskHostEvidence *evidence = &record->evidence;
+    bool is_refuted = !msk_is_later(evidence->reported_at, evidence->alive_at) &&
+                      evidence->alive_source != MSK_SIGN_BACKEND &&
+                      evidence->alive_source != MSK_SIGN_MONITOR;
+
+    if (evidence->absence != MSK_ABSENCE_UNCONFIRMED ||
+        evidence->standing_report == MSK_ABSENCE_NONE || is_refuted ||
+        evidence->service_failed_at.us != 0) {
+        return false;
+    }
+    evidence->absence = MSK_ABSENCE_FAILED;
+    evidence->fresh_until = record->attempts.next = (MskRecordTime){0};
+    return true;
+}
+
 /* ---- what the backend sees --------------------------------------------------------------- */
 
 /* Both times are this engine's own, so no step of a wall clock can make an old sign look new. */

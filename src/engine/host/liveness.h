@@ -34,6 +34,10 @@ void msk_liveness_add_sign(MskHostRecord *record, MskSign source, MskRecordTime 
 void msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at,
                              const MskProof *proof, bool is_accepted);
 
+/** msk_liveness_accept_unconfirmed: a host that its cluster has lost, and could not fence, counts
+ * as failed. The gates still have to find it silent. Returns: whether the record has changed. */
+bool msk_liveness_accept_unconfirmed(MskHostRecord *record);
+
 /** msk_liveness_add_proof: unless a sign of life or another proof is later. */
 void msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof);
 

@@ -89,7 +89,8 @@ step_degraded(const MskHostFacts *facts)
                : next;
 }
 
-/* The engine fences no host on silence alone, nor one that its cluster is still trying to fence. */
+/* The engine fences no host on silence alone, nor one that its cluster is still trying to fence.
+ * With [fencing] accept_blocklist, the power query ends the wait for the cluster. */
 static MskHostStep
 step_undecided(const MskHostFacts *facts)
 {

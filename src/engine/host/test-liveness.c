@@ -235,11 +235,39 @@ test_no_proof_survives_a_sign(void)
     g_assert_cmpuint(n_proofs, >, 1000);
 }
 
+static void
+test_unconfirmed_reports(void)
+{
+    static const struct {
+        const char *name;
+        Step steps[3];
+        bool is_accepted;
+    } cases[] = {
+        {"it stays silent", {{UNCONFIRMED_REPORT, 0}}, true},
+        {"its last heartbeat comes late", {{UNCONFIRMED_REPORT, 0}, {HEARTBEAT, 5}}, true},
+        {"it goes on reporting", {{UNCONFIRMED_REPORT, 0}, {STEADY_HEARTBEAT, 40}}, false},
+        {"it had booted since", {{BOOTED, 100}, {REPORT, 0}}, false},
+        {"its nova-compute is dead", {{SERVICE_DIED, 0}, {UNCONFIRMED_REPORT, 10}}, false},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_autoptr(MskHostRecord) record = g_new0(MskHostRecord, 1);
+
+        g_test_message("%s", cases[i].name);
+        for (const Step *step = cases[i].steps; step->kind != END; step++) {
+            take(record, *step);
+        }
+        g_assert_cmpint(msk_liveness_accept_unconfirmed(record), ==, cases[i].is_accepted);
+        g_assert_cmpint(record->evidence.absence == MSK_ABSENCE_FAILED, ==, cases[i].is_accepted);
+    }
+}
+
 int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/liveness/histories", test_histories);
     g_test_add_func("/liveness/no_proof_survives_a_sign", test_no_proof_survives_a_sign);
+    g_test_add_func("/liveness/unconfirmed_reports", test_unconfirmed_reports);
     return g_test_run();
 }

@@ -465,7 +465,7 @@ end_stranded_arrival(Move *self, Try *try)
         self->stranded_us = msk_now_us();
     } else if (msk_now_us() - self->stranded_us > MSK_STRANDED_MIGRATION_US) {
         const MskAct act = {.kind = MSK_ACT_STOP,
-                            .purpose = MSK_FOR_CLEANUP,
+                            .purpose = is_hanging_start(try) ? MSK_FOR_EVACUATION : MSK_FOR_CLEANUP,
                             .instance_uuid = self->row->instance_uuid,
                             .place = try->search.runs->host->name};
         MskComputeCall call;

@@ -205,7 +205,7 @@ check_empty(const Watch *self)
                  (MskWallTime){0});
 }
 
-/* ---- a host that is missing, and is not to be fenced ------------------------------------- */
+/* ---- a host that is missing, with no confirmation ---------------------------------------- */
 
 typedef struct {
     MskProof proof;
@@ -226,6 +226,23 @@ store_power(MskRecordChange *change, void *data)
     return true;
 }
 
+static bool
+store_failure(MskRecordChange *change, void *data)
+{
+    return msk_liveness_loss(change->host).us == ((const Power *) data)->loss.us &&
+           msk_liveness_accept_unconfirmed(change->host);
+}
+
+/* With a dead BMC no confirmation will come, and the blocklist is meant for that case. */
+static bool
+can_be_cut_off(const MskRecoveryContext *context, const MskHost *host)
+{
+    g_autoptr(MskFenceDevice) device =
+        context->settings->accepts_blocklist ? msk_host_blocklist(context, host, NULL) : NULL;
+
+    return device != NULL; /* `doctor` reports a file that cannot be read */
+}
+
 /* A job of its own, because a device can take minutes to fail. */
 static void
 query_power(const MskJob *job)
@@ -234,10 +251,12 @@ query_power(const MskJob *job)
     const MskRecordScope scope = {.host_uuid = record->host->uuid};
     Power power = {msk_host_query_power(job->context, record->host), msk_liveness_loss(record)};
     g_autoptr(GError) error = NULL;
+    bool is_off = power.proof.kind != MSK_PROOF_NONE;
 
-    if (power.proof.kind != MSK_PROOF_NONE) {
-        MskStoreResult result = msk_records_change(job->context, &job->lease, &scope, store_power,
-                                                   &power, NULL, &error);
+    if (is_off || can_be_cut_off(job->context, record->host)) {
+        MskStoreResult result =
+            msk_records_change(job->context, &job->lease, &scope,
+                               is_off ? store_power : store_failure, &power, NULL, &error);
 
         msk_outage_log_add(job->context->outages, result, error);
     }
