@@ -23,8 +23,8 @@
 
 /* A list that has not come by then may be waiting for a cell that hangs. */
 #define CHECK_CELL_AFTER_US INT64_C(1000000)
-/* Half of Nova's default service_down_time. */
-#define RECENT_HEARTBEAT_US (INT64_C(30) * G_USEC_PER_SEC)
+/* Nova's default service_down_time. */
+#define SERVICE_DOWN_US (INT64_C(60) * G_USEC_PER_SEC)
 
 typedef struct {
     MskCompute head;
@@ -105,15 +105,15 @@ read_services(MskCompute *compute, MskComputeCall *call, const char *what, const
     int64_t asked_us = g_get_real_time() - took_us;
     int64_t ahead_us = 0;
 
-    if (services == NULL || took_us < RECENT_HEARTBEAT_US) {
+    if (services == NULL || took_us < SERVICE_DOWN_US / 2) {
         return services;
     }
     (void) msk_nova_link_clock(link_of(compute), &ahead_us); /* or the clocks are taken to agree */
     for (unsigned i = 0; i < services->len; i++) {
         MskComputeService *one = g_ptr_array_index(services, i);
 
-        one->up = one->up || (!one->forced_down &&
-                              one->updated_us > asked_us + ahead_us - RECENT_HEARTBEAT_US);
+        one->up = one->up ||
+                  (!one->forced_down && one->updated_us > asked_us + ahead_us - SERVICE_DOWN_US);
     }
     return services;
 }

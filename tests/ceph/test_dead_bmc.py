@@ -25,7 +25,8 @@ def add_second_level(site):
         '<fencing-topology><fencing-level id="l1" target="cmp3" index="1" devices="power"/>'
         '<fencing-level id="l2" target="cmp3" index="2" devices="ceph"/></fencing-topology>'])
     add_agent(cluster.dir, cluster.switch)
-    site.use_devices({"cmp3 ceph": {"agent": AGENT, "plug": "cmp3", **options}},
+    site.use_devices({"cmp3": {"agent": "fence_dummy", "plug": "cmp3", "broken": "yes"},
+                      "cmp3 ceph": {"agent": AGENT, "plug": "cmp3", **options}},
                      accept_blocklist="true")
 
 

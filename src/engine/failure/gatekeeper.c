@@ -248,13 +248,14 @@ store_proof(MskRecordChange *change, void *data)
 }
 
 /* The proof is dated when it is stored, so it would outweigh a boot during an outage of the
- * database. An entry of the blocklist outlasts a boot. Returns: IN_USE if it is too old. */
+ * database. Half of its lifetime is left for the call. An entry of the blocklist outlasts a boot.
+ * Returns: IN_USE if it is too old. */
 static MskStoreResult
 store_fresh_proof(MskRecovery *recovery, Fenced *fenced, GError **error)
 {
     const MskRecordScope scope = {.host_uuid = recovery->host->uuid};
 
-    if (fenced->cut_off == NULL && elapsed_us(fenced->proven_at) > MSK_PROOF_FRESH_US) {
+    if (fenced->cut_off == NULL && elapsed_us(fenced->proven_at) > MSK_PROOF_FRESH_US / 2) {
         return MSK_STORE_IN_USE;
     }
     return msk_records_change(recovery->context, &recovery->ref, &scope, store_proof, fenced, NULL,

@@ -233,8 +233,8 @@ sleep_between_queries(int64_t delay_us, G_GNUC_UNUSED void *data)
     return true;
 }
 
-MskProof
-msk_host_query_power(const MskRecoveryContext *context, const MskHost *host)
+MskFencePower
+msk_host_query_power(const MskRecoveryContext *context, const MskHost *host, MskProof *ret_proof)
 {
     g_autoptr(GError) error = NULL;
     g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, host, false, &error);
@@ -244,12 +244,14 @@ msk_host_query_power(const MskRecoveryContext *context, const MskHost *host)
                                      .cancel_fd = -1,
                                      .wait = sleep_between_queries};
     g_autofree char *said = NULL;
-    MskProof proof = {0};
 
-    if (error != NULL || (plan != NULL && msk_fence_query_power(&request, &proof, &said) ==
-                                              MSK_FENCE_POWER_UNKNOWN)) {
+    *ret_proof = (MskProof){0};
+    MskFencePower power =
+        plan != NULL ? msk_fence_query_power(&request, ret_proof, &said) : MSK_FENCE_POWER_UNKNOWN;
+
+    if (error != NULL || (plan != NULL && power == MSK_FENCE_POWER_UNKNOWN)) {
         log_warning("Host %s is missing, and its fence devices do not say whether it is off: %s",
                     host->name, error != NULL ? error->message : said);
     }
-    return proof;
+    return power;
 }

@@ -4,6 +4,7 @@
 /* host_fencing: runs the fence agents of a host. Blocks. */
 
 #include "engine/move/evacuation.h"
+#include "fence/fence_host.h"
 #include "fence/fence_plan.h"
 #include "fence/proof.h"
 
@@ -16,8 +17,9 @@ MskFencePlan *msk_host_fence_plan(const MskRecoveryContext *context, const MskHo
 MskFenceDevice *msk_host_blocklist(const MskRecoveryContext *context, const MskHost *host,
                                    GError **error);
 
-/** msk_host_query_power: switches nothing. Returns: proof if its devices say that it is off. */
-MskProof msk_host_query_power(const MskRecoveryContext *context, const MskHost *host);
+/** msk_host_query_power: switches nothing. @ret_proof: (out) none unless the host is off. */
+MskFencePower msk_host_query_power(const MskRecoveryContext *context, const MskHost *host,
+                                   MskProof *ret_proof);
 
 /**
  * msk_host_fence: The agents are killed when the permit would be refused, when proof comes from

@@ -242,7 +242,7 @@ test_unconfirmed_reports(void)
         const char *name;
         Step steps[3];
         bool is_accepted;
-    } cases[] = {
+    } reports[] = {
         {"it stays silent", {{UNCONFIRMED_REPORT, 0}}, true},
         {"its last heartbeat comes late", {{UNCONFIRMED_REPORT, 0}, {HEARTBEAT, 5}}, true},
         {"it goes on reporting", {{UNCONFIRMED_REPORT, 0}, {STEADY_HEARTBEAT, 40}}, false},
@@ -250,15 +250,15 @@ test_unconfirmed_reports(void)
         {"its nova-compute is dead", {{SERVICE_DIED, 0}, {UNCONFIRMED_REPORT, 10}}, false},
     };
 
-    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+    for (size_t i = 0; i < G_N_ELEMENTS(reports); i++) {
         g_autoptr(MskHostRecord) record = g_new0(MskHostRecord, 1);
 
-        g_test_message("%s", cases[i].name);
-        for (const Step *step = cases[i].steps; step->kind != END; step++) {
+        g_test_message("%s", reports[i].name);
+        for (const Step *step = reports[i].steps; step->kind != END; step++) {
             take(record, *step);
         }
-        g_assert_cmpint(msk_liveness_accept_unconfirmed(record), ==, cases[i].is_accepted);
-        g_assert_cmpint(record->evidence.absence == MSK_ABSENCE_FAILED, ==, cases[i].is_accepted);
+        g_assert_cmpint(msk_liveness_accept_unconfirmed(record), ==, reports[i].is_accepted);
+        g_assert_cmpint(record->evidence.absence == MSK_ABSENCE_FAILED, ==, reports[i].is_accepted);
     }
 }
 

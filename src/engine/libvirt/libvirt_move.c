@@ -139,8 +139,11 @@ find_owners_stop(const Try *try)
 {
     for (unsigned i = 0; i < try->search.sightings->len; i++) {
         const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
+        /* An engine may have ended its hanging start there, and died before it recorded that. */
+        bool has_hung =
+            one->host->is_no_target && g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0;
 
-        if (one->server != NULL && one->server->stop_reason == MSK_STOP_ORDERED &&
+        if (one->server != NULL && one->server->stop_reason == MSK_STOP_ORDERED && !has_hung &&
             msk_tombstone_find(try->rows.tombstones, one->host->uuid, try->placement->uuid) ==
                 MSK_TOMBSTONE_NONE) {
             return one->host;

@@ -233,7 +233,8 @@ store_failure(MskRecordChange *change, void *data)
            msk_liveness_accept_unconfirmed(change->host);
 }
 
-/* With a dead BMC no confirmation will come, and the blocklist is meant for that case. */
+/* With a dead BMC no confirmation will come, and the blocklist is meant for that case. If the
+ * BMC says that the host is on, its cluster may have chosen not to fence it. */
 static bool
 can_be_cut_off(const MskRecoveryContext *context, const MskHost *host)
 {
@@ -249,11 +250,13 @@ query_power(const MskJob *job)
 {
     const MskHostRecord *record = job->data;
     const MskRecordScope scope = {.host_uuid = record->host->uuid};
-    Power power = {msk_host_query_power(job->context, record->host), msk_liveness_loss(record)};
+    Power power = {.loss = msk_liveness_loss(record)};
+    MskFencePower found = msk_host_query_power(job->context, record->host, &power.proof);
     g_autoptr(GError) error = NULL;
-    bool is_off = power.proof.kind != MSK_PROOF_NONE;
+    bool is_off = found == MSK_FENCE_POWER_OFF;
 
-    if (is_off || can_be_cut_off(job->context, record->host)) {
+    if (is_off ||
+        (found == MSK_FENCE_POWER_UNKNOWN && can_be_cut_off(job->context, record->host))) {
         MskStoreResult result =
             msk_records_change(job->context, &job->lease, &scope,
                                is_off ? store_power : store_failure, &power, NULL, &error);

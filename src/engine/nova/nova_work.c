@@ -115,7 +115,7 @@ find_arrival(const MskRecoveryContext *context, const char *host)
             return g_strdup_printf("instance %s is on its way to the host", uuid);
         }
     }
-    return g_error_matches(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE)
+    return error != NULL && error->code != MSK_ERROR_DENIED
                ? g_strconcat("it is not known whether an instance is on its way to the host: ",
                              error->message, NULL)
                : NULL;
