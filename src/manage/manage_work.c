@@ -64,7 +64,7 @@ say_end(const MskWork *work, MskWorkState wanted, GError **error)
     }
     if (work->state == MSK_WORK_DONE && work->kind == MSK_WORK_DRAIN) {
         return msk_manage_say(error,
-                              "Host %s is drained and on maintenance. Afterwards, run: "
+                              "Host %s was drained and put on maintenance. To undo that, run: "
                               "masakari-manage host return %s --move-back",
                               work->host, work->host);
     }

@@ -91,6 +91,12 @@ msk_host_advise(const MskHostRecord *status)
          (!msk_host_state_is_failed(state) && msk_attempts_are_over(&status->attempts)))) {
         return advise_held(status);
     }
+    if (state == MSK_HOST_IN_SERVICE && msk_host_lacks_storage(status) &&
+        !status->storage.is_shared_outage && status->storage.wish != MSK_LOSS_FENCE) {
+        return (MskHostAdvice){
+            NULL, "Repair its way to the storage. To power it off and evacuate it instead, run",
+            msk_command_for_host("masakari-manage host fence HOST", status->host->name), false};
+    }
     if (state == MSK_HOST_IN_SERVICE) {
         return (MskHostAdvice){0};
     }

@@ -71,6 +71,7 @@ def test_a_host_without_storage_is_no_target(kind):
         writer = guest.disk.writer()
         site.lose("cmp1")
         site.wait_lost("cmp1")
+        assert "masakari-manage host fence cmp1" in site.status("hosts")
         assert "no_host" in site.status("what-if", "cmp2", "cmp3", "--json")
         site.die("cmp3")
         assert wait_restarted(guest, writer) == "cmp2"
@@ -124,6 +125,7 @@ def test_a_target_has_just_lost_its_storage(kind):
             wait_for(lambda: site.manage("host", "fence", "cmp2", "--yes").returncode == 0,
                      "consent")
             assert guest.disk.writer() == writer
+            wait_for(lambda: not site.is_on("cmp2"), "the fencing")
         assert wait_restarted(guest, writer) == "cmp1"
 
 

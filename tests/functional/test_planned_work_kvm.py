@@ -35,6 +35,9 @@ def test_an_instance_is_moved_stopped_and_started():
         assert "no host has an instance b" in refusal(site, "instance move b")
         assert "already on host h1" in refusal(site, "instance move a h1")
         assert "already running" in refusal(site, "instance start a")
+        site.hosts["h1"].virsh("suspend", "a")
+        assert "a: cannot move: it is paused" in refusal(site, "host drain h1")
+        site.hosts["h1"].virsh("resume", "a")
         assert "a: migrated to h2" in done(site.services, "instance move a")
         assert site.where("a") == {"h2": "running"} and guest_known(site.services, "h2", uuid)
         assert site.disks[0].writer() == writer

@@ -39,6 +39,11 @@ msk_seen_clear(MskSeen *self)
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskSeen, msk_seen_clear)
 
+/* QEMU can abort when it migrates a paused guest that has not run since its last migration, and
+ * nothing tells whether a guest has. */
+#define MSK_PAUSED_OBSTACLE                                                                        \
+    "it is paused, and QEMU can crash when it migrates a paused guest; resume it first"
+
 typedef struct MskWorkBackend {
     int64_t shortest_poll_us; /* between two calls of observe() */
 

@@ -10,6 +10,7 @@
 #include "engine/failure/storage_watch.h"
 #include "engine/host/liveness.h"
 #include "engine/host/next_step.h"
+#include "engine/host/storage_step.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/host_states.h"
 #include "store/records/storage_reports.h"
@@ -204,7 +205,7 @@ can_be_fenced(const MskHostRecord *status, GError **error)
 {
     MskHostState state = msk_host_record_shown_state(status);
 
-    if (state != MSK_HOST_IN_SERVICE && state != MSK_HOST_DEGRADED) {
+    if (state == MSK_HOST_MAINTENANCE || !msk_storage_may_fail(status)) {
         return refuse(status, error,
                       "is in state %s; nothing was changed. 'masakari-status hosts' shows what it "
                       "waits for",

@@ -163,9 +163,8 @@ msk_storage_note_wait(const MskJob *job, const MskHostRecord *seen, const char *
 static bool
 can_fail(const MskHostRecord *record)
 {
-    return msk_host_is_alive(record) && msk_host_lacks_storage(record) &&
-           record->storage.blocked_at.us == 0 &&
-           (record->state == MSK_HOST_IN_SERVICE || record->state == MSK_HOST_DEGRADED);
+    return msk_storage_may_fail(record) && msk_host_lacks_storage(record) &&
+           record->storage.blocked_at.us == 0;
 }
 
 static bool

@@ -180,6 +180,16 @@ msk_storage_is_shared_outage(const MskStorageCensus *self, const MskHostRecord *
 
 /* ---- fencing ----------------------------------------------------------------------------- */
 
+/* A mount that hangs can silence libvirtd or nova-compute, while the monitor goes on reporting. */
+bool
+msk_storage_may_fail(const MskHostRecord *record)
+{
+    return msk_host_is_alive(record)
+               ? record->state == MSK_HOST_IN_SERVICE || record->state == MSK_HOST_DEGRADED
+               : record->evidence.absence == MSK_ABSENCE_SILENT &&
+                     msk_host_state_is_undecided(record->state);
+}
+
 /* At the beginning of a common outage a witness may not have noticed it yet, and at its end the
  * hosts come back one by one. So a witness must have reached the very same storage well after the
  * loss began, and for the whole waiting time. */

@@ -52,3 +52,7 @@ bool msk_storage_may_close(const MskHostRecord *record);
 /** msk_storage_wanted_closure: Returns: OPEN or CLOSED; the present one if nothing is due. */
 MskClosure msk_storage_wanted_closure(const MskHostRecord *record, const MskHostSettings *settings,
                                       MskRecordTime now);
+
+/** msk_storage_may_fail: whether the host is in a state in which a lost storage can get it fenced.
+ */
+bool msk_storage_may_fail(const MskHostRecord *record);

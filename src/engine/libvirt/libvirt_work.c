@@ -123,6 +123,19 @@ observe(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret
     }
 }
 
+/* If the host does not answer, the step waits for it later. */
+static void
+examine(const MskRecoveryContext *context, const MskInstance *instance, MskWorkStep *step)
+{
+    const MskServerRef ref = {.uuid = step->instance_uuid, .host = step->source};
+    g_autoptr(MskServer) server = msk_compute_get_server(context->compute, NULL, &ref, NULL);
+
+    msk_libvirt_examine(context, instance, step);
+    if (server != NULL && server->vm_state == MSK_VM_PAUSED) {
+        msk_step_set(step, MSK_STEP_FAILED, MSK_PAUSED_OBSTACLE);
+    }
+}
+
 /* ---- requests ---------------------------------------------------------------------------- */
 
 /* The same hosts have to answer as before an evacuation. */
@@ -287,7 +300,7 @@ record(const MskJob *job, const MskWorkStep *step)
 const MskWorkBackend msk_libvirt_work_backend = {
     .shortest_poll_us = MSK_SHORTEST_POLL_US,
     .residents = msk_libvirt_residents,
-    .examine = msk_libvirt_examine,
+    .examine = examine,
     .observe = observe,
     .request = request,
     .record = record,

@@ -54,6 +54,8 @@ examine(const MskRecoveryContext *context, const MskInstance *instance, MskWorkS
 
     if (server->vm_state == MSK_VM_RESCUED) {
         obstacle = "it is in rescue mode; unrescue it";
+    } else if (server->vm_state == MSK_VM_PAUSED) {
+        obstacle = MSK_PAUSED_OBSTACLE;
     } else if (server->vm_state == MSK_VM_RESIZED) {
         obstacle = "its resize is not confirmed; confirm or revert that";
     } else if (server->vm_state == MSK_VM_ERROR) {

@@ -94,6 +94,20 @@ check_power_on(const MskHostRecord *host, GError **error)
                   name, msk_host_state_name(host->state));
 }
 
+/* A host can be drained if none of its instances uses the storage that it has lost. */
+static bool
+would_hang(const MskWork *work, const MskHostRecord *host)
+{
+    for (unsigned i = 0; work->kind != MSK_WORK_STOP && i < work->steps->len; i++) {
+        const MskWorkStep *step = g_ptr_array_index(work->steps, i);
+
+        if (msk_host_stalls(host, step->instance_uuid)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 check_records(const Command *command, const MskRecordChange *change, GError **error)
 {
@@ -116,6 +130,13 @@ check_records(const Command *command, const MskRecordChange *change, GError **er
                                                          : "missing",
                       work->host);
     }
+    if (would_hang(work, host)) {
+        return refuse(
+            error,
+            "host %s has lost a storage, so a migration or a start would hang; nothing was "
+            "changed. Repair the storage, or run 'masakari-manage host fence %s'",
+            work->host, work->host);
+    }
     if (change->instance != NULL && change->instance->state != MSK_AT_REST) {
         return refuse(error,
                       "the instance is down, and the engine is recovering it; nothing was changed. "
@@ -126,6 +147,12 @@ check_records(const Command *command, const MskRecordChange *change, GError **er
         work->kind == MSK_WORK_START || work->kind == MSK_WORK_MOVE_BACK ? host : change->place;
     const char *closed = target != NULL ? msk_find_closed(target, change->open_work) : NULL;
 
+    if (closed != NULL && msk_host_lacks_storage(target)) {
+        return refuse(error,
+                      "%s takes no instance: it has lost a storage; nothing was changed. "
+                      "Repair the storage, or choose another host",
+                      target->host->name);
+    }
     return closed == NULL ||
            refuse(
                error,
@@ -190,7 +217,7 @@ check_instance(const MskRecoveryContext *context, const MskWork *work, GError **
 
     return (work->kind == MSK_WORK_START ? seen.kind != MSK_SEEN_RUNNING : !is_off) ||
            refuse(error, "the instance is already %s on host %s; nothing was changed",
-                  is_off ? "off" : "running", step->source);
+                  is_off ? "off" : "running or paused", step->source);
 }
 
 static bool

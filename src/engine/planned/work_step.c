@@ -193,7 +193,8 @@ check_whether_to_give_up(Step *self)
         self->given_up = g_strdup_printf(
             migrates ? "its migration was aborted after %d s ([planned_work] migration_timeout); "
                        "raise that, or try again when its guest is less busy"
-                     : "that has not happened within %d s ([planned_work] shutdown_timeout)",
+                     : "that has not happened within %d s ([planned_work] shutdown_timeout); "
+                       "check the guest, or power it off",
             (int) (limit_us / G_USEC_PER_SEC));
     }
     return true;
