@@ -9,6 +9,7 @@ import pytest
 from kit.host import ROOT, wait_until
 from kit.kvm_hosts import KvmHosts, guest_known
 from kit.services import program
+from kit.witness import NOVA_PROGRAM
 from test_manage_inventory import done, manage
 
 PLAYBOOK = ROOT / "deploy" / "os_masakari" / "examples" / "rolling-reboot.yml"
@@ -55,11 +56,13 @@ def test_an_instance_is_moved_stopped_and_started():
 
 
 @pytest.mark.full
-def test_a_migration_that_takes_too_long_is_aborted():
+def test_a_migration_that_takes_too_long_is_aborted(monkeypatch):
+    # That guest fills enough memory for its migration to outlast the limit.
+    monkeypatch.setattr("kit.witness.PROGRAM", NOVA_PROGRAM)
     with KvmHosts(("h1", "h2"), nfs=True) as site:
         site.services.options["planned_work"] = {"migration_timeout": 1}
         engine = site.engine()
-        site.guest("h1", "a")
+        site.guest("h1", "a", memory=48)
         writer = site.disks[0].wait_writer()
         site.hosts["h1"].virsh("qemu-monitor-command", "a", json.dumps(
             {"execute": "migrate-set-parameters", "arguments": {"downtime-limit": 1}}))

@@ -232,14 +232,14 @@ class KvmHosts:
 
     # -- guests
 
-    def guest(self, host, name, start=True, shared=True, lock=False, metadata=""):
+    def guest(self, host, name, start=True, shared=True, lock=False, **domain):
         """Makes a guest and waits until an engine knows it; returns its uuid. All hosts see its
-        disk, or only its own."""
+        disk, or only its own. domain: more arguments of guest.firmware()."""
         uuid = guest.new_uuid()
         disk = Witness((self.dir / "shared" if shared else self.dir / host) / f"{name}.img")
         self.disks.append(disk)
         self.hosts[host].start_guest(
-            guest.firmware(name, uuid=uuid, metadata=metadata, devices=[disk.device(lock)]))
+            guest.firmware(name, uuid=uuid, devices=[disk.device(lock)], **domain))
         if not start:
             self.hosts[host].virsh("destroy", name)
         wait_until(lambda: self._known(host, uuid) == int(start), 60, f"{name} to be known", 0.05)
