@@ -191,8 +191,7 @@ msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at
     msk_liveness_add_proof(record, proof);
 }
 
-/* Not for an old report that the host has refuted, nor if a dead nova-compute explains its silence.
- */
+/* Not if the host has refuted the report, nor if a dead nova-compute explains its silence. */
 bool
 msk_liveness_accept_unconfirmed(MskHostRecord *record)
 {

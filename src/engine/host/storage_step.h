@@ -53,6 +53,5 @@ bool msk_storage_may_close(const MskHostRecord *record);
 MskClosure msk_storage_wanted_closure(const MskHostRecord *record, const MskHostSettings *settings,
                                       MskRecordTime now);
 
-/** msk_storage_may_fail: whether the host is in a state in which a lost storage can get it fenced.
- */
+/** msk_storage_may_fail: whether the host's state lets a lost storage get it fenced. */
 bool msk_storage_may_fail(const MskHostRecord *record);

@@ -319,8 +319,7 @@ msk_probe_result(const MskProbe *self)
     const MskProbe *deciding = deciding_probe(self);
     const MskStorage *result = &deciding->result;
 
-    /* The address is always this one's: the blocklist covers only disks in the cluster it reaches.
-     */
+    /* The address is never the predecessor's, because proof by the blocklist rests on it. */
     return (MskStorage){.name = g_strdup(self->name),
                         .health = result->health,
                         .known = result->health,
