@@ -39,6 +39,7 @@ def test_a_short_outage_moves_nothing_and_a_crash_waits_for_its_end(kind):
         writers = [guest.disk.writer() for guest in (steady, crashed)]
         site.lose("cmp3")
         site.wait_lost("cmp3")
+        assert "would hang" in site.manage("host", "drain", "cmp3", "--dry-run").stderr
         crashed.crash()
         wait_for(lambda: site.status("hosts").startswith("1 instance is down"), "the crash")
         time.sleep(10)

@@ -428,7 +428,9 @@ wait_at_gates(Keeper *self)
             }
         } else if (answer.position == MSK_GATE_NEEDS_DEVICES) {
             msk_fence_plan_free(read_devices(self));
-            continue; /* a check that a hanging cell delays outlasts them every time */
+            /* No second check for signs of life: while a cell hangs, that takes so long that the
+             * devices would have to be read again, without end. */
+            continue;
         } else if (answer.position == MSK_GATE_NEEDS_FENCING) {
             goes_on = fence(self);
         } else if (!note_hold(self, gate, &answer)) {

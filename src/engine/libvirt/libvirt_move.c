@@ -133,6 +133,12 @@ find_blocker(const Try *try)
     return NULL;
 }
 
+static bool
+is_target_without_storage(const Try *try, const MskKvmHost *host)
+{
+    return host->is_no_target && g_strcmp0(host->uuid, try->placement->target_uuid) == 0;
+}
+
 /* Returns: (nullable) a host on which the instance has run unseen, and was stopped by its owner. */
 static const MskKvmHost *
 find_owners_stop(const Try *try)
@@ -140,8 +146,7 @@ find_owners_stop(const Try *try)
     for (unsigned i = 0; i < try->search.sightings->len; i++) {
         const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
         /* An engine may have ended its hanging start there, and died before it recorded that. */
-        bool has_hung =
-            one->host->is_no_target && g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0;
+        bool has_hung = is_target_without_storage(try, one->host);
 
         if (one->server != NULL && one->server->stop_reason == MSK_STOP_ORDERED && !has_hung &&
             msk_tombstone_find(try->rows.tombstones, one->host->uuid, try->placement->uuid) ==
@@ -432,10 +437,7 @@ place(Move *self, Try *try)
 static bool
 is_hanging_start(const Try *try)
 {
-    const MskSighting *runs = try->search.runs;
-
-    return runs != NULL && runs->host->is_no_target &&
-           g_strcmp0(runs->host->uuid, try->placement->target_uuid) == 0;
+    return try->search.runs != NULL && is_target_without_storage(try, try->search.runs->host);
 }
 
 /* Whether the only process of the instance is such a start, or waits for a migration from the dead

@@ -166,7 +166,7 @@ note_instance(const Report *self)
         .notification_uuid = asks ? notification->uuid : NULL,
     };
 
-    /* Nothing can check later whether a guest still hangs; its monitor says so again if it does. */
+    /* Nothing can check later whether a guest still hangs; its monitor repeats what was refused. */
     if (notice.kind == MSK_NOTICE_HANGS &&
         (!asks || is_stale ||
          msk_guest_may_wait_for_disks(self->change->host, record->uuid, self->change->now))) {

@@ -253,6 +253,11 @@ msk_prepare_work(const MskOperator *self, const MskWork *wanted, bool stops_unmo
                       plan->host, plan->host);
         return NULL;
     }
+    /* Only the plan names the instances of a drain, and a dry run has to refuse the same. */
+    command.work = plan;
+    if (plan != NULL && kind == MSK_WORK_DRAIN && !store(&command, store_order, error)) {
+        return NULL;
+    }
     for (unsigned i = 0; plan != NULL && stops_unmovable && i < plan->steps->len; i++) {
         MskWorkStep *step = g_ptr_array_index(plan->steps, i);
 
