@@ -255,6 +255,31 @@ def test_they_stay_until_their_host_is_known_to_be_off(deployed):
                interval=1)
 
 
+def test_storage_is_probed_and_the_engine_gets_fence_devices(deployed):
+    compute, control = deployed.site["compute1"], deployed.control
+    two = ("--limit", "infra1,compute1")
+    ceph = {"agent": "fence_ceph_blocklist", "plug": "compute1", "hosts": "compute1=10.1.0.11"}
+    deployed.configure(*two, masakari_storage_probes=["dir:/run"], masakari_verify=False,
+                       masakari_storage_read_devices=True, masakari_fence_on_storage_loss=True,
+                       masakari_engine_fence_devices={"compute1 ceph": ceph},
+                       masakari_accept_blocklist=True)
+    wait_until(lambda: "storage dir:/run works" in compute.run(
+        ["journalctl", "-u", "masakari-instancemonitor"]).stdout, 60, "the probe", interval=1)
+    unit = compute.run(["systemctl", "show", "masakari-instancemonitor"]).stdout.splitlines()
+    assert {"PrivateDevices=no", "DeviceAllow=block-* r"} <= set(unit)
+    assert "accept_blocklist = True" in control.read("/etc/masakari/masakari.conf")
+    assert "resource-agent" in control.run(["/usr/sbin/fence_ceph_blocklist"],
+                                           input="action=metadata\n").stdout
+    written = control.read("/etc/masakari/fencing.conf")
+    assert "[compute1 ceph]" in written
+
+    run = deployed.configure("--limit", "infra1", ok=False,
+                             masakari_engine_fence_devices={"compute1": {"ip": "10.0.0.1"}})
+    assert "failed to validate" in run.text
+    assert control.read("/etc/masakari/fencing.conf") == written
+    deployed.configure(*two)
+
+
 def devices(cloud):
     """Whether Pacemaker runs the fence device of each host."""
     shown = cloud.site["compute1"].run(["crm_mon", "--one-shot", "--inactive"]).stdout

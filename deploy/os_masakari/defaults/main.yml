@@ -165,10 +165,19 @@ masakari_storage_probes: []
 masakari_storage_ceph_user: "{{ nova_ceph_client | default('cinder') }}"
 # More groups of the instance monitor, such as the one that may read the keyring of that Ceph user. They must exist.
 masakari_storage_groups: []
+# Whether the instance monitor may read the block devices of its host, as it must to probe iSCSI or Fibre Channel volumes.
+masakari_storage_read_devices: false
 # Whether the disks that Nova makes from images are shared, in Ceph or in a shared instance directory.
 masakari_shared_instance_disks: false
-# Whether a host that alone has lost a storage is fenced and evacuated. The engine needs fence devices of its own for that.
+# Whether a host that alone has lost a storage is fenced and evacuated. That needs masakari_engine_fence_devices.
 masakari_fence_on_storage_loss: false
+# The sections of the engine's own file of fence devices, such as {compute1: {agent: fence_ipmilan, ip: 10.0.0.1},
+# compute1 ceph: {agent: fence_ceph_blocklist, plug: compute1, hosts: compute1=10.1.0.11}}.
+masakari_engine_fence_devices: {}
+# The packages that those agents need on the engine's hosts, such as [fence-agents-ipmilan, librados2].
+masakari_engine_fence_packages: []
+# Whether Ceph's blocklist counts as proof when no power device fences a host. Its old guests can still use the network.
+masakari_accept_blocklist: false
 
 ## Database
 

@@ -4,6 +4,36 @@
 # What a file holds decides which programs are restarted; see handlers/main.yml. A file that a program refuses is not put
 # in its place, so the services go on with the old one. --diff shows none of the files with passwords in them.
 
+- name: Give the engine its fence devices
+  when:
+    - masakari_engine_fence_devices | length > 0
+    - "'masakari-engine' in _masakari_here"
+    - not _masakari_is_new_in_check
+  block:
+    - name: Install the packages of the engine's fence agents
+      ansible.builtin.package:
+        name: "{{ masakari_engine_fence_packages }}"
+        state: "{{ masakari_package_state }}"
+      when: masakari_engine_fence_packages | length > 0
+
+    - name: Put fence_ceph_blocklist beside the other agents
+      ansible.builtin.file:
+        src: "{{ _masakari_prefix }}/sbin/fence_ceph_blocklist"
+        dest: /usr/sbin/fence_ceph_blocklist
+        state: link
+        force: true
+      when: _masakari_prefix != '/usr'
+
+    - name: Write fencing.conf, which the engine reloads automatically
+      ansible.builtin.template:
+        src: fencing.conf.j2
+        dest: "{{ masakari_etc_dir }}/fencing.conf"
+        owner: "{{ masakari_system_user_name }}"
+        group: "{{ masakari_system_group_name }}"
+        mode: "0400"
+        validate: "sh -c {{ lookup('ansible.builtin.file', 'check_devices.sh') | quote }} check_devices.sh %s {{ masakari_bin | quote }}"
+      diff: false
+
 - name: Write and validate masakari.conf
   when:
     - _masakari_is_control

@@ -48,6 +48,13 @@ _masakari_unit_owners: >-
     dict(_masakari_here | map('extract', masakari_services, 'service_name') | map('regex_replace', '$', '.service') | zip(_masakari_here)
       + _masakari_root_units | product(['masakari-processmonitor']))
   }}
+# The group disk could also write to the devices, which DeviceAllow prevents.
+_masakari_probe_settings: >-
+  {{
+    {'SupplementaryGroups':
+      ([masakari_monitor_libvirt_group] + masakari_storage_groups + masakari_storage_read_devices | bool | ternary(['disk'], [])) | join(' ')}
+      | combine(masakari_storage_read_devices | bool | ternary({'PrivateDevices': 'no', 'DeviceAllow': 'block-* r'}, {}))
+  }}
 # The same units as the role systemd_service takes them. masakari_start.yml starts them, once the database is ready.
 # handlers/main.yml looks for X-Program.
 _masakari_systemd_services: >-
@@ -58,8 +65,7 @@ _masakari_systemd_services: >-
   {%-   set service = masakari_services[name] -%}
   {%-   set settings = {'ExecStart': service.execstarts, 'User': masakari_system_user_name, 'Group': masakari_system_group_name} -%}
   {%-   set _ = settings.update({'SupplementaryGroups': masakari_monitor_libvirt_group} if name.endswith('instancemonitor') else {}) -%}
-  {%-   set _ = settings.update({'SupplementaryGroups': ([masakari_monitor_libvirt_group] + masakari_storage_groups) | join(' ')}
-          if name == 'masakari-instancemonitor' else {}) -%}
+  {%-   set _ = settings.update(_masakari_probe_settings if name == 'masakari-instancemonitor' else {}) -%}
   {%-   set _ = units.append({'service_name': service.service_name, 'execstarts': service.execstarts, 'load': false,
           'config_overrides': shipped[name ~ '.service'] | combine({'Unit': {'X-Program': 'masakari-c'}, 'Service': settings},
             service.config_overrides, recursive=true)}) -%}
