@@ -75,7 +75,8 @@ load(Library *ret, GError **error)
 static bool
 configure(const MskRados *self, const MskRadosAccess *access, GError **error)
 {
-    /* A ceph.conf for QEMU often names a log file and a socket that are not ours to create. */
+    /* A ceph.conf for QEMU often names a log file and a socket that are not ours to create.
+     * By default the timers of librados cost more than the probes. */
     const char *const options[][2] = {{"mon_host", access->monitors},
                                       {"keyring", access->keyring},
                                       {"key", access->key},
@@ -83,6 +84,8 @@ configure(const MskRados *self, const MskRadosAccess *access, GError **error)
                                       {"rados_mon_op_timeout", "8"},
                                       {"rados_osd_op_timeout", "8"},
                                       {"ms_async_op_threads", "1"},
+                                      {"objecter_tick_interval", "60"},
+                                      {"mon_client_log_interval", "10"},
                                       {"admin_socket", ""},
                                       {"log_file", ""},
                                       {"log_to_stderr", "false"},

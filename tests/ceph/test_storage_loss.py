@@ -60,6 +60,9 @@ def test_the_agent():
                                ("on", 0), ("status", 0)):
             done = agent(site, action, **user)
             assert done.returncode == status, (action, done.stdout, done.stderr)
+        assert agent(site, "off").returncode == 0
+        site.ceph.run("ceph", "osd", "blocklist", "range", "rm", f"{site.address('h1')}/32")
+        assert agent(site, "status").returncode == 0
 
         wrong = write_config(site.ceph.dir / "wrong", {"client.fence": {"key": new_key()}})
         for options, text in (({"hosts": f"h1={NETWORK}.0/24"}, "a Ceph monitor"),

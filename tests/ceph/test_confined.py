@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: Apache-2.0
+"""librados and the probes work within the sandbox of the shipped units, on a real systemd."""
+import contextlib
+import re
+import subprocess
+import textwrap
+
+import pytest
+
+from kit.ceph_hosts import AGENT, CephHosts
+from kit.host import BUILD, ROOT, wait_until
+from kit.services import Services, program
+from kit.systemd import Systemd
+
+pytestmark = [pytest.mark.full, pytest.mark.timeout(900)]
+
+
+def confined(name, site, command):
+    """The sandbox of a unit around another command, which also sees the files of the test."""
+    unit = (BUILD / "deploy/systemd" / f"{name}.service").read_text()
+    sandbox = unit[unit.index("NoNewPrivileges"):unit.index("[Install]")]
+    return (f"[Unit]\nDefaultDependencies=no\n[Service]\n{sandbox}ProtectHome=read-only\n"
+            f"BindPaths={site.dir}\nExecStart={command}\n")
+
+
+@contextlib.contextmanager
+def block_device(image):
+    image.write_bytes(bytes(1 << 20))
+    device = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
+    try:
+        yield device
+    finally:
+        subprocess.run(["losetup", "--detach", device], check=True)
+
+
+def test_the_monitor_probes_a_pool_and_with_the_lines_of_the_manual_a_device():
+    with CephHosts(names=("h1",)) as site, block_device(site.dir / "lun") as device, \
+            Systemd(site.hosts["h1"]) as systemd:
+        own = Services(site.dir / "shared" / "var")
+        log = site.dir / "shared" / "monitor.log"
+        own.monitor_options.update(site.monitor_options)
+        own.monitor_options["storage"]["probes"] += f",block:{device}"
+        unit = confined("masakari-instancemonitor", site, f"{program('masakari-instancemonitor')}"
+                        f" --config-file {own.config_file(True)} --log-file {log}")
+
+        def run(text, *lines):
+            log.write_text("")
+            systemd.unit("monitor.service", text)
+            systemd.ctl("restart", "monitor")
+            for line in lines:
+                wait_until(lambda line=line: line in log.read_text(), 60, line, 0.2)
+
+        run(unit, "rbd:vms works", f"{device} cannot be checked")
+        page = (ROOT / "docs/install/ceph.md").read_text()
+        run(unit + textwrap.dedent(re.search(r"    \[Service\]\n(    .+\n)+", page)[0]),
+            "rbd:vms works", f"{device} works")
+
+
+def test_the_engine_can_run_the_agent():
+    with CephHosts(names=("h1", "h2")) as site, Systemd(site.hosts["h1"]) as systemd:
+        options = {**site.blocklist_device(), "action": "off", "plug": "h2"}
+        systemd.unit("agent.service", confined("masakari-engine", site, program(AGENT))
+                     + "Type=oneshot\n"
+                     + "".join(f"StandardInputText={key}={value}\n"
+                               for key, value in options.items()))
+        systemd.ctl("start", "agent")
+        assert f"{site.address('h2')}:0/32" in site.ceph.run("ceph", "osd", "dump")
