@@ -197,6 +197,7 @@ note_down(Builder *self, const MskEvent *event, const char *uuid)
     }
     if (!g_ptr_array_find_with_equal_func(outage->holders, event->host_uuid, g_str_equal, NULL)) {
         g_ptr_array_add(outage->holders, g_strdup(event->host_uuid));
+        outage->last_failure = event;
     }
     return outage;
 }
@@ -215,6 +216,16 @@ drop_outage(MskOutage *outage, const MskEvent *event, const char *reason)
     }
 }
 
+/* The end of a move is recorded late if its engine has died. */
+static bool
+has_failed_on_target(const MskOutage *outage)
+{
+    const MskEvent *last = outage->last_failure;
+
+    return last != NULL && g_strcmp0(msk_event_get(last, "host"), outage->target) == 0 &&
+           g_ptr_array_find_with_equal_func(outage->holders, last->host_uuid, g_str_equal, NULL);
+}
+
 static void
 follow_outage(MskOutage *outage, const MskEvent *event)
 {
@@ -226,6 +237,8 @@ follow_outage(MskOutage *outage, const MskEvent *event)
     }
     if (is_moved && msk_event_get(event, "stays_off") != NULL) {
         drop_outage(outage, event, "it was stopped, and was evacuated in that state");
+    } else if (is_moved && has_failed_on_target(outage)) {
+        drop_outage(outage, event, NULL);
     } else if (is_moved || event->kind == MSK_EVENT_INSTANCE_RUNS) {
         end_outage(outage, MSK_OUTAGE_IS_BACK, event->at_us, NULL);
     } else if (event->kind == MSK_EVENT_LEFT_OFF) {
@@ -425,6 +438,7 @@ note_host_record(Builder *self, const MskHostRecord *record, GHashTable *open)
     }
     if (entry != NULL) {
         entry->is_host_missing = !msk_host_is_alive(record);
+        entry->has_abandoned_moves = record->wish.is_cancelled && record->has_open_moves;
     }
 }
 
@@ -496,8 +510,10 @@ close_unconfirmed(MskHistoryEntry *entry, GHashTable *open)
     if (step != NULL && entry->host_state != MSK_ENTRY_HOST_FAILED) {
         step->end_us = MAX(last_us, step->start_us);
     }
-    for (unsigned i = 0; entry->host_state != MSK_ENTRY_HOST_FAILED && i < entry->outages->len;
-         i++) {
+    if (entry->host_state == MSK_ENTRY_HOST_FAILED && !entry->has_abandoned_moves) {
+        return;
+    }
+    for (unsigned i = 0; i < entry->outages->len; i++) {
         MskOutage *outage = g_ptr_array_index(entry->outages, i);
 
         if (outage->state == MSK_OUTAGE_IS_DOWN && !g_hash_table_contains(open, outage)) {

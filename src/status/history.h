@@ -36,7 +36,8 @@ typedef struct {
     int64_t end_us; /* 0: it is down */
 
     MskHistoryEntry *entry;
-    GPtrArray *holders; /* char *: the hosts on whose behalf the engine waits for it */
+    GPtrArray *holders;           /* char *: the hosts on whose behalf the engine waits for it */
+    const MskEvent *last_failure; /* (nullable) */
 } MskOutage;
 
 /* A wait at a gate, or the fencing. */
@@ -85,10 +86,11 @@ struct MskHistoryEntry {
     unsigned n_outages[MSK_N_OUTAGE_STATES];
 
     /* From the records, while it has not ended. */
-    char *waits_for;    /* (nullable) */
-    const char *advice; /* (static) (nullable) */
-    char *command;      /* (nullable) that follows the advice, ready for a shell */
-    bool is_urgent;     /* nothing comes back without the advice */
+    char *waits_for;          /* (nullable) */
+    const char *advice;       /* (static) (nullable) */
+    char *command;            /* (nullable) that follows the advice, ready for a shell */
+    bool is_urgent;           /* nothing comes back without the advice */
+    bool has_abandoned_moves; /* Nova goes on with them after a cancellation, unwatched */
     bool is_host_missing;
 };
 

@@ -209,14 +209,18 @@ now_work(MskDb *db, void *data, GError **error)
 }
 
 /* The events and the planned work of operators' commands, which belong to no notification. They are
- * few. The power-on of a host that is still down stays, or it would be repeated. */
+ * few. The power-on of a host that is still down stays, or it would be repeated. So do the
+ * events of a host whose recovery has not ended, as they say which of its instances are back. */
 static MskStoreResult
 remove_commands(MskDb *db, void *data, GError **error)
 {
     const MskDbValue before = MSK_DB_I(*(const int64_t *) data);
 
     return msk_db_run(
-               db, "DELETE FROM masakari_c_events WHERE notification_uuid = '' AND happened_at < ?",
+               db,
+               "DELETE FROM masakari_c_events WHERE notification_uuid = '' AND happened_at < ? "
+               "AND NOT EXISTS (SELECT 1 FROM masakari_c_host_states r WHERE r.host_uuid = "
+               "masakari_c_events.host_uuid AND r.state IN ('suspect', 'fencing', 'evacuating'))",
                &before, 1, NULL, error) &&
                    msk_db_run(
                        db,
