@@ -416,7 +416,7 @@ wait_at_gates(Keeper *self)
 
         /* While it was held, its signs of life were read only now and then. */
         if (is_dangerous && self->holder != NULL && !is_rechecked) {
-            goes_on = check_life(self, 0);
+            goes_on = check_life(self, MSK_SHORTEST_POLL_US);
             is_rechecked = true;
             continue;
         }

@@ -2,6 +2,7 @@
 #include "engine/instance/next_step.h"
 
 #include "engine/core/wishes.h"
+#include "engine/settings/time_limits.h"
 
 #define GONE       "it was moved or deleted"
 #define NOT_MARKED "it is not marked, and [host_failure] evacuate_all_instances is false"
@@ -58,6 +59,10 @@ step_by_placement(const MskInstanceFacts *facts)
     case MSK_PLACED_ELSEWHERE:
         if (waits_for_start || facts->where == MSK_WHERE_GONE) {
             return drop(GONE);
+        }
+        if (record->state == MSK_DOWN_HOST_STOPPING &&
+            msk_age_us(record->since, facts->now) < MSK_PROBE_AGE_US) {
+            return step(MSK_INSTANCE_WAIT, "it may just have been migrated to this host");
         }
         break;
     case MSK_PLACED_LEFT:

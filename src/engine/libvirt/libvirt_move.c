@@ -386,7 +386,7 @@ bring_up(Move *self, Try *try, MskTarget *target)
     MskActResult sent = act(self, MSK_ACT_DEFINE, try, ref.host, &error);
 
     if (sent == MSK_ACT_SENT && wish != MSK_GUEST_WANTED_RUNNING) {
-        return succeed(self, try, sighting->host, wish);
+        return succeed(self, try, sighting->host, MSK_GUEST_WANTED_STOPPED);
     }
     if (sent == MSK_ACT_SENT) {
         sent = act(self, MSK_ACT_START, try, ref.host, &error);

@@ -65,11 +65,35 @@ has_ended_on(const MskSighting *sighting, const MskPlacements *rows)
     return kind == MSK_TOMBSTONE_NONE || kind == MSK_TOMBSTONE_MIGRATED;
 }
 
+/* Whether the monitor of that host says that the instance ran there before a boot. */
+static bool
+was_lost_on(const MskSighting *sighting, const GPtrArray *down)
+{
+    for (unsigned i = 0; sighting->server != NULL && i < down->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(down, i);
+
+        if (g_str_equal(record->host_uuid, sighting->host->uuid) &&
+            g_str_equal(record->uuid, sighting->server->uuid)) {
+            return msk_down_was_lost_with_host(record);
+        }
+    }
+    return false;
+}
+
+/* An outage that is not recorded yet is the newest. */
+static bool
+was_heard_later(const MskKvmHost *host, const MskKvmHost *other)
+{
+    return other->last.outage != 0 &&
+           (host->last.outage == 0 || host->last.outage > other->last.outage);
+}
+
 /* Returns: (nullable) */
 static const MskKvmHost *
 find_destination(const MskHostReading *reading, const MskGuestSearch *search,
-                 const MskPlacements *rows)
+                 const MskPlacements *rows, const GPtrArray *down)
 {
+    const MskKvmHost *silent = NULL;
     const MskKvmHost *ended = NULL;
 
     if (search->runs != NULL) {
@@ -80,12 +104,13 @@ find_destination(const MskHostReading *reading, const MskGuestSearch *search,
 
         /* It has only just become unreachable, or it would not have been asked. */
         if (one->error != NULL &&
-            g_strcmp0(one->host->segment_uuid, reading->host->segment_uuid) == 0) {
-            return one->host;
+            g_strcmp0(one->host->segment_uuid, reading->host->segment_uuid) == 0 &&
+            (silent == NULL || was_heard_later(one->host, silent))) {
+            silent = one->host;
         }
-        ended = has_ended_on(one, rows) ? one->host : ended;
+        ended = has_ended_on(one, rows) || was_lost_on(one, down) ? one->host : ended;
     }
-    return ended;
+    return silent != NULL ? silent : ended;
 }
 
 static bool
@@ -112,12 +137,14 @@ bool
 msk_follow_departure(MskHostReading *reading, const MskPlacement *placement)
 {
     g_auto(MskPlacements) rows = {0};
+    g_autoptr(GPtrArray) down = NULL;
 
-    if (!MSK_READING_STORE(reading, msk_store_placements_of_instance, placement->uuid, &rows)) {
+    if (!MSK_READING_STORE(reading, msk_store_placements_of_instance, placement->uuid, &rows) ||
+        !MSK_READING_STORE(reading, msk_store_down_list, NULL, &down)) {
         return true;
     }
     g_auto(MskGuestSearch) search = search_for(reading, placement->uuid);
-    const MskKvmHost *destination = find_destination(reading, &search, &rows);
+    const MskKvmHost *destination = find_destination(reading, &search, &rows, down);
 
     if (destination != NULL &&
         store_move(reading, placement, destination, MSK_TOMBSTONE_MIGRATED) &&

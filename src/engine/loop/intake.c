@@ -24,7 +24,8 @@ typedef struct {
     bool is_old;                /* it has been claimed before */
     bool is_cancelled;          /* by an operator, before it was claimed */
     bool is_late;
-    bool is_impossible; /* its time: in the future, or before any spool would hold it */
+    bool is_age_unknown; /* the clock was set back since it arrived */
+    bool is_impossible;  /* its time: in the future, or before any spool would hold it */
 } Report;
 
 static void
@@ -35,8 +36,9 @@ read_times(Report *self)
     int64_t lateness_us = created_us - self->notification->generated_time_us;
     int64_t waited_us = change->wall.wall_us - created_us;
 
+    self->is_age_unknown = waited_us < -MSK_CLOCK_SKEW_US;
     /* If the clock was set back since, nothing says how old it is, so it must not pass for new. */
-    waited_us = waited_us < -MSK_CLOCK_SKEW_US ? -waited_us : MAX(waited_us, 0);
+    waited_us = self->is_age_unknown ? -waited_us : MAX(waited_us, 0);
     self->arrived_at = msk_time_add(change->now, -MAX(waited_us - ROUNDING_US, 0));
     self->generated_at = msk_time_add(change->now, -waited_us - MAX(lateness_us, 0));
     self->generated_at.us = MAX(self->generated_at.us, 1);
@@ -62,7 +64,8 @@ add_sign(const Report *self)
     MskSign source = self->triage.sign;
 
     /* A monitor's last notification can be on its way while its host dies. */
-    bool is_dated = !self->is_impossible && (self->is_late || source == MSK_SIGN_MONITOR);
+    bool is_dated = !self->is_impossible && !self->is_age_unknown &&
+                    (self->is_late || source == MSK_SIGN_MONITOR);
     MskRecordTime at =
         is_dated ? self->generated_at : arrival_after(self, record->evidence.reported_at);
 

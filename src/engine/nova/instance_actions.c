@@ -219,12 +219,30 @@ msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us)
 }
 
 bool
+msk_has_died_since_last_operation(const GPtrArray *actions)
+{
+    const MskServerAction *stop = find_last_stop(actions);
+    const MskServerAction *operation = find_last_operation(actions);
+
+    /* By their order, as the times may be whole seconds. */
+    for (unsigned i = 0; i < actions->len && actions->pdata[i] != operation; i++) {
+        if (actions->pdata[i] == stop) {
+            return msk_was_found_dead_since(actions, 0);
+        }
+    }
+    return false;
+}
+
+bool
 msk_is_last_stop_ours(const GPtrArray *actions, bool is_stopped)
 {
     /* A start that is newer than the record has not changed anything yet. */
     const MskServerAction *last = is_stopped ? find_last_stop(actions) : NULL;
 
     if (last == NULL || !last->by_user) {
+        last = find_last(actions, STOPS | STARTS | REBUILDS | EVACUATES);
+    }
+    if (last != NULL && effect_of(last) == EVACUATES && last->failed) {
         last = find_last(actions, STOPS | STARTS | REBUILDS);
     }
     return last != NULL && last->ours && effect_of(last) == STOPS;

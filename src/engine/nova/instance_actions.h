@@ -57,6 +57,8 @@ bool msk_reopen_evacuations(GPtrArray *migrations, const GPtrArray *actions, con
  *  it dead since then, and nobody has asked for a stop. */
 bool msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us);
 
+/** msk_has_died_since_last_operation: the same since its last start or move. */
+bool msk_has_died_since_last_operation(const GPtrArray *actions);
 /** msk_is_last_stop_ours: whether the last request that changed its power state was a stop with the
  *  engine's credentials. @is_stopped: by its record, which was read before the list. */
 bool msk_is_last_stop_ours(const GPtrArray *actions, bool is_stopped);

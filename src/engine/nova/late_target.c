@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "compute/nova_client.h"
+#include "engine/core/host_backend.h"
 #include "engine/core/permit.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/instance_actions.h"
@@ -16,6 +17,15 @@
 /* The host may have booted while no engine ran. */
 #define FIRST_LOOK_BACK_US MSK_SECONDS(24 * 3600)
 
+/* A host that is back stays forced down until none of its servers is being rebuilt. */
+static bool
+can_be_asked(const MskRecoveryContext *context, const MskServer *server)
+{
+    return g_strcmp0(server->host_status, "DOWN") != 0 ||
+           context->host_backend->liveness(context, server->host, MSK_RETURN_POLL_US).signs ==
+               MSK_SIGNS_STEADY;
+}
+
 static bool
 repair(const MskJob *job, const MskMigration *failed, GError **error)
 {
@@ -26,7 +36,7 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
     bool runs = false;
 
     if (server == NULL || server->vm_state != MSK_VM_ERROR ||
-        !msk_server_is_being_rebuilt(server) || g_strcmp0(server->host_status, "DOWN") == 0) {
+        !msk_server_is_being_rebuilt(server) || !can_be_asked(job->context, server)) {
         return server != NULL;
     }
     if (!msk_compute_is_running(compute, NULL, uuid, &runs, error)) {

@@ -199,8 +199,13 @@ is_stuck_without_qemu(const MskRecovery *recovery, const MskServer *server,
         return false; /* its process may run on the target, and Nova would ask the source */
     }
     if (g_str_equal(task, "rebuild_spawning") || g_str_equal(task, "image_pending_upload")) {
-        /* These two note the power state when they begin. */
-        return began_before_crash && server->power_state != MSK_POWER_OFF;
+        /* These two note the power state when they begin. So the arrival of the notification is
+         * exact enough, which does not depend on the monitor's clock. */
+        bool began_before_report = recovery->incident == MSK_INCIDENT_DOWN &&
+                                   msk_last_operation_us(actions) <=
+                                       recovery->instance->died_at.wall_us + MSK_CLOCK_SKEW_US;
+
+        return (began_before_crash || began_before_report) && server->power_state != MSK_POWER_OFF;
     }
     return g_str_equal(task, "powering-on") ||
            (g_str_equal(task, "resize_finish") && began_before_crash);
@@ -238,8 +243,7 @@ was_started_before_report(MskRecovery *recovery, const MskServer *server, int64_
 {
     int64_t report_age_us = ABS(g_get_real_time() - recovery->failed_at.wall_us);
 
-    return report_age_us < MSK_CLOCK_SKEW_US &&
-           read_heartbeat(recovery, server) - started_us > report_age_us + MSK_SYNCED_SKEW_US;
+    return read_heartbeat(recovery, server) - started_us > report_age_us + MSK_SYNCED_SKEW_US;
 }
 
 /* Of an instance without a task that its owner has not stopped. */
@@ -257,6 +261,12 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     if (server->vm_state == MSK_VM_STOPPED && query->started_by_recovery &&
         msk_is_own_start_open(actions)) {
         return MSK_OBSERVED_BUSY;
+    }
+    /* It has run on its new host, so the boot of the old one is not why it is off. */
+    if (server->vm_state == MSK_VM_STOPPED && !is_here && !query->started_by_recovery &&
+        recovery->incident == MSK_INCIDENT_HOST_BOOTED &&
+        msk_has_died_since_last_operation(actions)) {
+        return MSK_OBSERVED_MOVED;
     }
     if (server->vm_state == MSK_VM_STOPPED) {
         /* What has been off elsewhere since before the failure is not what has failed. */

@@ -344,8 +344,8 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
                                        : recovery->failed_at.wall_us;
 
     /* An operation on it after Nova found it off, also an earlier attempt, has left it off. */
-    return !was_shut_down && msk_was_found_dead_since(actions, MAX(failed_us - MSK_CLOCK_SKEW_US,
-                                                                   msk_last_operation_us(actions)));
+    return !was_shut_down && msk_has_died_since_last_operation(actions) &&
+           msk_was_found_dead_since(actions, failed_us - MSK_CLOCK_SKEW_US);
 }
 
 /* Whether a server that is off, being stopped or in error is to run all the same: the recovery of

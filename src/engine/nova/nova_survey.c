@@ -445,6 +445,13 @@ read_groups(MskCompute *compute, MskSurvey *survey)
     g_autoptr(GPtrArray) groups = msk_compute_list_server_groups(
         compute, &call, (const char *const *) uuids, time_left(survey->until_us), &error);
 
+    /* Without them two members can go to one host, which then leaves one of them in error. */
+    if (g_error_matches(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE) && call.retry_after_s == 0 &&
+        msk_now_us() < survey->until_us) {
+        g_clear_error(&error);
+        groups = msk_compute_list_server_groups(compute, &call, (const char *const *) uuids,
+                                                time_left(survey->until_us), &error);
+    }
     if (groups == NULL) {
         msk_survey_add_gap(survey, "the server groups", error);
         return;

@@ -97,6 +97,9 @@ static void
 note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecordTime now)
 {
     bool is_of_host = notices[notice->kind].need >= MSK_NEED_START_AFTER_BOOT;
+    /* Whatever the clocks say, the engine starts nothing during an outage. */
+    bool was_started_since = self->state != MSK_DOWN_STORAGE_FAILED &&
+                             msk_is_later(self->started_at, notice->happened_at);
 
     /* Python monitors post each event by itself, so a stop can overtake the failure before it. */
     if (is_of_host || notice->generated_at.wall_us >= self->stopped_at.wall_us) {
@@ -108,8 +111,7 @@ note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecord
     self->reported_at = now;
     self->failed_at = notice->generated_at;
     self->clocks_agree = notice->clocks_agree;
-    self->is_superseded = !is_of_host && (msk_is_later(self->started_at, notice->happened_at) ||
-                                          self->stopped_at.wall_us != 0);
+    self->is_superseded = !is_of_host && (was_started_since || self->stopped_at.wall_us != 0);
     self->has_left = false;
     self->is_given_up = false;
     self->restart.phase = MSK_PHASE_STOP;

@@ -53,12 +53,17 @@ read_receipt(MskDb *db, const char *uuid, Receipt *self, GError **error)
     const MskHostRecord *host = self->host;
 
     self->instance = instances->len > 0 ? g_ptr_array_steal_index(instances, 0) : NULL;
-    self->is_hosts = host != NULL &&
-                     g_strcmp0(host->notification_uuid, self->notification->uuid) == 0 &&
-                     (msk_host_state_is_undecided(host->state) ||
-                      host->state == MSK_HOST_EVACUATING || host->has_open_moves ||
-                      (host->state == MSK_HOST_DEGRADED &&
-                       (host->attempts.is_claimed || host->attempts.n_failed > 0)));
+    if (host == NULL || g_strcmp0(host->notification_uuid, self->notification->uuid) != 0) {
+        return MSK_STORE_DONE;
+    }
+    /* The receipt of a dead nova-compute does not stand for a later failure of its host. */
+    if (g_str_equal(self->notification->type, "PROCESS") && msk_host_state_is_failed(host->state)) {
+        return MSK_STORE_DONE;
+    }
+    self->is_hosts = msk_host_state_is_undecided(host->state) ||
+                     host->state == MSK_HOST_EVACUATING || host->has_open_moves ||
+                     (host->state == MSK_HOST_DEGRADED &&
+                      (host->attempts.is_claimed || host->attempts.n_failed > 0));
     return MSK_STORE_DONE;
 }
 
