@@ -5,6 +5,7 @@
 #include "engine/settings/time_limits.h"
 #include "events.h"
 #include "fence/proof.h"
+#include "properties.h"
 #include "simulated_cluster.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
@@ -69,6 +70,9 @@ sim_observe(G_GNUC_UNUSED void *data)
             }
             if (since_us != 0 && sim_now_us() - MAX(since_us, server->unseen_us) > READ_US) {
                 server->unseen_us = 0;
+            }
+            if (server->late_move_at_us != 0) {
+                check_late_move(server);
             }
             bool is_stuck =
                 server->is_evacuation_lost || (server->task_state != NULL && server->copies == 0 &&
@@ -179,12 +183,22 @@ follow_boot(SimHost *host)
     host->holds_us[SIM_HOLD_CANCELLED] = 0;
     host->holds_us[SIM_HOLD_STORM] = 0;
     sim_cluster_forget_failure(host);
+    /* A late report of an earlier boot has only now become true. */
+    host->reported_back_us = host->reported_back_us != 0 ? sim_now_us() : 0;
     sim_start_fault(join_later, host);
     if (host == site.engine_host) {
         sim_start_fault(start_engine_later, host);
     }
     if (!cloud.is_libvirt && !cloud.has_monitors) {
         sim_give_up_servers(host);
+    }
+    for (unsigned i = 0; !cloud.has_monitors && i < cloud.n_servers; i++) {
+        SimServer *server = &cloud.servers[i];
+
+        if (server->lost_with == host && server->arrived_us > server->seen_us &&
+            sim_engine_since_us(NULL) == 0) {
+            server->is_given_up = true;
+        }
     }
 }
 
@@ -210,8 +224,7 @@ sim_follow_power(SimHost *host, bool is_on)
 
     OF(host)->silence_us = 0;
     /* A host that has outlived its false alarm fails by itself this time. */
-    if (OF(host)->is_cut_off && host->answers_since_us != 0 &&
-        sim_now_us() - host->reported_gone_us > MSK_PROOF_FRESH_US) {
+    if (host->answers_since_us != 0 && sim_now_us() - host->reported_gone_us > MSK_PROOF_FRESH_US) {
         host->holds_us[SIM_HOLD_STORM] = 0;
         host->holds_us[SIM_HOLD_CANCELLED] = 0;
     }

@@ -162,7 +162,8 @@ operator_cancels(SimHost *host)
         sim_give_up_servers(host);
         host->was_cancelled = true;
     }
-    if (g_strcmp0(record->notification_uuid, one->uuid) == 0 &&
+    if (g_str_equal(one->type, "COMPUTE_HOST") &&
+        g_strcmp0(record->notification_uuid, one->uuid) == 0 &&
         msk_host_state_is_failed(msk_host_record_shown_state(record)) &&
         host->reported_back_us == 0) {
         hold(host, SIM_HOLD_CANCELLED, true);
@@ -472,7 +473,9 @@ operator_removes_host(SimHost *host)
     hold(host, SIM_HOLD_REMOVED, true);
     hold(host, SIM_HOLD_MAINTENANCE, false);
     hold(host, SIM_HOLD_STORM, false);
+    hold(host, SIM_HOLD_CANCELLED, false);
     host->reported_back_us = 0;
+    host->n_power_ons = 0; /* it comes back as a new host */
     host->was_cancelled = host->was_cleared = true;
     sim_give_up_servers(host);
     sim_sleep(seconds(chance(0.5) ? 2 : 60));

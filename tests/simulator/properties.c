@@ -124,6 +124,10 @@ check_act(SimAct act, const SimHost *host)
     const char *reason = act <= SIM_ACT_EVACUATE ? find_sign_of_life(host) : NULL;
 
     for (size_t i = 0; i < G_N_ELEMENTS(holds); i++) {
+        /* A cancellation ends with the failure, and a lost evacuation is followed afterwards. */
+        if (i == SIM_HOLD_CANCELLED && act == SIM_ACT_EVACUATE_AGAIN && !host->off) {
+            continue;
+        }
         if ((holds[i].forbids & 1u << act) != 0 && has_lasted(host->holds_us[i], COMMAND_US)) {
             reason = holds[i].text;
         }
@@ -140,8 +144,11 @@ check_restart(const SimServer *server, const SimHost *host)
     bool is_reported =
         server->reported_life == server->life || server->misreported_life == server->life;
     SimAct after_boot = server->has_autostart ? SIM_ACT_AUTOSTART : SIM_ACT_START_AFTER_BOOT;
+    bool is_boot_known = cloud.is_libvirt || !server->is_boot_unreported;
 
-    check_act(server->lost_with == host && !is_reported ? after_boot : SIM_ACT_RESTART, host);
+    check_act(server->lost_with == host && is_boot_known && !is_reported ? after_boot
+                                                                         : SIM_ACT_RESTART,
+              host);
 }
 
 /* No server is brought to a host that the operator keeps empty, or while the servers of a failed
@@ -180,7 +187,9 @@ check_service_change(SimHost *host, const MskServiceChange *change)
                     (change->enabled == MSK_CHANGE_TO_FALSE &&
                      g_strcmp0(change->disabled_reason, host->disabled_reason) == 0);
 
-    if (!keeps_it && has_lasted(host->disabled_by_operator_us, SIM_RACE_US)) {
+    /* `host return` is the operator's wish too. */
+    if (!keeps_it && !g_str_equal(sim_machine()->name, "site") &&
+        has_lasted(host->disabled_by_operator_us, SIM_RACE_US)) {
         sim_fail("request to %s the service of %s, which the operator has disabled",
                  change->enabled == MSK_CHANGE_TO_TRUE ? "enable" : "give another reason to",
                  host->name);
@@ -228,7 +237,8 @@ check_finished(const MskNotification *notification, const GPtrArray *down)
 }
 
 /*
- * No outage ends as "back" unless the server has run since it began.
+ * No outage ends as "back" unless the server has run since it began. The end of a move can be
+ * recorded after the next failure; check_late_move() reads what `report` makes of that.
  */
 void
 check_event(const MskEvent *event)
@@ -247,7 +257,11 @@ check_event(const MskEvent *event)
     }
     if (is_back && server->is_in_outage && server->copies == 0 &&
         server->dead_life == server->life + 1) {
-        sim_fail("%s is reported as back, and has not run since it failed", server->uuid);
+        if (!is_moved || !cloud.is_history) {
+            sim_fail("%s is reported as back, and has not run since it failed", server->uuid);
+        }
+        server->late_move_at_us = event->at_us;
+        return;
     }
     if (is_back || is_moved || event->kind == MSK_EVENT_LEFT_OFF ||
         event->kind == MSK_EVENT_INSTANCE_DROPPED || event->kind == MSK_EVENT_MOVE_IGNORED) {

@@ -36,6 +36,7 @@ void check_request(const SimServer *server, const char *what);
 void check_copies(const SimServer *server);
 /** check_event: it is about to be stored. */
 void check_event(const MskEvent *event);
+void check_late_move(SimServer *server);
 /** check_act: an engine sends a request that does @act to @host, or to a server of it. */
 void check_act(SimAct act, const SimHost *host);
 /** check_restart: the same, for a request that stops, starts or resumes @server on @host. */

@@ -66,7 +66,8 @@ needs_operator(const SimServer *server)
 
     bool is_own_request = server->by_hand_us > server->requested_us && !server->host->off;
 
-    return server->is_loss_hidden || (server->is_evacuation_lost && is_own_request) ||
+    return server->is_loss_hidden ||
+           (server->is_evacuation_lost && (is_own_request || server->is_given_up)) ||
            (server->is_evacuation_lost && target != NULL && !target->off &&
             (!has_room_on(server, target) || target->forced_down));
 }
@@ -300,6 +301,27 @@ find_false_report(void)
         }
     }
     return NULL;
+}
+
+void
+check_late_move(SimServer *server)
+{
+    g_autoptr(MskHistory) history = msk_history_new();
+
+    g_assert_true(msk_history_read(history, sim_store(), 1, 0, NULL));
+    for (unsigned i = 0; i < history->entries->len; i++) {
+        const MskHistoryEntry *entry = g_ptr_array_index(history->entries, i);
+
+        for (unsigned j = 0; j < entry->outages->len; j++) {
+            const MskOutage *outage = g_ptr_array_index(entry->outages, j);
+
+            if (outage->state == MSK_OUTAGE_IS_BACK && g_str_equal(outage->uuid, server->uuid) &&
+                outage->end_us == MAX(server->late_move_at_us, outage->start_us)) {
+                sim_fail("%s is reported as back, and has not run since it failed", server->uuid);
+            }
+        }
+    }
+    server->late_move_at_us = 0;
 }
 
 char *

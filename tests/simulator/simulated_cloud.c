@@ -443,17 +443,23 @@ passes_filters(const SimServer *server, const SimHost *host)
             has_member == (server->policy == MSK_GROUP_AFFINITY));
 }
 
-static void
+/* Returns: false if the target's late check of the group refuses the server. An engine has to avoid
+ * that, unless the other evacuation has outlasted its time limit. */
+static bool
 claim(SimServer *server, SimHost *target)
 {
     for (unsigned i = 0; server->policy == MSK_GROUP_ANTI_AFFINITY && i < cloud.n_servers; i++) {
         if (&cloud.servers[i] != server && cloud.servers[i].policy == server->policy &&
             cloud.servers[i].claimed == target && !cloud.servers[i].is_evacuation_lost) {
+            if (cloud.is_history && sim_now_us() - cloud.servers[i].requested_us > 90 * SECOND) {
+                return false;
+            }
             sim_fail("%s and %s have to be apart, and both go to %s", server->uuid,
                      cloud.servers[i].uuid, target->name);
         }
     }
     server->claimed = target;
+    return true;
 }
 
 /* The scheduler's choice. Returns: (nullable) */
@@ -604,11 +610,10 @@ evacuate_later(void *data)
     sim_sleep(cloud.evacuation_us / 2);
     SimHost *target = choose_host(server, job->target);
 
-    if (target == NULL || server->vm_state == MSK_VM_DELETED) {
+    if (target == NULL || server->vm_state == MSK_VM_DELETED || !claim(server, target)) {
         fail_evacuation(job);
         return;
     }
-    claim(server, target);
     if (!wait_for_target(job, target) || !rebuild_on(job, target)) {
         return;
     }

@@ -92,6 +92,7 @@ typedef struct {
     const SimHost *last_ran_on;  /* of plain KVM hosts */
     int64_t by_hand_us;          /* when somebody last started or evacuated it; 0: never */
     int64_t unseen_us;           /* a change that no engine can have read from libvirt yet */
+    int64_t arrived_us;          /* the end of its last migration; 0 after a start */
     int64_t storage_reported_us; /* when the API learnt of the present outage; 0: not yet */
     unsigned copies;             /* a bit for each host where it runs */
     unsigned life;               /* counts its starts */
@@ -155,7 +156,8 @@ typedef struct {
     char *requested_by;   /* (nullable) the id of that request */
     bool is_in_outage;    /* by the events */
     unsigned dead_life;   /* its life + 1 if it had no QEMU process when that outage was recorded */
-    int64_t seen_us;      /* when Nova last showed it as it should be, and it was so */
+    int64_t late_move_at_us; /* the time of an event that must not end that outage; 0: none */
+    int64_t seen_us;         /* when Nova last showed it as it should be, and it was so */
 } SimServer;
 
 typedef struct {

@@ -185,6 +185,7 @@ boot(SimServer *server, SimHost *host)
     server->is_given_up = false;
     server->lost_with = NULL;
     server->last_ran_on = host;
+    server->arrived_us = 0;
     set_state(server, host, MSK_VM_ACTIVE, MSK_STOP_UNKNOWN);
     if (server->n_flaps > 0) {
         server->n_flaps--;
@@ -472,6 +473,10 @@ find_source(const SimServer *server, const SimHost *target)
 
         if (host != server->last_ran_on && host->off && has_newest(server, host)) {
             return NULL; /* it may have been on its way to that one */
+        }
+        if (host != server->last_ran_on && server->arrived_us != 0 &&
+            ABS(host->died_us - server->arrived_us) < AWAY_US + MIGRATE_US) {
+            return NULL; /* or have been migrated to that one */
         }
     }
     return server->last_ran_on;
@@ -917,6 +922,10 @@ migrate_later(void *data)
     sim_log("%s is migrated from %s to %s", server->uuid, source->name, job->target->name);
     server->copies = bit(job->target);
     server->last_ran_on = job->target;
+    server->arrived_us = sim_now_us();
+    if (source->holds_us[SIM_HOLD_REMOVED] != 0) {
+        server->unseen_us = sim_now_us();
+    }
     *domain_of(server, job->target) =
         (Domain){.definition = domain->definition, .vm_state = domain->vm_state};
     if (job->undefine) {

@@ -102,6 +102,10 @@ let_events_happen(void)
         sim_sleep(chance(0.5) ? seconds(3) : seconds(60));
     }
     while (sim_has_events()) {
+        /* Engines that keep crashing end no recovery, and the operator waits for that. */
+        if (sim_now_us() > MAX_FAULTS_US / 3) {
+            trouble.random = NULL;
+        }
         if (sim_now_us() > MAX_FAULTS_US) {
             sim_fail("the operator cannot end a wish, as the change is refused");
         }
