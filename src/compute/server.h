@@ -90,6 +90,7 @@ typedef struct {
     bool autostart;   /* libvirt starts it when the host boots */
     bool remembers_autostart; /* see MSK_AUTOSTART_REMEMBERED */
     bool saved;               /* its memory was saved on the host: elsewhere it would boot afresh */
+    bool is_transient;        /* libvirt forgets it when it stops */
 } MskGuest;
 
 typedef enum {

@@ -351,7 +351,7 @@ msk_fence_query_power(const MskFenceRequest *request, MskProof *ret_proof, char 
 }
 
 bool
-msk_fence_power_on(const MskFenceRequest *request, GError **error)
+msk_fence_power_on(const MskFenceRequest *request, bool *ret_was_off, GError **error)
 {
     g_auto(Fencing) self = {.request = request};
     g_autofree char *failure = NULL;
@@ -386,5 +386,6 @@ msk_fence_power_on(const MskFenceRequest *request, GError **error)
     } else if (failure != NULL) {
         g_set_error_literal(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, failure);
     }
+    *ret_was_off = is_switched;
     return !self.is_stopped && n_switches > 0 && failure == NULL;
 }

@@ -64,4 +64,4 @@ MskFencePower msk_fence_query_power(const MskFenceRequest *request, MskProof *re
  * @error: %MSK_ERROR_UNAVAILABLE unless all of them are on afterwards; %MSK_ERROR_CONFLICT when
  *   wait() returned false; %MSK_ERROR_INVALID when no device switches power.
  */
-bool msk_fence_power_on(const MskFenceRequest *request, GError **error);
+bool msk_fence_power_on(const MskFenceRequest *request, bool *ret_was_off, GError **error);

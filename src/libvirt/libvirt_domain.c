@@ -518,6 +518,7 @@ describe_guest(const Call *call, virDomainPtr domain)
     guest->server->vcpus = info.nrVirtCpu;
     guest->server->memory_mib = info.memory / 1024; /* what its balloon leaves it */
     guest->autostart = autostart != 0;
+    guest->is_transient = virDomainIsPersistent(domain) == 0;
     guest->remembers_autostart = strstr(guest->definition, MSK_LIBVIRT_AUTOSTART_URI) != NULL;
     guest->saved =
         guest->server->vm_state == MSK_VM_STOPPED && virDomainHasManagedSaveImage(domain, 0) == 1;

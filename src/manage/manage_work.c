@@ -211,7 +211,18 @@ msk_manage_host_return(MskCommandCall *call, GError **error)
     }
     bool is_dry_run = msk_command_flag(call, "--dry-run");
     bool is_in_use = (moves_back || is_dry_run) && msk_host_is_in_use(&who, status);
+    g_autoptr(GPtrArray) origins = NULL;
 
+    if (is_in_use && moves_back &&
+        msk_store_origins(call->store, host->uuid, &origins, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    if (is_in_use && (origins == NULL || origins->len == 0)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "host %s is already in service%s; nothing was changed", host->name,
+                    moves_back ? ", and no instance has to move back" : "");
+        return false;
+    }
     if (!is_in_use && !is_dry_run && !msk_return_host(&who, status, error)) {
         return false;
     }

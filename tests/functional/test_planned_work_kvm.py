@@ -3,6 +3,7 @@
 import json
 import os
 import subprocess
+import time
 
 import pytest
 
@@ -141,3 +142,61 @@ def test_a_rolling_reboot(tmp_path):
         assert "autostart" in site.hosts["h1"].virsh("dumpxml", "--inactive", "a")
         assert site.agents.verbs() == []
         assert site.rest.get("/notifications")["notifications"] == []
+
+
+def begin_stop(site, line):
+    """Returns once the guest was asked to shut down, which these guests ignore."""
+    done(site.services, f"{line} --no-wait")
+    wait_until(lambda: "ongoing" in site.status("work", "--json"), 60, "the request", 0.2)
+
+
+def test_a_move_back_starts_a_transient_instance_that_the_drain_has_stopped_and_only_that():
+    with KvmHosts(("h1",), nfs=True) as site:
+        site.engine()
+        host = site.hosts["h1"]
+        uuid = site.guest("h1", "a")
+        host.virsh("undefine", "a")
+
+        def drain():
+            begin_stop(site, "host drain h1 --stop-unmovable")
+            time.sleep(1)  # the request follows its record
+            host.virsh("destroy", "a")
+            done(site.services, "work follow h1")
+
+        drain()
+        done(site.services, "host return h1 --move-back")
+        assert site.where("a") == {"h1": "running"}
+
+        drain()
+        done(site.services, "host return h1")
+        host.virsh("start", "a")
+        wait_until(lambda: guest_known(site.services, "h1", uuid) == 1, 60, "the start")
+        host.virsh("destroy", "a")
+        assert "no instance has to move back" in refusal(site, "host return h1 --move-back")
+
+
+def test_a_host_dies_while_one_instance_is_being_stopped_and_another_has_crashed():
+    with KvmHosts(("h1", "h2"), nfs=True) as site:
+        site.engine()
+        site.guest("h1", "a")
+        site.guest("h1", "b")
+        site.hosts["h1"].kill_guest("b")
+        wait_until(lambda: site.where("b") == {"h1": "shut off"}, 60, "the crash")
+        assert "it has crashed" in refusal(site, "instance move b")
+        begin_stop(site, "instance stop a")
+        site.crash("h1")
+        site.end(site.report("h1"))
+        assert (site.where("a"), site.where("b")) == ({"h2": "shut off"}, {"h2": "running"})
+
+
+def test_a_power_on_voids_the_proof_that_the_host_is_off():
+    with KvmHosts(("h1", "h2"), nfs=True) as site:
+        site.engine()
+        site.guest("h1", "a")
+        done(site.services, "recovery pause")
+        site.crash("h1")
+        for line in ("host confirm-off h1 --yes", "host maintenance h1 on", "recovery resume",
+                     "host power-on h1", "host maintenance h1 off"):
+            done(site.services, line)
+        wait_until(lambda: site.where("a") == {"h2": "running"}, 60, "the evacuation", 0.2)
+        assert "off" in site.agents.verbs()

@@ -54,4 +54,6 @@
       ansible.builtin.command:
         argv: "{{ _manage + ['host', 'return', _host, '--move-back'] }}"
       delegate_to: "{{ _control_host }}"
-      changed_when: true
+      register: _moved
+      changed_when: _moved.rc == 0
+      failed_when: _moved.rc != 0 and 'no instance has to move back' not in _moved.stderr

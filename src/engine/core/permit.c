@@ -371,6 +371,8 @@ decide_work(MskRecordChange *change, MskWork *work, void *data)
     }
     if (self->ruling.kind == MSK_ALLOWED && step != NULL) {
         msk_work_store_step(change, work, step);
+    } else if (self->ruling.kind == MSK_ALLOWED) {
+        msk_host_record_forget_proof(change->host); /* it is being powered on */
     }
     return true;
 }
@@ -379,7 +381,7 @@ static MskActResult
 ask_for_work(WorkPermit *self, GError **error)
 {
     const MskWorkStep *step = self->step;
-    MskRecordScope scope = {.with_pauses = true, .is_read_only = step == NULL || self->is_cleanup};
+    MskRecordScope scope = {.with_pauses = true, .is_read_only = self->is_cleanup};
     g_autoptr(GError) reason = NULL;
 
     if (step != NULL) {
@@ -444,11 +446,17 @@ msk_work_power_on(const MskWorkClaim *claim, const MskFenceRequest *request, GEr
     PowerOn self = {.claim = claim, .result = MSK_ACT_SENT};
     MskFenceRequest guarded = *request;
     g_autoptr(GError) failure = NULL;
+    bool was_off = false;
 
     guarded.wait = wait_for_work_permit;
     guarded.data = &self;
-    if (msk_fence_power_on(&guarded, &failure)) {
-        return MSK_ACT_SENT;
+    if (msk_fence_power_on(&guarded, &was_off, &failure)) {
+        /* An engine that has had the work before may have switched it on. */
+        if (was_off || claim->work->is_automatic || claim->work->engine_uuid != NULL) {
+            return MSK_ACT_SENT;
+        }
+        g_set_error_literal(&failure, MSK_ERROR, MSK_ERROR_CONFLICT,
+                            "its fence devices say that it is already on");
     }
     g_propagate_error(error, self.refusal != NULL ? self.refusal : g_steal_pointer(&failure));
     return self.result == MSK_ACT_SENT ? MSK_ACT_FAILED : self.result;

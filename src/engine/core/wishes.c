@@ -186,6 +186,10 @@ msk_rule_work(const MskWorkFacts *facts)
     if (facts->instance != NULL && facts->instance->state != MSK_AT_REST) {
         return defer("its recovery has not ended; see 'masakari-status hosts'");
     }
+    if (source != NULL && facts->step->action <= MSK_STEP_START &&
+        msk_host_stalls(source, facts->step->instance_uuid)) {
+        return defer("its host has lost its storage");
+    }
     if (is_in_other_work(facts)) {
         return defer("other planned work is moving, starting or stopping it");
     }

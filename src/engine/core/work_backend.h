@@ -59,8 +59,9 @@ typedef struct MskWorkBackend {
     /** set_closed: (nullable) keeps new instances from a host, or undoes that. A host that an
      *  operator has closed stays as it is. */
     bool (*set_closed)(const MskJob *job, const char *host, bool is_closed, GError **error);
-    /** is_closed: (nullable) whether the above has closed it. Returns: false if that is unknown. */
-    bool (*is_closed)(const MskRecoveryContext *context, const char *host);
+    /** is_closed: (nullable) whether the above has closed it, or with @by_anybody an operator.
+     *  Returns: false if that is unknown. */
+    bool (*is_closed)(const MskRecoveryContext *context, const char *host, bool by_anybody);
     /** find_arrival: (nullable) for a closed host that has no running instance left.
      *  Returns: (transfer full) (nullable) why one may still be on its way there. */
     char *(*find_arrival)(const MskRecoveryContext *context, const char *host);

@@ -485,7 +485,7 @@ is_closed(const MskOperator *self, const MskHostRecord *status)
     const MskWorkBackend *backend = self->context->host_backend->work;
 
     return !status->host->on_maintenance && backend->is_closed != NULL &&
-           backend->is_closed(self->context, status->host->name);
+           backend->is_closed(self->context, status->host->name, false);
 }
 
 bool

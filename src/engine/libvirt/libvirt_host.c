@@ -26,6 +26,40 @@ liveness(const MskRecoveryContext *context, const char *host, int64_t max_age_us
     return msk_probes_life(context->backend_data, host, max_age_us);
 }
 
+/* The failure of the host has completed an `instance stop` that was waiting for its guest.
+ * Returns: false when the recovery was stopped. */
+static bool
+complete_stops(MskRecovery *recovery)
+{
+    g_auto(MskHostOverview) overview = {0};
+
+    if (MSK_RECOVERY_STORE(recovery, msk_store_host_overview, &overview) != MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; overview.work != NULL && i < overview.work->len; i++) {
+        const MskWork *work = g_ptr_array_index(overview.work, i);
+        g_auto(MskPlacements) rows = {0};
+
+        if (work->kind != MSK_WORK_STOP || work->cancelled_by != NULL ||
+            MSK_RECOVERY_STORE(recovery, msk_store_placements_of_host, recovery->host->uuid,
+                               &rows) != MSK_STORE_DONE) {
+            continue;
+        }
+        const MskWorkStep *step = g_ptr_array_index(work->steps, 0);
+        const MskPlacement *placement = msk_placement_find(rows.placements, step->instance_uuid);
+
+        if (placement != NULL) {
+            g_autoptr(MskPlacement) stopped = msk_placement_copy(placement);
+            const MskPlacementChange change = {placement, stopped, MSK_TOMBSTONE_NONE};
+
+            stopped->wish = MSK_GUEST_WANTED_STOPPED;
+            (void) MSK_RECOVERY_STORE(recovery, msk_store_placements_change, &recovery->ref,
+                                      &change, 1); /* IN_USE: it runs elsewhere */
+        }
+    }
+    return !msk_recovery_is_stopped(recovery);
+}
+
 /* The host's record keeps instances from being placed or started there. */
 static MskOutcome
 isolate(MskEvacuation *evacuation, G_GNUC_UNUSED GError **error)
@@ -34,7 +68,7 @@ isolate(MskEvacuation *evacuation, G_GNUC_UNUSED GError **error)
 
     return MSK_RECOVERY_STORE(recovery, msk_store_kvm_host_fenced, &recovery->ref,
                               recovery->host->uuid) == MSK_STORE_DONE &&
-                   msk_claim_departures(recovery)
+                   complete_stops(recovery) && msk_claim_departures(recovery)
                ? MSK_DONE
                : MSK_STOPPED;
 }

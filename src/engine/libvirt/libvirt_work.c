@@ -189,6 +189,12 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
     const MskRecoveryContext *context = claim->job->context;
     const MskKvmHost *target = msk_kvm_hosts_find_name(&known->hosts, step->target);
 
+    /* On its new host it would pass for stopped by its owner. */
+    if (known->placement->wish == MSK_GUEST_WANTED_RUNNING) {
+        g_set_error_literal(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                            "it has crashed, and is to run; start it first");
+        return MSK_ACT_FAILED;
+    }
     /* That clean-up could hit the new definition, which is the only one then. */
     if (target != NULL && msk_tombstone_find(known->rows.tombstones, target->uuid,
                                              step->instance_uuid) == MSK_TOMBSTONE_EVACUATED) {
@@ -225,6 +231,26 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
     return result;
 }
 
+/* A transient domain would end with its process, and could not be started again. */
+static bool
+make_persistent(const MskWorkClaim *claim, const MskWorkStep *step, GError **error)
+{
+    g_auto(MskHostReading) reading = {
+        .guests = msk_compute_list_guests(claim->job->context->compute, NULL, step->source, error)};
+    const MskGuest *guest =
+        reading.guests != NULL ? msk_reading_find(&reading, step->instance_uuid) : NULL;
+
+    if (guest == NULL || !guest->is_transient) {
+        return reading.guests != NULL;
+    }
+    const MskAct act = {.kind = MSK_ACT_DEFINE,
+                        .purpose = MSK_FOR_CLEANUP,
+                        .instance_uuid = step->instance_uuid,
+                        .definition = guest->definition};
+
+    return msk_job_act(claim->job, claim->work->host_uuid, &act, error);
+}
+
 static MskActResult
 request(const MskWorkClaim *claim, MskWorkStep *step, MskComputeCall *ret_call, GError **error)
 {
@@ -248,6 +274,9 @@ request(const MskWorkClaim *claim, MskWorkStep *step, MskComputeCall *ret_call, 
     }
     if (step->action == MSK_STEP_RELOCATE) {
         return relocate(claim, step, &known, ret_call, error);
+    }
+    if (step->action >= MSK_STEP_SHUT_DOWN && !make_persistent(claim, step, error)) {
+        return MSK_ACT_REFUSED;
     }
     MskActResult result =
         step->action == MSK_STEP_START ? check_runs_nowhere(context, &known, error) : MSK_ACT_SENT;

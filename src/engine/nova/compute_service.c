@@ -394,12 +394,13 @@ is_drained(const MskComputeService *service)
 }
 
 bool
-msk_nova_is_closed(const MskRecoveryContext *context, const char *host)
+msk_nova_is_closed(const MskRecoveryContext *context, const char *host, bool by_anybody)
 {
     g_autoptr(MskComputeService) service =
         msk_compute_get_service(context->compute, NULL, host, MSK_NOVA_COMPUTE, NULL);
 
-    return service != NULL && is_drained(service);
+    return service != NULL &&
+           (is_drained(service) || (by_anybody && is_disabled_by_operator(context, service)));
 }
 
 /* A host without a service has nothing to open. */

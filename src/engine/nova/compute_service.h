@@ -15,4 +15,4 @@ bool msk_nova_close_for_storage(const MskJob *job, const char *host, bool is_clo
 
 /* See MskWorkBackend. */
 bool msk_nova_set_closed(const MskJob *job, const char *host, bool is_closed, GError **error);
-bool msk_nova_is_closed(const MskRecoveryContext *context, const char *host);
+bool msk_nova_is_closed(const MskRecoveryContext *context, const char *host, bool by_anybody);

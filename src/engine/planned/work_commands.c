@@ -81,11 +81,12 @@ check_power_on(const MskHostRecord *host, GError **error)
     }
     if (host->state == MSK_HOST_EVACUATING && host->attempts.n_failed > 0 &&
         !host->wish.is_cancelled) {
-        return refuse(error,
-                      "instances are left on host %s, and the next attempt to evacuate them would "
-                      "fence it again; nothing was changed. Hold that with 'masakari-manage host "
-                      "maintenance %s on', power it on, and take it back",
-                      name, name);
+        return refuse(
+            error,
+            "instances are left on host %s, and the next attempt to evacuate them would "
+            "fence it again; nothing was changed. End that with 'masakari-manage recovery "
+            "cancel %s', power it on, and take it back",
+            name, name);
     }
     return !msk_host_state_is_undecided(host->state) || host->wish.is_cancelled ||
            refuse(error,
@@ -226,7 +227,7 @@ is_drained(const MskRecoveryContext *context, const Command *command, const MskW
     const MskWorkBackend *backend = context->host_backend->work;
 
     return command->is_on_maintenance && plan->steps->len == 0 &&
-           (backend->is_closed == NULL || backend->is_closed(context, plan->host));
+           (backend->is_closed == NULL || backend->is_closed(context, plan->host, true));
 }
 
 MskWork *

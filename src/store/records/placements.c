@@ -289,6 +289,14 @@ write_change(MskDb *db, const MskPlacementChange *change, GError **error)
                   set_tombstone(db, before->target_uuid, uuid, MSK_TOMBSTONE_EVACUATED, error)) &&
                  set_tombstone(db, before->host_uuid, uuid, change->leaves, error));
 
+    /* Its next stop is not the drain's, so a move back must not undo it. */
+    if (before != NULL && after != NULL && before->wish != MSK_GUEST_WANTED_RUNNING &&
+        after->wish == MSK_GUEST_WANTED_RUNNING) {
+        done = done &&
+               msk_db_run(
+                   db, "DELETE FROM masakari_c_origins WHERE instance_uuid = ? AND place IS NULL",
+                   MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error);
+    }
     if (after == NULL) {
         done = done && msk_db_run(db, "DELETE FROM masakari_c_placements WHERE instance_uuid = ?",
                                   MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error);
