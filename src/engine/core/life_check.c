@@ -5,6 +5,7 @@
 #include "engine/core/records.h"
 #include "engine/host/next_step.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/storage_reports.h"
 
 typedef struct {
     const MskLifeCheck *check;
@@ -43,6 +44,35 @@ store_finding(MskRecordChange *change, void *data)
     return true;
 }
 
+/* A monitor posts the health of its storage each minute, and spools none of these reports. While
+ * they go on, only the host's nova-compute or libvirtd is silent. */
+static bool
+add_storage_report(MskStore *store, const MskHostRecord *record, MskLifeCheck *check,
+                   GError **error)
+{
+    g_autoptr(MskStorageReport) report = NULL;
+    MskLife *life = &check->life;
+
+    if (msk_store_storage_report(store, record->host->uuid, &report, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    if (report == NULL || !msk_storage_report_is_fresh(report, MSK_STORAGE_REPORT_S, check->now)) {
+        return true;
+    }
+    MskRecordTime missed_at = msk_time_add(
+        check->now, life->silent_since_us + MSK_NOVA_HEARTBEAT_US - check->read_at.mono_us);
+
+    check->monitor_at = msk_time_add(report->reported_at, -MSK_SETTLE_US);
+    if ((life->verdict == MSK_LIFE_DEAD || life->signs == MSK_SIGNS_STOPPED) &&
+        msk_is_later(check->monitor_at, msk_later_of(missed_at, record->evidence.proof_at))) {
+        life->verdict = MSK_LIFE_SILENT;
+        life->reason = "its instance monitor still reports";
+        life->signs = MSK_SIGNS_UNKNOWN;
+        life->alive_after_us = 0;
+    }
+    return true;
+}
+
 MskStoreResult
 msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref, const MskHost *host,
                const MskHostSettings *settings, int64_t max_age_us, MskHostView *view,
@@ -69,6 +99,10 @@ msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref, const 
                           .now = view->now};
     if (view->status == NULL) {
         return MSK_STORE_DONE;
+    }
+    if (!msk_life_check_has_sign(ret) &&
+        !add_storage_report(context->store, view->status, ret, error)) {
+        return MSK_STORE_FAILED;
     }
     Finding finding = {ret, msk_liveness_loss(view->status), context, view->is_in_storm};
 

@@ -214,6 +214,14 @@ watch_longer(const MskGateFacts *facts)
                   host_of(facts));
 }
 
+static MskGateAnswer
+wait_for_next_change(const MskGateFacts *facts)
+{
+    return answer(MSK_GATE_CLOSED, 0,
+                  "the compute service of host '%s' has changed, which may be a heartbeat",
+                  host_of(facts));
+}
+
 /* With heartbeats, the next gate decides. But nova-compute can hang on a lost storage, while the
  * guests would write again when it is back. */
 static MskGateAnswer
@@ -246,10 +254,9 @@ check_fencing(const MskGateFacts *facts)
 {
     bool has_heartbeats = facts->heartbeat_us > 0;
 
-    if (facts->life.is_undecided) {
-        return answer(MSK_GATE_CLOSED, 0,
-                      "the compute service of host '%s' has changed, which may be a heartbeat",
-                      host_of(facts));
+    if (facts->life.is_undecided &&
+        (has_fresh_proof(facts) || facts->devices == MSK_DEVICES_SOME)) {
+        return wait_for_next_change(facts);
     }
     if (has_fresh_proof(facts)) {
         return open_by_proof(facts);
@@ -293,6 +300,9 @@ check_heartbeat(const MskGateFacts *facts)
     if (facts->heartbeat_us == 0 || has_fresh_proof(facts) ||
         (facts->settings->dry_run && facts->devices == MSK_DEVICES_SOME)) {
         return quietly_open;
+    }
+    if (life->is_undecided) {
+        return wait_for_next_change(facts);
     }
     if (facts->settings->heartbeat_age_us == 0 && life->verdict != MSK_LIFE_UNREACHABLE) {
         return answer(MSK_GATE_OPEN, 0, "[host_failure] heartbeat_age = 0 turns it off");

@@ -291,5 +291,12 @@ add_silence(MskHostRecord *record, const MskLifeCheck *check)
 bool
 msk_liveness_add_check(MskHostRecord *record, const MskLifeCheck *check)
 {
-    return msk_life_check_has_sign(check) ? add_answer(record, check) : add_silence(record, check);
+    if (msk_life_check_has_sign(check)) {
+        return add_answer(record, check);
+    }
+    if (!msk_host_is_alive(record) && outweighs(record, MSK_SIGN_MONITOR, check->monitor_at)) {
+        msk_liveness_add_sign(record, MSK_SIGN_MONITOR, check->monitor_at);
+        return true;
+    }
+    return add_silence(record, check);
 }

@@ -60,6 +60,7 @@ typedef struct {
     MskMonoTime watched_since; /* when this engine first read the record's present loss */
     MskMonoTime read_at;       /* one moment, on both clocks */
     MskRecordTime now;
+    MskRecordTime monitor_at; /* its instance monitor has lived then, by a fresh storage report */
 } MskLifeCheck;
 
 /** msk_life_check_has_sign: whether the host has certainly lived since its loss, and still may. */

@@ -18,6 +18,7 @@ typedef struct {
     unsigned n_lost;
     unsigned n_lost_earlier; /* by hosts that have not reported for a while */
     bool is_full;
+    bool was_full;     /* by such a host */
     GArray *witnesses; /* Witness */
 } Tally;
 
@@ -72,7 +73,9 @@ count_report(const MskStorageCensus *self, const MskStorageReport *report,
         if (msk_storage_is_broken(storage->known) && is_in_use) {
             tally->n_lost += is_fresh ? 1 : 0;
             tally->n_lost_earlier += is_fresh ? 0 : 1;
-            tally->is_full = tally->is_full || (storage->known == MSK_STORAGE_FULL && is_alive);
+            if (storage->known == MSK_STORAGE_FULL && is_alive) {
+                *(is_fresh ? &tally->is_full : &tally->was_full) = true;
+            }
         } else if (storage->health == MSK_STORAGE_OK && is_alive && is_fresh) {
             Witness witness = {report, storage};
 
@@ -89,7 +92,8 @@ is_at_fault(const Tally *tally)
     unsigned n_witnesses = tally->witnesses->len;
     unsigned n_lost = tally->n_lost + (n_witnesses == 0 ? tally->n_lost_earlier : 0);
 
-    return tally->is_full || (n_lost > 1 && n_lost > n_witnesses);
+    return tally->is_full || (tally->was_full && n_witnesses == 0) ||
+           (n_lost > 1 && n_lost > n_witnesses);
 }
 
 MskStorageCensus *
