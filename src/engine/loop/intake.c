@@ -69,6 +69,11 @@ add_sign(const Report *self)
     MskRecordTime at =
         is_dated ? self->generated_at : arrival_after(self, record->evidence.reported_at);
 
+    /* Within one second, the order of arrival decides. */
+    if (source == MSK_SIGN_CLUSTER && !self->is_old &&
+        msk_age_us(at, record->evidence.reported_at) < ROUNDING_US) {
+        at = msk_later_of(at, msk_time_add(record->evidence.reported_at, 1));
+    }
     /* However old it is, the host itself has just delivered it. */
     if (source != MSK_SIGN_CLUSTER && !self->is_old) {
         at = msk_later_of(at, msk_time_add(self->arrived_at, -MSK_IN_FLIGHT_US));
@@ -182,7 +187,7 @@ note_instance(const Report *self)
     bool is_failure =
         notice.kind != MSK_NOTICE_STOPPED && notice.kind != MSK_NOTICE_STORAGE_RESTORED;
 
-    if (is_failure && ((self->claim == NULL && record->state != MSK_AT_REST &&
+    if (is_failure && ((notification->uuid == NULL && record->state != MSK_AT_REST &&
                         record->failed_at.wall_us >= notice.generated_at.wall_us) ||
                        (record->is_given_up && !self->is_old &&
                         (is_same_second || msk_is_later(record->since, notice.happened_at))))) {
