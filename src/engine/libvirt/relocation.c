@@ -330,7 +330,10 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
     g_autoptr(MskServer) there =
         msk_compute_get_server(reading->job->context->compute, NULL, &ref, &error);
 
-    if (there != NULL && there->vm_state == MSK_VM_ACTIVE) {
+    if (there != NULL && there->vm_state == MSK_VM_STOPPED &&
+        there->stop_reason == MSK_STOP_UNKNOWN) {
+        follow_unseen_stop(reading, placement, home); /* that host has booted since */
+    } else if (there != NULL && there->vm_state == MSK_VM_ACTIVE) {
         (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
                                  reading->host->uuid, placement->uuid,
                                  MSK_TOMBSTONE_ABANDONED); /* or the next reading does it */

@@ -36,19 +36,19 @@ read_status(MskRecovery *recovery, const char *name)
 static bool
 stays_off(MskRecovery *recovery, const char *name, const MskHostRecord *status)
 {
-    if (status == NULL ||
-        (status->state != MSK_HOST_EVACUATING && status->state != MSK_HOST_DOWN)) {
+    if (status == NULL || !msk_host_state_is_failed(status->state)) {
         return false;
     }
     MskProof proof = msk_host_proof(status);
+    bool has_passed_gates = !msk_host_state_is_undecided(status->state);
 
-    if (msk_proof_stays_off(&proof)) {
+    if (msk_proof_stays_off(&proof) && has_passed_gates) {
         return true;
     }
     MskLife life =
         recovery->context->host_backend->liveness(recovery->context, name, MSK_RETURN_POLL_US);
 
-    return life.verdict == MSK_LIFE_DEAD &&
+    return life.verdict == MSK_LIFE_DEAD && (has_passed_gates || msk_proof_stays_off(&proof)) &&
            life.checked_us - life.silent_since_us >= MSK_STALLED_US;
 }
 

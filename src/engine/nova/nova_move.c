@@ -395,8 +395,9 @@ find_wanted(Move *self)
         return is_wanted_on(self) ? MSK_WANTED_RUNNING : MSK_WANTED_STOPPED;
     }
     if (is_in_error(server) && before == MSK_WANTED_UNKNOWN &&
-        msk_server_is_being_rebuilt(server) && server->power_state == MSK_POWER_OFF) {
-        return MSK_WANTED_STOPPED; /* see late_target.h */
+        msk_server_is_being_rebuilt(server) && server->power_state != MSK_POWER_UNKNOWN) {
+        /* See late_target.h. */
+        return server->power_state == MSK_POWER_RUNNING ? MSK_WANTED_RUNNING : MSK_WANTED_STOPPED;
     }
     bool is_hidden = before == MSK_WANTED_UNKNOWN && has_failed_before(&self->record);
     /* Until a resize is confirmed, only the power state shows that Nova has found it off. */

@@ -30,15 +30,17 @@ inherit_report(MskDb *db, const char *heir, const char *removed, GError **error)
     return msk_store_write_host_record(db, before, record, error);
 }
 
-/* Those of a plain KVM host move together with its placements, see kvm_hosts.c. A receipt names the
- * removed host, so the next attempt gets a new one. */
+/* Those of a plain KVM host move together with its placements, see kvm_hosts.c, but an outage has
+ * to hold the next restart at once. A receipt names the removed host, so the next attempt gets a
+ * new one. */
 static bool
 inherit_instances(MskDb *db, const char *heir, const char *removed, GError **error)
 {
     return msk_db_run(db,
                       "UPDATE masakari_c_instance_records SET host_uuid = ?, notification_uuid = "
-                      "'', n_failed_attempts = 0, next_attempt_at = 0 WHERE host_uuid = ? AND NOT "
-                      "EXISTS (SELECT 1 FROM masakari_c_host_readings WHERE host_uuid = ?)",
+                      "'', n_failed_attempts = 0, next_attempt_at = 0 WHERE host_uuid = ? AND "
+                      "(state = 'storage_failed' OR NOT EXISTS (SELECT 1 FROM "
+                      "masakari_c_host_readings WHERE host_uuid = ?))",
                       MSK_DB_ARGS(MSK_DB_T(heir), MSK_DB_T(removed), MSK_DB_T(removed)), NULL,
                       error);
 }
