@@ -78,8 +78,10 @@ sim_observe(G_GNUC_UNUSED void *data)
                 server->is_evacuation_lost || (server->task_state != NULL && server->copies == 0 &&
                                                server->crashed_on == server->host);
 
-            server->is_loss_hidden = (server->is_loss_hidden && !sim_is_right(server)) ||
-                                     (is_stuck && site.n_wrong_clocks > 0);
+            server->is_loss_hidden =
+                (server->is_loss_hidden &&
+                 (is_stuck || server->has_lost_evacuation || !sim_is_right(server))) ||
+                (is_stuck && site.n_wrong_clocks > 0);
         }
     }
 }

@@ -338,7 +338,9 @@ server_crashes_around_operation(SimHost *host)
     }
     if (chance(0.2)) {
         sim_sleep(seconds(90));
-        sim_shut_down(server);
+        if (!sim_monitor_has_backlog(server->host)) {
+            sim_shut_down(server);
+        }
     }
 }
 

@@ -35,17 +35,6 @@ has_room_on(const SimServer *server, const SimHost *host)
            (!(host->disabled || host->forced_down) || !(host->was_cleared || host->reserved));
 }
 
-static bool
-has_room(const SimServer *server)
-{
-    bool found = !server->host->off;
-
-    for (unsigned i = 0; i < cloud.n_hosts; i++) {
-        found = found || has_room_on(server, &cloud.hosts[i]);
-    }
-    return found;
-}
-
 /* A Python API refuses every notification of a host that the operator does not take back. */
 static bool
 is_unheard(const SimHost *host)
@@ -81,6 +70,18 @@ waits_for_operator(const SimHost *host)
         }
     }
     return false;
+}
+
+static bool
+has_room(const SimServer *server)
+{
+    bool found = !server->host->off;
+
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        found = found || (has_room_on(server, &cloud.hosts[i]) &&
+                          !(cloud.hosts[i].forced_down && waits_for_operator(&cloud.hosts[i])));
+    }
+    return found;
 }
 
 static bool

@@ -1770,6 +1770,9 @@ confirm_later(void *data)
     if (!is_replaced(job) && job->server->vm_state == MSK_VM_RESIZED) {
         sim_log("its owner confirms the resize of %s", job->server->uuid);
         set_state(job->server, MSK_VM_ACTIVE);
+    } else if (job->server->vm_state == MSK_VM_RESIZED && job->server->is_off &&
+               job->server->powered_itself_off && job->server->task_state == NULL) {
+        set_state(job->server, MSK_VM_STOPPED);
     }
 }
 

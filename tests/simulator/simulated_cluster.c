@@ -103,7 +103,7 @@ sim_cluster_forget_failure(const SimHost *host)
 }
 
 static void
-note_report(SimHost *host, Kind kind, bool was_in_service)
+note_report(SimHost *host, Kind kind, int64_t happened_us, bool was_in_service)
 {
     Member *member = member_of(host);
 
@@ -120,7 +120,7 @@ note_report(SimHost *host, Kind kind, bool was_in_service)
     host->reported_back_us = 0;
     host->holds_us[SIM_HOLD_CANCELLED] = 0;
     if (kind == STOPPED && was_in_service && site.storm_needs_release) {
-        member->failed_us = sim_now_us();
+        member->failed_us = happened_us;
         member->was_held = is_held(host);
         note_storm(host);
     }
@@ -146,8 +146,9 @@ post(SimHost *host, const Report *report)
     g_autofree char *text = json_dumps(payload, 0);
     MskStoreResult answer = sim_post(host, "COMPUTE_HOST", text, generated_us, NULL);
 
-    if (sim_is_kept(answer)) {
-        note_report(host, report->kind,
+    /* The store keeps a duplicate, also where it stands in for a Python API. */
+    if (sim_is_kept(answer) || answer == MSK_STORE_DUPLICATE) {
+        note_report(host, report->kind, report->happened_us,
                     answer == MSK_STORE_DONE && before != NULL &&
                         msk_host_record_shown_state(before) == MSK_HOST_IN_SERVICE &&
                         before->evidence.absence != MSK_ABSENCE_FAILED &&

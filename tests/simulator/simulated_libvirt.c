@@ -923,7 +923,7 @@ migrate_later(void *data)
     server->copies = bit(job->target);
     server->last_ran_on = job->target;
     server->arrived_us = sim_now_us();
-    if (source->holds_us[SIM_HOLD_REMOVED] != 0) {
+    if (source->holds_us[SIM_HOLD_REMOVED] != 0 || source->libvirtd_down) {
         server->unseen_us = sim_now_us();
     }
     *domain_of(server, job->target) =
