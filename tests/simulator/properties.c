@@ -209,6 +209,7 @@ is_of_another(const SimServer *server, const MskNotification *notification)
 {
     return (strstr(notification->payload, "RESUME_") != NULL &&
             (!server->paused_by_storage || server->copies == 0)) ||
+           server->storage_reported_us > server->requested_us ||
            MAX(server->crashed_us, server->stopped_us) > server->requested_us ||
            (server->n_evacuations > 0 && server->host->died_us > server->requested_us) ||
            (strcmp(notification->type, "COMPUTE_HOST") == 0 && server->copies == 0 &&

@@ -98,8 +98,13 @@ static MskWhereabouts
 locate_departed(const Watch *self, const MskInstanceRecord *record, const MskServer *server)
 {
     if (record->state != MSK_DOWN_WAITING || record->need != MSK_NEED_START_AFTER_BOOT ||
-        msk_host_state_is_failed(self->host->state) || server->host == NULL ||
-        server->power_state != MSK_POWER_OFF) {
+        msk_host_state_is_failed(self->host->state) || server->host == NULL) {
+        return MSK_WHERE_GONE;
+    }
+    if (server->vm_state == MSK_VM_ERROR && self->host->state == MSK_HOST_IN_SERVICE) {
+        return MSK_WHERE_OFF_THERE; /* it has died during a live migration */
+    }
+    if (server->power_state != MSK_POWER_OFF) {
         return MSK_WHERE_GONE;
     }
     return server->vm_state == MSK_VM_STOPPED   ? MSK_WHERE_OFF_THERE
