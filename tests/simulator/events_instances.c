@@ -21,8 +21,8 @@ server_of(const SimHost *host)
     return server;
 }
 
-/* Returns: whether an engine has begun its recovery, and with @has_stopped has requested its stop.
- */
+/* Returns: whether it awaits a restart, and with @has_stopped whether an engine has requested its
+ * stop. */
 static bool
 is_being_restarted(const SimServer *server, bool has_stopped)
 {
@@ -31,8 +31,12 @@ is_being_restarted(const SimServer *server, bool has_stopped)
     g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &down, NULL), ==, MSK_STORE_DONE);
     const MskInstanceRecord *record = msk_down_find(down, server->uuid);
 
-    return record != NULL && record->attempts.is_claimed &&
-           (!has_stopped || record->restart.own_stop != MSK_OWN_STOP_NONE);
+    if (record == NULL) {
+        return false;
+    }
+    return has_stopped
+               ? record->attempts.is_claimed && record->restart.own_stop != MSK_OWN_STOP_NONE
+               : record->attempts.is_claimed || record->need != MSK_NEED_RESUME;
 }
 
 /* ---- reports ----------------------------------------------------------------------------- */

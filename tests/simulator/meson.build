@@ -30,6 +30,13 @@ test('libvirt-histories', histories, args: ['--libvirt', '--histories=80'],
 # Histories that have found a fault which no scenario shows. They change with the table of events.
 foreach name, arguments : {
   'hang-during-a-storage-outage': ['--libvirt', '--seed=701587'],
+  'boot-of-a-host-that-it-has-left': ['--seed=803623'],
+  'cancelled-process-notification': ['--seed=704632'],
+  'crash-in-the-second-of-an-io-error': ['--libvirt', '--seed=814197'],
+  'late-target-on-a-returning-host': ['--seed=804425'],
+  'move-that-ends-after-its-target': ['--seed=700827'],
+  'outage-of-a-host-that-is-added-again': ['--libvirt', '--seed=810843'],
+  'rebuild-in-the-second-of-a-stop': ['--seed=803595'],
   'receipt-of-a-removed-host': ['--libvirt', '--seed=704014'],
   'shutdown-before-a-resize-is-confirmed': ['--seed=702942'],
 }

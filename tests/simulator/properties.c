@@ -211,7 +211,8 @@ is_of_another(const SimServer *server, const MskNotification *notification)
             (!server->paused_by_storage || server->copies == 0)) ||
            server->storage_reported_us > server->requested_us ||
            MAX(server->crashed_us, server->stopped_us) > server->requested_us ||
-           (server->n_evacuations > 0 && server->host->died_us > server->requested_us) ||
+           ((server->n_evacuations > 0 || server->wish == SIM_WISH_OFF) &&
+            server->host->died_us > server->requested_us) ||
            (strcmp(notification->type, "COMPUTE_HOST") == 0 && server->copies == 0 &&
             server->reported_life == server->life);
 }
@@ -253,8 +254,11 @@ check_event(const MskEvent *event)
         return;
     }
     if (event->kind == MSK_EVENT_INSTANCE_DOWN && !server->is_in_outage) {
+        const SimHost *host = sim_find_host(msk_event_get(event, "host"));
+        bool has_run_since = host != NULL && host->off && server->booted_us > host->died_us;
+
         server->is_in_outage = true;
-        server->dead_life = server->copies == 0 ? server->life + 1 : 0;
+        server->dead_life = server->copies == 0 && !has_run_since ? server->life + 1 : 0;
     }
     if (is_back && server->is_in_outage && server->copies == 0 &&
         server->dead_life == server->life + 1) {

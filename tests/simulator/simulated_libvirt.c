@@ -293,6 +293,7 @@ start(const Request *request, GError **error)
         return refuse(error, MSK_ERROR_CONFLICT, "it runs");
     }
     end_race(server, request->host);
+    server->host = server->copies == 0 ? request->host : server->host;
     note_request(request);
     check_definition(server, domain_of(server, request->host)->definition);
     if (request->host->full || server->size * MIB > HOST_MIB) {

@@ -94,7 +94,8 @@ read_nova_lead(MskRecovery *recovery, const MskHostRecord *status)
     }
     int64_t lead_us = latest_us - now_us;
 
-    return lead_us > 0 || lead_us < -MSK_CLOCK_SKEW_US ? lead_us : 0;
+    return lead_us > 0 || lead_us < -MSK_CLOCK_SKEW_US ? lead_us
+                                                       : MIN(lead_us + MSK_RETURN_POLL_US, 0);
 }
 
 /* @time: by the database's clock; 0 is never. @nova_us: by Nova's. */
