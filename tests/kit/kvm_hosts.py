@@ -140,6 +140,7 @@ class KvmHosts:
         host = Host(name, dir=self.dir / name,
                     binds=[self.dir / "shared", disk, state, *peers, *self.binds]).up()
         self.hosts[name] = host
+        host.run(["rm", "-f", "/run/libvirt/qemu/autostarted"])  # as /run is empty after a boot
         host.run(["mkdir", "-p", "/etc/libvirt/qemu"])
         host.run(["mount", "--bind", disk, "/etc/libvirt/qemu"])
         host.path("/run/boot_id").write_text(f"{guest.new_uuid()}\n", encoding="ascii")

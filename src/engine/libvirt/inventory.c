@@ -78,8 +78,8 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
     bool is_protected = (!guest->saved || is_kept || msk_down_was_lost_with_host(record)) &&
                         (self->settings.evacuate_all_instances || is_marked);
     /* A host that dies during its maintenance is evacuated when that ends, so the flag stays off.
-     */
-    bool is_autostart_done = is_protected && !host->is_alone
+     * The same holds for a host whose peers were removed, and may be added again. */
+    bool is_autostart_done = is_protected && (!host->is_alone || guest->remembers_autostart)
                                  ? msk_autostart_take(reading, guest)
                                  : msk_autostart_give_back(reading, guest);
     MskPlacement after = {
