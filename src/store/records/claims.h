@@ -90,8 +90,8 @@ MskStoreResult msk_store_claim_error(MskStore *self, const char *engine_uuid, in
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_retry_now: the record whose receipt it is gets its next attempt at once. Any other
  *  notification is claimed and noted again. Returns: DONE, NOT_FOUND, IN_USE (it has not ended),
- *  ON_MAINTENANCE (its host is, or its segment is disabled), DUPLICATE (its host has been
- * evacuated, or was reported again). */
+ *  ON_MAINTENANCE (its host is, or its segment is disabled), DUPLICATE (it is finished, or its host
+ *  has been evacuated, or was reported again). */
 MskStoreResult msk_store_retry_now(MskStore *self, const char *notification_uuid,
                                    GError **error) G_GNUC_WARN_UNUSED_RESULT;
 

@@ -156,8 +156,10 @@ retry_work(MskDb *db, void *data, GError **error)
     } else if (receipt.instance != NULL) {
         make_due(&receipt.instance->attempts);
         done = msk_store_write_instance_record(db, NULL, receipt.instance, error);
-    } else if (host != NULL && msk_host_state_is_failed(host->state) &&
-               g_str_equal(notification->type, "COMPUTE_HOST")) {
+    } else if (g_str_equal(notification->type, "COMPUTE_HOST")
+                   ? host != NULL && msk_host_state_is_failed(host->state)
+                   : (notification->status == MSK_NOTIFICATION_FINISHED ||
+                      notification->status == MSK_NOTIFICATION_IGNORED)) {
         return MSK_STORE_DUPLICATE;
     } else {
         done = note_again(db, notification->uuid, error);
