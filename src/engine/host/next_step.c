@@ -240,13 +240,6 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
         g_clear_pointer(&record->storage.wait_reason, g_free);
     }
     msk_record_change_enter(change, state, cause);
-    if (state == MSK_HOST_FENCING && record->evidence.absence != MSK_ABSENCE_FAILED) {
-        msk_host_record_wait(record, "fencing",
-                             record->evidence.absence == MSK_ABSENCE_SILENT
-                                 ? "the host is silent, and no monitor has reported it"
-                                 : "the cluster has not confirmed that the host is off",
-                             (MskWallTime){0});
-    }
 }
 
 bool

@@ -122,7 +122,15 @@ set_cause(MskHostRecord *self, const char *cause, MskRecordTime now)
     self->since = now;
     g_free(self->cause);
     self->cause = g_strdup(cause);
-    msk_host_record_wait(self, NULL, NULL, (MskWallTime){0});
+    /* Such a host gets no attempt, which would say what it waits for. */
+    const char *reason = self->state != MSK_HOST_FENCING || self->wish.maintenance ? NULL
+                         : self->evidence.absence == MSK_ABSENCE_SILENT
+                             ? "the host is silent, and no monitor has reported it"
+                         : self->evidence.absence == MSK_ABSENCE_UNCONFIRMED
+                             ? "the cluster has not confirmed that the host is off"
+                             : NULL;
+
+    msk_host_record_wait(self, reason != NULL ? "fencing" : NULL, reason, (MskWallTime){0});
 }
 
 void
