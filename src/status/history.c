@@ -438,7 +438,10 @@ note_host_record(Builder *self, const MskHostRecord *record, GHashTable *open)
     }
     if (entry != NULL) {
         entry->is_host_missing = !msk_host_is_alive(record);
-        entry->has_abandoned_moves = record->wish.is_cancelled && record->has_open_moves;
+        entry->follows_no_move = record->wish.is_cancelled ? record->has_open_moves
+                                                           : record->state == MSK_HOST_EVACUATING &&
+                                                                 record->attempts.n_failed > 0 &&
+                                                                 !record->attempts.is_claimed;
     }
 }
 
@@ -510,7 +513,7 @@ close_unconfirmed(MskHistoryEntry *entry, GHashTable *open)
     if (step != NULL && entry->host_state != MSK_ENTRY_HOST_FAILED) {
         step->end_us = MAX(last_us, step->start_us);
     }
-    if (entry->host_state == MSK_ENTRY_HOST_FAILED && !entry->has_abandoned_moves) {
+    if (entry->host_state == MSK_ENTRY_HOST_FAILED && !entry->follows_no_move) {
         return;
     }
     for (unsigned i = 0; i < entry->outages->len; i++) {

@@ -86,11 +86,11 @@ struct MskHistoryEntry {
     unsigned n_outages[MSK_N_OUTAGE_STATES];
 
     /* From the records, while it has not ended. */
-    char *waits_for;          /* (nullable) */
-    const char *advice;       /* (static) (nullable) */
-    char *command;            /* (nullable) that follows the advice, ready for a shell */
-    bool is_urgent;           /* nothing comes back without the advice */
-    bool has_abandoned_moves; /* Nova goes on with them after a cancellation, unwatched */
+    char *waits_for;      /* (nullable) */
+    const char *advice;   /* (static) (nullable) */
+    char *command;        /* (nullable) that follows the advice, ready for a shell */
+    bool is_urgent;       /* nothing comes back without the advice */
+    bool follows_no_move; /* so only their own records say that instances are still down */
     bool is_host_missing;
 };
 

@@ -197,3 +197,24 @@ def test_a_host_without_statistics_is_recorded_and_named(tmp_path):
         wait_until(lambda: guest_known(services, "h1", uuid), 60, "the instance to be recorded")
         engine.wait_log("Host h1 is not fully protected", "free memory cannot be read")
         one(doctor(services)[1], "PROBLEM", "inventory", "host h1", "free memory cannot be read")
+
+
+def test_a_give_up_does_not_outlast_the_next_start():
+    """No monitor reports that the host is back, so its first notification still stands."""
+    with KvmHosts(("h1", "h2")) as site:
+        manage = site.services.manage
+        site.engine()
+        site.guest("h1", "a")
+        manage("host", "maintenance", "h2", "on")
+        site.crash("h1")
+        site.end(site.report("h1"))
+        manage("recovery", "cancel", "h1")
+        manage("instance", "give-up", "a")
+        manage("host", "maintenance", "h2", "off")
+        site.boot("h1", uptime_s=20)
+        wait_until(lambda: "returning" in site.status("hosts"), 60, "the boot", 0.5)
+        manage("host", "return", "h1")
+        manage("instance", "start", "a")
+        site.crash("h1")
+        manage("host", "confirm-off", "h1", "--yes")
+        wait_until(lambda: site.where("a") == {"h2": "running"}, 60, "the evacuation", 0.2)

@@ -9,6 +9,7 @@
 #include "simulation.h"
 #include "store/records/claims.h"
 #include "store/records/host_edit.h"
+#include "store/records/instance_records.h"
 #include "store/records/purge.h"
 #include "store/tables/host_rows.h"
 #include "store/tables/segment_rows.h"
@@ -286,8 +287,9 @@ set_maintenance(SimHost *host, Way way, bool is_on)
     }
     /* A form sends all fields again, so the same value need not be a wish. */
     hold(host, SIM_HOLD_MAINTENANCE,
-         is_on && (!was_on || (record != NULL &&
-                               msk_host_record_shown_state(record) == MSK_HOST_MAINTENANCE)));
+         is_on && !is_removed(host) &&
+             (!was_on ||
+              (record != NULL && msk_host_record_shown_state(record) == MSK_HOST_MAINTENANCE)));
     return true;
 }
 
@@ -505,6 +507,22 @@ has_living_peer(const SimHost *host)
     return false;
 }
 
+/* An instance of another host waits for this one, and says so. */
+static bool
+is_confirmation_needed(const SimHost *host)
+{
+    g_autofree char *command = g_strdup_printf("confirm-off %s'", host->name);
+    g_autoptr(GPtrArray) down = NULL;
+
+    g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &down, NULL), ==, MSK_STORE_DONE);
+    for (unsigned i = 0; i < down->len; i++) {
+        if (strstr(msk_down_describe(g_ptr_array_index(down, i)), command) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 attend_to(SimHost *host)
 {
@@ -515,6 +533,8 @@ attend_to(SimHost *host)
     }
     if (!host->off && record->wait_reason != NULL && strstr(record->wait_reason, RESTART) != NULL) {
         sim_restart_compute(host);
+    } else if (record->wish.is_cancelled && is_confirmation_needed(host)) {
+        operator_confirms_off(host);
     } else if (g_strcmp0(record->waits_for, "storm") == 0 && site.storm_needs_release &&
                chance(0.3)) {
         operator_releases(host);

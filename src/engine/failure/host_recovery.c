@@ -471,8 +471,10 @@ static MskWallTime
 failure_time(const MskHostRecord *record)
 {
     const MskHostEvidence *evidence = &record->evidence;
-    bool was_reported_before = evidence->standing_report == MSK_ABSENCE_FAILED &&
-                               msk_is_later(evidence->missing_since, evidence->reported_at);
+    bool was_reported_before =
+        evidence->standing_report == MSK_ABSENCE_FAILED &&
+        msk_is_later(evidence->missing_since, evidence->reported_at) &&
+        msk_age_us(evidence->reported_at, evidence->missing_since) < MSK_STALLED_US;
 
     return msk_to_wall(was_reported_before ? evidence->reported_at : evidence->missing_since,
                        record->ahead_us);
@@ -492,6 +494,7 @@ msk_recover_host(MskRecovery *recovery)
     }
     recovery->is_attempt = true;
     recovery->failed_at = failure_time(begun.host);
+    self.missing_since = begun.host->evidence.missing_since;
     if (beginning.start == START_HELD) {
         msk_recovery_hold(recovery, beginning.hold);
     }

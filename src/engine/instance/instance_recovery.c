@@ -77,7 +77,7 @@ take_as_dropped(MskAttempt *self, const char *verb)
     return take_answer(self, &(MskComputeCall){0}, error);
 }
 
-/* Nova stops no instance that has a task, or whose resize waits to be confirmed. */
+/* Nova stops no instance that has a task, is paused, or whose resize waits to be confirmed. */
 static MskActResult
 reset_state_if_needed(MskAttempt *self, MskComputeCall *call, GError **error)
 {
@@ -88,7 +88,7 @@ reset_state_if_needed(MskAttempt *self, MskComputeCall *call, GError **error)
                            MSK_DETAILS("task", self->server->task_state));
     } else if (self->server->vm_state == MSK_VM_RESIZED) {
         msk_recovery_event(self->recovery, MSK_EVENT_RESIZE_ABANDONED, NULL);
-    } else {
+    } else if (self->server->vm_state != MSK_VM_PAUSED) {
         return MSK_ACT_SENT;
     }
     MskActResult result = msk_attempt_act(self, MSK_ACT_RESET_TO_ACTIVE, false, call, error);

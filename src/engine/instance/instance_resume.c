@@ -9,8 +9,11 @@ request(MskAttempt *self, bool paused)
 {
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
+
+    /* If the instance or its host fails now, this pause must not pass for the owner's. */
+    self->state.own_stop = MSK_OWN_STOP_REQUESTED;
     MskActResult result =
-        msk_attempt_act(self, paused ? MSK_ACT_PAUSE : MSK_ACT_UNPAUSE, false, &call, &error);
+        msk_attempt_act(self, paused ? MSK_ACT_PAUSE : MSK_ACT_UNPAUSE, paused, &call, &error);
 
     if (result == MSK_ACT_STOPPED) {
         return false;

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/records.h"
+#include "engine/core/wishes.h"
 #include "engine/host/liveness.h"
 #include "engine/instance/instance_backend.h"
 #include "engine/instance/next_step.h"
@@ -119,11 +120,15 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
 {
     MskCompute *compute = self->job->context->compute;
     MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
+    const MskInstanceBackend *backend = self->job->context->instance_backend;
+    const MskRulingFacts restart = {
+        .purpose = MSK_FOR_RESTART, .settings = &self->settings, .host = self->host};
     bool is_held =
         self->subject->checks_departures && msk_host_is_alive(self->host) &&
         !msk_host_state_is_failed(self->host->state) &&
         (record->need >= MSK_NEED_START_AFTER_BOOT ||
-         (record->need == MSK_NEED_RESTART_AFTER_CRASH && record->attempts.n_failed == 0));
+         (record->need == MSK_NEED_RESTART_AFTER_CRASH && record->attempts.n_failed == 0) ||
+         msk_rule(&restart).kind == MSK_FORBIDDEN);
     /* Once the engine's stop has been undone, the next stop is the owner's. */
     bool is_left_stopped = record->restart.own_stop != MSK_OWN_STOP_NONE;
     bool is_parked = record->state == MSK_DOWN_WAITING &&
@@ -145,16 +150,18 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
     if (instance == NULL && g_strcmp0(server->host, ref.host) != 0) {
         return locate_departed(self, record, server);
     }
-    if (is_parked && record->need == MSK_NEED_RESTART_AFTER_CRASH && !is_left_stopped &&
-        record->stopped_at.wall_us != 0 && server->vm_state == MSK_VM_STOPPED &&
-        server->task_state == NULL) {
+    bool was_shut_down = record->need >= MSK_NEED_RESTART_AFTER_CRASH && !is_left_stopped &&
+                         record->stopped_at.wall_us != 0;
+
+    if (is_parked && server->vm_state == MSK_VM_STOPPED && server->task_state == NULL &&
+        (was_shut_down || (backend->has_owners_stop != NULL &&
+                           backend->has_owners_stop(self->job->context, record->uuid)))) {
         return MSK_WHERE_STOPPED;
     }
     /* A guest that hangs runs for its hypervisor, and Nova's record lags that. */
     bool runs = is_parked && server->vm_state == MSK_VM_ACTIVE &&
                 record->need != MSK_NEED_RESTART_AFTER_HANG &&
                 record->need != MSK_NEED_RESTART_AFTER_ERRORS;
-    const MskInstanceBackend *backend = self->job->context->instance_backend;
 
     if (runs &&
         (backend->is_running == NULL || backend->is_running(self->job->context, record->uuid))) {

@@ -43,6 +43,10 @@ step_by_placement(const MskInstanceFacts *facts)
     bool waits = record->state == MSK_DOWN_WAITING;
     bool waits_for_start = waits && record->need >= MSK_NEED_START_AFTER_BOOT;
 
+    if (record->state == MSK_DOWN_HOST_STOPPING && facts->placement.placed != MSK_PLACED_NOWHERE &&
+        msk_age_us(record->since, facts->now) < MSK_PROBE_AGE_US) {
+        return step(MSK_INSTANCE_WAIT, msk_down_describe(record));
+    }
     switch (facts->placement.placed) {
     case MSK_PLACED_NOWHERE:
         break;
@@ -59,10 +63,6 @@ step_by_placement(const MskInstanceFacts *facts)
     case MSK_PLACED_ELSEWHERE:
         if (waits_for_start || facts->where == MSK_WHERE_GONE) {
             return drop(GONE);
-        }
-        if (record->state == MSK_DOWN_HOST_STOPPING &&
-            msk_age_us(record->since, facts->now) < MSK_PROBE_AGE_US) {
-            return step(MSK_INSTANCE_WAIT, "it may just have been migrated to this host");
         }
         break;
     case MSK_PLACED_LEFT:

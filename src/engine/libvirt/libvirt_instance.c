@@ -52,9 +52,13 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
     const MskSighting *at_home = msk_guest_search_find(&self->search, placement->host_uuid);
     MskTombstoneKind tombstone =
         msk_tombstone_find(self->rows.tombstones, self->own->uuid, placement->uuid);
-    bool has_run_here = self->server->vm_state != MSK_VM_STOPPED ||
-                        (self->server->stop_reason == MSK_STOP_FAILURE &&
-                         (tombstone == MSK_TOMBSTONE_NONE || tombstone == MSK_TOMBSTONE_MIGRATED));
+    bool has_left_home =
+        placement->wish == MSK_GUEST_WANTED_RUNNING && at_home != NULL && at_home->error == NULL &&
+        (at_home->server == NULL || at_home->server->stop_reason == MSK_STOP_DEPARTED);
+    bool has_run_here =
+        self->server->vm_state != MSK_VM_STOPPED ||
+        (self->server->stop_reason == MSK_STOP_FAILURE &&
+         (has_left_home || tombstone == MSK_TOMBSTONE_NONE || tombstone == MSK_TOMBSTONE_MIGRATED));
 
     if (!has_run_here || self->recovery->incident == MSK_INCIDENT_HOST_BOOTED) {
         return moved(self->details, "it belongs to another host");

@@ -222,7 +222,10 @@ end_departed(const Move *self, const Try *try)
         return msk_move_end(self->row, MSK_MOVE_IGNORED, "The instance is no longer on the host.");
     }
     set_text(&self->row->dest_host, home->name);
-    return msk_move_end(self->row, MSK_MOVE_SUCCEEDED, NULL);
+    return msk_move_end(self->row, MSK_MOVE_SUCCEEDED,
+                        try->placement->wish == MSK_GUEST_WANTED_RUNNING
+                            ? NULL
+                            : "The instance is off on its new host");
 }
 
 /* ---- where it goes ----------------------------------------------------------------------- */

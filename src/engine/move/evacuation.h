@@ -45,7 +45,8 @@ typedef struct MskEvacuation {
     MskRecovery *recovery;
     const char *host;
     MskHostSettings settings; /* reloaded until the gates are open */
-    GPtrArray *rows;          /* MskMoveRow: all of the notification, the oldest first */
+    MskRecordTime missing_since;
+    GPtrArray *rows; /* MskMoveRow: all of the notification, the oldest first */
 
     MskListing listing; /* the backend may make the first one while it isolates the host */
 

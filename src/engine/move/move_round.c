@@ -164,13 +164,13 @@ is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
 
 /* An earlier give-up was of another failure. */
 static bool
-is_given_up(MskRecovery *recovery, const MskInstance *instance)
+is_given_up(const MskEvacuation *self, const MskInstance *instance)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
 
-    return msk_recovery_read_instance(recovery, NULL, instance->uuid, &record) && record != NULL &&
-           record->is_given_up &&
-           msk_to_wall(record->since, record->ahead_us).wall_us > recovery->failed_at.wall_us;
+    return msk_recovery_read_instance(self->recovery, NULL, instance->uuid, &record) &&
+           record != NULL && record->is_given_up &&
+           msk_is_later(record->since, self->missing_since);
 }
 
 /* A reset or a failed evacuation leaves an instance in error, so only that move, and the record
@@ -274,7 +274,7 @@ plan_instance(Plan *self, const MskInstance *instance)
         tell_outage(self->evacuation, instance, wanted, "it is excluded from evacuations");
         leave(self->evacuation, instance, row, msk_reason_type(instance->obstacle)->text);
     } else if ((row == NULL || row->status != MSK_MOVE_ONGOING) && wanted != MSK_WANTED_STOPPED &&
-               is_given_up(self->evacuation->recovery, instance)) {
+               is_given_up(self->evacuation, instance)) {
         leave(self->evacuation, instance, row, "an operator has given it up");
     } else if (is_selected(self, instance, wanted) || is_unfinished) {
         tell_outage(self->evacuation, instance, wanted, NULL);

@@ -301,7 +301,10 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
                                                       : server->vm_state == MSK_VM_BUILDING)) {
         return MSK_OBSERVED_BUSY;
     }
-    if (server != NULL && is_paused_by_owner(server)) {
+    bool may_be_own_pause =
+        server != NULL && server->vm_state == MSK_VM_PAUSED && query->stopped_by_recovery;
+
+    if (server != NULL && is_paused_by_owner(server) && !may_be_own_pause) {
         return MSK_OBSERVED_PAUSED_BY_OWNER;
     }
     g_autoptr(GPtrArray) actions = list_actions(recovery, details);
@@ -309,6 +312,9 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     if (actions == NULL) {
         return details->error->code == MSK_ERROR_DENIED ? MSK_OBSERVED_FORBIDDEN
                                                         : MSK_OBSERVED_UNKNOWN;
+    }
+    if (may_be_own_pause && !msk_is_last_stop_ours(actions, false)) {
+        return MSK_OBSERVED_PAUSED_BY_OWNER;
     }
     MskOwnerWish wish = wish_of(recovery, query, actions);
 
@@ -391,7 +397,19 @@ hypervisor_runs(const MskRecoveryContext *context, const char *uuid)
     return msk_compute_is_running(context->compute, NULL, uuid, &runs, NULL) && runs;
 }
 
+static bool
+has_owners_stop(const MskRecoveryContext *context, const char *uuid)
+{
+    g_autoptr(GPtrArray) actions = msk_compute_list_actions(context->compute, NULL, uuid, NULL);
+
+    return actions != NULL && !context->settings->restart_stopped_instances &&
+           !msk_has_last_request_failed(actions) &&
+           msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) ==
+               MSK_WISH_STOPPED;
+}
+
 const MskInstanceBackend msk_nova_instance_backend = {
+    .has_owners_stop = has_owners_stop,
     .is_running = hypervisor_runs,
     .observe = observe,
     .resume_step = resume_step,

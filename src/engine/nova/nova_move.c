@@ -328,24 +328,27 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
     bool was_off =
         self->row->wanted == MSK_WANTED_STOPPED || self->row->wanted == MSK_WANTED_LEFT_OFF;
     bool is_restarted = record != NULL && record->restart.own_stop != MSK_OWN_STOP_NONE;
+    bool was_shut_down = record != NULL && record->stopped_at.wall_us >
+                                               msk_last_start_or_move_us(actions) + G_USEC_PER_SEC;
 
+    if (self->record.server->vm_state == MSK_VM_PAUSED) {
+        return is_restarted && msk_is_last_stop_ours(actions, false);
+    }
     if ((msk_server_is_being_stopped(self->record.server) && !was_off) || is_restarted ||
-        msk_down_was_lost_with_host(record)) {
+        (msk_down_was_lost_with_host(record) &&
+         !(was_shut_down && record->state == MSK_DOWN_WAITING))) {
         return msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
                MSK_WISH_STOPPED;
     }
-    bool was_shut_down = record != NULL && record->stopped_at.wall_us >
-                                               msk_last_start_or_move_us(actions) + G_USEC_PER_SEC;
     /* It may have waited long for its restart, such as for the storage that its host had lost. */
     bool awaits_restart = record != NULL && record->state != MSK_AT_REST &&
                           record->need == MSK_NEED_RESTART_AFTER_CRASH &&
                           self->is_restarted_after_crash;
-    int64_t failed_us = awaits_restart ? MIN(record->failed_at.wall_us, recovery->failed_at.wall_us)
-                                       : recovery->failed_at.wall_us;
 
     /* An operation on it after Nova found it off, also an earlier attempt, has left it off. */
     return !was_shut_down && msk_has_died_since_last_operation(actions) &&
-           msk_was_found_dead_since(actions, failed_us - MSK_CLOCK_SKEW_US);
+           (awaits_restart ||
+            msk_was_found_dead_since(actions, recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US));
 }
 
 /* Whether a server that is off, being stopped or in error is to run all the same: the recovery of
@@ -404,8 +407,9 @@ find_wanted(Move *self)
     bool is_off = msk_server_is_off(server) ||
                   (server->vm_state == MSK_VM_RESIZED && server->power_state == MSK_POWER_OFF);
 
-    return (is_off || is_hidden) && is_wanted_on(self) ? MSK_WANTED_RUNNING
-                                                       : msk_server_wanted(server, before);
+    return (is_off || is_hidden || server->vm_state == MSK_VM_PAUSED) && is_wanted_on(self)
+               ? MSK_WANTED_RUNNING
+               : msk_server_wanted(server, before);
 }
 
 /* Saved before a request on the old host, so that an engine that takes over knows what may have

@@ -29,6 +29,14 @@ takes_room(const MskWork *work)
            work->kind == MSK_WORK_MOVE;
 }
 
+/* The operator's wishes hold automatic work, which must not hold the operator's own in turn. */
+static bool
+is_held(const MskWork *work, const MskHostOverview *overview, const MskHostSettings *settings)
+{
+    return work->is_automatic && (msk_pause_find(overview->pauses, work->segment_uuid) != NULL ||
+                                  settings->disarmed != NULL || settings->dry_run);
+}
+
 static void
 follow_own_host(MskWorkTurn *self, const MskHostRecord *host)
 {
@@ -92,7 +100,8 @@ msk_work_next_step(const MskWork *work, const MskHostOverview *overview,
     for (unsigned i = 0; takes_room(work) && i < overview->work->len; i++) {
         const MskWork *other = g_ptr_array_index(overview->work, i);
 
-        if (takes_room(other) && msk_is_later(work->ordered_at, other->ordered_at) &&
+        if (takes_room(other) && (work->is_automatic || !is_held(other, overview, settings)) &&
+            msk_is_later(work->ordered_at, other->ordered_at) &&
             (is_room_shared || g_strcmp0(other->segment_uuid, work->segment_uuid) == 0)) {
             g_autofree char *title = msk_work_title(other);
 
