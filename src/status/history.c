@@ -438,10 +438,9 @@ note_host_record(Builder *self, const MskHostRecord *record, GHashTable *open)
     }
     if (entry != NULL) {
         entry->is_host_missing = !msk_host_is_alive(record);
-        entry->follows_no_move = record->wish.is_cancelled ? record->has_open_moves
-                                                           : record->state == MSK_HOST_EVACUATING &&
-                                                                 record->attempts.n_failed > 0 &&
-                                                                 !record->attempts.is_claimed;
+        entry->follows_no_move = record->wish.is_cancelled ||
+                                 (record->state == MSK_HOST_EVACUATING &&
+                                  record->attempts.n_failed > 0 && !record->attempts.is_claimed);
     }
 }
 

@@ -37,6 +37,7 @@ foreach name, arguments : {
   'move-that-ends-after-its-target': ['--seed=700827'],
   'outage-of-a-host-that-is-added-again': ['--libvirt', '--seed=810843'],
   'rebuild-in-the-second-of-a-stop': ['--seed=803595'],
+  'start-by-hand-on-a-host-that-was-unreachable': ['--libvirt', '--seed=843818'],
   'receipt-of-a-removed-host': ['--libvirt', '--seed=704014'],
   'shutdown-before-a-resize-is-confirmed': ['--seed=702942'],
 }

@@ -144,7 +144,7 @@ check_restart(const SimServer *server, const SimHost *host)
     bool is_reported =
         server->reported_life == server->life || server->misreported_life == server->life;
     SimAct after_boot = server->has_autostart ? SIM_ACT_AUTOSTART : SIM_ACT_START_AFTER_BOOT;
-    bool is_boot_known = cloud.is_libvirt || !server->is_boot_unreported;
+    bool is_boot_known = !host->off && (cloud.is_libvirt || !server->is_boot_unreported);
 
     check_act(server->lost_with == host && is_boot_known && !is_reported ? after_boot
                                                                          : SIM_ACT_RESTART,

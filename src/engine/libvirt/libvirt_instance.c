@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "engine/core/recovery.h"
+#include "engine/libvirt/probes.h"
 #include "engine/libvirt/relocation.h"
 #include "engine/settings/time_limits.h"
 
@@ -130,6 +131,22 @@ is_unchanged(const Check *self)
     return *error == NULL;
 }
 
+/* The end of an outage is stored only with the whole reading, and a quick search would not ask that
+ * host until then. */
+static void
+forget_ended_outages(const Check *self)
+{
+    for (unsigned i = 0; i < self->hosts.hosts->len; i++) {
+        MskKvmHost *host = g_ptr_array_index(self->hosts.hosts, i);
+
+        if (host->last.outage != 0 && host->segment_uuid != NULL &&
+            msk_probes_life(self->recovery->context->backend_data, host->name, INT64_MAX).verdict ==
+                MSK_LIFE_UP) {
+            host->last.outage = 0;
+        }
+    }
+}
+
 /* Returns: @failure, which calls for a restart, if the instance may start on this host. */
 static MskObserved
 confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failure,
@@ -150,6 +167,7 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
     if (self.own->is_off) {
         return undecided(&self, "the host is taken for dead, and may be being evacuated");
     }
+    forget_ended_outages(&self);
     self.search = msk_guest_search(recovery->context->compute, NULL, &self.hosts, self.own,
                                    self.server->uuid, MSK_SEARCH_QUICK);
     if (msk_now_us() - details->answered_us > MSK_MOVE_POLL_US) {

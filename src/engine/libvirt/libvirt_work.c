@@ -291,7 +291,10 @@ store_placement(const MskJob *job, const MskWorkStep *step)
 {
     g_auto(Known) known = {0};
 
-    if (!read_known(job->context, step, &known, NULL) || !known.is_on_source) {
+    if (!read_known(job->context, step, &known, NULL)) {
+        return MSK_STORE_FAILED;
+    }
+    if (!known.is_on_source) {
         return MSK_STORE_DONE;
     }
     const MskKvmHost *host =
@@ -311,13 +314,19 @@ static void
 record(const MskJob *job, const MskWorkStep *step)
 {
     const MskServerRef ref = {.uuid = step->instance_uuid, .host = step->target};
-    MskComputeCall call = msk_job_call(job);
     g_autoptr(GError) error = NULL;
 
-    for (unsigned i = 0; step->action != MSK_STEP_RELOCATE && i < RECORD_TRIES &&
-                         store_placement(job, step) == MSK_STORE_IN_USE;
-         i++) {
+    for (unsigned n_conflicts = 0; step->action != MSK_STEP_RELOCATE;) {
+        MskStoreResult result = store_placement(job, step);
+
+        if (result == MSK_STORE_FAILED
+                ? !msk_job_sleep(job, MSK_GATE_POLL_US)
+                : result != MSK_STORE_IN_USE || ++n_conflicts == RECORD_TRIES) {
+            break;
+        }
     }
+    MskComputeCall call = msk_job_call(job);
+
     if (step->has_autostart && step->target != NULL &&
         !msk_compute_set_autostart(job->context->compute, &call, &ref, MSK_AUTOSTART_ON, &error)) {
         log_warning(

@@ -297,11 +297,12 @@ write_reading(MskDb *db, void *data, GError **error)
     return result_of(msk_db_run(
         db,
         "UPDATE masakari_c_host_readings SET uptime = ?, uptime_read_at = ?, outage = 0, "
-        "read_after = ?, problem = ? WHERE host_uuid = ? AND uptime = ? AND outage = ?",
+        "read_after = ?, problem = ? WHERE host_uuid = ? AND uptime = ? AND outage = ? AND "
+        "uptime_read_at = ?",
         MSK_DB_ARGS(MSK_DB_I(reading->uptime_s), MSK_DB_I(reading->uptime_read_at.us),
                     MSK_DB_I(reading->read_after), MSK_DB_T(change->problem),
                     MSK_DB_T(change->uuid), MSK_DB_I(change->before->uptime_s),
-                    MSK_DB_I(change->before->outage)),
+                    MSK_DB_I(change->before->outage), MSK_DB_I(change->before->uptime_read_at.us)),
         NULL, error));
 }
 

@@ -267,6 +267,24 @@ write_placement(MskDb *db, const MskPlacement *self, int64_t version, GError **e
                       NULL, error);
 }
 
+static bool
+follow_change(MskDb *db, const MskPlacement *before, const MskPlacement *after, bool was_migrated,
+              GError **error)
+{
+    /* Its new host may have booted since, so the next reading checks for that. */
+    if (was_migrated &&
+        !msk_db_run(db,
+                    "UPDATE masakari_c_host_readings SET uptime_read_at = 0 WHERE host_uuid = ?",
+                    MSK_DB_ARGS(MSK_DB_T(after->host_uuid)), NULL, error)) {
+        return false;
+    }
+    /* Once it was started, its next stop is not the drain's, and a move back must not undo it. */
+    return before->wish == MSK_GUEST_WANTED_RUNNING || after->wish != MSK_GUEST_WANTED_RUNNING ||
+           msk_db_run(db,
+                      "DELETE FROM masakari_c_origins WHERE instance_uuid = ? AND place IS NULL",
+                      MSK_DB_ARGS(MSK_DB_T(after->uuid)), NULL, error);
+}
+
 static MskStoreResult
 write_change(MskDb *db, const MskPlacementChange *change, GError **error)
 {
@@ -289,20 +307,14 @@ write_change(MskDb *db, const MskPlacementChange *change, GError **error)
                   set_tombstone(db, before->target_uuid, uuid, MSK_TOMBSTONE_EVACUATED, error)) &&
                  set_tombstone(db, before->host_uuid, uuid, change->leaves, error));
 
-    /* Its next stop is not the drain's, so a move back must not undo it. */
-    if (before != NULL && after != NULL && before->wish != MSK_GUEST_WANTED_RUNNING &&
-        after->wish == MSK_GUEST_WANTED_RUNNING) {
-        done = done &&
-               msk_db_run(
-                   db, "DELETE FROM masakari_c_origins WHERE instance_uuid = ? AND place IS NULL",
-                   MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error);
-    }
     if (after == NULL) {
         done = done && msk_db_run(db, "DELETE FROM masakari_c_placements WHERE instance_uuid = ?",
                                   MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error);
     } else {
         done = done && set_tombstone(db, after->host_uuid, uuid, MSK_TOMBSTONE_NONE, error) &&
-               write_placement(db, after, version + 1, error);
+               write_placement(db, after, version + 1, error) &&
+               (before == NULL ||
+                follow_change(db, before, after, change->leaves == MSK_TOMBSTONE_MIGRATED, error));
     }
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
