@@ -51,13 +51,14 @@ is_unheard(const SimHost *host)
 static bool
 needs_operator(const SimServer *server)
 {
-    const SimHost *target = server->claimed;
-
+    const SimHost *target = server->is_evacuation_lost    ? server->claimed
+                            : server->has_lost_evacuation ? server->lost_on
+                                                          : NULL;
     bool is_own_request = server->by_hand_us > server->requested_us && !server->host->off;
 
     return server->is_loss_hidden ||
            (server->is_evacuation_lost && (is_own_request || server->is_given_up)) ||
-           (server->is_evacuation_lost && target != NULL && !target->off &&
+           (target != NULL && !target->off &&
             (!has_room_on(server, target) || target->forced_down));
 }
 

@@ -991,6 +991,9 @@ request(MskComputeCall *call, Request *request, GError **error)
     g_autofree char *what = g_strdup_printf("%s %s", names[request->what], whom);
 
     if (request->server != NULL && request->what == EVACUATE) {
+        if (request->server->is_evacuation_lost) {
+            request->server->lost_on = request->server->claimed;
+        }
         request->server->has_lost_evacuation =
             request->server->has_lost_evacuation || request->server->is_evacuation_lost;
         check_act(request->server->has_lost_evacuation ? SIM_ACT_EVACUATE_AGAIN : SIM_ACT_EVACUATE,

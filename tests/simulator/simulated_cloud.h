@@ -131,6 +131,7 @@ typedef struct {
     unsigned job; /* counts what was begun to be done to it */
     bool evacuating;
     bool is_evacuation_lost;  /* Nova still shows it, and it cannot start the server any more */
+    SimHost *lost_on;         /* (nullable) the target of the last such one that was repeated */
     bool has_lost_evacuation; /* there was such a one, and none has ended since */
     unsigned left_on;         /* a bit for each host that has its domain from such an evacuation */
     unsigned allocated_on;    /* a bit for each host where Placement keeps an old allocation */

@@ -476,7 +476,9 @@ find_source(const SimServer *server, const SimHost *target)
             return NULL; /* it may have been on its way to that one */
         }
         if (host != server->last_ran_on && server->arrived_us != 0 &&
-            ABS(host->died_us - server->arrived_us) < AWAY_US + MIGRATE_US) {
+            host->died_us > server->arrived_us - AWAY_US - MIGRATE_US &&
+            host->died_us <
+                MAX(server->arrived_us, trouble.database_back_us) + AWAY_US + MIGRATE_US) {
             return NULL; /* or have been migrated to that one */
         }
     }

@@ -387,11 +387,12 @@ bring_up(Move *self, Try *try, MskTarget *target)
     row->status = MSK_MOVE_ONGOING;
     row->start_us = row->start_us > 0 ? row->start_us : g_get_real_time();
     MskActResult sent = act(self, MSK_ACT_DEFINE, try, ref.host, &error);
+    bool is_defined = sent == MSK_ACT_SENT;
 
-    if (sent == MSK_ACT_SENT && wish != MSK_GUEST_WANTED_RUNNING) {
+    if (is_defined && wish != MSK_GUEST_WANTED_RUNNING) {
         return succeed(self, try, sighting->host, MSK_GUEST_WANTED_STOPPED);
     }
-    if (sent == MSK_ACT_SENT) {
+    if (is_defined) {
         sent = act(self, MSK_ACT_START, try, ref.host, &error);
     }
     if (sent != MSK_ACT_FAILED) { /* the next try finds it running, or finds what has changed */
@@ -400,6 +401,11 @@ bring_up(Move *self, Try *try, MskTarget *target)
                                          : MSK_STOPPED;
     }
     set_text(&row->message, error->message);
+    /* A definition that took effect after its clean-up would pass for the owner's. */
+    if (!is_defined && error->code == MSK_ERROR_UNAVAILABLE &&
+        !msk_recovery_pause(self->recovery, MSK_SETTLE_US)) {
+        return MSK_STOPPED;
+    }
     /* These can pass, such as a disk that the storage still has locked. */
     if (error->code == MSK_ERROR_UNAVAILABLE || error->code == MSK_ERROR_CONFLICT) {
         msk_recovery_failed(self->recovery, error);
