@@ -440,9 +440,17 @@ msk_evacuation_find_repeated_failure(const GPtrArray *migrations, const char *uu
     return NULL;
 }
 
+/* @group: (nullable) */
+static bool
+is_taken_by_group(const MskGroup *group, const MskTarget *host)
+{
+    return group != NULL && group->policy == MSK_GROUP_ANTI_AFFINITY && group->max_per_host == 1 &&
+           g_ptr_array_find(group->hosts, host, NULL);
+}
+
 const char *
 msk_evacuation_other_target(const MskSurvey *survey, const GPtrArray *migrations,
-                            const MskMigration *lost)
+                            const MskMigration *lost, const MskGroup *group)
 {
     const MskTarget *first = g_hash_table_lookup(survey->by_name, lost->dest_host);
     const MskTarget *best = NULL;
@@ -451,7 +459,8 @@ msk_evacuation_other_target(const MskSurvey *survey, const GPtrArray *migrations
     for (unsigned i = 0; first != NULL && i < survey->cloud.hosts->len; i++) {
         const MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
 
-        if (!host->is_usable || g_strcmp0(host->zone, first->zone) != 0) {
+        if (!host->is_usable || is_taken_by_group(group, host) ||
+            g_strcmp0(host->zone, first->zone) != 0) {
             continue;
         }
         int64_t id = last_failure(migrations, lost->instance_uuid, host->name);

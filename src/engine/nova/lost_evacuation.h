@@ -78,11 +78,11 @@ const MskMigration *msk_evacuation_find_repeated_failure(const GPtrArray *migrat
 /**
  * msk_evacuation_other_target: the scheduler would choose the same host again, and a request cannot
  * exclude one. Pure.
- * @migrations: (element-type MskMigration) of the failed host.
+ * @migrations: (element-type MskMigration) of the failed host. @group: (nullable) of the server.
  *
  * Returns: (nullable) the name of a usable host in the zone of @lost's target, to which the server
  *   has no open evacuation: the one with the most free memory that was not tried yet, or else the
  *   one that was tried longest ago.
  */
 const char *msk_evacuation_other_target(const MskSurvey *survey, const GPtrArray *migrations,
-                                        const MskMigration *lost);
+                                        const MskMigration *lost, const MskGroup *group);

@@ -241,7 +241,11 @@ judge_open(Move *self, const GPtrArray *migrations)
     if (verdict.open == MSK_OPEN_STALLED) {
         target = verdict.target;
     } else if (avoided != NULL && target == NULL) {
-        target = msk_evacuation_other_target(self->evacuation->plan->survey, migrations, avoided);
+        const MskSharedPlan *plan = self->evacuation->plan;
+        const MskVerdict *planned = g_hash_table_lookup(plan->by_uuid, self->row->instance_uuid);
+
+        target = msk_evacuation_other_target(plan->survey, migrations, avoided,
+                                             planned != NULL ? planned->instance->group : NULL);
     }
     g_free(self->target);
     self->target = g_strdup(target);
