@@ -48,7 +48,7 @@ demo: ## kill real virtual machines and a host, and watch how they come back (ro
 quick: ## build, lint what changed, unit tests, simulator, contract tests (about 3 min once built)
 	@$(CHECKS) quick
 
-check: ## what CI runs (root, about an hour); STAGE="unit cloud" runs only those stages
+check: ## what CI runs (root, about 35 min); STAGE="unit cloud" runs only those stages
 	@$(CHECKS) $(STAGE)
 
 check-full: ## all tests (root, hours); continues with the stages that have not passed on this commit
