@@ -62,6 +62,10 @@ add_storage_report(MskStore *store, const MskHostRecord *record, MskLifeCheck *c
     MskRecordTime missed_at = msk_time_add(
         check->now, life->silent_since_us + MSK_NOVA_HEARTBEAT_US - check->read_at.mono_us);
 
+    /* The silence seems to begin anew with each engine, and with each edit of the service. */
+    if (msk_host_is_alive(record) && record->evidence.alive_source == MSK_SIGN_MONITOR) {
+        missed_at = record->evidence.reported_at;
+    }
     check->monitor_at = msk_time_add(report->reported_at, -MSK_SETTLE_US);
     if ((life->verdict == MSK_LIFE_DEAD || life->signs == MSK_SIGNS_STOPPED) &&
         msk_is_later(check->monitor_at, msk_later_of(missed_at, record->evidence.proof_at))) {
