@@ -146,10 +146,10 @@ msk_manage_recovery_retry(MskCommandCall *call, GError **error)
     g_autofree char *typed = msk_quoted(call->arguments[0]);
 
     return find_recovery(call, &recovery, error) &&
-           change_notification(
-               call, recovery.uuid, msk_store_retry_now,
-               "is outdated: it is finished, or its host has been evacuated or was reported again",
-               error) &&
+           change_notification(call, recovery.uuid, msk_store_retry_now,
+                               "is outdated: it is finished, or its host has been evacuated, is "
+                               "back or was reported again",
+                               error) &&
            msk_manage_record(call, error, "recovery retry %s", typed) &&
            msk_manage_say(error,
                           "The recovery of %s is tried again now; 'masakari-status hosts' shows "

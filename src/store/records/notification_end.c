@@ -120,6 +120,22 @@ is_due_already(const Receipt *self)
            !(self->is_hosts && self->host->wish.is_cancelled);
 }
 
+/* Noting such a notification again would overrule what has happened since. @host: (nullable) */
+static bool
+is_outdated(const MskNotification *notification, const MskHostRecord *host)
+{
+    if (host == NULL || !g_str_equal(notification->type, "COMPUTE_HOST")) {
+        return notification->status == MSK_NOTIFICATION_FINISHED ||
+               notification->status == MSK_NOTIFICATION_IGNORED;
+    }
+    bool has_lived_since = notification->status == MSK_NOTIFICATION_FINISHED ||
+                           msk_to_wall(host->evidence.alive_at, host->ahead_us).wall_us >
+                               notification->meta.created_at_us;
+
+    return msk_host_state_is_failed(host->state) ||
+           (host->evidence.absence == MSK_ABSENCE_NONE && has_lived_since);
+}
+
 static MskStoreResult
 retry_work(MskDb *db, void *data, GError **error)
 {
@@ -156,10 +172,7 @@ retry_work(MskDb *db, void *data, GError **error)
     } else if (receipt.instance != NULL) {
         make_due(&receipt.instance->attempts);
         done = msk_store_write_instance_record(db, NULL, receipt.instance, error);
-    } else if (g_str_equal(notification->type, "COMPUTE_HOST")
-                   ? host != NULL && msk_host_state_is_failed(host->state)
-                   : (notification->status == MSK_NOTIFICATION_FINISHED ||
-                      notification->status == MSK_NOTIFICATION_IGNORED)) {
+    } else if (is_outdated(notification, host)) {
         return MSK_STORE_DUPLICATE;
     } else {
         done = note_again(db, notification->uuid, error);
