@@ -98,3 +98,26 @@ def test_a_finished_notification_is_not_replayed():
         site.end(notification)
         result = manage(site.services, f"recovery retry {notification}")
         assert result.returncode == 1 and "it is finished" in result.stderr
+
+
+def test_the_failure_of_a_host_that_is_back_is_not_replayed():
+    with ModelNova() as nova, living_site(nova) as site:
+        site.engine()
+        nova.kill_host("cmp1", ago_s=90)
+        notification = site.report()
+        site.end(notification)
+        nova.start_host("cmp1")
+        done(site.services, "host return cmp1")
+        result = manage(site.services, f"recovery retry {notification}")
+        assert result.returncode == 1 and "is outdated" in result.stderr
+
+
+def test_the_end_of_an_outage_does_not_take_up_an_instance_that_was_given_up():
+    with ModelNova() as nova, living_site(nova) as site:
+        server = nova.boot("cmp1")
+        site.engine()
+        site.end(notify(site, server, "STORAGE_FAILED", "IO_ERROR"))
+        done(site.services, f"instance give-up {server}")
+        time.sleep(2)  # a notification of the same second would count as a repetition
+        site.end(notify(site, server, "IO_ERROR_REPORT", "IO_ERROR"))
+        assert not nova.orders and "No instance is known to be down" in status(site, "hosts").stdout

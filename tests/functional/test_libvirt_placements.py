@@ -218,3 +218,16 @@ def test_a_give_up_does_not_outlast_the_next_start():
         site.crash("h1")
         manage("host", "confirm-off", "h1", "--yes")
         wait_until(lambda: site.where("a") == {"h2": "running"}, 60, "the evacuation", 0.2)
+
+
+def test_a_stop_during_an_outage_counts_once_the_host_has_booted():
+    with KvmHosts(("h1", "h2")) as site:
+        site.engine()
+        uuid = site.guest("h1", "a")
+        notify(site, "h1", uuid, "IO_ERROR", "STORAGE_FAILED")
+        site.crash("h1")
+        site.boot("h1", uptime_s=20)
+        notify(site, "h1", uuid, "LIFECYCLE", "HOST_BOOTED")
+        site.hosts["h1"].virsh("start", "a")
+        site.hosts["h1"].virsh("destroy", "a")
+        wait_until(lambda: guest_known(site.services, "h1", uuid) == 0, 60, "the owner's wish")

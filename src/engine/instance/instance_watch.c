@@ -150,7 +150,8 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
     if (instance == NULL && g_strcmp0(server->host, ref.host) != 0) {
         return locate_departed(self, record, server);
     }
-    bool was_shut_down = record->need >= MSK_NEED_RESTART_AFTER_CRASH && !is_left_stopped &&
+    bool was_shut_down = (record->need == MSK_NEED_RESUME ||
+                          (record->need >= MSK_NEED_RESTART_AFTER_CRASH && !is_left_stopped)) &&
                          record->stopped_at.wall_us != 0;
 
     if (is_parked && server->vm_state == MSK_VM_STOPPED && server->task_state == NULL &&

@@ -5,7 +5,8 @@ bool
 msk_is_host_stopping(const MskInstanceRecord *record)
 {
     return record != NULL && msk_down_was_lost_with_host(record) &&
-           (record->state == MSK_DOWN_HOST_STOPPING || record->state == MSK_DOWN_STORAGE_FAILED);
+           (record->state == MSK_DOWN_HOST_STOPPING ||
+            (record->state == MSK_DOWN_STORAGE_FAILED && msk_down_awaits_shutdown(record)));
 }
 
 MskGuestWish

@@ -193,6 +193,11 @@ note_instance(const Report *self)
                         (is_same_second || msk_is_later(record->since, notice.happened_at))))) {
         return;
     }
+    /* The end of an outage is no later failure than its beginning. */
+    if (record->is_given_up && record->need == MSK_NEED_RESUME && !self->is_old &&
+        (notice.kind == MSK_NOTICE_HAD_IO_ERRORS || notice.kind == MSK_NOTICE_STORAGE_RESTORED)) {
+        return;
+    }
     /* A late one may be older than what the inventory has seen. */
     self->change->is_owners_stop =
         notice.kind == MSK_NOTICE_STOPPED && record->state == MSK_AT_REST && !self->is_late &&

@@ -338,9 +338,14 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
     if (self->record.server->vm_state == MSK_VM_PAUSED) {
         return is_restarted && msk_is_last_stop_ours(actions, false);
     }
+    /* Neither its host nor the engine has caused that stop. */
+    if (was_shut_down && record->state != MSK_DOWN_HOST_STOPPING &&
+        !(msk_down_was_lost_with_host(record) && msk_down_awaits_shutdown(record)) &&
+        !msk_is_last_stop_ours(actions, self->record.server->vm_state == MSK_VM_STOPPED)) {
+        return false;
+    }
     if ((msk_server_is_being_stopped(self->record.server) && !was_off) || is_restarted ||
-        (msk_down_was_lost_with_host(record) &&
-         !(was_shut_down && record->state == MSK_DOWN_WAITING))) {
+        msk_down_was_lost_with_host(record)) {
         return msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
                MSK_WISH_STOPPED;
     }

@@ -24,7 +24,8 @@ MskStoreResult
 msk_work_read(const MskWorkClaim *claim, MskHostOverview *ret, MskWorkTurn *ret_turn)
 {
     const MskRecoveryContext *context = claim->job->context;
-    MskHostSettings settings = msk_engine_settings_host(context->settings, NULL, 0);
+    MskHostSettings settings =
+        msk_engine_settings_host(context->settings, claim->work->segment_uuid, g_get_real_time());
     g_autoptr(GError) error = NULL;
 
     msk_host_overview_clear(ret);
@@ -123,6 +124,8 @@ check_state(const Step *self, const MskSeen *seen)
         end_departed(self, seen);
     } else if (seen->kind == MSK_SEEN_BROKEN && action <= MSK_STEP_START) {
         end(self, MSK_STEP_FAILED, seen->text);
+    } else if (self->claim->work->kind == MSK_WORK_STOP && seen->kind == MSK_SEEN_OFF) {
+        end(self, MSK_STEP_DONE, NULL); /* so the boot of its host does not start it */
     } else if (has_process != needs_process) {
         end(self, self->claim->work->kind == MSK_WORK_MOVE ? MSK_STEP_FAILED : MSK_STEP_SKIPPED,
             has_process ? "it is running" : "it is not running");

@@ -377,7 +377,7 @@ load(MskStorageWatch *self)
         log_warning("%s is damaged and is ignored: %s. It listed the instances whose disks had "
                     "failed, so they are not resumed by themselves. If 'masakari-status hosts' "
                     "shows any, resume them when their storage works, and clear the list with "
-                    "'masakari-manage host maintenance HOST on' and, a minute later, 'off'",
+                    "'masakari-manage instance give-up INSTANCE'",
                     self->path, problem.text);
     }
     json_object_foreach(json_object_get(all, "had_errors"), uuid, had_errors)

@@ -73,9 +73,8 @@ msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const cha
     }
 }
 
-/* Whether its host has begun to shut down, and has not been seen to go down. */
-static bool
-awaits_shutdown(const MskInstanceRecord *self)
+bool
+msk_down_awaits_shutdown(const MskInstanceRecord *self)
 {
     return self->need == MSK_NEED_START_AFTER_BOOT && self->died_at.wall_us == 0;
 }
@@ -85,7 +84,7 @@ awaits_shutdown(const MskInstanceRecord *self)
 static bool
 keeps_need(const MskInstanceRecord *self, MskDownNeed need)
 {
-    if (need == MSK_NEED_RESTART_AFTER_ERRORS && !awaits_shutdown(self)) {
+    if (need == MSK_NEED_RESTART_AFTER_ERRORS && !msk_down_awaits_shutdown(self)) {
         return false;
     }
     return self->state != MSK_AT_REST && self->need > need &&
@@ -153,7 +152,7 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
     if (is_outage && !notices[notice->kind].ends_outage) {
         return;
     }
-    if (notices[notice->kind].ends_outage && awaits_shutdown(self)) {
+    if (notices[notice->kind].ends_outage && msk_down_awaits_shutdown(self)) {
         state = MSK_DOWN_HOST_STOPPING;
     }
     /* The attempt that is under way finds out at its end whether it has answered this too. */

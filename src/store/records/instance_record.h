@@ -171,6 +171,9 @@ const char *msk_down_describe(const MskInstanceRecord *self);
 /** msk_down_find: @rows: (element-type MskInstanceRecord) Returns: (nullable) */
 const MskInstanceRecord *msk_down_find(const GPtrArray *rows, const char *uuid);
 
+/** msk_down_awaits_shutdown: whether its host has begun to shut down, and has not been seen to go
+ * down. */
+bool msk_down_awaits_shutdown(const MskInstanceRecord *self);
 /** msk_down_was_lost_with_host: whether it ran until its host shut down or crashed, whatever Nova
  *  or libvirt say of it now. @self: (nullable) */
 bool msk_down_was_lost_with_host(const MskInstanceRecord *self);
