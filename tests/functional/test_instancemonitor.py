@@ -128,7 +128,8 @@ def test_sigterm_to_qemu_follows_libvirts_word(it, host):
 
 def test_a_guest_that_powers_off_is_no_failure(it, host):
     # ACPI: sleep enable in the PM1a control register, type 0 (S5 of QEMU's "pc").
-    host.virsh("qemu-monitor-command", "vm", "--hmp", "o /h 0x604 0x2000")
+    # QEMU may exit before it has answered.
+    host.virsh("qemu-monitor-command", "vm", "--hmp", "o /h 0x604 0x2000", check=False)
     wait_until(it.life, 60, "the report")
     settle()
     assert it.life() == ["STOPPED_SHUTDOWN"]
