@@ -414,7 +414,8 @@ wait_at_gates(Keeper *self)
         const MskGate *gate = ask_gates(self, &answer);
         bool is_dangerous = gate == NULL || answer.position == MSK_GATE_NEEDS_FENCING;
 
-        /* While it was held, its signs of life were read only now and then. */
+        /* While it was held, its signs of life were read only now and then. A slow list that has
+         * just come is as new as the next one would be. */
         if (is_dangerous && self->holder != NULL && !is_rechecked) {
             goes_on = check_life(self, MSK_SHORTEST_POLL_US);
             is_rechecked = true;

@@ -43,6 +43,7 @@ step_by_placement(const MskInstanceFacts *facts)
     bool waits = record->state == MSK_DOWN_WAITING;
     bool waits_for_start = waits && record->need >= MSK_NEED_START_AFTER_BOOT;
 
+    /* It may have arrived on a host that shuts down, and the inventory has yet to see that. */
     if (record->state == MSK_DOWN_HOST_STOPPING && facts->placement.placed != MSK_PLACED_NOWHERE &&
         msk_age_us(record->since, facts->now) < MSK_PROBE_AGE_US) {
         return step(MSK_INSTANCE_WAIT, msk_down_describe(record));
