@@ -192,8 +192,12 @@ def fixture_installed():
             site[name].write("/etc/apt/sources.list", f"deb [trusted=yes] file:{more} ./\n")
             site[name].write("/usr/bin/ipmitool", IPMITOOL, 0o755)
             hosts.type(name, AS_INSTALLED)
-        for number in range(1, 8):
-            hosts.step(f"{number}.")
+        try:
+            for number in range(1, 8):
+                hosts.step(f"{number}.")
+        except KitError:
+            print(hosts.journal())
+            raise
         yield hosts
 
 
