@@ -141,12 +141,21 @@ def test_every_route_answers_as_before(release):
 N_REPORTS = 3
 
 
+def metrics_page(port):
+    return Rest(port, prefix="").call("GET", "/metrics")[2].decode()
+
+
 def families(port):
     """{name: (type, labels)} of a program's metrics; labels as far as it has counted any."""
-    page = Rest(port, prefix="").call("GET", "/metrics")[2].decode()
     return {family.name: (family.type, {label for sample in family.samples
                                         for label in sample.labels})
-            for family in text_string_to_metric_families(page)}
+            for family in text_string_to_metric_families(metrics_page(port))}
+
+
+def has_forecast(port):
+    """Whether the engine has made its first forecast, or is of a release that makes none."""
+    tolerated = families(port).get("masakari_segment_tolerated_failures")
+    return tolerated is None or bool(tolerated[1])
 
 
 def metrics_of(build):
@@ -158,9 +167,11 @@ def metrics_of(build):
         monitoring.options["metrics"] = {"instancemonitor_port": ports["instancemonitor"]}
         monitoring.services.monitor(build=build)
         site.replace_api(build)
-        site.engine(build=build)
+        # An engine makes a forecast when it starts, and the next one ten minutes later.
         site.segment_of("auto", "cmp1", "cmp2", "cmp3")
         guests = [nova.boot("cmp1"), nova.boot("cmp2")]
+        site.engine(build=build)
+        wait_until(lambda: has_forecast(ports["engine"]), 60, "the first forecast")
         nova.kill_host("cmp1", ago_s=90)
         for report in (site.report("cmp1"), site.report("cmp2", guests[1]),
                        site.post("PROCESS", "cmp3", PROCESS)):
@@ -171,8 +182,8 @@ def metrics_of(build):
 
 def settled(ports):
     """The metrics once all recoveries are counted, and they have stayed the same for a moment."""
-    ends = re.findall(r"^masakari_notifications_total\{.*\} (\d+)$", Rest(
-        ports["engine"], prefix="").call("GET", "/metrics")[2].decode(), re.MULTILINE)
+    ends = re.findall(r"^masakari_notifications_total\{.*\} (\d+)$",
+                      metrics_page(ports["engine"]), re.MULTILINE)
     if sum(map(int, ends)) < N_REPORTS:
         return None
     first = {name: families(port) for name, port in ports.items()}
