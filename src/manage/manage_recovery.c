@@ -15,8 +15,9 @@ typedef MskStoreResult (*ChangeNotification)(MskStore *store, const char *uuid, 
 
 /* The recovery that an operator means. */
 typedef struct {
-    char *uuid;    /* of its notification */
-    char *subject; /* "host cmp1" */
+    char *uuid;        /* (nullable) of its notification */
+    char *subject;     /* "host cmp1" */
+    MskHost *to_fence; /* (nullable) instead of a notification: `host fence` waits for this host */
 } Recovery;
 
 static void
@@ -24,6 +25,7 @@ clear_recovery(Recovery *self)
 {
     g_free(self->uuid);
     g_free(self->subject);
+    msk_host_free(self->to_fence);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Recovery, clear_recovery)
 
@@ -46,6 +48,10 @@ find_of_host(MskCommandCall *call, const MskHost *host, Recovery *ret, GError **
                    record->state == MSK_HOST_DEGRADED || record->has_open_moves;
 
     ret->subject = g_strconcat("host ", name, NULL);
+    if (msk_has_fence_request(record)) {
+        ret->to_fence = msk_host_copy(host);
+        return true;
+    }
     if (is_open && record->notification_uuid != NULL) {
         ret->uuid = g_strdup(record->notification_uuid);
     } else if (waiting->len > 0) {
@@ -107,7 +113,7 @@ find_recovery(MskCommandCall *call, Recovery *ret, GError **error)
                     typed);
         return false;
     }
-    *ret = (Recovery){g_strdup(name), g_strconcat("notification ", name, NULL)};
+    *ret = (Recovery){.uuid = g_strdup(name), .subject = g_strconcat("notification ", name, NULL)};
     return true;
 }
 
@@ -145,8 +151,17 @@ msk_manage_recovery_retry(MskCommandCall *call, GError **error)
     g_auto(Recovery) recovery = {0};
     g_autofree char *typed = msk_quoted(call->arguments[0]);
 
-    return find_recovery(call, &recovery, error) &&
-           change_notification(call, recovery.uuid, msk_store_retry_now,
+    if (!find_recovery(call, &recovery, error)) {
+        return false;
+    }
+    if (recovery.to_fence != NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "%s is to be fenced already; nothing was changed. 'masakari-status hosts' "
+                    "shows what it waits for",
+                    recovery.subject);
+        return false;
+    }
+    return change_notification(call, recovery.uuid, msk_store_retry_now,
                                "is outdated: it is finished, or its host has been evacuated, is "
                                "back or was reported again",
                                error) &&
@@ -169,8 +184,21 @@ msk_manage_recovery_cancel(MskCommandCall *call, GError **error)
     g_auto(Recovery) recovery = {0};
     g_autofree char *typed = msk_quoted(call->arguments[0]);
 
-    return find_recovery(call, &recovery, error) &&
-           change_notification(call, recovery.uuid, cancel, "has ended and gets no further attempt",
+    if (!find_recovery(call, &recovery, error)) {
+        return false;
+    }
+    if (recovery.to_fence != NULL) {
+        const MskRecoveryContext context = {.store = call->store};
+        const MskOperator who = {.context = &context, .user = msk_manage_user()};
+
+        return msk_withdraw_fence_request(&who, recovery.to_fence, error) &&
+               msk_manage_record(call, error, "recovery cancel %s", typed) &&
+               msk_manage_say(error,
+                              "The request to fence %s is withdrawn. It is not fenced for this "
+                              "storage outage, unless you run: masakari-manage host fence %s",
+                              recovery.subject, typed);
+    }
+    return change_notification(call, recovery.uuid, cancel, "has ended and gets no further attempt",
                                error) &&
            msk_manage_record(call, error, "recovery cancel %s", typed) &&
            msk_manage_say(error,

@@ -146,12 +146,10 @@ say_plan(const MskOperator *who, const MskWork *work, GError **error)
     return risk == NULL || msk_manage_say(error, "Warning: %s.", risk);
 }
 
+/* @work: (nullable) NULL if it could not be prepared. */
 static bool
-order(MskCommandCall *call, const MskOperator *who, const MskWork *wanted, GError **error)
+order_prepared(MskCommandCall *call, const MskOperator *who, const MskWork *work, GError **error)
 {
-    g_autoptr(MskWork) work =
-        msk_prepare_work(who, wanted, msk_command_flag(call, "--stop-unmovable"), error);
-
     if (work == NULL) {
         return msk_command_failed(error);
     }
@@ -175,6 +173,15 @@ order(MskCommandCall *call, const MskOperator *who, const MskWork *wanted, GErro
 }
 
 static bool
+order(MskCommandCall *call, const MskOperator *who, const MskWork *wanted, GError **error)
+{
+    g_autoptr(MskWork) work =
+        msk_prepare_work(who, wanted, msk_command_flag(call, "--stop-unmovable"), error);
+
+    return order_prepared(call, who, work, error);
+}
+
+static bool
 order_for_host(MskCommandCall *call, const MskOperator *who, MskWorkKind kind, const MskHost *host,
                GError **error)
 {
@@ -195,6 +202,24 @@ msk_manage_host_drain(MskCommandCall *call, GError **error)
 }
 
 /* A move back can be repeated, or added to a return that has been made without it. */
+static bool
+move_back_later(MskCommandCall *call, const MskOperator *who, const MskHost *host, GError **error)
+{
+    g_autoptr(MskWork) wanted = msk_work_new(MSK_WORK_MOVE_BACK, host, who->user);
+    g_autoptr(MskWork) work = msk_prepare_work(who, wanted, false, error);
+
+    if (work == NULL || msk_work_count_steps(work, MSK_STEP_SKIPPED) < work->steps->len) {
+        return order_prepared(call, who, work, error);
+    }
+    if (say_changes(work, NULL, error)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "host %s is already in service, and no instance has to move back; nothing was "
+                    "changed",
+                    host->name);
+    }
+    return false;
+}
+
 bool
 msk_manage_host_return(MskCommandCall *call, GError **error)
 {
@@ -211,25 +236,19 @@ msk_manage_host_return(MskCommandCall *call, GError **error)
     }
     bool is_dry_run = msk_command_flag(call, "--dry-run");
     bool is_in_use = (moves_back || is_dry_run) && msk_host_is_in_use(&who, status);
-    g_autoptr(GPtrArray) origins = NULL;
 
-    if (is_in_use && moves_back &&
-        msk_store_origins(call->store, host->uuid, &origins, error) != MSK_STORE_DONE) {
-        return false;
+    if (is_in_use && moves_back) {
+        return move_back_later(call, &who, host, error);
     }
-    if (is_in_use && (origins == NULL || origins->len == 0)) {
+    if (is_in_use) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "host %s is already in service%s; nothing was changed", host->name,
-                    moves_back ? ", and no instance has to move back" : "");
+                    "host %s is already in service; nothing was changed", host->name);
         return false;
     }
-    if (!is_in_use && !is_dry_run && !msk_return_host(&who, status, error)) {
-        return false;
-    }
-    return msk_manage_say(error, "Host %s %s.", host->name,
-                          is_in_use    ? "is already in service"
-                          : is_dry_run ? "would be taken back, if it is alive and has no recovery"
-                                       : "is back in service") &&
+    return (is_dry_run || msk_return_host(&who, status, error)) &&
+           msk_manage_say(error, "Host %s %s.", host->name,
+                          is_dry_run ? "would be taken back, if it is alive and has no recovery"
+                                     : "is back in service") &&
            (!moves_back || order_for_host(call, &who, MSK_WORK_MOVE_BACK, host, error));
 }
 

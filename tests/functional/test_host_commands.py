@@ -129,6 +129,9 @@ def test_a_pause_survives_the_engine_and_holds_only_its_segment():
         doctor = status(site, "doctor").stdout
         assert "recovery resume --segment rack1" in doctor and "gate 'paused'" in doctor
 
+        done(site.services, "recovery pause --segment rack1")
+        again = manage(site.services, "recovery pause --segment rack1")
+        assert again.returncode == 1 and "has already paused" in again.stderr
         done(site.services, "recovery resume --segment rack1")
         site.finish(report)
         assert nova.evacuations(held) == ["done"] and overview(site)["pauses"] == []

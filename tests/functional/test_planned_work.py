@@ -56,6 +56,17 @@ def test_a_drain_and_a_move_back():
         assert host_of(site, "cmp1")["state"] == "in_service" and nova.hosts["cmp1"].enabled
 
 
+def test_a_move_back_that_would_skip_every_instance_is_refused():
+    with ModelNova() as nova, living_site(nova) as site:
+        server = nova.boot("cmp1", "web")
+        site.engine()
+        done(site.services, "host drain cmp1")
+        done(site.services, "host return cmp1")
+        nova.servers[server].host = "cmp3"
+        assert "no instance has to move back" in refusal(site, "host return cmp1 --move-back")
+        assert len(work(site)) == 1
+
+
 def test_a_drain_outlives_its_engine_and_can_be_cancelled():
     with ModelNova() as nova, living_site(nova) as site:
         server = nova.boot("cmp1", "busy", never_converges=True)

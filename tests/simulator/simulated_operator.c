@@ -88,6 +88,18 @@ sim_request_fence(const SimHost *host)
     return run("fence", request_fence, host);
 }
 
+static bool
+withdraw_fence(const MskOperator *who, const MskHostRecord *status, GError **error)
+{
+    return msk_withdraw_fence_request(who, status->host, error);
+}
+
+bool
+sim_withdraw_fence(const SimHost *host)
+{
+    return run("recovery cancel", withdraw_fence, host);
+}
+
 bool
 sim_release(const SimHost *host)
 {

@@ -159,6 +159,7 @@ MskConfig *sim_config(void);
 bool sim_confirm_off(const SimHost *host);
 bool sim_release(const SimHost *host);
 bool sim_request_fence(const SimHost *host);
+bool sim_withdraw_fence(const SimHost *host);
 bool sim_return(const SimHost *host);
 bool sim_drain(const SimHost *host);
 bool sim_move_back(const SimHost *host); /* host return --move-back */

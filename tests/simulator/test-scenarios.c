@@ -232,7 +232,7 @@ run_command(char **words)
                     {"return", sim_return},           {"drain", sim_drain},
                     {"move-back", sim_move_back},     {"power-on", sim_order_power_on},
                     {"cancel-work", sim_cancel_work}, {"cancel", cancel},
-                    {"fence", sim_request_fence}};
+                    {"fence", sim_request_fence},     {"withdraw-fence", sim_withdraw_fence}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
         if (strcmp(words[0], commands[i].name) == 0) {
@@ -781,6 +781,17 @@ add_scenarios(const char *name, const char *text)
     }
 }
 
+static void
+add_file(const char *name, const char *path)
+{
+    g_autofree char *text = NULL;
+    g_autoptr(GError) error = NULL;
+
+    (void) g_file_get_contents(path, &text, NULL, &error);
+    g_assert_no_error(error);
+    add_scenarios(name, text);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -789,22 +800,25 @@ main(int argc, char **argv)
         "storage",       "gates",        "hosts",          "instances",        "libvirt_hosts",
         "plans",         "processes",    "returns",        "nova_services",    "nova_refusals",
         "planned_work",  "storage_loss"};
+    const char *only_file = NULL;
 
     g_test_init(&argc, &argv, NULL);
     for (int i = 1; i < argc; i++) {
         if (g_str_has_prefix(argv[i], "--faults=")) {
             n_faults = (unsigned) strtoul(strchr(argv[i], '=') + 1, NULL, 10);
+        } else if (g_str_has_prefix(argv[i], "--file=")) {
+            only_file = strchr(argv[i], '=') + 1;
         }
     }
     sim_init();
+    if (only_file != NULL) {
+        add_file("file", only_file);
+        return g_test_run();
+    }
     for (size_t i = 0; i < G_N_ELEMENTS(files); i++) {
         g_autofree char *path = g_strdup_printf(SCENARIOS "/%s.txt", files[i]);
-        g_autofree char *text = NULL;
-        g_autoptr(GError) error = NULL;
 
-        (void) g_file_get_contents(path, &text, NULL, &error);
-        g_assert_no_error(error);
-        add_scenarios(files[i], text);
+        add_file(files[i], path);
     }
     return g_test_run();
 }

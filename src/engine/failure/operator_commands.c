@@ -255,6 +255,31 @@ msk_request_fence(const MskOperator *self, const MskHost *host, GError **error)
     return store(host, store_fence_request, &(Command){.who = self}, error);
 }
 
+bool
+msk_has_fence_request(const MskHostRecord *status)
+{
+    return status->storage.wish == MSK_LOSS_FENCE && !msk_host_state_is_failed(status->state);
+}
+
+static bool
+store_withdrawal(MskRecordChange *change, void *data)
+{
+    GError **refusal = begin(change, data);
+
+    if (!msk_has_fence_request(change->host)) {
+        return refuse(change->host, refusal,
+                      "has just changed its state; nothing was changed. Run this command again");
+    }
+    change->host->storage.wish = MSK_LOSS_KEEP;
+    return true;
+}
+
+bool
+msk_withdraw_fence_request(const MskOperator *self, const MskHost *host, GError **error)
+{
+    return store(host, store_withdrawal, &(Command){.who = self}, error);
+}
+
 /* ---- release ----------------------------------------------------------------------------- */
 
 bool

@@ -32,6 +32,11 @@ bool msk_confirm_off(const MskOperator *self, const MskHost *host, GError **erro
 bool msk_check_fence(const MskOperator *self, const MskHostRecord *status, GError **error);
 /** msk_request_fence: for its present outage, as [host_failure] fence_on_storage_loss would. */
 bool msk_request_fence(const MskOperator *self, const MskHost *host, GError **error);
+/** msk_has_fence_request: whether that request waits, and has not begun a recovery yet. */
+bool msk_has_fence_request(const MskHostRecord *status);
+/** msk_withdraw_fence_request: the host is then not fenced for this outage, whatever the options.
+ */
+bool msk_withdraw_fence_request(const MskOperator *self, const MskHost *host, GError **error);
 
 bool msk_check_release(const MskHostRecord *status, GError **error);
 bool msk_release(const MskOperator *self, const MskHost *host, GError **error);

@@ -133,7 +133,8 @@ pause_work(MskDb *db, void *data, GError **error)
     new->user = g_strdup(command->user);
     new->since_us = old != NULL ? old->since_us : command->now_us;
     new->until_us = command->duration_us != 0 ? command->now_us + command->duration_us : 0;
-    if (old != NULL && !g_str_equal(old->user, new->user) && end_of(new) <= end_of(old)) {
+    if (old != NULL && (end_of(new) == end_of(old) ||
+                        (end_of(new) < end_of(old) && !g_str_equal(old->user, new->user)))) {
         msk_pause_free(new);
         return MSK_STORE_IN_USE;
     }

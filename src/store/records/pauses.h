@@ -32,7 +32,7 @@ char *msk_pause_end(const MskPause *self);
  * @duration_us: 0 for no end.
  * @ret: (out) (transfer full) the pause that is in force afterwards.
  *
- * Returns: DONE; IN_USE if another user's pause would be shortened or is only repeated.
+ * Returns: DONE; IN_USE if a pause is only repeated, or another user's would be shortened.
  */
 MskStoreResult msk_store_pause(MskStore *self, const MskSegment *segment, int64_t duration_us,
                                const char *user, MskPause **ret,

@@ -90,6 +90,7 @@ test_only_its_user_shortens_a_pause(World *self, G_GNUC_UNUSED const void *data)
         {"ann", 2 * HOUR, MSK_STORE_DONE, "ann"}, {"bob", HOUR, MSK_STORE_IN_USE, "ann"},
         {"ann", HOUR, MSK_STORE_DONE, "ann"},     {"bob", 2 * HOUR, MSK_STORE_DONE, "bob"},
         {"ann", 0, MSK_STORE_DONE, "ann"},        {"bob", 0, MSK_STORE_IN_USE, "ann"},
+        {"ann", 0, MSK_STORE_IN_USE, "ann"},
     };
     int64_t since_us = 0;
 
