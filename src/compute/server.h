@@ -60,8 +60,10 @@ typedef struct {
     char *hypervisor; /* (nullable) that host's other name, where it has one */
     MskVmState vm_state;
     MskStopReason stop_reason; /* of MSK_VM_STOPPED */
+    bool is_redefined;         /* after a failure, which is all that MSK_STOP_ORDERED means then */
     char *task_state;          /* (nullable) the task in progress */
     bool is_held_by_migration; /* libvirt has paused it for one, on the source or the target */
+    bool is_transient;         /* libvirt forgets it when it stops */
     MskPowerState power_state;
     bool locked;        /* against its users; administrators may act */
     char *host_status;  /* (nullable) UP, DOWN, UNKNOWN or MAINTENANCE, if reported */
@@ -90,7 +92,6 @@ typedef struct {
     bool autostart;   /* libvirt starts it when the host boots */
     bool remembers_autostart; /* see MSK_AUTOSTART_REMEMBERED */
     bool saved;               /* its memory was saved on the host: elsewhere it would boot afresh */
-    bool is_transient;        /* libvirt forgets it when it stops */
 } MskGuest;
 
 typedef enum {

@@ -470,12 +470,16 @@ describe(const Call *call, virDomainPtr domain, const char *uuid)
     }
     server->is_held_by_migration =
         state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_MIGRATION;
+    server->is_transient = state != VIR_DOMAIN_SHUTOFF && virDomainIsPersistent(domain) == 0;
     server->name = g_strdup(virDomainGetName(domain));
     server->vm_state = msk_libvirt_map_state(state, reason, &server->stop_reason);
     if (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR) {
         server->power_state = MSK_POWER_PAUSED; /* the only kind of error that a resume ends */
     }
-    server->stop_reason = compare_with_failure(call, uuid, server->vm_state, server->stop_reason);
+    MskStopReason stated = server->stop_reason;
+
+    server->stop_reason = compare_with_failure(call, uuid, server->vm_state, stated);
+    server->is_redefined = server->stop_reason != stated;
 
     char *xml = virDomainGetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, MSK_LIBVIRT_METADATA_URI,
                                      VIR_DOMAIN_AFFECT_CURRENT);
@@ -518,7 +522,6 @@ describe_guest(const Call *call, virDomainPtr domain)
     guest->server->vcpus = info.nrVirtCpu;
     guest->server->memory_mib = info.memory / 1024; /* what its balloon leaves it */
     guest->autostart = autostart != 0;
-    guest->is_transient = virDomainIsPersistent(domain) == 0;
     guest->remembers_autostart = strstr(guest->definition, MSK_LIBVIRT_AUTOSTART_URI) != NULL;
     guest->saved =
         guest->server->vm_state == MSK_VM_STOPPED && virDomainHasManagedSaveImage(domain, 0) == 1;

@@ -48,7 +48,7 @@ find_of_host(MskCommandCall *call, const MskHost *host, Recovery *ret, GError **
                    record->state == MSK_HOST_DEGRADED || record->has_open_moves;
 
     ret->subject = g_strconcat("host ", name, NULL);
-    if (msk_has_fence_request(record)) {
+    if (msk_has_fence_request(record) && waiting->len == 0) {
         ret->to_fence = msk_host_copy(host);
         return true;
     }

@@ -25,13 +25,18 @@ def rows(services, table):
         return database.execute(f"SELECT COUNT(*) FROM {table}").fetchone()[0]
 
 
-def notify(site, host, uuid, event, detail):
-    """Posts what an instance monitor would, and waits for the end of it."""
+def post(site, host, payload, age_s=0):
+    """Posts what an instance monitor would; returns the notification's uuid."""
     now = datetime.datetime.now(datetime.timezone.utc).replace(tzinfo=None)
     answer = site.rest.post("/notifications", {"notification": {
-        "type": "VM", "hostname": host, "generated_time": now.isoformat(),
-        "payload": {"event": event, "instance_uuid": uuid, "vir_domain_event": detail}}})
-    site.end(answer["notification"]["notification_uuid"])
+        "type": "VM", "hostname": host, "payload": payload,
+        "generated_time": (now - datetime.timedelta(seconds=age_s)).isoformat()}})
+    return answer["notification"]["notification_uuid"]
+
+
+def notify(site, host, uuid, event, detail):
+    """The same, and waits for the end of it."""
+    site.end(post(site, host, {"event": event, "instance_uuid": uuid, "vir_domain_event": detail}))
 
 
 def wait_at_rest(site):
@@ -82,6 +87,29 @@ def test_an_old_copy_that_is_off_does_not_keep_an_instance_from_its_evacuation(s
     site.crash("h1")
     assert site.end(site.report("h1"))["status"] == "finished"
     assert site.where("guest") == {"h2": "running"}
+
+
+def test_a_transient_domain_survives_its_restart_after_io_errors(site):
+    site.services.options["instance_failure"] = {"process_all_instances": "true"}
+    site.engine()
+    uuid = site.guest("h1", "guest")
+    site.hosts["h1"].virsh("undefine", "guest")
+    notify(site, "h1", uuid, "IO_ERROR", "IO_ERROR_REPORT")
+    wait_at_rest(site)
+    assert (site.where("guest"), site.n_starts("guest")) == ({"h1": "running"}, 2)
+
+
+def test_a_stop_counts_that_only_a_monitor_with_a_slow_clock_has_seen(site):
+    engine = site.engine()
+    uuid = site.guest("h1", "guest")
+    engine.kill()
+    site.hosts["h1"].virsh("destroy", "guest")
+    post(site, "h1", {"event": "LIFECYCLE", "instance_uuid": uuid,
+                      "vir_domain_event": "STOPPED_SHUTDOWN"}, age_s=20)
+    site.crash("h1")
+    site.engine()
+    assert site.end(site.report("h1"))["status"] == "finished"
+    assert site.where("guest") == {"h2": "shut off"}
 
 
 def test_a_monitors_list_does_not_start_what_its_owner_has_stopped(site):

@@ -450,3 +450,49 @@ def test_a_confirmation_outweighs_the_earlier_cancellation_of_a_new_notification
         site.engine()
         wait_for(site, "cmp1", "down")
         assert nova.evacuations(guest) == ["done"]
+
+
+def test_an_instance_that_is_being_halted_stays_off_after_its_evacuation():
+    with ModelNova() as nova, site_with(nova) as site:
+        guests = []
+        for action, task in (("shelve", "shelving"), ("suspend", "suspending"),
+                             ("pause", "pausing")):
+            guests.append(nova.boot("cmp1", action))
+            nova.owner_did(guests[-1], action, task_state=task)
+        site.engine()
+        site.finish(site.report())
+        assert [nova.evacuations(guest) for guest in guests] == [["done"]] * 3
+        assert not any(map(nova.runs, guests))
+
+
+def test_the_failed_move_of_an_instance_that_is_no_longer_marked_is_ended():
+    with ModelNova() as nova, site_with(nova) as site:
+        site.services.options["host_failure"]["evacuate_all_instances"] = "false"
+        guest = nova.boot("cmp1", metadata={"HA_Enabled": "True"})
+        site.engine()
+        report = fail_for_lack_of_room(nova, site)
+        nova.servers[guest].metadata.clear()
+        done(site.services, "recovery retry cmp1")
+        site.end(report, ("finished",))
+        moves = site.rest.get(f"/notifications/{report}/vmoves")["vmoves"]
+        assert {move["status"] for move in moves} == {"failed", "ignored"}
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("first, second", [("IO_ERROR_REPORT", "STOPPED_FAILED"),
+                                           ("STORAGE_FAILED", "HOST_BOOTED")])
+def test_an_instance_whose_storage_had_failed_is_started_after_a_cold_migration(first, second):
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        guest = nova.boot("cmp1")
+        site.engine()
+        done(site.services, "host maintenance cmp1 on")
+        nova.crash(guest)
+        nova.notice_crash(guest)
+        for event, detail in (("IO_ERROR", first), ("LIFECYCLE", second)):
+            with pytest.raises(KitError, match="409"):
+                site.post("VM", "cmp1", {"event": event, "instance_uuid": guest,
+                                         "vir_domain_event": detail})
+            time.sleep(SOME_TURNS_S)
+        nova.owner_did(guest, "migrate", host="cmp2")
+        wait_until(lambda: nova.runs(guest), 150, "the instance to be started on cmp2", 1)

@@ -209,6 +209,10 @@ static const Kind kinds[] = {
     {"database", BOTH, database_fails, .weight = 1, .traits = SIM_REACTION},
     {"no-room", BOTH, hosts_are_full, .weight = 2},
     {"clock-step", BOTH, clock_steps, .weight = 6, .traits = SIM_REACTION},
+
+    {"give-up", BOTH, operator_gives_up, .weight = 2, .traits = SIM_REACTION},
+    {"fence", BOTH, operator_fences, .weight = 2},
+    {"power-on", BOTH, operator_powers_on, .weight = 2, .traits = SIM_REACTION},
 };
 
 static bool is_selected[G_N_ELEMENTS(kinds)];

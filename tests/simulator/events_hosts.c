@@ -71,6 +71,7 @@ sim_observe(G_GNUC_UNUSED void *data)
             if (since_us != 0 && sim_now_us() - MAX(since_us, server->unseen_us) > READ_US) {
                 server->unseen_us = 0;
             }
+            sim_follow_storage(server);
             if (server->late_move_at_us != 0) {
                 check_late_move(server);
             }
@@ -111,9 +112,11 @@ lose_knowledge(const SimHost *host)
             server->reported_life != server->life;
         bool is_in_spool =
             server->host == host && server->is_boot_unreported && server->wish == SIM_WISH_ON;
+        bool is_cause_unknown =
+            cloud.is_libvirt ? is_unreported && server->forgotten_crash_us == server->crashed_us
+                             : server->is_off || server->vm_state == MSK_VM_ERROR;
 
-        if ((is_unreported || is_in_spool) && !cloud.is_libvirt &&
-            (server->is_off || server->vm_state == MSK_VM_ERROR)) {
+        if ((is_unreported || is_in_spool) && is_cause_unknown) {
             server->wish = SIM_WISH_OTHER;
             server->is_given_up = true;
         }
@@ -416,6 +419,13 @@ libvirtd_restarts(SimHost *host)
     if (!host->libvirtd_down) {
         sim_log("libvirtd of %s is down", host->name);
         host->libvirtd_down = true;
+        for (unsigned i = 0; i < cloud.n_servers; i++) {
+            SimServer *server = &cloud.servers[i];
+
+            if (server->host == host && sim_now_us() - server->crashed_us < READ_US / 2) {
+                server->forgotten_crash_us = server->crashed_us;
+            }
+        }
         host->answers_since_us = cloud.is_libvirt ? 0 : host->answers_since_us;
         sim_sleep(seconds(chance(0.7) ? 20 : 150));
         host->libvirtd_down = false;

@@ -201,7 +201,7 @@ guest_powers_off(SimHost *host)
 {
     SimServer *server = server_of(host);
 
-    if (!sim_monitor_has_backlog(server->host)) {
+    if (!sim_monitor_has_backlog(server->host) && server->lost_with == NULL) {
         sim_shut_down(server);
     }
 }

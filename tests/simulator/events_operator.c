@@ -6,6 +6,7 @@
 
 #include "events.h"
 #include "simulated_database.h"
+#include "simulated_monitor.h"
 #include "simulation.h"
 #include "store/records/claims.h"
 #include "store/records/host_edit.h"
@@ -168,6 +169,56 @@ operator_cancels(SimHost *host)
         msk_host_state_is_failed(msk_host_record_shown_state(record)) &&
         host->reported_back_us == 0) {
         hold(host, SIM_HOLD_CANCELLED, true);
+    }
+}
+
+void
+operator_gives_up(SimHost *host)
+{
+    g_autoptr(MskHost) row = sim_host_row(host->name);
+    g_autoptr(GPtrArray) down = NULL;
+
+    if (row == NULL) {
+        return;
+    }
+    g_assert_cmpint(msk_store_down_list(sim_store(), row->uuid, &down, NULL), ==, MSK_STORE_DONE);
+    const MskInstanceRecord *record = down->len > 0 ? g_ptr_array_index(down, 0) : NULL;
+
+    if (record != NULL && sim_give_up(record)) {
+        SimServer *server = sim_find_server(record->uuid);
+
+        server->is_given_up = true;
+        server->is_outage_given_up = true;
+        server->storage_reported_us = 0;
+    }
+}
+
+/* Of a host that alone has lost its storage. A Python API takes no storage reports. */
+void
+operator_fences(SimHost *host)
+{
+    if (cloud.has_python_api) {
+        return;
+    }
+    sim_probe_finds(host, "hung");
+    sim_sleep(20 * SECOND + seconds(60));
+    if (sim_request_fence(host)) {
+        sim_note_fence_request(host, true);
+        sim_sleep(seconds(30));
+        if (chance(0.3) && sim_withdraw_fence(host)) {
+            sim_note_fence_request(host, false);
+        }
+    }
+    sim_sleep(seconds(200));
+    sim_probe_finds(host, "ok");
+}
+
+void
+operator_powers_on(SimHost *host)
+{
+    if (host->off && host->fence != SIM_FENCE_NONE && !is_removed(host) &&
+        sim_order_power_on(host)) {
+        host->n_ordered_power_ons++;
     }
 }
 
@@ -520,6 +571,14 @@ is_confirmation_needed(const SimHost *host)
             return true;
         }
     }
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        g_autoptr(MskHostRecord) other = sim_host_status(cloud.hosts[i].name);
+
+        if (other != NULL && other->failure != NULL && strstr(other->failure, command) != NULL &&
+            &cloud.hosts[i] != host) {
+            return true;
+        }
+    }
     return false;
 }
 
@@ -547,6 +606,10 @@ attend_to(SimHost *host)
     } else if (msk_host_record_shown_state(record) == MSK_HOST_RETURNING &&
                site.needs_host_return && chance(0.3)) {
         operator_returns(host);
+    } else if (msk_host_record_is_at_rest(record) && !host->off && host->forced_down &&
+               !host->was_cleared) {
+        operator_returns(
+            host); /* `doctor` names a service that the operator has left forced down */
     }
 }
 

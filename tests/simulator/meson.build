@@ -27,7 +27,8 @@ test('histories', histories, args: ['--histories=120'],
 test('libvirt-histories', histories, args: ['--libvirt', '--histories=80'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
 
-# Histories that have found a fault which no scenario shows. They change with the table of events.
+# Histories that have found a fault which no scenario shows. Kinds that were added since are left
+# out, so that the seeds stay the same histories.
 foreach name, arguments : {
   'hang-during-a-storage-outage': ['--libvirt', '--seed=701587'],
   'boot-of-a-host-that-it-has-left': ['--seed=803623'],
@@ -40,6 +41,30 @@ foreach name, arguments : {
   'start-by-hand-on-a-host-that-was-unreachable': ['--libvirt', '--seed=843818'],
   'receipt-of-a-removed-host': ['--libvirt', '--seed=704014'],
   'shutdown-before-a-resize-is-confirmed': ['--seed=702942'],
+  'two-failures-after-an-unseen-migration': ['--libvirt', '--seed=824344'],
+  'answer-just-after-a-confirmation': ['--libvirt', '--seed=860799'],
+  'power-off-on-a-host-whose-clock-is-behind': ['--seed=860215'],
+  'crash-after-a-stop-and-a-clock-step': ['--seed=860552'],
+  'power-off-after-a-clock-step': ['--seed=903869'],
+  'power-off-after-a-failed-stop-and-an-evacuation': ['--seed=901179'],
+  'io-errors-just-after-a-restart': ['--seed=903590'],
+  'late-hang-after-io-errors': ['--libvirt', '--seed=902048'],
+  'dry-run-with-open-moves': ['--seed=904262'],
+  'shutdown-after-a-clock-step': ['--libvirt', '--seed=902110'],
+  'arrival-on-a-host-that-is-added-again': ['--libvirt', '--seed=902211'],
+  'stop-on-the-target-of-a-held-move': ['--libvirt', '--seed=903234'],
+}
+  test(name, histories,
+    args: ['--histories=1', '--kinds=all,-give-up,-fence,-power-on', arguments],
+    protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+endforeach
+foreach name, arguments : {
+  'group-and-a-lost-list-of-services': ['--seed=924512'],
+  'maintenance-during-a-return': ['--seed=930496'],
+  'crash-in-a-migration-after-an-evacuation': ['--seed=930677'],
+  'stop-after-a-migration-that-libvirtd-forgets': ['--libvirt', '--seed=934506'],
+  'shutdown-behind-a-python-api': ['--seed=921112'],
+  'stop-elsewhere-that-libvirtd-forgets': ['--libvirt', '--seed=924108'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -170,11 +170,11 @@ check_migration(const SimServer *server, const SimHost *target)
     }
 }
 
-/* A host is switched on at most once for each of its deaths. */
+/* A host is switched on at most once for each of its deaths, and once for each command. */
 void
 check_power_on(SimHost *host)
 {
-    if (++host->n_power_ons > host->n_deaths) {
+    if (++host->n_power_ons > host->n_deaths + host->n_ordered_power_ons) {
         sim_fail("request to power %s on again", host->name);
     }
 }
@@ -202,7 +202,8 @@ check_service_change(SimHost *host, const MskServiceChange *change)
  *    server is as it should be. One that has died on its new host since is another notification's,
  *    as is one that had died before its host, if its monitor could still report it. One that
  *    its owner has stopped since is the owner's. A resume answers only for the pause. A host that
- *    has come back leaves its servers to their records, which show them as down.
+ *    has come back leaves its servers to their records, which show them as down, and so does a
+ *    notification from a host that the server is not on.
  */
 static bool
 is_of_another(const SimServer *server, const MskNotification *notification)
@@ -224,12 +225,14 @@ check_finished(const MskNotification *notification, const GPtrArray *down)
 
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         const SimServer *server = &cloud.servers[i];
+        const MskInstanceRecord *record = msk_down_find(down, server->uuid);
+        bool is_left_to_record =
+            record != NULL && (g_str_equal(notification->type, "COMPUTE_HOST") ||
+                               !g_str_equal(record->host_uuid, notification->source_host_uuid));
 
         if (g_strcmp0(server->requested_by, request) == 0 &&
             server->seen_us <= server->requested_us && !is_of_another(server, notification) &&
-            server->wish != SIM_WISH_DELETED && !server->is_given_up &&
-            !(g_str_equal(notification->type, "COMPUTE_HOST") &&
-              msk_down_find(down, server->uuid) != NULL)) {
+            server->wish != SIM_WISH_DELETED && !server->is_given_up && !is_left_to_record) {
             sim_fail(
                 "finished, and nobody has seen %s as its owner wants it: it should %s, and is %s",
                 server->uuid, server->wish == SIM_WISH_ON ? "run" : "not run",

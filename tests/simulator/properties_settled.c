@@ -56,7 +56,7 @@ needs_operator(const SimServer *server)
                                                           : NULL;
     bool is_own_request = server->by_hand_us > server->requested_us && !server->host->off;
 
-    return server->is_loss_hidden ||
+    return server->is_loss_hidden || (target != NULL && target->off && target->may_be_cancelled) ||
            (server->is_evacuation_lost && (is_own_request || server->is_given_up)) ||
            (target != NULL && !target->off &&
             (!has_room_on(server, target) || target->forced_down));

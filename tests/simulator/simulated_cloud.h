@@ -57,6 +57,7 @@ typedef struct SimHost {
     bool reserved;
     bool is_booting; /* a fence device has switched it on; it is still off */
     unsigned n_power_ons;
+    unsigned n_ordered_power_ons;
     char *control_attributes; /* (nullable) */
     SimFence fence;
     unsigned n_fence_failures; /* so many runs of its agent fail first */
@@ -91,6 +92,9 @@ typedef struct {
     const SimHost *lost_with;    /* (nullable) it ran until this host went down */
     const SimHost *last_ran_on;  /* of plain KVM hosts */
     int64_t by_hand_us;          /* when somebody last started or evacuated it; 0: never */
+    int64_t forgotten_crash_us;  /* one after which libvirtd went down before it could be read */
+    bool is_outage_given_up;     /* `instance give-up` has ended the wait for its storage */
+    bool has_left_storage;       /* it has run on another host since its storage failed */
     int64_t unseen_us;           /* a change that no engine can have read from libvirt yet */
     int64_t arrived_us;          /* the end of its last migration; 0 after a start */
     int64_t storage_reported_us; /* when the API learnt of the present outage; 0: not yet */

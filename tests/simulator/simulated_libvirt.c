@@ -562,6 +562,7 @@ describe(MskCompute *driver, SimServer *server, const SimHost *host)
     self->host = g_strdup(host->name);
     self->vm_state = domain->vm_state;
     self->stop_reason = compare_with_failure((Driver *) driver, server, host);
+    self->is_redefined = self->stop_reason != domain->stop_reason;
     if (server->paused_by_storage && (server->copies & bit(host)) != 0) {
         self->vm_state = MSK_VM_ERROR;
         self->power_state = MSK_POWER_PAUSED;

@@ -40,7 +40,7 @@ post(const Report *report)
         sim_report_event(server, report->host, report->event, report->detail, report->happened_us);
 
     if (sim_is_kept(answer) && g_str_equal(report->detail, MSK_VM_EVENT_STORAGE_FAILED) &&
-        server->storage_reported_us == 0) {
+        server->storage_reported_us == 0 && !server->is_outage_given_up) {
         server->storage_reported_us = sim_now_us();
     }
     if (sim_is_kept(answer) && g_str_equal(report->detail, MSK_VM_EVENT_HOST_BOOTED)) {
@@ -172,6 +172,12 @@ sim_host_shut_down(SimHost *host)
         }
     }
     sim_sleep(cloud.shutdown_us);
+    for (unsigned i = 0; cloud.is_libvirt && trouble.database_away && i < cloud.n_servers; i++) {
+        SimServer *server = &cloud.servers[i];
+
+        /* Nor has an engine seen it arrive. */
+        server->wish = runs_on(server, host) ? SIM_WISH_OTHER : server->wish;
+    }
     if (host->n_deaths == n_deaths) {
         sim_power_off(host);
     }
@@ -202,12 +208,27 @@ sim_storage_fail(SimServer *server, bool pauses)
 {
     sim_log("the storage of %s fails", server->uuid);
     server->storage_failed_on = server->host;
+    server->has_left_storage = server->is_outage_given_up = false;
     server->storage_reported_us = 0;
     server->paused_by_storage = server->paused_by_storage || pauses;
     server->had_io_errors = server->had_io_errors || !pauses;
     server->hangs = server->hangs || !pauses;
     submit((Report){server, server->host, "IO_ERROR", MSK_VM_EVENT_STORAGE_FAILED,
                     .is_true = is_without_storage});
+}
+
+void
+sim_follow_storage(SimServer *server)
+{
+    const SimHost *host = server->storage_failed_on;
+
+    if (host != NULL && server->copies != 0 && !runs_on(server, host)) {
+        server->has_left_storage = true;
+        server->storage_reported_us = 0;
+    } else if (host != NULL && server->has_left_storage && server->host == host &&
+               runs_on(server, host)) {
+        sim_storage_fail(server, false);
+    }
 }
 
 void
@@ -233,6 +254,7 @@ sim_storage_restore(SimServer *server)
 static struct {
     const char *health;
     int64_t since_us;
+    bool is_requested; /* `host fence` */
     bool justifies_fencing;
 } probes[SIM_MAX_HOSTS];
 
@@ -246,7 +268,7 @@ report_storage(const SimHost *host)
     json_auto_t *users = json_array();
     bool justifies_fencing =
         (g_str_equal(probes[at].health, "hung") || g_str_equal(probes[at].health, "failed")) &&
-        sim_now_us() - probes[at].since_us >= 180 * SECOND;
+        sim_now_us() - probes[at].since_us >= (probes[at].is_requested ? 30 : 180) * SECOND;
     g_auto(MskRecordChanged) changed = {0};
 
     g_autoptr(MskStorageReport) report = msk_storage_report_parse(storages, users, NULL);
@@ -266,6 +288,23 @@ report_storage(const SimHost *host)
         return;
     }
     probes[at].justifies_fencing = justifies_fencing;
+    probes[at].is_requested = probes[at].is_requested && !g_str_equal(probes[at].health, "ok");
+}
+
+void
+sim_monitor_begin(void)
+{
+    for (unsigned i = 0;
+         cloud.is_libvirt && cloud.has_monitors && !cloud.has_python_api && i < cloud.n_hosts;
+         i++) {
+        json_auto_t *none = json_array();
+        g_autoptr(MskStorageReport) report = msk_storage_report_parse(none, none, NULL);
+        g_auto(MskRecordChanged) changed = {0};
+
+        g_assert_cmpint(
+            msk_store_storage_report_put(sim_store(), cloud.hosts[i].name, report, &changed, NULL),
+            ==, MSK_STORE_DONE);
+    }
 }
 
 static void
@@ -291,6 +330,15 @@ sim_probe_finds(const SimHost *host, const char *health)
     }
     probes[host - cloud.hosts].health = health;
     probes[host - cloud.hosts].since_us = sim_now_us();
+}
+
+void
+sim_note_fence_request(const SimHost *host, bool is_requested)
+{
+    probes[host - cloud.hosts].is_requested = is_requested;
+    if (!host->off && !g_str_equal(probes[host - cloud.hosts].health, "silent")) {
+        report_storage(host);
+    }
 }
 
 bool

@@ -32,3 +32,13 @@ void sim_probe_finds(const SimHost *host, const char *health);
 /** sim_probe_justifies_fencing: whether its last report is of a pool that has hung or failed for
  *  the default timeout. */
 bool sim_probe_justifies_fencing(const SimHost *host);
+
+/** sim_follow_storage: a server that comes back to a host where its storage has failed gets I/O
+ *  errors again, and only then does the monitor report it again. */
+void sim_follow_storage(SimServer *server);
+
+/** sim_note_fence_request: after `host fence`, a shorter outage justifies the fencing. */
+void sim_note_fence_request(const SimHost *host, bool is_requested);
+
+/** sim_monitor_begin: the first storage report of each plain KVM host, which shows its monitor. */
+void sim_monitor_begin(void);

@@ -188,6 +188,17 @@ sim_last_work(const SimHost *host)
 }
 
 bool
+sim_give_up(const MskInstanceRecord *record)
+{
+    const MskRecoveryContext context = {.store = sim_store()};
+    g_autoptr(GError) error = NULL;
+    bool done = msk_give_up_instance(&(MskOperator){&context, USER, say}, record, &error);
+
+    sim_log("instance give-up %s: %s", record->uuid, done ? "done" : error->message);
+    return done;
+}
+
+bool
 sim_retry(const char *notification_uuid)
 {
     bool done = msk_store_retry_now(sim_store(), notification_uuid, NULL) == MSK_STORE_DONE;

@@ -13,6 +13,7 @@
 #include "properties.h"
 #include "simulated_database.h"
 #include "simulated_libvirt.h"
+#include "simulated_monitor.h"
 #include "store/records/claims.h"
 #include "store/records/event_rows.h"
 #include "store/records/host_edit.h"
@@ -405,6 +406,7 @@ sim_begin(const char *method)
     }
     sim_cloud_begin();
     sim_libvirt_begin();
+    sim_monitor_begin();
 }
 
 MskNotification *

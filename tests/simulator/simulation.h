@@ -13,6 +13,7 @@
 
 #include "simulated_cloud.h"
 #include "config/config.h"
+#include "store/records/instance_record.h"
 #include "store/db/store.h"
 #include "store/records/host_record.h"
 #include "store/records/work.h"
@@ -160,6 +161,7 @@ bool sim_confirm_off(const SimHost *host);
 bool sim_release(const SimHost *host);
 bool sim_request_fence(const SimHost *host);
 bool sim_withdraw_fence(const SimHost *host);
+bool sim_give_up(const MskInstanceRecord *record);
 bool sim_return(const SimHost *host);
 bool sim_drain(const SimHost *host);
 bool sim_move_back(const SimHost *host); /* host return --move-back */

@@ -78,6 +78,9 @@ typedef struct MskHostBackend {
     MskOutcome (*move)(MskEvacuation *evacuation, MskMove *move);
     /** unlock: (nullable) one try to give the engine's lock back. Returns: whether it has none. */
     bool (*unlock)(MskRecovery *recovery, MskMoveRow *row);
+    /** complete_held_moves: (nullable) stops the instances that open moves from @source have
+     *  started although they are to stay off, while no attempt follows these moves. */
+    void (*complete_held_moves)(const MskJob *job, const MskHostRecord *source);
 
     /** set_closed: (nullable) keeps a scheduler from choosing a living host, or undoes that. What
      * an operator has changed stays as it is. */

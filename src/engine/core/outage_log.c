@@ -30,6 +30,9 @@ msk_outage_log_add(MskOutageLog *self, MskStoreResult result, const GError *erro
 {
     bool fails = result == MSK_STORE_FAILED;
 
+    if (self == NULL) {
+        return;
+    }
     g_mutex_lock(&self->lock);
     bool changed = fails != self->fails;
     self->fails = fails;

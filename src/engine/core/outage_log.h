@@ -14,5 +14,5 @@ MskOutageLog *msk_outage_log_new(void);
 void msk_outage_log_free(MskOutageLog *self);
 
 /** msk_outage_log_add: the result of a write. (Reads may work while writes do not.)
- *  @error: of %MSK_STORE_FAILED. */
+ *  @self: (nullable) a command has none. @error: of %MSK_STORE_FAILED. */
 void msk_outage_log_add(MskOutageLog *self, MskStoreResult result, const GError *error);

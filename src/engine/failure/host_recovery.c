@@ -346,6 +346,8 @@ store_ending(MskRecordChange *change, void *data)
     }
     if (ending->input == MSK_INPUT_DRY_RUN) {
         record->attempts.next = MSK_NEVER_AGAIN;
+        /* Open moves belong to this receipt, so the next attempt has to have it too. */
+        record->attempts.n_failed = MAX(record->attempts.n_failed, record->has_open_moves ? 1 : 0);
     }
     return true;
 }

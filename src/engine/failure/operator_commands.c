@@ -21,6 +21,7 @@ typedef struct {
     const char *instance_uuid; /* (nullable) */
     bool is_last;              /* of its host that is down */
     bool is_forced_down;       /* of a return; or a drain has left it disabled */
+    bool ends_maintenance;     /* of a return: the host was on maintenance when that began */
 } Command;
 
 /* @format: follows "host NAME ". Returns: false. */
@@ -450,6 +451,11 @@ store_return(MskRecordChange *change, void *data)
     if (record->attempts.is_claimed) {
         return can_return(record, false, refusal);
     }
+    if (record->wish.maintenance && !((const Command *) data)->ends_maintenance) {
+        return refuse(
+            record, refusal,
+            "was put on maintenance while this command ran. To end that too, run it again");
+    }
     (void) msk_host_apply(change, MSK_INPUT_RESTORED, cause); /* or it was in service */
     msk_host_record_forget_failure(record);
     /* An instance that a move has left in error is still repaired. */
@@ -563,6 +569,7 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
     int64_t since_us = msk_now_us();
     MskLife life = read_life(self, status);
     Command command = {.who = self,
+                       .ends_maintenance = status->wish.maintenance,
                        .is_forced_down = life.is_forced_down || is_closed(self, status)};
 
     if (!check_no_drain(self, status, error) ||
@@ -584,6 +591,14 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
     /* After a false alarm the engine has changed nothing that would have to be undone. */
     bool is_changed = status->host->on_maintenance || command.is_forced_down;
 
-    return (!is_changed || restore(self, status, error)) &&
-           store(status->host, store_return, &command, error);
+    if (is_changed && !restore(self, status, error)) {
+        return false;
+    }
+    /* The engine forgets the moves of a cancelled recovery once the host is back. */
+    if (status->has_open_moves && status->wish.is_cancelled && status->notification_uuid != NULL &&
+        self->context->host_backend->complete_held_moves != NULL) {
+        self->context->host_backend->complete_held_moves(&(MskJob){.context = self->context},
+                                                         status);
+    }
+    return store(status->host, store_return, &command, error);
 }

@@ -266,13 +266,21 @@ read_shutdown_on(MskAttempt *self, const char *host)
     g_autoptr(MskInstanceRecord) record = NULL;
     int64_t started_us = self->observation.started_us;
     int64_t since_us =
-        host == NULL ? MAX(self->shutdown_after_us, started_us - MSK_CLOCK_SKEW_US)
+        host == NULL ? MAX(self->shutdown_after_us,
+                           self->facts.clocks_agree ? started_us - MSK_CLOCK_SKEW_US : 0)
                      : MIN(MAX(self->shutdown_after_us, self->facts.failed_at.wall_us), started_us);
 
     if (!msk_recovery_read_instance(self->recovery, host, self->uuid, &record)) {
         return false;
     }
-    self->facts.shut_down = record != NULL && record->stopped_at.wall_us > MAX(since_us, 0);
+    const MskInstanceRecord *own = self->recovery->instance;
+    /* The two monitors have different clocks, but their notifications have an order. */
+    bool has_arrived_later =
+        host != NULL && self->n_starts == 0 && record != NULL && record->state == MSK_AT_REST &&
+        msk_is_later(record->since, msk_later_of(own->reported_at, own->started_at));
+
+    self->facts.shut_down =
+        record != NULL && record->stopped_at.wall_us > (has_arrived_later ? 0 : MAX(since_us, 0));
     return true;
 }
 

@@ -10,6 +10,7 @@
 
 #include "compute/server.h"
 #include "engine/core/context.h"
+#include "engine/core/permit.h"
 
 typedef enum {
     /* The instance is not well. */
@@ -73,6 +74,11 @@ typedef struct MskInstanceBackend {
     MskResumeStep (*resume_step)(struct MskRecovery *recovery, const MskServer *server,
                                  MskObservation *details);
     int64_t hypervisor_interval_us; /* the least time between two queries of the hypervisor */
+
+    /** prepare_stop: (nullable) does what is needed to start the instance again after a stop.
+     *  Returns: SENT also if that is nothing. */
+    MskActResult (*prepare_stop)(struct MskRecovery *recovery, const MskServer *server,
+                                 GError **error);
 
     /** is_running: (nullable) asks the hypervisor, where a record can be out of date. Returns:
      * false also if that is not known. */

@@ -105,8 +105,13 @@ request_stop(MskAttempt *self)
     MskOwnStop before = self->state.own_stop;
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
-    MskActResult result = reset_state_if_needed(self, &call, &error);
+    MskActResult result = self->backend->prepare_stop != NULL
+                              ? self->backend->prepare_stop(self->recovery, self->server, &error)
+                              : MSK_ACT_SENT;
 
+    if (result == MSK_ACT_SENT) {
+        result = reset_state_if_needed(self, &call, &error);
+    }
     if (result == MSK_ACT_SENT) {
         self->state.own_stop = MAX(before, MSK_OWN_STOP_REQUESTED);
         result = msk_attempt_act(self, MSK_ACT_STOP, true, &call, &error);

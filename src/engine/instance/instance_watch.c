@@ -94,12 +94,19 @@ find_instance(const Watch *self, const char *uuid, unsigned *ret_place)
     return NULL;
 }
 
-/* A cold migration leaves an instance off that waits for its start after a boot. */
+/* A cold migration leaves an instance off that waits for its start after a boot, or that has
+ * crashed after I/O errors. */
 static MskWhereabouts
 locate_departed(const Watch *self, const MskInstanceRecord *record, const MskServer *server)
 {
-    if (record->state != MSK_DOWN_WAITING || record->need != MSK_NEED_START_AFTER_BOOT ||
-        msk_host_state_is_failed(self->host->state) || server->host == NULL) {
+    bool waits = record->state == MSK_DOWN_WAITING || record->state == MSK_DOWN_STORAGE_FAILED;
+    bool is_wanted =
+        (record->need == MSK_NEED_START_AFTER_BOOT &&
+         (record->state == MSK_DOWN_WAITING || record->stopped_at.wall_us == 0)) ||
+        (record->need == MSK_NEED_RESTART_AFTER_ERRORS && record->stopped_at.wall_us == 0);
+
+    if (!waits || !is_wanted || msk_host_state_is_failed(self->host->state) ||
+        server->host == NULL) {
         return MSK_WHERE_GONE;
     }
     if (server->vm_state == MSK_VM_ERROR && self->host->state == MSK_HOST_IN_SERVICE) {
@@ -123,20 +130,27 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
     const MskInstanceBackend *backend = self->job->context->instance_backend;
     const MskRulingFacts restart = {
         .purpose = MSK_FOR_RESTART, .settings = &self->settings, .host = self->host};
+    bool is_reachable = self->subject->checks_departures && msk_host_is_alive(self->host) &&
+                        !msk_host_state_is_failed(self->host->state);
     bool is_held =
-        self->subject->checks_departures && msk_host_is_alive(self->host) &&
-        !msk_host_state_is_failed(self->host->state) &&
+        is_reachable &&
         (record->need >= MSK_NEED_START_AFTER_BOOT ||
          (record->need == MSK_NEED_RESTART_AFTER_CRASH && record->attempts.n_failed == 0) ||
          msk_rule(&restart).kind == MSK_FORBIDDEN);
     /* Once the engine's stop has been undone, the next stop is the owner's. */
     bool is_left_stopped = record->restart.own_stop != MSK_OWN_STOP_NONE;
-    bool is_parked = record->state == MSK_DOWN_WAITING &&
+    /* A Python API refuses the notification of the boot that has followed the shutdown. */
+    bool has_shut_down = record->state == MSK_DOWN_HOST_STOPPING &&
+                         msk_is_later(self->host->evacuating_at, record->since);
+    bool is_parked = (record->state == MSK_DOWN_WAITING || has_shut_down) &&
                      (is_held || is_left_stopped || msk_attempts_are_over(&record->attempts));
+    /* The second attempt comes soon, and has to repeat a hook that has failed. */
+    bool may_be_repaired = is_parked || (record->state == MSK_DOWN_WAITING &&
+                                         record->attempts.n_failed > 1 && is_reachable);
     MskWhereabouts listed = instance != NULL ? MSK_WHERE_LISTED : MSK_WHERE_UNLISTED;
     g_autoptr(GError) error = NULL;
 
-    if (instance != NULL && !is_parked) {
+    if (instance != NULL && !may_be_repaired) {
         return listed;
     }
     if (instance == NULL && self->host->state == MSK_HOST_DOWN) {
@@ -160,9 +174,9 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
         return MSK_WHERE_STOPPED;
     }
     /* A guest that hangs runs for its hypervisor, and Nova's record lags that. */
-    bool runs = is_parked && server->vm_state == MSK_VM_ACTIVE &&
-                record->need != MSK_NEED_RESTART_AFTER_HANG &&
-                record->need != MSK_NEED_RESTART_AFTER_ERRORS;
+    bool may_hang = !record->is_superseded && (record->need == MSK_NEED_RESTART_AFTER_HANG ||
+                                               record->need == MSK_NEED_RESTART_AFTER_ERRORS);
+    bool runs = may_be_repaired && server->vm_state == MSK_VM_ACTIVE && !may_hang;
 
     if (runs &&
         (backend->is_running == NULL || backend->is_running(self->job->context, record->uuid))) {

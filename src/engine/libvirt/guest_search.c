@@ -90,6 +90,59 @@ msk_guest_search(MskCompute *compute, const char *request_id, const MskKvmHosts 
     return self;
 }
 
+bool
+msk_sighting_may_hide(const MskSighting *self, const MskKvmHost *source)
+{
+    const MskKvmHost *host = self->host;
+
+    return self->error != NULL && !host->is_off && !host->on_maintenance &&
+           g_strcmp0(host->segment_uuid, source->segment_uuid) == 0 &&
+           msk_host_may_have_received(host, source);
+}
+
+bool
+msk_sighting_may_hide_since_boot(const MskSighting *self, const MskKvmHost *source)
+{
+    MskKvmHost before_boot = *source;
+
+    before_boot.last.outage = source->last.outage_before_boot;
+    before_boot.last.read_after = source->last.read_after_before_boot;
+    return msk_sighting_may_hide(self, source) || msk_sighting_may_hide(self, &before_boot);
+}
+
+bool
+msk_is_unexplained_since_boot(const MskKvmHost *host, const MskInstanceRecord *record)
+{
+    return host->has_monitor && msk_down_was_lost_with_host(record) && !record->ran_until_boot;
+}
+
+char *
+msk_sighting_describe_silence(const MskSighting *self, bool is_target)
+{
+    const char *name = self->host->name;
+
+    if (self->host->is_no_target) {
+        return g_strdup_printf("Host '%s' has lost its storage, and does not say whether it runs "
+                               "the instance: %s. Repair the storage, or run 'masakari-manage host "
+                               "fence %s'",
+                               name, self->error->message, name);
+    }
+    GString *text = g_string_new(NULL);
+
+    g_string_printf(text,
+                    "Host '%s' does not say whether it runs the instance, which may have been %s "
+                    "there: %s. Start libvirtd on that host. If the host is off, run "
+                    "'masakari-manage host confirm-off %s'",
+                    name, is_target ? "started" : "migrated", self->error->message, name);
+    if (!is_target) {
+        g_string_append_printf(text,
+                               ". If you have checked that no QEMU process of the instance runs "
+                               "there, run 'masakari-manage host maintenance %s on'",
+                               name);
+    }
+    return g_string_free(text, FALSE);
+}
+
 const MskSighting *
 msk_guest_search_find(const MskGuestSearch *self, const char *host_uuid)
 {

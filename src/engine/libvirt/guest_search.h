@@ -8,6 +8,7 @@
  */
 
 #include "compute/compute.h"
+#include "store/records/instance_record.h"
 #include "store/records/kvm_hosts.h"
 
 /* A query of a dead host takes as long as its time-out, so some hosts in an outage are left out. */
@@ -35,6 +36,24 @@ MskGuestSearch msk_guest_search(MskCompute *compute, const char *request_id,
 
 /** msk_guest_search_find: Returns: (nullable) what that host has said, if it was asked. */
 const MskSighting *msk_guest_search_find(const MskGuestSearch *self, const char *host_uuid);
+
+/** msk_sighting_may_hide: whether that host is silent, and may run an instance of @source. Pure. */
+bool msk_sighting_may_hide(const MskSighting *self, const MskKvmHost *source);
+
+/**
+ * msk_is_unexplained_since_boot: a boot erases the reason why a domain is off, which may have been
+ * a migration that the inventory has not seen. Only the host's monitor knows better. Without one
+ * the instance is started, or after a power cut one dead host would keep all instances off.
+ * @record: (nullable) on @host. Pure.
+ */
+bool msk_is_unexplained_since_boot(const MskKvmHost *host, const MskInstanceRecord *record);
+
+/** msk_sighting_may_hide_since_boot: for such an instance, of which later readings say nothing. */
+bool msk_sighting_may_hide_since_boot(const MskSighting *self, const MskKvmHost *source);
+
+/** msk_sighting_describe_silence: @self: with an error. @is_target: of an evacuation.
+ *  Returns: (transfer full) why the instance has to wait, and the remedy. */
+char *msk_sighting_describe_silence(const MskSighting *self, bool is_target);
 
 void msk_guest_search_clear(MskGuestSearch *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskGuestSearch, msk_guest_search_clear)

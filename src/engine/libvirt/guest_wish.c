@@ -39,7 +39,8 @@ msk_guest_wish(const MskGuest *guest, MskGuestWish before, const MskInstanceReco
         return before;
     }
     return msk_down_was_lost_with_host(record) ||
-                   (record != NULL && before == MSK_GUEST_WANTED_RUNNING)
+                   (record != NULL && (before == MSK_GUEST_WANTED_RUNNING ||
+                                       record->need == MSK_NEED_RESTART_AFTER_CRASH))
                ? MSK_GUEST_WANTED_RUNNING
                : MSK_GUEST_WISH_UNKNOWN;
 }

@@ -50,6 +50,18 @@ define_again(MskHostReading *reading, const MskPlacement *placement, bool *ret_i
     return true; /* its recovery fails, and names it */
 }
 
+/* An instance that had crashed before the boot keeps that claim to a restart. */
+static bool
+is_restarted_anyway(MskHostReading *reading, const MskPlacement *placement)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    return !msk_engine_settings_host(reading->context->settings, NULL, 0).restart_after_boot &&
+           MSK_READING_STORE(reading, msk_store_instance_record, reading->host->uuid,
+                             placement->uuid, &record) &&
+           record->state != MSK_AT_REST && record->need == MSK_NEED_RESTART_AFTER_CRASH;
+}
+
 /* One that is off without a reason has not been touched since the boot.
  * Returns: whether nothing is left to do for it. */
 static bool
@@ -61,10 +73,13 @@ queue_instance(MskHostReading *reading, const MskPlacement *placement, MskBoot b
         (guest->server->stop_reason == MSK_STOP_UNKNOWN || (guest->saved && boot == MSK_BOOT_NEW));
     bool had_autostart = placement->autostart || (guest != NULL && guest->remembers_autostart);
 
+    if (placement->has_crashed && boot != MSK_BOOT_NEW) {
+        return true; /* a restart of libvirtd explains that as well */
+    }
     if (guest == NULL && boot == MSK_BOOT_NEW && !define_again(reading, placement, &is_lost)) {
         return false;
     }
-    if (!is_lost) {
+    if (!is_lost || (!had_autostart && is_restarted_anyway(reading, placement))) {
         return true;
     }
     if (!MSK_READING_STORE(reading, msk_store_down_note, &reading->job->lease, reading->host->uuid,

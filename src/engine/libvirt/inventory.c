@@ -82,6 +82,10 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
     bool is_autostart_done = is_protected && (!host->is_alone || guest->remembers_autostart)
                                  ? msk_autostart_take(reading, guest)
                                  : msk_autostart_give_back(reading, guest);
+    bool has_crashed =
+        server->vm_state == MSK_VM_STOPPED &&
+        (server->stop_reason == MSK_STOP_FAILURE ||
+         (server->stop_reason == MSK_STOP_UNKNOWN && before != NULL && before->has_crashed));
     MskPlacement after = {
         .uuid = server->uuid,
         .host_uuid = host->uuid,
@@ -93,8 +97,12 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
         .memory_mib = server->memory_mib,
         .priority = msk_server_priority(server) + (is_marked ? MSK_GUEST_MARKED : 0),
         .autostart = before != NULL && before->autostart && !is_autostart_done,
+        .has_crashed = has_crashed,
     };
 
+    if (has_crashed && after.wish == MSK_GUEST_WISH_UNKNOWN) {
+        after.wish = wish;
+    }
     /* A restart may have stopped and started it since the listing, and have closed its record. */
     if (wish == MSK_GUEST_WANTED_RUNNING && after.wish != wish &&
         msk_reading_state(reading, server->uuid) == MSK_VM_ACTIVE) {
@@ -231,7 +239,20 @@ remove_cleaned_tombstones(MskHostReading *reading)
 /* ---- a host that answers ----------------------------------------------------------------- */
 
 static bool
-store_instances(MskHostReading *reading)
+has_unexplained_instance(const Update *self)
+{
+    for (unsigned i = 0; i < self->records->len; i++) {
+        if (msk_is_unexplained_since_boot(self->reading->host,
+                                          g_ptr_array_index(self->records, i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* @ret: (inout) what is to be stored of the reading. */
+static bool
+store_instances(MskHostReading *reading, MskLastReading *ret)
 {
     const GPtrArray *placements = reading->known.placements;
     g_auto(Update) update = new_update(reading);
@@ -251,6 +272,9 @@ store_instances(MskHostReading *reading)
         follow_placement(&update, g_ptr_array_index(placements, i));
     }
     remove_cleaned_tombstones(reading);
+    if (!has_unexplained_instance(&update)) {
+        ret->outage_before_boot = ret->read_after_before_boot = 0;
+    }
     return store_update(&update);
 }
 
@@ -298,8 +322,14 @@ follow_host(MskHostReading *reading, const MskNode *node, MskLastReading *ret)
         ret->uptime_s = uptime_s;
         ret->uptime_read_at = now;
     }
+    /* A further boot leaves the doubt of the first as it is. */
+    if (last->outage_before_boot == 0 &&
+        (boot == MSK_BOOT_NEW || (boot == MSK_BOOT_POSSIBLE && last->outage != 0))) {
+        ret->outage_before_boot = last->outage;
+        ret->read_after_before_boot = last->read_after;
+    }
     /* After a boot, transient domains have been defined again. */
-    if ((boot != MSK_BOOT_NEW || list_guests(reading)) && store_instances(reading)) {
+    if ((boot != MSK_BOOT_NEW || list_guests(reading)) && store_instances(reading, ret)) {
         ret->read_after = MAX(last->read_after, last_outage(reading->hosts));
     }
 }
@@ -408,6 +438,7 @@ store_reading(MskHostReading *self, MskLastReading *now, bool has_answered)
     } else if (has_answered &&
                (last->outage != 0 || now->uptime_read_at.us != last->uptime_read_at.us ||
                 now->read_after != last->read_after ||
+                now->outage_before_boot != last->outage_before_boot ||
                 g_strcmp0(now->problem, last->problem) != 0)) {
         (void) MSK_READING_STORE(self, msk_store_kvm_host_read, lease, host, now);
     }

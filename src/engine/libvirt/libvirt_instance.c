@@ -2,6 +2,7 @@
 #include "engine/libvirt/libvirt_instance.h"
 
 #include "base/error.h"
+#include "compute/kvm_client.h"
 #include "engine/core/recovery.h"
 #include "engine/libvirt/probes.h"
 #include "engine/libvirt/relocation.h"
@@ -139,12 +140,46 @@ forget_ended_outages(const Check *self)
     for (unsigned i = 0; i < self->hosts.hosts->len; i++) {
         MskKvmHost *host = g_ptr_array_index(self->hosts.hosts, i);
 
-        if (host->last.outage != 0 && host->segment_uuid != NULL &&
+        if (host != self->own && host->last.outage != 0 && host->segment_uuid != NULL &&
             msk_probes_life(self->recovery->context->backend_data, host->name, INT64_MAX).verdict ==
                 MSK_LIFE_UP) {
             host->last.outage = 0;
         }
     }
+}
+
+static bool
+may_have_left_unseen(const Check *self, const MskInstanceQuery *query)
+{
+    const MskPlacement *placement = msk_placements_first(&self->rows);
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    return self->recovery->incident == MSK_INCIDENT_HOST_BOOTED && self->own->has_monitor &&
+           !query->started_by_recovery && self->server->stop_reason == MSK_STOP_UNKNOWN &&
+           (placement == NULL || !placement->has_crashed) &&
+           msk_recovery_read_instance(self->recovery, NULL, self->server->uuid, &record) &&
+           msk_is_unexplained_since_boot(self->own, record);
+}
+
+/* Returns: (transfer full) (nullable) why the instance may belong to another host. */
+static char *
+find_other_claim(const Check *self)
+{
+    for (unsigned i = 0; i < self->search.sightings->len; i++) {
+        const MskSighting *one = &g_array_index(self->search.sightings, MskSighting, i);
+
+        if (msk_sighting_may_hide_since_boot(one, self->own)) {
+            return msk_sighting_describe_silence(one, false);
+        }
+        if (one->host->segment_uuid != NULL &&
+            msk_tombstone_find(self->rows.tombstones, one->host->uuid, self->server->uuid) ==
+                MSK_TOMBSTONE_NONE &&
+            msk_was_stopped_on(self->recovery->context->store, one->host, one->server)) {
+            return g_strdup_printf("it was stopped on host %s, which was not read since",
+                                   one->host->name);
+        }
+    }
+    return NULL;
 }
 
 /* Returns: @failure, which calls for a restart, if the instance may start on this host. */
@@ -167,9 +202,12 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
     if (self.own->is_off) {
         return undecided(&self, "the host is taken for dead, and may be being evacuated");
     }
+    bool is_in_doubt = may_have_left_unseen(&self, query);
+
     forget_ended_outages(&self);
-    self.search = msk_guest_search(recovery->context->compute, NULL, &self.hosts, self.own,
-                                   self.server->uuid, MSK_SEARCH_QUICK);
+    self.search =
+        msk_guest_search(recovery->context->compute, NULL, &self.hosts, self.own, self.server->uuid,
+                         is_in_doubt ? MSK_SEARCH_THOROUGH : MSK_SEARCH_QUICK);
     if (msk_now_us() - details->answered_us > MSK_MOVE_POLL_US) {
         if (!is_unchanged(&self)) {
             return MSK_OBSERVED_UNKNOWN;
@@ -179,7 +217,10 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
     if (self.search.runs != NULL) {
         return moved(details, "it runs on another host");
     }
-    return compare_with_placement(&self, query, failure);
+    MskObserved observed = compare_with_placement(&self, query, failure);
+    g_autofree char *claim = observed == failure && is_in_doubt ? find_other_claim(&self) : NULL;
+
+    return claim != NULL ? undecided(&self, claim) : observed;
 }
 
 /* ---- its state --------------------------------------------------------------------------- */
@@ -260,7 +301,37 @@ resume_step(G_GNUC_UNUSED MskRecovery *recovery, const MskServer *server,
     return server->vm_state == MSK_VM_ACTIVE ? MSK_RESUME_DONE : MSK_RESUME_NOT_PAUSED;
 }
 
+/* A transient domain would end with its process, and could not be started again. */
+static MskActResult
+make_persistent(MskRecovery *recovery, const MskServer *server, GError **error)
+{
+    if (!server->is_transient) {
+        return MSK_ACT_SENT;
+    }
+    MskComputeCall call = msk_recovery_read(recovery);
+    const char *uuid = recovery->triage.instance_uuid;
+    g_auto(MskHostReading)
+        reading = {.guests = msk_compute_list_guests(recovery->context->compute, &call,
+                                                     recovery->host->name, error)};
+
+    if (reading.guests == NULL) {
+        return MSK_ACT_FAILED;
+    }
+    const MskGuest *guest = msk_reading_find(&reading, uuid);
+
+    if (guest == NULL) {
+        return MSK_ACT_SENT;
+    }
+    const MskAct act = {.kind = MSK_ACT_DEFINE,
+                        .purpose = MSK_FOR_RESTART,
+                        .instance_uuid = uuid,
+                        .definition = guest->definition};
+
+    return msk_act(recovery, &act, &call, error);
+}
+
 const MskInstanceBackend msk_libvirt_instance_backend = {
+    .prepare_stop = make_persistent,
     .observe = observe,
     .resume_step = resume_step,
     .hypervisor_interval_us = MSK_SHORTEST_POLL_US,

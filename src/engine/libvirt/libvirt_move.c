@@ -29,6 +29,7 @@ typedef struct {
     MskPlacements rows;
     const MskPlacement *placement; /* (nullable) */
     const MskKvmHost *source;      /* (nullable) */
+    bool is_unexplained;           /* the source has booted in between; see guest_search.h */
     MskGuestSearch search;
 } Try;
 
@@ -76,34 +77,14 @@ read_record(const Move *self, Try *try)
     }
     try->placement = msk_placements_first(&try->rows);
     try->source = msk_kvm_hosts_find(&try->hosts, recovery->host->uuid);
-    return true;
-}
+    g_autoptr(MskInstanceRecord) record = NULL;
 
-static char *
-describe_blocker(const MskSighting *sighting, bool is_target)
-{
-    const char *name = sighting->host->name;
-
-    if (sighting->host->is_no_target) {
-        return g_strdup_printf("Host '%s' has lost its storage, and does not say whether it runs "
-                               "the instance: %s. Repair the storage, or run 'masakari-manage host "
-                               "fence %s'",
-                               name, sighting->error->message, name);
-    }
-    GString *text = g_string_new(NULL);
-
-    g_string_printf(text,
-                    "Host '%s' does not say whether it runs the instance, which may have been %s "
-                    "there: %s. Start libvirtd on that host. If the host is off, run "
-                    "'masakari-manage host confirm-off %s'",
-                    name, is_target ? "started" : "migrated", sighting->error->message, name);
-    if (!is_target) {
-        g_string_append_printf(text,
-                               ". If you have checked that no QEMU process of the instance runs "
-                               "there, run 'masakari-manage host maintenance %s on'",
-                               name);
-    }
-    return g_string_free(text, FALSE);
+    try->is_unexplained =
+        try->source != NULL && try->source->last.outage_before_boot != 0 &&
+        try->placement != NULL && !try->placement->has_crashed &&
+        msk_recovery_read_instance(recovery, NULL, self->row->instance_uuid, &record) &&
+        msk_is_unexplained_since_boot(try->source, record);
+    return !msk_recovery_is_stopped(recovery);
 }
 
 /* Returns: (transfer full) (nullable) why the instance may be running on a host that is silent. */
@@ -122,12 +103,11 @@ find_blocker(const Try *try)
         const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
         const MskKvmHost *host = one->host;
         bool is_target = g_strcmp0(host->uuid, try->placement->target_uuid) == 0;
-        bool is_candidate = !host->on_maintenance &&
-                            g_strcmp0(host->segment_uuid, try->source->segment_uuid) == 0 &&
-                            msk_host_may_have_received(host, try->source);
+        bool may_hide = try->is_unexplained ? msk_sighting_may_hide_since_boot(one, try->source)
+                                            : msk_sighting_may_hide(one, try->source);
 
-        if (one->error != NULL && !host->is_off && (is_target || is_candidate)) {
-            return describe_blocker(one, is_target);
+        if (is_target ? one->error != NULL && !host->is_off : may_hide) {
+            return msk_sighting_describe_silence(one, is_target);
         }
     }
     return NULL;
@@ -141,16 +121,21 @@ is_target_without_storage(const Try *try, const MskKvmHost *host)
 
 /* Returns: (nullable) a host on which the instance has run unseen, and was stopped by its owner. */
 static const MskKvmHost *
-find_owners_stop(const Try *try)
+find_owners_stop(const Move *self, const Try *try)
 {
     for (unsigned i = 0; i < try->search.sightings->len; i++) {
         const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
         /* An engine may have ended its hanging start there, and died before it recorded that. */
         bool has_hung = is_target_without_storage(try, one->host);
+        /* The move itself defines a domain on its target, also one whose start has failed. */
+        bool may_be_own =
+            one->server != NULL && g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0 &&
+            (one->server->is_redefined || one->server->stop_reason == MSK_STOP_UNKNOWN);
 
-        if (one->server != NULL && one->server->stop_reason == MSK_STOP_ORDERED && !has_hung &&
+        if (!has_hung && !may_be_own &&
             msk_tombstone_find(try->rows.tombstones, one->host->uuid, try->placement->uuid) ==
-                MSK_TOMBSTONE_NONE) {
+                MSK_TOMBSTONE_NONE &&
+            msk_was_stopped_on(self->recovery->context->store, one->host, one->server)) {
             return one->host;
         }
     }
@@ -514,7 +499,7 @@ try_once(Move *self)
                                   try.source, try.placement->uuid, MSK_SEARCH_THOROUGH);
     const MskSighting *runs = try.search.runs;
     const MskKvmHost *stopped_on =
-        runs == NULL && !self->has_ended_arrival ? find_owners_stop(&try) : NULL;
+        runs == NULL && !self->has_ended_arrival ? find_owners_stop(self, &try) : NULL;
 
     if (runs != NULL && runs->server->vm_state != MSK_VM_OTHER) {
         return succeed(self, &try, runs->host, MSK_GUEST_WANTED_RUNNING);

@@ -240,7 +240,7 @@ make_persistent(const MskWorkClaim *claim, const MskWorkStep *step, GError **err
     const MskGuest *guest =
         reading.guests != NULL ? msk_reading_find(&reading, step->instance_uuid) : NULL;
 
-    if (guest == NULL || !guest->is_transient) {
+    if (guest == NULL || !guest->server->is_transient) {
         return reading.guests != NULL;
     }
     const MskAct act = {.kind = MSK_ACT_DEFINE,

@@ -216,6 +216,23 @@ msk_claim_departures(MskRecovery *recovery)
 
 /* ---- arrivals ---------------------------------------------------------------------------- */
 
+bool
+msk_was_stopped_on(MskStore *store, const MskKvmHost *host, const MskServer *server)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    if (server == NULL || server->vm_state != MSK_VM_STOPPED) {
+        return false;
+    }
+    if (server->stop_reason != MSK_STOP_UNKNOWN) {
+        return server->stop_reason == MSK_STOP_ORDERED;
+    }
+    /* Without the database, the caller cannot act on the answer either. */
+    return msk_store_instance_record(store, host->uuid, server->uuid, &record, NULL) ==
+               MSK_STORE_DONE &&
+           record->state == MSK_AT_REST && record->stopped_at.wall_us != 0;
+}
+
 MskTombstoneKind
 msk_arrival_tombstone(const MskKvmHost *home, const MskSighting *sighting)
 {
@@ -296,15 +313,21 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
     }
 }
 
-/* An evacuation that has a target finds such a stop by itself. */
+/* An evacuation finds such a stop on another host than its target by itself, and may have ended a
+ * start on a target that has lost its storage. It also defines a domain again whose start failed.
+ */
 static void
-follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const MskKvmHost *home)
+follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const MskGuest *guest,
+                   const MskKvmHost *home)
 {
     g_autoptr(MskPlacement) moved = msk_placement_moved(placement, reading->host);
     MskPlacementChange change = {placement, moved, msk_arrival_tombstone(home, NULL)};
+    bool is_target = g_strcmp0(placement->target_uuid, reading->host->uuid) == 0;
 
     moved->wish = MSK_GUEST_WANTED_STOPPED;
-    if (placement->target_uuid == NULL &&
+    if ((placement->target_uuid == NULL ||
+         (is_target && !reading->host->is_no_target && !guest->server->is_redefined &&
+          guest->server->stop_reason == MSK_STOP_ORDERED)) &&
         MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change, 1)) {
         log_info("Instance %s has moved from host %s to host %s, and was stopped there",
                  placement->uuid, home->name, reading->host->name);
@@ -317,12 +340,12 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
 {
     const MskKvmHost *home = msk_kvm_hosts_find(reading->hosts, placement->host_uuid);
 
-    if (guest->server->stop_reason != MSK_STOP_ORDERED ||
-        placement->wish != MSK_GUEST_WANTED_RUNNING || home == NULL) {
+    if (placement->wish != MSK_GUEST_WANTED_RUNNING || home == NULL ||
+        !msk_was_stopped_on(reading->context->store, reading->host, guest->server)) {
         return;
     }
     if (home->is_off || home->last.outage != 0) {
-        follow_unseen_stop(reading, placement, home);
+        follow_unseen_stop(reading, placement, guest, home);
         return;
     }
     MskServerRef ref = {.uuid = placement->uuid, .host = home->name};
@@ -332,7 +355,7 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
 
     if (there != NULL && there->vm_state == MSK_VM_STOPPED &&
         there->stop_reason == MSK_STOP_UNKNOWN) {
-        follow_unseen_stop(reading, placement, home); /* that host has booted since */
+        follow_unseen_stop(reading, placement, guest, home); /* that host has booted since */
     } else if (there != NULL && there->vm_state == MSK_VM_ACTIVE) {
         (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
                                  reading->host->uuid, placement->uuid,

@@ -48,3 +48,8 @@ void msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placem
 /** msk_settle_target: for a placement with a target, whose evacuation has ended because its host is
  *  back: finds out whether the target has started the instance. */
 void msk_settle_target(MskHostReading *reading, const MskPlacement *placement);
+
+/** msk_was_stopped_on: whether the domain is off because its owner has stopped it on @host.
+ * libvirtd forgets that when it is restarted, but the host's monitor has said so. @server:
+ * (nullable) */
+bool msk_was_stopped_on(MskStore *store, const MskKvmHost *host, const MskServer *server);

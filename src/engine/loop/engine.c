@@ -17,6 +17,7 @@
 #include "engine/plan/room_watch.h"
 #include "engine/plan/shared_plan.h"
 #include "engine/planned/work_run.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/lease_watch.h"
 #include "store/tables/notification_rows.h"
 
@@ -50,7 +51,7 @@ struct MskEngine {
     char *uuid; /* (nullable) replaced after the lease is lost */
     MskEngineLock *lock_file;
     bool registered;
-    int64_t renewed_us;
+    int64_t renewed_us;     /* when the last renewal that has succeeded was asked for */
     int64_t polled_us;      /* the last poll for all kinds of work */
     int64_t counted_us;     /* when hosts were counted for the metrics */
     int64_t expired_us;     /* the last check for expired notifications */
@@ -187,6 +188,12 @@ on_lease_lost(MskEngine *self)
     drop_identity(self);
 }
 
+static void
+let_recoveries_act(MskEngine *self)
+{
+    self->lease_until_us = self->renewed_us + LEASE_MS * INT64_C(1000);
+}
+
 /* Registers, or renews the lease. Returns: whether it is valid. */
 static bool
 keep_lease(MskEngine *self)
@@ -215,9 +222,12 @@ keep_lease(MskEngine *self)
     if (result != MSK_STORE_DONE) {
         return self->registered && msk_now_us() < self->lease_until_us;
     }
-    self->lease_until_us = asked_us + LEASE_MS * INT64_C(1000);
     self->renewed_us = asked_us;
-    msk_engine_count_lease(g_get_real_time() + self->lease_until_us - msk_now_us());
+    /* After an outage, claim_new() first reads the notifications that have arrived meanwhile. */
+    if (msk_now_us() < self->lease_until_us - MSK_LEASE_MARGIN_US) {
+        let_recoveries_act(self);
+    }
+    msk_engine_count_lease(g_get_real_time() + asked_us + LEASE_MS * INT64_C(1000) - msk_now_us());
     if (!self->registered) {
         self->registered = true;
         log_info("Engine %s on host %s is ready", self->uuid, self->host);
@@ -312,6 +322,7 @@ claim_new(MskEngine *self, bool *ret_is_any)
         return false;
     }
     *ret_is_any = claims->len > 0;
+    let_recoveries_act(self);
     msk_engine_intake_announce(&intake);
     start_recoveries(self, claims);
     /* A notification may mean that a host has changed. */

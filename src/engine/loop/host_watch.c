@@ -276,6 +276,31 @@ start_power_query(MskJobs *jobs, const MskHostRecord *record)
     }
 }
 
+/* ---- moves that no attempt follows ------------------------------------------------------- */
+
+static void
+complete_held_moves(const MskJob *job)
+{
+    job->context->host_backend->complete_held_moves(job, job->data);
+}
+
+static void
+watch_held_moves(const MskRecoveryContext *context, MskJobs *jobs, const MskHostRecord *record)
+{
+    bool is_followed = record->attempts.is_claimed && record->waits_for == NULL;
+
+    if (!record->has_open_moves || is_followed || record->notification_uuid == NULL ||
+        context->host_backend->complete_held_moves == NULL) {
+        return;
+    }
+    g_autofree char *key = g_strconcat("held moves of ", record->host->uuid, NULL);
+
+    if (msk_jobs_is_due(jobs, key, MSK_HELD_MOVES_POLL_US)) {
+        msk_jobs_start(jobs, key, complete_held_moves, msk_host_record_copy(record),
+                       (GDestroyNotify) msk_host_record_free);
+    }
+}
+
 /* ---- one check --------------------------------------------------------------------------- */
 
 static void
@@ -332,6 +357,7 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     const MskHostFacts facts = {.record = record, .settings = &settings, .now = overview->now};
     MskHostAction action = msk_host_next_step(&facts).action;
 
+    watch_held_moves(context, jobs, record);
     if (record->is_outdated || action == MSK_HOST_ENTER || action == MSK_HOST_RECOVER ||
         action == MSK_HOST_DISABLE_SERVICE ||
         (!msk_host_is_alive(record) && msk_engine_runs_on(context, record->host))) {

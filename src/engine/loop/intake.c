@@ -168,6 +168,8 @@ note_instance(const Report *self)
         .generated_at = {self->is_impossible && !is_stale ? created_us
                                                           : notification->generated_time_us},
         .received_at = {created_us},
+        .is_undated = self->is_impossible && !is_stale,
+        .is_from_monitor = self->triage.sign == MSK_SIGN_BOOT,
         .clocks_agree = ABS(created_us - notification->generated_time_us) <= MSK_SYNCED_SKEW_US &&
                         ABS(self->intake->engine_time.wall_us - self->change->wall.wall_us) <=
                             MSK_SYNCED_SKEW_US,
@@ -187,10 +189,15 @@ note_instance(const Report *self)
     bool is_failure =
         notice.kind != MSK_NOTICE_STOPPED && notice.kind != MSK_NOTICE_STORAGE_RESTORED;
 
-    if (is_failure && ((notification->uuid == NULL && record->state != MSK_AT_REST &&
-                        record->failed_at.wall_us >= notice.generated_at.wall_us) ||
-                       (record->is_given_up && !self->is_old &&
-                        (is_same_second || msk_is_later(record->since, notice.happened_at))))) {
+    /* A shutdown is announced only while it lasts, whatever the host's clock has done. */
+    bool is_repeated = notice.kind == MSK_NOTICE_HOST_STOPPING
+                           ? is_same_second
+                           : record->failed_at.wall_us >= notice.generated_at.wall_us;
+
+    if (is_failure &&
+        ((notification->uuid == NULL && record->state != MSK_AT_REST && is_repeated) ||
+         (record->is_given_up && !self->is_old &&
+          (is_same_second || msk_is_later(record->since, notice.happened_at))))) {
         return;
     }
     /* The end of an outage is no later failure than its beginning. */
@@ -198,9 +205,12 @@ note_instance(const Report *self)
         (notice.kind == MSK_NOTICE_HAD_IO_ERRORS || notice.kind == MSK_NOTICE_STORAGE_RESTORED)) {
         return;
     }
-    /* A late one may be older than what the inventory has seen. */
+    /* One from a spool may be older than what the inventory has seen. */
+    bool is_spooled =
+        self->is_old || created_us - notification->generated_time_us > MSK_IN_FLIGHT_US;
+
     self->change->is_owners_stop =
-        notice.kind == MSK_NOTICE_STOPPED && record->state == MSK_AT_REST && !self->is_late &&
+        notice.kind == MSK_NOTICE_STOPPED && record->state == MSK_AT_REST && !is_spooled &&
         !msk_host_state_is_failed(self->change->host->state) &&
         msk_age_us(record->started_at, self->generated_at) > MSK_SYNCED_SKEW_US;
     msk_instance_record_note(record, &notice, self->change->now);

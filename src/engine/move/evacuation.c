@@ -191,6 +191,17 @@ note_hold(MskEvacuation *self, MskHostView *view, const MskRuling *ruling)
     return msk_recovery_change(self->recovery, store_hold, view->status, NULL);
 }
 
+/* The inventory asks a plain KVM host anyway, so an answer need not wait for the next check. */
+static bool
+has_answered(const MskEvacuation *self, const MskHostView *view)
+{
+    const MskRecoveryContext *context = self->recovery->context;
+
+    return context->host_backend->heartbeat_us == 0 &&
+           context->host_backend->liveness(context, self->host, INT64_MAX).alive_after_us >=
+               MAX(view->watched_since.mono_us, self->off_us);
+}
+
 static MskOutcome
 check(MskEvacuation *self)
 {
@@ -199,13 +210,16 @@ check(MskEvacuation *self)
     MskLifeCheck seen;
     bool is_turned_off =
         recovery->context->host_backend->heartbeat_us > 0 && self->settings.heartbeat_age_us == 0;
-    bool is_due =
-        !self->is_alive && !is_turned_off && msk_now_us() - self->off_us >= MSK_STILL_OFF_US;
 
-    if (is_due ? MSK_RECOVERY_RETRY(recovery, msk_check_life, recovery->context, &recovery->ref,
-                                    recovery->host, &self->settings, MSK_GATE_POLL_US, &view,
-                                    &seen) != MSK_STORE_DONE
-               : !read_view(self, &view)) {
+    if (!read_view(self, &view)) {
+        return MSK_STOPPED;
+    }
+    bool is_due = !self->is_alive && !is_turned_off &&
+                  (msk_now_us() - self->off_us >= MSK_STILL_OFF_US || has_answered(self, &view));
+
+    if (is_due && MSK_RECOVERY_RETRY(recovery, msk_check_life, recovery->context, &recovery->ref,
+                                     recovery->host, &self->settings, MSK_GATE_POLL_US, &view,
+                                     &seen) != MSK_STORE_DONE) {
         return MSK_STOPPED;
     }
     MskRuling ruling = msk_evacuation_rule(self, &view, MSK_FOR_EVACUATION);

@@ -276,15 +276,20 @@ plan_instance(Plan *self, const MskInstance *instance)
     } else if ((row == NULL || row->status != MSK_MOVE_ONGOING) && wanted != MSK_WANTED_STOPPED &&
                is_given_up(self->evacuation, instance)) {
         leave(self->evacuation, instance, row, "an operator has given it up");
-    } else if (is_selected(self, instance, wanted) || is_unfinished) {
+    } else if (is_selected(self, instance, wanted) || is_unfinished ||
+               (row != NULL && instance->is_leaving)) {
         tell_outage(self->evacuation, instance, wanted, NULL);
         add_move(self->evacuation,
                  is_unfinished ? row
                                : add_row(self->evacuation, instance->uuid, instance->name, wanted),
                  instance);
     } else {
-        tell_outage(self->evacuation, instance, wanted,
-                    "the options of [host_failure] do not select it for an evacuation");
+        const char *reason = "the options of [host_failure] do not select it for an evacuation";
+
+        tell_outage(self->evacuation, instance, wanted, reason);
+        if (row != NULL && row->status == MSK_MOVE_FAILED) { /* or that move would stay open */
+            leave(self->evacuation, instance, row, reason);
+        }
     }
 }
 

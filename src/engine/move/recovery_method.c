@@ -75,9 +75,15 @@ give_back(Moving *self, const MskTarget *host, const char *reason)
                        MSK_DETAILS("reserved", host->name, "reason", reason));
 }
 
+/* An evacuation that has outlasted its move may still arrive there. */
 static bool
 has_received_any(const MskEvacuation *evacuation, const MskTarget *host)
 {
+    for (unsigned i = 0; i < evacuation->moves->len; i++) {
+        if (g_array_index(evacuation->moves, MskMove, i).is_on_its_way) {
+            return true;
+        }
+    }
     for (unsigned i = 0; i < evacuation->rows->len; i++) {
         const MskMoveRow *row = g_ptr_array_index(evacuation->rows, i);
 
@@ -122,11 +128,26 @@ try_reserved_host(Moving *self, const MskTarget *host)
     return false;
 }
 
-/* First the one that this notification has taken before. If Nova does not tell the zones, every
- * reserved host is as good as another. Returns: (transfer container) (element-type MskTarget) */
-static GPtrArray *
-list_candidates(MskRecovery *recovery, MskSurvey *survey, const char *taken_uuid)
+/* Whether an earlier attempt has enabled the host that it had taken. An engine that has died may
+ * not have got that far. */
+static bool
+was_enabled(const MskEvacuation *evacuation, const MskTarget *host)
 {
+    for (unsigned i = 0; i < evacuation->rows->len; i++) {
+        if (((const MskMoveRow *) g_ptr_array_index(evacuation->rows, i))->start_us > 0) {
+            return !evacuation->recovery->claim->taken_over || has_received_any(evacuation, host);
+        }
+    }
+    return false;
+}
+
+/* First the one that this notification has taken before, unless an operator has disabled it since.
+ * If Nova does not tell the zones, every reserved host is as good as another.
+ * Returns: (transfer container) (element-type MskTarget) */
+static GPtrArray *
+list_candidates(const MskEvacuation *evacuation, MskSurvey *survey, const char *taken_uuid)
+{
+    MskRecovery *recovery = evacuation->recovery;
     MskTarget *source = msk_survey_add_host(survey, recovery->host, MSK_HOST_EVACUATING);
     g_autoptr(GError) error = NULL;
 
@@ -140,7 +161,8 @@ list_candidates(MskRecovery *recovery, MskSurvey *survey, const char *taken_uuid
     for (unsigned i = 0; taken_uuid != NULL && i < survey->cloud.hosts->len; i++) {
         MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
 
-        if (host->is_in_service && g_str_equal(host->uuid, taken_uuid)) {
+        if (host->is_in_service && g_str_equal(host->uuid, taken_uuid) &&
+            !(host->is_disabled && was_enabled(evacuation, host))) {
             (void) g_ptr_array_remove(hosts, host); /* it may be reserved again */
             g_ptr_array_insert(hosts, 0, host);
         }
@@ -174,7 +196,7 @@ use_reserved_hosts(Moving *self)
             MSK_STORE_DONE) {
         return;
     }
-    g_autoptr(GPtrArray) hosts = list_candidates(recovery, survey, taken);
+    g_autoptr(GPtrArray) hosts = list_candidates(self->evacuation, survey, taken);
 
     for (unsigned i = 0; i < hosts->len; i++) {
         if (try_reserved_host(self, g_ptr_array_index(hosts, i)) ||
@@ -252,6 +274,11 @@ msk_move_by_method(MskEvacuation *evacuation)
                                                   ? "with a reserved host"
                                                   : "on any host that has room"));
         go(&self, method->second);
+    }
+    /* A host that lives again needs no reserved host, but its open moves have to be ended. */
+    if (self.n_rounds == 0 && msk_evacuation_check(evacuation) == MSK_HOST_ALIVE) {
+        evacuation->has_no_target = true;
+        run_round(&self, NULL);
     }
     return has_failed(&self) ? fail(&self) : self.outcome;
 }

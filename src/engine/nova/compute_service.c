@@ -165,6 +165,11 @@ change_service(MskEvacuation *evacuation, const char *host, Purpose purpose, boo
             read_service(evacuation, host, is_first, &call, &refusal);
         int64_t read_us = msk_now_us();
 
+        /* It has failed too, and only the reason of its own recovery lets it return. */
+        if (service != NULL && purpose == RETURN_RESERVED && service->forced_down &&
+            !service->enabled) {
+            return MSK_DONE;
+        }
         if (service != NULL && purpose == ISOLATE) {
             if (service->forced_down && !service->enabled) {
                 *ret_is_down = true; /* by an earlier attempt, or by an operator */

@@ -16,6 +16,13 @@ msk_server_is_being_stopped(const MskServer *server)
 }
 
 bool
+msk_server_is_being_halted(const MskServer *server)
+{
+    return has_task(server, "pausing") || has_task(server, "suspending") ||
+           (server->task_state != NULL && g_str_has_prefix(server->task_state, "shelving"));
+}
+
+bool
 msk_server_is_being_deleted(const MskServer *server)
 {
     return has_task(server, "deleting") || has_task(server, "soft-deleting");
@@ -40,6 +47,9 @@ msk_server_wanted(const MskServer *server, MskWanted before)
 {
     if (msk_server_is_off(server)) {
         return server->task_state != NULL ? MSK_WANTED_STOPPED : MSK_WANTED_LEFT_OFF;
+    }
+    if (msk_server_is_being_halted(server)) {
+        return MSK_WANTED_STOPPED;
     }
     /* A reset or a failed evacuation has put it in error, and hides how it was. */
     if (server->vm_state == MSK_VM_ERROR && before != MSK_WANTED_UNKNOWN) {
@@ -187,7 +197,8 @@ decide_on_living_source(const MskEvacuationFacts *facts, char **ret_reason)
     if (facts->source == MSK_SOURCE_ALIVE) {
         return MSK_STEP_ASK_SOURCE;
     }
-    if (facts->source == MSK_SOURCE_EMPTY && !is_source_up) {
+    if (facts->source == MSK_SOURCE_EMPTY && !is_source_up &&
+        (is_stalled || !facts->has_no_target)) {
         return needs_lock(facts) ? MSK_STEP_LOCK : MSK_STEP_EVACUATE;
     }
     if (is_stalled) {

@@ -47,6 +47,7 @@ typedef enum {
 typedef struct {
     const char *source_host;
     MskSource source;
+    bool has_no_target;      /* only with a living source */
     const MskServer *server; /* read after the migrations */
     MskWanted wanted;
     MskEvacuationPhase phase;
@@ -85,6 +86,8 @@ MskEvacuationStep msk_evacuation_next(const MskEvacuationFacts *facts, char **re
 /** msk_server_is_off: whether it is stopped, or being stopped. */
 bool msk_server_is_off(const MskServer *server);
 bool msk_server_is_being_stopped(const MskServer *server);
+/** msk_server_is_being_halted: whether it is being paused, suspended or shelved. */
+bool msk_server_is_being_halted(const MskServer *server);
 bool msk_server_is_being_deleted(const MskServer *server);
 /** msk_server_is_being_rebuilt: an evacuation looks like this, and so does its owner's rebuild. */
 bool msk_server_is_being_rebuilt(const MskServer *server);

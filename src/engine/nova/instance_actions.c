@@ -63,6 +63,7 @@ msk_owner_wish(const GPtrArray *actions, MskWishContext context)
             return MSK_WISH_RUNNING;
         }
         if (effect != STOPS) {
+            ran_later = ran_later || effect == MOVES; /* Nova live-migrates no stopped instance */
             continue;
         }
         /* nova-compute records a stop of its own some seconds after a QEMU process has died. */
@@ -97,6 +98,14 @@ msk_last_start_us(const GPtrArray *actions)
     const MskServerAction *last = find_last(actions, STARTS | REBUILDS | EVACUATES);
 
     return last != NULL ? time_of(last) : 0;
+}
+
+bool
+msk_was_started_since(const GPtrArray *actions, int64_t since_us)
+{
+    const MskServerAction *last = find_last(actions, STARTS);
+
+    return last != NULL && last->start_us > since_us;
 }
 
 static const MskServerAction *
@@ -251,9 +260,21 @@ msk_is_last_stop_ours(const GPtrArray *actions, bool is_stopped)
 bool
 msk_has_last_request_failed(const GPtrArray *actions)
 {
-    const MskServerAction *last = find_last(actions, STOPS | STARTS | REBUILDS);
+    const MskServerAction *last = find_last(actions, STOPS | STARTS | REBUILDS | EVACUATES);
 
+    /* An evacuation that has worked has given it a new QEMU process; one that has failed, none. */
+    if (last != NULL && effect_of(last) == EVACUATES && last->failed) {
+        last = find_last(actions, STOPS | STARTS | REBUILDS);
+    }
     return last != NULL && last->failed;
+}
+
+bool
+msk_is_last_start_ours(const GPtrArray *actions)
+{
+    const MskServerAction *last = find_last(actions, STARTS | REBUILDS | EVACUATES);
+
+    return last != NULL && effect_of(last) == STARTS && last->ours;
 }
 
 bool

@@ -75,3 +75,9 @@ bool msk_is_own_start_open(const GPtrArray *actions);
  *  @created_us has failed, and so has each later one. nova-conductor gives a later one the oldest
  *  migration that is still accepted. */
 bool msk_have_evacuations_failed_since(const GPtrArray *actions, int64_t created_us);
+
+/** msk_was_started_since: whether a user has started, rebooted or resumed it after that time. */
+bool msk_was_started_since(const GPtrArray *actions, int64_t since_us);
+
+/** msk_is_last_start_ours: whether an engine's start has made its present QEMU process. */
+bool msk_is_last_start_ours(const GPtrArray *actions);

@@ -3,6 +3,7 @@
 
 #include "compute/nova_client.h"
 #include "engine/nova/compute_service.h"
+#include "engine/nova/held_moves.h"
 #include "engine/nova/late_target.h"
 #include "engine/nova/nova_move.h"
 #include "engine/nova/nova_state.h"
@@ -130,6 +131,7 @@ const MskHostBackend msk_nova_host_backend = {
     .set_reserved_in_use = msk_nova_set_reserved_in_use,
     .move = msk_nova_move,
     .unlock = msk_nova_unlock,
+    .complete_held_moves = msk_nova_complete_held_moves,
     .set_closed = msk_nova_close_for_storage,
     .residents = residents,
     .restore = msk_nova_restore,

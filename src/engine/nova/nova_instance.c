@@ -284,9 +284,12 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     if (is_here && started_us < query->believed_before_us) {
         return MSK_OBSERVED_AS_NOTIFIED;
     }
-    /* No hypervisor can tell that a guest was given I/O errors, and no monitor says so twice. */
+    /* No hypervisor can tell that a guest was given I/O errors, and no monitor says so twice. The
+     * record would be superseded if the engine had started the instance since. */
     if (is_here && recovery->instance->need == MSK_NEED_RESTART_AFTER_ERRORS &&
-        query->believed_before_us != 0 && was_started_before_report(recovery, server, started_us)) {
+        query->believed_before_us != 0 &&
+        (msk_is_last_start_ours(actions) ||
+         was_started_before_report(recovery, server, started_us))) {
         return MSK_OBSERVED_AS_NOTIFIED;
     }
     return ask_hypervisor(recovery, server, details);

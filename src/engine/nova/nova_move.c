@@ -308,6 +308,12 @@ is_in_error(const MskServer *server)
     return server->vm_state == MSK_VM_ERROR && !msk_server_is_off(server);
 }
 
+static bool
+is_halted(const MskServer *server)
+{
+    return server->vm_state == MSK_VM_PAUSED || msk_server_is_being_halted(server);
+}
+
 /* nova-compute records every end of a QEMU process that it did not ask for in the same way. The
  * instance's record tells a guest that powered itself off from one that went down with its host. */
 static bool
@@ -335,7 +341,7 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
     bool was_shut_down = record != NULL && record->stopped_at.wall_us >
                                                msk_last_start_or_move_us(actions) + G_USEC_PER_SEC;
 
-    if (self->record.server->vm_state == MSK_VM_PAUSED) {
+    if (is_halted(self->record.server)) {
         return is_restarted && msk_is_last_stop_ours(actions, false);
     }
     /* Neither its host nor the engine has caused that stop. */
@@ -416,7 +422,7 @@ find_wanted(Move *self)
     bool is_off = msk_server_is_off(server) ||
                   (server->vm_state == MSK_VM_RESIZED && server->power_state == MSK_POWER_OFF);
 
-    return (is_off || is_hidden || server->vm_state == MSK_VM_PAUSED) && is_wanted_on(self)
+    return (is_off || is_hidden || is_halted(server)) && is_wanted_on(self)
                ? MSK_WANTED_RUNNING
                : msk_server_wanted(server, before);
 }
@@ -947,10 +953,11 @@ msk_nova_unlock(MskRecovery *recovery, MskMoveRow *row)
 MskOutcome
 msk_nova_move(MskEvacuation *evacuation, MskMove *move)
 {
-    Move self = {.evacuation = evacuation,
-                 .recovery = evacuation->recovery,
-                 .row = move->row,
-                 .facts = {.source_host = evacuation->host}};
+    Move self = {
+        .evacuation = evacuation,
+        .recovery = evacuation->recovery,
+        .row = move->row,
+        .facts = {.source_host = evacuation->host, .has_no_target = evacuation->has_no_target}};
 
     if (move->is_held) {
         return msk_move_hold_back(move);
@@ -969,7 +976,8 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
     }
     MskOutcome outcome = evacuate(&self, move->goes_first);
 
-    move->is_settled = !is_left_on_its_way(&self);
+    move->is_on_its_way = is_left_on_its_way(&self);
+    move->is_settled = !move->is_on_its_way;
     msk_server_free(self.record.server);
     g_free(self.target);
     for (unsigned i = 0; i < UNLOCK_TRIES && !msk_nova_unlock(self.recovery, self.row); i++) {

@@ -297,6 +297,21 @@ read_shares(MskCompute *compute, MskSurvey *survey)
 
 /* ---- hosts ------------------------------------------------------------------------------- */
 
+/* Without this list no plan keeps the members of a group apart, so a quick failure is retried. */
+static GPtrArray *
+list_for_recovery(const MskRecoveryContext *context, MskSurvey *survey, GError **error)
+{
+    MskHeartbeats *heartbeats = msk_nova_state(context)->heartbeats;
+    int64_t began_us = msk_now_us();
+    GPtrArray *services = msk_heartbeats_list(heartbeats, context->compute, &survey->call, error);
+
+    if (services != NULL || msk_now_us() - began_us > MSK_SLOW_LIST_US) {
+        return services;
+    }
+    g_clear_error(error);
+    return msk_heartbeats_list(heartbeats, context->compute, &survey->call, error);
+}
+
 /* Nova leaves out the services of a cell that does not answer, so a recovery tries a reserved host
  * that is not listed. */
 static bool
@@ -305,8 +320,7 @@ read_services(const MskRecoveryContext *context, MskSurvey *survey, GError **err
     bool joins = msk_engine_settings_host(context->settings, NULL, 0).join_aggregates;
     g_autoptr(GPtrArray) services =
         survey->scope <= MSK_SURVEY_RECOVERY
-            ? msk_heartbeats_list(msk_nova_state(context)->heartbeats, context->compute,
-                                  &survey->call, error)
+            ? list_for_recovery(context, survey, error)
             : msk_compute_list_services(context->compute, &survey->call, MSK_NOVA_COMPUTE, error);
 
     for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
@@ -328,6 +342,7 @@ read_services(const MskRecoveryContext *context, MskSurvey *survey, GError **err
         host->joins_any_zone = joins && g_strcmp0(service->zone, DEFAULT_ZONE) == 0;
         host->is_unlisted = false;
         host->is_reachable = service->up;
+        host->is_disabled = !service->enabled;
         host->is_usable = service->up && service->enabled && !host->is_suspected;
     }
     return services != NULL;

@@ -97,7 +97,8 @@ typedef struct {
     bool joins_any_zone;  /* a reserved host that is added to the aggregates of the failed one */
     bool is_unlisted;     /* by Nova, so the other hosts of its cell may be missing too */
     bool is_reachable;
-    bool is_usable; /* it takes instances without being taken out of the reserve */
+    bool is_disabled; /* Nova says so of its compute service */
+    bool is_usable;   /* it takes instances without being taken out of the reserve */
     bool is_room_known;
     MskAmounts free; /* can be negative */
     MskAmounts most; /* that one instance can have; 0: no limit */

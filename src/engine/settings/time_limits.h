@@ -133,6 +133,8 @@
 #define MSK_STALLED_US MSK_SECONDS(600)
 /* While a failed host is back, Nova is checked this often for requests that it has taken late. */
 #define MSK_LATE_TARGET_POLL_US MSK_SECONDS(30)
+/* An instance that is to stay off runs for at most this long after a move that is not followed. */
+#define MSK_HELD_MOVES_POLL_US MSK_SECONDS(30)
 /* An owner cannot use a locked instance, so its unlock is tried for long. */
 #define MSK_UNLOCK_US MSK_SECONDS(900)
 

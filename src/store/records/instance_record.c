@@ -70,6 +70,7 @@ msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const cha
         g_clear_pointer(&self->notification_uuid, g_free);
         self->attempts = (MskAttempts){0};
         self->restart = (MskInstanceState){0};
+        self->ran_until_boot = false;
     }
 }
 
@@ -92,6 +93,17 @@ keeps_need(const MskInstanceRecord *self, MskDownNeed need)
             (self->state != MSK_DOWN_RECOVERING && self->need >= MSK_NEED_RESTART_AFTER_ERRORS));
 }
 
+/* A late notice about an earlier QEMU process must not replace what is known of the present one. */
+static bool
+is_outdated(const MskInstanceRecord *self, const MskInstanceNotice *notice)
+{
+    MskDownNeed need = notices[notice->kind].need;
+
+    return (self->state == MSK_DOWN_WAITING || self->state == MSK_DOWN_RECOVERING) &&
+           !self->is_superseded && need < MSK_NEED_START_AFTER_BOOT && self->need > need &&
+           msk_is_later(self->started_at, notice->happened_at);
+}
+
 static void
 note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecordTime now)
 {
@@ -101,7 +113,8 @@ note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecord
                              msk_is_later(self->started_at, notice->happened_at);
 
     /* Python monitors post each event by itself, so a stop can overtake the failure before it. */
-    if (is_of_host || notice->generated_at.wall_us >= self->stopped_at.wall_us) {
+    if (is_of_host || notice->is_undated ||
+        notice->generated_at.wall_us >= self->stopped_at.wall_us) {
         self->stopped_at = (MskWallTime){0};
     }
     if (msk_age_us(self->started_at, now) > CRASH_LOOP_US) {
@@ -145,7 +158,12 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
     } else if (notice->kind == MSK_NOTICE_HOST_STOPPING) {
         self->died_at = (MskWallTime){0};
     }
-    if (need != MSK_NEED_RESUME || self->state == MSK_AT_REST) {
+    if (notice->kind == MSK_NOTICE_HOST_BOOTED && notice->is_from_monitor) {
+        self->ran_until_boot = true;
+    }
+    if (is_outdated(self, notice)) {
+        need = self->need;
+    } else if (need != MSK_NEED_RESUME || self->state == MSK_AT_REST) {
         note_failure(self, notice, now);
     }
     self->need = keeps_need(self, need) ? self->need : need;

@@ -78,6 +78,7 @@ typedef struct {
     bool clocks_agree;         /* those of monitor, database and engine did then */
     bool is_superseded;        /* the QEMU process of that failure has ended, or was replaced */
     bool has_left;             /* it is no longer on this host */
+    bool ran_until_boot;       /* by its monitor, so it had not been migrated unseen */
     MskWallTime stopped_at;    /* an orderly stop since that failure and since the last start */
     MskWallTime died_at;       /* the last notice that its QEMU process died; 0 during a shutdown */
 
@@ -112,6 +113,8 @@ typedef struct {
     MskWallTime generated_at; /* the same by the monitor's clock */
     MskWallTime received_at;
     bool clocks_agree;
+    bool is_undated;      /* its time was impossible, and is replaced by that of its arrival */
+    bool is_from_monitor; /* of HOST_BOOTED; otherwise the engine has seen the boot */
     /* (nullable) A notification that asks for a recovery. The instance gets its turn at once. */
     const char *notification_uuid;
 } MskInstanceNotice;

@@ -64,7 +64,10 @@ read_row(MskDbStatement *row)
                                   .uptime_read_at = {msk_db_int(row, 3)},
                                   .outage = msk_db_int(row, 4),
                                   .read_after = msk_db_int(row, 5),
-                                  .problem = msk_db_dup(row, 6)};
+                                  .outage_before_boot = msk_db_int(row, 6),
+                                  .read_after_before_boot = msk_db_int(row, 7),
+                                  .problem = msk_db_dup(row, 8)};
+    self->has_monitor = msk_db_int(row, 9) != 0;
     return self;
 }
 
@@ -74,10 +77,13 @@ list_work(MskDb *db, void *data, GError **error)
     MskKvmHosts *found = data;
 
     msk_kvm_hosts_clear(found);
-    found->hosts = msk_rows_read(db,
-                                 "SELECT host_uuid, name, uptime, uptime_read_at, outage, "
-                                 "read_after, problem FROM masakari_c_host_readings ORDER BY name",
-                                 MSK_DB_NO_ARGS, read_row, free_host, error);
+    found->hosts =
+        msk_rows_read(db,
+                      "SELECT host_uuid, name, uptime, uptime_read_at, outage, read_after, "
+                      "outage_before_boot, read_after_before_boot, problem, (SELECT COUNT(*) FROM "
+                      "masakari_c_storage_reports s WHERE s.host_uuid = r.host_uuid) FROM "
+                      "masakari_c_host_readings r ORDER BY name",
+                      MSK_DB_NO_ARGS, read_row, free_host, error);
     MskRecordClock clock;
 
     if (found->hosts == NULL || !msk_record_clock_read(db, &clock, error)) {
@@ -297,10 +303,11 @@ write_reading(MskDb *db, void *data, GError **error)
     return result_of(msk_db_run(
         db,
         "UPDATE masakari_c_host_readings SET uptime = ?, uptime_read_at = ?, outage = 0, "
-        "read_after = ?, problem = ? WHERE host_uuid = ? AND uptime = ? AND outage = ? AND "
-        "uptime_read_at = ?",
+        "read_after = ?, outage_before_boot = ?, read_after_before_boot = ?, problem = ? WHERE "
+        "host_uuid = ? AND uptime = ? AND outage = ? AND uptime_read_at = ?",
         MSK_DB_ARGS(MSK_DB_I(reading->uptime_s), MSK_DB_I(reading->uptime_read_at.us),
-                    MSK_DB_I(reading->read_after), MSK_DB_T(change->problem),
+                    MSK_DB_I(reading->read_after), MSK_DB_I(reading->outage_before_boot),
+                    MSK_DB_I(reading->read_after_before_boot), MSK_DB_T(change->problem),
                     MSK_DB_T(change->uuid), MSK_DB_I(change->before->uptime_s),
                     MSK_DB_I(change->before->outage), MSK_DB_I(change->before->uptime_read_at.us)),
         NULL, error));

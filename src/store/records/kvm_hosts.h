@@ -26,7 +26,10 @@ typedef struct {
     MskRecordTime uptime_read_at; /* when it had that uptime; 0: not known */
     int64_t outage;     /* the number of its present outage; 0: its libvirt daemon answers */
     int64_t read_after; /* the last outage, of any host, that began before it was read */
-    char *problem;      /* (nullable) what keeps its instances from being protected */
+    /* The last two as they were before a boot, while an instance is unexplained since; else 0. */
+    int64_t outage_before_boot;
+    int64_t read_after_before_boot;
+    char *problem; /* (nullable) what keeps its instances from being protected */
 } MskLastReading;
 
 typedef struct {
@@ -40,6 +43,7 @@ typedef struct {
     bool is_off;          /* it was proved to be off, and has not returned */
     bool is_cut_off;      /* that proof is only Ceph's blocklist, so its instances may still run */
     bool is_no_target;    /* see msk_host_is_no_target() */
+    bool has_monitor;     /* its instance monitor has posted the health of its storage */
     int64_t state_age_us; /* for how long its record has been in its state */
     bool is_registered;   /* see msk_store_kvm_host_register() */
     MskLastReading last;

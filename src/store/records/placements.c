@@ -7,7 +7,7 @@
 
 #define COLUMNS                                                                                    \
     "instance_uuid, host_uuid, target_uuid, version, wish, protected, name, definition, "          \
-    "memory_mib, priority, autostart"
+    "memory_mib, priority, autostart, has_crashed"
 #define PLACEMENTS "SELECT " COLUMNS " FROM masakari_c_placements"
 #define TOMBSTONES "SELECT instance_uuid, host_uuid, kind FROM masakari_c_tombstones"
 
@@ -108,7 +108,7 @@ msk_placement_differs(const MskPlacement *before, const MskPlacement *after)
            before->is_protected != after->is_protected || !g_str_equal(before->name, after->name) ||
            !g_str_equal(before->definition, after->definition) ||
            before->memory_mib != after->memory_mib || before->priority != after->priority ||
-           before->autostart != after->autostart;
+           before->autostart != after->autostart || before->has_crashed != after->has_crashed;
 }
 
 /* ---- reading ----------------------------------------------------------------------------- */
@@ -129,6 +129,7 @@ read_placement(MskDbStatement *row)
     self->memory_mib = (uint64_t) msk_db_int(row, 8);
     self->priority = msk_db_int(row, 9);
     self->autostart = msk_db_int(row, 10) != 0;
+    self->has_crashed = msk_db_int(row, 11) != 0;
     return self;
 }
 
@@ -257,13 +258,13 @@ write_placement(MskDb *db, const MskPlacement *self, int64_t version, GError **e
 {
     return msk_db_run(db,
                       "REPLACE INTO masakari_c_placements (" COLUMNS
-                      ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                      ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                       MSK_DB_ARGS(MSK_DB_T(self->uuid), MSK_DB_T(self->host_uuid),
                                   msk_rows_key(self->target_uuid), MSK_DB_I(version),
                                   MSK_DB_T(wish_names[self->wish]), MSK_DB_I(self->is_protected),
                                   MSK_DB_T(self->name), MSK_DB_T(self->definition),
                                   MSK_DB_I((int64_t) self->memory_mib), MSK_DB_I(self->priority),
-                                  MSK_DB_I(self->autostart)),
+                                  MSK_DB_I(self->autostart), MSK_DB_I(self->has_crashed)),
                       NULL, error);
 }
 
@@ -292,6 +293,7 @@ write_change(MskDb *db, const MskPlacementChange *change, GError **error)
     const MskPlacement *after = change->after;
     const char *uuid = before != NULL ? before->uuid : after != NULL ? after->uuid : "";
     int64_t version = 0;
+    int64_t one = 0;
 
     if (msk_db_number(db, "SELECT version FROM masakari_c_placements WHERE instance_uuid = ?",
                       MSK_DB_ARGS(MSK_DB_T(uuid)), &version, error) < 0) {
@@ -299,6 +301,19 @@ write_change(MskDb *db, const MskPlacementChange *change, GError **error)
     }
     if (version != (before != NULL ? before->version : 0)) {
         return MSK_STORE_IN_USE;
+    }
+    /* A host that was removed and added again meanwhile has inherited its placements already. */
+    int is_gone =
+        after == NULL || (before != NULL && g_str_equal(before->host_uuid, after->host_uuid))
+            ? 0
+            : msk_db_number(
+                  db,
+                  "SELECT 1 FROM hosts h WHERE h.uuid = ? AND h.deleted <> 0 AND NOT EXISTS "
+                  "(SELECT 1 FROM masakari_c_host_readings r WHERE r.host_uuid = h.uuid)",
+                  MSK_DB_ARGS(MSK_DB_T(after->host_uuid)), &one, error);
+
+    if (is_gone != 0) {
+        return is_gone < 0 ? MSK_STORE_FAILED : MSK_STORE_IN_USE;
     }
     bool keeps_target =
         before != NULL && after != NULL && g_strcmp0(before->target_uuid, after->target_uuid) == 0;

@@ -34,6 +34,7 @@ typedef struct {
     uint64_t memory_mib;
     int64_t priority; /* the highest is started first */
     bool autostart;   /* remembered here by an earlier release, and not in its metadata yet */
+    bool has_crashed; /* it was last seen off for that reason, which libvirtd can forget */
 } MskPlacement;
 
 MskPlacement *msk_placement_copy(const MskPlacement *self);
@@ -113,7 +114,7 @@ bool msk_placement_differs(const MskPlacement *before, const MskPlacement *after
  * and a target that is given up gets one. A target keeps the one that it has, because a stop of its
  * old domain is not the owner's.
  *
- * Returns: DONE; IN_USE if a placement has changed since it was read.
+ * Returns: DONE; IN_USE if a placement has changed since it was read, or its new host is gone.
  */
 MskStoreResult msk_store_placements_change(MskStore *self, const MskClaimRef *ref,
                                            const MskPlacementChange *changes, size_t n_changes,

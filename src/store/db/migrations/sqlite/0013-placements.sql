@@ -13,6 +13,7 @@ CREATE TABLE masakari_c_placements (
     memory_mib BIGINT NOT NULL,
     priority BIGINT NOT NULL,
     autostart INTEGER NOT NULL,
+    has_crashed INTEGER NOT NULL DEFAULT 0,
     PRIMARY KEY (instance_uuid)
 );
 CREATE INDEX masakari_c_placements_host_idx ON masakari_c_placements (host_uuid);
@@ -30,6 +31,8 @@ CREATE TABLE masakari_c_host_readings (
     uptime_read_at BIGINT NOT NULL,
     outage BIGINT NOT NULL,
     read_after BIGINT NOT NULL,
+    outage_before_boot BIGINT NOT NULL DEFAULT 0,
+    read_after_before_boot BIGINT NOT NULL DEFAULT 0,
     problem TEXT,
     PRIMARY KEY (host_uuid)
 );

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/held_moves.h"
+
+#include "base/error.h"
+#include "compute/nova_client.h"
+#include "engine/core/permit.h"
+#include "engine/nova/instance_actions.h"
+#include "store/records/moves.h"
+
+#define LOG_NAME "masakari.engine.manager"
+#include "base/log.h"
+
+static bool
+stop_if_started(const MskJob *job, const char *source, const MskMoveRow *row, GError **error)
+{
+    MskCompute *compute = job->context->compute;
+    const char *uuid = row->instance_uuid;
+    g_autoptr(MskServer) server =
+        msk_compute_get_server(compute, NULL, &(MskServerRef){.uuid = uuid}, error);
+
+    if (server == NULL || server->vm_state != MSK_VM_ACTIVE || server->task_state != NULL ||
+        g_strcmp0(server->host, source) == 0) {
+        return server != NULL;
+    }
+    g_autoptr(GPtrArray) actions = msk_compute_list_actions(compute, NULL, uuid, error);
+
+    /* Its owner may have started it since, and another recovery may have evacuated it again. */
+    if (actions == NULL || !msk_is_as_evacuated_by_us(actions) ||
+        msk_was_started_since(actions, row->start_us)) {
+        return actions != NULL;
+    }
+    const MskAct stop = {.kind = MSK_ACT_STOP, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};
+
+    if (!msk_job_act(job, NULL, &stop, error)) {
+        return false;
+    }
+    log_info("Instance %s did not run before its evacuation from host %s, so it is stopped on "
+             "host %s",
+             uuid, source, server->host);
+    return true;
+}
+
+void
+msk_nova_complete_held_moves(const MskJob *job, const MskHostRecord *source)
+{
+    g_autoptr(GPtrArray) rows = NULL;
+    g_autoptr(GHashTable) seen = g_hash_table_new(g_str_hash, g_str_equal);
+    g_autoptr(GError) outage = NULL;
+    MskStoreResult result =
+        msk_store_moves_list(job->context->store, source->notification_uuid, &rows, &outage);
+
+    msk_outage_log_add(job->context->outages, result, outage);
+    for (unsigned i = result == MSK_STORE_DONE ? rows->len : 0; i > 0; i--) {
+        const MskMoveRow *row = g_ptr_array_index(rows, i - 1);
+        /* A later round that has only waited for Nova has requested nothing. */
+        bool is_idle = row->status == MSK_MOVE_PENDING ||
+                       (row->status == MSK_MOVE_FAILED && row->start_us <= 0);
+        bool is_last = !is_idle && g_hash_table_add(seen, row->instance_uuid);
+        bool is_open = row->status == MSK_MOVE_ONGOING || row->status == MSK_MOVE_FAILED;
+        bool stays_off = row->wanted == MSK_WANTED_STOPPED || row->wanted == MSK_WANTED_ERROR;
+        g_autoptr(GError) error = NULL;
+
+        if (is_last && is_open && stays_off &&
+            !stop_if_started(job, source->host->name, row, &error) &&
+            error->code != MSK_ERROR_NOT_FOUND && error->code != MSK_ERROR_CONFLICT) {
+            log_warning("Instance %s is to stay off after its evacuation from host %s, and cannot "
+                        "be checked or stopped; trying again: %s",
+                        row->instance_uuid, source->host->name, error->message);
+        }
+    }
+}
