@@ -6,6 +6,7 @@
 #include "status/doctor.h"
 
 #include "base/host_name.h"
+#include "engine/nova/compute_service.h"
 
 #include <string.h>
 
@@ -56,6 +57,7 @@ compare_names(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
     g_autoptr(GPtrArray) in_nova = list_service_hosts(self);
     g_auto(MskNames) down = {0};
     g_auto(MskNames) forced = {0};
+    g_auto(MskNames) drained = {0};
     unsigned n_good = 0;
 
     for (unsigned i = 0; i < self->facts.hosts->len; i++) {
@@ -81,9 +83,17 @@ compare_names(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
             msk_names_add_name(&forced, host->name);
         } else if (!service->up && !host->on_maintenance) {
             msk_names_add_name(&down, host->name);
+        } else if (msk_nova_is_drained(service) && !host->on_maintenance) {
+            msk_names_add_name(&drained, host->name);
         } else {
             n_good++;
         }
+    }
+    if (drained.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "hosts",
+                       "unless the drain is still under way, run: masakari-manage host return HOST",
+                       "a drain has disabled nova-compute, so Nova places no instance on %s",
+                       msk_names_text(&drained));
     }
     if (down.n > 0) {
         msk_doctor_add(findings, MSK_FINDING_WARNING, "hosts",
@@ -98,8 +108,8 @@ compare_names(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
     }
     if (n_good > 0) {
         msk_doctor_add(findings, MSK_FINDING_OK, "names", NULL,
-                       "%u of %u hosts are in Nova under the same name", n_good + down.n + forced.n,
-                       self->facts.hosts->len);
+                       "%u of %u hosts are in Nova under the same name",
+                       n_good + down.n + forced.n + drained.n, self->facts.hosts->len);
     }
 }
 
@@ -138,8 +148,8 @@ look_at_segments(const MskDoctor *self, GPtrArray *findings)
     }
     if (on_maintenance.n > 0) {
         msk_doctor_add(findings, MSK_FINDING_WARNING, "segments",
-                       "after planned work, run: masakari-manage host maintenance HOST off; after "
-                       "a failure, run: masakari-manage host return HOST",
+                       "after a drain or a failure, run: masakari-manage host return HOST; after "
+                       "other planned work, run: masakari-manage host maintenance HOST off",
                        "on maintenance, so their failures are not taken: %s",
                        msk_names_text(&on_maintenance));
     }

@@ -6,6 +6,7 @@
 #include "status/host_advice.h"
 #include "store/records/event_rows.h"
 #include "store/records/host_states.h"
+#include "store/records/storage_reports.h"
 #include "store/tables/notification_rows.h"
 
 /* Events are read from this long before the period, for failures that last into it. */
@@ -643,6 +644,38 @@ read_events(MskHistory *self, MskStore *store, int64_t since_us, GError **error)
     return true;
 }
 
+/* Instances that hang for lack of their storage have no record, and no outage. */
+static bool
+count_stalled(MskHistory *self, MskStore *store, GError **error)
+{
+    g_auto(MskHostOverview) overview = {0};
+    g_autoptr(GPtrArray) down = NULL;
+
+    if (msk_store_host_overview(store, &overview, error) != MSK_STORE_DONE ||
+        msk_store_down_list(store, NULL, &down, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    self->n_stalled = 0;
+    for (unsigned i = 0; i < overview.troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(overview.troubled, i);
+        g_autoptr(MskStorageReport) report = NULL;
+
+        if (!msk_host_lacks_storage(host) || msk_host_state_is_failed(host->state)) {
+            continue;
+        }
+        if (msk_store_storage_report(store, host->host->uuid, &report, error) != MSK_STORE_DONE) {
+            return false;
+        }
+        for (unsigned j = 0; report != NULL && j < report->users->len; j++) {
+            const MskStorageUser *user = &g_array_index(report->users, MskStorageUser, j);
+
+            self->n_stalled += user->runs && msk_host_stalls(host, user->uuid) &&
+                               msk_down_find(down, user->uuid) == NULL;
+        }
+    }
+    return true;
+}
+
 bool
 msk_history_read_engines(MskHistory *self, MskStore *store, GError **error)
 {
@@ -670,7 +703,7 @@ msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t un
                                g_hash_table_new(g_str_hash, g_str_equal)};
 
     g_ptr_array_set_size(self->entries, 0);
-    if (!msk_history_read_engines(self, store, error) ||
+    if (!msk_history_read_engines(self, store, error) || !count_stalled(self, store, error) ||
         !read_events(self, store, since_us - LEAD_US, error)) {
         return false;
     }
@@ -739,7 +772,7 @@ is_listing(const void *event, G_GNUC_UNUSED const void *unused)
 MskHistoryTotals
 msk_history_totals(const MskHistory *self)
 {
-    MskHistoryTotals totals = {0};
+    MskHistoryTotals totals = {.n_down = self->n_stalled};
     g_autoptr(GArray) durations = g_array_new(FALSE, FALSE, sizeof(int64_t));
 
     for (unsigned i = 0; i < self->entries->len; i++) {

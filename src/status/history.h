@@ -97,6 +97,7 @@ struct MskHistoryEntry {
 typedef struct {
     GPtrArray *entries; /* MskHistoryEntry: those that have not ended, then the newest first */
     unsigned n_engines;
+    unsigned n_stalled;  /* instances whose host has lost their storage */
     int64_t n_unclaimed; /* notifications that no engine has taken */
 
     GPtrArray *events;

@@ -35,7 +35,8 @@ advise_failed(const MskHostRecord *status)
             g_strdup(status->wish.is_cancelled ? "Cancelled with masakari-manage."
                      : status->failure != NULL ? status->failure
                                                : "its recovery has failed"),
-            "Remove the cause, then run",
+            status->wish.is_cancelled ? "To go on with its recovery, run"
+                                      : "Remove the cause, then run",
             msk_command_for_host("masakari-manage recovery retry HOST", status->host->name), true};
     }
     if (status->state == MSK_HOST_FENCING && status->evidence.proof_kind == NULL) {

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/wrap.h"
 #include "engine/core/host_backend.h"
+#include "engine/host/gates.h"
 #include "engine/host/liveness.h"
 #include "program/find.h"
 #include "program/operator_context.h"
@@ -207,12 +208,29 @@ name_in(const GPtrArray *instances, const char *uuid)
     return NULL;
 }
 
+/* The plain command would also end the pauses of other segments. */
+static MskHostAdvice
+advise(const Picture *self, const MskHostRecord *status)
+{
+    MskHostAdvice advice = msk_host_advise(status);
+    const MskPause *pause =
+        msk_pause_find(self->overview.pauses, status->host->failover_segment_id);
+
+    if (pause != NULL && advice.command != NULL &&
+        g_str_has_suffix(advice.command, " recovery resume")) {
+        g_free(advice.command);
+        advice.command = msk_resume_command(pause);
+    }
+    return advice;
+}
+
 typedef struct {
     unsigned n_instances;
     unsigned n_unlisted; /* missing hosts whose instances are not known */
 } DownNow;
 
-/* The instances of a missing host have no records until its evacuation has left them behind. */
+/* The instances of a missing host have no records until its evacuation has left them behind, and
+ * those that hang for lack of their storage have none at all. */
 static DownNow
 count_down(const Picture *self)
 {
@@ -222,7 +240,9 @@ count_down(const Picture *self)
     for (unsigned i = 0; i < self->hosts->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
         const GPtrArray *records = g_hash_table_lookup(self->down, status->host->uuid);
-        const GPtrArray *stranded = msk_host_is_alive(status) ? NULL : instances_of(self, i);
+        bool is_missing = !msk_host_is_alive(status);
+        bool is_affected = is_missing || msk_host_lacks_storage(status);
+        const GPtrArray *stranded = is_affected ? instances_of(self, i) : NULL;
 
         for (unsigned j = 0; records != NULL && j < records->len; j++) {
             g_hash_table_add(uuids, ((MskInstanceRecord *) g_ptr_array_index(records, j))->uuid);
@@ -230,12 +250,11 @@ count_down(const Picture *self)
         for (unsigned j = 0; stranded != NULL && j < stranded->len; j++) {
             const MskInstance *instance = g_ptr_array_index(stranded, j);
 
-            if (instance->should_run) {
+            if (instance->should_run && (is_missing || msk_host_stalls(status, instance->uuid))) {
                 g_hash_table_add(uuids, (char *) (uintptr_t) instance->uuid); /* only read from */
             }
         }
-        count.n_unlisted +=
-            stranded == NULL && !msk_host_is_alive(status) && status->state != MSK_HOST_DOWN;
+        count.n_unlisted += stranded == NULL && is_affected && status->state != MSK_HOST_DOWN;
     }
     count.n_instances = g_hash_table_size(uuids);
     return count;
@@ -275,9 +294,10 @@ describe_storage(const MskHostRecord *status)
 }
 
 static json_t *
-describe_host(const MskHostRecord *status, const GPtrArray *instances, const GPtrArray *down)
+describe_host(const Picture *self, const MskHostRecord *status, const GPtrArray *instances,
+              const GPtrArray *down)
 {
-    g_auto(MskHostAdvice) advice = msk_host_advise(status);
+    g_auto(MskHostAdvice) advice = advise(self, status);
     MskRecordTime missing_since = {msk_host_is_alive(status) ? 0
                                                              : status->evidence.missing_since.us};
     MskWallTime until =
@@ -313,7 +333,7 @@ format_json(const Picture *self)
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
         const GPtrArray *down = g_hash_table_lookup(self->down, status->host->uuid);
 
-        msk_json_push(hosts, describe_host(status, instances_of(self, i), down));
+        msk_json_push(hosts, describe_host(self, status, instances_of(self, i), down));
     }
     for (unsigned i = 0; i < self->overview.pauses->len; i++) {
         msk_json_push(pauses, msk_json_pause(g_ptr_array_index(self->overview.pauses, i)));
@@ -352,9 +372,9 @@ add_cell(GString *out, const char *text, long width)
 
 /* In a storm many hosts wait for the same thing, which is said once. */
 static void
-add_details(GString *out, const MskHostRecord *status, char **last_wait)
+add_details(GString *out, const Picture *self, const MskHostRecord *status, char **last_wait)
 {
-    g_auto(MskHostAdvice) advice = msk_host_advise(status);
+    g_auto(MskHostAdvice) advice = advise(self, status);
     bool is_repeated = advice.waits_for != NULL && g_strcmp0(advice.waits_for, *last_wait) == 0;
 
     if (is_repeated) {
@@ -362,10 +382,11 @@ add_details(GString *out, const MskHostRecord *status, char **last_wait)
     } else {
         g_autofree char *text =
             g_strconcat(advice.advice, advice.command != NULL ? ":" : ".", NULL);
+        /* The cause of `fencing` says what the recovery was doing. */
+        bool has_cause = msk_host_record_shown_state(status) != MSK_HOST_IN_SERVICE &&
+                         !(status->wish.is_cancelled && status->state == MSK_HOST_FENCING);
 
-        add_detail(out, "why",
-                   msk_host_record_shown_state(status) != MSK_HOST_IN_SERVICE ? status->cause
-                                                                              : NULL);
+        add_detail(out, "why", has_cause ? status->cause : NULL);
         add_detail(out, "waits for", advice.waits_for);
         add_detail(out, "to do", advice.advice != NULL ? text : NULL);
         if (advice.command != NULL) {
@@ -443,7 +464,7 @@ add_hosts(GString *out, const Picture *self)
         g_autofree char *storage = msk_host_storage_text(status);
 
         add_detail(out, "storage", storage);
-        add_details(out, status, &last_wait);
+        add_details(out, self, status, &last_wait);
         add_down(out, g_hash_table_lookup(self->down, status->host->uuid), instances);
     }
 }

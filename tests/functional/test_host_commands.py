@@ -126,6 +126,7 @@ def test_a_pause_survives_the_engine_and_holds_only_its_segment():
         assert nova.evacuations(free) == ["done"] and nova.evacuations(held) == []
         pause, = overview(site)["pauses"]
         assert (pause["segment"], pause["user"]) == ("rack1", "operator7") and pause["until"]
+        assert host_of(site, "cmp1")["command"].endswith("recovery resume --segment rack1")
         doctor = status(site, "doctor").stdout
         assert "recovery resume --segment rack1" in doctor and "gate 'paused'" in doctor
 

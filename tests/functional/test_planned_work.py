@@ -67,6 +67,27 @@ def test_a_move_back_that_would_skip_every_instance_is_refused():
         assert len(work(site)) == 1
 
 
+def test_a_paused_instance_stops_a_drain_before_anything_moves():
+    with ModelNova() as nova, living_site(nova) as site:
+        web = nova.boot("cmp1", "web")
+        nova.boot("cmp1", "db", vm_state="paused")
+        site.engine()
+        said = refusal(site, "host drain cmp1 --stop-unmovable")
+        assert "db: cannot move: it is paused" in said and "--stop-unmovable" not in said
+        assert nova.servers[web].host == "cmp1" and work(site) == []
+
+
+def test_a_drained_host_that_has_gone_down_is_not_taken_back():
+    with ModelNova() as nova, living_site(nova) as site:
+        site.engine()
+        done(site.services, "host drain cmp1")
+        nova.kill_host("cmp1")
+        assert "no heartbeat has come" in refusal(site, "host return cmp1")
+        nova.start_host("cmp1")
+        done(site.services, "host maintenance cmp1 off")
+        assert "a drain has disabled nova-compute" in status(site, "doctor").stdout
+
+
 def test_a_drain_outlives_its_engine_and_can_be_cancelled():
     with ModelNova() as nova, living_site(nova) as site:
         server = nova.boot("cmp1", "busy", never_converges=True)

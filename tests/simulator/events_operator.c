@@ -582,6 +582,14 @@ is_confirmation_needed(const SimHost *host)
     return false;
 }
 
+/* `doctor` names such a service. */
+static bool
+is_left_forced_down(const SimHost *host, const MskHostRecord *record)
+{
+    return msk_host_record_is_at_rest(record) && !host->off && host->forced_down &&
+           !host->was_cleared;
+}
+
 static void
 attend_to(SimHost *host)
 {
@@ -603,13 +611,10 @@ attend_to(SimHost *host)
         if (host->holds_us[SIM_HOLD_CANCELLED] == 0 && chance(0.3)) {
             operator_confirms_off(host);
         }
-    } else if (msk_host_record_shown_state(record) == MSK_HOST_RETURNING &&
-               site.needs_host_return && chance(0.3)) {
+    } else if ((msk_host_record_shown_state(record) == MSK_HOST_RETURNING &&
+                site.needs_host_return && chance(0.3)) ||
+               is_left_forced_down(host, record)) {
         operator_returns(host);
-    } else if (msk_host_record_is_at_rest(record) && !host->off && host->forced_down &&
-               !host->was_cleared) {
-        operator_returns(
-            host); /* `doctor` names a service that the operator has left forced down */
     }
 }
 

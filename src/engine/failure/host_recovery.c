@@ -329,6 +329,21 @@ has_excluded(const MskEvacuation *self)
     return false;
 }
 
+/* Such as one that an operator has given up. */
+static bool
+has_left_any(const MskEvacuation *self)
+{
+    for (unsigned i = self->first_new_row; i < self->rows->len; i++) {
+        const MskMoveRow *row = g_ptr_array_index(self->rows, i);
+
+        if (row->status == MSK_MOVE_IGNORED && row->message != NULL &&
+            g_str_has_prefix(row->message, MSK_STAYS_ON_HOST)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 typedef struct {
     MskHostInput input;
     const char *cause;
@@ -360,8 +375,10 @@ end_evacuated(MskEvacuation *self)
         has_task(self, MSK_HOST_TASK_PREPARE) && has_task(self, MSK_HOST_TASK_EVACUATE);
     const char *reason = !evacuates           ? "the flow evacuates nothing"
                          : has_excluded(self) ? "only excluded instances are left on it"
-                         : has_moves          ? "every instance was evacuated"
-                                              : "no instance had to be evacuated";
+                         : has_left_any(self)
+                             ? "only instances that are not to be moved are left on it"
+                         : has_moves ? "every instance was evacuated"
+                                     : "no instance had to be evacuated";
 
     if (msk_recovery_change(self->recovery, store_ending, &(Ending){MSK_INPUT_EVACUATED, reason},
                             NULL)) {

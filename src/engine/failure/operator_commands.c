@@ -576,8 +576,9 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
         !can_return(status, command.is_forced_down, error)) {
         return false;
     }
+    /* Nova shows a host up for a minute after it has gone down for its reboot. */
     bool is_up = life.verdict == MSK_LIFE_UP && msk_host_is_alive(status) &&
-                 status->evidence.service_failed_at.us == 0;
+                 !status->wish.maintenance && status->evidence.service_failed_at.us == 0;
 
     if (!is_up && !wait_for_sign(self, status, since_us, &life)) {
         return refuse(status, error,

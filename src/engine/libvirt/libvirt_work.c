@@ -133,6 +133,7 @@ examine(const MskRecoveryContext *context, const MskInstance *instance, MskWorkS
     msk_libvirt_examine(context, instance, step);
     if (server != NULL && server->vm_state == MSK_VM_PAUSED) {
         msk_step_set(step, MSK_STEP_FAILED, MSK_PAUSED_OBSTACLE);
+        step->cannot_stop = true;
     }
 }
 

@@ -247,7 +247,7 @@ is_selected(Plan *self, const MskInstance *instance, MskWanted wanted)
 static void
 leave(MskEvacuation *self, const MskInstance *instance, MskMoveRow *last, const char *reason)
 {
-    g_autofree char *message = g_strconcat("The instance stays on its host: ", reason, NULL);
+    g_autofree char *message = g_strconcat(MSK_STAYS_ON_HOST, reason, NULL);
 
     if (last != NULL && last->status == MSK_MOVE_PENDING) {
         (void) msk_move_end(last, MSK_MOVE_IGNORED, message); /* as below */

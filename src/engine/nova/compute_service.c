@@ -392,8 +392,8 @@ msk_nova_set_reserved_in_use(MskEvacuation *evacuation, const char *host, bool i
 
 /* ---- a host that is drained -------------------------------------------------------------- */
 
-static bool
-is_drained(const MskComputeService *service)
+bool
+msk_nova_is_drained(const MskComputeService *service)
 {
     return !service->enabled && g_strcmp0(service->disabled_reason, DRAIN_REASON) == 0;
 }
@@ -404,8 +404,8 @@ msk_nova_is_closed(const MskRecoveryContext *context, const char *host, bool by_
     g_autoptr(MskComputeService) service =
         msk_compute_get_service(context->compute, NULL, host, MSK_NOVA_COMPUTE, NULL);
 
-    return service != NULL &&
-           (is_drained(service) || (by_anybody && is_disabled_by_operator(context, service)));
+    return service != NULL && (msk_nova_is_drained(service) ||
+                               (by_anybody && is_disabled_by_operator(context, service)));
 }
 
 /* A host without a service has nothing to open. */
@@ -430,7 +430,7 @@ msk_nova_set_closed(const MskJob *job, const char *host, bool is_closed, GError 
     }
     return !(is_closed
                  ? service->enabled || g_strcmp0(service->disabled_reason, STORAGE_REASON) == 0
-                 : is_drained(service)) ||
+                 : msk_nova_is_drained(service)) ||
            set_service(job->context, &call, service, &change, NULL, error);
 }
 

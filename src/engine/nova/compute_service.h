@@ -4,6 +4,7 @@
 /* compute_service: changes the nova-compute service of a failed, reserved or returning host. See
  * MskHostBackend for the functions. */
 
+#include "compute/cloud_records.h"
 #include "engine/core/host_backend.h"
 
 MskOutcome msk_nova_isolate(MskEvacuation *evacuation, GError **error);
@@ -12,6 +13,9 @@ MskOutcome msk_nova_set_reserved_in_use(MskEvacuation *evacuation, const char *h
 MskRestore msk_nova_restore(const MskRestoreRequest *request, char **ret_text);
 bool msk_nova_close_for_storage(const MskJob *job, const char *host, bool is_closed,
                                 GError **error);
+
+/** msk_nova_is_drained: whether a drain has disabled @service. */
+bool msk_nova_is_drained(const MskComputeService *service);
 
 /* See MskWorkBackend. */
 bool msk_nova_set_closed(const MskJob *job, const char *host, bool is_closed, GError **error);

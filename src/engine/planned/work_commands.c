@@ -262,7 +262,7 @@ msk_prepare_work(const MskOperator *self, const MskWork *wanted, bool stops_unmo
     for (unsigned i = 0; plan != NULL && stops_unmovable && i < plan->steps->len; i++) {
         MskWorkStep *step = g_ptr_array_index(plan->steps, i);
 
-        if (step->state == MSK_STEP_FAILED) {
+        if (step->state == MSK_STEP_FAILED && !step->cannot_stop) {
             step->action = MSK_STEP_SHUT_DOWN;
             step->state = MSK_STEP_PENDING;
         }
@@ -282,12 +282,17 @@ msk_check_plan(const MskWork *work, GError **error)
                       "another host, or stop the instance first",
                       step->message);
     }
+    bool can_stop_all = true;
+
+    for (unsigned i = 0; i < work->steps->len; i++) {
+        can_stop_all = can_stop_all && !((const MskWorkStep *) work->steps->pdata[i])->cannot_stop;
+    }
     return work->kind != MSK_WORK_DRAIN || n_blocked == 0 ||
            refuse(error,
                   "host %s cannot be drained, as %u of its instances cannot move; nothing was "
-                  "changed. Make room on other hosts or remove the causes above, or add "
-                  "--stop-unmovable to shut these instances down",
-                  work->host, n_blocked);
+                  "changed. Make room on other hosts or remove the causes above%s",
+                  work->host, n_blocked,
+                  can_stop_all ? ", or add --stop-unmovable to shut these instances down" : "");
 }
 
 bool

@@ -62,6 +62,7 @@ typedef struct {
     unsigned n_tries;
     bool is_grouped;    /* Nova's scheduler does not see where other members are going */
     bool has_autostart; /* in libvirt, which does not migrate the flag */
+    bool cannot_stop;   /* paused or resized, so it would not shut down either; not stored */
 } MskWorkStep;
 
 typedef struct MskWork {
