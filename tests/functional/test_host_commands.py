@@ -185,3 +185,26 @@ def test_bad_input_is_named_and_changes_nothing():
                             ("recovery pause --for soon", "is not a duration"),
                             ("recovery pause --for 0s", "is not a duration")):
             assert words in refused(site, line), line
+
+
+def report_storage(site, host, health, running=(), stopped=()):
+    """Posts what the instance monitor of the host would."""
+    users = [{"uuid": uuid, "storages": [0], "runs": uuid in running}
+             for uuid in (*running, *stopped)]
+    answer = site.rest.call("POST", "/storage-reports", {"storage_report": {
+        "hostname": host, "instances": users,
+        "storages": [{"name": "rbd:vms", "health": health, "seconds": 20, "source": "probe"}]}})
+    assert answer[0] == 204, answer
+
+
+def test_instances_that_hang_without_their_storage_are_counted_as_down_everywhere():
+    with ModelNova() as nova, site_with(nova) as site:
+        web, off = nova.boot("cmp1", "web"), nova.boot("cmp1", "off", vm_state="stopped")
+        site.engine()
+        report_storage(site, "cmp2", "ok")
+        report_storage(site, "cmp1", "hung", [web], [off])
+        for command in ("hosts", "instances"):
+            assert status(site, command).stdout.startswith("1 instance is down"), command
+        assert json.loads(status(site, "report", "--json").stdout)["instances_down"] == 1
+        report_storage(site, "cmp1", "ok", [web], [off])
+        assert json.loads(status(site, "report", "--json").stdout)["instances_down"] == 0

@@ -228,6 +228,13 @@ operator_purges(G_GNUC_UNUSED SimHost *host)
     int64_t counts[MSK_PURGED_TABLES];
 
     g_assert_true(msk_store_purge(sim_store(), 0, 0, counts, NULL));
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        SimServer *server = &cloud.servers[i];
+
+        if (server->storage_failed_on != NULL && is_removed(server->storage_failed_on)) {
+            server->storage_reported_us = 0; /* that record has gone with the host's row */
+        }
+    }
 }
 
 /* ---- wishes for all hosts ---------------------------------------------------------------- */
@@ -333,7 +340,12 @@ set_maintenance(SimHost *host, Way way, bool is_on)
     g_autoptr(MskHostRecord) record = sim_host_status(host->name);
 
     sim_log("the operator sets on_maintenance of %s to %s", host->name, is_on ? "true" : "false");
-    if (!is_on) {
+    /* An engine has to see the flag that a Python API has set before it can see its end. */
+    bool is_unseen = way == BY_PYTHON_API && record != NULL && !record->wish.maintenance &&
+                     record->wish.is_cancelled &&
+                     sim_now_us() - host->holds_us[SIM_HOLD_MAINTENANCE] < 5 * SECOND;
+
+    if (!is_on && !is_unseen) {
         hold(host, SIM_HOLD_CANCELLED, false); /* its failures are to be recovered again */
     }
     /* A form sends all fields again, so the same value need not be a wish. */

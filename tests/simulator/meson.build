@@ -53,6 +53,8 @@ foreach name, arguments : {
   'shutdown-after-a-clock-step': ['--libvirt', '--seed=902110'],
   'arrival-on-a-host-that-is-added-again': ['--libvirt', '--seed=902211'],
   'stop-on-the-target-of-a-held-move': ['--libvirt', '--seed=903234'],
+  'target-with-the-only-definition': ['--libvirt', '--seed=901526'],
+  'migration-to-a-host-that-is-removed': ['--libvirt', '--seed=860895'],
 }
   test(name, histories,
     args: ['--histories=1', '--kinds=all,-give-up,-fence,-power-on', arguments],
@@ -65,6 +67,12 @@ foreach name, arguments : {
   'stop-after-a-migration-that-libvirtd-forgets': ['--libvirt', '--seed=934506'],
   'shutdown-behind-a-python-api': ['--seed=921112'],
   'stop-elsewhere-that-libvirtd-forgets': ['--libvirt', '--seed=924108'],
+  'third-host-dies-after-an-unseen-migration': ['--libvirt', '--seed=940771'],
+  'dead-host-without-storage': ['--libvirt', '--seed=940462'],
+  'migration-to-another-segment-that-boots': ['--libvirt', '--seed=944534'],
+  'own-stop-before-an-evacuation': ['--seed=941895'],
+  'target-dies-before-the-stop': ['--seed=920640'],
+  'late-crash-after-a-power-off-elsewhere': ['--seed=930505'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

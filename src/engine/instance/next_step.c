@@ -62,6 +62,11 @@ step_by_placement(const MskInstanceFacts *facts)
         }
         break;
     case MSK_PLACED_ELSEWHERE:
+        if (waits_for_start && record->ran_until_boot && facts->placement.is_presumed &&
+            facts->where != MSK_WHERE_GONE) {
+            return step(MSK_INSTANCE_WAIT,
+                        "it was migrated to this host, which was not read since");
+        }
         if (waits_for_start || facts->where == MSK_WHERE_GONE) {
             return drop(GONE);
         }

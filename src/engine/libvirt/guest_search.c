@@ -25,16 +25,28 @@ msk_host_may_have_received(const MskKvmHost *other, const MskKvmHost *source)
     return !was_read_during_outage_of(source, other) && !was_read_during_outage_of(other, source);
 }
 
+MskKvmHost
+msk_host_as_source(const MskKvmHost *host, const MskPlacement *placement)
+{
+    MskKvmHost source = *host;
+
+    if (placement != NULL && placement->is_presumed &&
+        g_str_equal(placement->host_uuid, host->uuid)) {
+        source.last.read_after = MIN(source.last.read_after, placement->source_read_after);
+        source.last.outage = 0;
+    }
+    return source;
+}
+
 static bool
 is_worth_asking(const MskKvmHost *other, const MskKvmHost *own, MskSearchDepth depth)
 {
-    if (other == own) {
+    if (g_str_equal(other->uuid, own->uuid)) {
         return false;
     }
     /* An instance may have been started on a host just before that was removed. */
     if (other->segment_uuid == NULL) {
-        return depth == MSK_SEARCH_THOROUGH && other->last.outage == 0 &&
-               !g_str_equal(other->name, own->name);
+        return other->last.outage == 0 && !g_str_equal(other->name, own->name);
     }
     return depth == MSK_SEARCH_QUICK ? !was_read_during_outage_of(own, other)
                                      : other->last.outage == 0 || !other->is_off;
@@ -121,7 +133,7 @@ msk_sighting_describe_silence(const MskSighting *self, bool is_target)
 {
     const char *name = self->host->name;
 
-    if (self->host->is_no_target) {
+    if (self->host->is_no_target && !self->host->is_suspected) {
         return g_strdup_printf("Host '%s' has lost its storage, and does not say whether it runs "
                                "the instance: %s. Repair the storage, or run 'masakari-manage host "
                                "fence %s'",

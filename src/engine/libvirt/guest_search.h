@@ -10,6 +10,7 @@
 #include "compute/compute.h"
 #include "store/records/instance_record.h"
 #include "store/records/kvm_hosts.h"
+#include "store/records/placements.h"
 
 /* A query of a dead host takes as long as its time-out, so some hosts in an outage are left out. */
 typedef enum {
@@ -27,6 +28,15 @@ typedef struct {
     GArray *sightings;       /* MskSighting: one for each host that was asked */
     const MskSighting *runs; /* (nullable) one that has a QEMU process; an active one comes first */
 } MskGuestSearch;
+
+/**
+ * msk_host_as_source: the readings of a host say which other hosts an instance can have reached
+ * from it. If the instance is only presumed to be there, those of the host that it has left count.
+ * @placement: (nullable) Pure.
+ *
+ * Returns: a shallow copy of @host, for the functions below.
+ */
+MskKvmHost msk_host_as_source(const MskKvmHost *host, const MskPlacement *placement);
 
 /** msk_guest_search: Blocks. @request_id: (nullable) @hosts: they outlive the result.
  *  @own: the one of them that is not asked. */

@@ -28,9 +28,10 @@ msk_boot_compare(const MskLastReading *last, int64_t uptime_s, MskRecordTime now
 static bool
 define_again(MskHostReading *reading, const MskPlacement *placement, bool *ret_is_defined)
 {
+    const MskKvmHost source = msk_host_as_source(reading->host, placement);
     g_auto(MskGuestSearch) search =
-        msk_guest_search(reading->context->compute, NULL, reading->hosts, reading->host,
-                         placement->uuid, MSK_SEARCH_QUICK);
+        msk_guest_search(reading->context->compute, NULL, reading->hosts, &source, placement->uuid,
+                         MSK_SEARCH_QUICK);
     MskServerRef ref = {.uuid = placement->uuid, .host = reading->host->name};
     g_autoptr(GError) error = NULL;
 

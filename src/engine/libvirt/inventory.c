@@ -86,6 +86,12 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
         server->vm_state == MSK_VM_STOPPED &&
         (server->stop_reason == MSK_STOP_FAILURE ||
          (server->stop_reason == MSK_STOP_UNKNOWN && before != NULL && before->has_crashed));
+    bool was_presumed = before != NULL && before->is_presumed;
+    /* A domain that is off for no known reason may be one that was left here long ago. */
+    bool stays_presumed =
+        was_presumed && server->vm_state == MSK_VM_STOPPED &&
+        (server->stop_reason == MSK_STOP_UNKNOWN || server->stop_reason == MSK_STOP_DEPARTED);
+    bool is_unaccounted = before != NULL && msk_has_departed(before, guest);
     MskPlacement after = {
         .uuid = server->uuid,
         .host_uuid = host->uuid,
@@ -98,6 +104,8 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
         .priority = msk_server_priority(server) + (is_marked ? MSK_GUEST_MARKED : 0),
         .autostart = before != NULL && before->autostart && !is_autostart_done,
         .has_crashed = has_crashed,
+        .is_presumed = stays_presumed || is_unaccounted,
+        .source_read_after = was_presumed ? before->source_read_after : host->last.read_after,
     };
 
     if (has_crashed && after.wish == MSK_GUEST_WISH_UNKNOWN) {
@@ -215,7 +223,7 @@ follow_other_domain(const Update *self, const MskGuest *guest)
         return true; /* it has come here since the reading began */
     } else if (state == MSK_VM_STOPPED) {
         msk_autostart_end(reading, guest);
-        msk_follow_stopped_copy(reading, placement, guest);
+        msk_follow_stopped_copy(reading, placement, guest, msk_down_find(self->records, uuid));
     } else if (state != MSK_VM_OTHER) {
         msk_follow_arrival(reading, placement);
     }

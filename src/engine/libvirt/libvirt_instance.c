@@ -154,6 +154,11 @@ may_have_left_unseen(const Check *self, const MskInstanceQuery *query)
     const MskPlacement *placement = msk_placements_first(&self->rows);
     g_autoptr(MskInstanceRecord) record = NULL;
 
+    if (placement != NULL && placement->is_presumed && !query->started_by_recovery &&
+        self->server->stop_reason == MSK_STOP_UNKNOWN &&
+        msk_recovery_read_instance(self->recovery, NULL, self->server->uuid, &record)) {
+        return record == NULL || !record->ran_until_boot;
+    }
     return self->recovery->incident == MSK_INCIDENT_HOST_BOOTED && self->own->has_monitor &&
            !query->started_by_recovery && self->server->stop_reason == MSK_STOP_UNKNOWN &&
            (placement == NULL || !placement->has_crashed) &&
@@ -165,10 +170,12 @@ may_have_left_unseen(const Check *self, const MskInstanceQuery *query)
 static char *
 find_other_claim(const Check *self)
 {
+    const MskKvmHost source = msk_host_as_source(self->own, msk_placements_first(&self->rows));
+
     for (unsigned i = 0; i < self->search.sightings->len; i++) {
         const MskSighting *one = &g_array_index(self->search.sightings, MskSighting, i);
 
-        if (msk_sighting_may_hide_since_boot(one, self->own)) {
+        if (msk_sighting_may_hide_since_boot(one, &source)) {
             return msk_sighting_describe_silence(one, false);
         }
         if (one->host->segment_uuid != NULL &&

@@ -92,6 +92,7 @@ static char *
 find_blocker(const Try *try)
 {
     const MskKvmHost *target = msk_kvm_hosts_find(&try->hosts, try->placement->target_uuid);
+    const MskKvmHost source = msk_host_as_source(try->source, try->placement);
 
     if (target != NULL && target->is_off && target->is_cut_off) {
         return g_strdup_printf("The instance may have been started on host '%s', which is only cut "
@@ -103,8 +104,8 @@ find_blocker(const Try *try)
         const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
         const MskKvmHost *host = one->host;
         bool is_target = g_strcmp0(host->uuid, try->placement->target_uuid) == 0;
-        bool may_hide = try->is_unexplained ? msk_sighting_may_hide_since_boot(one, try->source)
-                                            : msk_sighting_may_hide(one, try->source);
+        bool may_hide = try->is_unexplained ? msk_sighting_may_hide_since_boot(one, &source)
+                                            : msk_sighting_may_hide(one, &source);
 
         if (is_target ? one->error != NULL && !host->is_off : may_hide) {
             return msk_sighting_describe_silence(one, is_target);
@@ -361,7 +362,10 @@ bring_up(Move *self, Try *try, MskTarget *target)
     const MskSighting *sighting = msk_guest_search_find(&try->search, target->uuid);
     MskServerRef ref = {.uuid = row->instance_uuid, .host = sighting->host->name};
     g_autoptr(GError) error = NULL;
-
+    /* The instance may have been migrated there unseen, and have no other definition. */
+    bool was_there =
+        sighting->server != NULL && g_strcmp0(try->placement->target_uuid, target->uuid) != 0 &&
+        msk_tombstone_find(try->rows.tombstones, target->uuid, ref.uuid) == MSK_TOMBSTONE_NONE;
     MskStoreResult result = store_target(self, try, target);
     MskGuestWish wish = try->placement->wish;
 
@@ -402,6 +406,10 @@ bring_up(Move *self, Try *try, MskTarget *target)
     result = store_target(self, try, NULL);
     if (result == MSK_STORE_DONE && sighting->server == NULL) {
         undefine(self, try, ref.host);
+    } else if (result == MSK_STORE_DONE && was_there) {
+        result =
+            MSK_RECOVERY_STORE(self->recovery, msk_store_tombstone_change, &self->recovery->ref,
+                               target->uuid, ref.uuid, MSK_TOMBSTONE_ABANDONED);
     }
     return try_again_unless_stopped(self, result);
 }

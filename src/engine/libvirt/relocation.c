@@ -18,6 +18,18 @@ msk_placement_moved(const MskPlacement *self, const MskKvmHost *host)
     g_free(moved->host_uuid);
     moved->host_uuid = g_strdup(host->uuid);
     g_clear_pointer(&moved->target_uuid, g_free);
+    moved->is_presumed = false;
+    return moved;
+}
+
+/* For an instance that has left @source, and may have gone to @host, which is silent. */
+static MskPlacement *
+placement_presumed(const MskPlacement *self, const MskKvmHost *source, const MskKvmHost *host)
+{
+    MskPlacement *moved = msk_placement_moved(self, host);
+
+    moved->is_presumed = true;
+    moved->source_read_after = msk_host_as_source(source, self).last.read_after;
     return moved;
 }
 
@@ -35,10 +47,12 @@ store_move(MskHostReading *reading, const MskPlacement *placement, const MskKvmH
 }
 
 static MskGuestSearch
-search_for(const MskHostReading *reading, const char *uuid)
+search_for(const MskHostReading *reading, const MskPlacement *placement)
 {
-    return msk_guest_search(reading->context->compute, NULL, reading->hosts, reading->host, uuid,
-                            MSK_SEARCH_QUICK);
+    const MskKvmHost source = msk_host_as_source(reading->host, placement);
+
+    return msk_guest_search(reading->context->compute, NULL, reading->hosts, &source,
+                            placement->uuid, MSK_SEARCH_QUICK);
 }
 
 /* ---- departures -------------------------------------------------------------------------- */
@@ -143,15 +157,23 @@ msk_follow_departure(MskHostReading *reading, const MskPlacement *placement)
         !MSK_READING_STORE(reading, msk_store_down_list, NULL, &down)) {
         return true;
     }
-    g_auto(MskGuestSearch) search = search_for(reading, placement->uuid);
+    g_auto(MskGuestSearch) search = search_for(reading, placement);
     const MskKvmHost *destination = find_destination(reading, &search, &rows, down);
 
-    if (destination != NULL &&
-        store_move(reading, placement, destination, MSK_TOMBSTONE_MIGRATED) &&
+    if (destination == NULL) {
+        return false;
+    }
+    bool is_silent = msk_guest_search_find(&search, destination->uuid)->error != NULL;
+    g_autoptr(MskPlacement) moved = is_silent
+                                        ? placement_presumed(placement, reading->host, destination)
+                                        : msk_placement_moved(placement, destination);
+    MskPlacementChange change = {placement, moved, MSK_TOMBSTONE_MIGRATED};
+
+    if (MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change, 1) &&
         search.runs == NULL) {
         recover_again(reading, destination);
     }
-    return destination != NULL;
+    return true;
 }
 
 /* A source that cannot be read now is followed by the inventory, when it answers again. */
@@ -181,7 +203,7 @@ claim_from(MskRecovery *recovery, const MskKvmHost *source, const MskKvmHost *fa
 
         if (msk_has_departed(placement, msk_reading_find(&reading, placement->uuid)) &&
             msk_down_find(down, placement->uuid) == NULL) {
-            g_autoptr(MskPlacement) moved = msk_placement_moved(placement, failed);
+            g_autoptr(MskPlacement) moved = placement_presumed(placement, source, failed);
             MskPlacementChange change = {placement, moved, MSK_TOMBSTONE_MIGRATED};
 
             /* IN_USE: the inventory was quicker. */
@@ -278,7 +300,7 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
     if (home == NULL) { /* it has only just been added */
         return;
     }
-    g_auto(MskGuestSearch) search = search_for(reading, placement->uuid);
+    g_auto(MskGuestSearch) search = search_for(reading, placement);
     const MskSighting *at_home = msk_guest_search_find(&search, home->uuid);
     MskVmState state = msk_reading_state(reading, placement->uuid);
 
@@ -336,15 +358,21 @@ follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const
 
 void
 msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
-                        const MskGuest *guest)
+                        const MskGuest *guest, const MskInstanceRecord *record)
 {
     const MskKvmHost *home = msk_kvm_hosts_find(reading->hosts, placement->host_uuid);
 
-    if (placement->wish != MSK_GUEST_WANTED_RUNNING || home == NULL ||
+    /* The monitor has seen it run here, and the placement is only a guess. */
+    if (placement->is_presumed && placement->target_uuid == NULL && record != NULL &&
+        record->ran_until_boot) {
+        (void) store_move(reading, placement, reading->host, MSK_TOMBSTONE_MIGRATED);
+        return;
+    }
+    if ((placement->wish != MSK_GUEST_WANTED_RUNNING && !placement->is_presumed) || home == NULL ||
         !msk_was_stopped_on(reading->context->store, reading->host, guest->server)) {
         return;
     }
-    if (home->is_off || home->last.outage != 0) {
+    if (placement->is_presumed || home->is_off || home->last.outage != 0) {
         follow_unseen_stop(reading, placement, guest, home);
         return;
     }
@@ -373,7 +401,7 @@ msk_settle_target(MskHostReading *reading, const MskPlacement *placement)
         reading->host->state_age_us < MSK_DECISION_LIFETIME_US + MSK_SETTLE_US) {
         return;
     }
-    g_auto(MskGuestSearch) search = search_for(reading, placement->uuid);
+    g_auto(MskGuestSearch) search = search_for(reading, placement);
     const MskSighting *there = msk_guest_search_find(&search, placement->target_uuid);
 
     if (search.runs != NULL) {
@@ -389,6 +417,7 @@ msk_settle_target(MskHostReading *reading, const MskPlacement *placement)
         g_autoptr(MskPlacement) settled = msk_placement_moved(placement, reading->host);
         MskPlacementChange change = {placement, settled, MSK_TOMBSTONE_NONE};
 
+        settled->is_presumed = placement->is_presumed;
         (void) MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease,
                                  &change, 1); /* or the next reading does it */
     }

@@ -41,9 +41,11 @@ void msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement);
  * msk_follow_stopped_copy: for a domain without a tombstone that is off on the host, and whose
  * @placement names another. If it runs there, it gets a tombstone here, so that its old stop is not
  * taken for a new one. If that host is silent, the instance was started and stopped here since.
+ * So it was if the placement is only presumed, which also yields to the monitor of this host.
+ * @record: (nullable) of the instance on this host.
  */
 void msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
-                             const MskGuest *guest);
+                             const MskGuest *guest, const MskInstanceRecord *record);
 
 /** msk_settle_target: for a placement with a target, whose evacuation has ended because its host is
  *  back: finds out whether the target has started the instance. */

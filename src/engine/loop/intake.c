@@ -162,10 +162,14 @@ note_instance(const Report *self)
     int64_t created_us = notification->meta.created_at_us;
     bool is_stale = self->is_impossible && self->is_late;
     bool asks = self->claim != NULL && self->triage.kind == MSK_TRIAGE_RECOVER_INSTANCE;
+    /* Either clock may be the wrong one, and a stop that is dated too early would not count. */
+    int64_t dated_us = self->triage.notice == MSK_NOTICE_STOPPED
+                           ? MAX(created_us, notification->generated_time_us)
+                           : created_us;
     const MskInstanceNotice notice = {
         .kind = self->triage.notice,
         .happened_at = self->generated_at,
-        .generated_at = {self->is_impossible && !is_stale ? created_us
+        .generated_at = {self->is_impossible && !is_stale ? dated_us
                                                           : notification->generated_time_us},
         .received_at = {created_us},
         .is_undated = self->is_impossible && !is_stale,

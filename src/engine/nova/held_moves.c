@@ -10,6 +10,41 @@
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
 
+/* A later round that has only waited for Nova has requested nothing. */
+static bool
+is_idle(const MskMoveRow *row)
+{
+    return row->status == MSK_MOVE_PENDING ||
+           (row->status == MSK_MOVE_FAILED && row->start_us <= 0);
+}
+
+static bool
+still_has_to_stop(const MskMoveRow *row)
+{
+    return (row->status == MSK_MOVE_ONGOING || row->status == MSK_MOVE_FAILED) &&
+           (row->wanted == MSK_WANTED_STOPPED || row->wanted == MSK_WANTED_ERROR);
+}
+
+/* Its owner may have started it since, and another recovery may have evacuated it again. */
+bool
+msk_was_started_by_move(const MskMoveRow *row, const GPtrArray *actions)
+{
+    return msk_is_as_evacuated_by_us(actions) && !msk_was_started_since(actions, row->start_us);
+}
+
+const MskMoveRow *
+msk_find_held_stop(const GPtrArray *rows)
+{
+    for (unsigned i = rows->len; i > 0; i--) {
+        const MskMoveRow *row = g_ptr_array_index(rows, i - 1);
+
+        if (!is_idle(row)) {
+            return still_has_to_stop(row) ? row : NULL;
+        }
+    }
+    return NULL;
+}
+
 static bool
 stop_if_started(const MskJob *job, const char *source, const MskMoveRow *row, GError **error)
 {
@@ -24,9 +59,7 @@ stop_if_started(const MskJob *job, const char *source, const MskMoveRow *row, GE
     }
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(compute, NULL, uuid, error);
 
-    /* Its owner may have started it since, and another recovery may have evacuated it again. */
-    if (actions == NULL || !msk_is_as_evacuated_by_us(actions) ||
-        msk_was_started_since(actions, row->start_us)) {
+    if (actions == NULL || !msk_was_started_by_move(row, actions)) {
         return actions != NULL;
     }
     const MskAct stop = {.kind = MSK_ACT_STOP, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};
@@ -52,15 +85,10 @@ msk_nova_complete_held_moves(const MskJob *job, const MskHostRecord *source)
     msk_outage_log_add(job->context->outages, result, outage);
     for (unsigned i = result == MSK_STORE_DONE ? rows->len : 0; i > 0; i--) {
         const MskMoveRow *row = g_ptr_array_index(rows, i - 1);
-        /* A later round that has only waited for Nova has requested nothing. */
-        bool is_idle = row->status == MSK_MOVE_PENDING ||
-                       (row->status == MSK_MOVE_FAILED && row->start_us <= 0);
-        bool is_last = !is_idle && g_hash_table_add(seen, row->instance_uuid);
-        bool is_open = row->status == MSK_MOVE_ONGOING || row->status == MSK_MOVE_FAILED;
-        bool stays_off = row->wanted == MSK_WANTED_STOPPED || row->wanted == MSK_WANTED_ERROR;
+        bool is_last = !is_idle(row) && g_hash_table_add(seen, row->instance_uuid);
         g_autoptr(GError) error = NULL;
 
-        if (is_last && is_open && stays_off &&
+        if (is_last && still_has_to_stop(row) &&
             !stop_if_started(job, source->host->name, row, &error) &&
             error->code != MSK_ERROR_NOT_FOUND && error->code != MSK_ERROR_CONFLICT) {
             log_warning("Instance %s is to stay off after its evacuation from host %s, and cannot "

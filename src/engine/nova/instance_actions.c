@@ -51,6 +51,7 @@ MskOwnerWish
 msk_owner_wish(const GPtrArray *actions, MskWishContext context)
 {
     bool ran_later = context.has_run_since; /* than the action at hand */
+    bool has_run_elsewhere = false;
 
     for (unsigned i = 0; i < actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(actions, i);
@@ -64,11 +65,14 @@ msk_owner_wish(const GPtrArray *actions, MskWishContext context)
         }
         if (effect != STOPS) {
             ran_later = ran_later || effect == MOVES; /* Nova live-migrates no stopped instance */
+            has_run_elsewhere = has_run_elsewhere ||
+                                (effect == EVACUATES && !action->failed && context.has_run_here);
             continue;
         }
         /* nova-compute records a stop of its own some seconds after a QEMU process has died. */
         bool by_owner =
-            action->by_user && !(action->ours && (context.stopped_by_recovery || ran_later));
+            action->by_user &&
+            !(action->ours && (context.stopped_by_recovery || ran_later || has_run_elsewhere));
 
         if (by_owner && !(action->failed && time_of(action) < context.crashed_us)) {
             return MSK_WISH_STOPPED;

@@ -17,6 +17,7 @@ typedef enum { MSK_WISH_RUNNING, MSK_WISH_STOPPED, MSK_WISH_DELETED } MskOwnerWi
 typedef struct {
     bool stopped_by_recovery; /* a stop with the engine's credentials is not an operator's */
     bool has_run_since;       /* the instance was running after the last stop in the list */
+    bool has_run_here;        /* on its present host, so also after its last evacuation */
     int64_t crashed_us; /* a stop that Nova failed before this is void: the instance went on */
 } MskWishContext;
 

@@ -166,6 +166,7 @@ wish_of(const MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     return msk_owner_wish(actions,
                           (MskWishContext){.stopped_by_recovery = query->stopped_by_recovery,
                                            .has_run_since = has_run_since,
+                                           .has_run_here = recovery->instance->ran_until_boot,
                                            .crashed_us = earliest_failure_us(recovery)});
 }
 

@@ -5,6 +5,7 @@
 #include "compute/nova_client.h"
 #include "engine/core/permit.h"
 #include "engine/nova/evacuation_step.h"
+#include "engine/nova/held_moves.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
 #include "engine/nova/nova_state.h"
@@ -366,14 +367,12 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
             msk_was_found_dead_since(actions, recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US));
 }
 
-/* Whether a server that is off, being stopped or in error is to run all the same: the recovery of
- * an instance has stopped it to start it again, its host has come back for a while without it, or
- * an operator's evacuation has failed. */
-static bool
-is_wanted_on(Move *self)
+/* Returns: (transfer full) (nullable) */
+static GPtrArray *
+read_actions(Move *self)
 {
     MskRecovery *recovery = self->recovery;
-    g_autoptr(GPtrArray) actions = NULL;
+    GPtrArray *actions = NULL;
     unsigned n_tries = 0;
     bool again = true;
 
@@ -395,9 +394,39 @@ is_wanted_on(Move *self)
                 msk_now_us() < self->deadline_us &&
                 msk_recovery_back_off(recovery, &n_tries, &call, error);
     }
+    return actions;
+}
+
+/* Whether a server that is off, being stopped or in error is to run all the same: the recovery of
+ * an instance has stopped it to start it again, its host has come back for a while without it, or
+ * an operator's evacuation has failed. */
+static bool
+is_wanted_on(Move *self)
+{
+    g_autoptr(GPtrArray) actions = read_actions(self);
+
     return actions != NULL
                ? is_wanted_by(self, actions)
                : is_in_error(self->record.server) && self->row->wanted == MSK_WANTED_RUNNING;
+}
+
+/* An evacuation to this host may have started a server that is to stay off, and the host has died
+ * before that move could stop it. */
+static MskWanted
+find_wanted_of_active(Move *self)
+{
+    g_autoptr(GPtrArray) rows = NULL;
+
+    if (MSK_RECOVERY_STORE(self->recovery, msk_store_moves_list_awaited, self->row->instance_uuid,
+                           &rows) != MSK_STORE_DONE) {
+        return MSK_WANTED_RUNNING; /* the recovery was stopped */
+    }
+    const MskMoveRow *held = msk_find_held_stop(rows);
+    g_autoptr(GPtrArray) actions = held != NULL ? read_actions(self) : NULL;
+
+    return held != NULL && (actions == NULL || msk_was_started_by_move(held, actions))
+               ? held->wanted
+               : MSK_WANTED_RUNNING;
 }
 
 /* An error hides how the server was. Its owner may have stopped it since a record or an earlier
@@ -416,6 +445,9 @@ find_wanted(Move *self)
         msk_server_is_being_rebuilt(server) && server->power_state != MSK_POWER_UNKNOWN) {
         /* See late_target.h. */
         return server->power_state == MSK_POWER_RUNNING ? MSK_WANTED_RUNNING : MSK_WANTED_STOPPED;
+    }
+    if (server->vm_state == MSK_VM_ACTIVE && server->task_state == NULL) {
+        return find_wanted_of_active(self);
     }
     bool is_hidden = before == MSK_WANTED_UNKNOWN && has_failed_before(&self->record);
     /* Until a resize is confirmed, only the power state shows that Nova has found it off. */

@@ -111,10 +111,12 @@ note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecord
     /* Whatever the clocks say, the engine starts nothing during an outage. */
     bool was_started_since = self->state != MSK_DOWN_STORAGE_FAILED &&
                              msk_is_later(self->started_at, notice->happened_at);
+    bool is_stop_undated =
+        self->stopped_at.wall_us > notice->received_at.wall_us + G_TIME_SPAN_MINUTE;
 
     /* Python monitors post each event by itself, so a stop can overtake the failure before it. */
     if (is_of_host || notice->is_undated ||
-        notice->generated_at.wall_us >= self->stopped_at.wall_us) {
+        notice->generated_at.wall_us >= self->stopped_at.wall_us || is_stop_undated) {
         self->stopped_at = (MskWallTime){0};
     }
     if (msk_age_us(self->started_at, now) > CRASH_LOOP_US) {

@@ -227,7 +227,8 @@ inherit(MskDb *db, const char *heir, const char *removed, GError **error)
         ("REPLACE INTO masakari_c_tombstones (host_uuid, instance_uuid, kind) SELECT ?, "
          "instance_uuid, kind FROM masakari_c_tombstones WHERE host_uuid = ?"),
         ("REPLACE INTO masakari_c_host_readings (host_uuid, name, uptime, uptime_read_at, outage, "
-         "read_after, problem) SELECT ?, name, uptime, 0, outage, read_after, problem FROM "
+         "read_after, outage_before_boot, read_after_before_boot, problem) SELECT ?, name, uptime, "
+         "0, outage, read_after, outage_before_boot, read_after_before_boot, problem FROM "
          "masakari_c_host_readings WHERE host_uuid = ?"),
         ("DELETE FROM masakari_c_tombstones WHERE instance_uuid IN (SELECT instance_uuid FROM "
          "masakari_c_placements WHERE host_uuid = ? AND host_uuid = "

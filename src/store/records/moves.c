@@ -182,6 +182,17 @@ msk_store_moves_list_unfinished(MskStore *self, const char *source_host, GPtrArr
 }
 
 MskStoreResult
+msk_store_moves_list_awaited(MskStore *self, const char *instance_uuid, GPtrArray **ret,
+                             GError **error)
+{
+    return list_moves(
+        self,
+        SELECT "t.notification_uuid IN (SELECT notification_uuid FROM masakari_c_host_states WHERE "
+               "is_watched = 1 AND has_open_moves = 1) AND t.instance_uuid = ? ORDER BY t.id",
+        instance_uuid, ret, error);
+}
+
+MskStoreResult
 msk_store_moves_list_open(MskStore *self, GPtrArray **ret, GError **error)
 {
     return list_moves(self,

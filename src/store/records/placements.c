@@ -7,7 +7,7 @@
 
 #define COLUMNS                                                                                    \
     "instance_uuid, host_uuid, target_uuid, version, wish, protected, name, definition, "          \
-    "memory_mib, priority, autostart, has_crashed"
+    "memory_mib, priority, autostart, has_crashed, is_presumed, source_read_after"
 #define PLACEMENTS "SELECT " COLUMNS " FROM masakari_c_placements"
 #define TOMBSTONES "SELECT instance_uuid, host_uuid, kind FROM masakari_c_tombstones"
 
@@ -108,7 +108,8 @@ msk_placement_differs(const MskPlacement *before, const MskPlacement *after)
            before->is_protected != after->is_protected || !g_str_equal(before->name, after->name) ||
            !g_str_equal(before->definition, after->definition) ||
            before->memory_mib != after->memory_mib || before->priority != after->priority ||
-           before->autostart != after->autostart || before->has_crashed != after->has_crashed;
+           before->autostart != after->autostart || before->has_crashed != after->has_crashed ||
+           before->is_presumed != after->is_presumed;
 }
 
 /* ---- reading ----------------------------------------------------------------------------- */
@@ -130,6 +131,8 @@ read_placement(MskDbStatement *row)
     self->priority = msk_db_int(row, 9);
     self->autostart = msk_db_int(row, 10) != 0;
     self->has_crashed = msk_db_int(row, 11) != 0;
+    self->is_presumed = msk_db_int(row, 12) != 0;
+    self->source_read_after = msk_db_int(row, 13);
     return self;
 }
 
@@ -201,7 +204,8 @@ msk_placements_view(const MskPlacements *self, const char *host_uuid)
 {
     const MskPlacement *placement = msk_placements_first(self);
     MskPlacementView view = {MSK_PLACED_ELSEWHERE,
-                             placement != NULL && placement->wish == MSK_GUEST_WANTED_STOPPED};
+                             placement != NULL && placement->wish == MSK_GUEST_WANTED_STOPPED,
+                             placement != NULL && placement->is_presumed};
 
     if (placement == NULL && self->tombstones->len == 0) {
         view.placed = MSK_PLACED_NOWHERE;
@@ -258,13 +262,14 @@ write_placement(MskDb *db, const MskPlacement *self, int64_t version, GError **e
 {
     return msk_db_run(db,
                       "REPLACE INTO masakari_c_placements (" COLUMNS
-                      ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                      ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                       MSK_DB_ARGS(MSK_DB_T(self->uuid), MSK_DB_T(self->host_uuid),
                                   msk_rows_key(self->target_uuid), MSK_DB_I(version),
                                   MSK_DB_T(wish_names[self->wish]), MSK_DB_I(self->is_protected),
                                   MSK_DB_T(self->name), MSK_DB_T(self->definition),
                                   MSK_DB_I((int64_t) self->memory_mib), MSK_DB_I(self->priority),
-                                  MSK_DB_I(self->autostart), MSK_DB_I(self->has_crashed)),
+                                  MSK_DB_I(self->autostart), MSK_DB_I(self->has_crashed),
+                                  MSK_DB_I(self->is_presumed), MSK_DB_I(self->source_read_after)),
                       NULL, error);
 }
 

@@ -35,6 +35,10 @@ typedef struct {
     int64_t priority; /* the highest is started first */
     bool autostart;   /* remembered here by an earlier release, and not in its metadata yet */
     bool has_crashed; /* it was last seen off for that reason, which libvirtd can forget */
+    /* It has left a host, and nobody has seen it arrive. The placement names the likeliest of the
+     * hosts that were silent, or else still that one. See msk_host_as_source(). */
+    bool is_presumed;
+    int64_t source_read_after; /* then the read_after of the host that it has left */
 } MskPlacement;
 
 MskPlacement *msk_placement_copy(const MskPlacement *self);
@@ -95,6 +99,7 @@ typedef enum {
 typedef struct {
     MskPlaced placed;
     bool is_stopped; /* by its owner */
+    bool is_presumed;
 } MskPlacementView;
 
 /** msk_placements_view: @self: of one instance. Pure. */
