@@ -41,7 +41,8 @@ def test_a_short_outage_moves_nothing_and_a_crash_waits_for_its_end(kind):
         site.wait_lost("cmp3")
         assert "would hang" in site.manage("host", "drain", "cmp3", "--dry-run").stderr
         crashed.crash()
-        wait_for(lambda: site.status("hosts").startswith("1 instance is down"), "the crash")
+        wait_for(lambda: "it comes back with that storage" in site.status("hosts"), "the crash")
+        assert site.status("hosts").startswith("2 instances are down")  # the other one hangs
         time.sleep(10)
         assert crashed.hosts() == []
         site.restore("cmp3")

@@ -73,7 +73,7 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
     const MskInstanceRecord *record = msk_down_find(self->records, server->uuid);
     bool is_marked = msk_server_is_marked(server, self->settings.ha_key);
     /* Without a monitor, only the report of its failure tells that a host is shutting down. */
-    bool is_kept = host->is_suspected && wish == MSK_GUEST_WANTED_RUNNING;
+    bool is_kept = host->may_shut_down && wish == MSK_GUEST_WANTED_RUNNING;
     /* Elsewhere a saved instance would begin anew. That is right only if its host has saved it. */
     bool is_protected = (!guest->saved || is_kept || msk_down_was_lost_with_host(record)) &&
                         (self->settings.evacuate_all_instances || is_marked);
@@ -105,7 +105,8 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
         .autostart = before != NULL && before->autostart && !is_autostart_done,
         .has_crashed = has_crashed,
         .is_presumed = stays_presumed || is_unaccounted,
-        .source_read_after = was_presumed ? before->source_read_after : host->last.read_after,
+        .source_read_after = before != NULL && before->is_presumed ? before->source_read_after
+                                                                   : host->last.read_after,
     };
 
     if (has_crashed && after.wish == MSK_GUEST_WISH_UNKNOWN) {
@@ -141,7 +142,7 @@ follow_placement(const Update *self, const MskPlacement *placement)
         }
         update_placement(self, guest, placement, placement->wish);
     } else if (placement->wish == MSK_GUEST_WANTED_STOPPED ||
-               (!reading->host->is_suspected && !msk_is_host_stopping(record))) {
+               (!reading->host->may_shut_down && !msk_is_host_stopping(record))) {
         /* A host that shuts down ends its transient domains too, which no owner has deleted. */
         add_change(self, placement, NULL);
     }

@@ -119,6 +119,18 @@ has_failed_since(MskRecovery *recovery, const MskHostRecord *status, int64_t nov
            is_after(recovery, status, msk_to_wall(off_at, status->ahead_us), nova_us);
 }
 
+/* Each attempt of its own recovery finds a host off anew. But one that was being evacuated long
+ * before a request had its service disabled, so the scheduler has not chosen it. */
+static bool
+was_out_of_use_before(MskRecovery *recovery, const MskHostRecord *status, int64_t nova_us)
+{
+    MskRecordTime began = msk_later_of(status->evidence.missing_since, status->evacuating_at);
+
+    return status->state == MSK_HOST_EVACUATING &&
+           !is_after(recovery, status, msk_to_wall(began, status->ahead_us),
+                     nova_us - MSK_CLOCK_SKEW_US);
+}
+
 /* A host takes its requests in their order, so it has none that is older than one it has taken. */
 static bool
 has_taken_later_one(const GPtrArray *migrations, const MskMigration *migration, const char *host)
@@ -172,7 +184,8 @@ has_failed_target(MskRecovery *recovery, const GPtrArray *migrations, const MskM
         }
         if (!is_off) {
             living = name;
-        } else if (has_failed_since(recovery, status, migration->created_us - MSK_SYNCED_SKEW_US)) {
+        } else if (has_failed_since(recovery, status, migration->created_us - MSK_SYNCED_SKEW_US) &&
+                   !was_out_of_use_before(recovery, status, migration->created_us)) {
             failed = name;
         }
     }

@@ -418,7 +418,8 @@ find_wanted_of_active(Move *self)
     g_autoptr(GPtrArray) rows = NULL;
 
     if (MSK_RECOVERY_STORE(self->recovery, msk_store_moves_list_awaited, self->row->instance_uuid,
-                           &rows) != MSK_STORE_DONE) {
+                           &rows) != MSK_STORE_DONE ||
+        rows == NULL) {
         return MSK_WANTED_RUNNING; /* the recovery was stopped */
     }
     const MskMoveRow *held = msk_find_held_stop(rows);

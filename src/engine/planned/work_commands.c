@@ -270,6 +270,12 @@ msk_prepare_work(const MskOperator *self, const MskWork *wanted, bool stops_unmo
     return g_steal_pointer(&plan);
 }
 
+static gboolean
+cannot_stop(const void *step, G_GNUC_UNUSED const void *unused)
+{
+    return ((const MskWorkStep *) step)->cannot_stop;
+}
+
 bool
 msk_check_plan(const MskWork *work, GError **error)
 {
@@ -282,11 +288,8 @@ msk_check_plan(const MskWork *work, GError **error)
                       "another host, or stop the instance first",
                       step->message);
     }
-    bool can_stop_all = true;
+    bool can_stop_all = !g_ptr_array_find_with_equal_func(work->steps, NULL, cannot_stop, NULL);
 
-    for (unsigned i = 0; i < work->steps->len; i++) {
-        can_stop_all = can_stop_all && !((const MskWorkStep *) work->steps->pdata[i])->cannot_stop;
-    }
     return work->kind != MSK_WORK_DRAIN || n_blocked == 0 ||
            refuse(error,
                   "host %s cannot be drained, as %u of its instances cannot move; nothing was "
