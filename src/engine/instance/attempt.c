@@ -274,7 +274,7 @@ read_shutdown_on(MskAttempt *self, const char *host)
         return false;
     }
     const MskInstanceRecord *own = self->recovery->instance;
-    /* The two monitors have different clocks, but their notifications have an order. */
+    /* The clocks of the two hosts may differ, so compare when their notifications arrived. */
     bool has_arrived_later =
         host != NULL && self->n_starts == 0 && record != NULL && record->state == MSK_AT_REST &&
         msk_is_later(record->since, msk_later_of(own->reported_at, own->started_at));

@@ -41,7 +41,7 @@ void msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement);
  * msk_follow_stopped_copy: for a domain without a tombstone that is off on the host, and whose
  * @placement names another. If it runs there, it gets a tombstone here, so that its old stop is not
  * taken for a new one. If that host is silent, the instance was started and stopped here since.
- * So it was if the placement is only presumed, which also yields to the monitor of this host.
+ * A presumed placement moves here if the instance was stopped here, or ran here until a boot.
  * @record: (nullable) of the instance on this host.
  */
 void msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,

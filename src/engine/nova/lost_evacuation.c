@@ -119,8 +119,8 @@ has_failed_since(MskRecovery *recovery, const MskHostRecord *status, int64_t nov
            is_after(recovery, status, msk_to_wall(off_at, status->ahead_us), nova_us);
 }
 
-/* Each attempt of its own recovery finds a host off anew. But one that was being evacuated long
- * before a request had its service disabled, so the scheduler has not chosen it. */
+/* Each recovery attempt renews off_at. But if the evacuation of a host began long before the
+ * request, its compute service was disabled by then, and the scheduler cannot have chosen it. */
 static bool
 was_out_of_use_before(MskRecovery *recovery, const MskHostRecord *status, int64_t nova_us)
 {
