@@ -16,6 +16,7 @@
 #include "program/compute_new.h"
 #include "program/find.h"
 #include "store/records/instance_records.h"
+#include "store/records/moves.h"
 #include "store/tables/notification_rows.h"
 
 #include <string.h>
@@ -261,6 +262,34 @@ msk_manage_host_add(MskCommandCall *call, GError **error)
                           host->reserved ? "reserved " : "", host->name, segment->name);
 }
 
+/* Nova starts these on their new host, and the engine no longer follows their moves. */
+static bool
+name_unstopped_instances(MskStore *store, const MskHostRecord *removed, GError **error)
+{
+    g_autoptr(GPtrArray) rows = NULL;
+
+    if (!removed->has_open_moves || removed->notification_uuid == NULL) {
+        return true;
+    }
+    bool done =
+        msk_store_moves_list(store, removed->notification_uuid, &rows, error) == MSK_STORE_DONE;
+
+    for (unsigned i = 0; done && i < rows->len; i++) {
+        const MskMoveRow *row = g_ptr_array_index(rows, i);
+
+        if (row->status == MSK_MOVE_ONGOING &&
+            (row->wanted == MSK_WANTED_STOPPED || row->wanted == MSK_WANTED_ERROR)) {
+            g_autofree char *uuid = msk_quoted(row->instance_uuid);
+
+            done = msk_manage_say(error,
+                                  "Instance %s did not run, and its evacuation starts it. If it "
+                                  "runs on its new host, run: openstack server stop %s",
+                                  uuid, uuid);
+        }
+    }
+    return done;
+}
+
 bool
 msk_manage_host_remove(MskCommandCall *call, GError **error)
 {
@@ -290,6 +319,7 @@ msk_manage_host_remove(MskCommandCall *call, GError **error)
            msk_manage_record(call, error, "host remove %s", host->name) &&
            msk_manage_say(error, "Removed host %s from segment %s.", host->name,
                           host->segment->name) &&
+           name_unstopped_instances(call->store, status, error) &&
            (!is_unfinished ||
             msk_manage_say(
                 error,

@@ -163,7 +163,7 @@ msk_manage_recovery_retry(MskCommandCall *call, GError **error)
     }
     return change_notification(call, recovery.uuid, msk_store_retry_now,
                                "is outdated: it is finished, or its host has been evacuated, is "
-                               "back or was reported again",
+                               "back, was reported again or was removed",
                                error) &&
            msk_manage_record(call, error, "recovery retry %s", typed) &&
            msk_manage_say(error,

@@ -465,6 +465,19 @@ def test_an_instance_that_is_being_halted_stays_off_after_its_evacuation():
         assert not any(map(nova.runs, guests))
 
 
+def test_an_instance_that_is_being_started_runs_after_its_evacuation():
+    with ModelNova() as nova, site_with(nova) as site:
+        guests = []
+        for state, action, task in (("stopped", "reboot", "rebooting_hard"),
+                                    ("paused", "unpause", "unpausing"),
+                                    ("suspended", "resume", "resuming")):
+            guests.append(nova.boot("cmp1", action, vm_state=state))
+            nova.owner_did(guests[-1], action, task_state=task)
+        site.engine()
+        site.finish(site.report())
+        assert all(map(nova.runs, guests))
+
+
 def test_the_failed_move_of_an_instance_that_is_no_longer_marked_is_ended():
     with ModelNova() as nova, site_with(nova) as site:
         site.services.options["host_failure"]["evacuate_all_instances"] = "false"

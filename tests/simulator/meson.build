@@ -73,6 +73,10 @@ foreach name, arguments : {
   'own-stop-before-an-evacuation': ['--seed=941895'],
   'target-dies-before-the-stop': ['--seed=920640'],
   'late-crash-after-a-power-off-elsewhere': ['--seed=930505'],
+  'late-report-of-a-return': ['--libvirt', '--seed=950027'],
+  'late-crash-during-a-storage-outage': ['--libvirt', '--seed=951556'],
+  'source-and-target-of-a-drain-die': ['--libvirt', '--seed=952577'],
+  'shutdown-before-the-first-reading': ['--libvirt', '--seed=953129'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -71,7 +71,9 @@ note_storm(const SimHost *last)
     for (unsigned i = 0; i < cloud.n_hosts && n_failed > 1 && 2 * n_failed > n_in_service; i++) {
         SimHost *host = &cloud.hosts[i];
 
-        if (has_just_failed(host) && (host == last || (members[i].was_held && is_held(host)))) {
+        /* An engine refutes the report of its own host, whose next failure is a new one. */
+        if (has_just_failed(host) && sim_engine_since_us(host) == 0 &&
+            (host == last || (members[i].was_held && is_held(host)))) {
             host->holds_us[SIM_HOLD_STORM] = sim_now_us();
         }
         members[i].was_held = members[i].was_held && host->holds_us[SIM_HOLD_STORM] == 0;

@@ -48,6 +48,11 @@ msk_liveness_add_sign(MskHostRecord *record, MskSign source, MskRecordTime at)
         record->storage.is_cause = false;
     }
     if (source == MSK_SIGN_CLUSTER && msk_is_later(at, evidence->reported_at)) {
+        /* Only its silence since then is left, which justifies no fencing. */
+        if (evidence->absence == MSK_ABSENCE_FAILED && msk_host_state_is_undecided(record->state) &&
+            !record->storage.is_cause && msk_is_later(at, evidence->proof_at)) {
+            evidence->absence = MSK_ABSENCE_SILENT;
+        }
         evidence->standing_report = MSK_ABSENCE_NONE;
     }
     /* That nova-compute is gone, and no longer explains a silence. */

@@ -67,6 +67,17 @@ give_up(MskAttempt *self)
                                               : "it is still paused; check its storage."));
 }
 
+bool
+msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backend)
+{
+    g_auto(MskAttempt)
+        self = {.recovery = recovery, .backend = backend, .uuid = recovery->triage.instance_uuid};
+
+    return msk_attempt_read_record(&self) && self.server != NULL &&
+           self.server->vm_state == MSK_VM_ERROR &&
+           backend->resume_step(recovery, self.server, &self.observation) == MSK_RESUME_UNPAUSE;
+}
+
 void
 msk_resume_instance(MskRecovery *recovery, const MskInstanceBackend *backend)
 {

@@ -94,16 +94,19 @@ find_instance(const Watch *self, const char *uuid, unsigned *ret_place)
     return NULL;
 }
 
-/* A cold migration leaves an instance off that waits for its start after a boot, or that has
- * crashed after I/O errors. */
+/* A cold migration leaves an instance off that waits for its start after a boot, that has crashed
+ * after I/O errors, or that the engine has stopped in order to start it. */
 static MskWhereabouts
 locate_departed(const Watch *self, const MskInstanceRecord *record, const MskServer *server)
 {
     bool waits = record->state == MSK_DOWN_WAITING || record->state == MSK_DOWN_STORAGE_FAILED;
+    bool is_left_stopped = record->restart.own_stop != MSK_OWN_STOP_NONE;
+    bool was_shut_down = record->stopped_at.wall_us != 0;
     bool is_wanted =
         (record->need == MSK_NEED_START_AFTER_BOOT &&
-         (record->state == MSK_DOWN_WAITING || record->stopped_at.wall_us == 0)) ||
-        (record->need == MSK_NEED_RESTART_AFTER_ERRORS && record->stopped_at.wall_us == 0);
+         (record->state == MSK_DOWN_WAITING || !was_shut_down)) ||
+        (record->need == MSK_NEED_RESTART_AFTER_ERRORS && (is_left_stopped || !was_shut_down)) ||
+        (record->need == MSK_NEED_RESTART_AFTER_HANG && is_left_stopped);
 
     if (!waits || !is_wanted || msk_host_state_is_failed(self->host->state) ||
         server->host == NULL) {
@@ -249,6 +252,7 @@ next_step(Watch *self, const MskInstanceRecord *record)
                               .host = self->host,
                               .settings = &self->settings,
                               .expiry_age_us = self->job->context->settings->expiry_age_us,
+                              .has_placements = self->job->context->host_backend->has_placements,
                               .now = record_time_of(self, msk_now_us())};
     bool needs_list = self->subject->checks_departures && record->state < MSK_DOWN_RECOVERING;
 

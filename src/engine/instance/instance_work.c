@@ -114,10 +114,17 @@ msk_work_on_instance(MskRecovery *recovery)
     recovery->failed_at = record->failed_at;
     recovery->instance = g_steal_pointer(&record);
     recovery->is_attempt = true;
-    if (recovery->instance->need == MSK_NEED_RESUME) {
-        msk_resume_instance(recovery, recovery->context->instance_backend);
+    const MskInstanceBackend *backend = recovery->context->instance_backend;
+    const MskInstanceRecord *own = recovery->instance;
+    /* A crash that was reported during an outage can be that of an earlier QEMU process. */
+    bool may_be_outdated = own->need == MSK_NEED_RESTART_AFTER_CRASH &&
+                           own->turn_at.us == own->since.us && own->attempts.n_failed == 0;
+
+    if (own->need == MSK_NEED_RESUME ||
+        (may_be_outdated && msk_is_paused_by_storage(recovery, backend))) {
+        msk_resume_instance(recovery, backend);
     } else {
-        msk_recover_instance(recovery, recovery->context->instance_backend);
+        msk_recover_instance(recovery, backend);
     }
 }
 

@@ -50,6 +50,9 @@ step_by_placement(const MskInstanceFacts *facts)
     }
     switch (facts->placement.placed) {
     case MSK_PLACED_NOWHERE:
+        if (facts->has_placements && facts->where == MSK_WHERE_UNLISTED) {
+            return step(MSK_INSTANCE_WAIT, "its host was not read yet");
+        }
         break;
     case MSK_PLACED_HERE:
         if (waits_for_start && facts->placement.is_stopped) {
@@ -62,17 +65,18 @@ step_by_placement(const MskInstanceFacts *facts)
         }
         break;
     case MSK_PLACED_ELSEWHERE:
-        if (waits_for_start && record->ran_until_boot && facts->placement.is_presumed &&
+    case MSK_PLACED_LEFT:
+        /* The inventory ends this wait: it moves the placement here, or leaves a tombstone. */
+        if (waits_for_start && record->ran_until_boot && facts->placement.may_have_come &&
             facts->where != MSK_WHERE_GONE) {
-            return step(MSK_INSTANCE_WAIT,
-                        "it was migrated to this host, which was not read since");
+            return step(MSK_INSTANCE_WAIT, "it ran here until the boot, but was last seen on "
+                                           "another host, which was not read since");
         }
-        if (waits_for_start || facts->where == MSK_WHERE_GONE) {
+        if (waits_for_start || facts->where == MSK_WHERE_GONE ||
+            facts->placement.placed == MSK_PLACED_LEFT) {
             return drop(GONE);
         }
         break;
-    case MSK_PLACED_LEFT:
-        return drop(GONE);
     }
     return step(MSK_INSTANCE_WAIT, NULL);
 }

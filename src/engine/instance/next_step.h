@@ -37,7 +37,8 @@ typedef struct {
     int64_t expiry_age_us;
     MskRecordTime now;
 
-    MskPlacementView placement; /* on plain KVM hosts */
+    bool has_placements; /* on plain KVM hosts */
+    MskPlacementView placement;
     MskWhereabouts where;
     const MskInstance *instance; /* (nullable) */
     MskHostAnswer host_answer;   /* since the instance began to wait */

@@ -198,8 +198,14 @@ follow_other_domain(const Update *self, const MskGuest *guest)
     MskTombstoneKind tombstone =
         msk_tombstone_find(reading->known.tombstones, reading->host->uuid, uuid);
     g_auto(MskPlacements) rows = {0};
+    const MskInstanceRecord *record = msk_down_find(self->records, uuid);
+    /* Its migration from here does not explain these, so it may have been migrated back. */
+    bool has_ended_anew = guest->server->stop_reason == MSK_STOP_ORDERED ||
+                          guest->server->stop_reason == MSK_STOP_FAILURE ||
+                          (record != NULL && record->ran_until_boot);
 
-    if (state == MSK_VM_STOPPED && tombstone != MSK_TOMBSTONE_NONE) {
+    if (state == MSK_VM_STOPPED && (msk_tombstone_explains_end(tombstone) ||
+                                    (tombstone == MSK_TOMBSTONE_MIGRATED && !has_ended_anew))) {
         msk_autostart_end(reading, guest);
         if (tombstone == MSK_TOMBSTONE_EVACUATED) {
             undefine(reading, uuid);
@@ -215,7 +221,9 @@ follow_other_domain(const Update *self, const MskGuest *guest)
     }
     const MskPlacement *placement = msk_placements_first(&rows);
 
-    if (placement == NULL) {
+    if (placement == NULL && state == MSK_VM_STOPPED && tombstone != MSK_TOMBSTONE_NONE) {
+        msk_autostart_end(reading, guest);
+    } else if (placement == NULL) {
         /* With tombstones it may be the copy of a deleted instance, which nothing is to start. */
         update_placement(self, guest, NULL,
                          rows.tombstones->len > 0 ? MSK_GUEST_WANTED_STOPPED
@@ -224,7 +232,7 @@ follow_other_domain(const Update *self, const MskGuest *guest)
         return true; /* it has come here since the reading began */
     } else if (state == MSK_VM_STOPPED) {
         msk_autostart_end(reading, guest);
-        msk_follow_stopped_copy(reading, placement, guest, msk_down_find(self->records, uuid));
+        msk_follow_stopped_copy(reading, placement, guest, record);
     } else if (state != MSK_VM_OTHER) {
         msk_follow_arrival(reading, placement);
     }

@@ -57,10 +57,9 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
     bool has_left_home =
         placement->wish == MSK_GUEST_WANTED_RUNNING && at_home != NULL && at_home->error == NULL &&
         (at_home->server == NULL || at_home->server->stop_reason == MSK_STOP_DEPARTED);
-    bool has_run_here =
-        self->server->vm_state != MSK_VM_STOPPED ||
-        (self->server->stop_reason == MSK_STOP_FAILURE &&
-         (has_left_home || tombstone == MSK_TOMBSTONE_NONE || tombstone == MSK_TOMBSTONE_MIGRATED));
+    bool has_run_here = self->server->vm_state != MSK_VM_STOPPED ||
+                        (self->server->stop_reason == MSK_STOP_FAILURE &&
+                         (has_left_home || !msk_tombstone_explains_end(tombstone)));
 
     if (!has_run_here || self->recovery->incident == MSK_INCIDENT_HOST_BOOTED) {
         return moved(self->details, "it belongs to another host");
@@ -179,9 +178,8 @@ find_other_claim(const Check *self)
             return msk_sighting_describe_silence(one, false);
         }
         if (one->host->segment_uuid != NULL &&
-            msk_tombstone_find(self->rows.tombstones, one->host->uuid, self->server->uuid) ==
-                MSK_TOMBSTONE_NONE &&
-            msk_was_stopped_on(self->recovery->context->store, one->host, one->server)) {
+            msk_has_unseen_stop(self->recovery->context->store, one->host, one->server,
+                                self->rows.tombstones)) {
             return g_strdup_printf("it was stopped on host %s, which was not read since",
                                    one->host->name);
         }

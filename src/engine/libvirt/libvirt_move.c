@@ -134,9 +134,8 @@ find_owners_stop(const Move *self, const Try *try)
             (one->server->is_redefined || one->server->stop_reason == MSK_STOP_UNKNOWN);
 
         if (!has_hung && !may_be_own &&
-            msk_tombstone_find(try->rows.tombstones, one->host->uuid, try->placement->uuid) ==
-                MSK_TOMBSTONE_NONE &&
-            msk_was_stopped_on(self->recovery->context->store, one->host, one->server)) {
+            msk_has_unseen_stop(self->recovery->context->store, one->host, one->server,
+                                try->rows.tombstones)) {
             return one->host;
         }
     }
@@ -206,6 +205,10 @@ end_departed(const Move *self, const Try *try)
 
     if (home == NULL || home == try->source) {
         return msk_move_end(self->row, MSK_MOVE_IGNORED, "The instance is no longer on the host.");
+    }
+    if (try->placement->is_presumed || home->last.outage != 0) {
+        return msk_move_end(self->row, MSK_MOVE_IGNORED,
+                            "The instance belongs to another host, which does not answer.");
     }
     set_text(&self->row->dest_host, home->name);
     return msk_move_end(self->row, MSK_MOVE_SUCCEEDED,

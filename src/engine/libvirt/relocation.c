@@ -73,10 +73,8 @@ has_ended_on(const MskSighting *sighting, const MskPlacements *rows)
                                      sighting->server->stop_reason != MSK_STOP_ORDERED)) {
         return false;
     }
-    MskTombstoneKind kind =
-        msk_tombstone_find(rows->tombstones, sighting->host->uuid, sighting->server->uuid);
-
-    return kind == MSK_TOMBSTONE_NONE || kind == MSK_TOMBSTONE_MIGRATED;
+    return !msk_tombstone_explains_end(
+        msk_tombstone_find(rows->tombstones, sighting->host->uuid, sighting->server->uuid));
 }
 
 /* Whether the monitor of that host says that the instance ran there before a boot. */
@@ -239,18 +237,23 @@ msk_claim_departures(MskRecovery *recovery)
 /* ---- arrivals ---------------------------------------------------------------------------- */
 
 bool
-msk_was_stopped_on(MskStore *store, const MskKvmHost *host, const MskServer *server)
+msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServer *server,
+                    const GPtrArray *tombstones)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
 
     if (server == NULL || server->vm_state != MSK_VM_STOPPED) {
         return false;
     }
+    MskTombstoneKind tombstone = msk_tombstone_find(tombstones, host->uuid, server->uuid);
+
     if (server->stop_reason != MSK_STOP_UNKNOWN) {
-        return server->stop_reason == MSK_STOP_ORDERED;
+        return server->stop_reason == MSK_STOP_ORDERED && !msk_tombstone_explains_end(tombstone);
     }
-    /* Without the database, the caller cannot act on the answer either. */
-    return msk_store_instance_record(store, host->uuid, server->uuid, &record, NULL) ==
+    /* The stop that the monitor has seen may be older than a migration. Without the database, the
+     * caller cannot act on the answer either. */
+    return tombstone == MSK_TOMBSTONE_NONE &&
+           msk_store_instance_record(store, host->uuid, server->uuid, &record, NULL) ==
                MSK_STORE_DONE &&
            record->state == MSK_AT_REST && record->stopped_at.wall_us != 0;
 }
@@ -361,19 +364,29 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
                         const MskGuest *guest, const MskInstanceRecord *record)
 {
     const MskKvmHost *home = msk_kvm_hosts_find(reading->hosts, placement->host_uuid);
+    const GPtrArray *tombstones = reading->known.tombstones;
+    bool ran_until_boot = record != NULL && record->ran_until_boot;
+    bool has_failed = guest->server->stop_reason == MSK_STOP_FAILURE;
 
-    /* The monitor has seen it run here, and the placement is only a guess. */
-    if (placement->is_presumed && placement->target_uuid == NULL && record != NULL &&
-        record->ran_until_boot) {
-        (void) store_move(reading, placement, reading->host, MSK_TOMBSTONE_MIGRATED);
+    /* The monitor has seen it run here, and the placement is only a guess. On the source of a
+     * migration, the monitor may have missed its end. */
+    if (placement->is_presumed && placement->target_uuid == NULL && ran_until_boot &&
+        msk_tombstone_find(tombstones, reading->host->uuid, placement->uuid) ==
+            MSK_TOMBSTONE_NONE) {
+        (void) store_move(reading, placement, reading->host, MSK_TOMBSTONE_ABANDONED);
         return;
     }
-    if ((placement->wish != MSK_GUEST_WANTED_RUNNING && !placement->is_presumed) || home == NULL ||
-        !msk_was_stopped_on(reading->context->store, reading->host, guest->server)) {
+    bool was_stopped =
+        (placement->wish == MSK_GUEST_WANTED_RUNNING || placement->is_presumed) &&
+        msk_has_unseen_stop(reading->context->store, reading->host, guest->server, tombstones);
+
+    if (home == NULL || (!was_stopped && !has_failed && !ran_until_boot)) {
         return;
     }
     if (placement->is_presumed || home->is_off || home->last.outage != 0) {
-        follow_unseen_stop(reading, placement, guest, home);
+        if (was_stopped) {
+            follow_unseen_stop(reading, placement, guest, home);
+        }
         return;
     }
     MskServerRef ref = {.uuid = placement->uuid, .host = home->name};
@@ -381,10 +394,22 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
     g_autoptr(MskServer) there =
         msk_compute_get_server(reading->job->context->compute, NULL, &ref, &error);
 
-    if (there != NULL && there->vm_state == MSK_VM_STOPPED &&
-        there->stop_reason == MSK_STOP_UNKNOWN) {
-        follow_unseen_stop(reading, placement, guest, home); /* that host has booted since */
-    } else if (there != NULL && there->vm_state == MSK_VM_ACTIVE) {
+    if (there == NULL) {
+        return; /* the reading of that host follows a departure */
+    }
+    bool is_off_there = there->vm_state == MSK_VM_STOPPED;
+    /* That host has booted since, or the instance has been waiting there for its restart. */
+    bool is_lost_there =
+        is_off_there && (there->stop_reason == MSK_STOP_UNKNOWN ||
+                         (there->stop_reason == MSK_STOP_FAILURE && placement->has_crashed));
+    bool stays_there =
+        there->vm_state == MSK_VM_ACTIVE ||
+        (ran_until_boot && (!is_off_there || there->stop_reason != MSK_STOP_DEPARTED ||
+                            placement->wish != MSK_GUEST_WANTED_RUNNING));
+
+    if (was_stopped && is_lost_there) {
+        follow_unseen_stop(reading, placement, guest, home);
+    } else if (stays_there) {
         (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
                                  reading->host->uuid, placement->uuid,
                                  MSK_TOMBSTONE_ABANDONED); /* or the next reading does it */

@@ -38,10 +38,11 @@ MskTombstoneKind msk_arrival_tombstone(const MskKvmHost *home, const MskSighting
 void msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement);
 
 /**
- * msk_follow_stopped_copy: for a domain without a tombstone that is off on the host, and whose
- * @placement names another. If it runs there, it gets a tombstone here, so that its old stop is not
- * taken for a new one. If that host is silent, the instance was started and stopped here since.
- * A presumed placement moves here if the instance was stopped here, or ran here until a boot.
+ * msk_follow_stopped_copy: for a domain that is off on the host, whose @placement names another,
+ * and whose end no tombstone explains. If the instance runs there, it gets such a tombstone here,
+ * so that its old end is not taken for a new one. If that host is silent or has lost the instance,
+ * it was started and stopped here since. A presumed placement moves here if the instance was
+ * stopped here, or ran here until a boot.
  * @record: (nullable) of the instance on this host.
  */
 void msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
@@ -51,7 +52,8 @@ void msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placem
  *  back: finds out whether the target has started the instance. */
 void msk_settle_target(MskHostReading *reading, const MskPlacement *placement);
 
-/** msk_was_stopped_on: whether the domain is off because its owner has stopped it on @host.
- * libvirtd forgets that when it is restarted, but the host's monitor has said so. @server:
- * (nullable) */
-bool msk_was_stopped_on(MskStore *store, const MskKvmHost *host, const MskServer *server);
+/** msk_has_unseen_stop: whether the instance has run on @host since its placement last named that
+ *  host, and was stopped there by its owner. libvirtd forgets that when it is restarted, but the
+ *  host's monitor has said so. @server: (nullable) its domain there. */
+bool msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServer *server,
+                         const GPtrArray *tombstones);

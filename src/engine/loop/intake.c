@@ -173,6 +173,7 @@ note_instance(const Report *self)
                                                           : notification->generated_time_us},
         .received_at = {created_us},
         .is_undated = self->is_impossible && !is_stale,
+        .is_retry = self->is_old,
         .is_from_monitor = self->triage.sign == MSK_SIGN_BOOT,
         .clocks_agree = ABS(created_us - notification->generated_time_us) <= MSK_SYNCED_SKEW_US &&
                         ABS(self->intake->engine_time.wall_us - self->change->wall.wall_us) <=
@@ -218,7 +219,7 @@ note_instance(const Report *self)
         !msk_host_state_is_failed(self->change->host->state) &&
         msk_age_us(record->started_at, self->generated_at) > MSK_SYNCED_SKEW_US;
     msk_instance_record_note(record, &notice, self->change->now);
-    if (asks && self->is_old) {
+    if (asks && self->is_old && record->restart.own_stop == MSK_OWN_STOP_NONE) {
         record->restart = self->claim->legacy;
     }
 }

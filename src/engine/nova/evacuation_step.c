@@ -15,6 +15,14 @@ msk_server_is_being_stopped(const MskServer *server)
     return has_task(server, "powering-off");
 }
 
+static bool
+is_being_started(const MskServer *server)
+{
+    return has_task(server, "powering-on") || has_task(server, "unpausing") ||
+           has_task(server, "resuming") ||
+           (server->task_state != NULL && g_str_has_prefix(server->task_state, "reboot"));
+}
+
 bool
 msk_server_is_being_halted(const MskServer *server)
 {
@@ -32,7 +40,7 @@ bool
 msk_server_is_off(const MskServer *server)
 {
     return msk_server_is_being_stopped(server) ||
-           (server->vm_state == MSK_VM_STOPPED && !has_task(server, "powering-on"));
+           (server->vm_state == MSK_VM_STOPPED && !is_being_started(server));
 }
 
 bool
@@ -55,7 +63,7 @@ msk_server_wanted(const MskServer *server, MskWanted before)
     if (server->vm_state == MSK_VM_ERROR && before != MSK_WANTED_UNKNOWN) {
         return before == MSK_WANTED_LEFT_OFF ? MSK_WANTED_STOPPED : before;
     }
-    if (has_task(server, "powering-on") || server->vm_state == MSK_VM_ACTIVE ||
+    if (is_being_started(server) || server->vm_state == MSK_VM_ACTIVE ||
         (server->vm_state == MSK_VM_RESIZED && server->power_state != MSK_POWER_OFF)) {
         return MSK_WANTED_RUNNING;
     }

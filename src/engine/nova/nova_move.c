@@ -338,7 +338,8 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
     /* An earlier attempt stops an instance that was off, to take it out of error. */
     bool was_off =
         self->row->wanted == MSK_WANTED_STOPPED || self->row->wanted == MSK_WANTED_LEFT_OFF;
-    bool is_restarted = record != NULL && record->restart.own_stop != MSK_OWN_STOP_NONE;
+    bool is_restarted = record != NULL && record->state != MSK_AT_REST &&
+                        record->restart.own_stop != MSK_OWN_STOP_NONE;
     bool was_shut_down = record != NULL && record->stopped_at.wall_us >
                                                msk_last_start_or_move_us(actions) + G_USEC_PER_SEC;
 

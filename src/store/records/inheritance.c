@@ -6,27 +6,40 @@
 #include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
-/* The notification of its return may have been lost meanwhile, so this justifies no fencing. */
+/* The notification of its return may have been lost meanwhile, so this justifies no fencing. But a
+ * host that stays silent is still in the same failure, for which instances may have been given up.
+ */
 static bool
 inherit_report(MskDb *db, const char *heir, const char *removed, GError **error)
 {
     g_autoptr(MskHostRecord) before = NULL;
     int64_t reported_us = 0;
+    int64_t missing_us = 0;
     int found = msk_db_number(db,
                               "SELECT reported_at FROM masakari_c_host_states WHERE host_uuid = ? "
                               "AND standing_report IN ('unconfirmed', 'failed')",
                               MSK_DB_ARGS(MSK_DB_T(removed)), &reported_us, error);
 
-    if (found <= 0) {
-        return found == 0;
+    int is_missing =
+        found < 0
+            ? -1
+            : msk_db_number(db,
+                            "SELECT missing_since FROM masakari_c_host_states WHERE host_uuid = ? "
+                            "AND state IN ('suspect', 'fencing', 'evacuating')",
+                            MSK_DB_ARGS(MSK_DB_T(removed)), &missing_us, error);
+
+    if (is_missing < 0 || found + is_missing == 0) {
+        return is_missing == 0;
     }
     if (msk_store_read_host_record(db, heir, &before, error) != MSK_STORE_DONE) {
         return false;
     }
     g_autoptr(MskHostRecord) record = msk_host_record_copy(before);
 
-    record->evidence.standing_report = MSK_ABSENCE_UNCONFIRMED;
+    record->evidence.standing_report = found > 0 ? MSK_ABSENCE_UNCONFIRMED : MSK_ABSENCE_NONE;
     record->evidence.reported_at.us = reported_us;
+    record->evidence.absence = is_missing > 0 ? MSK_ABSENCE_SILENT : MSK_ABSENCE_NONE;
+    record->evidence.missing_since.us = missing_us;
     return msk_store_write_host_record(db, before, record, error);
 }
 

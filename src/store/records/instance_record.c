@@ -69,7 +69,9 @@ msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const cha
     if (state == MSK_AT_REST) {
         g_clear_pointer(&self->notification_uuid, g_free);
         self->attempts = (MskAttempts){0};
-        self->restart = (MskInstanceState){0};
+        /* A retry has to know that the engine, and not the owner, has left it off. */
+        self->restart = (MskInstanceState){.own_stop = self->is_given_up ? self->restart.own_stop
+                                                                         : MSK_OWN_STOP_NONE};
         self->ran_until_boot = false;
     }
 }
@@ -140,6 +142,9 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
     bool is_outage = self->state == MSK_DOWN_STORAGE_FAILED;
     bool is_stopping = self->state == MSK_DOWN_HOST_STOPPING;
 
+    if (self->state == MSK_AT_REST && !notice->is_retry) {
+        self->restart.own_stop = MSK_OWN_STOP_NONE; /* it has run since it was given up */
+    }
     if (notice->kind == MSK_NOTICE_STOPPED) {
         self->stopped_at = notice->generated_at;
         self->is_superseded = true;

@@ -114,6 +114,7 @@ typedef struct {
     MskWallTime received_at;
     bool clocks_agree;
     bool is_undated;      /* its time was impossible, and is replaced by that of its arrival */
+    bool is_retry;        /* it was noted before */
     bool is_from_monitor; /* of HOST_BOOTED; otherwise the engine has seen the boot */
     /* (nullable) A notification that asks for a recovery. The instance gets its turn at once. */
     const char *notification_uuid;

@@ -120,11 +120,11 @@ is_due_already(const Receipt *self)
            !(self->is_hosts && self->host->wish.is_cancelled);
 }
 
-/* Noting such a notification again would overrule what has happened since. @host: (nullable) */
+/* Noting such a notification again would overrule what has happened since. */
 static bool
 is_outdated(const MskNotification *notification, const MskHostRecord *host)
 {
-    if (host == NULL || !g_str_equal(notification->type, "COMPUTE_HOST")) {
+    if (!g_str_equal(notification->type, "COMPUTE_HOST")) {
         return notification->status == MSK_NOTIFICATION_FINISHED ||
                notification->status == MSK_NOTIFICATION_IGNORED;
     }
@@ -148,6 +148,9 @@ retry_work(MskDb *db, void *data, GError **error)
     if (result != MSK_STORE_DONE || notification == NULL) {
         return result;
     }
+    if (host == NULL) {
+        return MSK_STORE_DUPLICATE; /* a host that was added again has its own record */
+    }
     /* An engine may not know yet that the notification was cancelled. */
     int claimed = msk_db_number(
         db, "SELECT 1 FROM masakari_c_claims WHERE notification_uuid = ? AND state <> 'ended'",
@@ -158,8 +161,8 @@ retry_work(MskDb *db, void *data, GError **error)
         return claimed < 0 ? MSK_STORE_FAILED : MSK_STORE_IN_USE;
     }
     /* A Python engine sets on_maintenance itself, and leaves no record. */
-    if (host != NULL && ((host->wish.maintenance && host->is_stored) ||
-                         (host->host->segment != NULL && !host->host->segment->enabled))) {
+    if ((host->wish.maintenance && host->is_stored) ||
+        (host->host->segment != NULL && !host->host->segment->enabled)) {
         return MSK_STORE_ON_MAINTENANCE;
     }
     bool done = false;
@@ -210,6 +213,28 @@ give_up(MskDb *db, MskInstanceRecord *instance, GError **error)
            msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, false, error);
 }
 
+/* An instance that was reported twice has the later notification as its receipt, but both are of
+ * the same recovery. */
+static bool
+read_further_instance(MskDb *db, Receipt *self, GError **error)
+{
+    g_autofree char *uuid = g_str_equal(self->notification->type, "VM")
+                                ? msk_notification_instance(self->notification)
+                                : NULL;
+
+    if (self->instance != NULL || self->host == NULL || uuid == NULL) {
+        return true;
+    }
+    g_autoptr(MskInstanceRecord) record =
+        msk_store_read_instance_record(db, self->host->host->uuid, uuid, error);
+
+    if (record == NULL) {
+        return false;
+    }
+    self->instance = record->notification_uuid != NULL ? g_steal_pointer(&record) : NULL;
+    return true;
+}
+
 static MskStoreResult
 cancel_work(MskDb *db, void *data, GError **error)
 {
@@ -229,6 +254,12 @@ cancel_work(MskDb *db, void *data, GError **error)
     if (!is_open && !is_hosts && receipt.instance == NULL) {
         return MSK_STORE_DUPLICATE;
     }
+    if (status != MSK_NOTIFICATION_NEW && !read_further_instance(db, &receipt, error)) {
+        return MSK_STORE_FAILED;
+    }
+    const char *uuid = receipt.notification->uuid;
+    const char *instances_receipt =
+        receipt.instance != NULL ? receipt.instance->notification_uuid : uuid;
     /* A monitor reports a host only once, and the host is missing whatever the operator wants. */
     bool has_evidence =
         status == MSK_NOTIFICATION_NEW && g_str_equal(receipt.notification->type, "COMPUTE_HOST");
@@ -238,9 +269,9 @@ cancel_work(MskDb *db, void *data, GError **error)
                    (!has_evidence || msk_store_keep_cancelled(db, receipt.notification, error)) &&
                    msk_db_run(db,
                               "UPDATE notifications SET status = 'failed', message = ?, "
-                              "updated_at = ? WHERE notification_uuid = ?",
-                              MSK_DB_ARGS(MSK_DB_T(command->message), MSK_DB_T(now),
-                                          MSK_DB_T(receipt.notification->uuid)),
+                              "updated_at = ? WHERE notification_uuid IN (?, ?)",
+                              MSK_DB_ARGS(MSK_DB_T(command->message), MSK_DB_T(now), MSK_DB_T(uuid),
+                                          MSK_DB_T(instances_receipt)),
                               NULL, error) &&
                    (!is_hosts || write_host(db, receipt.host, true, error)) &&
                    (receipt.instance == NULL || give_up(db, receipt.instance, error))

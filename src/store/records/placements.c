@@ -205,7 +205,7 @@ msk_placements_view(const MskPlacements *self, const char *host_uuid)
     const MskPlacement *placement = msk_placements_first(self);
     MskPlacementView view = {MSK_PLACED_ELSEWHERE,
                              placement != NULL && placement->wish == MSK_GUEST_WANTED_STOPPED,
-                             placement != NULL && placement->is_presumed};
+                             placement != NULL};
 
     if (placement == NULL && self->tombstones->len == 0) {
         view.placed = MSK_PLACED_NOWHERE;
@@ -217,7 +217,10 @@ msk_placements_view(const MskPlacements *self, const char *host_uuid)
     for (unsigned i = 0; view.placed == MSK_PLACED_ELSEWHERE && i < self->tombstones->len; i++) {
         const MskTombstone *tombstone = g_ptr_array_index(self->tombstones, i);
 
-        view.placed = g_str_equal(tombstone->host_uuid, host_uuid) ? MSK_PLACED_LEFT : view.placed;
+        if (g_str_equal(tombstone->host_uuid, host_uuid)) {
+            view.placed = MSK_PLACED_LEFT;
+            view.may_have_come = view.may_have_come && !msk_tombstone_explains_end(tombstone->kind);
+        }
     }
     return view;
 }

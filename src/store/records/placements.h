@@ -62,6 +62,14 @@ typedef struct {
     MskTombstoneKind kind;
 } MskTombstone;
 
+/** msk_tombstone_explains_end: whether a crash or a stop that libvirt reports of that domain is an
+ *  old one. A migration leaves a domain with another reason. */
+static inline bool
+msk_tombstone_explains_end(MskTombstoneKind kind)
+{
+    return kind == MSK_TOMBSTONE_EVACUATED || kind == MSK_TOMBSTONE_ABANDONED;
+}
+
 /** msk_tombstone_find: @tombstones: (element-type MskTombstone) */
 MskTombstoneKind msk_tombstone_find(const GPtrArray *tombstones, const char *host_uuid,
                                     const char *uuid);
@@ -98,8 +106,8 @@ typedef enum {
 
 typedef struct {
     MskPlaced placed;
-    bool is_stopped; /* by its owner */
-    bool is_presumed;
+    bool is_stopped;    /* by its owner */
+    bool may_have_come; /* it is placed on another host, and may have run here unseen */
 } MskPlacementView;
 
 /** msk_placements_view: @self: of one instance. Pure. */

@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What follows when an operator ends a recovery half way: a retry, a migration, a removal."""
+import pytest
+
+from fakes.nova import ModelNova, Refusal
+from kit.host import wait_until
+from kit.recovery_site import Site, site_with
+from test_host_commands import refused, wait_for
+from test_manage_inventory import done, manage
+from test_records import fail_for_lack_of_room
+
+
+class NovaThatCannotStart(ModelNova):
+    is_broken = True
+
+    def _order_os_start(self, server, values):
+        if self.is_broken:
+            raise Refusal(503, "Service Unavailable")
+        return super()._order_os_start(server, values)
+
+
+@pytest.fixture(name="stuck")
+def fixture_stuck():
+    """The engine has stopped the instance web1, whose guest hung, and cannot start it."""
+    with NovaThatCannotStart() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        guest = nova.boot("cmp1", "web1")
+        engine = site.engine()
+        report = site.post("VM", "cmp1", {"event": "QEMU_GUEST_AGENT_ERROR", "instance_uuid": guest,
+                                          "vir_domain_event": "STOPPED_FAILED"})
+        engine.wait_log("Service Unavailable")
+        assert not nova.runs(guest)
+        yield nova, site, guest, report, engine
+
+
+def move_to_another_segment(nova, site):
+    for command in ("host remove cmp1", "segment add rack2", "host add cmp3 --segment rack2",
+                    "host add cmp1 --segment rack2"):
+        done(site.services, command)
+    nova.hosts["cmp3"].enabled = True
+
+
+def test_a_retry_starts_what_the_cancelled_restart_had_stopped(stuck):
+    nova, site, guest, report, _ = stuck
+    done(site.services, "recovery cancel web1")
+    wait_until(lambda: manage(site.services, f"recovery retry {report}").returncode == 0, 60,
+               "the engine to release the notification", 0.5)
+    nova.is_broken = False
+    wait_until(lambda: nova.runs(guest), 60, "the instance to run")
+
+
+def test_cancelling_the_first_of_two_notifications_cancels_the_restart(stuck):
+    _, site, guest, first, engine = stuck
+    second = site.report("cmp1", guest)
+    engine.wait_log(f"Processing notification {second}")
+    done(site.services, f"recovery cancel {first}")
+    assert [site.show(each)["status"] for each in (first, second)] == ["failed"] * 2
+    assert "an instance that is down" in refused(site, "recovery retry web1")
+
+
+@pytest.mark.full
+def test_an_instance_that_the_engine_has_stopped_is_started_after_a_cold_migration(stuck):
+    nova, site, guest, report, _ = stuck
+    done(site.services, "host maintenance cmp1 on")
+    site.end(report)
+    nova.is_broken = False
+    nova.owner_did(guest, "migrate", host="cmp2")
+    wait_until(lambda: nova.runs(guest), 150, "the instance to be started on cmp2", 1)
+
+
+def test_a_give_up_outlasts_the_move_of_its_host_to_another_segment():
+    with ModelNova() as nova, site_with(nova) as site:
+        big, other = nova.boot("cmp1", "big"), nova.boot("cmp1")
+        site.engine()
+        report = fail_for_lack_of_room(nova, site)
+        done(site.services, "recovery cancel cmp1")
+        done(site.services, "instance give-up big")
+        move_to_another_segment(nova, site)
+        assert "was removed" in refused(site, f"recovery retry {report}")
+        done(site.services, "host confirm-off cmp1 --yes")
+        wait_for(site, "cmp1", "down")
+        assert nova.evacuations(other) == ["done"] and nova.evacuations(big) == []
+
+
+def test_a_removal_names_the_instance_that_nobody_will_stop():
+    with ModelNova(evacuation_s=60) as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1", vm_state="paused")
+        site.engine()
+        site.report()
+        wait_until(lambda: nova.evacuations(guest), 60, "the evacuation")
+        done(site.services, "recovery cancel cmp1")
+        assert f"openstack server stop {guest}" in done(site.services, "host remove cmp1")
