@@ -98,6 +98,8 @@ def power_off_once_running(instance: Instance) -> None:
     instance.wait_idle("active")
     count = instance.disk.count()
     wait_until(lambda: instance.disk.count() > count, LIMIT_S, "the guest to count", 0.1)
+    # If the reboot has failed, this is the engine's start, which nova-compute has yet to see run.
+    instance.wait_idle("active")
     instance.power_off_from_inside()
 
 
@@ -283,6 +285,8 @@ class Case(typing.NamedTuple):
             return self.service == "libvirtd"
         if self.moment == "starting" and self.operation in STUCK_FOR_GOOD:
             return self.service == "nova-compute"
+        if self.operation == "reboot_and_power_off" and self.service == "nova-compute":
+            return False  # the restarted service reboots twice, and fails once; see limits.md
         # libvirtd would be back before the frozen nova-compute could miss it.
         return (self.moment, self.service) != ("starting", "libvirtd")
 

@@ -22,9 +22,9 @@ import time
 import typing
 
 from cases import OPERATIONS, Case
-from kit.chain import HOSTS, Chain
+from kit.chain import HOSTS, LIMIT_S, Chain
 from kit.chain_instance import Instance
-from kit.host import Process
+from kit.host import Process, wait_until
 
 OUTAGE_S = 3
 SIDE_BY_SIDE = 6  # more would only slow each other down, and blur the moments
@@ -219,6 +219,16 @@ class Matrix:
             self._batches.result()
         finally:
             self._pool.shutdown()
+        wait_until(self._delete_leftovers, LIMIT_S, "the instances of all cases to be deleted", 2)
+
+    def _delete_leftovers(self) -> bool:
+        """A deletion fails if it meets the outage of a later batch. Returns whether none is left."""
+        names = {case.name for case in self.results}
+        servers = self._chain.admin.get("/servers/detail?all_tenants=True")["servers"]
+        left = [server["id"] for server in servers if server["name"] in names]
+        for uuid in left:
+            self._chain.admin.call("DELETE", f"/servers/{uuid}")
+        return not left
 
     def _run_case(self, batch: Batch, case: Case) -> None:
         try:

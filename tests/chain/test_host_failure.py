@@ -84,6 +84,7 @@ def test_a_host_is_disabled_during_its_evacuation_returns_and_dies_again(chain):
 
             chain.boot_host("cmp3")
             chain.wait_state("cmp3", "returning")
+            chain.wait_heartbeat("cmp3")  # its monitor is up long before its nova-compute
             assert note in chain.masakari.manage("host", "return", "cmp3").stdout
             chain.wait_in_service("cmp3")
             moved, *others = instances
