@@ -280,7 +280,7 @@ end_race(SimServer *server, const SimHost *host)
         (sim_now_us() - server->by_hand_us < SIM_RACE_US ||
          (server->unseen_us != 0 && server->host->libvirtd_down))) {
         sim_log("the start of %s by hand fails after all", server->uuid);
-        set_state(server, server->host, MSK_VM_STOPPED, MSK_STOP_ORDERED);
+        set_state(server, server->host, MSK_VM_STOPPED, MSK_STOP_FAILURE);
     }
 }
 

@@ -234,6 +234,7 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
         record->evacuating_at = change->now;
         record->host->reserved = false;
         /* Its isolation and its return take care of its compute service from now on. */
+        record->evidence.service_failed_at = (MskRecordTime){0};
         record->storage.closure = MSK_HOST_OPEN;
         record->storage.is_cause = false;
         record->storage.wish = MSK_LOSS_BY_OPTIONS;
