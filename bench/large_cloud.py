@@ -222,13 +222,13 @@ def cpu_percent(groups: list[list[int]]) -> list[float]:
     return [(cpu_s(*group) - was) * 100 / WATCH_S for group, was in zip(groups, before)]
 
 
-def first_request_ms(cloud: LargeCloud, report: Callable[[], str]) -> float:
+def first_request_ms(cloud: LargeCloud, report: Callable[[], str], below: str = "/v2.1") -> float:
     """Reports a failure with report(), and waits for its recovery."""
     cloud.nova.arrivals.clear()
     start = time.monotonic()
     cloud.reports.finish(report())
     return (min(at for at, method, target in cloud.nova.arrivals
-                if method != "GET" and target.startswith("/v2.1")) - start) * 1000
+                if method != "GET" and target.startswith(below)) - start) * 1000
 
 
 @contextlib.contextmanager

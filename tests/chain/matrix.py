@@ -222,7 +222,7 @@ class Matrix:
         wait_until(self._delete_leftovers, LIMIT_S, "the instances of all cases to be deleted", 2)
 
     def _delete_leftovers(self) -> bool:
-        """A deletion fails if it meets the outage of a later batch. Returns whether none is left."""
+        """A deletion fails if it meets the outage of a later batch. True once none is left."""
         names = {case.name for case in self.results}
         servers = self._chain.admin.get("/servers/detail?all_tenants=True")["servers"]
         left = [server["id"] for server in servers if server["name"] in names]
