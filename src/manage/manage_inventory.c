@@ -150,6 +150,35 @@ msk_manage_segment_add(MskCommandCall *call, GError **error)
                           segment->recovery_method);
 }
 
+/* Nova starts these on their new host, and the engine no longer follows their moves. */
+static bool
+name_unstopped_instances(MskStore *store, const MskHostRecord *removed, GError **error)
+{
+    g_autoptr(GPtrArray) rows = NULL;
+    g_autoptr(GHashTable) seen = g_hash_table_new(g_str_hash, g_str_equal);
+
+    if (!removed->has_open_moves || removed->notification_uuid == NULL) {
+        return true;
+    }
+    bool done =
+        msk_store_moves_list(store, removed->notification_uuid, &rows, error) == MSK_STORE_DONE;
+
+    for (unsigned i = done ? rows->len : 0; done && i > 0; i--) {
+        const MskMoveRow *row = g_ptr_array_index(rows, i - 1);
+
+        if (row->start_us > 0 && g_hash_table_add(seen, row->instance_uuid) &&
+            msk_move_has_to_stop(row)) {
+            g_autofree char *uuid = msk_quoted(row->instance_uuid);
+
+            done = msk_manage_say(error,
+                                  "Instance %s did not run, and its evacuation starts it. If it "
+                                  "runs on its new host, run: openstack server stop %s",
+                                  uuid, uuid);
+        }
+    }
+    return done;
+}
+
 bool
 msk_manage_segment_remove(MskCommandCall *call, GError **error)
 {
@@ -174,12 +203,27 @@ msk_manage_segment_remove(MskCommandCall *call, GError **error)
                             segment->name, hosts->len, plural)) {
         return false;
     }
-    MskStoreResult result = msk_inventory_segment_delete(inventory, segment->uuid, error);
+    g_autoptr(GPtrArray) records =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_host_record_free);
 
-    return is_done(inventory, result, segment, "segment", segment->name, error) &&
-           msk_manage_record(call, error, "segment remove %s", segment->name) &&
-           msk_manage_say(error, "Removed segment %s with %u host%s.", segment->name, hosts->len,
-                          plural);
+    for (unsigned i = 0; i < hosts->len; i++) {
+        MskHostRecord *record = msk_command_host_record(call, g_ptr_array_index(hosts, i), error);
+
+        if (record == NULL) {
+            return false;
+        }
+        g_ptr_array_add(records, record);
+    }
+    MskStoreResult result = msk_inventory_segment_delete(inventory, segment->uuid, error);
+    bool done = is_done(inventory, result, segment, "segment", segment->name, error) &&
+                msk_manage_record(call, error, "segment remove %s", segment->name) &&
+                msk_manage_say(error, "Removed segment %s with %u host%s.", segment->name,
+                               hosts->len, plural);
+
+    for (unsigned i = 0; done && i < records->len; i++) {
+        done = name_unstopped_instances(call->store, g_ptr_array_index(records, i), error);
+    }
+    return done;
 }
 
 /* ---- hosts -------------------------------------------------------------------------------- */
@@ -260,34 +304,6 @@ msk_manage_host_add(MskCommandCall *call, GError **error)
            msk_manage_record(call, error, "host add %s", host->name) &&
            msk_manage_say(error, "Added %shost %s to segment %s.",
                           host->reserved ? "reserved " : "", host->name, segment->name);
-}
-
-/* Nova starts these on their new host, and the engine no longer follows their moves. */
-static bool
-name_unstopped_instances(MskStore *store, const MskHostRecord *removed, GError **error)
-{
-    g_autoptr(GPtrArray) rows = NULL;
-
-    if (!removed->has_open_moves || removed->notification_uuid == NULL) {
-        return true;
-    }
-    bool done =
-        msk_store_moves_list(store, removed->notification_uuid, &rows, error) == MSK_STORE_DONE;
-
-    for (unsigned i = 0; done && i < rows->len; i++) {
-        const MskMoveRow *row = g_ptr_array_index(rows, i);
-
-        if (row->status == MSK_MOVE_ONGOING &&
-            (row->wanted == MSK_WANTED_STOPPED || row->wanted == MSK_WANTED_ERROR)) {
-            g_autofree char *uuid = msk_quoted(row->instance_uuid);
-
-            done = msk_manage_say(error,
-                                  "Instance %s did not run, and its evacuation starts it. If it "
-                                  "runs on its new host, run: openstack server stop %s",
-                                  uuid, uuid);
-        }
-    }
-    return done;
 }
 
 bool

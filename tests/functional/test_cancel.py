@@ -33,6 +33,11 @@ def fixture_stuck():
         yield nova, site, guest, report, engine
 
 
+def retry(site, notification):
+    wait_until(lambda: manage(site.services, f"recovery retry {notification}").returncode == 0, 60,
+               "the engine to release the notification", 0.5)
+
+
 def move_to_another_segment(nova, site):
     for command in ("host remove cmp1", "segment add rack2", "host add cmp3 --segment rack2",
                     "host add cmp1 --segment rack2"):
@@ -43,10 +48,27 @@ def move_to_another_segment(nova, site):
 def test_a_retry_starts_what_the_cancelled_restart_had_stopped(stuck):
     nova, site, guest, report, _ = stuck
     done(site.services, "recovery cancel web1")
-    wait_until(lambda: manage(site.services, f"recovery retry {report}").returncode == 0, 60,
-               "the engine to release the notification", 0.5)
+    site.end(site.post("VM", "cmp1", {"event": "LIFECYCLE", "instance_uuid": guest,
+                                      "vir_domain_event": "STOPPED_DESTROYED"}))
+    retry(site, report)
     nova.is_broken = False
     wait_until(lambda: nova.runs(guest), 60, "the instance to run")
+
+
+@pytest.mark.full
+def test_a_retry_evacuates_an_instance_that_was_left_on_a_host_that_is_down(stuck):
+    nova, site, guest, report, _ = stuck
+    done(site.services, "recovery pause")
+    nova.kill_host("cmp1", ago_s=90)
+    site.report()
+    wait_for(site, "cmp1", "suspect", "paused")
+    done(site.services, "recovery cancel web1")
+    done(site.services, "recovery resume")
+    wait_for(site, "cmp1", "down")
+    nova.is_broken = False
+    retry(site, report)
+    wait_until(lambda: nova.evacuations(guest) == ["done"], 150, "the evacuation")
+    assert nova.runs(guest)
 
 
 def test_cancelling_the_first_of_two_notifications_cancels_the_restart(stuck):
@@ -82,11 +104,14 @@ def test_a_give_up_outlasts_the_move_of_its_host_to_another_segment():
         assert nova.evacuations(other) == ["done"] and nova.evacuations(big) == []
 
 
-def test_a_removal_names_the_instance_that_nobody_will_stop():
+@pytest.mark.parametrize("removal", ["host remove cmp1", "segment remove {segment} --yes"])
+def test_a_removal_names_the_instance_that_nobody_will_stop(removal):
     with ModelNova(evacuation_s=60) as nova, site_with(nova) as site:
         guest = nova.boot("cmp1", vm_state="paused")
         site.engine()
         site.report()
         wait_until(lambda: nova.evacuations(guest), 60, "the evacuation")
         done(site.services, "recovery cancel cmp1")
-        assert f"openstack server stop {guest}" in done(site.services, "host remove cmp1")
+        segment = site.rest.get("/segments")["segments"][0]["name"]
+        said = done(site.services, removal.format(segment=segment))
+        assert f"openstack server stop {guest}" in said

@@ -470,6 +470,7 @@ def test_an_instance_that_is_being_started_runs_after_its_evacuation():
         guests = []
         for state, action, task in (("stopped", "reboot", "rebooting_hard"),
                                     ("paused", "unpause", "unpausing"),
+                                    ("rescued", "unrescue", "unrescuing"),
                                     ("suspended", "resume", "resuming")):
             guests.append(nova.boot("cmp1", action, vm_state=state))
             nova.owner_did(guests[-1], action, task_state=task)

@@ -347,6 +347,8 @@ set_maintenance(SimHost *host, Way way, bool is_on)
 
     if (!is_on && !is_unseen) {
         hold(host, SIM_HOLD_CANCELLED, false); /* its failures are to be recovered again */
+        /* A host that is put into service while it is still booting is missing anew. */
+        host->n_ordered_power_ons += host->is_booting ? 1 : 0;
     }
     /* A form sends all fields again, so the same value need not be a wish. */
     hold(host, SIM_HOLD_MAINTENANCE,

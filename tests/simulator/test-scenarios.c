@@ -95,6 +95,9 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
         sim_guest_pause(server, MSK_VM_PAUSED);
     } else if (strcmp(what, "reported") == 0) {
         g_free(sim_report_server(server, server->host, SIM_IS_DOWN, sim_now_us()));
+    } else if (strcmp(what, "stop-reported") == 0) {
+        (void) sim_report_event(server, server->host, "LIFECYCLE", "STOPPED_SHUTDOWN",
+                                sim_now_us());
     } else if (strcmp(what, "started-on") == 0) {
         g_assert_true(sim_guest_start_on(server, sim_find_host(argument)));
     } else if (strcmp(what, "migrated") == 0 || strcmp(what, "migrated-undefined") == 0) {

@@ -172,6 +172,41 @@ undefine(MskHostReading *reading, const char *uuid)
                              reading->host->uuid, uuid, left); /* or the next reading does it */
 }
 
+/* A domain that has run since the evacuation may have been migrated back with --undefinesource. It
+ * is the operator's to undefine unless the host of the instance has a definition too. */
+static bool
+is_spare_definition(MskHostReading *reading, const MskGuest *guest)
+{
+    const char *uuid = guest->server->uuid;
+    g_auto(MskPlacements) rows = {0};
+    g_autoptr(MskServer) there = NULL;
+    g_autoptr(GError) error = NULL;
+
+    if (guest->server->stop_reason == MSK_STOP_UNKNOWN) {
+        return true;
+    }
+    if (!MSK_READING_STORE(reading, msk_store_placements_of_instance, uuid, &rows)) {
+        return false;
+    }
+    const MskPlacement *placement = msk_placements_first(&rows);
+    const MskKvmHost *home =
+        placement != NULL ? msk_kvm_hosts_find(reading->hosts, placement->host_uuid) : NULL;
+
+    if (home != NULL && (home->is_off || home->last.outage != 0)) {
+        return true; /* its evacuation has the stored definition */
+    }
+    if (home != NULL) {
+        there = msk_compute_get_server(reading->context->compute, NULL,
+                                       &(MskServerRef){.uuid = uuid, .host = home->name}, &error);
+    }
+    if (placement == NULL || g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
+        (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
+                                 reading->host->uuid, uuid,
+                                 MSK_TOMBSTONE_ABANDONED); /* or the next reading does it */
+    }
+    return there != NULL;
+}
+
 /* It has outlived the fencing of its host, and its disks have changed since. So it must end even if
  * the instance has been stopped or deleted on its new host. */
 static void
@@ -199,15 +234,13 @@ follow_other_domain(const Update *self, const MskGuest *guest)
         msk_tombstone_find(reading->known.tombstones, reading->host->uuid, uuid);
     g_auto(MskPlacements) rows = {0};
     const MskInstanceRecord *record = msk_down_find(self->records, uuid);
-    /* Its migration from here does not explain these, so it may have been migrated back. */
-    bool has_ended_anew = guest->server->stop_reason == MSK_STOP_ORDERED ||
-                          guest->server->stop_reason == MSK_STOP_FAILURE ||
-                          (record != NULL && record->ran_until_boot);
+    bool may_be_back =
+        msk_has_ended_anew(tombstone, guest->server->stop_reason) ||
+        (tombstone == MSK_TOMBSTONE_MIGRATED && record != NULL && record->ran_until_boot);
 
-    if (state == MSK_VM_STOPPED && (msk_tombstone_explains_end(tombstone) ||
-                                    (tombstone == MSK_TOMBSTONE_MIGRATED && !has_ended_anew))) {
+    if (state == MSK_VM_STOPPED && tombstone != MSK_TOMBSTONE_NONE && !may_be_back) {
         msk_autostart_end(reading, guest);
-        if (tombstone == MSK_TOMBSTONE_EVACUATED) {
+        if (tombstone == MSK_TOMBSTONE_EVACUATED && is_spare_definition(reading, guest)) {
             undefine(reading, uuid);
         }
         return true;

@@ -7,6 +7,7 @@
 #include "engine/libvirt/probes.h"
 #include "engine/libvirt/relocation.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/instance_records.h"
 
 static MskObserved
 moved(MskObservation *details, const char *why)
@@ -45,6 +46,19 @@ undecided(const Check *self, const char *why)
     return MSK_OBSERVED_UNKNOWN;
 }
 
+/* Whether a monitor has seen an orderly stop on @home after the failure on this host. */
+static bool
+was_stopped_later(const Check *self, const MskKvmHost *home)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    /* Without the database, the caller cannot act on the answer either. */
+    return home != NULL &&
+           msk_store_instance_record(self->recovery->context->store, home->uuid, self->server->uuid,
+                                     &record, NULL) == MSK_STORE_DONE &&
+           record->stopped_at.wall_us > self->recovery->failed_at.wall_us + MSK_SYNCED_SKEW_US;
+}
+
 /* The placement names another host. If the instance has come here and failed before this host was
  * read, it belongs here now. Any other domain here is only what it has left behind. */
 static MskObserved
@@ -59,7 +73,7 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
         (at_home->server == NULL || at_home->server->stop_reason == MSK_STOP_DEPARTED);
     bool has_run_here = self->server->vm_state != MSK_VM_STOPPED ||
                         (self->server->stop_reason == MSK_STOP_FAILURE &&
-                         (has_left_home || !msk_tombstone_explains_end(tombstone)));
+                         (has_left_home || msk_has_ended_anew(tombstone, MSK_STOP_FAILURE)));
 
     if (!has_run_here || self->recovery->incident == MSK_INCIDENT_HOST_BOOTED) {
         return moved(self->details, "it belongs to another host");
@@ -67,6 +81,10 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
     if (home != NULL && home->segment_uuid != NULL && !home->is_off &&
         (at_home == NULL || at_home->error != NULL)) {
         return undecided(self, "the host on which it was last seen does not answer");
+    }
+    if (self->server->vm_state == MSK_VM_STOPPED && !has_left_home &&
+        was_stopped_later(self, home)) {
+        return MSK_OBSERVED_STOPPED_BY_OWNER;
     }
     g_autoptr(MskPlacement) arrived = msk_placement_moved(placement, self->own);
     MskPlacementChange change = {placement, arrived, msk_arrival_tombstone(home, at_home)};

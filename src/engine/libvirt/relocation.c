@@ -55,6 +55,28 @@ search_for(const MskHostReading *reading, const MskPlacement *placement)
                             placement->uuid, MSK_SEARCH_QUICK);
 }
 
+/* ---- tombstones -------------------------------------------------------------------------- */
+
+bool
+msk_has_ended_anew(MskTombstoneKind tombstone, MskStopReason reason)
+{
+    bool has_no_end = tombstone == MSK_TOMBSTONE_NONE || tombstone == MSK_TOMBSTONE_MIGRATED;
+
+    return (reason == MSK_STOP_FAILURE && (has_no_end || tombstone == MSK_TOMBSTONE_STOPPED)) ||
+           (reason == MSK_STOP_ORDERED && (has_no_end || tombstone == MSK_TOMBSTONE_CRASHED));
+}
+
+/* @left: (nullable) a domain of an instance that belongs to another host. */
+static MskTombstoneKind
+tombstone_of(const MskServer *left)
+{
+    MskStopReason reason = left != NULL ? left->stop_reason : MSK_STOP_UNKNOWN;
+
+    return reason == MSK_STOP_ORDERED   ? MSK_TOMBSTONE_STOPPED
+           : reason == MSK_STOP_FAILURE ? MSK_TOMBSTONE_CRASHED
+                                        : MSK_TOMBSTONE_ABANDONED;
+}
+
 /* ---- departures -------------------------------------------------------------------------- */
 
 /* After `virsh migrate --undefinesource`, and for a transient domain, nothing is left of it. */
@@ -69,12 +91,12 @@ msk_has_departed(const MskPlacement *placement, const MskGuest *guest)
 static bool
 has_ended_on(const MskSighting *sighting, const MskPlacements *rows)
 {
-    if (sighting->server == NULL || (sighting->server->stop_reason != MSK_STOP_FAILURE &&
-                                     sighting->server->stop_reason != MSK_STOP_ORDERED)) {
-        return false;
-    }
-    return !msk_tombstone_explains_end(
-        msk_tombstone_find(rows->tombstones, sighting->host->uuid, sighting->server->uuid));
+    const MskServer *server = sighting->server;
+
+    return server != NULL &&
+           msk_has_ended_anew(
+               msk_tombstone_find(rows->tombstones, sighting->host->uuid, server->uuid),
+               server->stop_reason);
 }
 
 /* Whether the monitor of that host says that the instance ran there before a boot. */
@@ -248,7 +270,8 @@ msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServer *se
     MskTombstoneKind tombstone = msk_tombstone_find(tombstones, host->uuid, server->uuid);
 
     if (server->stop_reason != MSK_STOP_UNKNOWN) {
-        return server->stop_reason == MSK_STOP_ORDERED && !msk_tombstone_explains_end(tombstone);
+        return server->stop_reason == MSK_STOP_ORDERED &&
+               msk_has_ended_anew(tombstone, server->stop_reason);
     }
     /* The stop that the monitor has seen may be older than a migration. Without the database, the
      * caller cannot act on the answer either. */
@@ -267,7 +290,7 @@ msk_arrival_tombstone(const MskKvmHost *home, const MskSighting *sighting)
         return MSK_TOMBSTONE_EVACUATED;
     }
     return left != NULL && left->stop_reason == MSK_STOP_DEPARTED ? MSK_TOMBSTONE_MIGRATED
-                                                                  : MSK_TOMBSTONE_ABANDONED;
+                                                                  : tombstone_of(left);
 }
 
 /* The other copy has run for longer, and is the one that users reach. */
@@ -412,7 +435,7 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
     } else if (stays_there) {
         (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
                                  reading->host->uuid, placement->uuid,
-                                 MSK_TOMBSTONE_ABANDONED); /* or the next reading does it */
+                                 tombstone_of(guest->server)); /* or the next reading does it */
     }
 }
 

@@ -18,6 +18,10 @@
 /** msk_placement_moved: Returns: (transfer full) a copy of @self on @host, without a target. */
 MskPlacement *msk_placement_moved(const MskPlacement *self, const MskKvmHost *host);
 
+/** msk_has_ended_anew: whether libvirt reports a crash or a stop of a domain that is later than its
+ *  @tombstone, so that the instance has run on that host again. Pure. */
+bool msk_has_ended_anew(MskTombstoneKind tombstone, MskStopReason reason);
+
 /** msk_has_departed: @guest: (nullable) its domain on the host of @placement. Pure. */
 bool msk_has_departed(const MskPlacement *placement, const MskGuest *guest);
 

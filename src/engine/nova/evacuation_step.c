@@ -19,7 +19,7 @@ static bool
 is_being_started(const MskServer *server)
 {
     return has_task(server, "powering-on") || has_task(server, "unpausing") ||
-           has_task(server, "resuming") ||
+           has_task(server, "resuming") || has_task(server, "unrescuing") ||
            (server->task_state != NULL && g_str_has_prefix(server->task_state, "reboot"));
 }
 
@@ -59,11 +59,14 @@ msk_server_wanted(const MskServer *server, MskWanted before)
     if (msk_server_is_being_halted(server)) {
         return MSK_WANTED_STOPPED;
     }
+    if (is_being_started(server)) {
+        return MSK_WANTED_RUNNING;
+    }
     /* A reset or a failed evacuation has put it in error, and hides how it was. */
     if (server->vm_state == MSK_VM_ERROR && before != MSK_WANTED_UNKNOWN) {
         return before == MSK_WANTED_LEFT_OFF ? MSK_WANTED_STOPPED : before;
     }
-    if (is_being_started(server) || server->vm_state == MSK_VM_ACTIVE ||
+    if (server->vm_state == MSK_VM_ACTIVE ||
         (server->vm_state == MSK_VM_RESIZED && server->power_state != MSK_POWER_OFF)) {
         return MSK_WANTED_RUNNING;
     }

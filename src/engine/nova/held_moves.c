@@ -18,13 +18,6 @@ is_idle(const MskMoveRow *row)
            (row->status == MSK_MOVE_FAILED && row->start_us <= 0);
 }
 
-static bool
-still_has_to_stop(const MskMoveRow *row)
-{
-    return (row->status == MSK_MOVE_ONGOING || row->status == MSK_MOVE_FAILED) &&
-           (row->wanted == MSK_WANTED_STOPPED || row->wanted == MSK_WANTED_ERROR);
-}
-
 /* Its owner may have started it since, and another recovery may have evacuated it again. */
 bool
 msk_was_started_by_move(const MskMoveRow *row, const GPtrArray *actions)
@@ -39,7 +32,7 @@ msk_find_held_stop(const GPtrArray *rows)
         const MskMoveRow *row = g_ptr_array_index(rows, i - 1);
 
         if (!is_idle(row)) {
-            return still_has_to_stop(row) ? row : NULL;
+            return msk_move_has_to_stop(row) ? row : NULL;
         }
     }
     return NULL;
@@ -88,7 +81,7 @@ msk_nova_complete_held_moves(const MskJob *job, const MskHostRecord *source)
         bool is_last = !is_idle(row) && g_hash_table_add(seen, row->instance_uuid);
         g_autoptr(GError) error = NULL;
 
-        if (is_last && still_has_to_stop(row) &&
+        if (is_last && msk_move_has_to_stop(row) &&
             !stop_if_started(job, source->host->name, row, &error) &&
             error->code != MSK_ERROR_NOT_FOUND && error->code != MSK_ERROR_CONFLICT) {
             log_warning("Instance %s is to stay off after its evacuation from host %s, and cannot "

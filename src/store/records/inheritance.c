@@ -25,7 +25,7 @@ inherit_report(MskDb *db, const char *heir, const char *removed, GError **error)
             ? -1
             : msk_db_number(db,
                             "SELECT missing_since FROM masakari_c_host_states WHERE host_uuid = ? "
-                            "AND state IN ('suspect', 'fencing', 'evacuating')",
+                            "AND state IN ('suspect', 'fencing', 'evacuating', 'down')",
                             MSK_DB_ARGS(MSK_DB_T(removed)), &missing_us, error);
 
     if (is_missing < 0 || found + is_missing == 0) {

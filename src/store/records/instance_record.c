@@ -121,6 +121,9 @@ note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecord
         notice->generated_at.wall_us >= self->stopped_at.wall_us || is_stop_undated) {
         self->stopped_at = (MskWallTime){0};
     }
+    if (self->state == MSK_AT_REST && !notice->is_retry) {
+        self->restart.own_stop = MSK_OWN_STOP_NONE; /* it has run since it was given up */
+    }
     if (msk_age_us(self->started_at, now) > CRASH_LOOP_US) {
         self->n_restarts = 0;
     }
@@ -142,9 +145,6 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
     bool is_outage = self->state == MSK_DOWN_STORAGE_FAILED;
     bool is_stopping = self->state == MSK_DOWN_HOST_STOPPING;
 
-    if (self->state == MSK_AT_REST && !notice->is_retry) {
-        self->restart.own_stop = MSK_OWN_STOP_NONE; /* it has run since it was given up */
-    }
     if (notice->kind == MSK_NOTICE_STOPPED) {
         self->stopped_at = notice->generated_at;
         self->is_superseded = true;

@@ -50,6 +50,14 @@ msk_move_has_ended(const MskMoveRow *self)
     return self->status != MSK_MOVE_PENDING && self->status != MSK_MOVE_ONGOING;
 }
 
+/** msk_move_has_to_stop: whether Nova may yet start an instance that did not run. */
+static inline bool
+msk_move_has_to_stop(const MskMoveRow *self)
+{
+    return (self->status == MSK_MOVE_ONGOING || self->status == MSK_MOVE_FAILED) &&
+           (self->wanted == MSK_WANTED_STOPPED || self->wanted == MSK_WANTED_ERROR);
+}
+
 /** msk_store_moves_save: inserts or updates @rows in one transaction.
  *  Returns: DONE, LOST. When DONE, they outlive a power cut. */
 MskStoreResult msk_store_moves_save(MskStore *self, const MskClaimRef *ref, const char *source_host,

@@ -21,6 +21,8 @@ static const char *const kind_names[] = {
     [MSK_TOMBSTONE_NONE] = "",
     [MSK_TOMBSTONE_EVACUATED] = "evacuated",
     [MSK_TOMBSTONE_MIGRATED] = "migrated",
+    [MSK_TOMBSTONE_STOPPED] = "stopped",
+    [MSK_TOMBSTONE_CRASHED] = "crashed",
     [MSK_TOMBSTONE_ABANDONED] = "abandoned",
 };
 
@@ -219,7 +221,7 @@ msk_placements_view(const MskPlacements *self, const char *host_uuid)
 
         if (g_str_equal(tombstone->host_uuid, host_uuid)) {
             view.placed = MSK_PLACED_LEFT;
-            view.may_have_come = view.may_have_come && !msk_tombstone_explains_end(tombstone->kind);
+            view.may_have_come = view.may_have_come && tombstone->kind == MSK_TOMBSTONE_MIGRATED;
         }
     }
     return view;

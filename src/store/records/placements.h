@@ -53,7 +53,9 @@ typedef enum {
     MSK_TOMBSTONE_NONE,
     MSK_TOMBSTONE_EVACUATED, /* the engine undefines the domain */
     MSK_TOMBSTONE_MIGRATED,  /* the domain is the operator's to undefine */
-    MSK_TOMBSTONE_ABANDONED, /* the same; it had ended here before it was started elsewhere */
+    MSK_TOMBSTONE_STOPPED,   /* the same; it was stopped here before it was started elsewhere */
+    MSK_TOMBSTONE_CRASHED,   /* the same; it had failed here */
+    MSK_TOMBSTONE_ABANDONED, /* the same; it is not known how it has ended here */
 } MskTombstoneKind;
 
 typedef struct {
@@ -61,14 +63,6 @@ typedef struct {
     char *host_uuid;
     MskTombstoneKind kind;
 } MskTombstone;
-
-/** msk_tombstone_explains_end: whether a crash or a stop that libvirt reports of that domain is an
- *  old one. A migration leaves a domain with another reason. */
-static inline bool
-msk_tombstone_explains_end(MskTombstoneKind kind)
-{
-    return kind == MSK_TOMBSTONE_EVACUATED || kind == MSK_TOMBSTONE_ABANDONED;
-}
 
 /** msk_tombstone_find: @tombstones: (element-type MskTombstone) */
 MskTombstoneKind msk_tombstone_find(const GPtrArray *tombstones, const char *host_uuid,
