@@ -17,6 +17,7 @@
 #include "program/find.h"
 #include "store/records/instance_records.h"
 #include "store/records/moves.h"
+#include "store/records/work.h"
 #include "store/tables/notification_rows.h"
 
 #include <string.h>
@@ -363,6 +364,30 @@ check_maintenance(const MskHostRecord *status, bool is_on, GError **error)
     return applies;
 }
 
+static bool
+advise_after_drain(MskStore *store, const MskHost *host, GError **error)
+{
+    g_autoptr(GPtrArray) works = NULL;
+    g_autofree char *quoted = msk_quoted(host->name);
+
+    if (msk_store_work_list(store, &works, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; i < works->len; i++) {
+        const MskWork *work = g_ptr_array_index(works, i);
+
+        if (g_str_equal(work->host_uuid, host->uuid)) {
+            return work->kind != MSK_WORK_DRAIN ||
+                   msk_manage_say(
+                       error,
+                       "If its drain has left a compute service disabled, the host takes "
+                       "no instances until you run: masakari-manage host return %s",
+                       quoted);
+        }
+    }
+    return true;
+}
+
 bool
 msk_manage_host_maintenance(MskCommandCall *call, GError **error)
 {
@@ -409,5 +434,6 @@ msk_manage_host_maintenance(MskCommandCall *call, GError **error)
                               ? "Host %s is back in service: its failures are recovered again."
                               : "Host %s is no longer on maintenance. It is missing, so it is "
                                 "recovered now; see 'masakari-status hosts'.",
-                          host->name);
+                          host->name) &&
+           (is_on || advise_after_drain(call->store, host, error));
 }

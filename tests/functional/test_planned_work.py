@@ -84,7 +84,7 @@ def test_a_drained_host_that_has_gone_down_is_not_taken_back():
         nova.kill_host("cmp1")
         assert "no heartbeat has come" in refusal(site, "host return cmp1")
         nova.start_host("cmp1")
-        done(site.services, "host maintenance cmp1 off")
+        assert "host return cmp1" in done(site.services, "host maintenance cmp1 off")
         assert "a drain has disabled nova-compute" in status(site, "doctor").stdout
 
 
