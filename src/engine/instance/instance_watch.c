@@ -9,6 +9,7 @@
 #include "engine/core/records.h"
 #include "engine/core/wishes.h"
 #include "engine/host/liveness.h"
+#include "engine/host/next_step.h"
 #include "engine/instance/instance_backend.h"
 #include "engine/instance/next_step.h"
 #include "engine/settings/time_limits.h"
@@ -341,6 +342,10 @@ apply_update(MskRecordChange *change, void *data)
     } else if (update->step.action == MSK_INSTANCE_CLOSE) {
         change->outage_end = update->step.end;
         close_record(change, update->step.reason);
+    } else if (update->step.action == MSK_INSTANCE_EVACUATE) {
+        return change->host->state == MSK_HOST_DOWN &&
+               msk_host_apply(change, MSK_INPUT_NEEDS_PROOF,
+                              "the recovery of one of its instances is tried again");
     } else if (update->step.action == MSK_INSTANCE_FOLLOW) {
         if (record->state == MSK_DOWN_STORAGE_FAILED) { /* that was the storage of this host */
             msk_instance_record_enter(record, MSK_DOWN_WAITING, NULL, change->now);
@@ -382,6 +387,7 @@ take_step(Watch *self, MskInstanceRecord *record)
     if (next.action == MSK_INSTANCE_QUEUE && may_get_turn) {
         g_ptr_array_add(self->queue, record);
     } else if (next.action == MSK_INSTANCE_CLOSE || next.action == MSK_INSTANCE_FOLLOW ||
+               next.action == MSK_INSTANCE_EVACUATE ||
                (next.action == MSK_INSTANCE_TAKE_TURN && may_get_turn)) {
         (void) store(self, record, next); /* or the next job does it */
     } else if (next.action == MSK_INSTANCE_WAIT && next.reason != NULL && may_get_turn &&

@@ -81,6 +81,19 @@ step_by_placement(const MskInstanceFacts *facts)
     return step(MSK_INSTANCE_WAIT, NULL);
 }
 
+/* An evacuation passes over an instance that was given up, whose restart can be retried later. */
+static bool
+was_passed_over(const MskInstanceFacts *facts)
+{
+    const MskInstanceRecord *record = facts->record;
+
+    return facts->host->state == MSK_HOST_DOWN && record->state == MSK_DOWN_WAITING &&
+           record->need > MSK_NEED_RESUME && record->need < MSK_NEED_START_AFTER_BOOT &&
+           record->notification_uuid != NULL &&
+           msk_is_later(record->reported_at, facts->host->evacuating_at) &&
+           (facts->instance->is_marked || facts->settings->evacuate_all_instances);
+}
+
 /* Returns: WAIT if what the backend says changes nothing. */
 static MskInstanceStep
 step_by_whereabouts(const MskInstanceFacts *facts)
@@ -121,6 +134,9 @@ step_by_whereabouts(const MskInstanceFacts *facts)
         if (is_by_options && !facts->instance->is_marked &&
             !facts->settings->evacuate_all_instances) {
             return step(MSK_INSTANCE_CLOSE, NOT_MARKED);
+        }
+        if (was_passed_over(facts)) {
+            return step(MSK_INSTANCE_EVACUATE, NULL);
         }
         break;
     }

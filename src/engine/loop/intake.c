@@ -218,11 +218,6 @@ note_instance(const Report *self)
         notice.kind == MSK_NOTICE_STOPPED && record->state == MSK_AT_REST && !is_spooled &&
         !msk_host_state_is_failed(self->change->host->state) &&
         msk_age_us(record->started_at, self->generated_at) > MSK_SYNCED_SKEW_US;
-    /* Its evacuation has passed over an instance that was given up. */
-    if (asks && self->is_old && record->is_given_up && self->change->host->state == MSK_HOST_DOWN) {
-        (void) msk_host_apply(self->change, MSK_INPUT_NEEDS_PROOF,
-                              "the recovery of one of its instances is tried again");
-    }
     msk_instance_record_note(record, &notice, self->change->now);
     if (asks && self->is_old && record->restart.own_stop == MSK_OWN_STOP_NONE) {
         record->restart = self->claim->legacy;

@@ -146,6 +146,11 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
     bool is_stopping = self->state == MSK_DOWN_HOST_STOPPING;
 
     if (notice->kind == MSK_NOTICE_STOPPED) {
+        /* Only the first stop of an instance that was given up can be the engine's. */
+        if (self->state == MSK_AT_REST && self->stopped_at.wall_us != 0 &&
+            notice->generated_at.wall_us > self->stopped_at.wall_us + G_USEC_PER_SEC) {
+            self->restart.own_stop = MSK_OWN_STOP_NONE;
+        }
         self->stopped_at = notice->generated_at;
         self->is_superseded = true;
         self->since = self->state == MSK_AT_REST ? now : self->since;
