@@ -196,7 +196,7 @@ note_instance(const Report *self)
 
     /* A shutdown is announced only while it lasts, whatever the host's clock has done. */
     bool is_repeated = notice.kind == MSK_NOTICE_HOST_STOPPING
-                           ? is_same_second
+                           ? is_same_second && record->need >= MSK_NEED_START_AFTER_BOOT
                            : record->failed_at.wall_us >= notice.generated_at.wall_us;
 
     if (is_failure &&
