@@ -260,6 +260,9 @@ disable_and_force_down(MskEvacuation *evacuation, GError **error)
     return outcome;
 }
 
+/* The request that disables the host must not queue behind the lists, here or in Nova. */
+#define HEAD_START_US (10 * G_TIME_SPAN_MILLISECOND)
+
 typedef struct {
     MskEvacuation *evacuation;
     GError **error;
@@ -292,7 +295,8 @@ msk_nova_isolate(MskEvacuation *evacuation, GError **error)
         !msk_recovery_flow_has(recovery->tasks, MSK_HOST_TASK_PREPARE)) {
         isolate(&self);
     } else {
-        (void) msk_task_beside(isolate, list_instances, &self, 0); /* both run */
+        (void) msk_task_beside(isolate, list_instances, &self,
+                               HEAD_START_US); /* or the plan lists them */
     }
     return self.outcome;
 }
