@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What follows when an operator ends a recovery half way: a retry, a migration, a removal."""
+import time
+
 import pytest
 
 from fakes.nova import ModelNova, Refusal
@@ -80,6 +82,22 @@ def test_cancelling_the_first_of_two_notifications_cancels_the_restart(stuck):
     assert "an instance that is down" in refused(site, "recovery retry web1")
 
 
+def test_cancelling_one_of_two_new_notifications_cancels_the_restart():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        guest = nova.boot("cmp1", "web1")
+        first = site.post("VM", "cmp1", {"event": "QEMU_GUEST_AGENT_ERROR", "instance_uuid": guest,
+                                         "vir_domain_event": "STOPPED_FAILED"})
+        nova.crash(guest)
+        second = site.report("cmp1", guest)
+        done(site.services, f"recovery cancel {second}")
+        site.engine()
+        site.end(first)
+        assert not nova.runs(guest)
+        retry(site, second)
+        wait_until(lambda: nova.runs(guest), 60, "the instance to run")
+
+
 @pytest.mark.full
 def test_an_instance_that_the_engine_has_stopped_is_started_after_a_cold_migration(stuck):
     nova, site, guest, report, _ = stuck
@@ -88,6 +106,22 @@ def test_an_instance_that_the_engine_has_stopped_is_started_after_a_cold_migrati
     nova.is_broken = False
     nova.owner_did(guest, "migrate", host="cmp2")
     wait_until(lambda: nova.runs(guest), 150, "the instance to be started on cmp2", 1)
+
+
+@pytest.mark.full
+def test_a_give_up_outlasts_the_expiry_of_records():
+    with ModelNova() as nova, site_with(nova, notifications_expired_interval=15,
+                                        check_expired_notifications_interval=2) as site:
+        big, other = nova.boot("cmp1", "big"), nova.boot("cmp1")
+        site.engine()
+        fail_for_lack_of_room(nova, site)
+        done(site.services, "recovery cancel cmp1")
+        done(site.services, "instance give-up big")
+        time.sleep(25)
+        nova.hosts["cmp2"].enabled = True
+        done(site.services, "recovery retry cmp1")
+        wait_for(site, "cmp1", "down")
+        assert nova.evacuations(other) == ["done"] and nova.evacuations(big) == []
 
 
 def test_a_give_up_outlasts_the_move_of_its_host_to_another_segment():

@@ -98,6 +98,13 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
     } else if (strcmp(what, "stop-reported") == 0) {
         (void) sim_report_event(server, server->host, "LIFECYCLE", "STOPPED_SHUTDOWN",
                                 sim_now_us());
+    } else if (strcmp(what, "spooled-crash") == 0 || strcmp(what, "spooled-stop") == 0) {
+        g_auto(GStrv) parts = g_strsplit(argument, "@", 2); /* HOST@SECONDS */
+
+        (void) sim_report_event(server, sim_find_host(parts[0]), "LIFECYCLE",
+                                g_str_has_suffix(what, "crash") ? "STOPPED_FAILED"
+                                                                : "STOPPED_SHUTDOWN",
+                                g_ascii_strtoll(parts[1], NULL, 10) * G_USEC_PER_SEC);
     } else if (strcmp(what, "started-on") == 0) {
         g_assert_true(sim_guest_start_on(server, sim_find_host(argument)));
     } else if (strcmp(what, "migrated") == 0 || strcmp(what, "migrated-undefined") == 0) {
@@ -802,7 +809,7 @@ main(int argc, char **argv)
         "signs_of_life", "failed_moves", "operator_edits", "lost_evacuations", "boots",
         "storage",       "gates",        "hosts",          "instances",        "libvirt_hosts",
         "plans",         "processes",    "returns",        "nova_services",    "nova_refusals",
-        "planned_work",  "storage_loss"};
+        "planned_work",  "storage_loss", "unseen_ends"};
     const char *only_file = NULL;
 
     g_test_init(&argc, &argv, NULL);

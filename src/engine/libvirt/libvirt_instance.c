@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "compute/kvm_client.h"
 #include "engine/core/recovery.h"
+#include "engine/libvirt/last_end.h"
 #include "engine/libvirt/probes.h"
 #include "engine/libvirt/relocation.h"
 #include "engine/settings/time_limits.h"
@@ -46,17 +47,11 @@ undecided(const Check *self, const char *why)
     return MSK_OBSERVED_UNKNOWN;
 }
 
-/* Whether a monitor has seen an orderly stop on @home after the failure on this host. */
-static bool
-was_stopped_later(const Check *self, const MskKvmHost *home)
+static MskLastEnd
+compare_with_stop_on(const Check *self, const MskKvmHost *other)
 {
-    g_autoptr(MskInstanceRecord) record = NULL;
-
-    /* Without the database, the caller cannot act on the answer either. */
-    return home != NULL &&
-           msk_store_instance_record(self->recovery->context->store, home->uuid, self->server->uuid,
-                                     &record, NULL) == MSK_STORE_DONE &&
-           record->stopped_at.wall_us > self->recovery->failed_at.wall_us + MSK_SYNCED_SKEW_US;
+    return msk_read_last_end(self->recovery->context->store, self->server->uuid, self->own->uuid,
+                             other->uuid, self->hosts.now);
 }
 
 /* The placement names another host. If the instance has come here and failed before this host was
@@ -82,8 +77,8 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
         (at_home == NULL || at_home->error != NULL)) {
         return undecided(self, "the host on which it was last seen does not answer");
     }
-    if (self->server->vm_state == MSK_VM_STOPPED && !has_left_home &&
-        was_stopped_later(self, home)) {
+    if (self->server->vm_state == MSK_VM_STOPPED && !has_left_home && home != NULL &&
+        compare_with_stop_on(self, home) == MSK_LAST_END_STOP) {
         return MSK_OBSERVED_STOPPED_BY_OWNER;
     }
     g_autoptr(MskPlacement) arrived = msk_placement_moved(placement, self->own);
@@ -205,6 +200,37 @@ find_other_claim(const Check *self)
     return NULL;
 }
 
+/* The instance has crashed here. Returns: (transfer full) (nullable) why its owner may have started
+ * and stopped it on another host since. If so, the inventory moves its placement there. */
+static char *
+find_later_stop(const Check *self)
+{
+    const MskPlacement *placement = msk_placements_first(&self->rows);
+    bool is_home = placement != NULL && g_str_equal(placement->host_uuid, self->own->uuid);
+
+    for (unsigned i = 0; i < self->search.sightings->len; i++) {
+        const MskSighting *one = &g_array_index(self->search.sightings, MskSighting, i);
+
+        if (one->server == NULL || one->server->stop_reason != MSK_STOP_ORDERED ||
+            one->host->segment_uuid == NULL) {
+            continue;
+        }
+        MskLastEnd last = compare_with_stop_on(self, one->host);
+
+        if (last == MSK_LAST_END_AWAITED) {
+            return g_strdup_printf("it was stopped on host %s, whose monitor may yet report that "
+                                   "this was after its crash",
+                                   one->host->name);
+        }
+        if (last != MSK_LAST_END_CRASH && is_home &&
+            msk_has_unseen_stop(self->recovery->context->store, one->host, one->server,
+                                self->rows.tombstones)) {
+            return g_strdup_printf("it was stopped on host %s after its crash", one->host->name);
+        }
+    }
+    return NULL;
+}
+
 /* Returns: @failure, which calls for a restart, if the instance may start on this host. */
 static MskObserved
 confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failure,
@@ -239,6 +265,15 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
     }
     if (self.search.runs != NULL) {
         return moved(details, "it runs on another host");
+    }
+    g_autofree char *stop = recovery->incident == MSK_INCIDENT_DOWN &&
+                                    self.server->vm_state == MSK_VM_STOPPED &&
+                                    !query->started_by_recovery
+                                ? find_later_stop(&self)
+                                : NULL;
+
+    if (stop != NULL) {
+        return undecided(&self, stop);
     }
     MskObserved observed = compare_with_placement(&self, query, failure);
     g_autofree char *claim = observed == failure && is_in_doubt ? find_other_claim(&self) : NULL;

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "compute/kvm_client.h"
 #include "engine/host/next_step.h"
+#include "engine/libvirt/last_end.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/instance_records.h"
 
@@ -87,16 +88,21 @@ msk_has_departed(const MskPlacement *placement, const MskGuest *guest)
            (guest == NULL || (guest->server->stop_reason == MSK_STOP_DEPARTED && !guest->saved));
 }
 
-/* Whether the instance has run on that host since it was last recorded there, and has ended. */
+/* Whether the instance has run on that host since it was last recorded there, and has ended. A host
+ * that was evacuated has booted since, so a crash that it remembers is new too. */
 static bool
 has_ended_on(const MskSighting *sighting, const MskPlacements *rows)
 {
     const MskServer *server = sighting->server;
 
-    return server != NULL &&
-           msk_has_ended_anew(
-               msk_tombstone_find(rows->tombstones, sighting->host->uuid, server->uuid),
-               server->stop_reason);
+    if (server == NULL) {
+        return false;
+    }
+    MskTombstoneKind tombstone =
+        msk_tombstone_find(rows->tombstones, sighting->host->uuid, server->uuid);
+
+    return msk_has_ended_anew(tombstone, server->stop_reason) ||
+           (tombstone == MSK_TOMBSTONE_EVACUATED && server->stop_reason == MSK_STOP_FAILURE);
 }
 
 /* Whether the monitor of that host says that the instance ran there before a boot. */
@@ -382,6 +388,21 @@ follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const
     }
 }
 
+/* @there: its domain on the host of @placement, where it has crashed. */
+static bool
+was_stopped_after_crash(const MskHostReading *reading, const MskPlacement *placement,
+                        const MskServer *there)
+{
+    if (there->stop_reason != MSK_STOP_FAILURE && there->stop_reason != MSK_STOP_UNKNOWN) {
+        return false;
+    }
+    MskLastEnd last =
+        msk_read_last_end(reading->context->store, placement->uuid, placement->host_uuid,
+                          reading->host->uuid, reading->hosts->now);
+
+    return last == MSK_LAST_END_STOP || last == MSK_LAST_END_PRESUMED_STOP;
+}
+
 void
 msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
                         const MskGuest *guest, const MskInstanceRecord *record)
@@ -421,10 +442,10 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
         return; /* the reading of that host follows a departure */
     }
     bool is_off_there = there->vm_state == MSK_VM_STOPPED;
-    /* That host has booted since, or the instance has been waiting there for its restart. */
+    /* That host has booted since, or the instance had crashed there before. */
     bool is_lost_there =
-        is_off_there && (there->stop_reason == MSK_STOP_UNKNOWN ||
-                         (there->stop_reason == MSK_STOP_FAILURE && placement->has_crashed));
+        is_off_there && (placement->has_crashed ? was_stopped_after_crash(reading, placement, there)
+                                                : there->stop_reason == MSK_STOP_UNKNOWN);
     bool stays_there =
         there->vm_state == MSK_VM_ACTIVE ||
         (ran_until_boot && (!is_off_there || there->stop_reason != MSK_STOP_DEPARTED ||

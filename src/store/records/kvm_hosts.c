@@ -225,8 +225,8 @@ inherit(MskDb *db, const char *heir, const char *removed, GError **error)
         "UPDATE masakari_c_placements SET host_uuid = ?, version = version + 1 WHERE host_uuid = ?",
         ("UPDATE masakari_c_placements SET target_uuid = ?, version = version + 1 WHERE "
          "target_uuid = ?"),
-        ("REPLACE INTO masakari_c_tombstones (host_uuid, instance_uuid, kind) SELECT ?, "
-         "instance_uuid, kind FROM masakari_c_tombstones WHERE host_uuid = ?"),
+        ("REPLACE INTO masakari_c_tombstones (host_uuid, instance_uuid, kind, since) SELECT ?, "
+         "instance_uuid, kind, since FROM masakari_c_tombstones WHERE host_uuid = ?"),
         ("REPLACE INTO masakari_c_host_readings (host_uuid, name, uptime, uptime_read_at, outage, "
          "read_after, outage_before_boot, read_after_before_boot, problem) SELECT ?, name, uptime, "
          "0, outage, read_after, outage_before_boot, read_after_before_boot, problem FROM "

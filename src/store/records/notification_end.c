@@ -214,7 +214,8 @@ give_up(MskDb *db, MskInstanceRecord *instance, GError **error)
 }
 
 /* An instance that was reported twice has the later notification as its receipt, but both are of
- * the same recovery. */
+ * the same recovery. One that no engine has seen yet has no receipt, and its record keeps its other
+ * new notifications from restarting it. */
 static bool
 read_further_instance(MskDb *db, Receipt *self, GError **error)
 {
@@ -231,7 +232,10 @@ read_further_instance(MskDb *db, Receipt *self, GError **error)
     if (record == NULL) {
         return false;
     }
-    self->instance = record->notification_uuid != NULL ? g_steal_pointer(&record) : NULL;
+    if (record->notification_uuid != NULL ||
+        (record->state == MSK_AT_REST && self->notification->status == MSK_NOTIFICATION_NEW)) {
+        self->instance = g_steal_pointer(&record);
+    }
     return true;
 }
 
@@ -254,12 +258,14 @@ cancel_work(MskDb *db, void *data, GError **error)
     if (!is_open && !is_hosts && receipt.instance == NULL) {
         return MSK_STORE_DUPLICATE;
     }
-    if (status != MSK_NOTIFICATION_NEW && !read_further_instance(db, &receipt, error)) {
+    if (!read_further_instance(db, &receipt, error)) {
         return MSK_STORE_FAILED;
     }
     const char *uuid = receipt.notification->uuid;
     const char *instances_receipt =
-        receipt.instance != NULL ? receipt.instance->notification_uuid : uuid;
+        receipt.instance != NULL && receipt.instance->notification_uuid != NULL
+            ? receipt.instance->notification_uuid
+            : uuid;
     /* A monitor reports a host only once, and the host is missing whatever the operator wants. */
     bool has_evidence =
         status == MSK_NOTIFICATION_NEW && g_str_equal(receipt.notification->type, "COMPUTE_HOST");

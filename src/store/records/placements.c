@@ -257,9 +257,28 @@ set_tombstone(MskDb *db, const char *host_uuid, const char *uuid, MskTombstoneKi
             db, "DELETE FROM masakari_c_tombstones WHERE host_uuid = ? AND instance_uuid = ?",
             MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(uuid)), NULL, error);
     }
+    MskRecordClock clock;
+
+    return msk_record_clock_read(db, &clock, error) &&
+           msk_db_run(db,
+                      "REPLACE INTO masakari_c_tombstones (host_uuid, instance_uuid, kind, since) "
+                      "VALUES (?, ?, ?, ?)",
+                      MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(uuid), MSK_DB_T(kind_names[kind]),
+                                  MSK_DB_I(clock.now.us)),
+                      NULL, error) &&
+           msk_record_clock_save(db, &clock, error);
+}
+
+bool
+msk_store_remove_outdated_tombstone(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                                    MskRecordTime ran_at, GError **error)
+{
     return msk_db_run(
-        db, "REPLACE INTO masakari_c_tombstones (host_uuid, instance_uuid, kind) VALUES (?, ?, ?)",
-        MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(uuid), MSK_DB_T(kind_names[kind])), NULL, error);
+        db,
+        "DELETE FROM masakari_c_tombstones WHERE host_uuid = ? AND instance_uuid = ? "
+        "AND kind IN ('stopped', 'crashed', 'abandoned') AND since < ?",
+        MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(instance_uuid), MSK_DB_I(ran_at.us)), NULL,
+        error);
 }
 
 static bool

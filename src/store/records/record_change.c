@@ -389,6 +389,9 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
          msk_store_write_move(db, ref->notification_uuid, host->name, change.move, error)) &&
         (change.work == NULL || msk_store_write_work(db, change.work, change.done_step, error)) &&
         follow_wish(db, around.instance_before, &change, error) &&
+        (ret->instance == NULL || change.ran_at.us == 0 ||
+         msk_store_remove_outdated_tombstone(db, ret->instance->uuid, ret->instance->host_uuid,
+                                             change.ran_at, error)) &&
         follow_return(db, around.host_before, ret->host, error) &&
         follow_host_receipt(db, around.host_before, ret->host, error) &&
         follow_instance_receipt(db, around.instance_before, ret->instance, error) &&

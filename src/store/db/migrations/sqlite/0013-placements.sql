@@ -23,6 +23,7 @@ CREATE TABLE masakari_c_tombstones (
     host_uuid VARCHAR(36) NOT NULL,
     instance_uuid VARCHAR(36) NOT NULL,
     kind VARCHAR(16) NOT NULL,
+    since BIGINT NOT NULL DEFAULT 0,
     PRIMARY KEY (host_uuid, instance_uuid)
 );
 -- uptime is in seconds. uptime_read_at is in microseconds, UTC, and 0 is never.
