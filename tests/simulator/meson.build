@@ -76,6 +76,7 @@ foreach name, arguments : {
   'death-just-after-a-boot-of-a-degraded-host': ['--seed=961373'],
   'power-off-after-a-failed-move-and-a-boot': ['--seed=972133'],
   'shutdown-in-the-second-of-a-storage-failure': ['--libvirt', '--seed=972968'],
+  'start-that-nova-compute-repeats-after-a-boot': ['--seed=982236'],
   'late-report-of-a-return': ['--libvirt', '--seed=950027'],
   'late-crash-during-a-storage-outage': ['--libvirt', '--seed=951556'],
   'source-and-target-of-a-drain-die': ['--libvirt', '--seed=952577'],

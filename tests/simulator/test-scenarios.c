@@ -430,6 +430,9 @@ set_server(SimServer *server, const char *word)
         server->wish = SIM_WISH_OFF;
     } else if (g_str_has_prefix(word, "on=")) {
         server->host = sim_find_host(equals + 1);
+        if (server->host == NULL) {
+            sim_fail("'%s' needs a host of an earlier line; other1 to other3 are added last", word);
+        }
         server->copies = server->copies != 0 ? 1u << (server->host - cloud.hosts) : 0;
     } else if (g_str_has_prefix(word, "prio=")) {
         server->priority = g_strdup(equals + 1);

@@ -154,8 +154,11 @@ msk_end_instance_attempt(MskRecordChange *change, void *data)
     if (is_done && is_answered && !has_turn) {
         record->need = MSK_NEED_RESUME; /* its storage has failed meanwhile */
     }
+    /* A later notification has the next turn. Whatever the clocks say, this attempt may have dealt
+     * with its crash, so the hypervisor has to confirm that. */
     if (!is_own) {
-        return true; /* a later notification has the next turn */
+        record->is_superseded |= is_done && record->need == MSK_NEED_RESTART_AFTER_CRASH;
+        return true;
     }
     if (is_done && is_answered && has_turn) {
         change->outage_end = recovery->outage_end;

@@ -234,8 +234,11 @@ observe_stuck_task(MskRecovery *recovery, const MskServer *server, MskObservatio
 {
     MskObserved observed = ask_hypervisor(recovery, server, details);
 
+    /* nova-compute repeats a start when it is back, and ends the task once the process runs. */
+    bool is_starting = observed == MSK_OBSERVED_RUNNING && server->vm_state == MSK_VM_STOPPED;
+
     details->why = "it is running";
-    return observed == MSK_OBSERVED_UNVERIFIED ? MSK_OBSERVED_BUSY : observed;
+    return observed == MSK_OBSERVED_UNVERIFIED || is_starting ? MSK_OBSERVED_BUSY : observed;
 }
 
 /* Compares two ages instead of two clocks, as Nova's may differ from the monitor's. */
