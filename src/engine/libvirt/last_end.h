@@ -7,20 +7,15 @@
  * monitors decide.
  */
 
-#include "store/db/store.h"
 #include "store/records/instance_record.h"
 
 typedef enum {
     MSK_LAST_END_AWAITED, /* one of the notifications may still be in a spool */
     MSK_LAST_END_CRASH,
     MSK_LAST_END_STOP,
-    MSK_LAST_END_PRESUMED_STOP, /* it was not reported, and the crash is long enough ago */
+    MSK_LAST_END_PRESUMED_STOP, /* the notifications do not tell, and the crash is not new */
 } MskLastEnd;
 
-/** msk_last_end: @crashed, @stopped: its records on the two hosts. Pure. */
-MskLastEnd msk_last_end(const MskInstanceRecord *crashed, const MskInstanceRecord *stopped,
-                        MskRecordTime now);
-
-/** msk_read_last_end: the same from the database; AWAITED if that fails. */
-MskLastEnd msk_read_last_end(MskStore *store, const char *uuid, const char *crash_host_uuid,
-                             const char *stop_host_uuid, MskRecordTime now);
+/** msk_last_end: @records: (element-type MskInstanceRecord) of one instance, on all hosts. Pure. */
+MskLastEnd msk_last_end(const GPtrArray *records, const char *crash_host_uuid,
+                        const char *stop_host_uuid, MskRecordTime now);

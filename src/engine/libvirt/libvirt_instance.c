@@ -47,13 +47,6 @@ undecided(const Check *self, const char *why)
     return MSK_OBSERVED_UNKNOWN;
 }
 
-static MskLastEnd
-compare_with_stop_on(const Check *self, const MskKvmHost *other)
-{
-    return msk_read_last_end(self->recovery->context->store, self->server->uuid, self->own->uuid,
-                             other->uuid, self->hosts.now);
-}
-
 /* The placement names another host. If the instance has come here and failed before this host was
  * read, it belongs here now. Any other domain here is only what it has left behind. */
 static MskObserved
@@ -66,9 +59,14 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
     bool has_left_home =
         placement->wish == MSK_GUEST_WANTED_RUNNING && at_home != NULL && at_home->error == NULL &&
         (at_home->server == NULL || at_home->server->stop_reason == MSK_STOP_DEPARTED);
-    bool has_run_here = self->server->vm_state != MSK_VM_STOPPED ||
-                        (self->server->stop_reason == MSK_STOP_FAILURE &&
-                         (has_left_home || msk_has_ended_anew(tombstone, MSK_STOP_FAILURE)));
+    MskStopReason reason = self->server->stop_reason;
+    /* If libvirtd has forgotten the crash, the monitor's word counts unless it may be an old one.
+     */
+    bool has_run_here =
+        self->server->vm_state != MSK_VM_STOPPED ||
+        (reason == MSK_STOP_FAILURE && (has_left_home || msk_has_ended_anew(tombstone, reason))) ||
+        (reason == MSK_STOP_UNKNOWN && tombstone == MSK_TOMBSTONE_NONE &&
+         self->recovery->incident == MSK_INCIDENT_DOWN);
 
     if (!has_run_here || self->recovery->incident == MSK_INCIDENT_HOST_BOOTED) {
         return moved(self->details, "it belongs to another host");
@@ -76,10 +74,6 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
     if (home != NULL && home->segment_uuid != NULL && !home->is_off &&
         (at_home == NULL || at_home->error != NULL)) {
         return undecided(self, "the host on which it was last seen does not answer");
-    }
-    if (self->server->vm_state == MSK_VM_STOPPED && !has_left_home && home != NULL &&
-        compare_with_stop_on(self, home) == MSK_LAST_END_STOP) {
-        return MSK_OBSERVED_STOPPED_BY_OWNER;
     }
     g_autoptr(MskPlacement) arrived = msk_placement_moved(placement, self->own);
     MskPlacementChange change = {placement, arrived, msk_arrival_tombstone(home, at_home)};
@@ -200,35 +194,72 @@ find_other_claim(const Check *self)
     return NULL;
 }
 
-/* The instance has crashed here. Returns: (transfer full) (nullable) why its owner may have started
- * and stopped it on another host since. If so, the inventory moves its placement there. */
-static char *
-find_later_stop(const Check *self)
+/* From now on it belongs to @host, where it was stopped. */
+static MskObserved
+follow_later_stop(const Check *self, const MskKvmHost *host)
 {
     const MskPlacement *placement = msk_placements_first(&self->rows);
-    bool is_home = placement != NULL && g_str_equal(placement->host_uuid, self->own->uuid);
 
-    for (unsigned i = 0; i < self->search.sightings->len; i++) {
-        const MskSighting *one = &g_array_index(self->search.sightings, MskSighting, i);
+    if (placement == NULL || placement->target_uuid != NULL ||
+        !g_str_equal(placement->host_uuid, self->own->uuid)) {
+        return MSK_OBSERVED_STOPPED_BY_OWNER;
+    }
+    g_autoptr(MskPlacement) after = msk_placement_moved(placement, host);
+    MskPlacementChange change = {placement, after, MSK_TOMBSTONE_CRASHED};
 
-        if (one->server == NULL || one->server->stop_reason != MSK_STOP_ORDERED ||
-            one->host->segment_uuid == NULL) {
+    after->wish = MSK_GUEST_WANTED_STOPPED;
+    after->has_crashed = false;
+    return MSK_RECOVERY_STORE(self->recovery, msk_store_placements_change, &self->recovery->ref,
+                              &change, 1) == MSK_STORE_DONE
+               ? MSK_OBSERVED_STOPPED_BY_OWNER
+               : undecided(self, "its record has just changed");
+}
+
+/* The instance has crashed here, and runs nowhere.
+ * Returns: @failure, unless its owner may have started and stopped it on another host since. */
+static MskObserved
+compare_with_stops(const Check *self, MskObserved failure)
+{
+    MskStore *store = self->recovery->context->store;
+    const MskPlacement *placement = msk_placements_first(&self->rows);
+    g_autoptr(GPtrArray) records = NULL;
+    const MskKvmHost *awaited = NULL;
+
+    if (msk_store_kvm_instance_records(store, self->server->uuid, &records,
+                                       &self->details->error) != MSK_STORE_DONE) {
+        return MSK_OBSERVED_UNKNOWN;
+    }
+    for (unsigned i = 0; i < self->hosts.hosts->len; i++) {
+        const MskKvmHost *host = g_ptr_array_index(self->hosts.hosts, i);
+        const MskSighting *one = msk_guest_search_find(&self->search, host->uuid);
+        const MskServer *there = one != NULL ? one->server : NULL;
+        bool is_silent = one == NULL || one->error != NULL;
+        bool may_be_stopped = there != NULL && (there->stop_reason == MSK_STOP_ORDERED ||
+                                                there->stop_reason == MSK_STOP_UNKNOWN);
+
+        if (host == self->own || host->segment_uuid == NULL || (!is_silent && !may_be_stopped)) {
             continue;
         }
-        MskLastEnd last = compare_with_stop_on(self, one->host);
+        MskLastEnd last = msk_last_end(records, self->own->uuid, host->uuid, self->hosts.now);
+        bool is_home = placement != NULL && g_str_equal(placement->host_uuid, host->uuid);
 
-        if (last == MSK_LAST_END_AWAITED) {
-            return g_strdup_printf("it was stopped on host %s, whose monitor may yet report that "
-                                   "this was after its crash",
-                                   one->host->name);
+        if ((last == MSK_LAST_END_STOP &&
+             msk_tombstone_find(self->rows.tombstones, host->uuid, self->server->uuid) ==
+                 MSK_TOMBSTONE_NONE) ||
+            (last == MSK_LAST_END_PRESUMED_STOP && !is_home &&
+             msk_has_unseen_stop(store, host, there, self->rows.tombstones))) {
+            return follow_later_stop(self, host);
         }
-        if (last != MSK_LAST_END_CRASH && is_home &&
-            msk_has_unseen_stop(self->recovery->context->store, one->host, one->server,
-                                self->rows.tombstones)) {
-            return g_strdup_printf("it was stopped on host %s after its crash", one->host->name);
-        }
+        awaited = last == MSK_LAST_END_AWAITED && may_be_stopped ? host : awaited;
     }
-    return NULL;
+    if (awaited == NULL) {
+        return failure;
+    }
+    g_autofree char *why = g_strdup_printf(
+        "its crash was reported late, and the monitor of host %s may yet report a later stop",
+        awaited->name);
+
+    return undecided(self, why);
 }
 
 /* Returns: @failure, which calls for a restart, if the instance may start on this host. */
@@ -266,16 +297,13 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
     if (self.search.runs != NULL) {
         return moved(details, "it runs on another host");
     }
-    g_autofree char *stop = recovery->incident == MSK_INCIDENT_DOWN &&
-                                    self.server->vm_state == MSK_VM_STOPPED &&
-                                    !query->started_by_recovery
-                                ? find_later_stop(&self)
-                                : NULL;
+    bool has_crashed = recovery->incident == MSK_INCIDENT_DOWN &&
+                       self.server->vm_state == MSK_VM_STOPPED && !query->started_by_recovery;
+    MskObserved observed = has_crashed ? compare_with_stops(&self, failure) : failure;
 
-    if (stop != NULL) {
-        return undecided(&self, stop);
+    if (observed == failure) {
+        observed = compare_with_placement(&self, query, failure);
     }
-    MskObserved observed = compare_with_placement(&self, query, failure);
     g_autofree char *claim = observed == failure && is_in_doubt ? find_other_claim(&self) : NULL;
 
     return claim != NULL ? undecided(&self, claim) : observed;

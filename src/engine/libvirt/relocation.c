@@ -390,15 +390,17 @@ follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const
 
 /* @there: its domain on the host of @placement, where it has crashed. */
 static bool
-was_stopped_after_crash(const MskHostReading *reading, const MskPlacement *placement,
+was_stopped_after_crash(MskHostReading *reading, const MskPlacement *placement,
                         const MskServer *there)
 {
-    if (there->stop_reason != MSK_STOP_FAILURE && there->stop_reason != MSK_STOP_UNKNOWN) {
+    g_autoptr(GPtrArray) records = NULL;
+
+    if ((there->stop_reason != MSK_STOP_FAILURE && there->stop_reason != MSK_STOP_UNKNOWN) ||
+        !MSK_READING_STORE(reading, msk_store_kvm_instance_records, placement->uuid, &records)) {
         return false;
     }
     MskLastEnd last =
-        msk_read_last_end(reading->context->store, placement->uuid, placement->host_uuid,
-                          reading->host->uuid, reading->hosts->now);
+        msk_last_end(records, placement->host_uuid, reading->host->uuid, reading->hosts->now);
 
     return last == MSK_LAST_END_STOP || last == MSK_LAST_END_PRESUMED_STOP;
 }

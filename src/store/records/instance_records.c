@@ -123,7 +123,8 @@ msk_store_read_unclaimed_turns(MskDb *db, GError **error)
 
 typedef struct {
     const char *sql;
-    const char *host_uuid; /* (nullable) */
+    const char *key; /* (nullable) the argument of @sql */
+    const char *host_uuid;
     const char *uuid;
     GPtrArray *rows;
     MskInstanceRecord *row;
@@ -135,15 +136,15 @@ list_work(MskDb *db, void *data, GError **error)
     Query *query = data;
 
     g_clear_pointer(&query->rows, g_ptr_array_unref);
-    query->rows = read_rows(db, query->sql, &(MskDbValue){MSK_DB_TEXT, 0, query->host_uuid},
-                            query->host_uuid != NULL ? 1 : 0, error);
+    query->rows = read_rows(db, query->sql, &(MskDbValue){MSK_DB_TEXT, 0, query->key},
+                            query->key != NULL ? 1 : 0, error);
     return query->rows != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
 static MskStoreResult
-list(MskStore *self, const char *sql, const char *host_uuid, GPtrArray **ret, GError **error)
+list(MskStore *self, const char *sql, const char *key, GPtrArray **ret, GError **error)
 {
-    Query query = {.sql = sql, .host_uuid = host_uuid};
+    Query query = {.sql = sql, .key = key};
     MskStoreResult result = msk_store_look(self, list_work, &query, error);
 
     return msk_rows_hand_over_list(result, ret, query.rows);
@@ -164,6 +165,19 @@ MskStoreResult
 msk_store_instance_records(MskStore *self, const char *host_uuid, GPtrArray **ret, GError **error)
 {
     return list(self, SELECT "d.host_uuid = ?", host_uuid, ret, error);
+}
+
+MskStoreResult
+msk_store_kvm_instance_records(MskStore *self, const char *uuid, GPtrArray **ret, GError **error)
+{
+    g_autofree char *folded = msk_store_fold_uuid(uuid);
+
+    /* The list of hosts lets the query use the primary key. */
+    return list(
+        self,
+        SELECT
+        "d.host_uuid IN (SELECT host_uuid FROM masakari_c_host_readings) AND d.instance_uuid = ?",
+        folded, ret, error);
 }
 
 static MskStoreResult

@@ -210,7 +210,8 @@ give_up(MskDb *db, MskInstanceRecord *instance, GError **error)
     msk_instance_record_enter(instance, MSK_AT_REST, NULL, clock.now);
     return msk_store_write_event(db, event, error) &&
            msk_store_write_instance_record(db, NULL, instance, error) &&
-           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, false, error);
+           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid,
+                                        MSK_GUEST_WANTED_STOPPED, error);
 }
 
 /* An instance that was reported twice has the later notification as its receipt, but both are of
@@ -232,8 +233,7 @@ read_further_instance(MskDb *db, Receipt *self, GError **error)
     if (record == NULL) {
         return false;
     }
-    if (record->notification_uuid != NULL ||
-        (record->state == MSK_AT_REST && self->notification->status == MSK_NOTIFICATION_NEW)) {
+    if (record->notification_uuid != NULL || self->notification->status == MSK_NOTIFICATION_NEW) {
         self->instance = g_steal_pointer(&record);
     }
     return true;

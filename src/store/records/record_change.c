@@ -247,14 +247,21 @@ follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *c
     if (instance == NULL || before == NULL) {
         return true;
     }
-    bool stays_off = change->is_owners_stop || (instance->is_given_up && !before->is_given_up);
+    bool stays_off =
+        change->stop == MSK_REPORTED_STOP || (instance->is_given_up && !before->is_given_up);
     /* A stop that the inventory has seen since its host began to shut down was not its owner's. */
     bool should_run =
         (instance->state == MSK_DOWN_HOST_STOPPING && before->state != MSK_DOWN_HOST_STOPPING) ||
         (before->is_given_up && !instance->is_given_up && instance->need != MSK_NEED_RESUME);
 
-    return (!stays_off && !should_run) ||
-           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, should_run, error);
+    /* After a late stop, the next reading or the monitor's list after a boot tells whether it ran.
+     */
+    MskGuestWish wish = should_run  ? MSK_GUEST_WANTED_RUNNING
+                        : stays_off ? MSK_GUEST_WANTED_STOPPED
+                                    : MSK_GUEST_WISH_UNKNOWN;
+
+    return (!stays_off && !should_run && change->stop != MSK_REPORTED_LATE_STOP) ||
+           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, wish, error);
 }
 
 static bool
