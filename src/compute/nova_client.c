@@ -139,6 +139,19 @@ msk_compute_has_share(MskCompute *self, MskComputeCall *call, const char *uuid, 
 }
 
 bool
+msk_compute_is_start_queued(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
+                            GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "is_start_queued") &&
+            client_of(self)->is_start_queued(self, work.call, uuid, ret, &work.reason),
+        error);
+}
+
+bool
 msk_compute_evacuate(MskCompute *self, MskComputeCall *call, const char *uuid, const char *target,
                      GError **error)
 {

@@ -38,6 +38,8 @@ typedef struct MskNovaClient {
                                 char **ret_target, GError **error);
     bool (*has_share)(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
                       GError **error);
+    bool (*is_start_queued)(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
+                            GError **error);
     bool (*evacuate)(MskCompute *self, MskComputeCall *call, const char *uuid, const char *target,
                      GError **error);
     bool (*set_locked)(MskCompute *self, MskComputeCall *call, const char *uuid, bool locked,
@@ -143,6 +145,11 @@ bool msk_compute_is_running(MskCompute *self, MskComputeCall *call, const char *
  *  server is being migrated to; NULL when it is not. */
 bool msk_compute_find_live_migration(MskCompute *self, MskComputeCall *call, const char *uuid,
                                      char **ret_target, GError **error);
+
+/** msk_compute_is_start_queued: @ret: (out) whether no nova-compute has begun with the last request
+ *  to start or resume a server. */
+bool msk_compute_is_start_queued(MskCompute *self, MskComputeCall *call, const char *uuid,
+                                 bool *ret, GError **error);
 
 /** msk_compute_has_share: @ret: (out) whether Nova has attached a Manila share to a server. */
 bool msk_compute_has_share(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,

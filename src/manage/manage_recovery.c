@@ -107,10 +107,11 @@ find_recovery(MskCommandCall *call, Recovery *ret, GError **error)
         return records != NULL && find_of_instance(records, typed, ret, error);
     }
     if (!g_uuid_string_is_valid(name)) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "%s is not a notification UUID, a host, or an instance that is down; "
-                    "'masakari-status hosts' shows what is being recovered",
-                    typed);
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_INVALID,
+            "%s is not a notification UUID, a host, or an instance with a recovery of its own; "
+            "'masakari-status hosts' shows what is being recovered",
+            typed);
         return false;
     }
     *ret = (Recovery){.uuid = g_strdup(name), .subject = g_strconcat("notification ", name, NULL)};

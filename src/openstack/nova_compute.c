@@ -567,6 +567,32 @@ has_share(MskCompute *compute, MskComputeCall *call, const char *uuid, bool *ret
            msk_nova_parse_shares(answer.body, answer.body_length, ret, error);
 }
 
+/* nova-compute adds an event to the action when it takes the request. */
+static bool
+is_start_queued(MskCompute *compute, MskComputeCall *call, const char *uuid, bool *ret,
+                GError **error)
+{
+    g_autofree char *what = g_strdup_printf("read the last start of server %s", uuid);
+    g_autofree char *actions = server_path(uuid, "/os-instance-actions");
+    g_auto(MskHttpAnswer) list = {0};
+    g_auto(MskHttpAnswer) answer = {0};
+    g_autofree char *request_id = NULL;
+
+    if (!get(compute, call, what, actions, MSK_NOVA_FLOOR, &list, error) ||
+        !msk_nova_parse_last_start(list.body, list.body_length, &request_id, error)) {
+        return false;
+    }
+    if (request_id == NULL) {
+        *ret = false;
+        return true;
+    }
+    g_autofree char *escaped = g_uri_escape_string(request_id, NULL, false);
+    g_autofree char *path = g_strjoin("/", actions, escaped, NULL);
+
+    return get(compute, call, what, path, MSK_NOVA_FLOOR, &answer, error) &&
+           msk_nova_parse_action_is_queued(answer.body, answer.body_length, ret, error);
+}
+
 static GPtrArray *
 list_aggregates(MskCompute *compute, MskComputeCall *call, GError **error)
 {
@@ -975,6 +1001,7 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .is_running = is_running,
         .find_live_migration = find_live_migration,
         .has_share = has_share,
+        .is_start_queued = is_start_queued,
         .evacuate = evacuate,
         .set_locked = set_locked,
         .reset_state = reset_state,

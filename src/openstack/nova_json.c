@@ -405,6 +405,37 @@ msk_nova_parse_actions(const char *body, size_t length, const char *own_user, GE
 }
 
 bool
+msk_nova_parse_last_start(const char *body, size_t length, char **ret_request_id, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "instanceActions", JSON_ARRAY, error);
+    const Json *actions = json_object_get(root, "instanceActions");
+
+    *ret_request_id = NULL;
+    for (size_t i = 0; *ret_request_id == NULL && i < json_array_size(actions); i++) {
+        const Json *entry = json_array_get(actions, i);
+        const char *name = text_of(entry, "action");
+
+        if (g_strcmp0(name, "start") == 0 || g_strcmp0(name, "resume") == 0 ||
+            g_strcmp0(name, "unshelve") == 0) {
+            *ret_request_id = g_strdup(text_of(entry, "request_id"));
+        }
+    }
+    return root != NULL;
+}
+
+bool
+msk_nova_parse_action_is_queued(const char *body, size_t length, bool *ret, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "instanceAction", JSON_OBJECT, error);
+
+    if (root != NULL) {
+        *ret = json_array_size(
+                   json_object_get(json_object_get(root, "instanceAction"), "events")) == 0;
+    }
+    return root != NULL;
+}
+
+bool
 msk_nova_parse_shares(const char *body, size_t length, bool *ret_has_any, GError **error)
 {
     g_autoptr(Json) root = load(body, length, "shares", JSON_ARRAY, error);

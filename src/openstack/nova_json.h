@@ -120,6 +120,14 @@ char *msk_nova_service_body(const MskServiceChange *change);
  *  project's id. */
 char *msk_nova_version_url(const char *endpoint);
 
+/** msk_nova_parse_last_start: {"instanceActions": [...]}.
+ *  @ret_request_id: (out) (transfer full) (nullable) of the newest start, resume or unshelve. */
+bool msk_nova_parse_last_start(const char *body, size_t length, char **ret_request_id,
+                               GError **error);
+
+/** msk_nova_parse_action_is_queued: {"instanceAction": {...}}. @ret: (out) it has no events. */
+bool msk_nova_parse_action_is_queued(const char *body, size_t length, bool *ret, GError **error);
+
 /** msk_nova_parse_shares: {"shares": [...]} of one server. */
 bool msk_nova_parse_shares(const char *body, size_t length, bool *ret_has_any, GError **error);
 

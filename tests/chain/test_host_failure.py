@@ -9,7 +9,8 @@ import pytest
 
 from kit.chain import LIMIT_S
 from kit.chain_instance import RUNNING, Instance
-from kit.host import wait_until
+from kit.forecast import run_status
+from kit.host import KitError, wait_until
 from kit.least_privilege import least_privileged
 from kit.services import Services
 
@@ -49,6 +50,33 @@ def test_a_guest_goes_on_counting_on_another_host_after_a_power_cut(chain, accou
         # The host that returns still has the domain's definition, and must not disturb the guest.
         instance.settle(RUNNING, quiet_s=3)
         assert instance.disk.writer() == writer
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("remedy", ["boot", "purge"])
+def test_a_start_that_waits_for_a_dead_host_does_not_make_a_second_copy(chain, remedy):
+    with Instance(chain, f"queued-{remedy}", "cmp3") as instance:
+        instance.stop()
+        chain.masakari.manage("recovery", "pause")
+        try:
+            chain.power_cut("cmp3")
+            instance.request("os-start")
+        finally:
+            chain.masakari.manage("recovery", "resume")
+        try:
+            wait_until(lambda: "purge_queue" in run_status(chain.masakari, "hosts").stdout,
+                       LIMIT_S, "the manual steps", 1)
+            assert chain.nova.evacuations(instance.id, "cmp3") == []
+            if remedy == "purge":
+                chain.cloud.rabbitmq.ctl("purge_queue", "compute.cmp3")
+                instance.request("os-resetState", {"state": "active"}, as_admin=True)
+                with contextlib.suppress(KitError):  # its second attempt may be under way
+                    chain.masakari.manage("recovery", "retry", "cmp3")
+                chain.wait_state("cmp3", "down")
+        finally:
+            chain.return_host("cmp3")
+        instance.settle(RUNNING, quiet_s=20)
+        assert (instance.record.host == "cmp3") == (remedy == "boot")
 
 
 def n_evacuations(chain, instances):

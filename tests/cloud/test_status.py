@@ -17,7 +17,7 @@ def test_the_doctor_understands_real_services(cloud):
     for subject in ("database", "engine", "broker", "Keystone", "Nova", "names", "protection",
                     "room"):
         one(lines, "OK", subject)
-    one(lines, "OK", "permissions", "Nova allows 11 of the 11 calls")
+    one(lines, "OK", "permissions", "Nova allows 12 of the 12 calls")
     one(lines, "WARNING", "disks", "looked-after")
     assert not any(line.startswith("PROBLEM") for line in lines), lines
 
@@ -27,7 +27,8 @@ def test_the_doctor_names_what_novas_policy_refuses_and_changes_nothing(cloud):
     list and show instances without making it an administrator."""
     refused = ("os-instance-actions:list", "os-server-diagnostics", "servers:migrations:index",
                "os-evacuate", "os-services:update", "os-migrations:index", "os-aggregates:index",
-               "os-aggregates:add_host", "os-hypervisors:list-detail", "servers:allow_all_filters")
+               "os-aggregates:add_host", "os-hypervisors:list-detail", "servers:allow_all_filters",
+               "os-instance-actions:show")
     rules = {f"os_compute_api:{rule}": "!" for rule in (*refused, "os-extended-server-attributes")}
     rules |= {f"os_compute_api:servers:{rule}": "role:admin or role:recovery"
               for rule in ("detail", "detail:get_all_tenants", "show")}
@@ -55,9 +56,10 @@ def test_the_doctor_names_what_novas_policy_refuses_and_changes_nothing(cloud):
             assert records() == before
         finally:
             nova.delete(guest)
-    one(allowed, "OK", "permissions", "Nova allows 13 of the 13 calls")
+    one(allowed, "OK", "permissions", "Nova allows 14 of the 14 calls")
     for rule in refused:
-        is_mild = rule.startswith(("os-server-diagnostics", "servers:"))
+        is_mild = rule.startswith(("os-server-diagnostics", "servers:",
+                                   "os-instance-actions:show"))
         one(strict, "WARNING" if is_mild else "PROBLEM", "permissions", f":{rule} in Nova's policy")
     for call in ("GET /servers/detail", "GET /servers/{id}"):
         one(strict, "PROBLEM", "permissions", f"OS-EXT-SRV-ATTR:host in {call}")

@@ -156,6 +156,7 @@ def test_a_confirmation_is_reported_where_the_engine_does_the_fencing():
         it.cluster.crash("h3")
         it.wait_reports("h3 STOPPED NORMAL")
         it.wait_log("h2", "another monitor has reported host h3")
+        time.sleep(1)  # Pacemaker's time is in whole seconds, and has to be after the report
         it.cluster["h2"].run(["stonith_admin", "--confirm", "h3"])
         it.wait_reports("h3 STOPPED NORMAL", FENCED)
         stays(it, "h3 STOPPED NORMAL", FENCED)

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """What owners and operators do by hand while a recovery is held, with the model of Nova."""
+import json
 import time
 
 import pytest
 
-from fakes.nova import POWER_OFF, POWER_ON, Answer, ModelNova
+from fakes.nova import POWER_OFF, POWER_ON, Answer, Migration, ModelNova
 from kit.host import KitError, wait_until
+from kit.recovery_site import site_with
 from test_host_commands import status, wait_for
 from test_manage_inventory import done, manage
 from test_planned_work import living_site
@@ -121,3 +123,55 @@ def test_the_end_of_an_outage_does_not_take_up_an_instance_that_was_given_up():
         time.sleep(2)  # a notification of the same second would count as a repetition
         site.end(notify(site, server, "IO_ERROR_REPORT", "IO_ERROR"))
         assert not nova.orders and "No instance is known to be down" in status(site, "hosts").stdout
+
+
+@pytest.mark.parametrize("by_guest", [True, False])
+def test_an_instance_that_was_off_stays_off_after_a_failed_evacuation_by_hand(by_guest):
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        if by_guest:
+            nova.notice_crash(guest)
+            nova.servers[guest].actions[0]["start_time"] = "2020-01-01T00:00:00.000000"
+        else:
+            nova.owner_did(guest, "stop", vm_state="stopped", power_state=POWER_OFF)
+        nova.owner_did(guest, "evacuate", vm_state="error", fault="failed", power_state=0)
+        nova.servers[guest].actions[0]["message"] = "Error"
+        nova.migrations.append(Migration(99, "00000000-0000-4000-8000-000000000000", guest, "cmp1",
+                                         time.time(), status="error"))
+        site.engine()
+        site.finish(site.report())
+        assert nova.servers[guest].vm_state == "stopped"
+
+
+def test_an_instance_that_an_evacuation_by_hand_leaves_off_is_not_reported_as_back():
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1", "web")
+        site.engine()
+        usual, nova._filter = nova._filter, lambda *_: []
+        site.end(site.report())
+        nova._filter = usual
+        nova.owner_did(guest, "evacuate", host="cmp2", fault=None, launched=time.time(),
+                       vm_state="stopped", power_state=POWER_OFF)
+        done(site.services, "recovery retry cmp1")
+        wait_for(site, "cmp1", "down")
+        failure, = json.loads(status(site, "report", "--json").stdout)["failures"]
+        result, = [one["result"] for one in failure["instances"]]
+        assert result != "back"
+
+
+def test_an_instance_stays_while_its_start_waits_for_the_dead_host():
+    with ModelNova() as nova, site_with(nova) as site:
+        queued = nova.boot("cmp1", vm_state="stopped")
+        begun = nova.boot("cmp1", vm_state="stopped")
+        nova.owner_did(begun, "start", task_state="powering-on")
+        nova.queued.clear()
+        nova.owner_did(queued, "start", task_state="powering-on")
+        site.engine()
+        report = site.report()
+        site.end(report)
+        assert nova.runs(begun) and nova.evacuations(queued) == []
+        assert "purge_queue compute.cmp1;" in site.moves(report)[queued]["message"]
+        nova.owner_did(queued, "resetState", task_state=None, vm_state="active")
+        done(site.services, "recovery retry cmp1")
+        wait_for(site, "cmp1", "down")
+        assert nova.runs(queued)

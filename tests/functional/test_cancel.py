@@ -79,7 +79,7 @@ def test_cancelling_the_first_of_two_notifications_cancels_the_restart(stuck):
     engine.wait_log(f"Processing notification {second}")
     done(site.services, f"recovery cancel {first}")
     assert [site.show(each)["status"] for each in (first, second)] == ["failed"] * 2
-    assert "an instance that is down" in refused(site, "recovery retry web1")
+    assert "with a recovery of its own" in refused(site, "recovery retry web1")
 
 
 def test_cancelling_one_of_two_new_notifications_cancels_the_restart():

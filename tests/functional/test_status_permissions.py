@@ -66,7 +66,7 @@ def complaints(lines):
 def test_an_account_that_may_do_everything(nova, findings):
     nova.boot("cmp1")
     lines = findings()
-    one(lines, "OK", "permissions", "Nova allows 13 of the 13 calls")
+    one(lines, "OK", "permissions", "Nova allows 14 of the 14 calls")
     one(lines, "SKIPPED", "permissions", "not tried", "stop, start, pause", "has the role admin")
     assert len(lines) == 2
 
@@ -127,7 +127,7 @@ def test_a_hypervisor_that_cannot_be_asked(nova, findings):
     nova.fault("diagnostics", "hang")
     lines = findings("--timeout", "10")
     one(lines, "WARNING", "permissions", "diagnostics", "remedy: check nova-compute")
-    one(lines, "OK", "permissions", "Nova allows 12 of the 13 calls")
+    one(lines, "OK", "permissions", "Nova allows 13 of the 14 calls")
     nova.crash(guest)
     assert complaints(findings()) == []
 

@@ -596,6 +596,21 @@ is_confirmation_needed(const SimHost *host)
     return false;
 }
 
+static bool
+is_purge_needed(const SimHost *host)
+{
+    g_autofree char *command = g_strdup_printf("purge_queue compute.%s;", host->name);
+    g_autoptr(GPtrArray) down = NULL;
+
+    g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &down, NULL), ==, MSK_STORE_DONE);
+    for (unsigned i = 0; i < down->len; i++) {
+        if (strstr(msk_down_describe(g_ptr_array_index(down, i)), command) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* `doctor` names such a service. */
 static bool
 is_left_forced_down(const SimHost *host, const MskHostRecord *record)
@@ -614,6 +629,9 @@ attend_to(SimHost *host)
     }
     if (!host->off && record->wait_reason != NULL && strstr(record->wait_reason, RESTART) != NULL) {
         sim_restart_compute(host);
+    } else if (host->off && !record->wish.is_cancelled && is_purge_needed(host)) {
+        sim_purge_starts(host);
+        (void) sim_retry(record->notification_uuid);
     } else if (record->wish.is_cancelled && is_confirmation_needed(host)) {
         operator_confirms_off(host);
     } else if (g_strcmp0(record->waits_for, "storm") == 0 && site.storm_needs_release &&

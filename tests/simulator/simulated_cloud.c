@@ -712,6 +712,7 @@ start(SimServer *server, GError **error)
         return true;
     }
     server->task_state = "powering-on";
+    server->start_queued_on = server->host->off ? server->host : NULL;
     check_copies(server);
     begin_job(server, start_later, (Job){0});
     return true;
@@ -1464,6 +1465,19 @@ find_live_migration(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall
 }
 
 static bool
+is_start_queued(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
+                const char *uuid, bool *ret, GError **error)
+{
+    SimFault fault;
+
+    if (!begin_read("read the last start", &fault, error) || !end_read(fault, error)) {
+        return false;
+    }
+    *ret = sim_find_server(uuid)->start_queued_on != NULL;
+    return true;
+}
+
+static bool
 has_share(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call, const char *uuid,
           bool *ret, GError **error)
 {
@@ -1601,6 +1615,7 @@ sim_compute_new(void)
         .is_running = is_running,
         .find_live_migration = find_live_migration,
         .has_share = has_share,
+        .is_start_queued = is_start_queued,
         .evacuate = evacuate_server,
         .set_locked = set_locked,
         .reset_state = reset_state,
@@ -1950,6 +1965,12 @@ sim_power_on(SimHost *host)
         SimServer *server = &cloud.servers[i];
 
         server->allocated_on &= ~bit(host);
+        if (server->start_queued_on == host) {
+            server->start_queued_on = NULL;
+            if (server->host != host && server->wish != SIM_WISH_DELETED) {
+                spawn(server, host);
+            }
+        }
         /* When it starts, nova-compute ends the snapshots and migrations that it finds. */
         if (server->host == host && server->task_state != NULL &&
             (server->migrating_to != NULL || g_str_has_prefix(server->task_state, "image_"))) {
@@ -1970,6 +1991,22 @@ sim_restart_compute(const SimHost *host)
     sim_log("the operator restarts nova-compute of %s", host->name);
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         cloud.servers[i].allocated_on &= ~bit(host);
+    }
+}
+
+void
+sim_purge_starts(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        SimServer *server = &cloud.servers[i];
+
+        if (server->start_queued_on == host && g_strcmp0(server->task_state, "powering-on") == 0) {
+            sim_log("the operator removes the queued start of %s, and resets it", server->uuid);
+            server->start_queued_on = NULL;
+            server->job++;
+            server->task_state = NULL;
+            server->vm_state = MSK_VM_ACTIVE;
+        }
     }
 }
 

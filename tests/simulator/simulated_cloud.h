@@ -139,8 +139,9 @@ typedef struct {
     bool has_lost_evacuation; /* there was such a one, and none has ended since */
     unsigned left_on;         /* a bit for each host that has its domain from such an evacuation */
     unsigned allocated_on;    /* a bit for each host where Placement keeps an old allocation */
-    bool has_stuck_start;     /* nova-compute still waits to see a QEMU process run that has died */
-    SimHost *migrating_to;    /* (nullable) */
+    const SimHost *start_queued_on; /* RabbitMQ keeps that request until the host takes it */
+    bool has_stuck_start;  /* nova-compute still waits to see a QEMU process run that has died */
+    SimHost *migrating_to; /* (nullable) */
 
     /* What goes wrong with it. */
     bool no_valid_host; /* the scheduler finds none */
@@ -247,6 +248,8 @@ void sim_power_on(SimHost *host);
 void sim_touch_service(SimHost *host); /* an edit of its compute service writes the time */
 /** sim_restart_compute: it cleans up after the evacuations that have ended. */
 void sim_restart_compute(const SimHost *host);
+/** sim_purge_starts: the operator empties the queue of a dead host, and resets those servers. */
+void sim_purge_starts(const SimHost *host);
 /** sim_edit_service: as an operator does in Nova. */
 void sim_edit_service(SimHost *host, const MskServiceChange *change);
 /** sim_is_up: as Nova shows its compute service. */

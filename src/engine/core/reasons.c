@@ -107,8 +107,9 @@ static const MskReasonType types[MSK_N_REASONS] = {
         {"anti_affinity", MSK_CAUSE_CAPACITY,
          "every other host has a member of its anti-affinity group",
          "add a host, so that there is one more than the group has members"},
-    [MSK_REASON_NO_ROOM] = {"no_room", MSK_CAUSE_CAPACITY, "no host has room for it",
-                            "add a host, or move instances elsewhere"},
+    [MSK_REASON_NO_ROOM] =
+        {"no_room", MSK_CAUSE_CAPACITY, "no host has room for it",
+         "enable a host that is disabled or on maintenance, add one, or move instances elsewhere"},
     [MSK_REASON_ROOM_UNKNOWN] = {"room_unknown", MSK_CAUSE_UNKNOWN,
                                  "the room on the other hosts is not known", NULL},
     [MSK_REASON_HOSTS_UNKNOWN] = {"room_unknown", MSK_CAUSE_UNKNOWN,

@@ -416,7 +416,9 @@ can_return(const MskHostRecord *status, bool is_forced_down, GError **error)
 
     rejoined.evidence.standing_report = MSK_ABSENCE_NONE; /* only its cluster can end that */
     if (msk_host_record_is_at_rest(&rejoined) && !status->wish.maintenance && !is_forced_down) {
-        return refuse(status, error, "is already in service; nothing was changed");
+        return refuse(status, error,
+                      "is already in service; nothing was changed. If you have disabled it in "
+                      "Nova, enable it there");
     }
     return !status->attempts.is_claimed ||
            refuse(status, error,

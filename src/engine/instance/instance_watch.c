@@ -320,8 +320,10 @@ close_record(MskRecordChange *change, const char *reason)
             change, MSK_EVENT_LEFT_OFF,
             MSK_DETAILS("instance", change->instance->uuid, "reason", reason));
     }
-    /* It may be the instance at which the evacuation of its host had given up. */
-    if (host->state == MSK_HOST_EVACUATING && msk_attempts_are_over(&host->attempts)) {
+    /* It may be the last instance that has kept the evacuation of its host from ending. */
+    if (host->state == MSK_HOST_EVACUATING &&
+        (msk_attempts_are_over(&host->attempts) ||
+         (change->outage_end.result == MSK_OUTAGE_DROPPED && host->attempts.n_failed > 0))) {
         host->attempts.next = (MskRecordTime){0};
     }
     msk_instance_record_enter(change->instance, MSK_AT_REST, NULL, change->now);

@@ -24,6 +24,12 @@ is_being_started(const MskServer *server)
 }
 
 bool
+msk_server_has_unchecked_start(const MskServer *server)
+{
+    return has_task(server, "powering-on") || has_task(server, "resuming");
+}
+
+bool
 msk_server_is_being_halted(const MskServer *server)
 {
     return has_task(server, "pausing") || has_task(server, "suspending") ||
@@ -120,6 +126,12 @@ decide_elsewhere(const MskEvacuationFacts *facts, char **ret_reason)
     if (!was_in_error && server->vm_state == MSK_VM_ERROR) {
         *ret_reason = explain("The instance is in error on its new host", server->fault);
         return MSK_STEP_FAIL;
+    }
+    /* From microversion 2.95 on, an evacuation by hand leaves it off. */
+    if (facts->wanted == MSK_WANTED_RUNNING && server->vm_state == MSK_VM_STOPPED &&
+        facts->phase != MSK_EVACUATION_ACCEPTED) {
+        *ret_reason = explain("The instance is off on its new host", server->host);
+        return MSK_STEP_IGNORE;
     }
     return MSK_STEP_SUCCEED;
 }

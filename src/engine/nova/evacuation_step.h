@@ -86,6 +86,9 @@ MskEvacuationStep msk_evacuation_next(const MskEvacuationFacts *facts, char **re
 /** msk_server_is_off: whether it is stopped, or being stopped. */
 bool msk_server_is_off(const MskServer *server);
 bool msk_server_is_being_stopped(const MskServer *server);
+/** msk_server_has_unchecked_start: whether its task is one for which nova-compute starts a QEMU
+ *  process without checking that the server is still on its host. A reboot checks that. */
+bool msk_server_has_unchecked_start(const MskServer *server);
 /** msk_server_is_being_halted: whether it is being paused, suspended or shelved. */
 bool msk_server_is_being_halted(const MskServer *server);
 bool msk_server_is_being_deleted(const MskServer *server);

@@ -247,6 +247,20 @@ msk_has_died_since_last_operation(const GPtrArray *actions)
 }
 
 bool
+msk_was_stopped_before_failed_evacuations(const GPtrArray *actions)
+{
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+        Effect effect = effect_of(action);
+
+        if (effect != OTHER && !(effect == EVACUATES && action->failed)) {
+            return effect == STOPS && !action->ours;
+        }
+    }
+    return false;
+}
+
+bool
 msk_is_last_stop_ours(const GPtrArray *actions, bool is_stopped)
 {
     /* A start that is newer than the record has not changed anything yet. */

@@ -60,6 +60,10 @@ bool msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us);
 
 /** msk_has_died_since_last_operation: the same since its last start or move. */
 bool msk_has_died_since_last_operation(const GPtrArray *actions);
+/** msk_was_stopped_before_failed_evacuations: by its owner or its guest, and nothing else has
+ *  followed. */
+bool msk_was_stopped_before_failed_evacuations(const GPtrArray *actions);
+
 /** msk_is_last_stop_ours: whether the last request that changed its power state was a stop with the
  *  engine's credentials. @is_stopped: by its record, which was read before the list. */
 bool msk_is_last_stop_ours(const GPtrArray *actions, bool is_stopped);

@@ -327,7 +327,11 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
         return false;
     }
     if (is_in_error(self->record.server)) {
-        bool has_failed_by_hand = msk_is_last_operation_evacuation(actions) &&
+        bool had_powered_off =
+            msk_was_stopped_before_failed_evacuations(actions) &&
+            (record == NULL || record->state == MSK_AT_REST) &&
+            !msk_was_found_dead_since(actions, recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US);
+        bool has_failed_by_hand = !had_powered_off && msk_is_last_operation_evacuation(actions) &&
                                   !msk_is_last_evacuation_ours(actions) &&
                                   self->record.server->power_state != MSK_POWER_OFF;
 
@@ -452,6 +456,17 @@ find_wanted(Move *self)
         return find_wanted_of_active(self);
     }
     bool is_hidden = before == MSK_WANTED_UNKNOWN && has_failed_before(&self->record);
+
+    if (is_hidden && is_in_error(server)) {
+        g_autoptr(GPtrArray) actions = read_actions(self);
+
+        if (actions != NULL && is_wanted_by(self, actions)) {
+            return MSK_WANTED_RUNNING;
+        }
+        return actions != NULL && msk_was_stopped_before_failed_evacuations(actions)
+                   ? MSK_WANTED_STOPPED
+                   : msk_server_wanted(server, before);
+    }
     /* Until a resize is confirmed, only the power state shows that Nova has found it off. */
     bool is_off = msk_server_is_off(server) ||
                   (server->vm_state == MSK_VM_RESIZED && server->power_state == MSK_POWER_OFF);
@@ -614,6 +629,39 @@ foresee_refusal(Move *self)
     return msk_refusal_foresee(server, MSK_REFUSES_EVACUATION);
 }
 
+/* RabbitMQ keeps a request for the dead host until that is back. Its nova-compute would then start
+ * a second copy of the evacuated server, on the same disks.
+ * Returns: (transfer full) (nullable) why the server has to stay. */
+static char *
+find_queued_start(Move *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    const char *uuid = self->row->instance_uuid;
+    const char *host = self->evacuation->host;
+    g_autoptr(GError) error = NULL;
+    int64_t asked_us = msk_now_us();
+    bool is_queued = true;
+
+    if (!msk_server_has_unchecked_start(self->record.server)) {
+        return NULL;
+    }
+    if (!msk_compute_is_start_queued(self->recovery->context->compute, &call, uuid, &is_queued,
+                                     &error)) {
+        msk_recovery_failed(self->recovery, error);
+    }
+    self->fresh_us += msk_now_us() - asked_us; /* else a slow Nova is never asked to reset it */
+    return is_queued ? g_strdup_printf("A request to start the instance %s in RabbitMQ for its "
+                                       "dead host, which would start a "
+                                       "second copy when it boots. Boot that host, or remove the "
+                                       "request and have the instance "
+                                       "evacuated: rabbitmqctl -p NOVA_VHOST purge_queue "
+                                       "compute.%s; openstack server set --state "
+                                       "active %s; masakari-manage recovery retry %s",
+                                       error == NULL ? "is waiting" : "may be waiting", host, uuid,
+                                       self->recovery->host->name)
+                     : NULL;
+}
+
 static MskOutcome
 request(Move *self, MskEvacuationStep step)
 {
@@ -640,6 +688,11 @@ request(Move *self, MskEvacuationStep step)
 
     if (obstacle != MSK_REASON_NONE) {
         return end_for_good(self, msk_reason_type(obstacle)->text);
+    }
+    g_autofree char *queued = step == MSK_STEP_RESET ? find_queued_start(self) : NULL;
+
+    if (queued != NULL) {
+        return end(self, MSK_MOVE_FAILED, queued);
     }
     if (step == MSK_STEP_STOP && !self->facts.is_stopping) { /* later ones get no more time */
         self->facts.is_stopping = true;
