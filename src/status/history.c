@@ -237,7 +237,7 @@ follow_outage(MskOutage *outage, const MskEvent *event)
         set_text(&outage->target, msk_event_get(event, "target"));
     }
     if (is_moved && msk_event_get(event, "stays_off") != NULL) {
-        drop_outage(outage, event, "it was stopped, and was evacuated in that state");
+        drop_outage(outage, event, "it was evacuated, and is stopped");
     } else if (is_moved && has_failed_on_target(outage)) {
         drop_outage(outage, event, NULL);
     } else if (is_moved || event->kind == MSK_EVENT_INSTANCE_RUNS) {

@@ -135,7 +135,7 @@ def test_a_hypervisor_that_cannot_be_asked(nova, findings):
 def test_diagnostics_are_asked_of_a_running_instance_only(nova, findings):
     """Those of any other would add a fault to its record, or take a minute."""
     one(findings(), "SKIPPED", "permissions", "not tried, for lack of",
-        "GET /servers/{id},", "evacuate")
+        "GET /servers/{id},", "diagnostics")
     nova.kill_host("cmp2", ago_s=90)
     nova.boot("cmp2")
     nova.boot("cmp1", vm_state="stopped")

@@ -127,12 +127,6 @@ decide_elsewhere(const MskEvacuationFacts *facts, char **ret_reason)
         *ret_reason = explain("The instance is in error on its new host", server->fault);
         return MSK_STEP_FAIL;
     }
-    /* From microversion 2.95 on, an evacuation by hand leaves it off. */
-    if (facts->wanted == MSK_WANTED_RUNNING && server->vm_state == MSK_VM_STOPPED &&
-        facts->phase != MSK_EVACUATION_ACCEPTED) {
-        *ret_reason = explain("The instance is off on its new host", server->host);
-        return MSK_STEP_IGNORE;
-    }
     return MSK_STEP_SUCCEED;
 }
 

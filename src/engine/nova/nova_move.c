@@ -938,6 +938,12 @@ do_step(Move *self)
         self->outcome = MSK_HOST_ALIVE;
         return MSK_DONE;
     case MSK_STEP_SUCCEED:
+        /* From microversion 2.95 on, an evacuation by hand leaves it off. */
+        if (self->row->wanted == MSK_WANTED_RUNNING &&
+            self->record.server->vm_state == MSK_VM_STOPPED &&
+            self->facts.phase != MSK_EVACUATION_ACCEPTED) {
+            self->row->wanted = MSK_WANTED_LEFT_OFF;
+        }
         return succeed(self);
     case MSK_STEP_IGNORE:
         self->row->locked = self->row->locked && self->record.server->vm_state != MSK_VM_DELETED;
