@@ -147,7 +147,7 @@ bool msk_compute_find_live_migration(MskCompute *self, MskComputeCall *call, con
                                      char **ret_target, GError **error);
 
 /** msk_compute_is_start_queued: @ret: (out) whether no nova-compute has begun with the last request
- *  to start or resume a server. */
+ *  that starts a server, such as a start, a resume or a rescue. */
 bool msk_compute_is_start_queued(MskCompute *self, MskComputeCall *call, const char *uuid,
                                  bool *ret, GError **error);
 

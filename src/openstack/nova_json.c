@@ -407,6 +407,8 @@ msk_nova_parse_actions(const char *body, size_t length, const char *own_user, GE
 bool
 msk_nova_parse_last_start(const char *body, size_t length, char **ret_request_id, GError **error)
 {
+    static const char *const starts[] = {"start",    "resume",       "unshelve", "rescue",
+                                         "unrescue", "revertResize", NULL};
     g_autoptr(Json) root = load(body, length, "instanceActions", JSON_ARRAY, error);
     const Json *actions = json_object_get(root, "instanceActions");
 
@@ -415,8 +417,7 @@ msk_nova_parse_last_start(const char *body, size_t length, char **ret_request_id
         const Json *entry = json_array_get(actions, i);
         const char *name = text_of(entry, "action");
 
-        if (g_strcmp0(name, "start") == 0 || g_strcmp0(name, "resume") == 0 ||
-            g_strcmp0(name, "unshelve") == 0) {
+        if (name != NULL && g_strv_contains(starts, name)) {
             *ret_request_id = g_strdup(text_of(entry, "request_id"));
         }
     }

@@ -121,7 +121,7 @@ char *msk_nova_service_body(const MskServiceChange *change);
 char *msk_nova_version_url(const char *endpoint);
 
 /** msk_nova_parse_last_start: {"instanceActions": [...]}.
- *  @ret_request_id: (out) (transfer full) (nullable) of the newest start, resume or unshelve. */
+ *  @ret_request_id: (out) (transfer full) (nullable) of the newest one that starts the server. */
 bool msk_nova_parse_last_start(const char *body, size_t length, char **ret_request_id,
                                GError **error);
 

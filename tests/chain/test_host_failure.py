@@ -53,7 +53,7 @@ def test_a_guest_goes_on_counting_on_another_host_after_a_power_cut(chain, accou
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("remedy", ["boot", "purge"])
+@pytest.mark.parametrize("remedy", ["boot", "delete"])
 def test_a_start_that_waits_for_a_dead_host_does_not_make_a_second_copy(chain, remedy):
     with Instance(chain, f"queued-{remedy}", "cmp3") as instance:
         instance.stop()
@@ -64,11 +64,11 @@ def test_a_start_that_waits_for_a_dead_host_does_not_make_a_second_copy(chain, r
         finally:
             chain.masakari.manage("recovery", "resume")
         try:
-            wait_until(lambda: "purge_queue" in run_status(chain.masakari, "hosts").stdout,
+            wait_until(lambda: "delete_queue" in run_status(chain.masakari, "hosts").stdout,
                        LIMIT_S, "the manual steps", 1)
             assert chain.nova.evacuations(instance.id, "cmp3") == []
-            if remedy == "purge":
-                chain.cloud.rabbitmq.ctl("purge_queue", "compute.cmp3")
+            if remedy == "delete":
+                chain.cloud.rabbitmq.ctl("delete_queue", "compute.cmp3")
                 instance.request("os-resetState", {"state": "active"}, as_admin=True)
                 with contextlib.suppress(KitError):  # its second attempt may be under way
                     chain.masakari.manage("recovery", "retry", "cmp3")
@@ -77,6 +77,27 @@ def test_a_start_that_waits_for_a_dead_host_does_not_make_a_second_copy(chain, r
             chain.return_host("cmp3")
         instance.settle(RUNNING, quiet_s=20)
         assert (instance.record.host == "cmp3") == (remedy == "boot")
+
+
+@pytest.mark.full
+def test_a_stop_that_waits_for_a_dead_host_does_not_stop_the_evacuated_instance(chain):
+    with Instance(chain, "queued-stop", "cmp3") as instance:
+        chain.masakari.manage("recovery", "pause")
+        try:
+            chain.power_cut("cmp3")
+            instance.request("os-stop")
+        finally:
+            chain.masakari.manage("recovery", "resume")
+        try:
+            chain.wait_state("cmp3", "down")
+            instance.request("os-start")
+            instance.wait_running()
+            writer = instance.disk.writer()
+        finally:
+            chain.return_host("cmp3")
+        chain.engine.wait_log(instance.id, "had taken an old request to stop it")
+        instance.wait_idle("active")
+        assert instance.disk.writer() == writer and instance.qemus()
 
 
 def n_evacuations(chain, instances):

@@ -170,7 +170,7 @@ def test_an_instance_stays_while_its_start_waits_for_the_dead_host():
         report = site.report()
         site.end(report)
         assert nova.runs(begun) and nova.evacuations(queued) == []
-        assert "purge_queue compute.cmp1;" in site.moves(report)[queued]["message"]
+        assert "delete_queue compute.cmp1 " in site.moves(report)[queued]["message"]
         nova.owner_did(queued, "resetState", task_state=None, vm_state="active")
         done(site.services, "recovery retry cmp1")
         wait_for(site, "cmp1", "down")

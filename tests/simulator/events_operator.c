@@ -599,7 +599,7 @@ is_confirmation_needed(const SimHost *host)
 static bool
 is_purge_needed(const SimHost *host)
 {
-    g_autofree char *command = g_strdup_printf("purge_queue compute.%s;", host->name);
+    g_autofree char *command = g_strdup_printf("delete_queue compute.%s ", host->name);
     g_autoptr(GPtrArray) down = NULL;
 
     g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &down, NULL), ==, MSK_STORE_DONE);

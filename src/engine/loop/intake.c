@@ -69,9 +69,10 @@ add_sign(const Report *self)
     MskRecordTime at =
         is_dated ? self->generated_at : arrival_after(self, record->evidence.reported_at);
 
-    /* Within one second, the order of arrival decides. */
+    /* Within one second the order of arrival decides, and if the clock was set back in between. */
     if (source == MSK_SIGN_CLUSTER && !self->is_old &&
-        msk_age_us(at, record->evidence.reported_at) < ROUNDING_US) {
+        (msk_age_us(at, record->evidence.reported_at) < ROUNDING_US ||
+         msk_age_us(self->arrived_at, record->evidence.reported_at) > MSK_SYNCED_SKEW_US)) {
         at = msk_later_of(at, msk_time_add(record->evidence.reported_at, 1));
     }
     /* However old it is, the host itself has just delivered it. */

@@ -26,7 +26,10 @@ is_being_started(const MskServer *server)
 bool
 msk_server_has_unchecked_start(const MskServer *server)
 {
-    return has_task(server, "powering-on") || has_task(server, "resuming");
+    return has_task(server, "powering-on") || has_task(server, "resuming") ||
+           has_task(server, "rescuing") || has_task(server, "unrescuing") ||
+           has_task(server, "resize_reverting") ||
+           (has_task(server, "rebooting_hard") && server->vm_state == MSK_VM_SUSPENDED);
 }
 
 bool

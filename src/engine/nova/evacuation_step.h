@@ -87,7 +87,8 @@ MskEvacuationStep msk_evacuation_next(const MskEvacuationFacts *facts, char **re
 bool msk_server_is_off(const MskServer *server);
 bool msk_server_is_being_stopped(const MskServer *server);
 /** msk_server_has_unchecked_start: whether its task is one for which nova-compute starts a QEMU
- *  process without checking that the server is still on its host. A reboot checks that. */
+ *  process without checking that the server is still on its host. A reboot checks that, but its
+ * task can hide a resume. */
 bool msk_server_has_unchecked_start(const MskServer *server);
 /** msk_server_is_being_halted: whether it is being paused, suspended or shelved. */
 bool msk_server_is_being_halted(const MskServer *server);

@@ -72,6 +72,36 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
     return true;
 }
 
+/* The old host has found no domain to stop, and so has recorded no power state. At its next sync,
+ * the new host would stop the server to match the record. */
+static bool
+undo_late_stop(const MskJob *job, const MskMigration *completed, GError **error)
+{
+    MskCompute *compute = job->context->compute;
+    const char *uuid = completed->instance_uuid;
+    g_autoptr(MskServer) server =
+        msk_compute_get_server(compute, NULL, &(MskServerRef){.uuid = uuid}, error);
+    const MskAct reset = {
+        .kind = MSK_ACT_RESET_TO_ACTIVE, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};
+    bool runs = false;
+
+    if (server == NULL || server->vm_state != MSK_VM_STOPPED || server->task_state != NULL ||
+        server->power_state != MSK_POWER_UNKNOWN || !can_be_asked(job->context, server)) {
+        return server != NULL;
+    }
+    if (!msk_compute_is_running(compute, NULL, uuid, &runs, error) ||
+        (runs && !msk_job_act(job, NULL, &reset, error))) {
+        return false;
+    }
+    if (runs) {
+        log_info(
+            "Instance %s is running on host %s, and Nova shows that again: host %s had taken an "
+            "old request to stop it",
+            uuid, server->host, completed->source_host);
+    }
+    return true;
+}
+
 static void
 check_late_targets(const MskJob *job)
 {
@@ -89,11 +119,16 @@ check_late_targets(const MskJob *job)
     for (unsigned i = 0; changed != NULL && i < changed->len; i++) {
         const MskMigration *one = g_ptr_array_index(changed, i);
         g_autoptr(GError) error = NULL;
+        bool is_checked = true;
 
-        if (one->state == MSK_MIGRATION_FAILED && one->dest_host != NULL &&
-            !repair(job, one, &error) && error->code != MSK_ERROR_NOT_FOUND) {
-            log_warning("Cannot check instance %s after its failed evacuation to host %s: %s",
-                        one->instance_uuid, one->dest_host, error->message);
+        if (one->state == MSK_MIGRATION_FAILED && one->dest_host != NULL) {
+            is_checked = repair(job, one, &error);
+        } else if (msk_migration_is_completed(one)) { /* by its source, when that has booted */
+            is_checked = undo_late_stop(job, one, &error);
+        }
+        if (!is_checked && error->code != MSK_ERROR_NOT_FOUND) {
+            log_warning("Cannot check whether a host has taken an old request for instance %s: %s",
+                        one->instance_uuid, error->message);
             is_complete = is_complete && error->code != MSK_ERROR_UNAVAILABLE;
         }
     }

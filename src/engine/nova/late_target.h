@@ -7,7 +7,8 @@
  * A request to evacuate a server waits in RabbitMQ while its target is off. If the server has been
  * evacuated elsewhere by the time that host boots, the request fails, and leaves the server
  * in error with the task "rebuilding". Its owner can do nothing with it then, and a crash would not
- * be recovered.
+ * be recovered. In the same way, a request to stop a server waits for the host that it was
+ * evacuated from, which then records it as stopped although it runs elsewhere.
  *
  * Threads: that of msk_engine_run().
  */

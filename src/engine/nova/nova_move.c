@@ -650,16 +650,16 @@ find_queued_start(Move *self)
         msk_recovery_failed(self->recovery, error);
     }
     self->fresh_us += msk_now_us() - asked_us; /* else a slow Nova is never asked to reset it */
-    return is_queued ? g_strdup_printf("A request to start the instance %s in RabbitMQ for its "
-                                       "dead host, which would start a "
-                                       "second copy when it boots. Boot that host, or remove the "
-                                       "request and have the instance "
-                                       "evacuated: rabbitmqctl -p NOVA_VHOST purge_queue "
-                                       "compute.%s; openstack server set --state "
-                                       "active %s; masakari-manage recovery retry %s",
-                                       error == NULL ? "is waiting" : "may be waiting", host, uuid,
-                                       self->recovery->host->name)
-                     : NULL;
+    if (!is_queued) {
+        return NULL;
+    }
+    /* A purge would leave a request that RabbitMQ has sent to the dead host's connection. */
+    return g_strdup_printf(
+        "A request to start the instance %s in RabbitMQ for its dead host, which would start a "
+        "second copy when it boots. Boot that host, or remove the request and have the instance "
+        "evacuated: rabbitmqctl -p NOVA_VHOST delete_queue compute.%s && openstack server set "
+        "--state active %s && masakari-manage recovery retry %s",
+        error == NULL ? "is waiting" : "may be waiting", host, uuid, self->recovery->host->name);
 }
 
 static MskOutcome
