@@ -12,6 +12,7 @@ from kit.chain_instance import RUNNING, Instance
 from kit.forecast import run_status
 from kit.host import KitError, wait_until
 from kit.least_privilege import least_privileged
+from kit.rabbitmq import VHOST
 from kit.services import Services
 
 CONCURRENT_EVACUATIONS = 4  # two for each host that can take instances
@@ -68,7 +69,7 @@ def test_a_start_that_waits_for_a_dead_host_does_not_make_a_second_copy(chain, r
                        LIMIT_S, "the manual steps", 1)
             assert chain.nova.evacuations(instance.id, "cmp3") == []
             if remedy == "delete":
-                chain.cloud.rabbitmq.ctl("delete_queue", "compute.cmp3")
+                chain.cloud.rabbitmq.ctl("delete_queue", "-p", VHOST, "compute.cmp3")
                 instance.request("os-resetState", {"state": "active"}, as_admin=True)
                 with contextlib.suppress(KitError):  # its second attempt may be under way
                     chain.masakari.manage("recovery", "retry", "cmp3")

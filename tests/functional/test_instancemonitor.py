@@ -10,6 +10,7 @@ import pytest
 from kit import guest
 from kit.host import wait_until
 from kit.monitoring import Monitoring
+from test_instancemonitor_reports import put_report
 
 
 @pytest.fixture
@@ -434,6 +435,7 @@ def test_what_ran_before_a_boot_is_reported_once(it, host):
     text = memory.read_text(encoding="utf-8")
     memory.write_text(re.sub(r'"boot_id": "[^"]*"', '"boot_id": "another"', text),
                       encoding="utf-8")
+    put_report(it, 1, it.uuid, "STOPPED_SHUTDOWN", says_down=False)  # by the host's shutdown
     it.start_monitor()
     it.wait_posts(1)
     wait_until(lambda: "another" not in memory.read_text(encoding="utf-8"), 60, "the new state")

@@ -78,6 +78,7 @@ foreach name, arguments : {
   'shutdown-in-the-second-of-a-storage-failure': ['--libvirt', '--seed=972968'],
   'start-that-nova-compute-repeats-after-a-boot': ['--seed=982236'],
   'return-after-the-clock-was-set-back': ['--seed=990736'],
+  'boot-after-a-cancelled-evacuation': ['--seed=993792'],
   'late-report-of-a-return': ['--libvirt', '--seed=950027'],
   'late-crash-during-a-storage-outage': ['--libvirt', '--seed=951556'],
   'source-and-target-of-a-drain-die': ['--libvirt', '--seed=952577'],

@@ -258,7 +258,12 @@ check_event(const MskEvent *event)
     }
     if (event->kind == MSK_EVENT_INSTANCE_DOWN && !server->is_in_outage) {
         const SimHost *host = sim_find_host(msk_event_get(event, "host"));
-        bool has_run_since = host != NULL && host->off && server->booted_us > host->died_us;
+        /* The boot of a host that it was evacuated from tells of that host's death once more. */
+        bool is_of_death =
+            host != NULL && (host->off || (server->host != host &&
+                                           g_strcmp0(msk_event_get(event, "cause"),
+                                                     msk_failure_text(MSK_FAILURE_REBOOT)) == 0));
+        bool has_run_since = is_of_death && server->booted_us > host->died_us;
 
         server->is_in_outage = true;
         server->dead_life = server->copies == 0 && !has_run_since ? server->life + 1 : 0;

@@ -53,6 +53,8 @@ typedef struct MskHostBackend {
     void (*close)(void *data);
     /** start_jobs: called every two seconds. */
     void (*start_jobs)(const MskRecoveryContext *context, MskJobs *jobs);
+    /** note_return: (nullable) called as often while a host is returning. */
+    void (*note_return)(const MskRecoveryContext *context);
 
     /** liveness: @max_age_us: an earlier answer will do, also one that another thread got. */
     MskLife (*liveness)(const MskRecoveryContext *context, const char *host, int64_t max_age_us);

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "engine/libvirt/guest_search.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.guests"
@@ -63,6 +64,21 @@ is_restarted_anyway(MskHostReading *reading, const MskPlacement *placement)
            record->state != MSK_AT_REST && record->need == MSK_NEED_RESTART_AFTER_CRASH;
 }
 
+/* A stop from a spool does not change the placement, as the instance may have been started since.
+ * If so, the monitor reports that it ran until the boot. */
+static bool
+is_left_to_monitor(MskHostReading *reading, const MskPlacement *placement)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    return reading->host->has_monitor &&
+           MSK_READING_STORE(reading, msk_store_instance_record, reading->host->uuid,
+                             placement->uuid, &record) &&
+           record->state == MSK_AT_REST && record->stopped_at.wall_us != 0 &&
+           msk_to_wall(record->since, record->ahead_us).wall_us - record->stopped_at.wall_us >
+               MSK_IN_FLIGHT_US;
+}
+
 /* One that is off without a reason has not been touched since the boot.
  * Returns: whether nothing is left to do for it. */
 static bool
@@ -80,7 +96,8 @@ queue_instance(MskHostReading *reading, const MskPlacement *placement, MskBoot b
     if (guest == NULL && boot == MSK_BOOT_NEW && !define_again(reading, placement, &is_lost)) {
         return false;
     }
-    if (!is_lost || (!had_autostart && is_restarted_anyway(reading, placement))) {
+    if (!is_lost || is_left_to_monitor(reading, placement) ||
+        (!had_autostart && is_restarted_anyway(reading, placement))) {
         return true;
     }
     if (!MSK_READING_STORE(reading, msk_store_down_note, &reading->job->lease, reading->host->uuid,

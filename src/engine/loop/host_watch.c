@@ -358,6 +358,9 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     MskHostAction action = msk_host_next_step(&facts).action;
 
     watch_held_moves(context, jobs, record);
+    if (record->state == MSK_HOST_RETURNING && context->host_backend->note_return != NULL) {
+        context->host_backend->note_return(context);
+    }
     if (record->is_outdated || action == MSK_HOST_ENTER || action == MSK_HOST_RECOVER ||
         action == MSK_HOST_DISABLE_SERVICE ||
         (!msk_host_is_alive(record) && msk_engine_runs_on(context, record->host))) {

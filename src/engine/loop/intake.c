@@ -215,11 +215,10 @@ note_instance(const Report *self)
     bool is_spooled =
         self->is_old || created_us - notification->generated_time_us > MSK_IN_FLIGHT_US;
 
-    if (notice.kind == MSK_NOTICE_STOPPED && record->state == MSK_AT_REST &&
+    self->change->is_owners_stop =
+        notice.kind == MSK_NOTICE_STOPPED && record->state == MSK_AT_REST && !is_spooled &&
         !msk_host_state_is_failed(self->change->host->state) &&
-        msk_age_us(record->started_at, self->generated_at) > MSK_SYNCED_SKEW_US) {
-        self->change->stop = is_spooled ? MSK_REPORTED_LATE_STOP : MSK_REPORTED_STOP;
-    }
+        msk_age_us(record->started_at, self->generated_at) > MSK_SYNCED_SKEW_US;
     if ((notice.kind == MSK_NOTICE_STOPPED || notice.kind == MSK_NOTICE_CRASHED) &&
         !self->intake->context->host_backend->has_services) {
         self->change->ran_at = msk_time_add(self->generated_at, -MSK_SYNCED_SKEW_US);

@@ -136,9 +136,17 @@ check_late_targets(const MskJob *job)
 }
 
 void
+msk_nova_note_return(const MskRecoveryContext *context)
+{
+    msk_nova_state(context)->returning_us = msk_now_us();
+}
+
+void
 msk_nova_watch_late_targets(const MskRecoveryContext *context, MskJobs *jobs)
 {
-    int64_t revived_us = msk_heartbeats_revived_us(msk_nova_state(context)->heartbeats);
+    const MskNovaState *state = msk_nova_state(context);
+    int64_t beat_us = msk_heartbeats_revived_us(state->heartbeats);
+    int64_t revived_us = MAX(beat_us, state->returning_us);
 
     if (revived_us != 0 && msk_now_us() - revived_us < MSK_STALLED_US &&
         msk_jobs_is_due(jobs, "late targets", MSK_LATE_TARGET_POLL_US)) {

@@ -15,6 +15,10 @@
 
 #include "engine/core/jobs.h"
 
+/** msk_nova_note_return: an operator can lift forced-down before the engine has seen a heartbeat.
+ */
+void msk_nova_note_return(const MskRecoveryContext *context);
+
 /** msk_nova_watch_late_targets: starts that job when it is due, which it is only for a while after
  *  a failed host has booted. */
 void msk_nova_watch_late_targets(const MskRecoveryContext *context, MskJobs *jobs);

@@ -123,6 +123,7 @@ const MskHostBackend msk_nova_host_backend = {
     .open = open_state,
     .close = close_state,
     .start_jobs = start_jobs,
+    .note_return = msk_nova_note_return,
     .liveness = liveness,
     .find_missing_service = find_missing_service,
     .instances = msk_nova_instances,

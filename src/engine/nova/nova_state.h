@@ -13,7 +13,8 @@ typedef struct {
     _Atomic bool is_failing;     /* the last periodic check of Nova has failed */
     _Atomic int64_t last_end_us; /* when Nova has last ended an evacuation, on msk_now_us() */
     int64_t late_targets_us;     /* of that job alone: when its last complete check began */
-    GMutex lock;                 /* of what follows */
+    int64_t returning_us; /* of the engine's loop: when it last saw a host that is returning */
+    GMutex lock;          /* of what follows */
     GPtrArray
         *hypervisors; /* (nullable) MskHypervisor, unread: in a large cloud, see nova_survey.h */
 } MskNovaState;

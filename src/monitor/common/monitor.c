@@ -265,6 +265,13 @@ msk_monitor_outdate(MskMonitor *self, const char *subject, bool (*matches)(const
     return msk_notifier_outdate(self->notifier, subject, matches);
 }
 
+void
+msk_monitor_withdraw(MskMonitor *self, const char *subject,
+                     bool (*matches)(const MskReport *report))
+{
+    msk_notifier_withdraw(self->notifier, subject, matches);
+}
+
 bool
 msk_monitor_get(MskMonitor *self, const char *path, MskHttpDone done, void *data)
 {

@@ -127,6 +127,10 @@ MskReport *msk_monitor_new_report(const MskMonitor *self, const char *type, cons
  */
 bool msk_monitor_report(MskMonitor *self, MskReport *report);
 
+/** msk_monitor_withdraw: drops the reports of @subject that match and are not being sent. */
+void msk_monitor_withdraw(MskMonitor *self, const char *subject,
+                          bool (*matches)(const MskReport *report));
+
 /**
  * msk_monitor_outdate: an event has made undelivered reports of @subject untrue. Those that say
  * "down" or were deferred are dropped. The others are still sent, but are not repeated.

@@ -764,6 +764,21 @@ msk_notifier_outdate(MskNotifier *self, const char *subject,
 }
 
 void
+msk_notifier_withdraw(MskNotifier *self, const char *subject,
+                      bool (*matches)(const MskReport *report))
+{
+    for (const GList *at = msk_spool_entries(self->spool)->head; at != NULL;) {
+        MskSpoolEntry *entry = at->data;
+
+        at = at->next;
+        if (!entry->in_flight && g_str_equal(entry->report->subject, subject) &&
+            matches(entry->report)) {
+            drop_outdated(self, entry);
+        }
+    }
+}
+
+void
 msk_notifier_release(MskNotifier *self)
 {
     unsigned n_held = 0;

@@ -79,6 +79,10 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskNotifier, msk_notifier_free)
  */
 bool msk_notifier_submit(MskNotifier *self, MskReport *report);
 
+/** msk_notifier_withdraw: see msk_monitor_withdraw(). */
+void msk_notifier_withdraw(MskNotifier *self, const char *subject,
+                           bool (*matches)(const MskReport *report));
+
 /** msk_notifier_outdate: see msk_monitor_outdate(). */
 bool msk_notifier_outdate(MskNotifier *self, const char *subject,
                           bool (*matches)(const MskReport *report));

@@ -207,6 +207,18 @@ domain_of(InstanceMonitor *self, const char *uuid, const char *name)
 
 /* ---- the host shuts down or has booted ------------------------------------------------------- */
 
+static bool
+says(const MskReport *item, const char *vir_domain_event)
+{
+    return msk_report_has(item, "vir_domain_event", vir_domain_event);
+}
+
+static bool
+says_stopped(const MskReport *item)
+{
+    return says(item, MSK_EVENT_STOPPED_SHUTDOWN) || says(item, MSK_EVENT_STOPPED_DESTROYED);
+}
+
 /* One that was being stopped, had crashed or had left was not taken down by its host. */
 static void
 report_if_running(const InstanceMonitor *self, const char *uuid, const char *name,
@@ -218,6 +230,11 @@ report_if_running(const InstanceMonitor *self, const char *uuid, const char *nam
     MskReport *item = was_running ? make_report(self, uuid, name, &names) : NULL;
 
     if (item != NULL) {
+        /* Without the notice of the shutdown, which is dropped, its stop would pass for the
+         * owner's. */
+        if (g_str_equal(vir_domain_event, MSK_VM_EVENT_HOST_BOOTED)) {
+            msk_monitor_withdraw(self->monitor, uuid, says_stopped);
+        }
         item->vital = true;
         (void) msk_monitor_report(self->monitor, item); /* it has no incident, so it is new */
     }
@@ -262,12 +279,6 @@ report_boot(InstanceMonitor *self, const char *text, size_t length)
 
 /* ---- libvirt -----------------------------------------------------------------------------------
  */
-
-static bool
-says(const MskReport *item, const char *vir_domain_event)
-{
-    return msk_report_has(item, "vir_domain_event", vir_domain_event);
-}
 
 static bool
 asks_for_start(const MskReport *item)

@@ -210,8 +210,7 @@ give_up(MskDb *db, MskInstanceRecord *instance, GError **error)
     msk_instance_record_enter(instance, MSK_AT_REST, NULL, clock.now);
     return msk_store_write_event(db, event, error) &&
            msk_store_write_instance_record(db, NULL, instance, error) &&
-           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid,
-                                        MSK_GUEST_WANTED_STOPPED, error);
+           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, false, error);
 }
 
 /* An instance that was reported twice has the later notification as its receipt, but both are of

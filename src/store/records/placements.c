@@ -271,14 +271,15 @@ set_tombstone(MskDb *db, const char *host_uuid, const char *uuid, MskTombstoneKi
 
 bool
 msk_store_remove_outdated_tombstone(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                                    MskRecordTime ran_at, GError **error)
+                                    MskRecordTime ran_at, MskTombstoneKind spared, GError **error)
 {
-    return msk_db_run(
-        db,
-        "DELETE FROM masakari_c_tombstones WHERE host_uuid = ? AND instance_uuid = ? "
-        "AND kind <> 'evacuated' AND since < ?",
-        MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(instance_uuid), MSK_DB_I(ran_at.us)), NULL,
-        error);
+    return msk_db_run(db,
+                      "DELETE FROM masakari_c_tombstones WHERE host_uuid = ? AND instance_uuid = ? "
+                      "AND since < ? AND kind NOT IN ('evacuated', ?, ?)",
+                      MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(instance_uuid), MSK_DB_I(ran_at.us),
+                                  MSK_DB_T(kind_names[spared]),
+                                  MSK_DB_T(spared != MSK_TOMBSTONE_NONE ? "abandoned" : "")),
+                      NULL, error);
 }
 
 static bool
@@ -365,14 +366,16 @@ write_change(MskDb *db, const MskPlacementChange *change, GError **error)
 
 bool
 msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                             MskGuestWish wish, GError **error)
+                             bool should_run, GError **error)
 {
-    return msk_db_run(db,
-                      "UPDATE masakari_c_placements SET wish = ?, version = version + 1 "
-                      "WHERE instance_uuid = ? AND host_uuid = ? AND (wish = 'running' OR ? = 0)",
-                      MSK_DB_ARGS(MSK_DB_T(wish_names[wish]), MSK_DB_T(instance_uuid),
-                                  MSK_DB_T(host_uuid), MSK_DB_I(wish == MSK_GUEST_WISH_UNKNOWN)),
-                      NULL, error);
+    MskGuestWish wish = should_run ? MSK_GUEST_WANTED_RUNNING : MSK_GUEST_WANTED_STOPPED;
+
+    return msk_db_run(
+        db,
+        "UPDATE masakari_c_placements SET wish = ?, version = version + 1 "
+        "WHERE instance_uuid = ? AND host_uuid = ?",
+        MSK_DB_ARGS(MSK_DB_T(wish_names[wish]), MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid)), NULL,
+        error);
 }
 
 typedef struct {

@@ -36,12 +36,6 @@ typedef struct {
     MskWallTime generated_at;
 } MskReceipt;
 
-typedef enum {
-    MSK_REPORTED_NO_STOP,
-    MSK_REPORTED_STOP,
-    MSK_REPORTED_LATE_STOP, /* from a spool, so the instance may have been started since */
-} MskReportedStop;
-
 typedef struct {
     MskHostRecord *host;
     MskInstanceRecord *instance; /* (nullable) at rest if it has no row */
@@ -58,7 +52,7 @@ typedef struct {
     /* What else is stored. */
     GPtrArray *events;      /* (element-type MskEvent); a host's new state adds its own */
     const char *user;       /* (nullable) for these events */
-    MskReportedStop stop;   /* of the instance, by its owner */
+    bool is_owners_stop;    /* of the instance, as its monitor has reported */
     MskRecordTime ran_at;   /* on plain KVM hosts: its monitor says that it still ran then; or 0 */
     const MskMoveRow *move; /* (nullable) of the claim's notification, from this host */
     const MskWork *work;    /* (nullable) one of @open_work, which has changed or was added */

@@ -110,15 +110,15 @@ GPtrArray *msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error);
 /** msk_store_read_placement: what the placement of an instance says about a host. */
 bool msk_store_read_placement(MskDb *db, const char *instance_uuid, const char *host_uuid,
                               MskPlacementView *ret, GError **error);
-/** msk_store_set_placement_wish: does nothing unless the instance is placed on that host.
- *  UNKNOWN does not replace STOPPED. */
+/** msk_store_set_placement_wish: does nothing unless the instance is placed on that host. */
 bool msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                                  MskGuestWish wish, GError **error);
+                                  bool should_run, GError **error);
 /** msk_store_remove_outdated_tombstone: a tombstone stands for how the domain had ended when it was
- *  stored. If the instance has run there since, at @ran_at, libvirt shows a new end. */
+ *  stored. If the instance has run there since, at @ran_at, libvirt shows a new end.
+ *  @spared: unless NONE, one of this kind stays, and one whose end is not known. */
 bool msk_store_remove_outdated_tombstone(MskDb *db, const char *instance_uuid,
                                          const char *host_uuid, MskRecordTime ran_at,
-                                         GError **error);
+                                         MskTombstoneKind spared, GError **error);
 
 /** msk_store_add_notification: one of the engine's own, which the API's checks are not for.
  *  Returns: (transfer full) (nullable) its uuid. */
