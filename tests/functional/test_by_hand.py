@@ -134,6 +134,7 @@ def test_an_instance_that_was_off_stays_off_after_a_failed_evacuation_by_hand(by
             nova.servers[guest].actions[0]["start_time"] = "2020-01-01T00:00:00.000000"
         else:
             nova.owner_did(guest, "stop", vm_state="stopped", power_state=POWER_OFF)
+        nova.owner_did(guest, "createImage")
         nova.owner_did(guest, "evacuate", vm_state="error", fault="failed", power_state=0)
         nova.servers[guest].actions[0]["message"] = "Error"
         nova.migrations.append(Migration(99, "00000000-0000-4000-8000-000000000000", guest, "cmp1",

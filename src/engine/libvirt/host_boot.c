@@ -74,7 +74,7 @@ is_left_to_monitor(MskHostReading *reading, const MskPlacement *placement)
     return reading->host->has_monitor &&
            MSK_READING_STORE(reading, msk_store_instance_record, reading->host->uuid,
                              placement->uuid, &record) &&
-           record->state == MSK_AT_REST && record->stopped_at.wall_us != 0 &&
+           record != NULL && record->state == MSK_AT_REST && record->stopped_at.wall_us != 0 &&
            msk_to_wall(record->since, record->ahead_us).wall_us - record->stopped_at.wall_us >
                MSK_IN_FLIGHT_US;
 }
@@ -96,8 +96,8 @@ queue_instance(MskHostReading *reading, const MskPlacement *placement, MskBoot b
     if (guest == NULL && boot == MSK_BOOT_NEW && !define_again(reading, placement, &is_lost)) {
         return false;
     }
-    if (!is_lost || is_left_to_monitor(reading, placement) ||
-        (!had_autostart && is_restarted_anyway(reading, placement))) {
+    if (!is_lost || (!had_autostart && (is_left_to_monitor(reading, placement) ||
+                                        is_restarted_anyway(reading, placement)))) {
         return true;
     }
     if (!MSK_READING_STORE(reading, msk_store_down_note, &reading->job->lease, reading->host->uuid,

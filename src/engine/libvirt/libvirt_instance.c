@@ -60,8 +60,7 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
         placement->wish == MSK_GUEST_WANTED_RUNNING && at_home != NULL && at_home->error == NULL &&
         (at_home->server == NULL || at_home->server->stop_reason == MSK_STOP_DEPARTED);
     MskStopReason reason = self->server->stop_reason;
-    /* If libvirtd has forgotten the crash, the monitor's word counts unless it may be an old one.
-     */
+    /* If libvirtd has forgotten the crash, its notification counts unless it may be old. */
     bool has_run_here =
         self->server->vm_state != MSK_VM_STOPPED ||
         (reason == MSK_STOP_FAILURE && (has_left_home || msk_has_ended_anew(tombstone, reason))) ||

@@ -88,8 +88,8 @@ msk_has_departed(const MskPlacement *placement, const MskGuest *guest)
            (guest == NULL || (guest->server->stop_reason == MSK_STOP_DEPARTED && !guest->saved));
 }
 
-/* Whether the instance has run on that host since it was last recorded there, and has ended. A host
- * that was evacuated has booted since, so a crash that it remembers is new too. */
+/* Whether the instance has run on that host since it was last recorded there, and has ended. A boot
+ * erases a crash, so one that an evacuated host remembers is taken for new too. */
 static bool
 has_ended_on(const MskSighting *sighting, const MskPlacements *rows)
 {

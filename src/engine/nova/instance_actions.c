@@ -253,7 +253,7 @@ msk_was_stopped_before_failed_evacuations(const GPtrArray *actions)
         const MskServerAction *action = g_ptr_array_index(actions, i);
         Effect effect = effect_of(action);
 
-        if (effect != OTHER && !(effect == EVACUATES && action->failed)) {
+        if (effect != OTHER && effect != SNAPSHOTS && !(effect == EVACUATES && action->failed)) {
             return effect == STOPS && !action->ours;
         }
     }

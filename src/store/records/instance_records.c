@@ -333,8 +333,8 @@ expire_work(MskDb *db, void *data, GError **error)
                        "since < ? AND (is_given_up = 0 OR (own_stop = 'none' AND host_uuid NOT IN "
                        "(SELECT host_uuid FROM masakari_c_host_states WHERE state <> "
                        "'in_service'))) AND NOT EXISTS (SELECT 1 FROM masakari_c_tombstones t "
-                       "WHERE "
-                       "t.host_uuid = masakari_c_instance_records.host_uuid AND t.instance_uuid = "
+                       "WHERE t.host_uuid = masakari_c_instance_records.host_uuid AND "
+                       "t.instance_uuid = "
                        "masakari_c_instance_records.instance_uuid)",
                        MSK_DB_ARGS(MSK_DB_I(clock.now.us - *(const int64_t *) data)), NULL, error)
                ? MSK_STORE_DONE
