@@ -16,3 +16,7 @@
 #define MSK_VM_EVENT_STORAGE_RESTORED "STORAGE_RESTORED"
 #define MSK_VM_EVENT_STORAGE_UNKNOWN  "STORAGE_UNKNOWN"
 #define MSK_VM_EVENT_HAD_IO_ERRORS    "IO_ERROR_REPORT"
+
+/* A key of the payload, for an end that the monitor has found and not seen. Such a notification is
+ * dated to the discovery, so this says when the QEMU process had started. */
+#define MSK_VM_KEY_STARTED_AT "started_at"

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The instance monitor with a real libvirtd and real QEMUs: what is reported, when, how often."""
+import datetime
 import os
 import re
 import signal
@@ -313,12 +314,15 @@ def test_started_before_libvirtd(host):
 
 def test_a_death_while_the_monitor_is_dead(it, host):
     it.monitor.kill()
+    last_watched = datetime.datetime.now(datetime.timezone.utc).isoformat()
     host.kill_guest("vm")
     wait_until(lambda: is_down(host), 60, "libvirt to notice")
     it.start_monitor()
     it.wait_posts(1)
     settle()
     assert it.events() == ["STOPPED_FAILED"]
+    posted = it.posts()[0]["body"]["notification"]
+    assert posted["payload"]["started_at"] < last_watched < posted["generated_time"]
     it.monitor.kill()
     it.start_monitor()
     settle()

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/datetime.h"
 #include "base/error.h"
 #include "engine/loop/engine.h"
 #include "engine/settings/engine_settings.h"
@@ -724,6 +725,22 @@ sim_report_event(const SimServer *server, const SimHost *host, const char *event
 
     (void) sim_enter(caller);
     return answer;
+}
+
+void
+sim_report_found_end(const SimServer *server, const SimHost *host, const char *detail,
+                     int64_t started_us)
+{
+    SimMachine *caller = sim_enter(&outside);
+    g_autofree char *started_at = msk_datetime_format_rest(monitor_time_us(host, started_us));
+    g_autofree char *payload =
+        g_strdup_printf("{\"event\": \"LIFECYCLE\", \"instance_uuid\": \"%s\", "
+                        "\"vir_domain_event\": \"%s\", \"started_at\": \"%s\"}",
+                        server->uuid, detail, started_at);
+
+    g_assert_true(
+        sim_is_kept(sim_post(host, "VM", payload, monitor_time_us(host, sim_now_us()), NULL)));
+    (void) sim_enter(caller);
 }
 
 bool

@@ -130,6 +130,9 @@ char *sim_report_server(SimServer *server, const SimHost *host, SimIncident inci
                         int64_t happened_us);
 /** sim_report_shutdown: the orderly end of its QEMU process. Returns: sim_is_kept(). */
 bool sim_report_shutdown(const SimServer *server);
+/** sim_report_found_end: a monitor that was down finds that a QEMU process has ended. */
+void sim_report_found_end(const SimServer *server, const SimHost *host, const char *detail,
+                          int64_t started_us);
 /** sim_report_event: any other event of a server. Returns: as sim_post(). */
 MskStoreResult sim_report_event(const SimServer *server, const SimHost *host, const char *event,
                                 const char *detail, int64_t happened_us);

@@ -105,6 +105,13 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
                                 g_str_has_suffix(what, "crash") ? "STOPPED_FAILED"
                                                                 : "STOPPED_SHUTDOWN",
                                 g_ascii_strtoll(parts[1], NULL, 10) * G_USEC_PER_SEC);
+    } else if (strcmp(what, "found-crashed") == 0 || strcmp(what, "found-stopped") == 0) {
+        g_auto(GStrv) parts = g_strsplit(argument, "@", 2); /* HOST@SECONDS of its start there */
+
+        sim_report_found_end(server, sim_find_host(parts[0]),
+                             g_str_has_suffix(what, "crashed") ? "STOPPED_FAILED"
+                                                               : "STOPPED_SHUTDOWN",
+                             g_ascii_strtoll(parts[1], NULL, 10) * G_USEC_PER_SEC);
     } else if (strcmp(what, "started-on") == 0) {
         g_assert_true(sim_guest_start_on(server, sim_find_host(argument)));
     } else if (strcmp(what, "migrated") == 0 || strcmp(what, "migrated-undefined") == 0) {

@@ -4,6 +4,7 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "base/datetime.h"
 #include "base/vm_events.h"
 
 #include "compute/compute.h"
@@ -81,6 +82,17 @@ is_any_case(const char *text, const char *word)
     return text != NULL && g_ascii_strcasecmp(text, word) == 0;
 }
 
+static int64_t
+unwatched_us(const MskNotification *notification, const json_t *payload)
+{
+    const char *text = text_of(payload, MSK_VM_KEY_STARTED_AT);
+    int64_t started_us = 0;
+
+    return text != NULL && msk_datetime_parse(text, &started_us)
+               ? MAX(notification->generated_time_us - started_us, 0)
+               : 0;
+}
+
 static MskTriage
 triage_instance(const MskNotification *notification, const json_t *payload)
 {
@@ -99,6 +111,7 @@ triage_instance(const MskNotification *notification, const json_t *payload)
         }
         triage.kind = instance_events[i].kind;
         triage.notice = instance_events[i].notice;
+        triage.unwatched_us = unwatched_us(notification, payload);
         triage.is_about_wait = triage.kind == MSK_TRIAGE_NOTE_INSTANCE || is(event, OWN) ||
                                triage.notice == MSK_NOTICE_HAD_IO_ERRORS;
         triage.is_storage_unknown = is(vir_domain_event, MSK_VM_EVENT_STORAGE_UNKNOWN);

@@ -221,7 +221,8 @@ note_instance(const Report *self)
         msk_age_us(record->started_at, self->generated_at) > MSK_SYNCED_SKEW_US;
     if ((notice.kind == MSK_NOTICE_STOPPED || notice.kind == MSK_NOTICE_CRASHED) &&
         !self->intake->context->host_backend->has_services) {
-        self->change->ran_at = msk_time_add(self->generated_at, -MSK_SYNCED_SKEW_US);
+        self->change->ran_at =
+            msk_time_add(self->generated_at, -MAX(self->triage.unwatched_us, MSK_SYNCED_SKEW_US));
     }
     msk_instance_record_note(record, &notice, self->change->now);
     if (asks && self->is_old && record->restart.own_stop == MSK_OWN_STOP_NONE) {

@@ -299,7 +299,9 @@ step(MskLife *life, const MskLifeInput *input)
     case MSK_LIFE_LISTED_ACTIVE:
         return step_listed_active(life, input);
     case MSK_LIFE_LISTED_DOWN:
-        return step_listed_down(life, input);
+        output = step_listed_down(life, input);
+        output.is_found_late = true;
+        return output;
     default:
         g_assert_not_reached();
     }

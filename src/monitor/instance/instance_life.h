@@ -98,6 +98,7 @@ typedef enum {
 typedef struct {
     unsigned actions;            /* of MSK_LIFE_DO_… */
     const MskEventNames *report; /* (nullable) (static) */
+    bool is_found_late;          /* the end that is reported was not seen when it happened */
     MskLifeNote note;
 } MskLifeOutput;
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "monitor/instance/instance_monitor.h"
 
+#include "base/datetime.h"
 #include "base/error.h"
 #include "base/vm_events.h"
 #include "libvirt/libvirt_watch.h"
@@ -110,10 +111,11 @@ incident_of(const MskDomainWatch *domain, const MskEventNames *names)
                            domain->process.start_time, domain->since_us);
 }
 
-/* Returns: (transfer full) (nullable) NULL for --check, which only says so. */
+/* @started_at: (nullable)
+ * Returns: (transfer full) (nullable) NULL for --check, which only says so. */
 static MskReport *
 make_report(const InstanceMonitor *self, const char *uuid, const char *name,
-            const MskEventNames *names)
+            const MskEventNames *names, const char *started_at)
 {
     if (self->check != NULL) {
         msk_check_say(
@@ -122,16 +124,19 @@ make_report(const InstanceMonitor *self, const char *uuid, const char *name,
         return NULL;
     }
     log_info("instance %s (%s): %s %s", uuid, name, names->event, names->vir_domain_event);
-    return msk_monitor_new_report(self->monitor, "VM", uuid,
-                                  json_pack("{s:s, s:s, s:s}", "event", names->event,
-                                            "instance_uuid", uuid, "vir_domain_event",
-                                            names->vir_domain_event));
+    return msk_monitor_new_report(
+        self->monitor, "VM", uuid,
+        json_pack("{s:s, s:s, s:s, s:s*}", "event", names->event, "instance_uuid", uuid,
+                  "vir_domain_event", names->vir_domain_event, MSK_VM_KEY_STARTED_AT, started_at));
 }
 
 static void
-report(InstanceMonitor *self, const MskDomainWatch *domain, const MskEventNames *names)
+report(InstanceMonitor *self, const MskDomainWatch *domain, const MskEventNames *names,
+       bool is_found_late)
 {
-    MskReport *item = make_report(self, domain->uuid, domain->name, names);
+    g_autofree char *started_at =
+        is_found_late && domain->since_us != 0 ? msk_datetime_format_rest(domain->since_us) : NULL;
+    MskReport *item = make_report(self, domain->uuid, domain->name, names, started_at);
 
     if (item == NULL) {
         return;
@@ -179,7 +184,7 @@ on_output(MskDomainWatch *domain, const MskLifeOutput *output, void *data)
     InstanceMonitor *self = data;
 
     if (output->report != NULL) {
-        report(self, domain, output->report);
+        report(self, domain, output->report, output->is_found_late);
     }
     log_note(domain, output->note);
     if ((output->actions & MSK_LIFE_DO_SAVE) != 0) {
@@ -227,7 +232,7 @@ report_if_running(const InstanceMonitor *self, const char *uuid, const char *nam
     bool was_running = !life->stop_requested && !life->reported && !life->elsewhere &&
                        (life->phase == MSK_LIFE_RUNNING || life->phase == MSK_LIFE_ENDED);
     const MskEventNames names = {MSK_EVENT_LIFECYCLE, vir_domain_event};
-    MskReport *item = was_running ? make_report(self, uuid, name, &names) : NULL;
+    MskReport *item = was_running ? make_report(self, uuid, name, &names, NULL) : NULL;
 
     if (item != NULL) {
         /* Without the notice of the shutdown, which is dropped, its stop would pass for the

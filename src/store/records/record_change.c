@@ -257,8 +257,8 @@ follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *c
            msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, should_run, error);
 }
 
-/* A monitor that was down dates the ends that it finds to its own start. So its first notification
- * of a stop or a crash may be of the end that a tombstone stands for, however late it is. */
+/* A monitor of 0.3.0 does not say that it has found an end late. So the first notification of a
+ * stop or a crash may be of the end that a tombstone stands for, however late it is. */
 static bool
 follow_end(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *change,
            GError **error)
