@@ -149,3 +149,22 @@ def test_a_removal_names_the_instance_that_nobody_will_stop(removal):
         segment = site.rest.get("/segments")["segments"][0]["name"]
         said = done(site.services, removal.format(segment=segment))
         assert f"openstack server stop {guest}" in said
+
+
+def test_a_stop_does_not_renew_an_old_give_up():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        guest = nova.boot("cmp1", "web1")
+        hang = site.post("VM", "cmp1", {"event": "QEMU_GUEST_AGENT_ERROR", "instance_uuid": guest,
+                                        "vir_domain_event": "STOPPED_FAILED"})
+        done(site.services, f"recovery cancel {hang}")
+        time.sleep(3)
+        nova.owner_did(guest, "reboot")
+        site.post("VM", "cmp1", {"event": "LIFECYCLE", "instance_uuid": guest,
+                                 "vir_domain_event": "STOPPED_DESTROYED"})
+        time.sleep(3)
+        nova.crash(guest)
+        crash = site.report("cmp1", guest)
+        site.engine()
+        site.end(crash)
+        wait_until(lambda: nova.runs(guest), 60, "the instance to run")

@@ -200,3 +200,30 @@ def test_a_power_on_voids_the_proof_that_the_host_is_off():
             done(site.services, line)
         wait_until(lambda: site.where("a") == {"h2": "running"}, 60, "the evacuation", 0.2)
         assert "off" in site.agents.verbs()
+
+
+@pytest.mark.full
+def test_a_move_fails_if_the_instance_went_to_another_host():
+    with KvmHosts(nfs=True) as site:
+        engine = site.engine()
+        site.guest("h1", "a")
+        engine.stop()
+        done(site.services, "instance move a h2 --no-wait")
+        site.migrate("a", "h1", "h3", "--persistent", "--undefinesource")
+        time.sleep(12)  # the plan is no longer fresh
+        site.engine()
+        result = manage(site.services, "work follow a")
+        assert site.where("a") == {"h3": "running"}
+        assert result.returncode == 1, result.stdout + site.status("work")
+
+
+def test_a_start_fails_if_the_instance_was_deleted():
+    with KvmHosts(("h1", "h2")) as site:
+        engine = site.engine()
+        site.guest("h1", "a", start=False)
+        engine.stop()
+        done(site.services, "instance start a --no-wait")
+        site.hosts["h1"].virsh("undefine", "a")
+        site.engine()
+        result = manage(site.services, "work follow a")
+        assert result.returncode == 1, result.stdout + site.status("work")

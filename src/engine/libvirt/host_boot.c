@@ -96,8 +96,8 @@ queue_instance(MskHostReading *reading, const MskPlacement *placement, MskBoot b
     if (guest == NULL && boot == MSK_BOOT_NEW && !define_again(reading, placement, &is_lost)) {
         return false;
     }
-    if (!is_lost || (!had_autostart && (is_left_to_monitor(reading, placement) ||
-                                        is_restarted_anyway(reading, placement)))) {
+    if (!is_lost || is_left_to_monitor(reading, placement) ||
+        (!had_autostart && is_restarted_anyway(reading, placement))) {
         return true;
     }
     if (!MSK_READING_STORE(reading, msk_store_down_note, &reading->job->lease, reading->host->uuid,

@@ -10,6 +10,7 @@
 #include "engine/libvirt/relocation.h"
 #include "engine/plan/planner.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.guests"
 #include "base/log.h"
@@ -22,7 +23,7 @@
 typedef struct {
     MskHostReading *reading;
     MskHostSettings settings;
-    GPtrArray *records; /* MskInstanceRecord */
+    GPtrArray *records; /* MskInstanceRecord: those that are not at rest */
     GArray *changes;    /* MskPlacementChange */
     GPtrArray *afters;  /* MskPlacement: owns those of the changes */
 } Update;
@@ -300,6 +301,39 @@ has_unexplained_instance(const Update *self)
     return false;
 }
 
+static bool
+forget_stop(MskRecordChange *change, void *data)
+{
+    const MskInstanceRecord *read = data;
+    MskInstanceRecord *record = change->instance;
+
+    if (record->state != MSK_AT_REST || record->stopped_at.wall_us != read->stopped_at.wall_us) {
+        return false;
+    }
+    record->stopped_at = (MskWallTime){0};
+    record->restart.own_stop = MSK_OWN_STOP_NONE;
+    return true;
+}
+
+/* Monitors report stops and no starts, so only a reading shows that a stop no longer holds. The
+ * host is asked again, because the record is newer than the listing. */
+static void
+follow_start(MskHostReading *reading, MskInstanceRecord *record)
+{
+    const MskGuest *guest =
+        record->stopped_at.wall_us != 0 ? msk_reading_find(reading, record->uuid) : NULL;
+
+    if (guest != NULL && guest->server->vm_state == MSK_VM_ACTIVE &&
+        msk_reading_state(reading, record->uuid) == MSK_VM_ACTIVE) {
+        const MskRecordScope scope = {.host_uuid = record->host_uuid,
+                                      .instance_uuid = record->uuid};
+        g_auto(MskRecordChanged) changed = {0};
+
+        (void) MSK_READING_STORE(reading, msk_store_record_change, &reading->job->lease, &scope,
+                                 forget_stop, record, &changed); /* or the next reading does it */
+    }
+}
+
 /* @ret: (inout) what is to be stored of the reading. */
 static bool
 store_instances(MskHostReading *reading, MskLastReading *ret)
@@ -307,8 +341,17 @@ store_instances(MskHostReading *reading, MskLastReading *ret)
     const GPtrArray *placements = reading->known.placements;
     g_auto(Update) update = new_update(reading);
 
-    if (!MSK_READING_STORE(reading, msk_store_down_list, reading->host->uuid, &update.records)) {
+    if (!MSK_READING_STORE(reading, msk_store_instance_records, reading->host->uuid,
+                           &update.records)) {
         return false;
+    }
+    for (unsigned i = update.records->len; i-- > 0;) {
+        MskInstanceRecord *record = g_ptr_array_index(update.records, i);
+
+        if (record->state == MSK_AT_REST) {
+            follow_start(reading, record);
+            (void) g_ptr_array_remove_index_fast(update.records, i);
+        }
     }
     for (unsigned i = 0; i < reading->guests->len; i++) {
         const MskGuest *guest = g_ptr_array_index(reading->guests, i);

@@ -155,6 +155,34 @@ note_host(const Report *self)
 
 /* ---- the instance ------------------------------------------------------------------------ */
 
+/* For plain KVM hosts, where libvirt may forget an end before the inventory has read it. */
+static MskGuestWish
+owners_wish(const Report *self, const MskInstanceNotice *notice)
+{
+    const MskInstanceRecord *record = self->change->instance;
+    int64_t at_us = notice->generated_at.wall_us;
+
+    if (self->is_old || msk_host_state_is_failed(self->change->host->state)) {
+        return MSK_GUEST_WISH_UNKNOWN;
+    }
+    if (notice->kind == MSK_NOTICE_CRASHED && !notice->is_undated &&
+        record->stopped_at.wall_us != 0 && at_us > record->stopped_at.wall_us) {
+        return MSK_GUEST_WANTED_RUNNING; /* it was started in between */
+    }
+    /* A stop from a spool may be older than what the inventory has seen. */
+    if (notice->kind != MSK_NOTICE_STOPPED ||
+        notice->received_at.wall_us - self->notification->generated_time_us > MSK_IN_FLIGHT_US ||
+        msk_age_us(record->started_at, self->generated_at) <= MSK_SYNCED_SKEW_US) {
+        return MSK_GUEST_WISH_UNKNOWN;
+    }
+    bool was_started_by_hand =
+        record->state == MSK_DOWN_WAITING && record->need == MSK_NEED_RESTART_AFTER_CRASH &&
+        record->restart.own_stop == MSK_OWN_STOP_NONE && at_us > record->failed_at.wall_us;
+
+    return record->state == MSK_AT_REST || was_started_by_hand ? MSK_GUEST_WANTED_STOPPED
+                                                               : MSK_GUEST_WISH_UNKNOWN;
+}
+
 static void
 note_instance(const Report *self)
 {
@@ -211,14 +239,7 @@ note_instance(const Report *self)
         (notice.kind == MSK_NOTICE_HAD_IO_ERRORS || notice.kind == MSK_NOTICE_STORAGE_RESTORED)) {
         return;
     }
-    /* One from a spool may be older than what the inventory has seen. */
-    bool is_spooled =
-        self->is_old || created_us - notification->generated_time_us > MSK_IN_FLIGHT_US;
-
-    self->change->is_owners_stop =
-        notice.kind == MSK_NOTICE_STOPPED && record->state == MSK_AT_REST && !is_spooled &&
-        !msk_host_state_is_failed(self->change->host->state) &&
-        msk_age_us(record->started_at, self->generated_at) > MSK_SYNCED_SKEW_US;
+    self->change->owners_wish = owners_wish(self, &notice);
     if ((notice.kind == MSK_NOTICE_STOPPED || notice.kind == MSK_NOTICE_CRASHED) &&
         !self->intake->context->host_backend->has_services) {
         self->change->ran_at =

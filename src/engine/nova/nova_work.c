@@ -173,15 +173,25 @@ static bool
 check_own_stop(const MskRecoveryContext *context, const char *uuid, GError **error)
 {
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(context->compute, NULL, uuid, error);
-    const MskServerAction *last = actions != NULL && actions->len > 0 ? actions->pdata[0] : NULL;
 
-    if (actions != NULL && (last == NULL || !last->ours)) {
-        g_set_error(
-            error, MSK_ERROR, MSK_ERROR_CONFLICT,
-            "it was changed since the drain stopped it. If it is to run: openstack server start %s",
-            uuid);
+    if (actions == NULL) {
+        return false;
     }
-    return last != NULL && last->ours;
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if (!action->ours) {
+            break;
+        }
+        if (g_str_equal(action->name, "stop")) {
+            return true;
+        }
+    }
+    g_set_error(
+        error, MSK_ERROR, MSK_ERROR_CONFLICT,
+        "it was changed since the drain stopped it. If it is to run: openstack server start %s",
+        uuid);
+    return false;
 }
 
 /* Nova's stop shuts the guest down first, and powers it off after the time that its image says. */

@@ -167,7 +167,9 @@ finish(Run *self)
     const MskWork *work = self->work;
     unsigned n_failed = msk_work_count_steps(work, MSK_STEP_FAILED);
 
-    if (n_failed > 0 && !msk_work_is_for_host(work)) {
+    /* A command for one instance has had no effect if its step was skipped. */
+    if (!msk_work_is_for_host(work) &&
+        n_failed + msk_work_count_steps(work, MSK_STEP_SKIPPED) > 0) {
         return end_work(self, ((const MskWorkStep *) work->steps->pdata[0])->message);
     }
     if (n_failed > 0) {

@@ -153,7 +153,8 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
         }
         self->stopped_at = notice->generated_at;
         self->is_superseded = true;
-        self->since = self->state == MSK_AT_REST ? now : self->since;
+        /* The record is kept for a day from now, but a give-up must keep its own time. */
+        self->since = self->state == MSK_AT_REST && !self->is_given_up ? now : self->since;
         return;
     }
     /* A guest does not answer without its disks, nor while it shuts down. */

@@ -319,8 +319,7 @@ msk_store_down_note(MskStore *self, const MskClaimRef *ref, const char *host_uui
     return msk_store_record_change(self, ref, &scope, note, &seen, &changed, error);
 }
 
-/* A give-up stays for as long as the recovery that it has ended can be tried again. Beside a
- * tombstone, a record tells whether that end of the instance was reported. */
+/* A give-up stays for as long as the recovery that it has ended can be tried again. */
 static MskStoreResult
 expire_work(MskDb *db, void *data, GError **error)
 {
@@ -332,10 +331,7 @@ expire_work(MskDb *db, void *data, GError **error)
                        "DELETE FROM masakari_c_instance_records WHERE state = 'at_rest' AND "
                        "since < ? AND (is_given_up = 0 OR (own_stop = 'none' AND host_uuid NOT IN "
                        "(SELECT host_uuid FROM masakari_c_host_states WHERE state <> "
-                       "'in_service'))) AND NOT EXISTS (SELECT 1 FROM masakari_c_tombstones t "
-                       "WHERE t.host_uuid = masakari_c_instance_records.host_uuid AND "
-                       "t.instance_uuid = "
-                       "masakari_c_instance_records.instance_uuid)",
+                       "'in_service')))",
                        MSK_DB_ARGS(MSK_DB_I(clock.now.us - *(const int64_t *) data)), NULL, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;

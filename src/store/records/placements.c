@@ -271,15 +271,14 @@ set_tombstone(MskDb *db, const char *host_uuid, const char *uuid, MskTombstoneKi
 
 bool
 msk_store_remove_outdated_tombstone(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                                    MskRecordTime ran_at, MskTombstoneKind spared, GError **error)
+                                    MskRecordTime ran_at, GError **error)
 {
-    return msk_db_run(db,
-                      "DELETE FROM masakari_c_tombstones WHERE host_uuid = ? AND instance_uuid = ? "
-                      "AND since < ? AND kind NOT IN ('evacuated', ?, ?)",
-                      MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(instance_uuid), MSK_DB_I(ran_at.us),
-                                  MSK_DB_T(kind_names[spared]),
-                                  MSK_DB_T(spared != MSK_TOMBSTONE_NONE ? "abandoned" : "")),
-                      NULL, error);
+    return msk_db_run(
+        db,
+        "DELETE FROM masakari_c_tombstones WHERE host_uuid = ? AND instance_uuid = ? "
+        "AND since < ? AND kind <> 'evacuated'",
+        MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(instance_uuid), MSK_DB_I(ran_at.us)), NULL,
+        error);
 }
 
 static bool

@@ -247,34 +247,16 @@ follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *c
     if (instance == NULL || before == NULL) {
         return true;
     }
-    bool stays_off = change->is_owners_stop || (instance->is_given_up && !before->is_given_up);
+    bool stays_off = change->owners_wish == MSK_GUEST_WANTED_STOPPED ||
+                     (instance->is_given_up && !before->is_given_up);
     /* A stop that the inventory has seen since its host began to shut down was not its owner's. */
     bool should_run =
+        change->owners_wish == MSK_GUEST_WANTED_RUNNING ||
         (instance->state == MSK_DOWN_HOST_STOPPING && before->state != MSK_DOWN_HOST_STOPPING) ||
         (before->is_given_up && !instance->is_given_up && instance->need != MSK_NEED_RESUME);
 
     return (!stays_off && !should_run) ||
            msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, should_run, error);
-}
-
-/* A monitor of 0.3.0 does not say that it has found an end late. So the first notification of a
- * stop or a crash may be of the end that a tombstone stands for, however late it is. */
-static bool
-follow_end(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *change,
-           GError **error)
-{
-    const MskInstanceRecord *instance = change->instance;
-
-    if (instance == NULL || before == NULL || change->ran_at.us == 0) {
-        return true;
-    }
-    bool is_stop = instance->stopped_at.wall_us > before->stopped_at.wall_us;
-    bool is_first = (is_stop ? before->stopped_at : before->died_at).wall_us == 0;
-    MskTombstoneKind same = is_stop ? MSK_TOMBSTONE_STOPPED : MSK_TOMBSTONE_CRASHED;
-
-    return msk_store_remove_outdated_tombstone(db, instance->uuid, instance->host_uuid,
-                                               change->ran_at, is_first ? same : MSK_TOMBSTONE_NONE,
-                                               error);
 }
 
 static bool
@@ -409,7 +391,9 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
          msk_store_write_move(db, ref->notification_uuid, host->name, change.move, error)) &&
         (change.work == NULL || msk_store_write_work(db, change.work, change.done_step, error)) &&
         follow_wish(db, around.instance_before, &change, error) &&
-        follow_end(db, around.instance_before, &change, error) &&
+        (change.ran_at.us == 0 ||
+         msk_store_remove_outdated_tombstone(db, change.instance->uuid, change.instance->host_uuid,
+                                             change.ran_at, error)) &&
         follow_return(db, around.host_before, ret->host, error) &&
         follow_host_receipt(db, around.host_before, ret->host, error) &&
         follow_instance_receipt(db, around.instance_before, ret->instance, error) &&

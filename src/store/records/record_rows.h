@@ -114,11 +114,10 @@ bool msk_store_read_placement(MskDb *db, const char *instance_uuid, const char *
 bool msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *host_uuid,
                                   bool should_run, GError **error);
 /** msk_store_remove_outdated_tombstone: a tombstone stands for how the domain had ended when it was
- *  stored. If the instance has run there since, at @ran_at, libvirt shows a new end.
- *  @spared: unless NONE, one of this kind stays, and one whose end is not known. */
+ *  stored. If the instance has run there since, at @ran_at, libvirt shows a new end. */
 bool msk_store_remove_outdated_tombstone(MskDb *db, const char *instance_uuid,
                                          const char *host_uuid, MskRecordTime ran_at,
-                                         MskTombstoneKind spared, GError **error);
+                                         GError **error);
 
 /** msk_store_add_notification: one of the engine's own, which the API's checks are not for.
  *  Returns: (transfer full) (nullable) its uuid. */
