@@ -84,7 +84,15 @@ def test_an_evacuation_that_was_lost_without_a_scheduler_is_repeated(own_cloud):
         nova.kill_host("cmp1")
         nova.daemons["nova-scheduler"].kill()
         report = site.post("COMPUTE_HOST", "cmp1", FENCED)
+
+        def is_accepted():
+            """Until then the scheduler must look alive, or the gate holds the request back."""
+            own_cloud.mariadb.sql("UPDATE services SET last_seen_up = UTC_TIMESTAMP(), updated_at ="
+                                  " UTC_TIMESTAMP() WHERE `binary` = 'nova-scheduler'", "nova")
+            return nova.server(guest)["status"] == "REBUILD"
+
         try:
+            wait_until(is_accepted, 120, "Nova to accept the evacuation", 1)
             site.engines[0].wait_log("nova-conductor has given it up")
             assert nova.server(guest)["status"] == "REBUILD"
             assert "gate 'scheduler'" in run_status(site.services, "hosts").stdout

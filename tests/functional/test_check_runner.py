@@ -258,3 +258,17 @@ def test_lint_of_what_changed(tmp_path):
     misspell("new.md", commit=False)
     assert found("--changed") == ["edited.md", "new.md", "on-branch.md"]
     assert found() == ["edited.md", "new.md", "on-branch.md", "on-main.md"]
+
+
+def test_a_stage_that_runs_alone_begins_when_the_others_have_ended(tmp_path):
+    steps = []
+
+    def note(stage):
+        steps.append(stage.name)
+        stage.must(["true"])
+        stage.counts.passed += 1
+        steps.append(stage.name)
+
+    assert run_stages(Run(tmp_path), {"heavy": Plan(note, 120, runs_alone=True),
+                                      "light": Plan(note, 120)})
+    assert steps == ["light", "light", "heavy", "heavy"]

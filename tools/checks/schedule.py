@@ -16,12 +16,14 @@ SIDE_BY_SIDE = 2
 @dataclasses.dataclass(frozen=True)
 class Plan:
     """What a stage does, and how long it may take. A stage in the background runs beside the
-    others from the start; it has to lower its own priority."""
+    others from the start; it has to lower its own priority. A stage that runs alone comes after
+    all others."""
     function: Callable[[Stage], None]
     limit_s: float
     packages: str = ""  # sets of tools/packages.txt
     programs: str = ""  # names in tools/programs.txt
     in_background: bool = False
+    runs_alone: bool = False
 
 
 def describe(name: str, counts: Counts) -> str:
@@ -96,8 +98,11 @@ def run_stages(run: Run, plans: Mapping[str, Plan], continues: bool = False) -> 
         try:
             jobs = {name: (background if plan.in_background else foreground).submit(
                 run_stage, run, name, plan, passes)
-                    for name, plan in plans.items() if name not in results}
+                    for name, plan in plans.items() if name not in results and not plan.runs_alone}
             results |= {name: job.result() for name, job in jobs.items()}
+            for name, plan in plans.items():
+                if name not in results:
+                    results[name] = foreground.submit(run_stage, run, name, plan, passes).result()
         except BaseException:
             run.stopping.set()
             foreground.shutdown(wait=False, cancel_futures=True)

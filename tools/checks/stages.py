@@ -242,7 +242,9 @@ STAGES = {
     "functional-plain": Plan(functional_plain, 2400, GUESTS, "grafana"),
     "functional-full": Plan(functional_full, 3600, GUESTS, "grafana"),
     "cloud": Plan(cloud, 3600, f"{TEST} cloud", "consul kubernetes mysql9"),
-    "cloud-full": Plan(cloud_full, 3600, f"{TEST} cloud chain", "consul kubernetes mysql8 mysql9"),
+    # It has up to three clouds at a time. Beside it, the Nova of a chain takes 40 s for a start.
+    "cloud-full": Plan(cloud_full, 7200, f"{TEST} cloud chain", "consul kubernetes mysql8 mysql9",
+                       runs_alone=True),
     "cluster": Plan(cluster, 1800, f"{TEST} cluster"),
     "cluster-full": Plan(cluster_full, 3600, f"{TEST} cluster bench"),
     "chain": Plan(chain, 3600, CHAIN),
