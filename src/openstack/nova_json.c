@@ -430,8 +430,11 @@ msk_nova_parse_action_is_queued(const char *body, size_t length, bool *ret, GErr
     g_autoptr(Json) root = load(body, length, "instanceAction", JSON_OBJECT, error);
 
     if (root != NULL) {
-        *ret = json_array_size(
-                   json_object_get(json_object_get(root, "instanceAction"), "events")) == 0;
+        const Json *action = json_object_get(root, "instanceAction");
+        /* Each host that takes a request adds an event, and a revert goes to two hosts in turn. */
+        size_t n_hosts = g_strcmp0(text_of(action, "action"), "revertResize") == 0 ? 2 : 1;
+
+        *ret = json_array_size(json_object_get(action, "events")) < n_hosts;
     }
     return root != NULL;
 }

@@ -629,8 +629,8 @@ attend_to(SimHost *host)
     }
     if (!host->off && record->wait_reason != NULL && strstr(record->wait_reason, RESTART) != NULL) {
         sim_restart_compute(host);
-    } else if (host->off && !record->wish.is_cancelled && is_purge_needed(host)) {
-        sim_purge_starts(host);
+    } else if (host->off && !record->wish.is_cancelled && is_purge_needed(host) &&
+               sim_purge_starts(host)) {
         (void) sim_retry(record->notification_uuid);
     } else if (record->wish.is_cancelled && is_confirmation_needed(host)) {
         operator_confirms_off(host);

@@ -1994,9 +1994,11 @@ sim_restart_compute(const SimHost *host)
     }
 }
 
-void
+bool
 sim_purge_starts(const SimHost *host)
 {
+    bool has_purged = false;
+
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
@@ -2006,8 +2008,10 @@ sim_purge_starts(const SimHost *host)
             server->job++;
             server->task_state = NULL;
             server->vm_state = MSK_VM_ACTIVE;
+            has_purged = true;
         }
     }
+    return has_purged;
 }
 
 void

@@ -248,8 +248,9 @@ void sim_power_on(SimHost *host);
 void sim_touch_service(SimHost *host); /* an edit of its compute service writes the time */
 /** sim_restart_compute: it cleans up after the evacuations that have ended. */
 void sim_restart_compute(const SimHost *host);
-/** sim_purge_starts: the operator empties the queue of a dead host, and resets those servers. */
-void sim_purge_starts(const SimHost *host);
+/** sim_purge_starts: the operator empties the queue of a dead host, and resets those servers.
+ *  Returns: whether there was one. */
+bool sim_purge_starts(const SimHost *host);
 /** sim_edit_service: as an operator does in Nova. */
 void sim_edit_service(SimHost *host, const MskServiceChange *change);
 /** sim_is_up: as Nova shows its compute service. */

@@ -205,6 +205,49 @@ check_empty(const Watch *self)
                  (MskWallTime){0});
 }
 
+/* ---- a host that is down ----------------------------------------------------------------- */
+
+/* The source of a cold migration or a resize hands the instance over even if the target has died
+ * meanwhile. One that arrived before the evacuation was left behind on purpose. */
+static void
+check_arrivals(const MskJob *job)
+{
+    const MskRecoveryContext *context = job->context;
+    const MskHostRecord *record = job->data;
+    MskHostSettings settings = msk_records_settings(context, record);
+    int64_t listed_us =
+        msk_to_wall(record->evacuating_at, record->ahead_us).wall_us - MSK_SYNCED_SKEW_US;
+    MskComputeCall call = {0};
+    g_autoptr(GError) error = NULL; /* the check of Nova logs an outage */
+    g_autoptr(GPtrArray) instances =
+        context->host_backend->instances(context, &call, record->host->name, &error);
+
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+
+        if (instance->arrived_us > MAX(listed_us, 0) &&
+            (instance->is_marked || settings.evacuate_all_instances)) {
+            (void) store(&(Watch){.job = job, .settings = &settings, .record = record},
+                         MSK_INPUT_NEEDS_PROOF, "an instance was migrated to it", (MskWallTime){0});
+            return;
+        }
+    }
+}
+
+/* An arrival becomes less likely with time, and a host can be down for months. */
+static void
+watch_arrivals(MskJobs *jobs, const MskHostRecord *record, MskRecordTime now)
+{
+    g_autofree char *key = g_strconcat("arrivals on ", record->host->uuid, NULL);
+    int64_t age_us = msk_age_us(record->since, now);
+
+    if (age_us >= MSK_RETURN_POLL_US &&
+        msk_jobs_is_due(jobs, key, MAX(age_us / 4, MSK_RETURN_POLL_US))) {
+        msk_jobs_start(jobs, key, check_arrivals, msk_host_record_copy(record),
+                       (GDestroyNotify) msk_host_record_free);
+    }
+}
+
 /* ---- a host that is missing, with no confirmation ---------------------------------------- */
 
 typedef struct {
@@ -373,6 +416,11 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     if (action == MSK_HOST_QUERY_POWER &&
         msk_age_us(record->evidence.missing_since, overview->now) >= MSK_REPORT_DUE_US) {
         start_power_query(jobs, record);
+    }
+    /* On plain KVM hosts the inventory follows each instance that leaves a host. */
+    if (action == MSK_HOST_WATCH && record->state == MSK_HOST_DOWN &&
+        !context->host_backend->has_placements) {
+        watch_arrivals(jobs, record, overview->now);
     }
     if (action != MSK_HOST_REST && !record->attempts.is_claimed &&
         msk_jobs_is_due(jobs, key, interval_us)) {

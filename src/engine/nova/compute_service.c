@@ -283,8 +283,8 @@ list_instances(void *data)
     msk_evacuation_list(((Isolation *) data)->evacuation);
 }
 
-/* No instance arrives on a host that is off, so its instances are listed meanwhile, unless a hook
- * comes first that may change them. */
+/* The host's instances are listed meanwhile, unless a hook comes first that may change them. One
+ * that arrives later is found by loop/host_watch.c. */
 MskOutcome
 msk_nova_isolate(MskEvacuation *evacuation, GError **error)
 {

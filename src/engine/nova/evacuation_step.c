@@ -128,7 +128,8 @@ decide_elsewhere(const MskEvacuationFacts *facts, char **ret_reason)
     }
     if (!was_in_error && server->vm_state == MSK_VM_ERROR) {
         *ret_reason = explain("The instance is in error on its new host", server->fault);
-        return MSK_STEP_FAIL;
+        /* A further attempt to empty the old host could change nothing. */
+        return facts->phase == MSK_EVACUATION_ACCEPTED ? MSK_STEP_FAIL : MSK_STEP_IGNORE;
     }
     return MSK_STEP_SUCCEED;
 }

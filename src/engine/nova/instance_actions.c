@@ -63,6 +63,10 @@ msk_owner_wish(const GPtrArray *actions, MskWishContext context)
         if (effect == STARTS || (ran_later && (effect & (REBUILDS | MOVES)) != 0)) {
             return MSK_WISH_RUNNING;
         }
+        if ((effect & (EVACUATES | REBUILDS)) != 0 && !action->failed &&
+            time_of(action) < context.ran_at_us) {
+            return MSK_WISH_RUNNING;
+        }
         if (effect != STOPS) {
             ran_later = ran_later || effect == MOVES; /* Nova live-migrates no stopped instance */
             has_run_elsewhere = has_run_elsewhere ||
@@ -228,7 +232,7 @@ msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us)
     const MskServerAction *stop = find_last_stop(actions);
 
     return stop != NULL && !stop->by_user && stop->start_us >= since_us &&
-           msk_owner_wish(actions, (MskWishContext){0}) != MSK_WISH_STOPPED;
+           msk_owner_wish(actions, (MskWishContext){.crashed_us = since_us}) != MSK_WISH_STOPPED;
 }
 
 bool
@@ -252,8 +256,13 @@ msk_was_stopped_before_failed_evacuations(const GPtrArray *actions)
     for (unsigned i = 0; i < actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(actions, i);
         Effect effect = effect_of(action);
+        /* Unlike a resize or a cold migration, a rebuild also starts an instance that is in error.
+         */
+        bool keeps_it_off = effect == OTHER || effect == SNAPSHOTS ||
+                            (effect == EVACUATES && action->failed) ||
+                            (effect == REBUILDS && !g_str_equal(action->name, "rebuild"));
 
-        if (effect != OTHER && effect != SNAPSHOTS && !(effect == EVACUATES && action->failed)) {
+        if (!keeps_it_off) {
             return effect == STOPS && !action->ours;
         }
     }

@@ -19,6 +19,7 @@ typedef struct {
     bool has_run_since;       /* the instance was running after the last stop in the list */
     bool has_run_here;        /* on its present host, so also after its last evacuation */
     int64_t crashed_us; /* a stop that Nova failed before this is void: the instance went on */
+    int64_t ran_at_us;  /* it was seen running then, so an earlier move or rebuild has started it */
 } MskWishContext;
 
 MskOwnerWish msk_owner_wish(const GPtrArray *actions, MskWishContext context);

@@ -107,9 +107,9 @@ check_late_targets(const MskJob *job)
 {
     MskNovaState *state = msk_nova_state(job->context);
     int64_t began_us = msk_now_us();
-    /* Nova fails the migration a moment before it changes the server. */
+    /* nova-compute ends the migrations when it starts, and may take its requests minutes later. */
     int64_t age_us = state->late_targets_us != 0
-                         ? began_us - state->late_targets_us + MSK_LATE_TARGET_POLL_US
+                         ? began_us - state->late_targets_us + MSK_STALLED_US
                          : FIRST_LOOK_BACK_US;
     g_autoptr(GPtrArray) changed = msk_compute_list_changed_evacuations(
         job->context->compute, NULL, g_get_real_time() - age_us,
@@ -147,9 +147,10 @@ msk_nova_watch_late_targets(const MskRecoveryContext *context, MskJobs *jobs)
     const MskNovaState *state = msk_nova_state(context);
     int64_t beat_us = msk_heartbeats_revived_us(state->heartbeats);
     int64_t revived_us = MAX(beat_us, state->returning_us);
+    bool is_host_back = revived_us != 0 && msk_now_us() - revived_us < MSK_STALLED_US;
 
-    if (revived_us != 0 && msk_now_us() - revived_us < MSK_STALLED_US &&
-        msk_jobs_is_due(jobs, "late targets", MSK_LATE_TARGET_POLL_US)) {
+    /* Otherwise it is due only once, when the engine starts. */
+    if (msk_jobs_is_due(jobs, "late targets", is_host_back ? MSK_LATE_TARGET_POLL_US : INT64_MAX)) {
         msk_jobs_start(jobs, "late targets", check_late_targets, NULL, NULL);
     }
 }

@@ -326,18 +326,22 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
     if (!msk_recovery_read_instance(recovery, NULL, self->row->instance_uuid, &record)) {
         return false;
     }
+    int64_t failed_us = recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;
+    const MskWishContext context = {.stopped_by_recovery = true,
+                                    .crashed_us = failed_us,
+                                    .ran_at_us =
+                                        self->row->wanted == MSK_WANTED_RUNNING ? failed_us : 0};
+
     if (is_in_error(self->record.server)) {
-        bool had_powered_off =
-            msk_was_stopped_before_failed_evacuations(actions) &&
-            (record == NULL || record->state == MSK_AT_REST) &&
-            !msk_was_found_dead_since(actions, recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US);
+        bool had_powered_off = msk_was_stopped_before_failed_evacuations(actions) &&
+                               (record == NULL || record->state == MSK_AT_REST) &&
+                               !msk_was_found_dead_since(actions, failed_us);
         bool has_failed_by_hand = !had_powered_off && msk_is_last_operation_evacuation(actions) &&
                                   !msk_is_last_evacuation_ours(actions) &&
                                   self->record.server->power_state != MSK_POWER_OFF;
 
         return (self->row->wanted == MSK_WANTED_RUNNING || has_failed_by_hand) &&
-               msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
-                   MSK_WISH_STOPPED;
+               msk_owner_wish(actions, context) != MSK_WISH_STOPPED;
     }
     /* An earlier attempt stops an instance that was off, to take it out of error. */
     bool was_off =
@@ -358,8 +362,7 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
     }
     if ((msk_server_is_being_stopped(self->record.server) && !was_off) || is_restarted ||
         msk_down_was_lost_with_host(record)) {
-        return msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) !=
-               MSK_WISH_STOPPED;
+        return msk_owner_wish(actions, context) != MSK_WISH_STOPPED;
     }
     /* It may have waited long for its restart, such as for the storage that its host had lost. */
     bool awaits_restart = record != NULL && record->state != MSK_AT_REST &&
@@ -368,8 +371,7 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
 
     /* An operation on it after Nova found it off, also an earlier attempt, has left it off. */
     return !was_shut_down && msk_has_died_since_last_operation(actions) &&
-           (awaits_restart ||
-            msk_was_found_dead_since(actions, recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US));
+           (awaits_restart || msk_was_found_dead_since(actions, failed_us));
 }
 
 /* Returns: (transfer full) (nullable) */
@@ -653,13 +655,19 @@ find_queued_start(Move *self)
     if (!is_queued) {
         return NULL;
     }
+    const char *other_queue =
+        g_strcmp0(self->record.server->task_state, "resize_reverting") == 0
+            ? "If the host that it was resized from is dead too, delete that host's queue first. "
+            : "";
+
     /* A purge would leave a request that RabbitMQ has sent to the dead host's connection. */
     return g_strdup_printf(
         "A request to start the instance %s in RabbitMQ for its dead host, which would start a "
-        "second copy when it boots. Boot that host, or remove the request and have the instance "
+        "second copy when it boots. %sBoot its host, or remove the request and have the instance "
         "evacuated: rabbitmqctl -p NOVA_VHOST delete_queue compute.%s && openstack server set "
         "--state active %s && masakari-manage recovery retry %s",
-        error == NULL ? "is waiting" : "may be waiting", host, uuid, self->recovery->host->name);
+        error == NULL ? "is waiting" : "may be waiting", other_queue, host, uuid,
+        self->recovery->host->name);
 }
 
 static MskOutcome

@@ -51,9 +51,11 @@ typedef struct MskInstance {
     MskDiskLoss disk_loss;
     char *bad_metadata; /* (nullable) the keys whose values cannot be read, and are ignored */
 
-    MskReason obstacle;    /* it is never moved */
-    MskReason doubt;       /* its move may fail, whatever the room */
-    bool is_leaving;       /* it is on its way to another host, or is being deleted */
+    MskReason obstacle; /* it is never moved */
+    MskReason doubt;    /* its move may fail, whatever the room */
+    bool is_leaving;    /* it is on its way to another host, or is being deleted */
+    int64_t
+        arrived_us; /* when a migration has handed it to its host, which has not taken it; or 0 */
     bool keeps_failing;    /* its moves do, for a reason that the planner does not see */
     MskAmounts needs;      /* on its new host */
     bool is_exact;         /* it is certain to be refused where these are not free */
