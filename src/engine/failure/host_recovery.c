@@ -114,6 +114,14 @@ typedef struct {
     MskWallTime failed_at;
 } Fate;
 
+/* By this move, or by hand since an earlier one has failed. */
+static bool
+has_left(const MskMove *move)
+{
+    return move->row->status == MSK_MOVE_SUCCEEDED ||
+           (move->row->status == MSK_MOVE_IGNORED && move->instance == NULL);
+}
+
 static bool
 store_fate(MskRecordChange *change, void *data)
 {
@@ -125,7 +133,7 @@ store_fate(MskRecordChange *change, void *data)
                                       .generated_at = fate->failed_at,
                                       .received_at = fate->failed_at};
 
-    if (row->status == MSK_MOVE_SUCCEEDED) {
+    if (has_left(fate->move)) {
         if (record->state != MSK_DOWN_RECOVERING && record->need != MSK_NEED_RESTART_AFTER_CRASH) {
             msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
         }
@@ -167,9 +175,8 @@ store_fates(const MskEvacuation *self)
         bool should_run = row->wanted != MSK_WANTED_UNKNOWN
                               ? row->wanted == MSK_WANTED_RUNNING
                               : move->instance != NULL && move->instance->should_run;
-        bool is_due = row->status == MSK_MOVE_SUCCEEDED
-                          ? msk_down_find(down, row->instance_uuid) != NULL
-                          : row->status != MSK_MOVE_IGNORED && should_run;
+        bool is_due = has_left(move) ? msk_down_find(down, row->instance_uuid) != NULL
+                                     : row->status != MSK_MOVE_IGNORED && should_run;
 
         goes_on = !is_due || msk_recovery_change_in(recovery, &scope, store_fate,
                                                     &(Fate){move, recovery->failed_at}, NULL);
