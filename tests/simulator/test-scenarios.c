@@ -819,7 +819,7 @@ main(int argc, char **argv)
         "signs_of_life", "failed_moves", "operator_edits", "lost_evacuations", "boots",
         "storage",       "gates",        "hosts",          "instances",        "libvirt_hosts",
         "plans",         "processes",    "returns",        "nova_services",    "nova_refusals",
-        "planned_work",  "storage_loss", "unseen_ends"};
+        "planned_work",  "storage_loss", "unseen_ends",    "odd_moments"};
     const char *only_file = NULL;
 
     g_test_init(&argc, &argv, NULL);

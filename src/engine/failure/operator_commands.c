@@ -135,6 +135,28 @@ can_be_confirmed(const MskHostRecord *status, MskRecordTime now, GError **error)
     return true;
 }
 
+/* Nova also shows a host down whose nova-compute has died alone. It takes a minute for that, so the
+ * next storage report of a dead host is overdue by then, or nearly. */
+static bool
+check_monitor_silent(const MskOperator *self, const MskHostRecord *status, GError **error)
+{
+    MskRecordTime now = {g_get_real_time() + status->ahead_us};
+    g_autoptr(MskStorageReport) report = NULL;
+
+    if (msk_store_storage_report(self->context->store, status->host->uuid, &report, error) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    if (report != NULL && msk_is_later(report->reported_at, status->evidence.reported_at) &&
+        msk_age_us(report->reported_at, now) <=
+            MSK_SECONDS(MSK_STORAGE_REPORT_S) + MSK_SYNCED_SKEW_US) {
+        return refuse(status, error,
+                      "still reports its storage probes, so its instances may be running; nothing "
+                      "was changed. Power it off, and run this command again a minute later");
+    }
+    return true;
+}
+
 bool
 msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
@@ -158,7 +180,8 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
                       "shows signs of life, so its instances may be running; nothing was changed. "
                       "Power it off first");
     }
-    return true;
+    return life.verdict == MSK_LIFE_UP || !self->context->host_backend->has_services ||
+           check_monitor_silent(self, status, error);
 }
 
 /* The operator has acted, so a recovery that was cancelled or waits for its next attempt goes on.

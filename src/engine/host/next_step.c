@@ -74,17 +74,34 @@ step_in_service(const MskHostFacts *facts)
     return step(MSK_HOST_WATCH); /* its cluster has lost it, and will not report it again */
 }
 
+/* Nova goes on with an evacuation, or loses it, whether or not its source is back. */
+static bool
+has_moves_to_follow(const MskHostRecord *record)
+{
+    return record->has_open_moves && !record->wish.is_cancelled;
+}
+
+/* Its nova-compute is dead and its cluster has lost it, so no heartbeat and no monitor would tell.
+ */
+static bool
+would_die_unseen(const MskHostRecord *record)
+{
+    return record->evidence.service_failed_at.us != 0 &&
+           record->evidence.standing_report != MSK_ABSENCE_NONE;
+}
+
 static MskHostStep
 step_degraded(const MskHostFacts *facts)
 {
+    if (has_moves_to_follow(facts->record)) {
+        return attempt_when_due(facts, MSK_HOST_RECOVER);
+    }
     if (facts->record->evidence.service_failed_at.us == 0) {
         return step(MSK_HOST_RESTORE);
     }
     MskHostStep next = attempt_when_due(facts, MSK_HOST_DISABLE_SERVICE);
 
-    /* Neither a heartbeat nor a monitor would tell of its death. */
-    return next.action != MSK_HOST_DISABLE_SERVICE &&
-                   facts->record->evidence.standing_report != MSK_ABSENCE_NONE
+    return next.action != MSK_HOST_DISABLE_SERVICE && would_die_unseen(facts->record)
                ? step(MSK_HOST_QUERY_POWER)
                : next;
 }
@@ -109,12 +126,14 @@ step_evacuating(const MskHostFacts *facts)
     return attempt_when_due(facts, MSK_HOST_RECOVER);
 }
 
-/* Nova goes on with an evacuation, or loses it, whether or not its source is back. */
 static MskHostStep
 step_returning(const MskHostFacts *facts)
 {
-    if (facts->record->has_open_moves && !facts->record->wish.is_cancelled) {
+    if (has_moves_to_follow(facts->record)) {
         return attempt_when_due(facts, MSK_HOST_RECOVER);
+    }
+    if (would_die_unseen(facts->record)) {
+        return step(MSK_HOST_QUERY_POWER);
     }
     return step(facts->settings->auto_return ? MSK_HOST_AUTO_RETURN : MSK_HOST_WATCH);
 }

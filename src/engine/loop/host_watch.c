@@ -260,7 +260,7 @@ store_power(MskRecordChange *change, void *data)
 {
     Power *power = data;
 
-    if ((msk_host_is_alive(change->host) && change->host->state != MSK_HOST_DEGRADED) ||
+    if ((msk_host_is_alive(change->host) && change->host->evidence.service_failed_at.us == 0) ||
         msk_liveness_loss(change->host).us != power->loss.us) {
         return false;
     }

@@ -500,11 +500,16 @@ msk_nova_restore(const MskRestoreRequest *request, char **ret_text)
     if (service == NULL) {
         return waiting(ret_text, error->message);
     }
-    bool is_foreign = !request->by_operator && is_disabled_by_operator(context, service);
+    bool is_degraded = request->status->state == MSK_HOST_DEGRADED;
+    bool is_foreign = !request->by_operator && (is_disabled_by_operator(context, service) ||
+                                                (is_degraded && msk_nova_is_drained(service)));
     bool is_lift = service->forced_down;
 
     /* A degraded host has kept its instances, so their failures have to count again in any case. */
-    if (is_foreign && request->status->state != MSK_HOST_DEGRADED) {
+    if (is_foreign && is_degraded) {
+        return MSK_RESTORE_DONE;
+    }
+    if (is_foreign) {
         *ret_text = g_strdup("its compute service was disabled for a reason other than its "
                              "failure, so an operator has to return it to service");
         return MSK_RESTORE_REFUSED;
@@ -515,7 +520,7 @@ msk_nova_restore(const MskRestoreRequest *request, char **ret_text)
     /* A reserved host is kept disabled, so that the scheduler leaves it empty. */
     bool is_spare = request->status->host->reserved && is_disabled_by_operator(context, service);
 
-    if (!is_lift && (service->enabled || is_foreign || is_spare)) {
+    if (!is_lift && (service->enabled || is_spare)) {
         return MSK_RESTORE_DONE;
     }
     const MskServiceChange change = {.forced_down = is_lift ? MSK_CHANGE_TO_FALSE : MSK_CHANGE_NONE,

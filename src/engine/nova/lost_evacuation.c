@@ -36,7 +36,8 @@ read_status(MskRecovery *recovery, const char *name)
 static bool
 stays_off(MskRecovery *recovery, const char *name, const MskHostRecord *status)
 {
-    if (status == NULL || !msk_host_state_is_failed(status->state)) {
+    if (status == NULL ||
+        (!msk_host_state_is_failed(status->state) && !msk_host_record_awaits_boot(status))) {
         return false;
     }
     MskProof proof = msk_host_proof(status);

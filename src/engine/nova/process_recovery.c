@@ -86,6 +86,12 @@ is_needed(MskRecovery *recovery)
         return msk_recovery_end(recovery, MSK_NOTIFICATION_FINISHED, true,
                                 "skipped: the host was taken back into service since", NULL);
     }
+    /* Nothing would enable the service again. If nova-compute stays dead on a living host, that
+     * host becomes degraded and gets another attempt. */
+    if (msk_host_state_is_undecided(record->state)) {
+        return msk_recovery_end(recovery, MSK_NOTIFICATION_FINISHED, true,
+                                "skipped: the host is missing", NULL);
+    }
     recovery->is_attempt = true;
     if (record->wish.maintenance) {
         msk_recovery_hold(recovery, "its host is on maintenance");

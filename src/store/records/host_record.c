@@ -157,7 +157,8 @@ take_back(MskHostRecord *self)
         MskRecordTime missing_since = evidence->missing_since;
 
         msk_host_record_forget_failure(self);
-        evidence->standing_report = MSK_ABSENCE_NONE;
+        /* Its cluster reports no further death until it has joined, but it may be booting. */
+        evidence->standing_report = MIN(evidence->standing_report, MSK_ABSENCE_UNCONFIRMED);
         evidence->absence = MSK_ABSENCE_SILENT;
         evidence->missing_since = missing_since;
         self->attempts.next = MSK_NEVER_AGAIN;
