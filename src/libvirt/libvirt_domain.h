@@ -18,7 +18,7 @@
  * ones are not: an idle program sleeps.
  *
  * Threads: any thread may call.
- * Errors, of every call: UNAVAILABLE the daemon is away, hangs or dropped the connection;
+ * Errors, of every call: UNAVAILABLE the daemon is down, hangs or dropped the connection;
  *   NOT_FOUND no such domain; CONFLICT the domain's state does not allow it; DENIED; INTERNAL.
  * Source: libvirt 9.0 libvirt-domain.h, virterror.h.
  */

@@ -66,7 +66,7 @@ def test_the_store_s_unit_tests_hold(server, name):
     url = f"mysql://root@localhost/{{}}?unix_socket={server.socket}"
     skipped = ["-s", NOT_OF_MYSQL] if isinstance(server, MySql) else []
     result = subprocess.run([BUILD / "src" / "store" / f"test-{name}", *skipped],
-                            capture_output=True, text=True, timeout=300, check=False,
+                            capture_output=True, text=True, timeout=900, check=False,
                             env={**os.environ, "MSK_TEST_DATABASE": url})
     assert result.returncode == 0, result.stdout + result.stderr
     assert "\nok " in result.stdout

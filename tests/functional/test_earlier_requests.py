@@ -8,11 +8,13 @@ import pytest
 from fakes.nova import POWER_OFF, POWER_ON, Answer, Migration, ModelNova
 from kit.host import wait_until
 from kit.recovery_site import HOST_BACK, site_with
-from test_by_hand import refused
+from test_by_hand import notify, refused
 from test_host_commands import status, wait_for
 from test_manage_inventory import done
+from test_planned_work import living_site
 
 LONG_AGO = "2020-01-01T00:00:00.000000"
+PASTS = ["failed-suspend", "evacuated-by-hand"]
 
 
 def backdate(nova, guest):
@@ -26,22 +28,54 @@ def fail_evacuations(nova, site):
     nova._filter = usual
 
 
+def fail_evacuation_by_hand(nova, guest, **changes):
+    nova.owner_did(guest, "evacuate", vm_state="error", fault="failed", **changes)
+    nova.servers[guest].actions[0]["message"] = "Error"
+    nova.migrations.append(Migration(99, "00000000-0000-4000-8000-000000000000", guest, "cmp1",
+                                     time.time(), status="error"))
+
+
 def outages(site):
     return [one["result"] for failure in json.loads(status(site, "report", "--json").stdout)[
         "failures"] for one in failure["instances"]]
 
 
-@pytest.mark.parametrize("past", ["failed-suspend", "evacuated-by-hand"])
+def boot_with_past(nova, past):
+    guest = nova.boot("cmp1")
+    if past == "failed-suspend":
+        nova.owner_did(guest, "suspend")
+        nova.servers[guest].actions[0]["message"] = "Error"
+    else:
+        for action in ("stop", "resetState", "evacuate"):
+            nova.owner_did(guest, action)
+    backdate(nova, guest)
+    return guest
+
+
+@pytest.mark.parametrize("past", PASTS)
+def test_an_old_stop_does_not_keep_a_crashed_instance_off(past):
+    with ModelNova() as nova, living_site(nova) as site:
+        guest = boot_with_past(nova, past)
+        site.engine()
+        nova.crash(guest)
+        site.end(notify(site, guest, "STOPPED_FAILED"))
+        assert nova.runs(guest), status(site, "events").stdout
+
+
+@pytest.mark.parametrize("past", PASTS)
+def test_an_old_stop_does_not_keep_an_instance_off_that_nova_found_dead(past):
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = boot_with_past(nova, past)
+        nova.notice_crash(guest)
+        site.engine()
+        site.finish(site.report())
+        assert nova.runs(guest), outages(site)
+
+
+@pytest.mark.parametrize("past", PASTS)
 def test_an_old_stop_does_not_keep_an_instance_off_that_ran_when_its_host_died(past):
     with ModelNova() as nova, site_with(nova) as site:
-        guest = nova.boot("cmp1")
-        if past == "failed-suspend":
-            nova.owner_did(guest, "suspend")
-            nova.servers[guest].actions[0]["message"] = "Error"
-        else:
-            for action in ("stop", "resetState", "evacuate"):
-                nova.owner_did(guest, action)
-        backdate(nova, guest)
+        guest = boot_with_past(nova, past)
         site.engine()
         fail_evacuations(nova, site)
         done(site.services, "recovery retry cmp1")
@@ -70,13 +104,14 @@ def test_an_instance_stays_while_the_end_of_its_revert_waits_for_the_dead_host()
         assert nova.evacuations(guest) == []
 
 
-def test_an_instance_that_a_cold_migration_hands_to_a_host_that_is_down_is_evacuated():
+@pytest.mark.parametrize("task", ["resize_migrated", None], ids=["untouched", "reset"])
+def test_an_instance_that_a_cold_migration_hands_to_a_host_that_is_down_is_evacuated(task):
     with ModelNova() as nova, site_with(nova) as site:
         guest = nova.boot("cmp2")
         nova.owner_did(guest, "migrate", task_state="resize_migrating", crashed=True)
         site.engine()
         site.finish(site.report())
-        nova._change(nova.servers[guest], task_state="resize_migrated", host="cmp1")
+        nova._change(nova.servers[guest], task_state=task, host="cmp1")
         wait_until(lambda: nova.runs(guest), 150, "the instance to run", 1)
 
 
@@ -103,13 +138,23 @@ def test_an_old_stop_is_undone_however_long_nova_compute_takes_to_start():
         wait_until(lambda: server.vm_state == "active", 90, "the stop to be undone", 1)
 
 
-def test_an_old_stop_is_undone_if_the_host_was_taken_back_while_no_engine_ran():
-    with ModelNova() as nova, site_with(nova) as site:
+class LateNova(ModelNova):
+    is_ready = True
+
+    def _dispatch(self, request, path, query, minor):
+        return super()._dispatch(request, path, query, minor) if self.is_ready else Answer(503)
+
+
+@pytest.mark.parametrize("is_nova_ready", [True, pytest.param(False, marks=pytest.mark.full)])
+def test_an_old_stop_is_undone_if_the_host_was_taken_back_while_no_engine_ran(is_nova_ready):
+    with LateNova() as nova, site_with(nova) as site:
         server = evacuate_with_queued_stop(nova, site)
         site.engines[0].stop()
         nova.start_host("cmp1")
         nova._change(server, vm_state="stopped", power_state=0)
         done(site.services, "host return cmp1")
+        nova.is_ready = is_nova_ready
+        nova.later(8, lambda: setattr(nova, "is_ready", True))
         site.engine()
         wait_until(lambda: server.vm_state == "active", 90, "the stop to be undone", 1)
 
@@ -132,10 +177,25 @@ def test_a_guest_that_was_moved_while_off_stays_off_after_a_failed_evacuation_by
         nova.notice_crash(guest)
         nova.owner_did(guest, "migrate", power_state=POWER_OFF)
         backdate(nova, guest)
-        nova.owner_did(guest, "evacuate", vm_state="error", fault="failed", power_state=0)
-        nova.servers[guest].actions[0]["message"] = "Error"
-        nova.migrations.append(Migration(99, "00000000-0000-4000-8000-000000000000", guest, "cmp1",
-                                         time.time(), status="error"))
+        fail_evacuation_by_hand(nova, guest, power_state=0)
         site.engine()
         site.finish(site.report())
         assert not nova.runs(guest)
+
+
+@pytest.mark.full
+def test_a_waiting_instance_that_its_owner_stopped_and_resized_stays_off():
+    with ModelNova() as nova, living_site(nova) as site:
+        guest = nova.boot("cmp1")
+        engine = site.engine()
+        site.end(notify(site, guest, "STORAGE_FAILED", "IO_ERROR"))
+        engine.stop()
+        nova.owner_did(guest, "stop", vm_state="stopped", power_state=POWER_OFF)
+        nova.owner_did(guest, "resize")
+        time.sleep(70)  # more than the clocks may differ
+        nova.kill_host("cmp1", ago_s=90)
+        notification = site.report()
+        fail_evacuation_by_hand(nova, guest)
+        site.engine()
+        site.finish(notification)
+        assert not nova.runs(guest), status(site, "events").stdout

@@ -59,7 +59,7 @@ typedef struct MskHostBackend {
     /** liveness: @max_age_us: an earlier answer will do, also one that another thread got. */
     MskLife (*liveness)(const MskRecoveryContext *context, const char *host, int64_t max_age_us);
     /** find_missing_service: (nullable) @max_age_us: as above.
-     *  Returns: (static) (nullable) why no instance can be moved at present, for people. */
+     *  Returns: (static) (nullable) why no instance can be moved at present, for operators. */
     const char *(*find_missing_service)(const MskRecoveryContext *context, int64_t max_age_us);
 
     /** instances: Returns: (transfer full) (nullable) (element-type MskInstance) those on @host. */

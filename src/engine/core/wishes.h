@@ -32,7 +32,7 @@ typedef enum {
 
 typedef struct {
     MskRulingKind kind;
-    const char *reason; /* (static) (nullable) for people */
+    const char *reason; /* (static) (nullable) for operators */
     const char *gate;   /* (static) of DEFERRED */
 } MskRuling;
 

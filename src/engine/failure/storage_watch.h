@@ -20,7 +20,7 @@ void msk_watch_storage(const MskRecoveryContext *context, MskJobs *jobs,
  * elsewhere. Blocks.
  * @needs_victim: at least one of these instances must be on the lost storage.
  *
- * Returns: (transfer full) (nullable) why not, for people.
+ * Returns: (transfer full) (nullable) why not, for operators.
  */
 char *msk_storage_find_obstacle(const MskRecoveryContext *context, const MskHostRecord *record,
                                 bool needs_victim);

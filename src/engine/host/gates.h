@@ -43,7 +43,7 @@ typedef enum {
 
 typedef struct {
     MskGatePosition position;
-    char *reason;      /* (owned) for people; NULL for an open gate with nothing to tell */
+    char *reason;      /* (owned) for operators; NULL for an open gate with nothing to tell */
     MskWallTime until; /* when it opens by itself; 0: not known */
 } MskGateAnswer;
 

@@ -26,7 +26,7 @@ typedef struct {
     MskMonoTime read_at;       /* the same moment */
     MskHostRecord *status;     /* (nullable) NULL while it is at rest */
     MskMonoTime watched_since; /* when this engine first read its present loss; see liveness.h */
-    char *pause;               /* (nullable) who has paused its recovery, for people */
+    char *pause;               /* (nullable) who has paused its recovery, for operators */
     MskWallTime paused_until;
     bool is_in_storm; /* too many hosts failed around its own failure, however long ago */
     MskFailureCount segment;

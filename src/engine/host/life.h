@@ -23,7 +23,7 @@ typedef enum {
 /* A heartbeat is only seen at the next poll, so its time lies between two bounds. */
 typedef struct {
     MskLiveness verdict;
-    const char *reason; /* (static) for people */
+    const char *reason; /* (static) for operators */
     MskSigns signs;
     int64_t alive_after_us;  /* it has certainly lived after this; 0: never seen */
     int64_t silent_since_us; /* it has certainly given no sign of life from this moment */

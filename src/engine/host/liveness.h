@@ -72,5 +72,5 @@ MskRecordTime msk_life_check_last_heard(const MskLifeCheck *check);
 /** msk_liveness_add_check: Returns: whether it has changed the record. */
 bool msk_liveness_add_check(MskHostRecord *record, const MskLifeCheck *check);
 
-/** msk_sign_text: Returns: (static) for people, such as "it has joined its cluster again". */
+/** msk_sign_text: Returns: (static) for operators, such as "it has joined its cluster again". */
 const char *msk_sign_text(MskSign source);

@@ -54,7 +54,7 @@ typedef struct {
 
 MskHostStep msk_host_next_step(const MskHostFacts *facts);
 
-/** msk_host_apply: @cause: for people. Returns: whether the table has a row for @input. */
+/** msk_host_apply: @cause: for operators. Returns: whether the table has a row for @input. */
 bool msk_host_apply(MskRecordChange *change, MskHostInput input, const char *cause);
 
 /** msk_host_advance: takes the steps that only change the state; it follows all new evidence.

@@ -125,7 +125,7 @@ locate_departed(const Watch *self, const MskInstanceRecord *record, const MskSer
 }
 
 /* Plain KVM hosts list only what would be evacuated, so one that is missing there is asked for. So
- * is one that gets no attempt soon, which somebody else may have repaired. */
+ * is one that gets no attempt soon, which an operator may have repaired. */
 static MskWhereabouts
 locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *instance)
 {

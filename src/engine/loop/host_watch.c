@@ -12,6 +12,7 @@
 #include "engine/planned/work_commands.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/event_rows.h"
+#include "store/records/instance_records.h"
 
 #define MAX_DOUBLINGS 10
 #define MAX_STEPS     4 /* of a backend, in one job */
@@ -207,8 +208,25 @@ check_empty(const Watch *self)
 
 /* ---- a host that is down ----------------------------------------------------------------- */
 
+static bool
+needs_evacuation(const MskJob *job, const MskHostSettings *settings, const MskInstance *instance)
+{
+    const MskHostRecord *host = job->data;
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    if (!instance->should_run || instance->is_leaving || instance->error != MSK_NOT_IN_ERROR ||
+        instance->obstacle != MSK_REASON_NONE ||
+        (!instance->is_marked && !settings->evacuate_all_instances)) {
+        return false;
+    }
+    /* The engine logs that the database does not answer. */
+    return msk_store_instance_record(job->context->store, host->host->uuid, instance->uuid, &record,
+                                     NULL) == MSK_STORE_DONE &&
+           !(record->is_given_up && msk_is_later(record->since, host->evidence.missing_since));
+}
+
 /* The source of a cold migration or a resize hands the instance over even if the target has died
- * meanwhile. One that arrived before the evacuation was left behind on purpose. */
+ * meanwhile. One that is unchanged since the evacuation was left behind on purpose. */
 static void
 check_arrivals(const MskJob *job)
 {
@@ -225,10 +243,11 @@ check_arrivals(const MskJob *job)
     for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
         const MskInstance *instance = g_ptr_array_index(instances, i);
 
-        if (instance->arrived_us > MAX(listed_us, 0) &&
-            (instance->is_marked || settings.evacuate_all_instances)) {
+        if (instance->changed_us > MAX(listed_us, 0) &&
+            needs_evacuation(job, &settings, instance)) {
             (void) store(&(Watch){.job = job, .settings = &settings, .record = record},
-                         MSK_INPUT_NEEDS_PROOF, "an instance was migrated to it", (MskWallTime){0});
+                         MSK_INPUT_NEEDS_PROOF, "an instance that should run was found on it",
+                         (MskWallTime){0});
             return;
         }
     }

@@ -169,18 +169,28 @@ owners_wish(const Report *self, const MskInstanceNotice *notice)
         record->stopped_at.wall_us != 0 && at_us > record->stopped_at.wall_us) {
         return MSK_GUEST_WANTED_RUNNING; /* it was started in between */
     }
-    /* A stop from a spool may be older than what the inventory has seen. */
     if (notice->kind != MSK_NOTICE_STOPPED ||
-        notice->received_at.wall_us - self->notification->generated_time_us > MSK_IN_FLIGHT_US ||
         msk_age_us(record->started_at, self->generated_at) <= MSK_SYNCED_SKEW_US) {
         return MSK_GUEST_WISH_UNKNOWN;
     }
-    bool was_started_by_hand =
-        record->state == MSK_DOWN_WAITING && record->need == MSK_NEED_RESTART_AFTER_CRASH &&
-        record->restart.own_stop == MSK_OWN_STOP_NONE && at_us > record->failed_at.wall_us;
+    /* A stop from a spool may be older than what the inventory has seen. */
+    bool is_prompt =
+        notice->received_at.wall_us - self->notification->generated_time_us <= MSK_IN_FLIGHT_US;
 
-    return record->state == MSK_AT_REST || was_started_by_hand ? MSK_GUEST_WANTED_STOPPED
-                                                               : MSK_GUEST_WISH_UNKNOWN;
+    if (record->state == MSK_AT_REST) {
+        return is_prompt ? MSK_GUEST_WANTED_STOPPED : MSK_GUEST_WISH_UNKNOWN;
+    }
+    /* A boot that the inventory has found is dated by an engine's clock, not by the monitor's. */
+    bool is_after_failure = msk_down_was_lost_with_host(record)
+                                ? msk_is_later(self->generated_at, record->reported_at)
+                                : at_us > record->failed_at.wall_us;
+    /* Neither by the engine, nor by a hook, nor by its host's shutdown. */
+    bool is_by_hand =
+        is_after_failure && record->restart.own_stop == MSK_OWN_STOP_NONE &&
+        (record->need == MSK_NEED_RESTART_AFTER_CRASH ||
+         (is_prompt && record->state == MSK_DOWN_WAITING && !msk_down_awaits_shutdown(record)));
+
+    return is_by_hand ? MSK_GUEST_WANTED_STOPPED : MSK_GUEST_WISH_UNKNOWN;
 }
 
 static void

@@ -29,7 +29,7 @@ is_disabled_by_operator(const MskRecoveryContext *context, const MskComputeServi
            (reason == NULL || !g_str_has_prefix(reason, NOVA_REASON_PREFIX));
 }
 
-/* The change is read back, so that it does not count as somebody else's.
+/* The change is read back, so that it does not count as an operator's.
  * @ret_is_down: (out) (nullable) whether Nova shows it down afterwards. */
 static bool
 set_service(const MskRecoveryContext *context, MskComputeCall *call,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/nova/instance_actions.h"
 
+#include "engine/settings/time_limits.h"
+
 typedef enum {
     OTHER = 0,
     DELETES = 1 << 0,
@@ -65,6 +67,10 @@ msk_owner_wish(const GPtrArray *actions, MskWishContext context)
         }
         if ((effect & (EVACUATES | REBUILDS)) != 0 && !action->failed &&
             time_of(action) < context.ran_at_us) {
+            return MSK_WISH_RUNNING;
+        }
+        /* Only the engine's own evacuation starts an instance that is to be stopped again. */
+        if (ran_later && effect == EVACUATES && !action->failed && !action->ours) {
             return MSK_WISH_RUNNING;
         }
         if (effect != STOPS) {
@@ -232,7 +238,9 @@ msk_was_found_dead_since(const GPtrArray *actions, int64_t since_us)
     const MskServerAction *stop = find_last_stop(actions);
 
     return stop != NULL && !stop->by_user && stop->start_us >= since_us &&
-           msk_owner_wish(actions, (MskWishContext){.crashed_us = since_us}) != MSK_WISH_STOPPED;
+           msk_owner_wish(actions,
+                          (MskWishContext){.crashed_us = stop->start_us - MSK_CLOCK_SKEW_US}) !=
+               MSK_WISH_STOPPED;
 }
 
 bool

@@ -149,8 +149,8 @@ msk_nova_watch_late_targets(const MskRecoveryContext *context, MskJobs *jobs)
     int64_t revived_us = MAX(beat_us, state->returning_us);
     bool is_host_back = revived_us != 0 && msk_now_us() - revived_us < MSK_STALLED_US;
 
-    /* Otherwise it is due only once, when the engine starts. */
-    if (msk_jobs_is_due(jobs, "late targets", is_host_back ? MSK_LATE_TARGET_POLL_US : INT64_MAX)) {
+    if (msk_jobs_is_due(jobs, "late targets", MSK_LATE_TARGET_POLL_US) &&
+        (is_host_back || state->late_targets_us == 0)) {
         msk_jobs_start(jobs, "late targets", check_late_targets, NULL, NULL);
     }
 }

@@ -66,7 +66,7 @@ MskOpenEvacuation msk_evacuation_find_open(MskRecovery *recovery, const MskServe
  *  failed, and that the scheduler can still choose. An evacuation to it would be lost. */
 char *msk_evacuation_find_dead_end(MskRecovery *recovery);
 
-/** msk_loss_text: Returns: (static) the cause, and what Nova leaves to clean up, for people. */
+/** msk_loss_text: Returns: (static) the cause, and what Nova leaves to clean up, for operators. */
 const char *msk_loss_text(MskLoss self);
 
 /** msk_evacuation_find_repeated_failure: Pure. @migrations: the newest first.

@@ -327,10 +327,14 @@ is_wanted_by(const Move *self, const GPtrArray *actions)
         return false;
     }
     int64_t failed_us = recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;
+    /* It may have been down since before its host failed. */
+    int64_t ran_us = record != NULL && record->state != MSK_AT_REST
+                         ? MIN(failed_us, record->failed_at.wall_us - MSK_CLOCK_SKEW_US)
+                         : failed_us;
     const MskWishContext context = {.stopped_by_recovery = true,
                                     .crashed_us = failed_us,
                                     .ran_at_us =
-                                        self->row->wanted == MSK_WANTED_RUNNING ? failed_us : 0};
+                                        self->row->wanted == MSK_WANTED_RUNNING ? ran_us : 0};
 
     if (is_in_error(self->record.server)) {
         bool had_powered_off = msk_was_stopped_before_failed_evacuations(actions) &&

@@ -65,8 +65,7 @@ new_instance(const MskInstanceRules *rules, MskNovaRecord *record, bool by_move)
         .restart_obstacle = msk_refusal_foresee(server, MSK_REFUSES_START),
         .doubt = doubt_of(&server->demands),
         .is_leaving = msk_nova_record_may_be_leaving(record) || msk_server_is_being_deleted(server),
-        .arrived_us =
-            g_strcmp0(server->task_state, "resize_migrated") == 0 ? server->updated_us : 0,
+        .changed_us = server->updated_us,
         .needs.of = {[MSK_AMOUNT_MEMORY_MIB] = memory_mib, [MSK_AMOUNT_VCPUS] = server->vcpus},
         .is_pin_known = server->is_pin_known,
         .zone = server->pinned_zone,

@@ -472,7 +472,7 @@ msk_plan_allot(GPtrArray *targets, const MskInstance *instance, GPtrArray *refus
     return best;
 }
 
-/* ---- for people -------------------------------------------------------------------------- */
+/* ---- for operators ----------------------------------------------------------------------- */
 
 const char *
 msk_fate_name(MskFate fate)

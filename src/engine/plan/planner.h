@@ -51,11 +51,10 @@ typedef struct MskInstance {
     MskDiskLoss disk_loss;
     char *bad_metadata; /* (nullable) the keys whose values cannot be read, and are ignored */
 
-    MskReason obstacle; /* it is never moved */
-    MskReason doubt;    /* its move may fail, whatever the room */
-    bool is_leaving;    /* it is on its way to another host, or is being deleted */
-    int64_t
-        arrived_us; /* when a migration has handed it to its host, which has not taken it; or 0 */
+    MskReason obstacle;    /* it is never moved */
+    MskReason doubt;       /* its move may fail, whatever the room */
+    bool is_leaving;       /* it is on its way to another host, or is being deleted */
+    int64_t changed_us;    /* when Nova's record of it has changed last; or 0 */
     bool keeps_failing;    /* its moves do, for a reason that the planner does not see */
     MskAmounts needs;      /* on its new host */
     bool is_exact;         /* it is certain to be refused where these are not free */
@@ -160,7 +159,7 @@ const char *msk_fate_name(MskFate fate);
 /** msk_amounts_text: @amounts: bits, as MskVerdict.lacks. Returns: (transfer full) "memory, disk"
  */
 char *msk_amounts_text(unsigned amounts);
-/** msk_verdict_text: Returns: (transfer full) its reason, for people. It can hold the name of a
+/** msk_verdict_text: Returns: (transfer full) its reason, for operators. It can hold the name of a
  *  group, which is its owner's text. */
 char *msk_verdict_text(const MskVerdict *self);
 

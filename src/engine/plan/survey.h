@@ -31,7 +31,7 @@ typedef struct MskSurvey {
     MskCloud cloud;
     GHashTable *by_name; /* name to MskTarget */
     GPtrArray *groups;   /* MskGroup */
-    GPtrArray *gaps;     /* char *: what could not be read, for people */
+    GPtrArray *gaps;     /* char *: what could not be read, for operators */
 } MskSurvey;
 
 typedef struct {

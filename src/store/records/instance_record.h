@@ -68,7 +68,7 @@ typedef struct {
     MskDownState state;
     MskDownNeed need;
     MskRecordTime since; /* in this state */
-    char *reason;        /* (nullable) why it still waits, for people */
+    char *reason;        /* (nullable) why it still waits, for operators */
 
     bool is_given_up; /* by an operator, until its next failure */
 
@@ -142,7 +142,7 @@ typedef enum {
     MSK_OUTAGE_UNSAID, /* nothing, or another event says it */
     MSK_OUTAGE_RUNS,
     MSK_OUTAGE_LEFT_DOWN, /* by the options, or by an operator */
-    MSK_OUTAGE_DROPPED,   /* somebody else has stopped, moved or deleted it */
+    MSK_OUTAGE_DROPPED,   /* stopped, moved or deleted by its owner or an operator */
 } MskOutageResult;
 
 typedef struct {
@@ -169,7 +169,7 @@ void msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, cons
 /** msk_down_state_name: Returns: (static) as stored, and as operators and metrics see it. */
 const char *msk_down_state_name(MskDownState state);
 
-/** msk_down_describe: Returns: (static, or owned by @self) why it is down, for people. */
+/** msk_down_describe: Returns: (static, or owned by @self) why it is down, for operators. */
 const char *msk_down_describe(const MskInstanceRecord *self);
 
 /** msk_down_find: @rows: (element-type MskInstanceRecord) Returns: (nullable) */

@@ -214,7 +214,7 @@ msk_work_find(const GPtrArray *all, MskWorkKind kind, const char *host_uuid)
     return NULL;
 }
 
-/* ---- for people -------------------------------------------------------------------------- */
+/* ---- for operators ----------------------------------------------------------------------- */
 
 char *
 msk_work_title(const MskWork *self)

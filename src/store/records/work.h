@@ -118,7 +118,7 @@ const char *msk_work_state_name(MskWorkState state);
 const char *msk_step_action_name(MskStepAction action);
 const char *msk_step_state_name(MskStepState state);
 
-/* These return (transfer full) a text for people, without control characters. */
+/* These return (transfer full) a text for operators, without control characters. */
 /** msk_work_title: such as "drain of host h1". */
 char *msk_work_title(const MskWork *self);
 /** msk_step_text: such as "web1: migrating to h2". */
