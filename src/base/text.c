@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/text.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
 #define MAX_NAME 100
 
-static bool
-is_unprintable(gunichar c)
+bool
+msk_is_unprintable(gunichar c)
 {
     /* Line and paragraph separators, then bidirectional embeddings, overrides and isolates. */
     return g_unichar_iscntrl(c) || (c >= 0x2028 && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
@@ -26,7 +25,7 @@ msk_printable(const char *text)
     for (char *at = valid; *at != '\0'; at = g_utf8_next_char(at)) {
         gunichar c = g_utf8_get_char(at);
 
-        g_string_append_unichar(line, is_unprintable(c) ? ' ' : c);
+        g_string_append_unichar(line, msk_is_unprintable(c) ? ' ' : c);
     }
     return g_string_free(line, FALSE);
 }

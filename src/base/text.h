@@ -4,7 +4,11 @@
 /* text: makes users' text safe to show, and measures typos. Pure; any thread. */
 
 #include <glib.h>
+#include <stdbool.h>
 #include <stddef.h>
+
+/** msk_is_unprintable: whether msk_printable() replaces @c. */
+bool msk_is_unprintable(gunichar c);
 
 /**
  * msk_printable: replaces by a space each character that a terminal would act on, that ends a line,

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config/log_mask.h"
 
+#include "base/text.h"
+
 #include <glib.h>
 #include <string.h>
 
@@ -70,6 +72,8 @@ msk_escape_controls(const char *text)
             g_string_append_printf(out, "\\%c", c == '\n' ? 'n' : c == '\r' ? 'r' : 't');
         } else if (g_unichar_iscntrl(c)) {
             g_string_append_printf(out, "\\x%02x", c);
+        } else if (msk_is_unprintable(c)) {
+            g_string_append_printf(out, "\\u%04x", c);
         } else {
             g_string_append_unichar(out, c);
         }

@@ -22,7 +22,7 @@
 char *msk_mask_secrets(const char *message);
 
 /**
- * msk_escape_controls: Returns: (transfer full) @text with control characters as \n, \t, \x1b and
- * bytes that are not UTF-8 as \xff, so that one message stays one line of text.
+ * msk_escape_controls: Returns: (transfer full) @text with control characters as \n, \t, \x1b or
+ * \u202e, and bytes that are not UTF-8 as \xff, so that one message stays one line of text.
  */
 char *msk_escape_controls(const char *text);

@@ -100,16 +100,17 @@ msk_manage_say(GError **error, const char *format, ...)
 }
 
 bool
-msk_manage_record(MskCommandCall *self, GError **error, const char *format, ...)
+msk_manage_record(MskCommandCall *self, const char *const *words, GError **error)
 {
-    va_list arguments;
+    g_autoptr(GString) command = g_string_new(NULL);
 
-    va_start(arguments, format);
-    g_autofree char *command = g_strdup_vprintf(format, arguments);
+    for (; *words != NULL; words++) {
+        g_autofree char *word = msk_quoted(*words);
 
-    va_end(arguments);
+        g_string_append_printf(command, "%s%s", command->len > 0 ? " " : "", word);
+    }
     g_autoptr(MskEvent) event = msk_event_new(
-        MSK_EVENT_COMMAND, MSK_DETAILS("user", msk_manage_user(), "command", command));
+        MSK_EVENT_COMMAND, MSK_DETAILS("user", msk_manage_user(), "command", command->str));
 
     if (msk_store_event_add(self->store, event, error) != MSK_STORE_DONE) {
         g_prefix_error(error, "the command was carried out, but could not be recorded: ");

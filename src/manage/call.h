@@ -22,10 +22,10 @@ const char *msk_manage_user(void);
 bool msk_manage_confirm(const MskCommandCall *self, GError **error, const char *warning_format, ...)
     G_GNUC_PRINTF(3, 4);
 
-/** msk_manage_record: stores an event that the user has run the command @format, without the name
- *  of the program. */
-bool msk_manage_record(MskCommandCall *self, GError **error, const char *format, ...)
-    G_GNUC_PRINTF(3, 4);
+/** msk_manage_record: stores an event that the user has run the command @words, without the name
+ *  of the program. It quotes the words. */
+bool msk_manage_record(MskCommandCall *self, const char *const *words, GError **error);
+#define MSK_WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /** msk_manage_say: prints one line, without control characters, on standard output. */
 bool msk_manage_say(GError **error, const char *format, ...) G_GNUC_PRINTF(2, 3);

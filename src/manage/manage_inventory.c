@@ -146,7 +146,7 @@ msk_manage_segment_add(MskCommandCall *call, GError **error)
                     segment->name);
     }
     return result == MSK_STORE_DONE &&
-           msk_manage_record(call, error, "segment add %s", segment->name) &&
+           msk_manage_record(call, MSK_WORDS("segment", "add", segment->name), error) &&
            msk_manage_say(error, "Added segment %s with recovery method %s.", segment->name,
                           segment->recovery_method);
 }
@@ -217,7 +217,7 @@ msk_manage_segment_remove(MskCommandCall *call, GError **error)
     }
     MskStoreResult result = msk_inventory_segment_delete(inventory, segment->uuid, error);
     bool done = is_done(inventory, result, segment, "segment", segment->name, error) &&
-                msk_manage_record(call, error, "segment remove %s", segment->name) &&
+                msk_manage_record(call, MSK_WORDS("segment", "remove", segment->name), error) &&
                 msk_manage_say(error, "Removed segment %s with %u host%s.", segment->name,
                                hosts->len, plural);
 
@@ -302,7 +302,7 @@ msk_manage_host_add(MskCommandCall *call, GError **error)
         refuse_known_host(inventory->store, host->name, error);
     }
     return is_done(inventory, result, segment, "segment", segment->name, error) &&
-           msk_manage_record(call, error, "host add %s", host->name) &&
+           msk_manage_record(call, MSK_WORDS("host", "add", host->name), error) &&
            msk_manage_say(error, "Added %shost %s to segment %s.",
                           host->reserved ? "reserved " : "", host->name, segment->name);
 }
@@ -333,7 +333,7 @@ msk_manage_host_remove(MskCommandCall *call, GError **error)
         return false;
     }
     return is_done(inventory, result, host->segment, "host", host->name, error) &&
-           msk_manage_record(call, error, "host remove %s", host->name) &&
+           msk_manage_record(call, MSK_WORDS("host", "remove", host->name), error) &&
            msk_manage_say(error, "Removed host %s from segment %s.", host->name,
                           host->segment->name) &&
            name_unstopped_instances(call->store, status, error) &&
@@ -426,8 +426,8 @@ msk_manage_host_maintenance(MskCommandCall *call, GError **error)
         inventory, host, changes, MSK_HOST_ON_MAINTENANCE | MSK_HOST_EVEN_IN_USE, error);
 
     return is_done(inventory, result, host->segment, "host", host->name, error) &&
-           msk_manage_record(call, error, "host maintenance %s %s", host->name,
-                             call->arguments[1]) &&
+           msk_manage_record(call, MSK_WORDS("host", "maintenance", host->name, call->arguments[1]),
+                             error) &&
            msk_manage_say(error,
                           is_on ? "Host %s is on maintenance: its failures are not recovered."
                           : msk_host_is_alive(status)

@@ -150,7 +150,6 @@ bool
 msk_manage_recovery_retry(MskCommandCall *call, GError **error)
 {
     g_auto(Recovery) recovery = {0};
-    g_autofree char *typed = msk_quoted(call->arguments[0]);
 
     if (!find_recovery(call, &recovery, error)) {
         return false;
@@ -166,7 +165,7 @@ msk_manage_recovery_retry(MskCommandCall *call, GError **error)
                                "is outdated: it is finished, or its host has been evacuated, is "
                                "back, was reported again or was removed",
                                error) &&
-           msk_manage_record(call, error, "recovery retry %s", typed) &&
+           msk_manage_record(call, MSK_WORDS("recovery", "retry", call->arguments[0]), error) &&
            msk_manage_say(error,
                           "The recovery of %s is tried again now; 'masakari-status hosts' shows "
                           "what it waits for.",
@@ -193,7 +192,8 @@ msk_manage_recovery_cancel(MskCommandCall *call, GError **error)
         const MskOperator who = {.context = &context, .user = msk_manage_user()};
 
         return msk_withdraw_fence_request(&who, recovery.to_fence, error) &&
-               msk_manage_record(call, error, "recovery cancel %s", typed) &&
+               msk_manage_record(call, MSK_WORDS("recovery", "cancel", call->arguments[0]),
+                                 error) &&
                msk_manage_say(error,
                               "The request to fence %s is withdrawn. It is not fenced for this "
                               "storage outage, unless you run: masakari-manage host fence %s",
@@ -201,7 +201,7 @@ msk_manage_recovery_cancel(MskCommandCall *call, GError **error)
     }
     return change_notification(call, recovery.uuid, cancel, "has ended and gets no further attempt",
                                error) &&
-           msk_manage_record(call, error, "recovery cancel %s", typed) &&
+           msk_manage_record(call, MSK_WORDS("recovery", "cancel", call->arguments[0]), error) &&
            msk_manage_say(error,
                           "The recovery of %s is cancelled. What is down stays down until you "
                           "run: masakari-manage recovery retry %s",

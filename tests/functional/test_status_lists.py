@@ -98,3 +98,10 @@ def test_recoveries_are_steered_by_name():
         done(site.services, "recovery retry cmp1")
         wait_until(lambda: host_of(site, "cmp1")["state"] == "down", 90, "the evacuation", 0.3)
         assert "no recovery of it" in refused(site, "recovery retry cmp1")
+
+
+def test_typed_names_are_quoted_in_events_and_escaped_in_errors():
+    with ModelNova() as nova, site_with(nova) as site:
+        done(site.services, "segment add a;$(id)")
+        assert "ran: masakari-manage segment add 'a;$(id)'\n" in status(site, "events").stdout
+        assert r"host 'a\u202eb'" in status(site, "hosts", "a\u202eb").stderr
