@@ -92,7 +92,7 @@ msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
     }
     for (unsigned i = 0; i < overview.troubled->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(overview.troubled, i);
-        g_auto(MskHostAdvice) advice = msk_host_advise(status);
+        g_auto(MskHostAdvice) advice = msk_host_advise(status, overview.pauses);
         g_autofree char *remedy = msk_host_advice_remedy(&advice);
 
         if (advice.instances_wait && n_held++ < MAX_HELD) {

@@ -20,6 +20,7 @@ typedef struct {
     GHashTable *outages;      /* an instance's uuid to its last MskOutage */
     GHashTable *host_entries; /* a host's uuid to its last entry of a failure or a reboot */
     GHashTable *storage_entries;
+    MskHostOverview overview; /* read after the events */
 } Builder;
 
 static void
@@ -28,6 +29,7 @@ clear_builder(Builder *self)
     g_hash_table_unref(self->outages);
     g_hash_table_unref(self->host_entries);
     g_hash_table_unref(self->storage_entries);
+    msk_host_overview_clear(&self->overview);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Builder, clear_builder)
 
@@ -405,9 +407,10 @@ is_unrecovered(const MskHostRecord *record)
 }
 
 static void
-take_advice(MskHistoryEntry *entry, const MskHostRecord *record, bool is_urgent)
+take_advice(const Builder *self, MskHistoryEntry *entry, const MskHostRecord *record,
+            bool is_urgent)
 {
-    MskHostAdvice advice = msk_host_advise(record);
+    MskHostAdvice advice = msk_host_advise(record, self->overview.pauses);
 
     g_free(entry->waits_for);
     g_free(entry->command);
@@ -434,7 +437,7 @@ note_host_record(Builder *self, const MskHostRecord *record, GHashTable *open)
     }
     if (is_failed || record->state == MSK_HOST_DEGRADED) {
         entry = begin_host_failure(self, entry, &failure, !is_failed);
-        take_advice(entry, record, !is_failed || entry->n_outages[MSK_OUTAGE_IS_DOWN] > 0);
+        take_advice(self, entry, record, !is_failed || entry->n_outages[MSK_OUTAGE_IS_DOWN] > 0);
         g_hash_table_add(open, entry);
     }
     if (entry != NULL) {
@@ -446,13 +449,14 @@ note_host_record(Builder *self, const MskHostRecord *record, GHashTable *open)
 }
 
 static void
-advise_instance(MskHistoryEntry *entry, const MskInstanceRecord *record, const MskHostRecord *host)
+advise_instance(const Builder *self, MskHistoryEntry *entry, const MskInstanceRecord *record,
+                const MskHostRecord *host)
 {
     if (entry->is_urgent) {
         return;
     }
     if (is_unrecovered(host) || host->wish.maintenance) {
-        take_advice(entry, host, host->wish.maintenance);
+        take_advice(self, entry, host, host->wish.maintenance);
     } else if (record->state == MSK_DOWN_STORAGE_FAILED) {
         entry->advice = "Repair the storage; the instances are then resumed or restarted";
         entry->is_urgent = true;
@@ -478,7 +482,7 @@ note_instance_record(Builder *self, const MskInstanceRecord *record, const MskHo
         outage = begin_outage(self, record->uuid, &failure);
     }
     set_text(&outage->reason, msk_down_describe(record));
-    advise_instance(outage->entry, record, host);
+    advise_instance(self, outage->entry, record, host);
     return outage;
 }
 
@@ -529,18 +533,17 @@ close_unconfirmed(MskHistoryEntry *entry, GHashTable *open)
 static bool
 note_records(Builder *self, MskStore *store, GError **error)
 {
-    g_auto(MskHostOverview) overview = {0};
     g_autoptr(GPtrArray) down = NULL;
     g_autoptr(GHashTable) open = g_hash_table_new(NULL, NULL); /* of entries and outages */
     g_autoptr(GHashTable) hosts =
         g_hash_table_new_full(g_str_hash, g_str_equal, NULL, (GDestroyNotify) msk_host_record_free);
 
-    if (msk_store_host_overview(store, &overview, error) != MSK_STORE_DONE ||
+    if (msk_store_host_overview(store, &self->overview, error) != MSK_STORE_DONE ||
         msk_store_down_list(store, NULL, &down, error) != MSK_STORE_DONE) {
         return false;
     }
-    for (unsigned i = 0; i < overview.troubled->len; i++) {
-        note_host_record(self, g_ptr_array_index(overview.troubled, i), open);
+    for (unsigned i = 0; i < self->overview.troubled->len; i++) {
+        note_host_record(self, g_ptr_array_index(self->overview.troubled, i), open);
     }
     for (unsigned i = 0; i < down->len; i++) {
         const MskInstanceRecord *record = g_ptr_array_index(down, i);
@@ -698,9 +701,10 @@ bool
 msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t until_us,
                  GError **error)
 {
-    g_auto(Builder) builder = {self->entries, g_hash_table_new(g_str_hash, g_str_equal),
-                               g_hash_table_new(g_str_hash, g_str_equal),
-                               g_hash_table_new(g_str_hash, g_str_equal)};
+    g_auto(Builder) builder = {.entries = self->entries,
+                               .outages = g_hash_table_new(g_str_hash, g_str_equal),
+                               .host_entries = g_hash_table_new(g_str_hash, g_str_equal),
+                               .storage_entries = g_hash_table_new(g_str_hash, g_str_equal)};
 
     g_ptr_array_set_size(self->entries, 0);
     if (!msk_history_read_engines(self, store, error) || !count_stalled(self, store, error) ||

@@ -74,8 +74,8 @@ advise_held(const MskHostRecord *status)
         "Start the host, or turn dry_run off and reload masakari-engine", NULL, true};
 }
 
-MskHostAdvice
-msk_host_advise(const MskHostRecord *status)
+static MskHostAdvice
+advise(const MskHostRecord *status)
 {
     static const char *const advice[MSK_N_HOST_STATES] = {
         [MSK_HOST_DOWN] = "Repair and start the host, then run",
@@ -108,6 +108,21 @@ msk_host_advise(const MskHostRecord *status)
     return (MskHostAdvice){
         g_strdup(status->wait_reason), advice[state],
         msk_command_for_host("masakari-manage host return HOST", status->host->name), false};
+}
+
+MskHostAdvice
+msk_host_advise(const MskHostRecord *status, const GPtrArray *pauses)
+{
+    MskHostAdvice advice = advise(status);
+    const MskPause *pause = msk_pause_find(pauses, status->host->failover_segment_id);
+
+    /* The plain command would also end the pauses of other segments. */
+    if (pause != NULL && advice.command != NULL &&
+        g_str_has_suffix(advice.command, " recovery resume")) {
+        g_free(advice.command);
+        advice.command = msk_resume_command(pause);
+    }
+    return advice;
 }
 
 char *

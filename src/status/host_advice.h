@@ -4,6 +4,7 @@
 /* host_advice: what a host that is out of service waits for, and what would help. Pure. */
 
 #include "store/records/host_record.h"
+#include "store/records/pauses.h"
 
 typedef struct {
     char *waits_for;     /* (nullable) human-readable */
@@ -12,7 +13,8 @@ typedef struct {
     bool instances_wait; /* instances are down meanwhile */
 } MskHostAdvice;
 
-MskHostAdvice msk_host_advise(const MskHostRecord *status);
+/** msk_host_advise: @pauses: (element-type MskPause) */
+MskHostAdvice msk_host_advise(const MskHostRecord *status, const GPtrArray *pauses);
 void msk_host_advice_clear(MskHostAdvice *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHostAdvice, msk_host_advice_clear)
 

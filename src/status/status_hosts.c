@@ -208,22 +208,6 @@ name_in(const GPtrArray *instances, const char *uuid)
     return NULL;
 }
 
-/* The plain command would also end the pauses of other segments. */
-static MskHostAdvice
-advise(const Picture *self, const MskHostRecord *status)
-{
-    MskHostAdvice advice = msk_host_advise(status);
-    const MskPause *pause =
-        msk_pause_find(self->overview.pauses, status->host->failover_segment_id);
-
-    if (pause != NULL && advice.command != NULL &&
-        g_str_has_suffix(advice.command, " recovery resume")) {
-        g_free(advice.command);
-        advice.command = msk_resume_command(pause);
-    }
-    return advice;
-}
-
 typedef struct {
     unsigned n_instances;
     unsigned n_unlisted; /* missing hosts whose instances are not known */
@@ -297,7 +281,7 @@ static json_t *
 describe_host(const Picture *self, const MskHostRecord *status, const GPtrArray *instances,
               const GPtrArray *down)
 {
-    g_auto(MskHostAdvice) advice = advise(self, status);
+    g_auto(MskHostAdvice) advice = msk_host_advise(status, self->overview.pauses);
     MskRecordTime missing_since = {msk_host_is_alive(status) ? 0
                                                              : status->evidence.missing_since.us};
     MskWallTime until =
@@ -374,7 +358,7 @@ add_cell(GString *out, const char *text, long width)
 static void
 add_details(GString *out, const Picture *self, const MskHostRecord *status, char **last_wait)
 {
-    g_auto(MskHostAdvice) advice = advise(self, status);
+    g_auto(MskHostAdvice) advice = msk_host_advise(status, self->overview.pauses);
     bool is_repeated = advice.waits_for != NULL && g_strcmp0(advice.waits_for, *last_wait) == 0;
 
     if (is_repeated) {

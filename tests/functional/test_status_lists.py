@@ -105,3 +105,16 @@ def test_typed_names_are_quoted_in_events_and_escaped_in_errors():
         done(site.services, "segment add a;$(id)")
         assert "ran: masakari-manage segment add 'a;$(id)'\n" in status(site, "events").stdout
         assert r"host 'a\u202eb'" in status(site, "hosts", "a\u202eb").stderr
+
+
+def test_the_advice_for_a_paused_segment_ends_no_other_pause():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2", name="rack1")
+        done(site.services, "recovery pause --segment rack1")
+        nova.kill_host("cmp1", ago_s=90)
+        site.engine()
+        site.report()
+        wait_until(lambda: host_of(site, "cmp1")["waits_for"], 60, "the gate", 0.3)
+        command = "masakari-manage recovery resume --segment rack1"
+        assert command in status(site, "report", "--format", "text").stdout
+        one(doctor(site.services)[1], "PROBLEM", "recoveries", command)
