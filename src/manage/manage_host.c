@@ -169,7 +169,12 @@ msk_manage_instance_give_up(MskCommandCall *call, GError **error)
     const MskOperator who = {.context = &context, .user = msk_manage_user()};
 
     for (unsigned i = 0; i < records->len; i++) {
-        if (!msk_give_up_instance(&who, g_ptr_array_index(records, i), error)) {
+        g_autoptr(GError) refusal = NULL;
+
+        if (!msk_give_up_instance(&who, g_ptr_array_index(records, i), &refusal)) {
+            g_autofree char *text = msk_instance_names_put_in(names, refusal->message);
+
+            g_set_error_literal(error, refusal->domain, refusal->code, text);
             return false;
         }
     }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define UUID_LENGTH 36
+#define UUID_BYTES  "0123456789abcdef-"
 #define ROUND_US    (INT64_C(60) * G_USEC_PER_SEC) /* for `watch`, which runs for long */
 #define MAX_ASKED   100                            /* hosts in one round */
 #define MAX_WAIT_US (INT64_C(5) * G_USEC_PER_SEC)  /* of one round, unless a single query hangs */
@@ -66,6 +67,16 @@ msk_instance_names_learn(MskInstanceNames *self, const GPtrArray *events)
     }
 }
 
+void
+msk_instance_names_add(MskInstanceNames *self, const GPtrArray *instances)
+{
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+
+        add(self, instance->uuid, instance->name);
+    }
+}
+
 static bool
 may_ask(MskInstanceNames *self, const char *host)
 {
@@ -96,11 +107,7 @@ ask(MskInstanceNames *self, const char *host)
         found = context->host_backend->instances(context, &query, host, &error);
     }
     self->waited_us += msk_now_us() - start_us + (found == NULL ? MAX_WAIT_US : 0);
-    for (unsigned i = 0; found != NULL && i < found->len; i++) {
-        const MskInstance *instance = g_ptr_array_index(found, i);
-
-        add(self, instance->uuid, instance->name);
-    }
+    msk_instance_names_add(self, found);
 }
 
 const char *
@@ -120,30 +127,48 @@ msk_instance_names_label(MskInstanceNames *self, const char *uuid, const char *h
     return msk_quoted(name != NULL ? name : uuid);
 }
 
+/* Reads "UUID,UUID" at the start of @text. Returns: (transfer full) (nullable) their labels, or
+ * NULL if none of them has a name. */
+static char *
+label_list(MskInstanceNames *self, const char *text, size_t *ret_length)
+{
+    g_autoptr(GString) labels = g_string_new(NULL);
+    bool has_name = false;
+
+    *ret_length = strspn(text, UUID_BYTES);
+    for (size_t at = 0; strspn(text + at, UUID_BYTES) == UUID_LENGTH; at += UUID_LENGTH + 1) {
+        g_autofree char *uuid = g_strndup(text + at, UUID_LENGTH);
+        g_autofree char *label = msk_instance_names_label(self, uuid, NULL);
+
+        has_name = has_name || g_hash_table_contains(self->names, uuid);
+        g_string_append_printf(labels, "%s%s", at > 0 ? ", " : "", label);
+        *ret_length = at + UUID_LENGTH;
+        if (text[*ret_length] != ',') {
+            break;
+        }
+    }
+    return has_name ? g_strdup(labels->str) : NULL;
+}
+
 char *
 msk_instance_names_put_in(MskInstanceNames *self, const char *text)
 {
     g_autoptr(GString) out = g_string_new(NULL);
 
     while (*text != '\0') {
-        size_t length = strspn(text, "0123456789abcdef-");
-        g_autofree char *uuid = length == UUID_LENGTH ? g_strndup(text, length) : NULL;
-        const char *name = uuid != NULL ? g_hash_table_lookup(self->names, uuid) : NULL;
+        size_t n_quotes = *text == '\'' ? 1 : 0;
+        size_t length = 0;
+        g_autofree char *labels = label_list(self, text + n_quotes, &length);
 
-        if (name == NULL) {
-            g_string_append_len(out, text, (gssize) MAX(length, 1));
-            text += MAX(length, 1);
-            continue;
+        length = MAX(n_quotes + length, 1);
+        if (labels == NULL) {
+            g_string_append_len(out, text, (gssize) length);
+        } else {
+            /* Quotes around the labels would undo their own. A truncated list has only one. */
+            g_string_append(out, labels);
+            length += text[length] == '\'' ? n_quotes : 0;
         }
-        g_autofree char *label = msk_quoted(name);
-
         text += length;
-        /* Quotes around the label would undo its own. */
-        if (g_str_has_suffix(out->str, "'") && *text == '\'') {
-            g_string_truncate(out, out->len - 1);
-            text++;
-        }
-        g_string_append(out, label);
     }
     return msk_printable(out->str);
 }

@@ -14,13 +14,15 @@
 
 typedef struct MskInstanceNames MskInstanceNames;
 
-/** msk_instance_names_new: @call: outlives it, and has its store open. */
+/** msk_instance_names_new: @call: outlives it, and has its store open before a query. */
 MskInstanceNames *msk_instance_names_new(const MskCommandCall *call);
 void msk_instance_names_free(MskInstanceNames *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskInstanceNames, msk_instance_names_free)
 
 /** msk_instance_names_learn: @events: (element-type MskEvent) */
 void msk_instance_names_learn(MskInstanceNames *self, const GPtrArray *events);
+/** msk_instance_names_add: @instances: (nullable) (element-type MskInstance) */
+void msk_instance_names_add(MskInstanceNames *self, const GPtrArray *instances);
 
 /**
  * msk_instance_names_find: blocks if it has to ask.

@@ -334,6 +334,26 @@ examine_instance_monitor(MskDoctor *doctor, GPtrArray *findings)
 
 /* ---- output ------------------------------------------------------------------------------ */
 
+/* The records have only UUIDs, and are read before the instances are listed. @survey: (nullable) */
+static void
+name_instances(const MskCommandCall *call, const MskSurvey *survey, GPtrArray *findings)
+{
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
+
+    for (unsigned i = 0; survey != NULL && i < survey->cloud.hosts->len; i++) {
+        msk_instance_names_add(names, ((MskTarget *) survey->cloud.hosts->pdata[i])->instances);
+    }
+    for (unsigned i = 0; i < findings->len; i++) {
+        MskFinding *one = g_ptr_array_index(findings, i);
+
+        if (g_str_equal(one->subject, "recoveries")) {
+            g_autofree char *text = one->text;
+
+            one->text = msk_instance_names_put_in(names, text);
+        }
+    }
+}
+
 static void
 print_lines(const GPtrArray *findings)
 {
@@ -429,6 +449,7 @@ msk_status_doctor(MskCommandCall *call, GError **error)
                      : g_str_equal(only, "host") ? examine_host(&doctor, findings)
                                                  : examine_instance_monitor(&doctor, findings);
 
+    name_instances(call, doctor.facts.survey, findings);
     for (unsigned i = 0; i < findings->len; i++) {
         call->exit_status =
             MAX(call->exit_status, exit_statuses[((MskFinding *) findings->pdata[i])->level]);

@@ -27,6 +27,7 @@ typedef struct {
     GPtrArray *hosts;     /* MskHostRecord, the troubled ones first */
     GPtrArray *instances; /* for the first of them: a GPtrArray of its MskInstance, or NULL */
     GHashTable *down;     /* a host's uuid to a GPtrArray of its MskInstanceRecord */
+    MskInstanceNames *names;
     unsigned counts[MSK_N_HOST_STATES];
     bool show_all;
     unsigned n_shown;
@@ -41,6 +42,7 @@ clear_picture(Picture *self)
     g_clear_pointer(&self->hosts, g_ptr_array_unref);
     g_clear_pointer(&self->instances, g_ptr_array_unref);
     g_clear_pointer(&self->down, g_hash_table_unref);
+    msk_instance_names_free(self->names);
     g_free(self->failure);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Picture, clear_picture)
@@ -93,6 +95,7 @@ read_instances(Picture *self, MskConfig *config, MskStore *store)
 
         g_ptr_array_add(self->instances, opened->context.host_backend->instances(
                                              &opened->context, &call, status->host->name, &error));
+        msk_instance_names_add(self->names, g_ptr_array_index(self->instances, i));
     }
     self->failure = error != NULL ? g_strdup(error->message) : NULL;
 }
@@ -156,6 +159,7 @@ read_picture(Picture *self, MskCommandCall *call, MskStore *store, GError **erro
 {
     g_autoptr(GPtrArray) engines = NULL;
 
+    self->names = msk_instance_names_new(call);
     self->instances = g_ptr_array_new_with_free_func(free_instances);
     if (msk_store_host_overview(store, &self->overview, error) != MSK_STORE_DONE ||
         msk_store_host_records(store, NULL, &self->hosts, error) != MSK_STORE_DONE ||
@@ -370,8 +374,12 @@ add_details(GString *out, const Picture *self, const MskHostRecord *status, char
         bool has_cause = msk_host_record_shown_state(status) != MSK_HOST_IN_SERVICE &&
                          !(status->wish.is_cancelled && status->state == MSK_HOST_FENCING);
 
+        g_autofree char *wait = advice.waits_for != NULL
+                                    ? msk_instance_names_put_in(self->names, advice.waits_for)
+                                    : NULL;
+
         add_detail(out, "why", has_cause ? status->cause : NULL);
-        add_detail(out, "waits for", advice.waits_for);
+        add_detail(out, "waits for", wait);
         add_detail(out, "to do", advice.advice != NULL ? text : NULL);
         if (advice.command != NULL) {
             g_autofree char *command = msk_printable(advice.command);
@@ -385,7 +393,7 @@ add_details(GString *out, const Picture *self, const MskHostRecord *status, char
 
 /* One line for each reason. @rows, @instances: (nullable) */
 static void
-add_down(GString *out, const GPtrArray *rows, const GPtrArray *instances)
+add_down(GString *out, const Picture *self, const GPtrArray *rows, const GPtrArray *instances)
 {
     g_autoptr(GHashTable) told = g_hash_table_new(g_str_hash, g_str_equal);
 
@@ -405,7 +413,8 @@ add_down(GString *out, const GPtrArray *rows, const GPtrArray *instances)
                 msk_names_add_name(&names, name != NULL ? name : row->uuid);
             }
         }
-        g_autofree char *text = g_strconcat(msk_names_text(&names), ": ", reason, NULL);
+        g_autofree char *why = msk_instance_names_put_in(self->names, reason);
+        g_autofree char *text = g_strconcat(msk_names_text(&names), ": ", why, NULL);
 
         add_detail(out, "instance", text);
     }
@@ -449,7 +458,7 @@ add_hosts(GString *out, const Picture *self)
 
         add_detail(out, "storage", storage);
         add_details(out, self, status, &last_wait);
-        add_down(out, g_hash_table_lookup(self->down, status->host->uuid), instances);
+        add_down(out, self, g_hash_table_lookup(self->down, status->host->uuid), instances);
     }
 }
 

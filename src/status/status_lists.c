@@ -349,7 +349,7 @@ msk_status_notifications(MskCommandCall *call, GError **error)
         g_autoptr(GPtrArray) events = NULL;
 
         /* They have the name of an instance that has left the host. */
-        if (instance != NULL && i < MAX_NAMED &&
+        if ((instance != NULL || one->message != NULL) && i < MAX_NAMED &&
             msk_store_events_of(call->store, one->uuid, &events, NULL) == MSK_STORE_DONE) {
             msk_instance_names_learn(filter.names, events);
         }

@@ -118,3 +118,25 @@ def test_the_advice_for_a_paused_segment_ends_no_other_pause():
         command = "masakari-manage recovery resume --segment rack1"
         assert command in status(site, "report", "--format", "text").stdout
         one(doctor(site.services)[1], "PROBLEM", "recoveries", command)
+
+
+@pytest.fixture(scope="module", name="stranded")
+def fixture_stranded():
+    """A site on which the evacuation of two instances has failed, and the storage of a third."""
+    with ModelNova() as nova, site_with(nova) as site:
+        nova.boot("cmp1", "web")
+        nova.boot("cmp1", HOSTILE)
+        site.engine()
+        fail_for_lack_of_room(nova, site)
+        site.end(site.post("VM", "cmp2", {"event": "IO_ERROR", "vir_domain_event": "STORAGE_FAILED",
+                                          "instance_uuid": nova.boot("cmp2", "files")}))
+        yield site
+
+
+def test_a_failed_evacuation_names_each_instance_in_its_own_quotes(stranded):
+    screens = [status(stranded, *line.split()).stdout
+               for line in ("hosts", "notifications", "events", "report --format text")]
+    for screen in (*screens, "\n".join(doctor(stranded.services)[1])):
+        names = re.search("Failed to evacuate instances (.*?) from host", " ".join(screen.split()))
+        assert set(names[1].split(", ")) == {"web", " ".join(QUOTED.split())}, screen
+    assert "would move instance web." in refused(stranded, "instance give-up web")
