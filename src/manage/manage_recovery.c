@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "program/find.h"
 #include "store/records/claims.h"
+#include "store/records/host_states.h"
 #include "store/tables/notification_rows.h"
 
 typedef MskStoreResult (*ChangeNotification)(MskStore *store, const char *uuid, GError **error);
@@ -29,6 +30,13 @@ clear_recovery(Recovery *self)
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Recovery, clear_recovery)
 
+static bool
+is_unfinished(const MskHostRecord *host)
+{
+    return (msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN) ||
+           host->state == MSK_HOST_DEGRADED || host->has_open_moves;
+}
+
 /* The receipt of a recovery that has ended must not be taken: its retry would fence the host. */
 static bool
 find_of_host(MskCommandCall *call, const MskHost *host, Recovery *ret, GError **error)
@@ -44,15 +52,12 @@ find_of_host(MskCommandCall *call, const MskHost *host, Recovery *ret, GError **
                                                       error) != MSK_STORE_DONE) {
         return false;
     }
-    bool is_open = (msk_host_state_is_failed(record->state) && record->state != MSK_HOST_DOWN) ||
-                   record->state == MSK_HOST_DEGRADED || record->has_open_moves;
-
     ret->subject = g_strconcat("host ", name, NULL);
     if (msk_has_fence_request(record) && waiting->len == 0) {
         ret->to_fence = msk_host_copy(host);
         return true;
     }
-    if (is_open && record->notification_uuid != NULL) {
+    if (is_unfinished(record) && record->notification_uuid != NULL) {
         ret->uuid = g_strdup(record->notification_uuid);
     } else if (waiting->len > 0) {
         ret->uuid = g_strdup(((const MskNotification *) waiting->pdata[0])->uuid);
@@ -66,19 +71,45 @@ find_of_host(MskCommandCall *call, const MskHost *host, Recovery *ret, GError **
     return ret->uuid != NULL;
 }
 
+/* For an instance without a recovery of its own. `instance give-up` refuses it while its host gets
+ * further attempts. */
+static void
+refuse_instance(MskStore *store, const MskInstanceRecord *record, const char *typed, GError **error)
+{
+    g_autoptr(MskHostRecord) host = NULL;
+
+    if (msk_store_host_record(store, record->host_uuid, &host, error) == MSK_STORE_FAILED) {
+        return;
+    }
+    if (host == NULL || !msk_host_state_is_failed(host->state) || !is_unfinished(host)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "the recovery of instance %s has not begun: %s. Nothing was changed; to end "
+                    "its wait, run: masakari-manage instance give-up %s",
+                    typed, msk_down_describe(record), typed);
+        return;
+    }
+    g_autofree char *name = msk_quoted(host->host->name);
+    bool has_ended = host->wish.is_cancelled || msk_attempts_are_over(&host->attempts);
+
+    g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                "instance %s is recovered with its host %s; nothing was changed. To try again, "
+                "run: masakari-manage recovery retry %s. To %s %s",
+                typed, name, name,
+                has_ended ? "end its wait, run: masakari-manage instance give-up"
+                          : "stop the host's recovery, run: masakari-manage recovery cancel",
+                has_ended ? typed : name);
+}
+
 static bool
-find_of_instance(const GPtrArray *records, const char *typed, Recovery *ret, GError **error)
+find_of_instance(MskCommandCall *call, const GPtrArray *records, const char *typed, Recovery *ret,
+                 GError **error)
 {
     ret->subject = g_strconcat("instance ", typed, NULL);
     for (unsigned i = 0; i < records->len && ret->uuid == NULL; i++) {
         ret->uuid = g_strdup(((const MskInstanceRecord *) records->pdata[i])->notification_uuid);
     }
     if (ret->uuid == NULL) {
-        g_set_error(
-            error, MSK_ERROR, MSK_ERROR_CONFLICT,
-            "the recovery of instance %s has not begun: %s. Nothing was changed; to end its "
-            "wait, run: masakari-manage instance give-up %s",
-            typed, msk_down_describe(g_ptr_array_index(records, 0)), typed);
+        refuse_instance(call->store, g_ptr_array_index(records, 0), typed, error);
     }
     return ret->uuid != NULL;
 }
@@ -104,7 +135,7 @@ find_recovery(MskCommandCall *call, Recovery *ret, GError **error)
     g_autoptr(GPtrArray) records = msk_command_find_down(call, names, name, error);
 
     if (records == NULL || records->len > 0) {
-        return records != NULL && find_of_instance(records, typed, ret, error);
+        return records != NULL && find_of_instance(call, records, typed, ret, error);
     }
     if (!g_uuid_string_is_valid(name)) {
         g_set_error(

@@ -140,3 +140,8 @@ def test_a_failed_evacuation_names_each_instance_in_its_own_quotes(stranded):
         names = re.search("Failed to evacuate instances (.*?) from host", " ".join(screen.split()))
         assert set(names[1].split(", ")) == {"web", " ".join(QUOTED.split())}, screen
     assert "would move instance web." in refused(stranded, "instance give-up web")
+
+
+def test_the_retry_of_a_stranded_instance_points_to_its_host(stranded):
+    said = refused(stranded, "recovery retry web")
+    assert "masakari-manage recovery retry cmp1" in said and "give-up" not in said

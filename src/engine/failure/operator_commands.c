@@ -4,6 +4,7 @@
 #include <stdarg.h>
 
 #include "base/error.h"
+#include "base/text.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/records.h"
 #include "engine/core/work_backend.h"
@@ -389,10 +390,12 @@ store_giving_up(MskRecordChange *change, void *data)
     }
     if (msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN &&
         !host->wish.is_cancelled && !msk_attempts_are_over(&host->attempts)) {
+        g_autofree char *name = msk_quoted(host->host->name);
+
         return refuse(host, refusal,
                       "is still being recovered, which would move instance %s. Stop or delete the "
-                      "instance, or end that recovery with 'masakari-manage recovery cancel'",
-                      record->uuid);
+                      "instance, or end that recovery with: masakari-manage recovery cancel %s",
+                      record->uuid, name);
     }
     g_autofree char *reason = g_strconcat(change->user, " has given it up", NULL);
 
