@@ -41,6 +41,7 @@ typedef struct {
 typedef struct {
     GPtrArray *segments;    /* MskSegment */
     GPtrArray *hosts;       /* MskHost */
+    GPtrArray *troubled;    /* MskHostRecord, as in MskHostOverview */
     GPtrArray *services;    /* MskComputeService: nova-compute of each host */
     MskSurvey *survey;      /* all instances; with Nova, without the room, which is in: */
     GPtrArray *hypervisors; /* MskHypervisor */
@@ -111,7 +112,7 @@ void msk_doctor_instance_monitor(MskDoctorCheck *self);
 void msk_doctor_container(MskDoctorCheck *self);
 
 /** msk_doctor_recoveries: those that are held or paused. Part of msk_doctor_database(). */
-void msk_doctor_recoveries(MskStore *store, GPtrArray *findings);
+void msk_doctor_recoveries(MskStore *store, MskDoctorFacts *facts, GPtrArray *findings);
 
 #define MSK_DOCTOR_NOVA_REMEDY                                                                     \
     "see that it runs, and that [DEFAULT] os_privileged_user_* has the role admin"

@@ -115,11 +115,37 @@ compare_names(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
 
 /* ---- segments ---------------------------------------------------------------------------- */
 
+/* The engine, too, sets on_maintenance. Returns: (transfer container) the uuids of those hosts. */
+static GHashTable *
+check_failed_hosts(const GPtrArray *troubled, GPtrArray *findings)
+{
+    GHashTable *uuids = g_hash_table_new(g_str_hash, g_str_equal);
+    g_auto(MskNames) failed = {0};
+
+    for (unsigned i = 0; troubled != NULL && i < troubled->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(troubled, i);
+
+        if (record->host->on_maintenance && !record->wish.maintenance) {
+            g_autofree char *name = msk_quoted(record->host->name);
+
+            msk_names_add(&failed, "%s (%s)", name, msk_host_state_name(record->state));
+            g_hash_table_add(uuids, record->host->uuid);
+        }
+    }
+    if (failed.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_WARNING, "segments",
+                       "'masakari-status hosts' shows what each of them needs",
+                       "out of service after a failure: %s", msk_names_text(&failed));
+    }
+    return uuids;
+}
+
 static void
 look_at_segments(const MskDoctor *self, GPtrArray *findings)
 {
     g_auto(MskNames) disabled = {0};
     g_auto(MskNames) on_maintenance = {0};
+    g_autoptr(GHashTable) failed = check_failed_hosts(self->facts.troubled, findings);
 
     if (self->facts.hosts->len == 0) {
         msk_doctor_add(
@@ -138,7 +164,7 @@ look_at_segments(const MskDoctor *self, GPtrArray *findings)
     for (unsigned i = 0; i < self->facts.hosts->len; i++) {
         const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
 
-        if (host->on_maintenance) {
+        if (host->on_maintenance && !g_hash_table_contains(failed, host->uuid)) {
             msk_names_add_name(&on_maintenance, host->name);
         }
     }

@@ -67,8 +67,32 @@ check_storages(MskStore *store, GPtrArray *findings)
     }
 }
 
+static void
+check_instance_storages(MskStore *store, GPtrArray *findings)
+{
+    g_autoptr(GPtrArray) down = NULL;
+    g_auto(MskNames) failed = {0};
+
+    if (msk_store_down_list(store, NULL, &down, NULL) != MSK_STORE_DONE) {
+        return;
+    }
+    for (unsigned i = 0; i < down->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(down, i);
+
+        if (record->state == MSK_DOWN_STORAGE_FAILED) {
+            msk_names_add_name(&failed, record->uuid);
+        }
+    }
+    if (failed.n > 0) {
+        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "recoveries",
+                       "repair the storage; 'masakari-status hosts' shows their hosts",
+                       "instances are down because their storage has failed: %s",
+                       msk_names_text(&failed));
+    }
+}
+
 void
-msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
+msk_doctor_recoveries(MskStore *store, MskDoctorFacts *facts, GPtrArray *findings)
 {
     g_auto(MskHostOverview) overview = {0};
     g_auto(MskNames) others = {0};
@@ -78,7 +102,9 @@ msk_doctor_recoveries(MskStore *store, GPtrArray *findings)
     if (msk_store_host_overview(store, &overview, NULL) != MSK_STORE_DONE) {
         return; /* the check of the database tells of that */
     }
+    facts->troubled = g_ptr_array_ref(overview.troubled);
     check_storages(store, findings);
+    check_instance_storages(store, findings);
     for (unsigned i = 0; i < overview.pauses->len; i++) {
         const MskPause *pause = g_ptr_array_index(overview.pauses, i);
         g_autofree char *scope = msk_pause_scope(pause);

@@ -92,7 +92,7 @@ msk_doctor_database(MskDoctorCheck *self)
     }
     msk_doctor_add(self->findings, MSK_FINDING_OK, "database", NULL, "it answers");
     tell_of_engines(self, engines);
-    msk_doctor_recoveries(store, self->findings);
+    msk_doctor_recoveries(store, &self->facts, self->findings);
 }
 
 /* ---- broker ------------------------------------------------------------------------------ */

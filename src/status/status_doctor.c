@@ -141,6 +141,7 @@ take_facts(MskDoctorFacts *to, const MskDoctorFacts *from)
 {
     TAKE(segments);
     TAKE(hosts);
+    TAKE(troubled);
     TAKE(services);
     TAKE(survey);
     TAKE(hypervisors);
@@ -154,6 +155,7 @@ clear_facts(MskDoctorFacts *self)
 {
     g_clear_pointer(&self->segments, g_ptr_array_unref);
     g_clear_pointer(&self->hosts, g_ptr_array_unref);
+    g_clear_pointer(&self->troubled, g_ptr_array_unref);
     g_clear_pointer(&self->services, g_ptr_array_unref);
     g_clear_pointer(&self->survey, msk_survey_free);
     g_clear_pointer(&self->hypervisors, g_ptr_array_unref);

@@ -145,3 +145,10 @@ def test_a_failed_evacuation_names_each_instance_in_its_own_quotes(stranded):
 def test_the_retry_of_a_stranded_instance_points_to_its_host(stranded):
     said = refused(stranded, "recovery retry web")
     assert "masakari-manage recovery retry cmp1" in said and "give-up" not in said
+
+
+def test_doctor_names_failed_storage_and_the_state_of_a_failed_host(stranded):
+    lines = doctor(stranded.services)[1]
+    one(lines, "PROBLEM", "recoveries", "storage has failed: files;")
+    assert "after a failure: cmp1 (evacuating);" in one(lines, "WARNING", "segments")
+    assert not [line for line in lines if "maintenance" in line]
