@@ -3,6 +3,7 @@
 
 #include "base/datetime.h"
 #include "base/error.h"
+#include "store/records/instance_record.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -103,6 +104,48 @@ msk_print(const char *text, GError **error)
         return false;
     }
     return true;
+}
+
+/* ---- events ------------------------------------------------------------------------------ */
+
+GHashTable *
+msk_event_repeats_new(void)
+{
+    return g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+}
+
+static bool
+begins_or_ends_outage(MskEventKind kind)
+{
+    return kind == MSK_EVENT_INSTANCE_DOWN || kind == MSK_EVENT_INSTANCE_RUNS ||
+           kind == MSK_EVENT_INSTANCE_DROPPED || kind == MSK_EVENT_MOVE_SUCCEEDED ||
+           kind == MSK_EVENT_MOVE_IGNORED;
+}
+
+/* An outage is known by its host and then its notification, which a record's event lacks. */
+bool
+msk_event_is_repeat(GHashTable *repeats, const MskEvent *event)
+{
+    const char *instance = msk_event_get(event, "instance");
+
+    if (instance == NULL || event->host_uuid == NULL || !begins_or_ends_outage(event->kind)) {
+        return false;
+    }
+    if (event->kind != MSK_EVENT_INSTANCE_DOWN ||
+        g_strcmp0(msk_event_get(event, "failure"), msk_failure_name(MSK_FAILURE_HOST)) != 0) {
+        g_hash_table_remove(repeats, instance);
+        return false;
+    }
+    g_autofree char *outage = g_strconcat(event->host_uuid, " ", event->notification_uuid, NULL);
+    const char *last = g_hash_table_lookup(repeats, instance);
+
+    if (last != NULL && g_str_has_prefix(last, outage)) {
+        return true;
+    }
+    bool is_repeat = last != NULL && g_str_has_prefix(outage, last);
+
+    g_hash_table_insert(repeats, g_strdup(instance), g_steal_pointer(&outage));
+    return is_repeat;
 }
 
 /* ---- times ------------------------------------------------------------------------------- */

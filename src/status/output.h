@@ -34,6 +34,12 @@ json_t *msk_json_event(const MskEvent *event, MskInstanceNames *names);
 /** msk_json_append: in ASCII, so that it is safe on a terminal. @root: (transfer full) */
 void msk_json_append(GString *out, json_t *root);
 
+/** msk_event_repeats_new: Returns: (transfer full) the memory of msk_event_is_repeat(). */
+GHashTable *msk_event_repeats_new(void);
+/** msk_event_is_repeat: whether @event only says again that an instance went down with its host, as
+ * each attempt of an evacuation does. Give it the events in order. */
+bool msk_event_is_repeat(GHashTable *repeats, const MskEvent *event);
+
 /** msk_print: writes @text to standard output. */
 bool msk_print(const char *text, GError **error);
 

@@ -347,6 +347,8 @@ add_timeline(GString *html, const MskReport *report, const MskHistoryEntry *entr
 static void
 add_events(GString *html, const MskReport *report, const GPtrArray *events)
 {
+    g_autoptr(GHashTable) repeats = msk_event_repeats_new();
+
     if (events->len == 0) {
         return;
     }
@@ -355,6 +357,9 @@ add_events(GString *html, const MskReport *report, const GPtrArray *events)
         const MskEvent *event = g_ptr_array_index(events, i);
         g_autofree char *text = msk_event_text(event);
 
+        if (msk_event_is_repeat(repeats, event)) {
+            continue;
+        }
         g_string_append(html, "<li><small>");
         add_moment(html, event->at_us, "%H:%M:%S");
         g_string_append(html, "</small> ");

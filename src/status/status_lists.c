@@ -379,6 +379,31 @@ check_kind(const char *kind, GError **error)
     return true;
 }
 
+/* As msk_store_events_find(), but repeats are left out and do not count towards the limit. */
+static GPtrArray *
+find_events(MskStore *store, MskEventFilter wanted, MskInstanceNames *names, GError **error)
+{
+    for (int64_t n_wanted = wanted.limit;; wanted.limit *= 4) {
+        g_autoptr(GHashTable) repeats = msk_event_repeats_new();
+        g_autoptr(GPtrArray) found = NULL;
+
+        if (msk_store_events_find(store, &wanted, &found, error) != MSK_STORE_DONE) {
+            return NULL;
+        }
+        bool has_all = found->len < wanted.limit || wanted.limit >= MAX_LIMIT;
+
+        msk_instance_names_learn(names, found);
+        for (unsigned i = found->len; i > 0; i--) {
+            if (msk_event_is_repeat(repeats, g_ptr_array_index(found, i - 1))) {
+                g_ptr_array_remove_index(found, i - 1);
+            }
+        }
+        if (has_all || found->len >= n_wanted) {
+            return g_steal_pointer(&found);
+        }
+    }
+}
+
 bool
 msk_status_events(MskCommandCall *call, GError **error)
 {
@@ -401,10 +426,10 @@ msk_status_events(MskCommandCall *call, GError **error)
                                    .until_us = filter.until_us,
                                    .limit = is_by_name ? MAX_LIMIT : filter.limit};
 
-    if (msk_store_events_find(call->store, &wanted, &found, error) != MSK_STORE_DONE) {
+    found = find_events(call->store, wanted, filter.names, error);
+    if (found == NULL) {
         return false;
     }
-    msk_instance_names_learn(filter.names, found);
     for (unsigned i = 0; i < found->len && shown->len < filter.limit; i++) {
         MskEvent *event = g_ptr_array_index(found, i);
 

@@ -34,6 +34,7 @@ typedef struct {
     MskStore *store;
     MskInstanceNames *names;
     MskHistory *history;
+    GHashTable *repeats;
     char *warning;    /* (nullable) the one that was printed last */
     int64_t event_id; /* of the last event that was printed */
     bool has_begun;
@@ -110,6 +111,10 @@ print_events(Watch *self, GError **error)
         msk_instance_names_learn(self->names, events);
         for (unsigned i = 0; i < events->len; i++) {
             const MskEvent *event = g_ptr_array_index(events, i);
+
+            if (msk_event_is_repeat(self->repeats, event)) {
+                continue;
+            }
             g_autofree char *text =
                 self->as_json ? NULL : msk_instance_names_event_text(self->names, event);
 
@@ -339,10 +344,12 @@ msk_status_watch(MskCommandCall *call, GError **error)
     MskStore *store = msk_command_store(call, error);
     g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
     g_autoptr(MskHistory) history = msk_history_new();
+    g_autoptr(GHashTable) repeats = msk_event_repeats_new();
     bool as_json = msk_command_flag(call, "--json");
     Watch self = {.store = store,
                   .names = names,
                   .history = history,
+                  .repeats = repeats,
                   .as_json = as_json,
                   .on_terminal = !as_json && isatty(STDOUT_FILENO) == 1,
                   .has_colours = g_getenv("NO_COLOR") == NULL};
