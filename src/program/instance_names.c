@@ -11,6 +11,7 @@
 
 #define UUID_LENGTH 36
 #define UUID_BYTES  "0123456789abcdef-"
+#define MAX_TYPOS   2
 #define ROUND_US    (INT64_C(60) * G_USEC_PER_SEC) /* for `watch`, which runs for long */
 #define MAX_ASKED   100                            /* hosts in one round */
 #define MAX_WAIT_US (INT64_C(5) * G_USEC_PER_SEC)  /* of one round, unless a single query hangs */
@@ -117,6 +118,24 @@ msk_instance_names_find(MskInstanceNames *self, const char *uuid, const char *ho
         ask(self, host);
     }
     return g_hash_table_lookup(self->names, uuid);
+}
+
+const char *
+msk_instance_names_nearest(const MskInstanceNames *self, const char *name)
+{
+    g_autoptr(GList) known = g_hash_table_get_values(self->names);
+    const char *nearest = NULL;
+    size_t least = MAX_TYPOS + 1;
+
+    for (const GList *one = known; one != NULL; one = one->next) {
+        size_t distance = g_str_equal(one->data, name) ? 0 : msk_edit_distance(one->data, name);
+
+        if (distance < least) {
+            least = distance;
+            nearest = one->data;
+        }
+    }
+    return nearest;
 }
 
 char *

@@ -32,6 +32,10 @@ void msk_instance_names_add(MskInstanceNames *self, const GPtrArray *instances);
  */
 const char *msk_instance_names_find(MskInstanceNames *self, const char *uuid, const char *host);
 
+/** msk_instance_names_nearest: Returns: (nullable) (owned by @self) the known name that is @name,
+ * or of which @name may be a typo. */
+const char *msk_instance_names_nearest(const MskInstanceNames *self, const char *name);
+
 /** msk_instance_names_label: Returns: (transfer full) the name by msk_quoted(), or else @uuid. */
 char *msk_instance_names_label(MskInstanceNames *self, const char *uuid, const char *host);
 

@@ -121,6 +121,27 @@ passes_instance(const Filter *self, const char *uuid, const char *host)
               g_strcmp0(msk_instance_names_find(self->names, uuid, host), self->instance) == 0)));
 }
 
+/* An unknown name is no error: an instance that has never failed is in no row. */
+static char *
+explain_no_match(const Filter *self, const char *row)
+{
+    bool is_by_name = self->instance != NULL && !g_uuid_string_is_valid(self->instance);
+    const char *nearest =
+        is_by_name ? msk_instance_names_nearest(self->names, self->instance) : NULL;
+
+    if (!is_by_name || g_strcmp0(nearest, self->instance) == 0) {
+        return g_strdup_printf("No %s matches.", row);
+    }
+    g_autofree char *typed = msk_quoted(self->instance);
+    g_autofree char *other = nearest != NULL ? msk_quoted(nearest) : NULL;
+    g_autofree char *hint =
+        other != NULL
+            ? g_strdup_printf("Did you mean %s?", other)
+            : g_strdup("Check the name with 'masakari-status instances', or give the UUID.");
+
+    return g_strdup_printf("No %s matches an instance named %s. %s", row, typed, hint);
+}
+
 /* ---- segments ---------------------------------------------------------------------------- */
 
 typedef struct {
@@ -358,8 +379,9 @@ msk_status_notifications(MskCommandCall *call, GError **error)
                              filter.names);
         }
     }
-    return print_list(call, &list, "notifications", "No notification matches.", filter.limit,
-                      error);
+    g_autofree char *nothing = explain_no_match(&filter, "notification");
+
+    return print_list(call, &list, "notifications", nothing, filter.limit, error);
 }
 
 /* ---- events ------------------------------------------------------------------------------ */
@@ -448,5 +470,7 @@ msk_status_events(MskCommandCall *call, GError **error)
                                                         msk_event_type(event->kind)->name, text});
         msk_json_push(list.rows, msk_json_event(event, filter.names));
     }
-    return print_list(call, &list, "events", "No event matches.", filter.limit, error);
+    g_autofree char *nothing = explain_no_match(&filter, "event");
+
+    return print_list(call, &list, "events", nothing, filter.limit, error);
 }

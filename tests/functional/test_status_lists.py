@@ -159,3 +159,8 @@ def test_an_outage_is_listed_once(stranded):
         "instance_down") == 1
     rows = listed(stranded, "events", "--kind", "instance_down", "--limit", "3")
     assert {row["instance_name"] for row in rows} == {"files", "web", HOSTILE}
+
+
+def test_a_mistyped_instance_gets_a_hint(stranded):
+    assert "named wbe. Did you mean web?" in status(stranded, "events", "--instance", "wbe").stdout
+    assert "Check the name" in status(stranded, "notifications", "--instance", "unheard").stdout
