@@ -144,10 +144,13 @@ begin_outage(Builder *self, const char *uuid, const Failure *failure)
     MskOutage *outage = g_new0(MskOutage, 1);
     MskHistoryEntry *entry = entry_for(self, failure);
     /* A boot is reported when the host is back. If it was missed before, it failed then. */
-    const MskOutage *before = g_hash_table_lookup(self->outages, uuid);
+    MskOutage *before = g_hash_table_lookup(self->outages, uuid);
     bool was_missed = entry->host_state != MSK_ENTRY_HOST_FINE &&
                       (before == NULL || before->end_us < entry->start_us);
 
+    if (before != NULL) {
+        before->has_successor = true;
+    }
     outage->uuid = g_strdup(uuid);
     outage->start_us = was_missed ? MIN(entry->start_us, failure->at_us) : failure->at_us;
     outage->entry = entry;
@@ -794,6 +797,8 @@ msk_history_totals(const MskHistory *self)
             int64_t duration_us = outage->end_us - outage->start_us;
 
             totals.n_outages[outage->state]++;
+            totals.n_left += outage->state == MSK_OUTAGE_IS_LEFT_DOWN && !entry->is_host_missing &&
+                             !outage->has_successor;
             totals.n_to_recover += outage->state != MSK_OUTAGE_IS_DROPPED ? 1 : 0;
             if (outage->state == MSK_OUTAGE_IS_BACK) {
                 g_array_append_val(durations, duration_us);

@@ -33,7 +33,8 @@ typedef struct {
     char *reason; /* (nullable) why it is not back */
     MskOutageState state;
     int64_t start_us;
-    int64_t end_us; /* 0: it is down */
+    int64_t end_us;     /* 0: it is down */
+    bool has_successor; /* the instance has a later outage */
 
     MskHistoryEntry *entry;
     GPtrArray *holders;           /* char *: the hosts on whose behalf the engine waits for it */
@@ -130,6 +131,7 @@ typedef struct {
     unsigned n_to_recover; /* all but the dropped ones */
     unsigned n_down;       /* now, also those that were left on a host that is still missing */
     unsigned n_unlisted;   /* missing hosts whose instances the engine has not listed yet */
+    unsigned n_left;       /* left down on a living host, and not seen since */
     unsigned n_results[MSK_N_ENTRY_RESULTS];
     int64_t median_us; /* of the outages of instances that are back */
     int64_t longest_us;

@@ -230,8 +230,8 @@ msk_time_option(const MskCommandCall *call, const char *name, int64_t *ret_us, G
 
 /* ---- the first line ---------------------------------------------------------------------- */
 
-char *
-msk_down_now_text(unsigned n_down, unsigned n_unlisted)
+static char *
+known_down_text(unsigned n_down, unsigned n_unlisted)
 {
     const char *hosts = n_unlisted == 1 ? "host" : "hosts";
     const char *are = n_down == 1 ? "instance is" : "instances are";
@@ -244,4 +244,21 @@ msk_down_now_text(unsigned n_down, unsigned n_unlisted)
     return n_unlisted == 0 ? g_strdup_printf("%u %s down now.", n_down, are)
                            : g_strdup_printf("%u %s down now, and so are those of %u missing %s.",
                                              n_down, are, n_unlisted, hosts);
+}
+
+char *
+msk_down_now_text(MskDownNow down)
+{
+    g_autofree char *known = known_down_text(down.n_instances, down.n_unlisted);
+    GString *text = g_string_new(NULL);
+
+    if (down.n_left > 0) {
+        g_string_append_printf(text, " %u %sinstance%s left down, and may still be down.",
+                               down.n_left, down.n_instances > 0 ? "more " : "",
+                               down.n_left == 1 ? " was" : "s were");
+    }
+    if (text->len == 0 || down.n_instances + down.n_unlisted > 0) {
+        g_string_prepend(text, known);
+    }
+    return g_strchug(g_string_free(text, FALSE));
 }

@@ -53,9 +53,14 @@ char *msk_moment_text(int64_t time_us, const char *format);
 /** msk_time_option: reads an age, such as 2h, or a date. @ret_us: untouched if it was not given. */
 bool msk_time_option(const MskCommandCall *call, const char *name, int64_t *ret_us, GError **error);
 
-/** msk_down_now_text: @n_unlisted: missing hosts whose instances are not known.
- *  Returns: (transfer full) the sentence with which the commands begin. */
-char *msk_down_now_text(unsigned n_down, unsigned n_unlisted);
+typedef struct {
+    unsigned n_instances;
+    unsigned n_unlisted; /* missing hosts whose instances are not known */
+    unsigned n_left; /* instances that were left down on a living host, where they can be started */
+} MskDownNow;
+
+/** msk_down_now_text: Returns: (transfer full) the sentences with which the commands begin. */
+char *msk_down_now_text(MskDownNow down);
 
 #define MSK_NO_ENGINE_TEXT                                                                         \
     "No masakari-engine is running: nothing is recovered, and these states may be out of date."

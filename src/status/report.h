@@ -26,3 +26,5 @@ char *msk_report_title(const MskHistoryEntry *entry, MskInstanceNames *names);
 char *msk_report_count(const MskHistoryEntry *entry);
 /** msk_report_engines: Returns: (nullable) a warning if no engine is running. */
 char *msk_report_engines(const MskHistory *history);
+/** msk_report_down_now: Returns: (transfer full) the first line. */
+char *msk_report_down_now(const MskHistoryTotals *totals);

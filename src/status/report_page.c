@@ -455,7 +455,7 @@ add_figures(GString *html, const MskReport *report, const MskHistoryTotals *tota
 static void
 add_heading(GString *html, const MskReport *report, const MskHistoryTotals *totals)
 {
-    g_autofree char *down = msk_down_now_text(totals->n_down, totals->n_unlisted);
+    g_autofree char *down = msk_report_down_now(totals);
     g_autofree char *engines = msk_report_engines(report->history);
 
     g_string_append(html, "<h1>Failures and recoveries</h1><p class=\"soft\">");

@@ -48,6 +48,13 @@ msk_report_count(const MskHistoryEntry *entry)
 }
 
 char *
+msk_report_down_now(const MskHistoryTotals *totals)
+{
+    return msk_down_now_text((MskDownNow){
+        .n_instances = totals->n_down, .n_unlisted = totals->n_unlisted, .n_left = totals->n_left});
+}
+
+char *
 msk_report_engines(const MskHistory *history)
 {
     if (history->n_engines > 0) {
@@ -150,7 +157,7 @@ msk_report_text(const MskReport *self)
     g_autofree char *engines = msk_report_engines(self->history);
 
     if (self->since_us != 0) {
-        g_autofree char *down = msk_down_now_text(totals.n_down, totals.n_unlisted);
+        g_autofree char *down = msk_report_down_now(&totals);
         g_autofree char *since = msk_moment_text(self->since_us, DAY_AND_TIME);
         g_autofree char *until = msk_moment_text(self->until_us, DAY_AND_TIME " %Z");
 

@@ -525,7 +525,7 @@ describe_instances(const Forecast *self, const GPtrArray *segments)
 static void
 add_instances(GString *out, const Forecast *self, const GPtrArray *segments)
 {
-    g_autofree char *down = msk_down_now_text(self->n_down, 0);
+    g_autofree char *down = msk_down_now_text((MskDownNow){.n_instances = self->n_down});
     g_auto(MskTable) table = {.n_columns = 6};
 
     g_string_append_printf(out, "%s ", down);

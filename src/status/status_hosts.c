@@ -212,17 +212,12 @@ name_in(const GPtrArray *instances, const char *uuid)
     return NULL;
 }
 
-typedef struct {
-    unsigned n_instances;
-    unsigned n_unlisted; /* missing hosts whose instances are not known */
-} DownNow;
-
 /* The instances of a missing host have no records until its evacuation has left them behind, and
  * those that hang for lack of their storage have none at all. */
-static DownNow
+static MskDownNow
 count_down(const Picture *self)
 {
-    DownNow count = {0};
+    MskDownNow count = {0};
     g_autoptr(GHashTable) uuids = g_hash_table_new(g_str_hash, g_str_equal);
 
     for (unsigned i = 0; i < self->hosts->len; i++) {
@@ -326,7 +321,7 @@ format_json(const Picture *self)
     for (unsigned i = 0; i < self->overview.pauses->len; i++) {
         msk_json_push(pauses, msk_json_pause(g_ptr_array_index(self->overview.pauses, i)));
     }
-    DownNow down = count_down(self);
+    MskDownNow down = count_down(self);
     GString *out = g_string_new(NULL);
 
     msk_json_append(out, json_pack("{s:i, s:i, s:i, s:o, s:o}", "engines", self->n_engines,
@@ -466,8 +461,8 @@ static void
 add_summary(GString *out, const Picture *self)
 {
     const char *separator = ": ";
-    DownNow down = count_down(self);
-    g_autofree char *down_text = msk_down_now_text(down.n_instances, down.n_unlisted);
+    MskDownNow down = count_down(self);
+    g_autofree char *down_text = msk_down_now_text(down);
 
     g_string_append_printf(out, "%s %u host%s", down_text, self->hosts->len,
                            self->hosts->len == 1 ? "" : "s");

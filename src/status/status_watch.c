@@ -88,7 +88,7 @@ print_present(Watch *self, GError **error)
         return false;
     }
     MskHistoryTotals totals = msk_history_totals(self->history);
-    g_autofree char *down = msk_down_now_text(totals.n_down, totals.n_unlisted);
+    g_autofree char *down = msk_report_down_now(&totals);
 
     msk_instance_names_learn(self->names, self->history->events);
     print_remark(self, "summary", down);
@@ -249,7 +249,7 @@ static void
 draw_history(Screen *self, const MskHistory *history)
 {
     MskHistoryTotals totals = msk_history_totals(history);
-    g_autofree char *down = msk_down_now_text(totals.n_down, totals.n_unlisted);
+    g_autofree char *down = msk_report_down_now(&totals);
     g_autofree char *engines = msk_report_engines(history);
 
     msk_instance_names_learn(self->watch->names, history->events);

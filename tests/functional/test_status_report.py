@@ -176,6 +176,7 @@ def test_instances_that_were_left_alone_are_not_back():
                           nova.boot("cmp1", metadata=marked))]
         config = site.services.config_file()
         assert "<b>1<small> of 2</small></b>instances back" in report(config)
+        assert report(config, "--format", "text").startswith("1 instance was left down, and may")
         for uuid, result, why in ((unmarked, "left_down", "it is not Ha_Enabled"),
                                   (elsewhere, "not_needed", "it is on another host")):
             outage, = failures(site, "--notification", uuid)["crash", "cmp1"]["instances"]
