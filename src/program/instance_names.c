@@ -90,14 +90,17 @@ may_ask(MskInstanceNames *self, const char *host)
            g_hash_table_add(self->asked, g_strdup(host));
 }
 
-static void
-ask(MskInstanceNames *self, const char *host)
+GPtrArray *
+msk_instance_names_list(MskInstanceNames *self, const char *host)
 {
     g_autoptr(GError) error = NULL;
     g_autoptr(GPtrArray) found = NULL;
     MskComputeCall query = {0};
     int64_t start_us = msk_now_us();
 
+    if (!may_ask(self, host)) {
+        return NULL;
+    }
     if (self->opened == NULL) {
         self->opened =
             msk_operator_context_new(self->call->config, self->call->store, NULL, &error);
@@ -109,13 +112,16 @@ ask(MskInstanceNames *self, const char *host)
     }
     self->waited_us += msk_now_us() - start_us + (found == NULL ? MAX_WAIT_US : 0);
     msk_instance_names_add(self, found);
+    return g_steal_pointer(&found);
 }
 
 const char *
 msk_instance_names_find(MskInstanceNames *self, const char *uuid, const char *host)
 {
-    if (host != NULL && !g_hash_table_contains(self->names, uuid) && may_ask(self, host)) {
-        ask(self, host);
+    if (host != NULL && !g_hash_table_contains(self->names, uuid)) {
+        GPtrArray *listed = msk_instance_names_list(self, host);
+
+        g_clear_pointer(&listed, g_ptr_array_unref);
     }
     return g_hash_table_lookup(self->names, uuid);
 }

@@ -24,6 +24,11 @@ void msk_instance_names_learn(MskInstanceNames *self, const GPtrArray *events);
 /** msk_instance_names_add: @instances: (nullable) (element-type MskInstance) */
 void msk_instance_names_add(MskInstanceNames *self, const GPtrArray *instances);
 
+/** msk_instance_names_list: queries the instances of @host, and learns their names. Blocks.
+ *  Returns: (transfer full) (nullable) (element-type MskInstance) NULL after a failure, after too
+ * many queries, or if @host was listed within the last minute. */
+GPtrArray *msk_instance_names_list(MskInstanceNames *self, const char *host);
+
 /**
  * msk_instance_names_find: blocks if it has to ask.
  * @host: (nullable) the name of the host whose instances are listed if the name is not known.

@@ -3,6 +3,7 @@
 
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"
+#include "engine/plan/planner.h"
 #include "status/host_advice.h"
 #include "store/records/event_rows.h"
 #include "store/records/host_states.h"
@@ -397,6 +398,7 @@ note_event(Builder *self, MskEvent *event)
 
     if (entry != NULL) {
         g_ptr_array_add(entry->events, event);
+        entry->is_listed = entry->is_listed || event->kind == MSK_EVENT_INSTANCES_FOUND;
     }
 }
 
@@ -445,6 +447,7 @@ note_host_record(Builder *self, const MskHostRecord *record, GHashTable *open)
     }
     if (entry != NULL) {
         entry->is_host_missing = !msk_host_is_alive(record);
+        entry->is_on_maintenance = record->wish.maintenance;
         entry->follows_no_move = record->wish.is_cancelled ||
                                  (record->state == MSK_HOST_EVACUATING &&
                                   record->attempts.n_failed > 0 && !record->attempts.is_claimed);
@@ -563,6 +566,35 @@ note_records(Builder *self, MskStore *store, GError **error)
         close_unconfirmed(g_ptr_array_index(self->entries, i), open);
     }
     return true;
+}
+
+/* Until its evacuation begins, no event or record names the instances of a missing host. */
+static void
+list_stranded(Builder *self, MskHistoryEntry *entry, MskInstanceNames *lister)
+{
+    if (entry->host_state != MSK_ENTRY_HOST_FAILED || !entry->is_host_missing || entry->is_listed) {
+        return;
+    }
+    const Failure failure = {MSK_FAILURE_HOST, entry->host_uuid, entry->host, entry->start_us};
+    g_autoptr(GPtrArray) instances = msk_instance_names_list(lister, entry->host);
+
+    entry->is_listed = instances != NULL;
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+        const MskOutage *last = g_hash_table_lookup(self->outages, instance->uuid);
+        bool is_counted =
+            last != NULL && (last->state == MSK_OUTAGE_IS_DOWN ||
+                             (last->state == MSK_OUTAGE_IS_LEFT_DOWN && last->entry == entry));
+
+        if (instance->should_run && !is_counted) {
+            set_text(&begin_outage(self, instance->uuid, &failure)->reason, "its host is missing");
+        }
+    }
+    /* A drained host may well be off. */
+    if (entry->is_on_maintenance &&
+        (instances == NULL || entry->n_outages[MSK_OUTAGE_IS_DOWN] > 0)) {
+        entry->is_urgent = true;
+    }
 }
 
 /* ---- the result -------------------------------------------------------------------------- */
@@ -721,6 +753,9 @@ msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t un
         g_ptr_array_set_size(self->entries, 0);
         return false;
     }
+    for (unsigned i = 0; self->lister != NULL && i < self->entries->len; i++) {
+        list_stranded(&builder, g_ptr_array_index(self->entries, i), self->lister);
+    }
     finish_entries(self->entries, since_us, until_us);
     return true;
 }
@@ -770,12 +805,6 @@ compare_durations(const void *a, const void *b)
     return compare_times(*(const int64_t *) a, *(const int64_t *) b);
 }
 
-static gboolean
-is_listing(const void *event, G_GNUC_UNUSED const void *unused)
-{
-    return ((const MskEvent *) event)->kind == MSK_EVENT_INSTANCES_FOUND;
-}
-
 MskHistoryTotals
 msk_history_totals(const MskHistory *self)
 {
@@ -788,8 +817,7 @@ msk_history_totals(const MskHistory *self)
         totals.n_results[entry->result]++;
         totals.n_down += entry->n_outages[MSK_OUTAGE_IS_DOWN] +
                          (entry->is_host_missing ? entry->n_outages[MSK_OUTAGE_IS_LEFT_DOWN] : 0);
-        if (entry->host_state == MSK_ENTRY_HOST_FAILED &&
-            !g_ptr_array_find_with_equal_func(entry->events, NULL, is_listing, NULL)) {
+        if (entry->host_state == MSK_ENTRY_HOST_FAILED && !entry->is_listed) {
             totals.n_unlisted++;
         }
         for (unsigned j = 0; j < entry->outages->len; j++) {

@@ -12,6 +12,7 @@
  * Its text may come from users, so the caller makes it printable.
  */
 
+#include "program/instance_names.h"
 #include "store/db/store.h"
 #include "store/records/event.h"
 #include "store/records/instance_record.h"
@@ -93,6 +94,8 @@ struct MskHistoryEntry {
     bool is_urgent;       /* nothing comes back without the advice */
     bool follows_no_move; /* so only their own records say that instances are still down */
     bool is_host_missing;
+    bool is_on_maintenance;
+    bool is_listed; /* the instances of its failed host are among the outages */
 };
 
 typedef struct {
@@ -100,6 +103,9 @@ typedef struct {
     unsigned n_engines;
     unsigned n_stalled;  /* instances whose host has lost their storage */
     int64_t n_unclaimed; /* notifications that no engine has taken */
+
+    /* (nullable) Set by the caller, to list the missing hosts that no evacuation has listed. */
+    MskInstanceNames *lister;
 
     GPtrArray *events;
     int64_t last_event_id; /* -1: none was read */
@@ -130,7 +136,7 @@ typedef struct {
     unsigned n_outages[MSK_N_OUTAGE_STATES];
     unsigned n_to_recover; /* all but the dropped ones */
     unsigned n_down;       /* now, also those that were left on a host that is still missing */
-    unsigned n_unlisted;   /* missing hosts whose instances the engine has not listed yet */
+    unsigned n_unlisted;   /* missing hosts whose instances are not listed */
     unsigned n_left;       /* left down on a living host, and not seen since */
     unsigned n_results[MSK_N_ENTRY_RESULTS];
     int64_t median_us; /* of the outages of instances that are back */

@@ -28,3 +28,5 @@ char *msk_report_count(const MskHistoryEntry *entry);
 char *msk_report_engines(const MskHistory *history);
 /** msk_report_down_now: Returns: (transfer full) the first line. */
 char *msk_report_down_now(const MskHistoryTotals *totals);
+/** msk_report_uncounted: Returns: (static) what follows a count of instances that lacks some. */
+const char *msk_report_uncounted(const MskHistoryTotals *totals);

@@ -438,10 +438,10 @@ add_figures(GString *html, const MskReport *report, const MskHistoryTotals *tota
         n, n == 1 ? "" : "s", totals->n_results[MSK_ENTRY_FALSE_ALARM]);
     add(html,
         "<div class=\"card\"><b>%u<small> of %u</small></b>instance%s back<br><small>%u down, %u "
-        "left down, %u unknown</small></div>",
+        "left down, %u unknown%s</small></div>",
         n_back, totals->n_to_recover, totals->n_to_recover == 1 ? "" : "s",
         totals->n_outages[MSK_OUTAGE_IS_DOWN], totals->n_outages[MSK_OUTAGE_IS_LEFT_DOWN],
-        totals->n_outages[MSK_OUTAGE_IS_UNKNOWN]);
+        totals->n_outages[MSK_OUTAGE_IS_UNKNOWN], msk_report_uncounted(totals));
     add(html,
         "<div class=\"card\"><b>%s</b>from failure to running<br><small>median; the longest %s"
         "</small></div>",

@@ -54,6 +54,12 @@ msk_report_down_now(const MskHistoryTotals *totals)
         .n_instances = totals->n_down, .n_unlisted = totals->n_unlisted, .n_left = totals->n_left});
 }
 
+const char *
+msk_report_uncounted(const MskHistoryTotals *totals)
+{
+    return totals->n_unlisted > 0 ? ", without those of hosts that could not be listed" : "";
+}
+
 char *
 msk_report_engines(const MskHistory *history)
 {
@@ -142,6 +148,7 @@ add_totals(GString *out, const MskReport *self, const MskHistoryTotals *totals)
                            n == 1 ? "" : "s", n_urgent, n_urgent == 1 ? "s" : "",
                            totals->n_outages[MSK_OUTAGE_IS_BACK], totals->n_to_recover,
                            totals->n_to_recover == 1 ? "" : "s");
+    g_string_append(out, msk_report_uncounted(totals));
     if (totals->n_outages[MSK_OUTAGE_IS_BACK] > 0) {
         g_string_append_printf(out, "; median outage %s, longest %s", median, longest);
     }

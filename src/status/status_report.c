@@ -113,6 +113,7 @@ bool
 msk_status_report(MskCommandCall *call, GError **error)
 {
     const char *uuid = msk_command_option(call, "--notification", NULL);
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
     g_autoptr(MskHistory) history = msk_history_new();
     g_autofree char *nothing = NULL;
     MskReport report = {.history = history, .now_us = g_get_real_time()};
@@ -125,14 +126,13 @@ msk_status_report(MskCommandCall *call, GError **error)
     /* A monitor's clock may be ahead of this machine's. */
     int64_t until_us = msk_command_flag(call, "--until") ? report.until_us : 0;
 
+    history->lister = names;
     msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
     if (store == NULL ||
         (uuid != NULL ? !read_notification(history, store, uuid, &nothing, error)
                       : !msk_history_read(history, store, report.since_us, until_us, error))) {
         return false;
     }
-    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
-
     msk_instance_names_learn(names, history->events);
     report.names = names;
     report.nothing = nothing != NULL ? nothing : "No failure is on record for this period.";

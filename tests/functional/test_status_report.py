@@ -15,6 +15,7 @@ from kit.browser import Browser
 from kit.host import wait_until
 from kit.recovery_site import HOST_BACK, Site, site_with
 from kit.services import program
+from test_manage_inventory import done as manage
 from test_records import boot_host, fail_for_lack_of_room
 
 pytestmark = [pytest.mark.one_thread, pytest.mark.xdist_group("browser")]
@@ -92,6 +93,7 @@ def test_a_page_tells_what_happened(browser, tmp_path):
         site.services.options["fencing"] = {"devices_file": devices}
         site.services.options["host_failure"]["hold_timeout"] = 2
         site.segment_of("auto", *hosts)
+        nova.hosts["cmp3"].enabled = False  # so that it is empty when it fails
         nova.boot("cmp1", HOSTILE)
         nova.boot("cmp1", "web")
         nova.boot("cmp1", "was-off", vm_state="stopped")
@@ -118,8 +120,7 @@ def test_a_page_tells_what_happened(browser, tmp_path):
             "Storage failed on host cmp4": "needs you", "Host cmp3 failed": "needs you",
             "Host cmp5 was taken for failed": "false alarm", "Host cmp1 failed": "recovered",
             "Instance db crashed on host cmp2": "recovered"}
-        assert browser.run(TEXTS, ".now") == [
-            "1 instance is down now, and so are those of 1 missing host."]
+        assert browser.run(TEXTS, ".now") == ["1 instance is down now."]
         assert browser.run(TEXTS, ".figures b")[1::2] == ["3 of 4", "2"]
         assert browser.run(TEXTS, ".command") == ["masakari-manage host confirm-off cmp3"]
         rows = browser.run(TEXTS, "tbody tr")
@@ -199,6 +200,29 @@ def test_instances_that_were_left_alone_are_not_back():
         site.finish(site.report("cmp3"))
         assert shown() == (1, {"storage": {"errors": "left_down"},
                                "host": {"stays": "left_down", "moves": "back"}})
+
+
+def test_instances_of_missing_hosts_count_before_their_evacuation():
+    hosts = [f"cmp{number}" for number in range(1, 8)]
+    with ModelNova(hosts=hosts) as nova, Site(nova) as site:
+        site.segment_of("auto", *hosts)
+        nova.boot("cmp1", "held")
+        nova.boot("cmp2", "forgotten")
+        nova.boot("cmp3", "off", vm_state="stopped")
+        manage(site.services, "recovery pause")
+        site.engine()
+        for host in hosts[:3]:
+            nova.kill_host(host, ago_s=90)
+            site.report(host)
+            wait_for_result(site, "host", host, "needs_operator")
+        for host in hosts[1:3]:
+            manage(site.services, f"host maintenance {host} on")
+        assert {host: (one["result"], results(one))
+                for (_, host), one in failures(site).items()} == {
+            "cmp1": ("needs_operator", {"held": "down"}),
+            "cmp2": ("needs_operator", {"forgotten": "down"}), "cmp3": ("open", {})}
+        assert "of 2</small></b>instances back<br><small>2 down" in report(
+            site.services.config_file())
 
 
 def test_an_instance_that_the_flow_does_not_start_is_not_back():
