@@ -140,3 +140,11 @@ msk_host_storage_text(const MskHostRecord *status)
     return g_strconcat(storage->problem != NULL ? storage->problem : "a storage is lost",
                        *reason != '\0' ? "; the host is not fenced: " : "", reason, NULL);
 }
+
+bool
+msk_host_lacks_heartbeat(const MskTarget *surveyed, const MskHostRecord *status)
+{
+    return surveyed != NULL && !surveyed->is_reachable && !surveyed->is_unlisted &&
+           (status == NULL || (status->state == MSK_HOST_IN_SERVICE && msk_host_is_alive(status) &&
+                               !msk_host_lacks_storage(status)));
+}

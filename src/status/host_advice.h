@@ -3,6 +3,7 @@
 
 /* host_advice: what a host that is out of service waits for, and what would help. Pure. */
 
+#include "engine/plan/planner.h"
 #include "store/records/host_record.h"
 #include "store/records/pauses.h"
 
@@ -24,3 +25,11 @@ char *msk_host_advice_remedy(const MskHostAdvice *self);
 /** msk_host_storage_text: Returns: (transfer full) (nullable) that the host lacks a storage or is
  * on Ceph's blocklist, and why that stays so. */
 char *msk_host_storage_text(const MskHostRecord *status);
+
+/**
+ * msk_host_lacks_heartbeat: whether Nova shows a host's nova-compute as down, and no failure is on
+ * record that explains it. Its instances may still run.
+ * @surveyed: (nullable) from a survey of Nova.
+ * @status: (nullable) NULL for a host that is at rest, or in no segment.
+ */
+bool msk_host_lacks_heartbeat(const MskTarget *surveyed, const MskHostRecord *status);

@@ -257,6 +257,10 @@ msk_down_now_text(MskDownNow down)
                                down.n_left, down.n_instances > 0 ? "more " : "",
                                down.n_left == 1 ? " was" : "s were");
     }
+    if (down.n_silent > 0) {
+        g_string_append_printf(text, " The instances of %u host%s without a heartbeat may be down.",
+                               down.n_silent, down.n_silent == 1 ? "" : "s");
+    }
     if (text->len == 0 || down.n_instances + down.n_unlisted > 0) {
         g_string_prepend(text, known);
     }

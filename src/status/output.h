@@ -57,6 +57,7 @@ typedef struct {
     unsigned n_instances;
     unsigned n_unlisted; /* missing hosts whose instances are not known */
     unsigned n_left; /* instances that were left down on a living host, where they can be started */
+    unsigned n_silent; /* hosts with instances; see msk_host_lacks_heartbeat() */
 } MskDownNow;
 
 /** msk_down_now_text: Returns: (transfer full) the sentences with which the commands begin. */

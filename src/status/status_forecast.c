@@ -8,10 +8,12 @@
 #include "base/host_name.h"
 #include "base/log.h"
 #include "base/wrap.h"
+#include "engine/core/host_backend.h"
 #include "engine/plan/forecast.h"
 #include "program/find.h"
 #include "program/operator_context.h"
-#include "status/output.h"
+#include "status/host_advice.h"
+#include "status/report.h"
 #include "status/status_commands.h"
 #include "store/records/host_states.h"
 #include "store/records/instance_records.h"
@@ -32,12 +34,16 @@ typedef struct {
     unsigned n_down;     /* with those of missing hosts, which have no record yet */
     unsigned n_down_now; /* of the verdicts; these are not among n_fates */
     GPtrArray *notes;    /* char * */
+    GHashTable *silent;  /* MskTarget: hosts without a heartbeat, on which instances should run */
+    MskHistory *engines; /* only what it says of them */
 } Forecast;
 
 static void
 clear_forecast(Forecast *self)
 {
     msk_host_overview_clear(&self->hosts);
+    msk_history_free(self->engines);
+    g_clear_pointer(&self->silent, g_hash_table_unref);
     g_clear_pointer(&self->down_by_uuid, g_hash_table_unref);
     g_clear_pointer(&self->down, g_ptr_array_unref);
     g_clear_pointer(&self->notes, g_ptr_array_unref);
@@ -55,12 +61,14 @@ load_hosts(Forecast *self, MskCommandCall *call, MskSurveyScope scope, GError **
     MskStore *store = msk_command_store(call, error);
 
     self->survey = msk_survey_new(scope);
+    self->silent = g_hash_table_new(NULL, NULL);
+    self->engines = msk_history_new();
     self->notes = g_ptr_array_new_with_free_func(g_free);
     msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
     if (store != NULL) {
         self->opened = msk_operator_context_new(call->config, store, NULL, error);
     }
-    if (self->opened == NULL ||
+    if (self->opened == NULL || !msk_history_read_engines(self->engines, store, error) ||
         msk_survey_load_hosts(self->survey, &self->opened->context, error) != MSK_STORE_DONE ||
         msk_store_host_overview(store, &self->hosts, error) != MSK_STORE_DONE ||
         msk_store_down_list(store, NULL, &self->down, error) != MSK_STORE_DONE) {
@@ -84,30 +92,25 @@ find_down(const Forecast *self, const MskVerdict *verdict)
     return row != NULL && g_strcmp0(row->host_uuid, verdict->source->uuid) == 0 ? row : NULL;
 }
 
-static bool
-is_on_missing_host(const Forecast *self, const MskVerdict *verdict)
+/* Returns: (nullable) the record of the instance's host, unless that is at rest. */
+static const MskHostRecord *
+find_troubled(const Forecast *self, const MskVerdict *verdict)
 {
-    for (unsigned i = 0; verdict->instance->should_run && i < self->hosts.troubled->len; i++) {
+    for (unsigned i = 0; i < self->hosts.troubled->len; i++) {
         const MskHostRecord *host = g_ptr_array_index(self->hosts.troubled, i);
 
         if (g_strcmp0(host->host->uuid, verdict->source->uuid) == 0) {
-            return host->evidence.absence != MSK_ABSENCE_NONE;
+            return host;
         }
     }
-    return false;
+    return NULL;
 }
 
 static bool
-is_stalled(const Forecast *self, const MskVerdict *verdict)
+may_be_down(const Forecast *self, const MskVerdict *verdict)
 {
-    for (unsigned i = 0; verdict->instance->should_run && i < self->hosts.troubled->len; i++) {
-        const MskHostRecord *host = g_ptr_array_index(self->hosts.troubled, i);
-
-        if (g_strcmp0(host->host->uuid, verdict->source->uuid) == 0) {
-            return msk_host_stalls(host, verdict->instance->uuid);
-        }
-    }
-    return false;
+    return verdict->instance->should_run && self->opened->context.host_backend->has_services &&
+           msk_host_lacks_heartbeat(verdict->source, find_troubled(self, verdict));
 }
 
 typedef struct {
@@ -119,13 +122,14 @@ static Outage
 find_outage(const Forecast *self, const MskVerdict *verdict)
 {
     const MskInstanceRecord *record = find_down(self, verdict);
+    const MskHostRecord *host = verdict->instance->should_run ? find_troubled(self, verdict) : NULL;
     Outage outage = {0};
 
     if (record != NULL) {
         outage = (Outage){msk_down_state_name(record->state), msk_down_describe(record)};
-    } else if (is_on_missing_host(self, verdict)) {
+    } else if (host != NULL && host->evidence.absence != MSK_ABSENCE_NONE) {
         outage = (Outage){"host_missing", "its host is missing; see 'masakari-status hosts'"};
-    } else if (is_stalled(self, verdict)) {
+    } else if (host != NULL && msk_host_stalls(host, verdict->instance->uuid)) {
         outage =
             (Outage){"no_storage", "its host cannot reach its disks; see 'masakari-status hosts'"};
     }
@@ -185,7 +189,13 @@ count_fates(Forecast *self, bool is_of_present)
             self->n_down_now++;
             self->n_down += !g_hash_table_contains(self->down_by_uuid, verdict->instance->uuid);
         } else {
-            self->n_fates[verdict->fate]++;
+            bool is_in_doubt = is_of_present && may_be_down(self, verdict);
+
+            if (is_in_doubt) {
+                g_hash_table_add(self->silent, (void *) (uintptr_t) verdict->source); /* a key */
+            }
+            self->n_fates[is_in_doubt && verdict->fate == MSK_FATE_RECOVERED ? MSK_FATE_UNCERTAIN
+                                                                             : verdict->fate]++;
             self->n_excluded += is_excluded(verdict) ? 1 : 0;
         }
     }
@@ -248,7 +258,7 @@ describe_verdict(const Forecast *self, const MskVerdict *verdict)
     g_autofree char *text = has_reason ? msk_verdict_text(verdict) : NULL;
 
     return json_pack(
-        "{s:o, s:o, s:o, s:o, s:s, s:b, s:I, s:b, s:b, s:s, s:o, s:s?, s:o, s:b, s:s?, s:o}",
+        "{s:o, s:o, s:o, s:o, s:s, s:b, s:I, s:b, s:b, s:s, s:o, s:s?, s:o, s:b, s:s?, s:o, s:b}",
         "uuid", msk_json_text(instance->uuid), "name", msk_json_text(instance->name), "host",
         msk_json_text(verdict->source->name), "segment",
         msk_json_text(verdict->source->segment_name), "wanted", wanted_state(self, verdict),
@@ -258,7 +268,7 @@ describe_verdict(const Forecast *self, const MskVerdict *verdict)
         msk_json_text(verdict->target != NULL ? verdict->target->name : NULL), "reason",
         has_reason ? msk_reason_type(verdict->reason)->name : NULL, "text", msk_json_text(text),
         "local_disk", instance->disk_loss != MSK_DISK_KEPT, "down", down.name, "down_text",
-        msk_json_text(down.text));
+        msk_json_text(down.text), "no_heartbeat", may_be_down(self, verdict));
 }
 
 static json_t *
@@ -339,6 +349,9 @@ format_why(const Forecast *self, const MskVerdict *verdict)
     }
     if (down.name != NULL) {
         g_string_append_printf(text, "%sDOWN NOW: %s", text->len > 0 ? "; " : "", down.text);
+    } else if (may_be_down(self, verdict)) {
+        g_string_append_printf(text, "%sMAY BE DOWN: its host has no heartbeat in Nova",
+                               text->len > 0 ? "; " : "");
     }
     return g_string_free(text, FALSE);
 }
@@ -495,7 +508,7 @@ choose_shown(Forecast *self, MskCommandCall *call, GError **error)
             continue;
         }
         if (!only_unprotected || verdict.fate != MSK_FATE_RECOVERED ||
-            find_outage(self, &verdict).name != NULL) {
+            find_outage(self, &verdict).name != NULL || may_be_down(self, &verdict)) {
             g_array_index(self->verdicts, MskVerdict, n++) = verdict;
         }
     }
@@ -519,17 +532,26 @@ describe_instances(const Forecast *self, const GPtrArray *segments)
     }
     (void) json_object_set_new(root, "segments", list); /* needs only memory */
     (void) json_object_set_new(root, "instances_down", json_integer(self->n_down));
+    (void) json_object_set_new(root, "engines", json_integer(self->engines->n_engines));
     return root;
 }
 
 static void
 add_instances(GString *out, const Forecast *self, const GPtrArray *segments)
 {
-    g_autofree char *down = msk_down_now_text((MskDownNow){.n_instances = self->n_down});
+    g_autofree char *down = msk_down_now_text(
+        (MskDownNow){.n_instances = self->n_down, .n_silent = g_hash_table_size(self->silent)});
+    g_autofree char *engines = msk_report_engines(self->engines);
     g_auto(MskTable) table = {.n_columns = 6};
 
     g_string_append_printf(out, "%s ", down);
-    add_counts(out, self, "protected against a host failure", "unprotected");
+    add_counts(out, self,
+               engines != NULL ? "protected once an engine runs"
+                               : "protected against a host failure",
+               "unprotected");
+    if (engines != NULL) {
+        msk_append_wrapped(out, "", WIDTH, engines);
+    }
     for (unsigned i = 0; i < segments->len; i++) {
         const MskSegmentForecast *segment = g_ptr_array_index(segments, i);
         g_autofree char *name = msk_quoted(segment->name);

@@ -28,6 +28,7 @@ typedef struct {
     GPtrArray *instances; /* for the first of them: a GPtrArray of its MskInstance, or NULL */
     GHashTable *down;     /* a host's uuid to a GPtrArray of its MskInstanceRecord */
     MskInstanceNames *names;
+    MskSurvey *survey; /* of Nova's services; without hosts if they are not known */
     unsigned counts[MSK_N_HOST_STATES];
     bool show_all;
     unsigned n_shown;
@@ -43,6 +44,7 @@ clear_picture(Picture *self)
     g_clear_pointer(&self->instances, g_ptr_array_unref);
     g_clear_pointer(&self->down, g_hash_table_unref);
     msk_instance_names_free(self->names);
+    g_clear_pointer(&self->survey, msk_survey_free);
     g_free(self->failure);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Picture, clear_picture)
@@ -50,14 +52,22 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Picture, clear_picture)
 /* ---- reading ----------------------------------------------------------------------------- */
 
 static bool
-needs_mention(const MskHostRecord *status, GHashTable *down)
+lacks_heartbeat(const Picture *self, const MskHostRecord *status)
+{
+    return msk_host_lacks_heartbeat(g_hash_table_lookup(self->survey->by_name, status->host->name),
+                                    status);
+}
+
+static bool
+needs_mention(const Picture *self, const MskHostRecord *status)
 {
     return !msk_host_is_alive(status) || msk_host_lacks_storage(status) ||
-           status->storage.blocked_at.us != 0 || g_hash_table_contains(down, status->host->uuid);
+           status->storage.blocked_at.us != 0 ||
+           g_hash_table_contains(self->down, status->host->uuid) || lacks_heartbeat(self, status);
 }
 
 static int
-compare_hosts(const void *a, const void *b, void *down)
+compare_hosts(const void *a, const void *b, void *self)
 {
     static const int urgency[MSK_N_HOST_STATES] = {
         [MSK_HOST_FENCING] = 7,    [MSK_HOST_SUSPECT] = 6,   [MSK_HOST_EVACUATING] = 5,
@@ -69,7 +79,7 @@ compare_hosts(const void *a, const void *b, void *down)
     MskHostState left_state = msk_host_record_shown_state(left);
     MskHostState right_state = msk_host_record_shown_state(right);
     int order = left_state != right_state ? urgency[right_state] - urgency[left_state]
-                                          : needs_mention(right, down) - needs_mention(left, down);
+                                          : needs_mention(self, right) - needs_mention(self, left);
 
     return order != 0 ? order : strverscmp(left->host->name, right->host->name);
 }
@@ -82,12 +92,27 @@ free_instances(void *instances)
     }
 }
 
-/* The first failure ends it: this screen is needed most when Nova is slow. */
-static void
-read_instances(Picture *self, MskConfig *config, MskStore *store)
+/* Returns: (transfer full) (nullable) NULL after a failure, which ends all queries: this screen is
+ * needed most when Nova is slow. */
+static MskOperatorContext *
+read_heartbeats(Picture *self, MskConfig *config, MskStore *store)
 {
     g_autoptr(GError) error = NULL;
     g_autoptr(MskOperatorContext) opened = msk_operator_context_new(config, store, NULL, &error);
+
+    self->survey = msk_survey_new(MSK_SURVEY_HOSTS);
+    if (opened == NULL || (self->hosts->len > 0 && opened->context.host_backend->has_services &&
+                           !msk_survey_read(self->survey, &opened->context, &error))) {
+        self->failure = g_strdup(error->message);
+        return NULL;
+    }
+    return g_steal_pointer(&opened);
+}
+
+static void
+read_instances(Picture *self, const MskOperatorContext *opened)
+{
+    g_autoptr(GError) error = NULL;
 
     for (unsigned i = 0; error == NULL && i < MIN(self->n_shown, MAX_QUERIED); i++) {
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
@@ -167,22 +192,25 @@ read_picture(Picture *self, MskCommandCall *call, MskStore *store, GError **erro
         !read_down(self, store, error) || !choose_hosts(self->hosts, call, error)) {
         return false;
     }
+    g_autoptr(MskOperatorContext) opened = read_heartbeats(self, call->config, store);
     unsigned n_healthy = 0;
 
-    g_ptr_array_sort_with_data(self->hosts, compare_hosts, self->down);
+    g_ptr_array_sort_with_data(self->hosts, compare_hosts, self);
     for (unsigned i = 0; i < self->hosts->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
 
         MskHostState state = msk_host_record_shown_state(status);
 
         self->counts[state]++;
-        n_healthy += state == MSK_HOST_IN_SERVICE && !needs_mention(status, self->down) ? 1 : 0;
+        n_healthy += state == MSK_HOST_IN_SERVICE && !needs_mention(self, status) ? 1 : 0;
     }
     for (unsigned i = 0; i < engines->len; i++) {
         self->n_engines += ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0 ? 1 : 0;
     }
     self->n_shown = self->hosts->len - (n_healthy > MAX_LISTED && !self->show_all ? n_healthy : 0);
-    read_instances(self, call->config, store);
+    if (opened != NULL) {
+        read_instances(self, opened);
+    }
     return true;
 }
 
@@ -212,6 +240,18 @@ name_in(const GPtrArray *instances, const char *uuid)
     return NULL;
 }
 
+/* @instances: (nullable) NULL if they are not known. */
+static bool
+may_have_running(const GPtrArray *instances)
+{
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        if (((const MskInstance *) instances->pdata[i])->should_run) {
+            return true;
+        }
+    }
+    return instances == NULL;
+}
+
 /* The instances of a missing host have no records until its evacuation has left them behind, and
  * those that hang for lack of their storage have none at all. */
 static MskDownNow
@@ -237,6 +277,7 @@ count_down(const Picture *self)
                 g_hash_table_add(uuids, (char *) (uintptr_t) instance->uuid); /* only read from */
             }
         }
+        count.n_silent += lacks_heartbeat(self, status) && may_have_running(instances_of(self, i));
         count.n_unlisted += stranded == NULL && is_affected && status->state != MSK_HOST_DOWN;
     }
     count.n_instances = g_hash_table_size(uuids);
@@ -293,7 +334,8 @@ describe_host(const Picture *self, const MskHostRecord *status, const GPtrArray 
         msk_json_push(uuids, msk_json_text(((const MskInstance *) instances->pdata[i])->uuid));
     }
     return json_pack(
-        "{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:s?, s:o, s:s?, s:o, s:o, s:s?, s:o, s:o, s:o, s:o}",
+        "{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:s?, s:o, s:s?, s:o, s:o, s:s?, s:o, s:o, s:o, s:o, "
+        "s:b}",
         "name", msk_json_text(status->host->name), "uuid", status->host->uuid, "segment",
         msk_json_text(segment_of(status)), "reserved", status->host->reserved, "state",
         msk_host_state_name(msk_host_record_shown_state(status)), "since",
@@ -303,7 +345,7 @@ describe_host(const Picture *self, const MskHostRecord *status, const GPtrArray 
         msk_json_time(until.wall_us), "advice", advice.advice, "command",
         msk_json_text(advice.command), "down", describe_down(down, instances), "missing_since",
         msk_json_time(msk_to_wall(missing_since, status->ahead_us).wall_us), "storage",
-        describe_storage(status));
+        describe_storage(status), "no_heartbeat", lacks_heartbeat(self, status));
 }
 
 static char *
@@ -448,9 +490,15 @@ add_hosts(GString *out, const Picture *self)
             !msk_host_is_alive(status) &&
                     !msk_host_state_is_failed(msk_host_record_shown_state(status))
                 ? "  (missing)"
-                : "");
+            : lacks_heartbeat(self, status) ? "  (no heartbeat)"
+                                            : "");
         g_autofree char *storage = msk_host_storage_text(status);
 
+        if (lacks_heartbeat(self, status)) {
+            add_detail(out, "heartbeat",
+                       "Nova shows its nova-compute as down, but no failure is on record. Check "
+                       "the host, its nova-compute and the host monitors.");
+        }
         add_detail(out, "storage", storage);
         add_details(out, self, status, &last_wait);
         add_down(out, self, g_hash_table_lookup(self->down, status->host->uuid), instances);

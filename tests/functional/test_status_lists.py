@@ -164,3 +164,18 @@ def test_an_outage_is_listed_once(stranded):
 def test_a_mistyped_instance_gets_a_hint(stranded):
     assert "named wbe. Did you mean web?" in status(stranded, "events", "--instance", "wbe").stdout
     assert "Check the name" in status(stranded, "notifications", "--instance", "unheard").stdout
+
+
+def test_a_dead_host_shows_before_its_failure_is_on_record():
+    with ModelNova() as nova, site_with(nova) as site:
+        web = nova.boot("cmp1", "web")
+        doubt = "The instances of 1 host without a heartbeat may be down. "
+        screen = status(site, "hosts").stdout
+        assert screen.startswith(doubt) and re.search(r"\ncmp1 .*\(no heartbeat\)\n", screen)
+        assert [row["no_heartbeat"] for row in listed(site, "hosts")] == [True, False]
+        assert [(row["uuid"], row["down"], row["no_heartbeat"])
+                for row in listed(site, "instances", "--unprotected")] == [(web, None, True)]
+        site.report()
+        screen = status(site, "instances").stdout
+        assert screen.startswith(doubt + "0 of 1 instance protected") and "MAY BE DOWN" in screen
+        assert "\nNo masakari-engine is running" in screen and "not shown here: 1." in screen
