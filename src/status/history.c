@@ -570,13 +570,13 @@ note_records(Builder *self, MskStore *store, GError **error)
 
 /* Until its evacuation begins, no event or record names the instances of a missing host. */
 static void
-list_stranded(Builder *self, MskHistoryEntry *entry, MskInstanceNames *lister)
+list_stranded(Builder *self, MskHistoryEntry *entry, const MskHistory *history)
 {
     if (entry->host_state != MSK_ENTRY_HOST_FAILED || !entry->is_host_missing || entry->is_listed) {
         return;
     }
     const Failure failure = {MSK_FAILURE_HOST, entry->host_uuid, entry->host, entry->start_us};
-    g_autoptr(GPtrArray) instances = msk_instance_names_list(lister, entry->host);
+    g_autoptr(GPtrArray) instances = history->list_instances(history->list_data, entry->host);
 
     entry->is_listed = instances != NULL;
     for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
@@ -753,8 +753,8 @@ msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t un
         g_ptr_array_set_size(self->entries, 0);
         return false;
     }
-    for (unsigned i = 0; self->lister != NULL && i < self->entries->len; i++) {
-        list_stranded(&builder, g_ptr_array_index(self->entries, i), self->lister);
+    for (unsigned i = 0; self->list_instances != NULL && i < self->entries->len; i++) {
+        list_stranded(&builder, g_ptr_array_index(self->entries, i), self);
     }
     finish_entries(self->entries, since_us, until_us);
     return true;

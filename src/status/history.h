@@ -12,7 +12,6 @@
  * Its text may come from users, so the caller makes it printable.
  */
 
-#include "program/instance_names.h"
 #include "store/db/store.h"
 #include "store/records/event.h"
 #include "store/records/instance_record.h"
@@ -104,8 +103,10 @@ typedef struct {
     unsigned n_stalled;  /* instances whose host has lost their storage */
     int64_t n_unclaimed; /* notifications that no engine has taken */
 
-    /* (nullable) Set by the caller, to list the missing hosts that no evacuation has listed. */
-    MskInstanceNames *lister;
+    /* (nullable) Set by the caller, to list the missing hosts that no evacuation has listed.
+     * Returns: (transfer full) (nullable) (element-type MskInstance) */
+    GPtrArray *(*list_instances)(void *data, const char *host);
+    void *list_data;
 
     GPtrArray *events;
     int64_t last_event_id; /* -1: none was read */

@@ -109,6 +109,12 @@ format_report(const MskCommandCall *call, const MskReport *report)
     return g_str_equal(format, "text") ? msk_report_text(report) : msk_report_page(report);
 }
 
+static GPtrArray *
+list_instances(void *names, const char *host)
+{
+    return msk_instance_names_list(names, host);
+}
+
 bool
 msk_status_report(MskCommandCall *call, GError **error)
 {
@@ -126,7 +132,8 @@ msk_status_report(MskCommandCall *call, GError **error)
     /* A monitor's clock may be ahead of this machine's. */
     int64_t until_us = msk_command_flag(call, "--until") ? report.until_us : 0;
 
-    history->lister = names;
+    history->list_instances = list_instances;
+    history->list_data = names;
     msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
     if (store == NULL ||
         (uuid != NULL ? !read_notification(history, store, uuid, &nothing, error)
