@@ -181,6 +181,14 @@ msk_instance_names_put_in(MskInstanceNames *self, const char *text)
     g_autoptr(GString) out = g_string_new(NULL);
 
     while (*text != '\0') {
+        /* That client would look a name up in the operator's own project. */
+        if (g_str_has_prefix(text, "openstack server ")) {
+            size_t command_length = strcspn(text, ";&.'");
+
+            g_string_append_len(out, text, (gssize) command_length);
+            text += command_length;
+            continue;
+        }
         size_t n_quotes = *text == '\'' ? 1 : 0;
         size_t length = 0;
         g_autofree char *labels = label_list(self, text + n_quotes, &length);

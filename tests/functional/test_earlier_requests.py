@@ -199,3 +199,33 @@ def test_a_waiting_instance_that_its_owner_stopped_and_resized_stays_off():
         site.engine()
         site.finish(notification)
         assert not nova.runs(guest), status(site, "events").stdout
+
+
+def test_the_commands_that_hosts_advises_keep_the_uuid():
+    with RevertingNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1", vm_state="resized")
+        nova.servers[guest].name = nova.servers[nova.boot("cmp2")].name = "web"
+        nova.owner_did(guest, "revertResize", task_state="resize_reverting")
+        site.engine()
+        site.end(site.report())
+        assert f"--state active {guest}" in " ".join(status(site, "hosts").stdout.split())
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_an_evacuation_that_ends_in_error_on_its_target_is_shown_as_left_down(is_restarted):
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1")
+        nova.later = lambda *_: None  # the test ends the evacuation
+        engine = site.engine()
+        notification = site.report()
+        wait_until(lambda: nova.evacuations(guest), 30, "the request")
+        if is_restarted:
+            engine.stop()
+        nova._change(nova.servers[guest], host="cmp2", vm_state="error", task_state=None,
+                     fault="no volume")
+        nova._mark(nova.migrations[0], "failed")
+        if is_restarted:
+            site.engine()
+        site.end(notification)
+        wait_for(site, "cmp1", "down")
+        assert outages(site) == ["left_down"]

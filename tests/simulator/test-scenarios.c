@@ -782,7 +782,8 @@ free_scenario(void *data)
 static void
 add_scenarios(const char *name, const char *text)
 {
-    g_auto(GStrv) parts = g_strsplit(text, "\n== ", -1);
+    g_autofree char *whole = g_strconcat("\n", text, NULL); /* one may begin in the first line */
+    g_auto(GStrv) parts = g_strsplit(whole, "\n== ", -1);
 
     for (char **part = parts + 1; *part != NULL; part++) {
         g_auto(GStrv) lines = g_strsplit(*part, "\n", -1);

@@ -93,14 +93,16 @@ would_die_unseen(const MskHostRecord *record)
 static MskHostStep
 step_degraded(const MskHostFacts *facts)
 {
-    if (has_moves_to_follow(facts->record)) {
-        return attempt_when_due(facts, MSK_HOST_RECOVER);
+    bool has_moves = has_moves_to_follow(facts->record);
+    MskHostStep next =
+        attempt_when_due(facts, has_moves ? MSK_HOST_RECOVER : MSK_HOST_DISABLE_SERVICE);
+
+    if (next.action == MSK_HOST_RECOVER) {
+        return next;
     }
     if (facts->record->evidence.service_failed_at.us == 0) {
         return step(MSK_HOST_RESTORE);
     }
-    MskHostStep next = attempt_when_due(facts, MSK_HOST_DISABLE_SERVICE);
-
     return next.action != MSK_HOST_DISABLE_SERVICE && would_die_unseen(facts->record)
                ? step(MSK_HOST_QUERY_POWER)
                : next;
@@ -129,13 +131,14 @@ step_evacuating(const MskHostFacts *facts)
 static MskHostStep
 step_returning(const MskHostFacts *facts)
 {
-    if (has_moves_to_follow(facts->record)) {
-        return attempt_when_due(facts, MSK_HOST_RECOVER);
-    }
-    if (would_die_unseen(facts->record)) {
-        return step(MSK_HOST_QUERY_POWER);
-    }
-    return step(facts->settings->auto_return ? MSK_HOST_AUTO_RETURN : MSK_HOST_WATCH);
+    MskHostStep next =
+        has_moves_to_follow(facts->record)
+            ? attempt_when_due(facts, MSK_HOST_RECOVER)
+            : step(facts->settings->auto_return ? MSK_HOST_AUTO_RETURN : MSK_HOST_WATCH);
+
+    return next.action != MSK_HOST_RECOVER && would_die_unseen(facts->record)
+               ? step(MSK_HOST_QUERY_POWER)
+               : next;
 }
 
 MskHostStep

@@ -109,6 +109,10 @@ locate_departed(const Watch *self, const MskInstanceRecord *record, const MskSer
         (record->need == MSK_NEED_RESTART_AFTER_ERRORS && (is_left_stopped || !was_shut_down)) ||
         (record->need == MSK_NEED_RESTART_AFTER_HANG && is_left_stopped);
 
+    if (msk_down_was_lost_with_host(record) && msk_host_state_is_failed(self->host->state) &&
+        server->vm_state == MSK_VM_ERROR) {
+        return MSK_WHERE_ERROR_THERE;
+    }
     if (!waits || !is_wanted || msk_host_state_is_failed(self->host->state) ||
         server->host == NULL) {
         return MSK_WHERE_GONE;

@@ -112,6 +112,8 @@ step_by_whereabouts(const MskInstanceFacts *facts)
         return step(MSK_INSTANCE_WAIT, "its migration has not been confirmed");
     case MSK_WHERE_OFF_THERE:
         return step(record->has_left ? MSK_INSTANCE_WAIT : MSK_INSTANCE_FOLLOW, NULL);
+    case MSK_WHERE_ERROR_THERE:
+        return step(MSK_INSTANCE_CLOSE, "it is in error on its new host");
     case MSK_WHERE_RUNS:
         return (MskInstanceStep){.action = MSK_INSTANCE_CLOSE, .end = {.result = MSK_OUTAGE_RUNS}};
     case MSK_WHERE_STOPPED:

@@ -958,6 +958,12 @@ do_step(Move *self)
         }
         return succeed(self);
     case MSK_STEP_IGNORE:
+        if (self->row->wanted == MSK_WANTED_RUNNING &&
+            self->record.server->vm_state == MSK_VM_ERROR &&
+            !msk_server_is_being_deleted(self->record.server)) {
+            msk_recovery_event(self->recovery, MSK_EVENT_LEFT_OFF,
+                               MSK_DETAILS("instance", self->row->instance_uuid, "reason", reason));
+        }
         self->row->locked = self->row->locked && self->record.server->vm_state != MSK_VM_DELETED;
         return end(self, MSK_MOVE_IGNORED, reason);
     case MSK_STEP_FAIL:
