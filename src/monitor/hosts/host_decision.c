@@ -66,6 +66,7 @@ msk_host_note_reported(GHashTable *memories, const char *host, MskReportedState 
     if (memory->told != told) {
         memory->told_mono_us = mono_us;
     }
+    memory->retold_mono_us = mono_us;
     /* The same maintenance goes on while the host stays away, whatever proof there is. */
     bool is_repetition = memory->deferral != MSK_DEFERRAL_NONE &&
                          (told == MSK_REPORTED_UP) == (memory->told == MSK_REPORTED_UP);
@@ -298,7 +299,9 @@ remember(MskHostMemory *memory, const MskClusterHost *host, const MskHostRules *
     }
     /* The engine may be waiting for an operator's confirmation, whatever was reported before. */
     if (proof.kind == MSK_PROOF_CONFIRMED && proof.when_us > memory->confirmed_us + SECOND) {
-        bool was_told_before = now->mono_us - memory->told_mono_us > now->real_us - proof.when_us;
+        /* The first monitor may have reported it before the others have seen it. */
+        int64_t told_us = now->place > 0 ? memory->retold_mono_us : memory->told_mono_us;
+        bool was_told_before = now->mono_us - told_us > now->real_us - proof.when_us;
 
         memory->confirmed_us = proof.when_us;
         if (memory->told == MSK_REPORTED_DEAD && was_told_before) {

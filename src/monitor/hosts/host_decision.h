@@ -52,6 +52,7 @@ typedef enum {
 typedef struct {
     MskReportedState told;
     int64_t told_mono_us;
+    int64_t retold_mono_us;    /* the same, or its last repetition by any monitor */
     bool is_settled;           /* the API has said so: others need not report it */
     MskReportedState accepted; /* the most that the API has accepted of its present failure */
     MskDeferral deferral;

@@ -99,6 +99,13 @@ static const struct {
      "0: up, 10: down device, 50: down device forgotten reboot fenced=50", "40 gone, 50 dead!"},
     {"an operator confirms what was reported without proof",
      "0: up, 10: down trust, 50: down trust human fenced=50", "10 dead, 50 dead!"},
+    {"the first monitor reports a confirmation before this one has seen it",
+     "0: up, 10: down trust place=1 told=2, 50: down trust place=1 told=2, "
+     "51: down trust place=1 human fenced=50",
+     ""},
+    {"the first monitor reports a confirmation whatever the others repeat",
+     "0: up, 10: down trust, 50: down trust told=2, 51: down trust human fenced=50",
+     "10 dead, 51 dead!"},
     {"an operator confirms after the proof of a reboot has expired",
      "0: up, 10: down device reboot fenced=10, 90: down device human fenced=90",
      "10 dead!, 90 dead!"},
