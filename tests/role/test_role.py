@@ -96,7 +96,8 @@ def test_the_api_answers_as_it_must(deployed):
 
 
 def test_the_differences_of_a_first_run_show_no_secret(deployed):
-    assert "+ExecStart" in deployed.first.text
+    # The real config_template shows its differences as JSON.
+    assert re.search(r'\+ExecStart|"ExecStart":', deployed.first.text)
     assert not SECRETS.findall(deployed.first.text)
 
 
