@@ -83,6 +83,8 @@ foreach name, arguments : {
   'late-crash-during-a-storage-outage': ['--libvirt', '--seed=951556'],
   'source-and-target-of-a-drain-die': ['--libvirt', '--seed=952577'],
   'shutdown-before-the-first-reading': ['--libvirt', '--seed=953129'],
+  'death-during-a-boot-behind-a-python-api': ['--libvirt', '--seed=1000617'],
+  'power-off-before-a-snapshot': ['--seed=1000998'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

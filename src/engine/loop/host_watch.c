@@ -279,7 +279,8 @@ store_power(MskRecordChange *change, void *data)
 {
     Power *power = data;
 
-    if ((msk_host_is_alive(change->host) && change->host->evidence.service_failed_at.us == 0) ||
+    if ((msk_host_is_alive(change->host) && change->host->state != MSK_HOST_DEGRADED &&
+         change->host->state != MSK_HOST_RETURNING) ||
         msk_liveness_loss(change->host).us != power->loss.us) {
         return false;
     }
@@ -431,9 +432,14 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     g_autofree char *key = g_strconcat("watch of ", record->host->uuid, NULL);
     const MskDownCount *down = g_hash_table_lookup(overview->down, record->host->uuid);
     int64_t interval_us = interval_of(record, &settings, action);
+    /* It may have died before the backend has heard it, and a Python API refuses that report. */
+    bool is_boot_overdue = record->state == MSK_HOST_RETURNING && action != MSK_HOST_HOLD &&
+                           down != NULL &&
+                           msk_age_us(record->since, overview->now) >= MSK_STALLED_US;
 
-    if (action == MSK_HOST_QUERY_POWER &&
-        msk_age_us(record->evidence.missing_since, overview->now) >= MSK_REPORT_DUE_US) {
+    if (is_boot_overdue ||
+        (action == MSK_HOST_QUERY_POWER &&
+         msk_age_us(record->evidence.missing_since, overview->now) >= MSK_REPORT_DUE_US)) {
         start_power_query(jobs, record);
     }
     /* On plain KVM hosts the inventory follows each instance that leaves a host. */

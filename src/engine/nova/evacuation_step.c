@@ -53,6 +53,13 @@ msk_server_is_off(const MskServer *server)
 }
 
 bool
+msk_server_is_off_in_snapshot(const MskServer *server)
+{
+    return server->vm_state == MSK_VM_ACTIVE && server->power_state == MSK_POWER_OFF &&
+           server->task_state != NULL && g_str_has_prefix(server->task_state, "image_");
+}
+
+bool
 msk_server_is_being_rebuilt(const MskServer *server)
 {
     return server->task_state != NULL && g_str_has_prefix(server->task_state, "rebuild");

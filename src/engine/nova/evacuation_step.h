@@ -85,6 +85,9 @@ MskEvacuationStep msk_evacuation_next(const MskEvacuationFacts *facts, char **re
 
 /** msk_server_is_off: whether it is stopped, or being stopped. */
 bool msk_server_is_off(const MskServer *server);
+/** msk_server_is_off_in_snapshot: a snapshot has found it off, and keeps it active until it ends.
+ */
+bool msk_server_is_off_in_snapshot(const MskServer *server);
 bool msk_server_is_being_stopped(const MskServer *server);
 /** msk_server_has_unchecked_start: whether its task is one for which nova-compute starts a QEMU
  *  process without checking that the server is still on its host. A reboot checks that, but its

@@ -441,6 +441,16 @@ find_wanted_of_active(Move *self)
                : MSK_WANTED_RUNNING;
 }
 
+/* Whether the last that its monitor has said is an orderly stop, and no failure. */
+static bool
+has_reported_stop(const Move *self)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    return msk_recovery_read_instance(self->recovery, NULL, self->row->instance_uuid, &record) &&
+           record != NULL && record->state == MSK_AT_REST && record->stopped_at.wall_us != 0;
+}
+
 /* An error hides how the server was. Its owner may have stopped it since a record or an earlier
  * move said that it should run. */
 static MskWanted
@@ -460,6 +470,9 @@ find_wanted(Move *self)
     }
     if (server->vm_state == MSK_VM_ACTIVE && server->task_state == NULL) {
         return find_wanted_of_active(self);
+    }
+    if (msk_server_is_off_in_snapshot(server) && has_reported_stop(self)) {
+        return MSK_WANTED_STOPPED;
     }
     bool is_hidden = before == MSK_WANTED_UNKNOWN && has_failed_before(&self->record);
 
