@@ -132,6 +132,7 @@ def test_a_give_up_outlasts_the_move_of_its_host_to_another_segment():
         done(site.services, "recovery cancel cmp1")
         done(site.services, "instance give-up big")
         move_to_another_segment(nova, site)
+        wait_for(site, "cmp1", "fencing", "fencing")
         assert "was removed" in refused(site, f"recovery retry {report}")
         done(site.services, "host confirm-off cmp1 --yes")
         wait_for(site, "cmp1", "down")
