@@ -14,6 +14,7 @@
 typedef struct {
     MskClusterState *state;
     char *node;          /* (nullable) the last one that was named */
+    char *resource;      /* (nullable) whose history is being read */
     GPtrArray *fencings; /* of Fencing */
     int status;
     char *message; /* (nullable) why the status is not 0 */
@@ -39,6 +40,7 @@ answer_clear(Answer *self)
 {
     msk_cluster_state_free(self->state);
     g_free(self->node);
+    g_free(self->resource);
     g_ptr_array_unref(self->fencings);
     g_free(self->message);
 }
@@ -102,6 +104,23 @@ read_resource(xmlTextReader *reader, const MskClusterState *state)
 
     if (host != NULL && host->is_remote) {
         host->is_disabled = g_strcmp0(role, "Stopped") == 0;
+    }
+}
+
+/* Pacemaker 3.0 shows a dead remote node online while it tries to connect to it. The CIB has that
+ * attempt too, but it may have failed by the time the CIB is read. */
+static void
+read_history(xmlTextReader *reader, const Answer *answer)
+{
+    g_autofree char *task = msk_xml_attribute(reader, "task");
+    g_autofree char *call = msk_xml_attribute(reader, "call");
+    bool is_starting =
+        answer->resource != NULL && g_strcmp0(task, "start") == 0 && g_strcmp0(call, "-1") == 0;
+    MskClusterHost *host =
+        is_starting ? msk_cluster_state_host(answer->state, answer->resource) : NULL;
+
+    if (host != NULL && host->is_remote && host->condition == MSK_NODE_UP) {
+        host->condition = MSK_NODE_UNKNOWN;
     }
 }
 
@@ -171,6 +190,11 @@ read_element(xmlTextReader *reader, const char *name, bool is_end, void *data)
         read_attribute(reader, answer);
     } else if (g_str_equal(name, "resource")) {
         read_resource(reader, answer->state);
+    } else if (g_str_equal(name, "resource_history")) {
+        g_free(answer->resource);
+        answer->resource = msk_xml_attribute(reader, "id");
+    } else if (g_str_equal(name, "operation_history")) {
+        read_history(reader, answer);
     } else if (g_str_equal(name, "current_dc")) {
         answer->state->is_quorate = is_true(reader, "with_quorum");
     } else if (g_str_equal(name, "cluster_options")) {
@@ -355,7 +379,8 @@ MskClusterState *
 msk_crm_mon_run(bool asks_members, GError **error)
 {
     static const char *const arguments[] = {
-        "--output-as=xml", "--include=none,dc,options,nodes,resources,attributes,fencing", NULL};
+        "--output-as=xml",
+        "--include=none,dc,options,nodes,resources,attributes,operations,fencing", NULL};
     static const char *const states[] = {
         "--query", "--xpath=//node_state | //lrm_resource[@type='remote']/lrm_rsc_op",
         "--no-children", NULL};

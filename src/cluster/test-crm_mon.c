@@ -170,6 +170,22 @@ test_remotes(void)
     }
 }
 
+static void
+test_pending_connection(void)
+{
+    static const char text[] =
+        "<crm_mon><nodes><node name='r1' online='true' type='remote'/>"
+        "<node name='r2' online='true' type='remote'/></nodes><node_history><node name='h1'>"
+        "<resource_history id='r1'><operation_history call='-1' task='start'/></resource_history>"
+        "<resource_history id='r2'><operation_history call='4' task='start'/>"
+        "<operation_history call='-1' task='monitor'/></resource_history>"
+        "</node></node_history></crm_mon>";
+    g_autoptr(MskClusterState) state = msk_crm_mon_parse(text, strlen(text), NULL);
+
+    g_assert_cmpint(msk_cluster_state_host(state, "r1")->condition, ==, MSK_NODE_UNKNOWN);
+    g_assert_cmpint(msk_cluster_state_host(state, "r2")->condition, ==, MSK_NODE_UP);
+}
+
 /* Pacemaker was stopped on h1, and Corosync still has it. */
 static void
 test_members(void)
@@ -313,5 +329,7 @@ main(int argc, char **argv)
     g_test_add_func("/crm_mon/a_cluster_that_begins", test_little);
     g_test_add_func("/crm_mon/many_hosts", test_many_hosts);
     g_test_add_func("/crm_mon/confirmation", test_a_confirmation_and_a_pending_fencing);
+    g_test_add_func("/crm_mon/a_remote_node_is_not_up_while_it_is_being_connected",
+                    test_pending_connection);
     return g_test_run();
 }
