@@ -246,7 +246,8 @@ STAGES = {
     "cloud-full": Plan(cloud_full, 7200, f"{TEST} cloud chain", "consul kubernetes mysql8 mysql9",
                        runs_alone=True),
     "cluster": Plan(cluster, 1800, f"{TEST} cluster"),
-    "cluster-full": Plan(cluster_full, 3600, f"{TEST} cluster bench"),
+    # Its machines with a watchdog have a high priority, and take a core each.
+    "cluster-full": Plan(cluster_full, 3600, f"{TEST} cluster bench", runs_alone=True),
     "chain": Plan(chain, 3600, CHAIN),
     "chain-full": Plan(chain_full, 10800, CHAIN),
     "chain-installed": Plan(chain_installed, 10800, CHAIN),
