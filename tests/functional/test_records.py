@@ -474,6 +474,7 @@ def test_an_instance_that_is_being_started_runs_after_its_evacuation():
                                     ("suspended", "resume", "resuming")):
             guests.append(nova.boot("cmp1", action, vm_state=state))
             nova.owner_did(guests[-1], action, task_state=task)
+        nova.queued.clear()  # the host had taken these requests before it died
         site.engine()
         site.finish(site.report())
         assert all(map(nova.runs, guests))
