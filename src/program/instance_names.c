@@ -157,10 +157,13 @@ msk_instance_names_label(MskInstanceNames *self, const char *uuid, const char *h
 static char *
 label_list(MskInstanceNames *self, const char *text, size_t *ret_length)
 {
+    *ret_length = strspn(text, UUID_BYTES);
+    if (*ret_length != UUID_LENGTH) {
+        return NULL; /* this is asked for nearly every byte of a report */
+    }
     g_autoptr(GString) labels = g_string_new(NULL);
     bool has_name = false;
 
-    *ret_length = strspn(text, UUID_BYTES);
     for (size_t at = 0; strspn(text + at, UUID_BYTES) == UUID_LENGTH; at += UUID_LENGTH + 1) {
         g_autofree char *uuid = g_strndup(text + at, UUID_LENGTH);
         g_autofree char *label = msk_instance_names_label(self, uuid, NULL);
@@ -182,7 +185,7 @@ msk_instance_names_put_in(MskInstanceNames *self, const char *text)
 
     while (*text != '\0') {
         /* That client would look a name up in the operator's own project. */
-        if (g_str_has_prefix(text, "openstack server ")) {
+        if (*text == 'o' && g_str_has_prefix(text, "openstack server ")) {
             size_t command_length = strcspn(text, ";&.'");
 
             g_string_append_len(out, text, (gssize) command_length);
