@@ -85,6 +85,7 @@ foreach name, arguments : {
   'shutdown-before-the-first-reading': ['--libvirt', '--seed=953129'],
   'death-during-a-boot-behind-a-python-api': ['--libvirt', '--seed=1000617'],
   'power-off-before-a-snapshot': ['--seed=1000998'],
+  'source-of-a-drain-is-renamed': ['--libvirt', '--seed=1002518'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

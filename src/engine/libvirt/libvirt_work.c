@@ -295,7 +295,9 @@ store_placement(const MskJob *job, const MskWorkStep *step)
     if (!read_known(job->context, step, &known, NULL)) {
         return MSK_STORE_FAILED;
     }
-    if (!known.is_on_source) {
+    /* A step knows its hosts by name, and the source can be renamed during a migration. */
+    if (known.home == NULL ||
+        (!known.is_on_source && msk_kvm_hosts_find_name(&known.hosts, step->source) != NULL)) {
         return MSK_STORE_DONE;
     }
     const MskKvmHost *host =
