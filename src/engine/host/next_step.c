@@ -2,6 +2,7 @@
 #include "engine/host/next_step.h"
 
 #include "engine/host/liveness.h"
+#include "engine/settings/time_limits.h"
 
 /* ---- the next step ----------------------------------------------------------------------- */
 
@@ -182,6 +183,24 @@ msk_host_next_step(const MskHostFacts *facts)
         break;
     }
     g_assert_not_reached();
+}
+
+MskHostQueries
+msk_host_queries(const MskHostFacts *facts, bool has_waiting_instances)
+{
+    const MskHostRecord *record = facts->record;
+    MskHostAction action = msk_host_next_step(facts).action;
+    int64_t age_us = msk_age_us(record->since, facts->now);
+    bool is_report_overdue =
+        action == MSK_HOST_QUERY_POWER &&
+        msk_age_us(record->evidence.missing_since, facts->now) >= MSK_REPORT_DUE_US;
+    /* It may have died before the backend has heard it, and a Python API refuses that report. */
+    bool is_boot_overdue = record->state == MSK_HOST_RETURNING && action != MSK_HOST_HOLD &&
+                           has_waiting_instances && age_us >= MSK_STALLED_US;
+
+    return (MskHostQueries){.power = is_report_overdue || is_boot_overdue,
+                            .arrivals = record->state == MSK_HOST_DOWN &&
+                                        action == MSK_HOST_WATCH && age_us >= MSK_RETURN_POLL_US};
 }
 
 /* ---- which state follows which ----------------------------------------------------------- */

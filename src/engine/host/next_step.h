@@ -54,6 +54,14 @@ typedef struct {
 
 MskHostStep msk_host_next_step(const MskHostFacts *facts);
 
+/* What the engine asks beside the step, because no notification would tell it. */
+typedef struct {
+    bool power;    /* its fence devices, whether it is off */
+    bool arrivals; /* the backend, whether an instance has arrived on it; then NEEDS_PROOF */
+} MskHostQueries;
+
+MskHostQueries msk_host_queries(const MskHostFacts *facts, bool has_waiting_instances);
+
 /** msk_host_apply: @cause: for operators. Returns: whether the table has a row for @input. */
 bool msk_host_apply(MskRecordChange *change, MskHostInput input, const char *cause);
 

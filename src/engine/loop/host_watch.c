@@ -260,8 +260,7 @@ watch_arrivals(MskJobs *jobs, const MskHostRecord *record, MskRecordTime now)
     g_autofree char *key = g_strconcat("arrivals on ", record->host->uuid, NULL);
     int64_t age_us = msk_age_us(record->since, now);
 
-    if (age_us >= MSK_RETURN_POLL_US &&
-        msk_jobs_is_due(jobs, key, MAX(age_us / 4, MSK_RETURN_POLL_US))) {
+    if (msk_jobs_is_due(jobs, key, MAX(age_us / 4, MSK_RETURN_POLL_US))) {
         msk_jobs_start(jobs, key, check_arrivals, msk_host_record_copy(record),
                        (GDestroyNotify) msk_host_record_free);
     }
@@ -432,19 +431,13 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     g_autofree char *key = g_strconcat("watch of ", record->host->uuid, NULL);
     const MskDownCount *down = g_hash_table_lookup(overview->down, record->host->uuid);
     int64_t interval_us = interval_of(record, &settings, action);
-    /* It may have died before the backend has heard it, and a Python API refuses that report. */
-    bool is_boot_overdue = record->state == MSK_HOST_RETURNING && action != MSK_HOST_HOLD &&
-                           down != NULL &&
-                           msk_age_us(record->since, overview->now) >= MSK_STALLED_US;
+    MskHostQueries queries = msk_host_queries(&facts, down != NULL);
 
-    if (is_boot_overdue ||
-        (action == MSK_HOST_QUERY_POWER &&
-         msk_age_us(record->evidence.missing_since, overview->now) >= MSK_REPORT_DUE_US)) {
+    if (queries.power) {
         start_power_query(jobs, record);
     }
     /* On plain KVM hosts the inventory follows each instance that leaves a host. */
-    if (action == MSK_HOST_WATCH && record->state == MSK_HOST_DOWN &&
-        !context->host_backend->has_placements) {
+    if (queries.arrivals && !context->host_backend->has_placements) {
         watch_arrivals(jobs, record, overview->now);
     }
     if (action != MSK_HOST_REST && !record->attempts.is_claimed &&
