@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * What the files of one evacuation by Nova share:
+ *
+ *   nova_move.c      the loop: read the server, ask evacuation_step.h, take the step
+ *   move_reading.c   what Nova says about the server and its migrations
+ *   move_wanted.c    whether the server is to run on its new host
+ *   move_request.c   one request to Nova, and what follows from its answer
+ */
+
+#include "engine/nova/evacuation_step.h"
+#include "engine/nova/nova_move.h"
+#include "engine/settings/time_limits.h"
+
+/* Whether the migrations that were read last still apply. */
+typedef enum {
+    MSK_MIGRATIONS_OF_PLAN, /* as long as the server is as it was, and nothing was requested */
+    MSK_MIGRATIONS_JUST_READ,
+    MSK_MIGRATIONS_OUTDATED,
+} MskMigrationsAge;
+
+/* The steps return MSK_DONE to go on, whether or not the move has ended. */
+typedef struct {
+    MskEvacuation *evacuation;
+    MskRecovery *recovery;
+    MskMoveRow *row;
+    MskEvacuationFacts facts;
+    MskOutcome outcome;            /* once the move has ended */
+    bool is_restarted_after_crash; /* by its metadata and the options */
+    bool has_place;                /* it counts against the limit of pace.h */
+    bool has_ended;                /* Nova has told that the evacuation has, since the last wait */
+    bool is_source_cleaned;        /* nova-compute has started there, and removed the domain */
+    bool is_timed;                 /* its speed is still to be noted */
+    unsigned n_uncertain;          /* refusals of its evacuation */
+    char *target;    /* (nullable) of the next request; NULL leaves it to the scheduler */
+    int64_t lost_id; /* of the last migration that was given up */
+
+    /* Times are on msk_now_us(). */
+    MskNovaRecord record;
+    MskMigrationsAge migrations;
+    int64_t fresh_us;      /* requests may rest on the record until then */
+    int64_t changed_us;    /* a record that was read before this is out of date */
+    int64_t remembered_us; /* the read_us of the record from which row->wanted is */
+    int64_t locked_us;     /* 0: not by this move */
+    int64_t advanced_us;   /* when its rebuild was last seen to reach a further task */
+    int64_t deadline_us;
+} MskNovaMove;
+
+bool msk_nova_record_has_failed_before(const MskNovaRecord *self);
+MskOutcome msk_nova_move_read_server(MskNovaMove *self);
+MskOutcome msk_nova_move_read_migrations(MskNovaMove *self);
+MskWanted msk_nova_move_find_wanted(MskNovaMove *self);
+MskOutcome msk_nova_move_request(MskNovaMove *self, MskEvacuationStep step);
+
+static inline MskOutcome
+msk_nova_move_pause(const MskNovaMove *self, int64_t duration_us)
+{
+    return msk_recovery_pause(self->recovery, duration_us) ? MSK_DONE : MSK_STOPPED;
+}
+
+static inline int64_t
+msk_nova_pause_after_failure(const MskComputeCall *call)
+{
+    return MAX(MSK_SECONDS(call->retry_after_s), MSK_MOVE_POLL_US);
+}
+
+static inline void
+msk_nova_move_start_clock(MskNovaMove *self)
+{
+    self->deadline_us =
+        msk_now_us() + self->recovery->context->settings->wait_period_after_evacuation_us;
+}
+
+static inline bool
+msk_nova_move_is_slow(const MskNovaMove *self)
+{
+    return self->deadline_us - msk_now_us() <
+           self->recovery->context->settings->wait_period_after_evacuation_us / 2;
+}
+
+static inline MskOutcome
+msk_nova_move_end(MskNovaMove *self, MskMoveStatus status, const char *message)
+{
+    self->outcome = msk_move_end(self->row, status, message);
+    return MSK_DONE;
+}
+
+static inline void
+msk_nova_move_leave_place(MskNovaMove *self)
+{
+    if (self->has_place) {
+        msk_limit_leave(&self->evacuation->places);
+        self->has_place = false;
+    }
+}

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* What Nova says about a server that is being evacuated, and about its migrations. */
+
+#include "base/error.h"
+#include "compute/nova_client.h"
+#include "engine/nova/instance_actions.h"
+#include "engine/nova/lost_evacuation.h"
+#include "engine/nova/move_private.h"
+
+static void
+take_migrations(MskNovaRecord *self, const char *uuid, const GPtrArray *migrations)
+{
+    self->is_evacuating = false;
+    self->has_completed = false;
+    for (unsigned i = 0; i < migrations->len; i++) {
+        const MskMigration *migration = g_ptr_array_index(migrations, i);
+
+        if (g_strcmp0(migration->instance_uuid, uuid) != 0) {
+            continue;
+        }
+        self->has_completed = self->has_completed || msk_migration_is_completed(migration);
+        if (migration->state == MSK_MIGRATION_UNDER_WAY) {
+            self->is_evacuating = true;
+        } else {
+            self->last_ended_id = MAX(self->last_ended_id, migration->id);
+        }
+    }
+}
+
+MskNovaRecord *
+msk_nova_record_new(const MskServer *server, const GPtrArray *migrations, int64_t read_us)
+{
+    MskNovaRecord *self = g_new0(MskNovaRecord, 1);
+
+    self->server = msk_server_copy(server);
+    self->read_us = read_us;
+    take_migrations(self, server->uuid, migrations);
+    return self;
+}
+
+bool
+msk_nova_record_may_be_leaving(const MskNovaRecord *self)
+{
+    return self->is_evacuating ||
+           (self->has_completed &&
+            (msk_server_is_being_rebuilt(self->server) || self->server->vm_state == MSK_VM_ERROR));
+}
+
+bool
+msk_nova_record_has_failed_before(const MskNovaRecord *self)
+{
+    return self->server->vm_state == MSK_VM_ERROR && self->last_ended_id != 0;
+}
+
+void
+msk_nova_record_free(MskNovaRecord *self)
+{
+    msk_server_free(self->server);
+    g_free(self);
+}
+
+/* Nova shows a server at rest on its old host for a moment after it was evacuated. */
+static bool
+differs(const MskServer *one, const MskServer *other)
+{
+    return one->vm_state != other->vm_state || g_strcmp0(one->host, other->host) != 0 ||
+           g_strcmp0(one->task_state, other->task_state) != 0 ||
+           g_strcmp0(one->launched_at, other->launched_at) != 0;
+}
+
+/* @server: (transfer full) */
+static void
+take_server(MskNovaMove *self, MskServer *server, int64_t asked_us)
+{
+    const MskServer *last = self->record.server;
+    /* That may be an evacuation which began after the migrations were read. */
+    bool begins_rebuild =
+        msk_server_is_being_rebuilt(server) && (last == NULL || !msk_server_is_being_rebuilt(last));
+
+    if (begins_rebuild ||
+        (self->migrations == MSK_MIGRATIONS_OF_PLAN && (last == NULL || differs(last, server)))) {
+        self->migrations = MSK_MIGRATIONS_OUTDATED;
+    }
+    if (last != NULL && !begins_rebuild && msk_server_is_being_rebuilt(server) &&
+        differs(last, server)) {
+        self->advanced_us = asked_us;
+    }
+    msk_server_free(self->record.server);
+    self->record.server = server;
+    self->record.read_us = asked_us;
+    self->fresh_us =
+        MAX(asked_us + MSK_DECISION_LIFETIME_US, msk_now_us() + MSK_SLOW_DECISION_LIFETIME_US);
+}
+
+/* Also waits while Nova is unreachable. */
+MskOutcome
+msk_nova_move_read_server(MskNovaMove *self)
+{
+    MskServerRef ref = {.uuid = self->row->instance_uuid};
+    unsigned n_tries = 0;
+
+    while (!msk_recovery_is_stopped(self->recovery)) {
+        MskComputeCall call = msk_recovery_read(self->recovery);
+        g_autoptr(GError) error = NULL;
+        int64_t asked_us = msk_now_us();
+        MskServer *server =
+            msk_compute_get_server(self->recovery->context->compute, &call, &ref, &error);
+
+        if (server == NULL && g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
+            server = msk_server_new(ref.uuid);
+            server->vm_state = MSK_VM_DELETED;
+        }
+        if (server != NULL) {
+            take_server(self, server, asked_us);
+            return MSK_DONE;
+        }
+        (void) msk_recovery_back_off(self->recovery, &n_tries, &call, error); /* the loop asks */
+    }
+    return MSK_STOPPED;
+}
+
+static void
+begin_again(MskNovaMove *self, const MskOpenVerdict *verdict)
+{
+    msk_recovery_event(self->recovery, MSK_EVENT_EVACUATION_LOST,
+                       MSK_DETAILS("instance", self->row->instance_uuid, "target",
+                                   verdict->target != NULL ? verdict->target : "(not chosen)",
+                                   "reason", msk_loss_text(verdict->loss)));
+    self->lost_id = verdict->newest->id;
+    self->record.last_ended_id = MAX(self->record.last_ended_id, self->lost_id);
+    self->facts.phase = MSK_EVACUATION_NOT_REQUESTED;
+    self->facts.has_settled = true;
+    msk_nova_move_start_clock(self);
+}
+
+/* The open evacuations are judged anew each time, as a target that was off can have booted. */
+static void
+judge_open(MskNovaMove *self, const GPtrArray *migrations)
+{
+    g_auto(MskOpenVerdict) verdict =
+        msk_evacuation_judge(self->recovery, migrations, self->row->instance_uuid,
+                             msk_nova_move_is_slow(self) ? INT64_MAX : self->record.last_ended_id);
+    const char *target = self->evacuation->reserved;
+    const MskMigration *avoided =
+        verdict.left_domain != NULL
+            ? verdict.left_domain
+            : msk_evacuation_find_repeated_failure(migrations, self->row->instance_uuid);
+
+    if (verdict.open == MSK_OPEN_STALLED) {
+        target = verdict.target;
+    } else if (avoided != NULL && target == NULL) {
+        const MskSharedPlan *plan = self->evacuation->plan;
+        const MskVerdict *planned = g_hash_table_lookup(plan->by_uuid, self->row->instance_uuid);
+
+        target = msk_evacuation_other_target(plan->survey, migrations, avoided,
+                                             planned != NULL ? planned->instance->group : NULL);
+    }
+    g_free(self->target);
+    self->target = g_strdup(target);
+    self->facts.open = verdict.open;
+    if (verdict.newest != NULL && verdict.newest->id > self->lost_id) {
+        begin_again(self, &verdict);
+    }
+}
+
+/* See msk_reopen_evacuations(). Without the actions, which Nova's policy may hide, a server that is
+ * being rebuilt cannot be judged. */
+static bool
+reopen(MskNovaMove *self, GPtrArray *migrations, MskComputeCall *call, GError **error)
+{
+    const char *uuid = self->row->instance_uuid;
+    g_autoptr(GError) failure = NULL;
+    g_autoptr(GPtrArray) actions =
+        msk_compute_list_actions(self->recovery->context->compute, call, uuid, &failure);
+
+    if (actions != NULL) {
+        self->is_source_cleaned = msk_reopen_evacuations(migrations, actions, uuid);
+    } else if (failure->code == MSK_ERROR_UNAVAILABLE ||
+               msk_server_is_being_rebuilt(self->record.server)) {
+        g_propagate_error(error, g_steal_pointer(&failure));
+        return false;
+    }
+    return true;
+}
+
+/* Afterwards the server is read again: if its evacuation ended meanwhile, it is on its new host. */
+MskOutcome
+msk_nova_move_read_migrations(MskNovaMove *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) migrations = msk_compute_list_migrations(
+        self->recovery->context->compute, &call, self->evacuation->host, &error);
+
+    self->changed_us = self->record.read_us + 1;
+    if (migrations == NULL) {
+        msk_recovery_failed(self->recovery, error);
+        return msk_nova_move_pause(self, msk_nova_pause_after_failure(&call));
+    }
+    take_migrations(&self->record, self->row->instance_uuid, migrations);
+    if (self->record.has_completed && !reopen(self, migrations, &call, &error)) {
+        self->migrations = MSK_MIGRATIONS_OUTDATED;
+        msk_recovery_failed(self->recovery, error);
+        return msk_nova_move_pause(self, msk_nova_pause_after_failure(&call));
+    }
+    self->migrations = MSK_MIGRATIONS_JUST_READ;
+    judge_open(self, migrations);
+    return MSK_DONE;
+}

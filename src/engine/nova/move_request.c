@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* One request of an evacuation: what is saved and checked before it, and what its answer means. */
+
+#include "base/error.h"
+#include "compute/nova_client.h"
+#include "engine/core/permit.h"
+#include "engine/nova/move_private.h"
+#include "engine/nova/refusals.h"
+
+#define UNCERTAIN_TRIES 3u /* of an evacuation, in one attempt */
+
+/* Saved before a request on the old host, so that an engine that takes over knows what may have
+ * been done. The owner can change how the server is to be until it is locked. */
+static MskOutcome
+begin(MskNovaMove *self)
+{
+    MskMoveRow *row = self->row;
+    const MskMoveRow before = *row;
+    const MskServer *server = self->record.server;
+
+    if (self->remembered_us != self->record.read_us) {
+        self->remembered_us = self->record.read_us;
+        row->wanted = msk_nova_move_find_wanted(self);
+    }
+    row->status = MSK_MOVE_ONGOING;
+    row->locked = row->locked || !server->locked;
+    row->start_us = row->start_us > 0 ? row->start_us : g_get_real_time();
+    bool is_saved = before.status == row->status && before.wanted == row->wanted &&
+                    before.locked == row->locked;
+
+    return is_saved || msk_evacuation_save(self->evacuation, row)
+               ? msk_evacuation_wait_until_safe(self->evacuation, &self->deadline_us)
+               : MSK_STOPPED;
+}
+
+static MskActResult
+send(const MskNovaMove *self, MskEvacuationStep step, MskComputeCall *call, GError **error)
+{
+    MskAct act = {.kind = MSK_ACT_RESET_TO_ERROR,
+                  .purpose = self->facts.source == MSK_SOURCE_OFF ? MSK_FOR_EVACUATION
+                                                                  : MSK_FOR_LOST_EVACUATION,
+                  .instance_uuid = self->row->instance_uuid,
+                  .until_us = self->fresh_us};
+
+    if (step == MSK_STEP_LOCK) {
+        if (!msk_recovery_may_change(self->recovery, call)) {
+            return MSK_ACT_STOPPED;
+        }
+        call->until_us = MIN(call->until_us, self->fresh_us);
+        return msk_compute_set_locked(self->recovery->context->compute, call, act.instance_uuid,
+                                      true, error)
+                   ? MSK_ACT_SENT
+                   : MSK_ACT_FAILED;
+    }
+    if (step == MSK_STEP_EVACUATE) {
+        act.kind = MSK_ACT_EVACUATE;
+        act.place = self->target;
+        act.move = self->row;
+    } else if (step != MSK_STEP_RESET) {
+        act.kind = step == MSK_STEP_STOP   ? MSK_ACT_STOP
+                   : step == MSK_STEP_MARK ? MSK_ACT_RESET_TO_ERROR
+                                           : MSK_ACT_RESET_TO_ACTIVE;
+        act.purpose = MSK_FOR_CLEANUP;
+    }
+    return msk_act(self->recovery, &act, call, error);
+}
+
+/* What the request has changed is read again; for a lock see do_step(). */
+static void
+on_sent(MskNovaMove *self, MskEvacuationStep step)
+{
+    g_clear_pointer(&self->row->message, g_free);
+    if (step == MSK_STEP_LOCK) {
+        self->facts.skips_lock = true;
+        self->locked_us = msk_now_us();
+        return;
+    }
+    self->changed_us = msk_now_us();
+    self->migrations =
+        MSK_MIGRATIONS_OUTDATED; /* a reset hides an evacuation that has just begun */
+    if (step == MSK_STEP_EVACUATE) {
+        self->facts.phase = MSK_EVACUATION_ACCEPTED;
+        self->is_timed = true;
+        self->has_ended = false; /* that was an earlier one */
+        msk_nova_move_start_clock(self);
+    }
+}
+
+static MskOutcome
+end_for_good(MskNovaMove *self, const char *message)
+{
+    (void) msk_move_end(self->row, MSK_MOVE_FAILED, message); /* no retry would help */
+    self->outcome = MSK_NEVER;
+    return MSK_DONE;
+}
+
+/* A request without an answer may still take effect: what comes next must not run into it. */
+static MskOutcome
+on_refused(MskNovaMove *self, MskEvacuationStep step, const MskComputeCall *call,
+           const GError *error)
+{
+    int64_t pause_us = msk_nova_pause_after_failure(call);
+
+    MskRefusalKind kind = step == MSK_STEP_EVACUATE
+                              ? msk_refusal_kind(error, MSK_REFUSES_EVACUATION)
+                              : MSK_REFUSAL_PASSING;
+
+    if (kind == MSK_REFUSAL_PERMANENT) {
+        return end_for_good(self, error->message);
+    }
+    if (kind == MSK_REFUSAL_UNCERTAIN && ++self->n_uncertain == UNCERTAIN_TRIES) {
+        return msk_nova_move_end(self, MSK_MOVE_FAILED, error->message);
+    }
+    msk_recovery_failed(self->recovery, error);
+    g_free(self->row->message);
+    self->row->message = g_strdup(error->message);
+    if (step == MSK_STEP_LOCK && error->code != MSK_ERROR_UNAVAILABLE) {
+        self->facts.skips_lock = true;
+    }
+    if (step == MSK_STEP_EVACUATE && call->effect_unknown) {
+        self->facts.phase = MSK_EVACUATION_UNANSWERED;
+    } else if (step == MSK_STEP_EVACUATE) {
+        msk_nova_move_leave_place(self); /* others go first */
+    }
+    pause_us = call->effect_unknown ? MAX(pause_us, MSK_EVACUATION_SETTLE_US) : pause_us;
+    self->changed_us = msk_now_us() + pause_us;
+    return msk_nova_move_pause(self, pause_us);
+}
+
+/* A server that is reset for an evacuation which Nova then refuses would stay in error. */
+static MskReason
+foresee_refusal(MskNovaMove *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    MskServer *server = self->record.server;
+    g_autoptr(GError) error = NULL;
+    int64_t asked_us = msk_now_us();
+
+    /* Nova 31's default policy hides the shares of other projects even from administrators. */
+    if (!msk_compute_has_share(self->recovery->context->compute, &call, server->uuid,
+                               &server->has_share, &error) &&
+        error->code != MSK_ERROR_DENIED) {
+        msk_recovery_failed(self->recovery, error); /* it is tried */
+    }
+    self->fresh_us += msk_now_us() - asked_us; /* else a slow Nova is never asked to reset it */
+    return msk_refusal_foresee(server, MSK_REFUSES_EVACUATION);
+}
+
+/* RabbitMQ keeps a request for the dead host until that is back. Its nova-compute would then start
+ * a second copy of the evacuated server, on the same disks.
+ * Returns: (transfer full) (nullable) why the server has to stay. */
+static char *
+find_queued_start(MskNovaMove *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    const char *uuid = self->row->instance_uuid;
+    const char *host = self->evacuation->host;
+    g_autoptr(GError) error = NULL;
+    int64_t asked_us = msk_now_us();
+    bool is_queued = true;
+
+    if (!msk_server_has_unchecked_start(self->record.server)) {
+        return NULL;
+    }
+    if (!msk_compute_is_start_queued(self->recovery->context->compute, &call, uuid, &is_queued,
+                                     &error)) {
+        msk_recovery_failed(self->recovery, error);
+    }
+    self->fresh_us += msk_now_us() - asked_us; /* else a slow Nova is never asked to reset it */
+    if (!is_queued) {
+        return NULL;
+    }
+    const char *other_queue =
+        g_strcmp0(self->record.server->task_state, "resize_reverting") == 0
+            ? "If the host that it was resized from is dead too, delete that host's queue first. "
+            : "";
+
+    /* A purge would leave a request that RabbitMQ has sent to the dead host's connection. */
+    return g_strdup_printf(
+        "A request to start the instance %s in RabbitMQ for its dead host, which would start a "
+        "second copy when it boots. %sBoot its host, or remove the request and have the instance "
+        "evacuated: rabbitmqctl -p NOVA_VHOST delete_queue compute.%s && openstack server set "
+        "--state active %s && masakari-manage recovery retry %s",
+        error == NULL ? "is waiting" : "may be waiting", other_queue, host, uuid,
+        self->recovery->host->name);
+}
+
+MskOutcome
+msk_nova_move_request(MskNovaMove *self, MskEvacuationStep step)
+{
+    bool is_for_old_host =
+        step == MSK_STEP_LOCK || step == MSK_STEP_RESET || step == MSK_STEP_EVACUATE;
+    MskOutcome outcome = is_for_old_host ? begin(self) : MSK_DONE;
+    MskComputeCall call = {0};
+    g_autoptr(GError) error = NULL;
+
+    if (outcome == MSK_HOST_ALIVE && self->facts.source == MSK_SOURCE_OFF) {
+        self->facts.source = MSK_SOURCE_ALIVE;
+        return MSK_DONE; /* the step is decided again */
+    }
+    if (outcome == MSK_STOPPED) {
+        return MSK_STOPPED;
+    }
+    if (step == MSK_STEP_EVACUATE && self->facts.source == MSK_SOURCE_OFF &&
+        msk_server_needs_reset(self->record.server, self->row->wanted)) {
+        step = MSK_STEP_RESET; /* it has just turned out that it is to run */
+    }
+    MskReason obstacle = step == MSK_STEP_RESET && !msk_server_is_being_rebuilt(self->record.server)
+                             ? foresee_refusal(self)
+                             : MSK_REASON_NONE;
+
+    if (obstacle != MSK_REASON_NONE) {
+        return end_for_good(self, msk_reason_type(obstacle)->text);
+    }
+    g_autofree char *queued = step == MSK_STEP_RESET ? find_queued_start(self) : NULL;
+
+    if (queued != NULL) {
+        return msk_nova_move_end(self, MSK_MOVE_FAILED, queued);
+    }
+    if (step == MSK_STEP_STOP && !self->facts.is_stopping) { /* later ones get no more time */
+        self->facts.is_stopping = true;
+        self->deadline_us =
+            msk_now_us() + self->recovery->context->settings->wait_period_after_power_off_us;
+    }
+    if (msk_now_us() >= self->fresh_us) {
+        return MSK_DONE; /* it has waited, and reads the server again */
+    }
+    int64_t sent_us = msk_now_us();
+    MskActResult result = send(self, step, &call, &error);
+    bool is_sent = result == MSK_ACT_SENT;
+
+    if (result == MSK_ACT_REFUSED || result == MSK_ACT_STOPPED) {
+        self->deadline_us += MSK_GATE_POLL_US;
+        return msk_nova_move_pause(self, MSK_GATE_POLL_US); /* then it finds out why */
+    }
+    if (msk_now_us() - sent_us > MSK_SLOW_REQUEST_US ||
+        (!is_sent && error->code == MSK_ERROR_UNAVAILABLE)) {
+        msk_evacuation_note_speed(self->evacuation, true);
+    }
+    if (!is_sent) {
+        return on_refused(self, step, &call, error);
+    }
+    on_sent(self, step);
+    return MSK_DONE;
+}
