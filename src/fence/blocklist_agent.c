@@ -376,7 +376,7 @@ act_on_host(Agent *self, const char *action, GError **error)
         (void) refuse(error, "Ceph has accepted the change, but its blocklist does not show it");
         return FAILED;
     }
-    /* ON would be taken for an entry that somebody has removed. */
+    /* ON would be taken for an entry that an operator has removed. */
     if (n_listed > 0 && !is_cut_off) {
         (void) refuse(error, "the host is only partly blocked: an address of it is not on the "
                              "blocklist, or its entry expires soon");

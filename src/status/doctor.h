@@ -94,7 +94,7 @@ void msk_doctor_add(GPtrArray *findings, MskFindingLevel level, const char *subj
 /** msk_doctor_ask_each: calls @ask(one, @data) for each of @all, some at a time. Blocks. */
 void msk_doctor_ask_each(GPtrArray *all, GFunc ask, void *data);
 
-/* Those that ask somebody, to be run as checks. */
+/* The checks that query another service. */
 void msk_doctor_database(MskDoctorCheck *self);
 void msk_doctor_broker(MskDoctorCheck *self);
 void msk_doctor_keystone(MskDoctorCheck *self);

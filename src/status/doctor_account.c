@@ -83,7 +83,7 @@ static const Query needed[] = {
                     "the request"},
 };
 
-/* Nova allows it to whoever may read all projects, by its old and by its new default rules. */
+/* Nova allows it to users who may read all projects, by its old and its new default rules. */
 static const Query not_needed = {.service = NOVA,
                                  .call = "GET /os-simple-tenant-usage/{id}",
                                  .path = "/os-simple-tenant-usage/" NO_SUCH_ID};

@@ -20,7 +20,7 @@ typedef enum {
     MSK_OUTAGE_IS_DOWN,
     MSK_OUTAGE_IS_BACK, /* it was seen running */
     MSK_OUTAGE_IS_LEFT_DOWN,
-    MSK_OUTAGE_IS_DROPPED, /* somebody else has stopped, moved or deleted it */
+    MSK_OUTAGE_IS_DROPPED, /* its owner or an operator has stopped, moved or deleted it */
     MSK_OUTAGE_IS_UNKNOWN, /* nothing waits for it any more, and nobody has seen it run */
     MSK_N_OUTAGE_STATES,   /* keep last */
 } MskOutageState;

@@ -287,7 +287,7 @@ describe_forecast(const Forecast *self)
     return json_pack("{s:o, s:o}", "instances", instances, "notes", notes);
 }
 
-/* ---- for people -------------------------------------------------------------------------- */
+/* ---- as text ----------------------------------------------------------------------------- */
 
 /* A table without rows below its heading is left out. */
 static void

@@ -372,7 +372,7 @@ format_json(const Picture *self)
     return g_string_free(out, FALSE);
 }
 
-/* ---- for people -------------------------------------------------------------------------- */
+/* ---- as text ----------------------------------------------------------------------------- */
 
 /* @text: (nullable) */
 static void

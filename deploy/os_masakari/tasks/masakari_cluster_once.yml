@@ -149,7 +149,7 @@
         'When such a host dies,') }}
       {{ masakari_evacuate_without_fencing | bool | ternary(
         'its servers are started elsewhere though nobody has confirmed that it is off',
-        'its servers stay down until somebody confirms that it is off (stonith_admin --confirm)') }}.
+        'its instances stay down until you confirm that it is off (stonith_admin --confirm)') }}.
   vars:
     _masakari_others: "{{ _masakari_pacemaker.other_fencing | default([]) }}"
     _masakari_unfenced: >-

@@ -8,7 +8,7 @@
  * time counts, not its value: the engine measures with its own clock how long it stays the same, so
  * the cloud's clocks need not agree.
  *
- * Nova also writes the time when somebody enables, disables or forces down the service, and its
+ * Nova also writes the time when an operator enables, disables or forces down the service, and its
  * API does not show the time of the last heartbeat alone. So a change of the time is judged:
  *
  *   with it                                         it is
