@@ -90,6 +90,10 @@ write_host(MskDb *db, const MskHostRecord *before, bool is_cancelled, GError **e
     g_autoptr(MskHostRecord) host = msk_host_record_copy(before);
 
     host->wish.is_cancelled = is_cancelled;
+    /* That wish ends when the host is spared, but the cancellation is for the whole outage. */
+    if (is_cancelled && msk_host_lacks_storage(host) && msk_host_state_is_undecided(host->state)) {
+        host->storage.wish = MSK_LOSS_KEEP;
+    }
     make_due(&host->attempts);
     return msk_store_write_host_record(db, before, host, error);
 }
