@@ -14,6 +14,7 @@
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
 #include "simulated_programs.h"
+#include "store/records/instance_records.h"
 
 #ifndef SCENARIOS
 #error "SCENARIOS is the folder of the scenario files"
@@ -238,18 +239,45 @@ cancel(const SimHost *host)
     return record->notification_uuid != NULL && sim_cancel(record->notification_uuid);
 }
 
-/* @words: <command> [<host> [refused] | <seconds>] */
+static bool
+retry(const SimHost *host)
+{
+    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+
+    return record->notification_uuid != NULL && sim_retry(record->notification_uuid);
+}
+
+static void
+give_up(const char *name)
+{
+    g_autoptr(GPtrArray) down = NULL;
+
+    g_assert_true(msk_store_down_list(sim_store(), NULL, &down, NULL) == MSK_STORE_DONE);
+    const MskInstanceRecord *record = msk_down_find(down, name);
+
+    if (record == NULL || !sim_give_up(record)) {
+        sim_fail("%s cannot be given up", name);
+    }
+}
+
+/* @words: <command> [<host> [refused] | <server> | <seconds>] */
 static void
 run_command(char **words)
 {
     static const struct {
         const char *name;
         bool (*func)(const SimHost *host);
-    } commands[] = {{"confirm-off", sim_confirm_off}, {"release", sim_release},
-                    {"return", sim_return},           {"drain", sim_drain},
-                    {"move-back", sim_move_back},     {"power-on", sim_order_power_on},
-                    {"cancel-work", sim_cancel_work}, {"cancel", cancel},
-                    {"fence", sim_request_fence},     {"withdraw-fence", sim_withdraw_fence}};
+    } commands[] = {{"confirm-off", sim_confirm_off},
+                    {"release", sim_release},
+                    {"return", sim_return},
+                    {"drain", sim_drain},
+                    {"move-back", sim_move_back},
+                    {"power-on", sim_order_power_on},
+                    {"cancel-work", sim_cancel_work},
+                    {"cancel", cancel},
+                    {"fence", sim_request_fence},
+                    {"withdraw-fence", sim_withdraw_fence},
+                    {"retry", retry}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
         if (strcmp(words[0], commands[i].name) == 0) {
@@ -265,6 +293,8 @@ run_command(char **words)
         sim_pause(words[1] != NULL ? duration(words[1]) : 0);
     } else if (strcmp(words[0], "resume") == 0) {
         sim_resume();
+    } else if (strcmp(words[0], "give-up") == 0) {
+        give_up(words[1]);
     } else {
         misunderstand(words);
     }

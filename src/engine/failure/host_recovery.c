@@ -139,7 +139,7 @@ store_fate(MskRecordChange *change, void *data)
         }
         return true;
     }
-    if (record->is_given_up && msk_is_later(record->since, change->host->evidence.missing_since)) {
+    if (msk_is_given_up_since(record, change->host->evidence.missing_since)) {
         return false; /* an earlier give-up was of another failure */
     }
     if (record->state == MSK_AT_REST &&

@@ -222,7 +222,7 @@ needs_evacuation(const MskJob *job, const MskHostSettings *settings, const MskIn
     /* The engine logs that the database does not answer. */
     return msk_store_instance_record(job->context->store, host->host->uuid, instance->uuid, &record,
                                      NULL) == MSK_STORE_DONE &&
-           !(record->is_given_up && msk_is_later(record->since, host->evidence.missing_since));
+           !msk_is_given_up_since(record, host->evidence.missing_since);
 }
 
 /* The source of a cold migration or a resize hands the instance over even if the target has died

@@ -162,15 +162,13 @@ is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
             record->restart.own_stop != MSK_OWN_STOP_NONE);
 }
 
-/* An earlier give-up was of another failure. */
 static bool
 is_given_up(const MskEvacuation *self, const MskInstance *instance)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
 
     return msk_recovery_read_instance(self->recovery, NULL, instance->uuid, &record) &&
-           record != NULL && record->is_given_up &&
-           msk_is_later(record->since, self->missing_since);
+           msk_is_given_up_since(record, self->missing_since);
 }
 
 /* A reset or a failed evacuation leaves an instance in error, so only that move, and the record
@@ -448,7 +446,7 @@ must_yield(const MskSharedPlan *plan, const MskVerdict *verdict)
     for (unsigned i = 0; i < plan->verdicts->len; i++) {
         const MskVerdict *other = &g_array_index(plan->verdicts, MskVerdict, i);
         bool competes =
-            other->target != NULL && !other->instance->keeps_failing &&
+            other->target != NULL && other->instance->n_setbacks == 0 &&
             other->instance->needs.of[MSK_AMOUNT_MEMORY_MIB] > 0 &&
             (plan->survey->cloud.has_scheduler ||
              g_strcmp0(other->source->segment_uuid, verdict->source->segment_uuid) == 0);
@@ -502,13 +500,8 @@ hold_what_is_not_cut_off(MskEvacuation *self)
     if (record == NULL || record->storage.cut_off == NULL) {
         return true;
     }
-    if (MSK_RECOVERY_STORE(recovery, msk_store_storage_report, recovery->host->uuid, &report) !=
-        MSK_STORE_DONE) {
+    if (!msk_read_cut_off_report(recovery, record, &report)) {
         return false;
-    }
-    if (report != NULL &&
-        msk_age_us(report->reported_at, record->evidence.missing_since) > MSK_LAST_REPORT_US) {
-        g_clear_pointer(&report, msk_storage_report_free);
     }
     for (unsigned i = 0; i < self->moves->len; i++) {
         MskMove *move = move_at(self, i);

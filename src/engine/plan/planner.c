@@ -85,6 +85,14 @@ compare_instances(const void *a, const void *b)
     return compare_ranks(a, b);
 }
 
+/* Without a scheduler, a member of a group takes its place even if it cannot start. So members
+ * that fail take turns with the others. */
+static unsigned
+turn_of(const MskInstance *instance)
+{
+    return instance->apart != NULL ? instance->n_setbacks : 0;
+}
+
 /* A host that is at the gates keeps room only against instances of a lower priority. */
 static int
 compare_verdicts(const void *a, const void *b)
@@ -92,6 +100,9 @@ compare_verdicts(const void *a, const void *b)
     const MskVerdict *left = a;
     const MskVerdict *right = b;
 
+    if (turn_of(left->instance) != turn_of(right->instance)) {
+        return turn_of(left->instance) < turn_of(right->instance) ? -1 : 1;
+    }
     if (left->source->is_at_gates != right->source->is_at_gates &&
         !msk_plan_outranks(left->instance, right->instance) &&
         !msk_plan_outranks(right->instance, left->instance)) {
@@ -263,7 +274,7 @@ static void
 take(Plan *self, const MskInstance *instance, Slot *slot)
 {
     /* It is tried again, but must not keep others out for ever. */
-    bool was_refused = instance->error == MSK_IN_ERROR_BY_MOVE || instance->keeps_failing;
+    bool was_refused = instance->error == MSK_IN_ERROR_BY_MOVE || instance->n_setbacks > 0;
 
     for (unsigned i = 0; !was_refused && i < MSK_N_AMOUNTS; i++) {
         slot->free.of[i] -= instance->needs.of[i];
@@ -426,7 +437,9 @@ msk_plan(const MskCloud *cloud, const GPtrArray *failed)
         for (unsigned k = 0; source->instances != NULL && k < source->instances->len; k++) {
             MskVerdict verdict = first_verdict(source, g_ptr_array_index(source->instances, k));
 
-            g_array_append_val(self.verdicts, verdict);
+            if (!verdict.instance->is_held) {
+                g_array_append_val(self.verdicts, verdict);
+            }
         }
     }
     for (unsigned i = 0; i < cloud->hosts->len; i++) {

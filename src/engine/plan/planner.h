@@ -55,7 +55,8 @@ typedef struct MskInstance {
     MskReason doubt;       /* its move may fail, whatever the room */
     bool is_leaving;       /* it is on its way to another host, or is being deleted */
     int64_t changed_us;    /* when Nova's record of it has changed last; or 0 */
-    bool keeps_failing;    /* its moves do, for a reason that the planner does not see */
+    bool is_held;          /* its records forbid its move for now, so the plan leaves it out */
+    unsigned n_setbacks;   /* repeated failures of its moves, whose reason the plan does not see */
     MskAmounts needs;      /* on its new host */
     bool is_exact;         /* it is certain to be refused where these are not free */
     bool is_pin_known;     /* otherwise it may be bound to the zone of its host */

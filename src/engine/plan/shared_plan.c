@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/plan/shared_plan.h"
 
+#include "engine/plan/forecast.h"
 #include "engine/settings/time_limits.h"
+#include "fence/blocklist.h"
+#include "store/records/host_states.h"
+#include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
@@ -86,10 +90,70 @@ mark_failing(MskPlanCache *self, const MskSurvey *survey)
         for (unsigned k = 0; instances != NULL && k < instances->len; k++) {
             MskInstance *instance = g_ptr_array_index(instances, k);
 
-            instance->keeps_failing = count_failures(self, instance->uuid) >= MAX_FAILURES;
+            instance->n_setbacks = count_failures(self, instance->uuid) / MAX_FAILURES;
+            instance->is_held = false; /* by the plan of an earlier round */
         }
     }
     g_mutex_unlock(&self->lock);
+}
+
+bool
+msk_read_cut_off_report(MskRecovery *recovery, const MskHostRecord *record, MskStorageReport **ret)
+{
+    if (MSK_RECOVERY_STORE(recovery, msk_store_storage_report, record->host->uuid, ret) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    if (*ret != NULL &&
+        msk_age_us((*ret)->reported_at, record->evidence.missing_since) > MSK_LAST_REPORT_US) {
+        g_clear_pointer(ret, msk_storage_report_free);
+    }
+    return true;
+}
+
+/* The instances that move_round.c will not move, whatever the room. */
+static void
+mark_held(void *target, void *data)
+{
+    const MskTarget *host = target;
+    MskRecovery *recovery = data;
+    g_autoptr(MskHostRecord) record = NULL;
+    g_autoptr(MskStorageReport) report = NULL;
+    g_autoptr(GPtrArray) records = NULL;
+
+    if (host->instances == NULL ||
+        MSK_RECOVERY_STORE(recovery, msk_store_host_record, host->uuid, &record) !=
+            MSK_STORE_DONE ||
+        MSK_RECOVERY_STORE(recovery, msk_store_instance_records, host->uuid, &records) !=
+            MSK_STORE_DONE ||
+        record == NULL || !msk_read_cut_off_report(recovery, record, &report)) {
+        return; /* the host was removed, or the recovery was stopped */
+    }
+    for (unsigned i = 0; i < host->instances->len; i++) {
+        MskInstance *instance = g_ptr_array_index(host->instances, i);
+
+        instance->is_held = msk_is_given_up_since(msk_down_find(records, instance->uuid),
+                                                  record->evidence.missing_since) ||
+                            (record->storage.cut_off != NULL &&
+                             !msk_cut_off_covers(record->storage.cut_off, report, instance->uuid));
+    }
+}
+
+/* The records are read only if they can make a difference, as the first request waits for this. */
+static GArray *
+find_verdicts(MskRecovery *recovery, const MskSurvey *survey)
+{
+    g_autoptr(GArray) verdicts = msk_survey_plan(survey);
+
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        if (msk_verdict_lacks_host(&g_array_index(verdicts, MskVerdict, i))) {
+            g_autoptr(GPtrArray) failed = msk_survey_failed(survey);
+
+            g_ptr_array_foreach(failed, mark_held, recovery);
+            return msk_survey_plan(survey);
+        }
+    }
+    return g_steal_pointer(&verdicts);
 }
 
 /* A round has one way. Hosts whose instances go to a reserved host first compete with no other. */
@@ -144,8 +208,8 @@ make_plan(MskRecovery *recovery, MskSurvey *survey, const char *reserved)
     }
     survey->call.request_id = NULL; /* the plan may outlive the recovery */
     self->survey = survey;
-    self->verdicts =
-        error == NULL ? msk_survey_plan(survey) : g_array_new(FALSE, FALSE, sizeof(MskVerdict));
+    self->verdicts = error == NULL ? find_verdicts(recovery, survey)
+                                   : g_array_new(FALSE, FALSE, sizeof(MskVerdict));
     self->by_uuid = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     for (unsigned i = 0; i < self->verdicts->len; i++) {
         MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);

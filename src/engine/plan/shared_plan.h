@@ -13,6 +13,7 @@
 
 #include "engine/core/recovery.h"
 #include "engine/plan/survey.h"
+#include "store/records/storage_reports.h"
 
 typedef struct MskSharedPlan {
     MskSurvey *survey;
@@ -46,3 +47,8 @@ void msk_plan_cache_note_move(MskPlanCache *self, const char *uuid, bool has_fai
 
 /** msk_shared_plan_count_targets: how many hosts can take the instances of @source. */
 unsigned msk_shared_plan_count_targets(const MskSharedPlan *self, const char *source);
+
+/** msk_read_cut_off_report: the report for msk_cut_off_covers(). @ret: NULL if the host has none
+ *  from shortly before its failure. Returns: false when the recovery was stopped. */
+bool msk_read_cut_off_report(MskRecovery *recovery, const MskHostRecord *record,
+                             MskStorageReport **ret);

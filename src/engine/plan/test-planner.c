@@ -181,14 +181,36 @@ test_priority_holds_across_hosts(void)
     assert_plan(survey, "high>t low!no_room tiny>t"); /* a plan changes nothing */
     low->is_exact = false;
     assert_plan(survey, "high>t low?no_room tiny>t");
-    high->keeps_failing = true;
+    high->n_setbacks = 1;
     assert_plan(survey, "high>t low>t tiny>t");
-    high->keeps_failing = false;
+    high->n_setbacks = 0;
+    high->is_held = true;
+    assert_plan(survey, "low>t tiny>t");
+    high->is_held = false;
     high->error = MSK_IN_ERROR_BY_MOVE;
     assert_plan(survey, "high>t low>t tiny>t");
     high->is_leaving = true;
     target->is_room_known = false;
     assert_plan(survey, "high low>t?room_unknown tiny>t?room_unknown");
+}
+
+static void
+test_members_that_fail_take_turns(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskGroup *group = msk_survey_add_group(survey, "db", MSK_GROUP_ANTI_AFFINITY, 1);
+    MskInstance *first = add_instance(add_failed(survey, "f1"), "a", 10, 1);
+    MskInstance *second = add_instance(add_failed(survey, "f2"), "b", 10, 0);
+
+    (void) add_host(survey, "t", 100);
+    first->group = second->group = group;
+    first->apart = g_strdup("db");
+    second->apart = g_strdup("db");
+    assert_plan(survey, "a>t b!anti_affinity");
+    first->n_setbacks = 1;
+    assert_plan(survey, "b>t a!anti_affinity");
+    second->n_setbacks = 1;
+    assert_plan(survey, "a>t b!anti_affinity");
 }
 
 static void
@@ -338,6 +360,7 @@ main(int argc, char **argv)
     g_test_add_func("/planner/metadata", test_what_the_metadata_say);
     g_test_add_func("/planner/spread", test_instances_are_spread);
     g_test_add_func("/planner/priority", test_priority_holds_across_hosts);
+    g_test_add_func("/planner/turns", test_members_that_fail_take_turns);
     g_test_add_func("/planner/gates", test_a_host_at_the_gates_yields_to_equals);
     g_test_add_func("/planner/segments", test_only_a_scheduler_leaves_the_segment);
     g_test_add_func("/planner/zones", test_zones);

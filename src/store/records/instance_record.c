@@ -282,3 +282,9 @@ msk_down_was_lost_with_host(const MskInstanceRecord *self)
 {
     return self != NULL && self->state != MSK_AT_REST && self->need >= MSK_NEED_START_AFTER_BOOT;
 }
+
+bool
+msk_is_given_up_since(const MskInstanceRecord *self, MskRecordTime since)
+{
+    return self != NULL && self->is_given_up && msk_is_later(self->since, since);
+}

@@ -181,3 +181,6 @@ bool msk_down_awaits_shutdown(const MskInstanceRecord *self);
 /** msk_down_was_lost_with_host: whether it ran until its host shut down or crashed, whatever Nova
  *  or libvirt say of it now. @self: (nullable) */
 bool msk_down_was_lost_with_host(const MskInstanceRecord *self);
+
+/** msk_is_given_up_since: an earlier give-up was of another failure. @self: (nullable) */
+bool msk_is_given_up_since(const MskInstanceRecord *self, MskRecordTime since);
