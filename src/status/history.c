@@ -669,7 +669,8 @@ read_events(MskHistory *self, MskStore *store, int64_t since_us, GError **error)
         GPtrArray *more = NULL;
 
         before = self->last_event_id;
-        if (msk_store_events_after(store, &self->last_event_id, &more, error) != MSK_STORE_DONE) {
+        if (msk_store_events_after(store, &self->last_event_id, since_us, &more, error) !=
+            MSK_STORE_DONE) {
             return false;
         }
         g_ptr_array_extend_and_steal(self->events, more);

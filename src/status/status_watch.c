@@ -104,7 +104,7 @@ print_events(Watch *self, GError **error)
         g_autoptr(GPtrArray) events = NULL;
 
         before = self->event_id;
-        if (msk_store_events_after(self->store, &self->event_id, &events, error) !=
+        if (msk_store_events_after(self->store, &self->event_id, 0, &events, error) !=
             MSK_STORE_DONE) {
             return false;
         }

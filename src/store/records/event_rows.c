@@ -83,6 +83,7 @@ msk_store_event_add(MskStore *self, const MskEvent *event, GError **error)
 typedef struct {
     const char *notification_uuid; /* (nullable) */
     int64_t after_id;              /* without it */
+    int64_t since_us;              /* with after_id */
     const MskEventFilter *filter;  /* (nullable) in place of both */
     int64_t last_id;
     GPtrArray *events;
@@ -145,8 +146,8 @@ list_work(MskDb *db, void *data, GError **error)
         : list->notification_uuid != NULL
             ? msk_db_query(db, SELECT "WHERE notification_uuid = ? ORDER BY id",
                            MSK_DB_ARGS(MSK_DB_T(list->notification_uuid)), error)
-            : msk_db_query(db, SELECT "WHERE id > ? ORDER BY id LIMIT 1000",
-                           MSK_DB_ARGS(MSK_DB_I(list->after_id)), error);
+            : msk_db_query(db, SELECT "WHERE id > ? AND happened_at >= ? ORDER BY id LIMIT 1000",
+                           MSK_DB_ARGS(MSK_DB_I(list->after_id), MSK_DB_I(list->since_us)), error);
     int more = row != NULL ? msk_db_step(row, error) : -1;
 
     for (; more == 1; more = msk_db_step(row, error)) {
@@ -171,9 +172,10 @@ msk_store_events_of(MskStore *self, const char *notification_uuid, GPtrArray **r
 }
 
 MskStoreResult
-msk_store_events_after(MskStore *self, int64_t *id, GPtrArray **ret, GError **error)
+msk_store_events_after(MskStore *self, int64_t *id, int64_t since_us, GPtrArray **ret,
+                       GError **error)
 {
-    List list = {.after_id = *id, .last_id = *id};
+    List list = {.after_id = *id, .since_us = since_us, .last_id = *id};
     MskStoreResult result = list_events(self, &list, ret, error);
 
     if (result == MSK_STORE_DONE) {

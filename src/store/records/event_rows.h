@@ -18,10 +18,11 @@ MskStoreResult msk_store_events_of(MskStore *self, const char *notification_uuid
 /**
  * msk_store_events_after:
  * @id: (inout) of the last event that the caller has seen; negative if it wants no past events.
+ * @since_us: older events are left out. Times need not ascend with the IDs, as clocks can step.
  * @ret: (element-type MskEvent) the oldest first, at most 1000.
  */
-MskStoreResult msk_store_events_after(MskStore *self, int64_t *id, GPtrArray **ret,
-                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
+MskStoreResult msk_store_events_after(MskStore *self, int64_t *id, int64_t since_us,
+                                      GPtrArray **ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 typedef struct {
     const char *notification_uuid; /* (nullable) each: NULL is any */

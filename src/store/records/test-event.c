@@ -132,7 +132,7 @@ count_after(const Fixture *self, int64_t *id)
 {
     g_autoptr(GPtrArray) events = NULL;
 
-    ASSERT_DONE(msk_store_events_after(self->store, id, &events, error));
+    ASSERT_DONE(msk_store_events_after(self->store, id, 0, &events, error));
     return events->len;
 }
 
@@ -159,6 +159,12 @@ test_a_watcher_sees_each_event_once(Fixture *self, G_GNUC_UNUSED const void *dat
         NULL));
     g_assert_cmpuint(count_after(self, &late), ==, 1);
     g_assert_cmpint(late, ==, early + 2);
+
+    g_autoptr(GPtrArray) recent = NULL;
+
+    /* Those two are old, although they were stored last. */
+    ASSERT_DONE(msk_store_events_after(self->store, &(int64_t){0}, 2, &recent, error));
+    g_assert_cmpuint(recent->len, ==, 2);
 }
 
 static void

@@ -98,7 +98,7 @@ count_events(const World *self)
     g_autoptr(GPtrArray) events = NULL;
     int64_t id = 0;
 
-    ASSERT_DONE(msk_store_events_after(self->store, &id, &events, error));
+    ASSERT_DONE(msk_store_events_after(self->store, &id, 0, &events, error));
     return events->len;
 }
 

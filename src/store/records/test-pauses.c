@@ -141,7 +141,7 @@ test_commands_are_recorded_with_their_users(World *self, G_GNUC_UNUSED const voi
     begin(self, self->rack1, 0, user);
     g_assert_cmpstr(pause_of(self, self->rack1)->user, ==, user);
     g_assert_cmpuint(resume(self, NULL), ==, 1);
-    ASSERT_DONE(msk_store_events_after(self->store, &id, &events, error));
+    ASSERT_DONE(msk_store_events_after(self->store, &id, 0, &events, error));
     g_assert_cmpuint(events->len, ==, 2);
     g_autofree char *paused = msk_event_text(g_ptr_array_index(events, 0));
     g_autofree char *resumed = msk_event_text(g_ptr_array_index(events, 1));
