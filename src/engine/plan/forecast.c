@@ -71,7 +71,7 @@ tolerates(const MskCloud *cloud, const GPtrArray *hosts, unsigned n)
     for (unsigned i = 0; i < n; i++) {
         g_ptr_array_add(failed, g_ptr_array_index(hosts, i));
     }
-    g_autoptr(GArray) verdicts = msk_plan(cloud, failed);
+    g_autoptr(GArray) verdicts = msk_plan_until_full(cloud, failed);
 
     for (unsigned i = 0; i < verdicts->len; i++) {
         if (msk_verdict_lacks_host(&g_array_index(verdicts, MskVerdict, i))) {

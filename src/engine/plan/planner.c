@@ -131,13 +131,16 @@ typedef struct {
     bool is_room_known;
     bool is_taken; /* a reserved host, by one failed host */
     MskAmounts free;
+    unsigned position; /* in the heap */
 } Slot;
 
 typedef struct {
     const MskCloud *cloud;
     GArray *slots;        /* Slot */
+    Slot **heap;          /* the same, as a binary heap by is_better() */
     GArray *verdicts;     /* MskVerdict */
     GHashTable *arrivals; /* MskGroup to a GPtrArray of the targets that the plan gives members */
+    bool ends_early;      /* at the first instance that finds no host */
 } Plan;
 
 /* Where one instance may go. */
@@ -219,22 +222,55 @@ check_fit(const Plan *self, const Search *search, const Slot *slot)
 static bool
 is_better(const Slot *one, const Slot *other)
 {
-    return one->is_room_known != other->is_room_known
-               ? one->is_room_known
-               : one->free.of[MSK_AMOUNT_MEMORY_MIB] > other->free.of[MSK_AMOUNT_MEMORY_MIB];
+    int64_t lead_mib = one->free.of[MSK_AMOUNT_MEMORY_MIB] - other->free.of[MSK_AMOUNT_MEMORY_MIB];
+
+    if (one->is_room_known != other->is_room_known) {
+        return one->is_room_known;
+    }
+    return lead_mib != 0 ? lead_mib > 0 : one < other;
 }
 
-/* Returns: (nullable) */
+/* Moves a slot down the heap until no better one is below it. */
+static void
+sink(const Plan *self, Slot *slot)
+{
+    Slot **heap = self->heap;
+
+    for (unsigned child = 2 * slot->position + 1; child < self->slots->len; child = 2 * child + 1) {
+        if (child + 1 < self->slots->len && is_better(heap[child + 1], heap[child])) {
+            child++;
+        }
+        if (is_better(slot, heap[child])) {
+            break;
+        }
+        heap[child]->position = slot->position;
+        heap[slot->position] = heap[child];
+        slot->position = child;
+    }
+    heap[slot->position] = slot;
+}
+
+/* The best slot that fits is mostly at the top of the heap. Checking all hosts for each instance
+ * would make the forecast of a large cloud quadratic. Returns: (nullable) */
 static Slot *
 choose(const Plan *self, const Search *search)
 {
+    unsigned pending[sizeof(unsigned) * CHAR_BIT + 1] = {0}; /* one position for each level */
+    unsigned n_pending = 1;
     Slot *best = NULL;
 
-    for (unsigned i = 0; i < self->slots->len; i++) {
-        Slot *slot = &g_array_index(self->slots, Slot, i);
+    while (n_pending > 0) {
+        unsigned position = pending[--n_pending];
 
-        if ((best == NULL || is_better(slot, best)) && check_fit(self, search, slot) == FITS) {
-            best = slot;
+        if (position >= self->slots->len ||
+            (best != NULL && is_better(best, self->heap[position]))) {
+            continue;
+        }
+        if (check_fit(self, search, self->heap[position]) == FITS) {
+            best = self->heap[position];
+        } else {
+            pending[n_pending++] = 2 * position + 2;
+            pending[n_pending++] = 2 * position + 1;
         }
     }
     return best;
@@ -279,6 +315,7 @@ take(Plan *self, const MskInstance *instance, Slot *slot)
     for (unsigned i = 0; !was_refused && i < MSK_N_AMOUNTS; i++) {
         slot->free.of[i] -= instance->needs.of[i];
     }
+    sink(self, slot);
     /* Without a scheduler, only the plan keeps the members of a group apart. */
     if (instance->group == NULL || (was_refused && self->cloud->has_scheduler)) {
         return;
@@ -335,8 +372,13 @@ use_any_host(Plan *self, unsigned way)
     for (unsigned i = 0; i < self->verdicts->len; i++) {
         MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
 
-        if (verdict->source->ways[way] == MSK_WAY_ANY_HOST && is_waiting(verdict)) {
-            (void) place(self, verdict, NULL); /* the verdict says how it went */
+        if (verdict->source->ways[way] != MSK_WAY_ANY_HOST || !is_waiting(verdict)) {
+            continue;
+        }
+        bool is_last_way = way == 1 || verdict->source->ways[1] == MSK_WAY_NONE;
+
+        if (!place(self, verdict, NULL) && self->ends_early && is_last_way && is_waiting(verdict)) {
+            return;
         }
     }
 }
@@ -421,14 +463,16 @@ first_verdict(const MskTarget *source, const MskInstance *instance)
     return verdict;
 }
 
-GArray *
-msk_plan(const MskCloud *cloud, const GPtrArray *failed)
+static GArray *
+make_plan(const MskCloud *cloud, const GPtrArray *failed, bool ends_early)
 {
     g_autoptr(GHashTable) is_failed = g_hash_table_new(NULL, NULL);
     g_autoptr(GHashTable) arrivals =
         g_hash_table_new_full(NULL, NULL, NULL, (GDestroyNotify) g_ptr_array_unref);
     g_autoptr(GArray) slots = g_array_sized_new(FALSE, FALSE, sizeof(Slot), cloud->hosts->len);
-    Plan self = {cloud, slots, g_array_new(FALSE, FALSE, sizeof(MskVerdict)), arrivals};
+    g_autofree Slot **heap = g_new0(Slot *, cloud->hosts->len + 1);
+    Plan self = {cloud,    slots,     heap, g_array_new(FALSE, FALSE, sizeof(MskVerdict)),
+                 arrivals, ends_early};
 
     for (unsigned i = 0; i < failed->len; i++) {
         MskTarget *source = g_ptr_array_index(failed, i);
@@ -444,11 +488,17 @@ msk_plan(const MskCloud *cloud, const GPtrArray *failed)
     }
     for (unsigned i = 0; i < cloud->hosts->len; i++) {
         const MskTarget *host = g_ptr_array_index(cloud->hosts, i);
-        Slot slot = {.host = host, .is_room_known = host->is_room_known, .free = host->free};
+        Slot slot = {.host = host,
+                     .is_room_known = host->is_room_known,
+                     .free = host->free,
+                     .position = slots->len};
 
         if (!g_hash_table_contains(is_failed, host)) {
             g_array_append_val(slots, slot);
         }
+    }
+    for (unsigned i = slots->len; i > 0; i--) {
+        sink(&self, &g_array_index(slots, Slot, i - 1));
     }
     g_array_sort(self.verdicts, compare_verdicts);
     for (unsigned way = 0; way < 2; way++) {
@@ -462,6 +512,18 @@ msk_plan(const MskCloud *cloud, const GPtrArray *failed)
         use_any_host(&self, way);
     }
     return self.verdicts;
+}
+
+GArray *
+msk_plan(const MskCloud *cloud, const GPtrArray *failed)
+{
+    return make_plan(cloud, failed, false);
+}
+
+GArray *
+msk_plan_until_full(const MskCloud *cloud, const GPtrArray *failed)
+{
+    return make_plan(cloud, failed, true);
 }
 
 MskTarget *

@@ -130,6 +130,10 @@ typedef struct {
  */
 GArray *msk_plan(const MskCloud *cloud, const GPtrArray *failed);
 
+/** msk_plan_until_full: only tells whether all instances find a host. It gives up at the first that
+ *  does not, because each of those costs a check of all hosts. */
+GArray *msk_plan_until_full(const MskCloud *cloud, const GPtrArray *failed);
+
 /** msk_plan_reserved: Returns: (transfer container) (element-type MskTarget) the reserved hosts for
  *  @source, in the order in which they are tried: those of its zone first, then the newest. */
 GPtrArray *msk_plan_reserved(const MskCloud *cloud, const MskTarget *source);

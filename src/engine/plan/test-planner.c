@@ -194,6 +194,36 @@ test_priority_holds_across_hosts(void)
     assert_plan(survey, "high low>t?room_unknown tiny>t?room_unknown");
 }
 
+/* Beside msk_plan_allot(), which checks every host. */
+static void
+test_the_host_with_most_memory_is_chosen(void)
+{
+    g_autoptr(GRand) random = g_rand_new_with_seed(1);
+
+    for (unsigned n_hosts = 1; n_hosts < 40; n_hosts++) {
+        g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+        g_autoptr(GPtrArray) targets = g_ptr_array_new();
+        MskTarget *failed = add_failed(survey, "f");
+
+        for (unsigned i = 0; i < n_hosts; i++) {
+            g_autofree char *name = g_strdup_printf("t%u", i);
+            MskTarget *host = add_host(survey, name, g_rand_int_range(random, 1000, 1020));
+
+            host->is_usable = g_rand_boolean(random);
+            g_ptr_array_add(targets, host);
+            (void) add_instance(failed, "a", g_rand_int_range(random, 0, 20), 0);
+        }
+        g_autoptr(GArray) verdicts = msk_survey_plan(survey);
+
+        g_assert_cmpuint(verdicts->len, ==, n_hosts);
+        for (unsigned i = 0; i < verdicts->len; i++) {
+            const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
+
+            g_assert_true(verdict->target == msk_plan_allot(targets, verdict->instance, NULL));
+        }
+    }
+}
+
 static void
 test_members_that_fail_take_turns(void)
 {
@@ -360,6 +390,7 @@ main(int argc, char **argv)
     g_test_add_func("/planner/metadata", test_what_the_metadata_say);
     g_test_add_func("/planner/spread", test_instances_are_spread);
     g_test_add_func("/planner/priority", test_priority_holds_across_hosts);
+    g_test_add_func("/planner/choice", test_the_host_with_most_memory_is_chosen);
     g_test_add_func("/planner/turns", test_members_that_fail_take_turns);
     g_test_add_func("/planner/gates", test_a_host_at_the_gates_yields_to_equals);
     g_test_add_func("/planner/segments", test_only_a_scheduler_leaves_the_segment);
