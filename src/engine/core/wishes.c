@@ -183,6 +183,9 @@ msk_rule_work(const MskWorkFacts *facts)
     if (source != NULL && (msk_host_state_is_failed(source->state) || !msk_host_is_alive(source))) {
         return defer("its host is taken for dead");
     }
+    if (source != NULL && source->wish.maintenance && facts->work->kind == MSK_WORK_MOVE_BACK) {
+        return forbid("its host is on maintenance");
+    }
     if (facts->instance != NULL && facts->instance->state != MSK_AT_REST) {
         return defer("its recovery has not ended; see 'masakari-status hosts'");
     }

@@ -86,29 +86,38 @@ store_end(MskRecordChange *change, MskWork *work, void *data)
         }
         msk_record_change_set_maintenance(change, true, cause);
     }
-    /* A drain that ends otherwise has enabled the compute service. */
-    if (end->state != MSK_WORK_DONE && work->kind == MSK_WORK_DRAIN &&
-        host->storage.closure == MSK_HOST_CLOSED) {
-        host->storage.closure = MSK_HOST_CLOSING;
+    /* A drain that ends otherwise has enabled the compute service, which may have to be disabled
+     * again. */
+    if (end->state != MSK_WORK_DONE && work->kind == MSK_WORK_DRAIN) {
+        if (host->storage.closure == MSK_HOST_CLOSED) {
+            host->storage.closure = MSK_HOST_CLOSING;
+        }
+        if (host->state == MSK_HOST_DEGRADED && !host->has_open_moves) {
+            msk_attempts_begin_anew(&host->attempts);
+        }
     }
     msk_work_store_end(change, work, end->state, end->reason);
     return true;
 }
 
-/* A host that has failed or is on maintenance is opened when it is taken back. */
+/* A host that has failed or is on maintenance is opened when it is taken back. A degraded one is
+ * not, because it can come back during its drain. */
 static bool
 open_host(const Run *self, GError **error)
 {
     g_autoptr(MskHostRecord) record = NULL;
 
-    if (self->turn.has_host_failed || self->backend->set_closed == NULL) {
+    if (self->backend->set_closed == NULL) {
         return true;
     }
     if (msk_store_host_record(self->context->store, self->work->host_uuid, &record, error) ==
         MSK_STORE_FAILED) {
         return false;
     }
-    return (record != NULL && record->wish.maintenance) ||
+    bool is_degraded = record != NULL && record->state == MSK_HOST_DEGRADED;
+
+    return (self->turn.has_host_failed && !is_degraded) ||
+           (record != NULL && record->wish.maintenance) ||
            self->backend->set_closed(self->claim.job, self->work->host, false, error);
 }
 
