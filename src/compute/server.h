@@ -126,3 +126,10 @@ const char *msk_vm_state_name(MskVmState state);
 /** msk_vm_state_from_name: @name: (nullable) Nova's word. Returns: its state; an unknown word is
  *  MSK_VM_OTHER. */
 MskVmState msk_vm_state_from_name(const char *name);
+
+/** msk_server_is_paused_by_qemu: as after an I/O error, and not at its owner's request. */
+static inline bool
+msk_server_is_paused_by_qemu(const MskServer *self)
+{
+    return self->power_state == MSK_POWER_PAUSED && self->vm_state != MSK_VM_PAUSED;
+}

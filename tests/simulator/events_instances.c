@@ -186,13 +186,21 @@ storage_fails(SimHost *host)
     }
     server->impaired_life =
         is_being_restarted(server, false) ? server->life : server->impaired_life;
-    sim_storage_fail(server, chance(0.5));
+    bool pauses = chance(0.5);
+
+    sim_storage_fail(server, pauses);
     if (chance(0.3)) {
         sim_sleep(seconds(20));
         crash(server);
         sim_start_event(SIM_REACTION, server->host, seconds(20));
     }
     sim_sleep(10 * SECOND + seconds(150));
+    /* A guest that its owner has started meanwhile runs into the same error. */
+    if (pauses && !server->paused_by_storage && server->storage_failed_on == server->host &&
+        server->wish == SIM_WISH_ON && sim_runs_where_shown(server) &&
+        server->migrating_to == NULL) {
+        server->paused_by_storage = true;
+    }
     sim_start_on_site(restore_storage, server); /* that waits for its host, which may stay dead */
 }
 

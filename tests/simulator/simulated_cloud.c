@@ -1044,7 +1044,9 @@ describe(SimServer *server)
     self->host = g_strdup(host->name);
     self->vm_state = server->vm_state;
     self->task_state = g_strdup(server->task_state);
-    self->power_state = server->is_off ? MSK_POWER_OFF : MSK_POWER_RUNNING;
+    self->power_state = server->is_off              ? MSK_POWER_OFF
+                        : server->paused_by_storage ? MSK_POWER_PAUSED
+                                                    : MSK_POWER_RUNNING;
     self->updated_us = MAX(last->start_us, last->done_us);
     self->host_status = g_strdup(host->forced_down ? "DOWN" : "UP");
     self->locked = server->locked;

@@ -18,7 +18,9 @@ msk_attempt_begin(MskAttempt *self)
                   [MSK_TASK_CONFIRM] = "ConfirmInstanceActiveTask"},
     };
 
-    return msk_recovery_begin(self->recovery, &names, MSK_FLOW_INSTANCE);
+    /* A restart can follow a resume in the same recovery. */
+    return self->recovery->names == &names ||
+           msk_recovery_begin(self->recovery, &names, MSK_FLOW_INSTANCE);
 }
 
 void

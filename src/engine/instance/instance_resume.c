@@ -5,7 +5,7 @@
 
 /* Returns: false when the recovery was stopped. */
 static bool
-request(MskAttempt *self, bool paused)
+request(MskAttempt *self, bool paused, bool *ret_accepted)
 {
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
@@ -15,6 +15,7 @@ request(MskAttempt *self, bool paused)
     MskActResult result =
         msk_attempt_act(self, paused ? MSK_ACT_PAUSE : MSK_ACT_UNPAUSE, paused, &call, &error);
 
+    *ret_accepted = result == MSK_ACT_SENT;
     if (result == MSK_ACT_STOPPED) {
         return false;
     }
@@ -73,32 +74,53 @@ msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backen
     g_auto(MskAttempt)
         self = {.recovery = recovery, .backend = backend, .uuid = recovery->triage.instance_uuid};
 
-    return msk_attempt_read_record(&self) && self.server != NULL &&
-           self.server->vm_state == MSK_VM_ERROR &&
-           backend->resume_step(recovery, self.server, &self.observation) == MSK_RESUME_UNPAUSE;
+    if (!msk_attempt_read_record(&self) || self.server == NULL ||
+        !msk_server_is_paused_by_qemu(self.server)) {
+        return false;
+    }
+    if (self.server->vm_state == MSK_VM_ERROR) {
+        return backend->resume_step(recovery, self.server, &self.observation) == MSK_RESUME_UNPAUSE;
+    }
+    /* Nova's power state is that of the crashed process if there was no start since. */
+    MskObserved observed =
+        backend->observe(recovery, &(MskInstanceQuery){.server = self.server}, &self.observation);
+    bool was_started_before =
+        recovery->instance->clocks_agree &&
+        self.observation.started_us < recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;
+
+    return observed == MSK_OBSERVED_FAILED_OR_SHUT_DOWN && !self.observation.is_elsewhere &&
+           !was_started_before;
 }
 
-void
+bool
 msk_resume_instance(MskRecovery *recovery, const MskInstanceBackend *backend)
 {
     g_auto(MskAttempt)
         self = {.recovery = recovery, .backend = backend, .uuid = recovery->triage.instance_uuid};
     bool goes_on = msk_attempt_begin(&self);
+    bool was_accepted = false;
 
     msk_attempt_start_clock(&self, recovery->context->settings->wait_period_after_power_on_us);
     while (goes_on) {
         MskResumeStep step = next_step(&self);
 
+        /* Nova has accepted a pause, and nova-compute has found no process for it. */
+        bool is_off = step == MSK_RESUME_NOT_PAUSED || (step == MSK_RESUME_PAUSE && was_accepted);
+
+        if (is_off && self.n_starts == 0 && recovery->instance->need != MSK_NEED_RESUME) {
+            return false;
+        }
         if (step == MSK_RESUME_DONE || step == MSK_RESUME_NOT_PAUSED) {
             finish(&self, step);
-            return;
+            return true;
         }
         if (msk_attempt_is_late(&self)) {
             give_up(&self);
-            return;
+            return true;
         }
         goes_on = step == MSK_RESUME_WAIT
                       ? msk_attempt_back_off(&self, self.observation.retry_after_s)
-                      : request(&self, step == MSK_RESUME_PAUSE);
+                      : request(&self, step == MSK_RESUME_PAUSE, &was_accepted);
     }
+    return true;
 }

@@ -10,5 +10,7 @@
 /** msk_is_paused_by_storage: false also if that cannot be read. Blocks. */
 bool msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backend);
 
-/** msk_resume_instance: Blocks until the recovery has ended, or was stopped. */
-void msk_resume_instance(MskRecovery *recovery, const MskInstanceBackend *backend);
+/** msk_resume_instance: Blocks until the recovery has ended, or was stopped.
+ *  Returns: false, without ending it, if an instance with a crash on record is not paused after
+ * all. */
+bool msk_resume_instance(MskRecovery *recovery, const MskInstanceBackend *backend);

@@ -231,6 +231,21 @@ ask_host(Watch *self, const MskInstanceRecord *record)
                : MSK_HOST_SILENT;
 }
 
+static MskStall
+read_stall(const Watch *self, const MskInstanceRecord *record)
+{
+    const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskServer) server =
+        msk_compute_get_server(self->job->context->compute, NULL, &ref, &error);
+
+    if (g_error_matches(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE)) {
+        return MSK_STALL_UNKNOWN;
+    }
+    return server != NULL && msk_server_is_paused_by_qemu(server) ? MSK_STALL_PAUSED
+                                                                  : MSK_STALL_NONE;
+}
+
 static bool
 read_placement(const Watch *self, const MskInstanceRecord *record, MskPlacementView *ret)
 {
@@ -277,6 +292,8 @@ next_step(Watch *self, const MskInstanceRecord *record)
         needs_list = next.action == MSK_INSTANCE_NEEDS_LIST && !self->subject->checks_departures;
         if (next.action == MSK_INSTANCE_NEEDS_SIGN && !self->subject->checks_departures) {
             facts.host_answer = ask_host(self, record);
+        } else if (next.action == MSK_INSTANCE_NEEDS_STALL) {
+            facts.stall = read_stall(self, record);
         } else if (!needs_list) {
             return next;
         }
@@ -348,6 +365,8 @@ apply_update(MskRecordChange *change, void *data)
     } else if (update->step.action == MSK_INSTANCE_CLOSE) {
         change->outage_end = update->step.end;
         close_record(change, update->step.reason);
+    } else if (update->step.action == MSK_INSTANCE_ONLY_RESUME) {
+        record->need = MSK_NEED_RESUME;
     } else if (update->step.action == MSK_INSTANCE_EVACUATE) {
         return change->host->state == MSK_HOST_DOWN &&
                msk_host_apply(change, MSK_INPUT_NEEDS_PROOF,
@@ -393,7 +412,7 @@ take_step(Watch *self, MskInstanceRecord *record)
     if (next.action == MSK_INSTANCE_QUEUE && may_get_turn) {
         g_ptr_array_add(self->queue, record);
     } else if (next.action == MSK_INSTANCE_CLOSE || next.action == MSK_INSTANCE_FOLLOW ||
-               next.action == MSK_INSTANCE_EVACUATE ||
+               next.action == MSK_INSTANCE_EVACUATE || next.action == MSK_INSTANCE_ONLY_RESUME ||
                (next.action == MSK_INSTANCE_TAKE_TURN && may_get_turn)) {
         (void) store(self, record, next); /* or the next job does it */
     } else if (next.action == MSK_INSTANCE_WAIT && next.reason != NULL && may_get_turn &&

@@ -116,14 +116,13 @@ msk_work_on_instance(MskRecovery *recovery)
     recovery->is_attempt = true;
     const MskInstanceBackend *backend = recovery->context->instance_backend;
     const MskInstanceRecord *own = recovery->instance;
-    /* A crash that was reported during an outage can be that of an earlier QEMU process. */
-    bool may_be_outdated = own->need == MSK_NEED_RESTART_AFTER_CRASH &&
+    /* A crash or a boot during an outage can have ended an earlier QEMU process. */
+    bool may_be_outdated = own->need >= MSK_NEED_RESTART_AFTER_CRASH &&
                            own->turn_at.us == own->since.us && own->attempts.n_failed == 0;
+    bool is_paused = own->need == MSK_NEED_RESUME ||
+                     (may_be_outdated && msk_is_paused_by_storage(recovery, backend));
 
-    if (own->need == MSK_NEED_RESUME ||
-        (may_be_outdated && msk_is_paused_by_storage(recovery, backend))) {
-        msk_resume_instance(recovery, backend);
-    } else {
+    if (!is_paused || !msk_resume_instance(recovery, backend)) {
         msk_recover_instance(recovery, backend);
     }
 }

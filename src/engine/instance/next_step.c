@@ -20,6 +20,23 @@ drop(const char *reason)
                              .end = {.result = MSK_OUTAGE_DROPPED, .reason = reason}};
 }
 
+/* The options do not let it be restarted. But its owner may have started it during a storage
+ * outage, and what the storage has paused is resumed whatever the options say. */
+static MskInstanceStep
+decline(const MskInstanceFacts *facts, const char *reason)
+{
+    if (facts->stall == MSK_STALL_NONE || facts->record->state == MSK_DOWN_HOST_STOPPING ||
+        msk_host_state_is_failed(facts->host->state)) {
+        return step(MSK_INSTANCE_CLOSE, reason);
+    }
+    if (facts->stall == MSK_STALL_UNKNOWN) {
+        return step(MSK_INSTANCE_WAIT, "its state cannot be read");
+    }
+    return step(facts->stall == MSK_STALL_PAUSED ? MSK_INSTANCE_ONLY_RESUME
+                                                 : MSK_INSTANCE_NEEDS_STALL,
+                NULL);
+}
+
 /* ---- whether it is still wanted ---------------------------------------------------------- */
 
 /* An instance can crash during its migration or evacuation, and then is down on its new host. */
@@ -124,18 +141,18 @@ step_by_whereabouts(const MskInstanceFacts *facts)
             bool is_told = is_by_options && facts->where == MSK_WHERE_NOT_MARKED &&
                            !facts->settings->evacuate_all_instances;
 
-            return step(MSK_INSTANCE_CLOSE, is_told ? NOT_MARKED : NULL);
+            return decline(facts, is_told ? NOT_MARKED : NULL);
         }
         break;
     case MSK_WHERE_LISTED:
         if (record->state == MSK_DOWN_WAITING && record->need == MSK_NEED_RESTART_AFTER_CRASH &&
             !facts->instance->is_restarted && record->restart.own_stop == MSK_OWN_STOP_NONE) {
-            return step(MSK_INSTANCE_CLOSE, "it is not marked, and [instance_failure] "
-                                            "process_all_instances is false");
+            return decline(facts, "it is not marked, and [instance_failure] "
+                                  "process_all_instances is false");
         }
         if (is_by_options && !facts->instance->is_marked &&
             !facts->settings->evacuate_all_instances) {
-            return step(MSK_INSTANCE_CLOSE, NOT_MARKED);
+            return decline(facts, NOT_MARKED);
         }
         if (was_passed_over(facts)) {
             return step(MSK_INSTANCE_EVACUATE, NULL);
@@ -176,7 +193,7 @@ step_waiting(const MskInstanceFacts *facts)
         return step(MSK_INSTANCE_WAIT, is_explained ? NULL : ruling.reason);
     }
     if (record->need == MSK_NEED_START_AFTER_BOOT && !facts->settings->restart_after_boot) {
-        return step(MSK_INSTANCE_CLOSE, "[host_failure] restart_after_boot is false");
+        return decline(facts, "[host_failure] restart_after_boot is false");
     }
     if (is_of_host && facts->host->has_open_moves && !facts->host->wish.is_cancelled &&
         facts->instance != NULL && facts->instance->is_leaving) {

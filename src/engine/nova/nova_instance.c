@@ -381,19 +381,28 @@ resume_step(MskRecovery *recovery, const MskServer *server, MskObservation *deta
         }
         return msk_is_last_stop_ours(actions, false) ? MSK_RESUME_UNPAUSE : MSK_RESUME_NOT_PAUSED;
     }
-    if (server->vm_state != MSK_VM_ACTIVE || !is_on_notifying_host(recovery, server) ||
-        is_off_by_record(server)) {
+    if ((server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_RESIZED) ||
+        !is_on_notifying_host(recovery, server) || is_off_by_record(server)) {
         return MSK_RESUME_NOT_PAUSED;
     }
     MskObserved observed = ask_hypervisor(recovery, server, details);
 
-    if (observed == MSK_OBSERVED_UNVERIFIED) {
-        return server->power_state == MSK_POWER_PAUSED ? MSK_RESUME_PAUSE : MSK_RESUME_DONE;
+    if (observed == MSK_OBSERVED_RUNNING ||
+        (observed == MSK_OBSERVED_UNVERIFIED && server->power_state != MSK_POWER_PAUSED)) {
+        return MSK_RESUME_DONE;
     }
     if (observed == MSK_OBSERVED_UNKNOWN) {
         return MSK_RESUME_WAIT;
     }
-    return observed == MSK_OBSERVED_RUNNING ? MSK_RESUME_DONE : MSK_RESUME_PAUSE;
+    if (server->vm_state == MSK_VM_RESIZED) {
+        g_clear_error(&details->error);
+        g_set_error(&details->error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "Nova does not resume it until its resize is confirmed. Run: openstack server "
+                    "resize confirm %s",
+                    server->uuid);
+        return MSK_RESUME_WAIT;
+    }
+    return MSK_RESUME_PAUSE;
 }
 
 static bool
