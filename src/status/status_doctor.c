@@ -122,16 +122,24 @@ run_check(void *data)
     self->run(self);
 }
 
+typedef struct {
+    const GPtrArray *all;
+    GFunc ask;
+    void *data;
+} Questions;
+
+static void
+ask_one(void *data, unsigned i)
+{
+    const Questions *self = data;
+
+    self->ask(g_ptr_array_index(self->all, i), self->data);
+}
+
 void
 msk_doctor_ask_each(GPtrArray *all, GFunc ask, void *data)
 {
-    GThreadPool *pool = g_thread_pool_new(ask, data, N_AT_ONCE, FALSE, NULL);
-
-    for (unsigned i = 0; i < all->len; i++) {
-        /* Without a thread for it, one of the others takes it. */
-        (void) g_thread_pool_push(pool, g_ptr_array_index(all, i), NULL);
-    }
-    g_thread_pool_free(pool, FALSE, TRUE);
+    msk_task_each(all->len, N_AT_ONCE, ask_one, &(Questions){all, ask, data});
 }
 
 #define TAKE(name) to->name = from->name != NULL ? from->name : to->name
