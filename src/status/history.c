@@ -4,10 +4,10 @@
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"
 #include "engine/plan/planner.h"
+#include "status/history_private.h"
 #include "status/host_advice.h"
 #include "store/records/event_rows.h"
 #include "store/records/host_states.h"
-#include "store/records/storage_reports.h"
 #include "store/tables/notification_rows.h"
 
 /* Events are read from this long before the period, for failures that last into it. */
@@ -15,24 +15,16 @@
 /* What a host's monitors report this soon after its last failure belongs to that failure. */
 #define SAME_FAILURE_US (INT64_C(300) * G_USEC_PER_SEC)
 
-/* While the entries are built. The tables own nothing. */
-typedef struct {
-    GPtrArray *entries;
-    GHashTable *outages;      /* an instance's uuid to its last MskOutage */
-    GHashTable *host_entries; /* a host's uuid to its last entry of a failure or a reboot */
-    GHashTable *storage_entries;
-    MskHostOverview overview; /* read after the events */
-} Builder;
-
 static void
-clear_builder(Builder *self)
+clear_builder(MskHistoryBuilder *self)
 {
     g_hash_table_unref(self->outages);
     g_hash_table_unref(self->host_entries);
     g_hash_table_unref(self->storage_entries);
+    g_hash_table_unref(self->stalls);
     msk_host_overview_clear(&self->overview);
 }
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Builder, clear_builder)
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHistoryBuilder, clear_builder)
 
 static void
 set_text(char **field, const char *text)
@@ -80,16 +72,8 @@ free_entry(void *data)
     g_free(self);
 }
 
-/* Where and when something failed. */
-typedef struct {
-    MskFailure failure;
-    const char *host_uuid;
-    const char *host; /* (nullable) */
-    int64_t at_us;
-} Failure;
-
 static GHashTable *
-entries_of(const Builder *self, MskFailure failure)
+entries_of(const MskHistoryBuilder *self, MskFailure failure)
 {
     return failure == MSK_FAILURE_STORAGE  ? self->storage_entries
            : failure >= MSK_FAILURE_REBOOT ? self->host_entries
@@ -97,7 +81,7 @@ entries_of(const Builder *self, MskFailure failure)
 }
 
 static MskHistoryEntry *
-add_entry(Builder *self, const Failure *failure)
+add_entry(MskHistoryBuilder *self, const MskHistoryFailure *failure)
 {
     MskHistoryEntry *entry = g_new0(MskHistoryEntry, 1);
     GHashTable *last = entries_of(self, failure->failure);
@@ -117,14 +101,15 @@ add_entry(Builder *self, const Failure *failure)
 }
 
 /* The instances of one host that go down for the same reason share an entry. */
-static MskHistoryEntry *
-entry_for(Builder *self, const Failure *failure)
+MskHistoryEntry *
+msk_history_entry_for(MskHistoryBuilder *self, const MskHistoryFailure *failure)
 {
     GHashTable *table = entries_of(self, failure->failure);
     MskHistoryEntry *last = table != NULL ? g_hash_table_lookup(table, failure->host_uuid) : NULL;
 
     if (last == NULL || last->is_of_service ||
-        (last->host_state != MSK_ENTRY_HOST_FAILED && last->n_outages[MSK_OUTAGE_IS_DOWN] == 0 &&
+        (last->host_state != MSK_ENTRY_HOST_FAILED && !last->lacks_storage &&
+         last->n_outages[MSK_OUTAGE_IS_DOWN] == 0 &&
          failure->at_us > last->end_us + SAME_FAILURE_US)) {
         return add_entry(self, failure);
     }
@@ -139,11 +124,25 @@ set_outage_state(MskOutage *outage, MskOutageState state)
     outage->state = state;
 }
 
-static MskOutage *
-begin_outage(Builder *self, const char *uuid, const Failure *failure)
+MskOutage *
+msk_history_add_outage(MskHistoryEntry *entry, const char *uuid, int64_t start_us)
 {
     MskOutage *outage = g_new0(MskOutage, 1);
-    MskHistoryEntry *entry = entry_for(self, failure);
+
+    outage->uuid = g_strdup(uuid);
+    outage->start_us = start_us;
+    outage->entry = entry;
+    outage->holders = g_ptr_array_new_with_free_func(g_free);
+    entry->start_us = MIN(entry->start_us, start_us);
+    entry->n_outages[MSK_OUTAGE_IS_DOWN]++;
+    g_ptr_array_add(entry->outages, outage);
+    return outage;
+}
+
+static MskOutage *
+begin_outage(MskHistoryBuilder *self, const char *uuid, const MskHistoryFailure *failure)
+{
+    MskHistoryEntry *entry = msk_history_entry_for(self, failure);
     /* A boot is reported when the host is back. If it was missed before, it failed then. */
     MskOutage *before = g_hash_table_lookup(self->outages, uuid);
     bool was_missed = entry->host_state != MSK_ENTRY_HOST_FINE &&
@@ -152,20 +151,17 @@ begin_outage(Builder *self, const char *uuid, const Failure *failure)
     if (before != NULL) {
         before->has_successor = true;
     }
-    outage->uuid = g_strdup(uuid);
-    outage->start_us = was_missed ? MIN(entry->start_us, failure->at_us) : failure->at_us;
-    outage->entry = entry;
-    outage->holders = g_ptr_array_new_with_free_func(g_free);
-    entry->start_us = MIN(entry->start_us, outage->start_us);
-    entry->n_outages[MSK_OUTAGE_IS_DOWN]++;
-    g_ptr_array_add(entry->outages, outage);
+    MskOutage *outage = msk_history_add_outage(
+        entry, uuid, was_missed ? MIN(entry->start_us, failure->at_us) : failure->at_us);
+
+    msk_history_take_over_stall(self, outage);
     (void) g_hash_table_replace(self->outages, outage->uuid, outage);
     return outage;
 }
 
 /* @reason: (nullable) */
-static void
-end_outage(MskOutage *outage, MskOutageState state, int64_t at_us, const char *reason)
+void
+msk_history_end_outage(MskOutage *outage, MskOutageState state, int64_t at_us, const char *reason)
 {
     set_outage_state(outage, state);
     set_text(&outage->reason, state != MSK_OUTAGE_IS_BACK ? reason : NULL);
@@ -175,11 +171,11 @@ end_outage(MskOutage *outage, MskOutageState state, int64_t at_us, const char *r
 
 /* ---- what the events say ----------------------------------------------------------------- */
 
-static Failure
+static MskHistoryFailure
 failure_of_event(const MskEvent *event)
 {
-    Failure found = {MSK_FAILURE_HOST, event->host_uuid, msk_event_get(event, "host"),
-                     MIN(msk_event_time(event, "failed_us"), event->at_us)};
+    MskHistoryFailure found = {MSK_FAILURE_HOST, event->host_uuid, msk_event_get(event, "host"),
+                               MIN(msk_event_time(event, "failed_us"), event->at_us)};
 
     for (MskFailure failure = 0; failure < MSK_N_FAILURES; failure++) {
         if (g_strcmp0(msk_event_get(event, "failure"), msk_failure_name(failure)) == 0) {
@@ -190,10 +186,10 @@ failure_of_event(const MskEvent *event)
 }
 
 static MskOutage *
-note_down(Builder *self, const MskEvent *event, const char *uuid)
+note_down(MskHistoryBuilder *self, const MskEvent *event, const char *uuid)
 {
     MskOutage *outage = g_hash_table_lookup(self->outages, uuid);
-    Failure failure = failure_of_event(event);
+    MskHistoryFailure failure = failure_of_event(event);
     /* Each attempt of an evacuation names the instances again that it leaves on the host. */
     bool is_repeated = outage != NULL && outage->state == MSK_OUTAGE_IS_LEFT_DOWN &&
                        event->notification_uuid != NULL &&
@@ -219,7 +215,7 @@ drop_outage(MskOutage *outage, const MskEvent *event, const char *reason)
         g_ptr_array_remove_index(outage->holders, index);
     }
     if (outage->holders->len == 0) {
-        end_outage(outage, MSK_OUTAGE_IS_DROPPED, event->at_us, reason);
+        msk_history_end_outage(outage, MSK_OUTAGE_IS_DROPPED, event->at_us, reason);
     }
 }
 
@@ -247,9 +243,9 @@ follow_outage(MskOutage *outage, const MskEvent *event)
     } else if (is_moved && has_failed_on_target(outage)) {
         drop_outage(outage, event, NULL);
     } else if (is_moved || event->kind == MSK_EVENT_INSTANCE_RUNS) {
-        end_outage(outage, MSK_OUTAGE_IS_BACK, event->at_us, NULL);
+        msk_history_end_outage(outage, MSK_OUTAGE_IS_BACK, event->at_us, NULL);
     } else if (event->kind == MSK_EVENT_LEFT_OFF) {
-        end_outage(outage, MSK_OUTAGE_IS_LEFT_DOWN, event->at_us, reason);
+        msk_history_end_outage(outage, MSK_OUTAGE_IS_LEFT_DOWN, event->at_us, reason);
     } else if (event->kind == MSK_EVENT_INSTANCE_DROPPED || event->kind == MSK_EVENT_MOVE_IGNORED) {
         drop_outage(outage, event, reason);
     } else if (event->kind == MSK_EVENT_MOVE_FAILED) {
@@ -259,7 +255,7 @@ follow_outage(MskOutage *outage, const MskEvent *event)
 
 /* Returns: (nullable) the entry of the event. */
 static MskHistoryEntry *
-note_instance_event(Builder *self, const MskEvent *event, const char *uuid)
+note_instance_event(MskHistoryBuilder *self, const MskEvent *event, const char *uuid)
 {
     MskOutage *outage = g_hash_table_lookup(self->outages, uuid);
     bool is_of_move = event->kind >= MSK_EVENT_GATE_HELD && event->kind < MSK_EVENT_HOOK;
@@ -332,7 +328,8 @@ end_host_failure(MskHistoryEntry *entry, MskEntryHost state, int64_t at_us)
 
 /* @last: (nullable) the host's last entry. */
 static MskHistoryEntry *
-begin_host_failure(Builder *self, MskHistoryEntry *last, const Failure *failure, bool is_of_service)
+begin_host_failure(MskHistoryBuilder *self, MskHistoryEntry *last, const MskHistoryFailure *failure,
+                   bool is_of_service)
 {
     MskEntryHost state = is_of_service ? MSK_ENTRY_HOST_DEGRADED : MSK_ENTRY_HOST_FAILED;
     MskHistoryEntry *entry = last;
@@ -356,10 +353,10 @@ begin_host_failure(Builder *self, MskHistoryEntry *last, const Failure *failure,
 
 /* Returns: (nullable) the entry of the event. */
 static MskHistoryEntry *
-note_host_event(Builder *self, const MskEvent *event)
+note_host_event(MskHistoryBuilder *self, const MskEvent *event)
 {
     MskHistoryEntry *entry = g_hash_table_lookup(self->host_entries, event->host_uuid);
-    Failure failure = failure_of_event(event);
+    MskHistoryFailure failure = failure_of_event(event);
     MskEventKind kind = event->kind;
 
     if (kind == MSK_EVENT_HOST_SUSPECT || kind == MSK_EVENT_HOST_FENCING ||
@@ -386,15 +383,18 @@ note_host_event(Builder *self, const MskEvent *event)
 }
 
 static void
-note_event(Builder *self, MskEvent *event)
+note_event(MskHistoryBuilder *self, MskEvent *event)
 {
     const char *instance = msk_event_get(event, "instance");
 
     if (event->host_uuid == NULL) {
         return; /* a pause, or a command */
     }
-    MskHistoryEntry *entry = instance != NULL ? note_instance_event(self, event, instance)
-                                              : note_host_event(self, event);
+    bool is_of_storage =
+        event->kind == MSK_EVENT_HOST_LOST_STORAGE || event->kind == MSK_EVENT_HOST_HAS_STORAGE;
+    MskHistoryEntry *entry = is_of_storage      ? msk_history_note_storage_event(self, event)
+                             : instance != NULL ? note_instance_event(self, event, instance)
+                                                : note_host_event(self, event);
 
     if (entry != NULL) {
         g_ptr_array_add(entry->events, event);
@@ -412,7 +412,7 @@ is_unrecovered(const MskHostRecord *record)
 }
 
 static void
-take_advice(const Builder *self, MskHistoryEntry *entry, const MskHostRecord *record,
+take_advice(const MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHostRecord *record,
             bool is_urgent)
 {
     MskHostAdvice advice = msk_host_advise(record, self->overview.pauses);
@@ -427,15 +427,15 @@ take_advice(const Builder *self, MskHistoryEntry *entry, const MskHostRecord *re
 
 /* @open: (inout) the entries whose host has not been recovered. */
 static void
-note_host_record(Builder *self, const MskHostRecord *record, GHashTable *open)
+note_host_record(MskHistoryBuilder *self, const MskHostRecord *record, GHashTable *open)
 {
     MskHistoryEntry *entry = g_hash_table_lookup(self->host_entries, record->host->uuid);
     bool is_failed = is_unrecovered(record);
     MskRecordTime since = is_failed && record->evidence.missing_since.us != 0
                               ? record->evidence.missing_since
                               : record->since;
-    const Failure failure = {MSK_FAILURE_HOST, record->host->uuid, record->host->name,
-                             msk_to_wall(since, record->ahead_us).wall_us};
+    const MskHistoryFailure failure = {MSK_FAILURE_HOST, record->host->uuid, record->host->name,
+                                       msk_to_wall(since, record->ahead_us).wall_us};
 
     if (is_failed && entry != NULL && entry->host_state == MSK_ENTRY_HOST_UNKNOWN) {
         entry->host_state = MSK_ENTRY_HOST_FAILED; /* a dry run has left it as it was */
@@ -455,8 +455,8 @@ note_host_record(Builder *self, const MskHostRecord *record, GHashTable *open)
 }
 
 static void
-advise_instance(const Builder *self, MskHistoryEntry *entry, const MskInstanceRecord *record,
-                const MskHostRecord *host)
+advise_instance(const MskHistoryBuilder *self, MskHistoryEntry *entry,
+                const MskInstanceRecord *record, const MskHostRecord *host)
 {
     if (entry->is_urgent) {
         return;
@@ -475,14 +475,15 @@ advise_instance(const Builder *self, MskHistoryEntry *entry, const MskInstanceRe
 }
 
 static MskOutage *
-note_instance_record(Builder *self, const MskInstanceRecord *record, const MskHostRecord *host)
+note_instance_record(MskHistoryBuilder *self, const MskInstanceRecord *record,
+                     const MskHostRecord *host)
 {
     MskOutage *outage = g_hash_table_lookup(self->outages, record->uuid);
     int64_t since_us = msk_to_wall(record->since, record->ahead_us).wall_us;
     int64_t failed_us = record->failed_at.wall_us;
-    const Failure failure = {msk_failure_of(record, msk_host_state_is_failed(host->state)),
-                             record->host_uuid, host->host->name,
-                             failed_us != 0 ? MIN(failed_us, since_us) : since_us};
+    const MskHistoryFailure failure = {
+        msk_failure_of(record, msk_host_state_is_failed(host->state)), record->host_uuid,
+        host->host->name, failed_us != 0 ? MIN(failed_us, since_us) : since_us};
 
     if (outage == NULL || outage->state != MSK_OUTAGE_IS_DOWN) {
         outage = begin_outage(self, record->uuid, &failure);
@@ -520,6 +521,7 @@ close_unconfirmed(MskHistoryEntry *entry, GHashTable *open)
     if (is_host_open(entry) && !g_hash_table_contains(open, entry)) {
         end_host_failure(entry, MSK_ENTRY_HOST_UNKNOWN, last_us);
     }
+    entry->lacks_storage = entry->lacks_storage && g_hash_table_contains(open, entry);
     if (step != NULL && entry->host_state != MSK_ENTRY_HOST_FAILED) {
         step->end_us = MAX(last_us, step->start_us);
     }
@@ -530,14 +532,14 @@ close_unconfirmed(MskHistoryEntry *entry, GHashTable *open)
         MskOutage *outage = g_ptr_array_index(entry->outages, i);
 
         if (outage->state == MSK_OUTAGE_IS_DOWN && !g_hash_table_contains(open, outage)) {
-            end_outage(outage, MSK_OUTAGE_IS_UNKNOWN, last_us,
-                       "the engine no longer waits for it, and has not seen it run");
+            msk_history_end_outage(outage, MSK_OUTAGE_IS_UNKNOWN, last_us,
+                                   "the engine no longer waits for it, and has not seen it run");
         }
     }
 }
 
 static bool
-note_records(Builder *self, MskStore *store, GError **error)
+note_records(MskHistoryBuilder *self, MskStore *store, GError **error)
 {
     g_autoptr(GPtrArray) down = NULL;
     g_autoptr(GHashTable) open = g_hash_table_new(NULL, NULL); /* of entries and outages */
@@ -562,6 +564,9 @@ note_records(Builder *self, MskStore *store, GError **error)
             g_hash_table_add(open, note_instance_record(self, record, host));
         }
     }
+    if (!msk_history_note_storage_records(self, store, open, error)) {
+        return false;
+    }
     for (unsigned i = 0; i < self->entries->len; i++) {
         close_unconfirmed(g_ptr_array_index(self->entries, i), open);
     }
@@ -570,12 +575,13 @@ note_records(Builder *self, MskStore *store, GError **error)
 
 /* Until its evacuation begins, no event or record names the instances of a missing host. */
 static void
-list_stranded(Builder *self, MskHistoryEntry *entry, const MskHistory *history)
+list_stranded(MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHistory *history)
 {
     if (entry->host_state != MSK_ENTRY_HOST_FAILED || !entry->is_host_missing || entry->is_listed) {
         return;
     }
-    const Failure failure = {MSK_FAILURE_HOST, entry->host_uuid, entry->host, entry->start_us};
+    const MskHistoryFailure failure = {MSK_FAILURE_HOST, entry->host_uuid, entry->host,
+                                       entry->start_us};
     g_autoptr(GPtrArray) instances = history->list_instances(history->list_data, entry->host);
 
     entry->is_listed = instances != NULL;
@@ -604,7 +610,7 @@ result_of(const MskHistoryEntry *entry)
 {
     const unsigned *n = entry->n_outages;
 
-    if (is_host_open(entry) || n[MSK_OUTAGE_IS_DOWN] > 0) {
+    if (is_host_open(entry) || entry->lacks_storage || n[MSK_OUTAGE_IS_DOWN] > 0) {
         return entry->is_urgent ? MSK_ENTRY_NEEDS_OPERATOR : MSK_ENTRY_OPEN;
     }
     if (n[MSK_OUTAGE_IS_LEFT_DOWN] > 0) {
@@ -647,7 +653,7 @@ finish_entries(GPtrArray *entries, int64_t since_us, int64_t until_us)
         entry->result = result_of(entry);
         entry->end_us = entry->result <= MSK_ENTRY_OPEN ? 0 : entry->end_us;
         g_ptr_array_sort(entry->events, msk_event_compare_times);
-        if ((entry->end_us != 0 && entry->end_us < since_us) ||
+        if (entry->is_merged || (entry->end_us != 0 && entry->end_us < since_us) ||
             (until_us != 0 && entry->start_us > until_us)) {
             g_ptr_array_remove_index_fast(entries, i - 1);
         }
@@ -683,38 +689,6 @@ read_events(MskHistory *self, MskStore *store, int64_t since_us, GError **error)
     return true;
 }
 
-/* Instances that hang for lack of their storage have no record, and no outage. */
-static bool
-count_stalled(MskHistory *self, MskStore *store, GError **error)
-{
-    g_auto(MskHostOverview) overview = {0};
-    g_autoptr(GPtrArray) down = NULL;
-
-    if (msk_store_host_overview(store, &overview, error) != MSK_STORE_DONE ||
-        msk_store_down_list(store, NULL, &down, error) != MSK_STORE_DONE) {
-        return false;
-    }
-    self->n_stalled = 0;
-    for (unsigned i = 0; i < overview.troubled->len; i++) {
-        const MskHostRecord *host = g_ptr_array_index(overview.troubled, i);
-        g_autoptr(MskStorageReport) report = NULL;
-
-        if (!msk_host_lacks_storage(host) || msk_host_state_is_failed(host->state)) {
-            continue;
-        }
-        if (msk_store_storage_report(store, host->host->uuid, &report, error) != MSK_STORE_DONE) {
-            return false;
-        }
-        for (unsigned j = 0; report != NULL && j < report->users->len; j++) {
-            const MskStorageUser *user = &g_array_index(report->users, MskStorageUser, j);
-
-            self->n_stalled += user->runs && msk_host_stalls(host, user->uuid) &&
-                               msk_down_find(down, user->uuid) == NULL;
-        }
-    }
-    return true;
-}
-
 bool
 msk_history_read_engines(MskHistory *self, MskStore *store, GError **error)
 {
@@ -737,13 +711,15 @@ bool
 msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t until_us,
                  GError **error)
 {
-    g_auto(Builder) builder = {.entries = self->entries,
-                               .outages = g_hash_table_new(g_str_hash, g_str_equal),
-                               .host_entries = g_hash_table_new(g_str_hash, g_str_equal),
-                               .storage_entries = g_hash_table_new(g_str_hash, g_str_equal)};
+    g_auto(MskHistoryBuilder)
+        builder = {.entries = self->entries,
+                   .outages = g_hash_table_new(g_str_hash, g_str_equal),
+                   .stalls = g_hash_table_new(g_str_hash, g_str_equal),
+                   .host_entries = g_hash_table_new(g_str_hash, g_str_equal),
+                   .storage_entries = g_hash_table_new(g_str_hash, g_str_equal)};
 
     g_ptr_array_set_size(self->entries, 0);
-    if (!msk_history_read_engines(self, store, error) || !count_stalled(self, store, error) ||
+    if (!msk_history_read_engines(self, store, error) ||
         !read_events(self, store, since_us - LEAD_US, error)) {
         return false;
     }
@@ -809,7 +785,7 @@ compare_durations(const void *a, const void *b)
 MskHistoryTotals
 msk_history_totals(const MskHistory *self)
 {
-    MskHistoryTotals totals = {.n_down = self->n_stalled};
+    MskHistoryTotals totals = {0};
     g_autoptr(GArray) durations = g_array_new(FALSE, FALSE, sizeof(int64_t));
 
     for (unsigned i = 0; i < self->entries->len; i++) {

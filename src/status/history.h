@@ -85,6 +85,8 @@ struct MskHistoryEntry {
     GPtrArray *outages; /* MskOutage */
     GPtrArray *events;  /* MskEvent (owned by the history), the oldest first */
     unsigned n_outages[MSK_N_OUTAGE_STATES];
+    bool lacks_storage; /* its host still does */
+    bool is_merged;     /* into another entry, and so not shown */
 
     /* From the records, while it has not ended. */
     char *waits_for;      /* (nullable) */
@@ -100,7 +102,6 @@ struct MskHistoryEntry {
 typedef struct {
     GPtrArray *entries; /* MskHistoryEntry: those that have not ended, then the newest first */
     unsigned n_engines;
-    unsigned n_stalled;  /* instances whose host has lost their storage */
     int64_t n_unclaimed; /* notifications that no engine has taken */
 
     /* (nullable) Set by the caller, to list the missing hosts that no evacuation has listed.

@@ -150,7 +150,7 @@ add_totals(GString *out, const MskReport *self, const MskHistoryTotals *totals)
                            totals->n_to_recover == 1 ? "" : "s");
     g_string_append(out, msk_report_uncounted(totals));
     if (totals->n_outages[MSK_OUTAGE_IS_BACK] > 0) {
-        g_string_append_printf(out, "; median outage %s, longest %s", median, longest);
+        g_string_append_printf(out, "; their median outage %s, longest %s", median, longest);
     }
     g_string_append(out, ".\n");
 }

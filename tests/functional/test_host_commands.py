@@ -3,6 +3,7 @@
 import concurrent.futures
 import json
 import signal
+import time
 import subprocess
 
 import pytest
@@ -197,6 +198,10 @@ def report_storage(site, host, health, running=(), stopped=()):
     assert answer[0] == 204, answer
 
 
+def reported_failures(site):
+    return json.loads(status(site, "report", "--json").stdout)["failures"]
+
+
 def test_instances_that_hang_without_their_storage_are_counted_as_down_everywhere():
     with ModelNova() as nova, site_with(nova) as site:
         web, off = nova.boot("cmp1", "web"), nova.boot("cmp1", "off", vm_state="stopped")
@@ -206,5 +211,26 @@ def test_instances_that_hang_without_their_storage_are_counted_as_down_everywher
         for command in ("hosts", "instances"):
             assert status(site, command).stdout.startswith("1 instance is down"), command
         assert json.loads(status(site, "report", "--json").stdout)["instances_down"] == 1
+        failure, = reported_failures(site)
+        assert (failure["kind"], failure["result"]) == ("storage", "needs_operator")
+        assert failure["command"] == "masakari-manage host fence cmp1"
         report_storage(site, "cmp1", "ok", [web], [off])
         assert json.loads(status(site, "report", "--json").stdout)["instances_down"] == 0
+        failure, = reported_failures(site)
+        assert failure["result"] == "recovered"
+        assert [(one["name"], one["result"]) for one in failure["instances"]] == [("web", "back")]
+
+
+def test_the_outage_of_an_evacuated_instance_begins_with_the_loss_of_its_storage():
+    with ModelNova() as nova, site_with(nova) as site:
+        web = nova.boot("cmp1", "web")
+        report_storage(site, "cmp2", "ok")
+        report_storage(site, "cmp1", "hung", [web])
+        loss, = reported_failures(site)
+        time.sleep(2)  # the report has whole seconds
+        site.engine()
+        nova.kill_host("cmp1", ago_s=90)
+        site.finish(site.report())
+        failure, = reported_failures(site)
+        assert (failure["kind"], failure["result"]) == ("host", "recovered")
+        assert [one["failed_at"] for one in failure["instances"]] == [loss["began_at"]]

@@ -158,6 +158,22 @@ describe_outage(const MskStorageReport *report, uint32_t lost, MskHostStorage *r
     ret->instances = g_string_free(instances, FALSE);
 }
 
+/* Those that the host's outage has hit, for `report`. @report: (nullable) */
+static char *
+list_running(const MskStorageReport *report, const MskHostRecord *host)
+{
+    GString *uuids = g_string_new(NULL);
+
+    for (unsigned i = 0; report != NULL && i < report->users->len; i++) {
+        const MskStorageUser *user = &g_array_index(report->users, MskStorageUser, i);
+
+        if (user->runs && msk_host_stalls(host, user->uuid)) {
+            g_string_append_printf(uuids, "%s%s", uuids->len > 0 ? "," : "", user->uuid);
+        }
+    }
+    return g_string_free(uuids, FALSE);
+}
+
 /* @data: (nullable) the report. */
 static bool
 follow_report(MskRecordChange *change, void *data)
@@ -171,11 +187,16 @@ follow_report(MskRecordChange *change, void *data)
     }
     if (lost != 0 && !was_lost) {
         storage->lost_at = change->now;
+        g_autofree char *running = list_running(data, change->host);
+
         msk_record_change_add_event(change, MSK_EVENT_HOST_LOST_STORAGE,
-                                    MSK_DETAILS("reason", storage->problem));
+                                    MSK_DETAILS("reason", storage->problem, "instances", running));
     } else if (lost == 0 && was_lost) {
+        g_autofree char *running = list_running(data, change->host);
+
         msk_host_record_end_outage(change->host, change->now);
-        msk_record_change_add_event(change, MSK_EVENT_HOST_HAS_STORAGE, NULL);
+        msk_record_change_add_event(change, MSK_EVENT_HOST_HAS_STORAGE,
+                                    MSK_DETAILS("instances", running));
     }
     return lost != 0 || was_lost;
 }
