@@ -75,7 +75,7 @@ msk_manage_host_fence(MskCommandCall *call, GError **error)
                               status->host->name) &&
            msk_request_fence(&who, status->host, error) &&
            msk_manage_say(error,
-                          "Host %s is fenced and evacuated unless its storage returns first.",
+                          "Host %s will be fenced and evacuated unless its storage returns first.",
                           status->host->name) &&
            hand_to_engines(call, status->host, error);
 }

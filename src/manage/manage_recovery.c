@@ -62,11 +62,10 @@ find_of_host(MskCommandCall *call, const MskHost *host, Recovery *ret, GError **
     } else if (waiting->len > 0) {
         ret->uuid = g_strdup(((const MskNotification *) waiting->pdata[0])->uuid);
     } else {
-        g_set_error(
-            error, MSK_ERROR, MSK_ERROR_CONFLICT,
-            "host %s is in state %s, and no recovery of it has begun or is left unfinished; "
-            "nothing was changed. See 'masakari-status hosts %s'",
-            name, msk_host_state_name(msk_host_record_shown_state(record)), name);
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "host %s is in state %s, and no recovery of it is unfinished; "
+                    "nothing was changed. See 'masakari-status hosts %s'",
+                    name, msk_host_state_name(msk_host_record_shown_state(record)), name);
     }
     return ret->uuid != NULL;
 }

@@ -58,8 +58,11 @@ say_end(const MskWork *work, MskWorkState wanted, GError **error)
     g_autofree char *reason = msk_printable(work->reason);
 
     if (work->state != MSK_WORK_DONE && work->state != wanted) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "the %s was not completed: %s", title,
-                    reason);
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "the %s was not completed: %s%s", title,
+                    reason,
+                    work->kind == MSK_WORK_POWER_ON ? ". If you have cancelled its recovery, go on "
+                                                      "with 'masakari-manage recovery retry'"
+                                                    : "");
         return false;
     }
     if (work->state == MSK_WORK_DONE && work->kind == MSK_WORK_DRAIN) {

@@ -35,9 +35,10 @@ advise_failed(const MskHostRecord *status)
             g_strdup(status->wish.is_cancelled ? "Cancelled with masakari-manage."
                      : status->failure != NULL ? status->failure
                                                : "its recovery has failed"),
-            status->wish.is_cancelled ? "If the host is booting, wait until it is 'returning'. To "
-                                        "go on with its recovery instead, run"
-                                      : "Remove the cause, then run",
+            status->wish.is_cancelled
+                ? "Its instances stay down until it has booted; 'masakari-status work' shows "
+                  "whether a power-on has failed. To have them evacuated instead, run"
+                : "Remove the cause, then run",
             msk_command_for_host("masakari-manage recovery retry HOST", status->host->name), true};
     }
     if (status->state == MSK_HOST_FENCING && status->evidence.proof_kind == NULL) {

@@ -556,8 +556,10 @@ add_instances(GString *out, const Forecast *self, const GPtrArray *segments)
         const MskSegmentForecast *segment = g_ptr_array_index(segments, i);
         g_autofree char *name = msk_quoted(segment->name);
 
-        g_string_append_printf(out, "Segment %s tolerates the failure of %u of its %u hosts.\n",
-                               name, segment->n_tolerated, segment->hosts->len);
+        g_string_append_printf(
+            out, "Segment %s tolerates the failure of %u of its %u hosts%s.\n", name,
+            segment->n_tolerated, segment->hosts->len,
+            segment->awaits_room ? ", as instances of a failed host still need one" : "");
     }
     msk_table_add_row(
         &table, (const char *[]){"INSTANCE", "HOST", "WANTED", "RESTARTED", "EVACUATED", "WHY"});

@@ -87,6 +87,7 @@ def test_each_reason_with_nova():
                     verdict["reason"] in ("excluded", "local_disk")), name
             else:
                 assert move["status"] == "succeeded", name
+        assert "MiB are left on a host" in verdicts["huge"]["text"]
 
 
 @pytest.mark.parametrize(("minor", "pinned", "free"), [

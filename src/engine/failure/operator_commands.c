@@ -9,6 +9,7 @@
 #include "engine/core/records.h"
 #include "engine/core/work_backend.h"
 #include "engine/failure/storage_watch.h"
+#include "engine/host/gates.h"
 #include "engine/host/liveness.h"
 #include "engine/host/next_step.h"
 #include "engine/host/storage_step.h"
@@ -436,15 +437,23 @@ msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, G
 
 /* An operator who ends a host's maintenance as upstream's guides say leaves it forced down. */
 static bool
-can_return(const MskHostRecord *status, bool is_forced_down, GError **error)
+can_return(const MskHostRecord *status, const Command *command, GError **error)
 {
     MskHostRecord rejoined = *status;
 
     rejoined.evidence.standing_report = MSK_ABSENCE_NONE; /* only its cluster can end that */
-    if (msk_host_record_is_at_rest(&rejoined) && !status->wish.maintenance && !is_forced_down) {
+    if (msk_host_record_is_at_rest(&rejoined) && !status->wish.maintenance &&
+        !command->is_forced_down) {
+        return refuse(status, error, "is already in service; nothing was changed%s",
+                      command->who->context->host_backend->has_services
+                          ? ". If you have disabled it in Nova, enable it there"
+                          : "");
+    }
+    if (status->attempts.is_claimed && msk_gate_find(status->waits_for) != NULL) {
         return refuse(status, error,
-                      "is already in service; nothing was changed. If you have disabled it in "
-                      "Nova, enable it there");
+                      "has failed, and its recovery is held by gate '%s'. That ends by itself if "
+                      "the host is alive; otherwise 'masakari-status hosts' says what to do",
+                      status->waits_for);
     }
     return !status->attempts.is_claimed ||
            refuse(status, error,
@@ -456,7 +465,7 @@ can_return(const MskHostRecord *status, bool is_forced_down, GError **error)
 static bool
 store_sign_of_life(MskRecordChange *change, void *data)
 {
-    if (!can_return(change->host, ((const Command *) data)->is_forced_down, begin(change, data))) {
+    if (!can_return(change->host, data, begin(change, data))) {
         return false;
     }
     msk_liveness_add_sign(change->host, MSK_SIGN_OPERATOR, change->now);
@@ -477,7 +486,7 @@ store_return(MskRecordChange *change, void *data)
         return refuse(record, refusal, "has failed again; see 'masakari-status hosts'");
     }
     if (record->attempts.is_claimed) {
-        return can_return(record, false, refusal);
+        return can_return(record, data, refusal);
     }
     if (record->wish.maintenance && !((const Command *) data)->ends_maintenance) {
         return refuse(
@@ -550,7 +559,7 @@ is_closed(const MskOperator *self, const MskHostRecord *status)
 bool
 msk_host_is_in_use(const MskOperator *self, const MskHostRecord *status)
 {
-    return !can_return(status, false, NULL) && !status->attempts.is_claimed &&
+    return !can_return(status, &(Command){.who = self}, NULL) && !status->attempts.is_claimed &&
            !read_life(self, status).is_forced_down && !is_closed(self, status);
 }
 
@@ -600,8 +609,7 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
                        .ends_maintenance = status->wish.maintenance,
                        .is_forced_down = life.is_forced_down || is_closed(self, status)};
 
-    if (!check_no_drain(self, status, error) ||
-        !can_return(status, command.is_forced_down, error)) {
+    if (!check_no_drain(self, status, error) || !can_return(status, &command, error)) {
         return false;
     }
     /* Nova shows a host up for a minute after it has gone down for its reboot. */
@@ -611,7 +619,8 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
     if (!is_up && !wait_for_sign(self, status, since_us, &life)) {
         return refuse(status, error,
                       "shows no sign of life: %s. Start the host%s, then run this command again",
-                      life.verdict == MSK_LIFE_UP ? "no heartbeat has come" : life.reason,
+                      life.verdict == MSK_LIFE_UP || life.is_forced_down ? "no heartbeat has come"
+                                                                         : life.reason,
                       self->context->host_backend->has_services ? " and its nova-compute" : "");
     }
     if (!store(status->host, store_sign_of_life, &command, error)) {

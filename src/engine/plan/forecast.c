@@ -137,12 +137,16 @@ msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts)
     GPtrArray *segments = g_ptr_array_new_with_free_func(free_segment);
     g_autoptr(GHashTable) by_uuid = g_hash_table_new(g_str_hash, g_str_equal);
     g_autoptr(GHashTable) short_of_hosts = g_hash_table_new(g_str_hash, g_str_equal);
+    g_autoptr(GHashTable) awaiting_room = g_hash_table_new(g_str_hash, g_str_equal);
 
     for (unsigned i = 0; i < verdicts->len; i++) {
         const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
 
         if (msk_verdict_lacks_host(verdict) || verdict->reason == MSK_REASON_NO_FENCE_DEVICE) {
             g_hash_table_add(short_of_hosts, verdict->source->segment_uuid);
+        }
+        if (msk_verdict_lacks_host(verdict) && verdict->source->is_dead) {
+            g_hash_table_add(awaiting_room, verdict->source->segment_uuid);
         }
     }
     for (unsigned i = 0; i < cloud->hosts->len; i++) {
@@ -167,6 +171,7 @@ msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts)
         const MskTarget *any = g_ptr_array_index(segment->hosts, 0);
 
         g_ptr_array_sort(segment->hosts, largest_first);
+        segment->awaits_room = g_hash_table_contains(awaiting_room, any->segment_uuid);
         if (!g_hash_table_contains(short_of_hosts, any->segment_uuid)) {
             segment->n_placed = count_tolerated(cloud, segment->hosts);
             segment->n_tolerated =

@@ -15,6 +15,7 @@ typedef struct {
     GPtrArray *hosts;     /* MskTarget: those that can fail, the largest first */
     unsigned n_placed;    /* failures after which the other hosts have a place for all instances */
     unsigned n_tolerated; /* of these, how many leave the segment its quorum */
+    bool awaits_room;     /* instances of a host that has failed already find no other */
 } MskSegmentForecast;
 
 /**

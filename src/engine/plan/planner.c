@@ -289,7 +289,11 @@ explain(const Plan *self, const Search *search, MskVerdict *verdict)
         Fit fit = check_fit(self, search, slot);
 
         best = MAX(best, fit);
-        lacks &= fit == TOO_FULL ? find_lacks(slot, &instance->needs) : UINT_MAX;
+        if (fit == TOO_FULL) {
+            lacks &= find_lacks(slot, &instance->needs);
+            verdict->most_free_mib =
+                MAX(verdict->most_free_mib, slot->free.of[MSK_AMOUNT_MEMORY_MIB]);
+        }
     }
     if (verdict->source->is_unlisted) {
         verdict->reason = MSK_REASON_HOSTS_UNKNOWN;
@@ -589,8 +593,16 @@ msk_verdict_text(const MskVerdict *self)
         g_string_append_printf(text, " (zone '%s')", self->instance->zone);
     } else if (self->lacks != 0) {
         g_autofree char *lacks = msk_amounts_text(self->lacks);
+        int64_t needed_mib = self->instance->needs.of[MSK_AMOUNT_MEMORY_MIB];
 
-        g_string_append_printf(text, " (too little free: %s)", lacks);
+        g_string_append_printf(text, " (too little free: %s", lacks);
+        if (needed_mib > self->most_free_mib) {
+            g_string_append_printf(text,
+                                   "; it needs %" G_GINT64_FORMAT
+                                   " MiB, and at most %" G_GINT64_FORMAT " MiB are left on a host",
+                                   needed_mib, self->most_free_mib);
+        }
+        g_string_append_c(text, ')');
     }
     if (self->reason == MSK_REASON_NO_ROOM && self->fate == MSK_FATE_UNCERTAIN) {
         g_string_append(text, "; that is an estimate, so it is tried last");

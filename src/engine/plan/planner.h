@@ -123,6 +123,7 @@ typedef struct {
     MskFate fate;            /* the engine tries to move it unless it STAYS */
     MskReason reason;        /* unless it is RECOVERED */
     unsigned lacks;          /* with NO_ROOM: a bit for each MskAmount that no host has enough of */
+    int64_t most_free_mib;   /* with NO_ROOM: on a host that would otherwise take it */
 } MskVerdict;
 
 /** msk_plan: @failed: (element-type MskTarget) hosts of @cloud.
