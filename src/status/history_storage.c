@@ -57,23 +57,24 @@ msk_history_take_over_stall(MskHistoryBuilder *self, MskOutage *outage)
     }
 }
 
-/* @running: the uuids of the instances that the monitor has seen run when the storage was back. */
+/* The event lists the instances that the monitor has seen run with their storage. */
 static void
-end_stalls(MskHistoryBuilder *self, MskHistoryEntry *entry, const char *running, int64_t at_us)
+end_stalls(MskHistoryBuilder *self, MskHistoryEntry *entry, const MskEvent *event)
 {
+    const char *running = msk_event_get(event, "running");
+
     for (unsigned i = 0; i < entry->outages->len; i++) {
         MskOutage *outage = g_ptr_array_index(entry->outages, i);
+        bool is_back = running != NULL && strstr(running, outage->uuid) != NULL;
 
-        if (g_hash_table_lookup(self->stalls, outage->uuid) == outage) {
+        if (g_hash_table_lookup(self->stalls, outage->uuid) == outage &&
+            (is_back || !entry->lacks_storage)) {
             g_hash_table_remove(self->stalls, outage->uuid);
-            msk_history_end_outage(outage,
-                                   strstr(running, outage->uuid) != NULL ? MSK_OUTAGE_IS_BACK
-                                                                         : MSK_OUTAGE_IS_UNKNOWN,
-                                   at_us, "it was not seen running when the storage was back");
+            msk_history_end_outage(outage, is_back ? MSK_OUTAGE_IS_BACK : MSK_OUTAGE_IS_UNKNOWN,
+                                   event->at_us,
+                                   "it was not seen running when the storage was back");
         }
     }
-    entry->lacks_storage = false;
-    entry->end_us = MAX(entry->end_us, at_us);
 }
 
 MskHistoryEntry *
@@ -81,20 +82,18 @@ msk_history_note_storage_event(MskHistoryBuilder *self, const MskEvent *event)
 {
     const MskHistoryFailure failure = {MSK_FAILURE_STORAGE, event->host_uuid,
                                        msk_event_get(event, "host"), event->at_us};
-    MskHistoryEntry *entry = g_hash_table_lookup(self->storage_entries, event->host_uuid);
-    const char *running = msk_event_get(event, "instances");
+    bool is_lost = event->kind == MSK_EVENT_HOST_LOST_STORAGE;
+    MskHistoryEntry *entry = is_lost ? msk_history_entry_for(self, &failure)
+                                     : g_hash_table_lookup(self->storage_entries, event->host_uuid);
+    const char *stalled = msk_event_get(event, "instances");
+    g_auto(GStrv) uuids = g_strsplit(stalled != NULL ? stalled : "", ",", -1);
 
-    running = running != NULL ? running : "";
-    if (event->kind == MSK_EVENT_HOST_HAS_STORAGE) {
-        if (entry != NULL) {
-            end_stalls(self, entry, running, event->at_us);
-        }
-        return entry;
+    if (entry == NULL) {
+        return NULL;
     }
-    g_auto(GStrv) uuids = g_strsplit(running, ",", -1);
-
-    entry = msk_history_entry_for(self, &failure);
-    entry->lacks_storage = true;
+    entry->lacks_storage = is_lost;
+    entry->end_us = MAX(entry->end_us, event->at_us);
+    end_stalls(self, entry, event);
     for (char **uuid = uuids; *uuid != NULL; uuid++) {
         const MskOutage *last = g_hash_table_lookup(self->outages, *uuid);
 

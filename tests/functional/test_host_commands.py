@@ -234,3 +234,18 @@ def test_the_outage_of_an_evacuated_instance_begins_with_the_loss_of_its_storage
         failure, = reported_failures(site)
         assert (failure["kind"], failure["result"]) == ("host", "recovered")
         assert [one["failed_at"] for one in failure["instances"]] == [loss["began_at"]]
+
+
+def test_the_report_follows_two_pools_that_fail_one_after_the_other():
+    with ModelNova() as nova, site_with(nova) as site:
+        users = [{"uuid": nova.boot("cmp1", name), "storages": [pool], "runs": True}
+                 for pool, name in enumerate(("web", "db"))]
+        for healths, results in ((("hung", "ok"), ["down"]), (("hung", "hung"), ["down", "down"]),
+                                 (("ok", "hung"), ["back", "down"]),
+                                 (("ok", "ok"), ["back", "back"])):
+            site.rest.call("POST", "/storage-reports", {"storage_report": {
+                "hostname": "cmp1", "instances": users,
+                "storages": [{"name": name, "health": health, "seconds": 20, "source": "probe"}
+                             for name, health in zip(("rbd:vms", "rbd:volumes"), healths)]}})
+            failure, = reported_failures(site)
+            assert [one["result"] for one in failure["instances"]] == results

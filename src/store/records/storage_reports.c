@@ -158,16 +158,16 @@ describe_outage(const MskStorageReport *report, uint32_t lost, MskHostStorage *r
     ret->instances = g_string_free(instances, FALSE);
 }
 
-/* Those that the host's outage has hit, for `report`. @report: (nullable) */
+/* The running instances that lack their storage, or the others. @report: (nullable) */
 static char *
-list_running(const MskStorageReport *report, const MskHostRecord *host)
+list_running(const MskStorageReport *report, const MskHostRecord *host, bool are_stalled)
 {
     GString *uuids = g_string_new(NULL);
 
     for (unsigned i = 0; report != NULL && i < report->users->len; i++) {
         const MskStorageUser *user = &g_array_index(report->users, MskStorageUser, i);
 
-        if (user->runs && msk_host_stalls(host, user->uuid)) {
+        if (user->runs && msk_host_stalls(host, user->uuid) == are_stalled) {
             g_string_append_printf(uuids, "%s%s", uuids->len > 0 ? "," : "", user->uuid);
         }
     }
@@ -181,22 +181,25 @@ follow_report(MskRecordChange *change, void *data)
     MskHostStorage *storage = &change->host->storage;
     uint32_t lost = find_lost(data);
     bool was_lost = msk_host_lacks_storage(change->host);
+    g_autofree char *stalled_before = list_running(data, change->host, true);
 
     if (lost != 0) {
         describe_outage(data, lost, storage);
-    }
-    if (lost != 0 && !was_lost) {
-        storage->lost_at = change->now;
-        g_autofree char *running = list_running(data, change->host);
-
-        msk_record_change_add_event(change, MSK_EVENT_HOST_LOST_STORAGE,
-                                    MSK_DETAILS("reason", storage->problem, "instances", running));
-    } else if (lost == 0 && was_lost) {
-        g_autofree char *running = list_running(data, change->host);
-
+        storage->lost_at = was_lost ? storage->lost_at : change->now;
+    } else if (was_lost) {
         msk_host_record_end_outage(change->host, change->now);
+    }
+    g_autofree char *stalled = list_running(data, change->host, true);
+    g_autofree char *others = list_running(data, change->host, false);
+
+    /* The pools of one Ceph cluster are lost, and come back, one by one. */
+    if (lost != 0 && (!was_lost || !g_str_equal(stalled, stalled_before))) {
+        msk_record_change_add_event(
+            change, MSK_EVENT_HOST_LOST_STORAGE,
+            MSK_DETAILS("reason", storage->problem, "instances", stalled, "running", others));
+    } else if (lost == 0 && was_lost) {
         msk_record_change_add_event(change, MSK_EVENT_HOST_HAS_STORAGE,
-                                    MSK_DETAILS("instances", running));
+                                    MSK_DETAILS("running", others));
     }
     return lost != 0 || was_lost;
 }
