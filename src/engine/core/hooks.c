@@ -275,6 +275,12 @@ msk_run_hooks(MskRecovery *recovery, unsigned before, json_t *subject, const cha
         g_autofree char *failure = run_hook(recovery, hook, owned);
 
         if (failure != NULL) {
+            /* Instances stay down behind any hook but those that end the flow. */
+            if (before < MSK_FLOW_MAX_TASKS &&
+                msk_engine_flows_program(recovery->context->settings->flows, hook->name)
+                    ->repeatable) {
+                recovery->try_again = true;
+            }
             return msk_recovery_end(recovery, MSK_NOTIFICATION_ERROR, true,
                                     "a task of the flow failed",
                                     g_strdup_printf("%s: %s", what, failure));
