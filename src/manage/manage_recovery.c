@@ -232,8 +232,10 @@ msk_manage_recovery_cancel(MskCommandCall *call, GError **error)
     return change_notification(call, recovery.uuid, cancel, "has ended and gets no further attempt",
                                error) &&
            msk_manage_record(call, MSK_WORDS("recovery", "cancel", call->arguments[0]), error) &&
-           msk_manage_say(error,
-                          "The recovery of %s is cancelled. What is down stays down until you "
-                          "run: masakari-manage recovery retry %s",
-                          recovery.subject, recovery.uuid);
+           msk_manage_say(
+               error,
+               "The recovery of %s is cancelled. Requests that were sent still take effect. "
+               "What else is down stays down until you "
+               "run: masakari-manage recovery retry %s",
+               recovery.subject, recovery.uuid);
 }

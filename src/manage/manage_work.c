@@ -60,9 +60,10 @@ say_end(const MskWork *work, MskWorkState wanted, GError **error)
     if (work->state != MSK_WORK_DONE && work->state != wanted) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "the %s was not completed: %s%s", title,
                     reason,
-                    work->kind == MSK_WORK_POWER_ON ? ". If you have cancelled its recovery, go on "
-                                                      "with 'masakari-manage recovery retry'"
-                                                    : "");
+                    work->kind == MSK_WORK_POWER_ON
+                        ? ". Check its power supply and its BMC; 'masakari-status hosts' shows "
+                          "whether instances wait for it"
+                        : "");
         return false;
     }
     if (work->state == MSK_WORK_DONE && work->kind == MSK_WORK_DRAIN) {

@@ -597,6 +597,11 @@ list_stranded(MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHistory 
         }
     }
     /* A drained host may well be off. */
+    if (entry->is_on_maintenance && instances != NULL && entry->outages->len == 0) {
+        entry->advice = "No instance should run on it. When it is up again, run";
+        g_free(entry->command);
+        entry->command = msk_command_for_host("masakari-manage host return HOST", entry->host);
+    }
     if (entry->is_on_maintenance &&
         (instances == NULL || entry->n_outages[MSK_OUTAGE_IS_DOWN] > 0)) {
         entry->is_urgent = true;

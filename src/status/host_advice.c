@@ -35,10 +35,9 @@ advise_failed(const MskHostRecord *status)
             g_strdup(status->wish.is_cancelled ? "Cancelled with masakari-manage."
                      : status->failure != NULL ? status->failure
                                                : "its recovery has failed"),
-            status->wish.is_cancelled
-                ? "Its instances stay down until it has booted; 'masakari-status work' shows "
-                  "whether a power-on has failed. To have them evacuated instead, run"
-                : "Remove the cause, then run",
+            status->wish.is_cancelled ? "Instances that were not on their way stay down until it "
+                                        "has booted. To have them evacuated instead, run"
+                                      : "Remove the cause, then run",
             msk_command_for_host("masakari-manage recovery retry HOST", status->host->name), true};
     }
     if (status->state == MSK_HOST_FENCING && status->evidence.proof_kind == NULL) {
@@ -102,6 +101,12 @@ advise(const MskHostRecord *status)
     }
     if (state == MSK_HOST_IN_SERVICE) {
         return (MskHostAdvice){0};
+    }
+    if (state == MSK_HOST_RETURNING && !status->has_open_moves && msk_host_lacks_storage(status)) {
+        return (MskHostAdvice){
+            g_strdup(status->wait_reason),
+            "It has not reached the storage that it had lost. Repair that first, and then run",
+            msk_command_for_host("masakari-manage host return HOST", status->host->name), false};
     }
     if (advice[state] == NULL || (state == MSK_HOST_RETURNING && status->has_open_moves)) {
         return advise_failed(status);

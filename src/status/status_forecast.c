@@ -153,6 +153,10 @@ add_notes(Forecast *self)
         g_ptr_array_add(self->notes, g_strconcat("The forecast does not know ",
                                                  self->survey->gaps->pdata[i], NULL));
     }
+    if (self->hosts.pauses->len > 0) {
+        g_ptr_array_add(self->notes, g_strdup("A pause holds the recovery of hosts until it ends; "
+                                              "see 'masakari-status pauses'."));
+    }
     if (settings.dry_run || settings.disarmed != NULL) {
         g_ptr_array_add(self->notes,
                         g_strdup_printf("No host is recovered now, because of [host_failure] %s.",

@@ -128,6 +128,7 @@ def test_a_pause_survives_the_engine_and_holds_only_its_segment():
         pause, = overview(site)["pauses"]
         assert (pause["segment"], pause["user"]) == ("rack1", "operator7") and pause["until"]
         assert host_of(site, "cmp1")["command"].endswith("recovery resume --segment rack1")
+        assert "A pause holds" in status(site, "what-if", "cmp2").stdout
         doctor = status(site, "doctor").stdout
         assert "recovery resume --segment rack1" in doctor and "gate 'paused'" in doctor
 

@@ -584,7 +584,9 @@ check_storage(const MskOperator *self, const MskHostRecord *status, bool *ret_ha
 
     *ret_has_ended = result == MSK_STORE_DONE;
     if (*ret_has_ended) {
-        say(self, status, "its storage outage is no longer confirmed, and is forgotten");
+        say(self, status,
+            "WARNING: no probe has seen its storage work since the outage, which is forgotten now. "
+            "If that storage is not repaired, put the host on maintenance");
     }
     return result != MSK_STORE_FAILED &&
            (*ret_has_ended || status->storage.is_shared_outage ||

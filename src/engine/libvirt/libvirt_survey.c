@@ -205,13 +205,14 @@ has_instance(const MskTarget *host, const char *uuid)
     return false;
 }
 
-/* Whether a domain that is off is only what an instance has left behind on this host. */
+/* Whether a domain is only what an instance has left behind on this host, or the target of its
+ * migration. */
 static bool
-is_left_behind(MskStore *store, const MskTarget *host, const MskServer *server, GError **error)
+belongs_elsewhere(MskStore *store, const MskTarget *host, const MskServer *server, GError **error)
 {
     g_auto(MskPlacements) rows = {0};
 
-    if (server->vm_state != MSK_VM_STOPPED ||
+    if ((server->vm_state != MSK_VM_STOPPED && server->vm_state != MSK_VM_OTHER) ||
         msk_store_placements_of_instance(store, server->uuid, &rows, error) != MSK_STORE_DONE) {
         return false;
     }
@@ -232,7 +233,7 @@ add_unrecorded(MskStore *store, const MskInstanceRules *rules, MskTarget *host,
         const MskGuest *guest = g_ptr_array_index(guests, i);
         const MskServer *server = guest->server;
 
-        if (has_instance(host, server->uuid) || is_left_behind(store, host, server, error)) {
+        if (has_instance(host, server->uuid) || belongs_elsewhere(store, host, server, error)) {
             continue;
         }
         MskPlacement *record = g_new0(MskPlacement, 1);
