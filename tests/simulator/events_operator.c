@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "events.h"
+#include "simulated_cluster.h"
 #include "simulated_database.h"
 #include "simulated_monitor.h"
 #include "simulation.h"
@@ -70,6 +71,9 @@ run_lifting(bool (*command)(const SimHost *host), SimHost *host, SimHold what)
 
     hold(host, what, false);
     if (command(host)) {
+        if (what == SIM_HOLD_STORM) {
+            sim_cluster_note_release(host);
+        }
         hold(host, what, false);
         hold(host, SIM_HOLD_CANCELLED, false);
         sim_wake_engines();

@@ -98,6 +98,12 @@ end_unseen_storm(void)
 }
 
 void
+sim_cluster_note_release(const SimHost *host)
+{
+    member_of(host)->was_held = false;
+}
+
+void
 sim_cluster_forget_failure(const SimHost *host)
 {
     member_of(host)->failed_us = 0;

@@ -22,3 +22,6 @@ bool sim_cluster_is_quiet(void);
 
 /** sim_cluster_forget_failure: it is in no storm with hosts that fail later. */
 void sim_cluster_forget_failure(const SimHost *host);
+
+/* A release or a confirmation lasts for the failure, even if a storm shows only later. */
+void sim_cluster_note_release(const SimHost *host);
