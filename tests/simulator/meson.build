@@ -87,6 +87,12 @@ foreach name, arguments : {
   'death-during-a-boot-behind-a-python-api': ['--libvirt', '--seed=1000617'],
   'power-off-before-a-snapshot': ['--seed=1000998'],
   'source-of-a-drain-is-renamed': ['--libvirt', '--seed=1002518'],
+  'lost-evacuation-beside-its-group': ['--seed=1020530'],
+  'only-definition-of-a-presumed-instance': ['--libvirt', '--seed=1023549'],
+  'paused-and-given-errors': ['--seed=1021408'],
+  'confirmed-before-a-storm': ['--libvirt', '--seed=1022289'],
+  'queued-start-during-a-storage-outage': ['--seed=1024042'],
+  'crash-before-a-resize-is-confirmed': ['--seed=1024058'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -149,7 +149,8 @@ store_fate(MskRecordChange *change, void *data)
     if (!msk_down_was_lost_with_host(record) || record->state == MSK_DOWN_HOST_STOPPING) {
         msk_instance_record_note(record, &notice, change->now);
     }
-    if (record->state == MSK_DOWN_WAITING && row->status == MSK_MOVE_FAILED) {
+    if ((record->state == MSK_DOWN_WAITING || record->state == MSK_DOWN_STORAGE_FAILED) &&
+        row->status == MSK_MOVE_FAILED) {
         g_free(record->reason);
         record->reason = g_strdup(row->message);
     }

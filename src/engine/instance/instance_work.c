@@ -117,8 +117,9 @@ msk_work_on_instance(MskRecovery *recovery)
     const MskInstanceBackend *backend = recovery->context->instance_backend;
     const MskInstanceRecord *own = recovery->instance;
     /* A crash or a boot during an outage can have ended an earlier QEMU process. */
-    bool may_be_outdated = own->need >= MSK_NEED_RESTART_AFTER_CRASH &&
-                           own->turn_at.us == own->since.us && own->attempts.n_failed == 0;
+    bool may_be_outdated =
+        (own->need == MSK_NEED_RESTART_AFTER_CRASH || own->need >= MSK_NEED_START_AFTER_BOOT) &&
+        own->turn_at.us == own->since.us && own->attempts.n_failed == 0;
     bool is_paused = own->need == MSK_NEED_RESUME ||
                      (may_be_outdated && msk_is_paused_by_storage(recovery, backend));
 

@@ -183,9 +183,6 @@ is_spare_definition(MskHostReading *reading, const MskGuest *guest)
     g_autoptr(MskServer) there = NULL;
     g_autoptr(GError) error = NULL;
 
-    if (guest->server->stop_reason == MSK_STOP_UNKNOWN) {
-        return true;
-    }
     if (!MSK_READING_STORE(reading, msk_store_placements_of_instance, uuid, &rows)) {
         return false;
     }
@@ -193,6 +190,12 @@ is_spare_definition(MskHostReading *reading, const MskGuest *guest)
     const MskKvmHost *home =
         placement != NULL ? msk_kvm_hosts_find(reading->hosts, placement->host_uuid) : NULL;
 
+    if (placement != NULL && placement->is_presumed) {
+        return false; /* this may be its real host */
+    }
+    if (guest->server->stop_reason == MSK_STOP_UNKNOWN) {
+        return true;
+    }
     if (home != NULL && (home->is_off || home->last.outage != 0)) {
         return true; /* its evacuation has the stored definition */
     }

@@ -571,13 +571,19 @@ run_move(MskEvacuation *self, MskMove *move)
     if (row->status == MSK_MOVE_PENDING) {
         move->outcome = msk_evacuation_check(self) == MSK_HOST_ALIVE
                             ? MSK_HOST_ALIVE
-                            : msk_move_wait_for_turn(self, move);
+                            : msk_move_wait_for_turn(self, move, false);
         if (move->outcome != MSK_DONE &&
             (move->outcome != MSK_HOST_ALIVE || !is_unfinished(move))) {
             move->is_settled = move->outcome == MSK_HOST_ALIVE;
             return;
         }
         move->is_held = move->is_held && move->outcome != MSK_HOST_ALIVE; /* it needs no target */
+        /* An evacuation that turns out to be lost is requested again. */
+        if (move->outcome == MSK_HOST_ALIVE && move->verdict.instance->group != NULL &&
+            msk_move_wait_for_turn(self, move, true) == MSK_STOPPED) {
+            move->outcome = MSK_STOPPED;
+            return;
+        }
     }
     if (row->status == MSK_MOVE_PENDING && !move->is_held) {
         msk_recovery_event(self->recovery, MSK_EVENT_MOVE_STARTED,

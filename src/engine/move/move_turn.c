@@ -90,7 +90,7 @@ take_turn(MskEvacuation *self, const MskMove *move, unsigned *ret_n_open)
 /* The other recovery may be paused. So the wait ends when no move has ended for much longer than an
  * evacuation may take. */
 MskOutcome
-msk_move_wait_for_turn(MskEvacuation *evacuation, const MskMove *move)
+msk_move_wait_for_turn(MskEvacuation *evacuation, const MskMove *move, bool is_host_back)
 {
     int64_t patience_us =
         2 * evacuation->recovery->context->settings->wait_period_after_evacuation_us;
@@ -107,7 +107,7 @@ msk_move_wait_for_turn(MskEvacuation *evacuation, const MskMove *move)
                                  ? msk_evacuation_wait_until_safe(evacuation, &until_us)
                                  : MSK_STOPPED;
 
-        if (outcome != MSK_DONE) {
+        if (outcome != MSK_DONE && !(outcome == MSK_HOST_ALIVE && is_host_back)) {
             return outcome;
         }
         until_us = n_open < n_before ? msk_now_us() + patience_us : until_us;

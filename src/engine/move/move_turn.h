@@ -13,5 +13,7 @@
 
 #include "engine/move/evacuation.h"
 
-/** msk_move_wait_for_turn: Returns: DONE, HOST_ALIVE, STOPPED. */
-MskOutcome msk_move_wait_for_turn(MskEvacuation *evacuation, const MskMove *move);
+/** msk_move_wait_for_turn: @is_host_back: the move goes on although its host lives.
+ *  Returns: DONE, HOST_ALIVE, STOPPED. */
+MskOutcome msk_move_wait_for_turn(MskEvacuation *evacuation, const MskMove *move,
+                                  bool is_host_back);

@@ -80,6 +80,10 @@ is_wanted_by(const MskNovaMove *self, const GPtrArray *actions)
                           record->need == MSK_NEED_RESTART_AFTER_CRASH &&
                           self->is_restarted_after_crash;
 
+    /* Nova logs no stop for a server that it finds off before its resize is confirmed. */
+    if (awaits_restart && !was_shut_down && self->record.server->vm_state == MSK_VM_RESIZED) {
+        return msk_owner_wish(actions, context) != MSK_WISH_STOPPED;
+    }
     /* An operation on it after Nova found it off, also an earlier attempt, has left it off. */
     return !was_shut_down && msk_has_died_since_last_operation(actions) &&
            (awaits_restart || msk_was_found_dead_since(actions, failed_us));
