@@ -11,6 +11,5 @@
 bool msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backend);
 
 /** msk_resume_instance: Blocks until the recovery has ended, or was stopped.
- *  Returns: false, without ending it, if an instance with a crash on record is not paused after
- * all. */
+ *  Returns: false, without ending it, if the instance is not paused and may need a restart. */
 bool msk_resume_instance(MskRecovery *recovery, const MskInstanceBackend *backend);

@@ -234,8 +234,7 @@ test_members_that_fail_take_turns(void)
 
     (void) add_host(survey, "t", 100);
     first->group = second->group = group;
-    first->apart = g_strdup("db");
-    second->apart = g_strdup("db");
+    first->apart = second->apart = group->name;
     assert_plan(survey, "a>t b!anti_affinity");
     first->n_setbacks = 1;
     assert_plan(survey, "b>t a!anti_affinity");

@@ -164,7 +164,7 @@ test_a_watcher_sees_each_event_once(Fixture *self, G_GNUC_UNUSED const void *dat
 
     /* Those two are old, although they were stored last. */
     ASSERT_DONE(msk_store_events_after(self->store, &(int64_t){0}, 2, &recent, error));
-    g_assert_cmpuint(recent->len, ==, 2);
+    g_assert_true(recent != NULL && recent->len == 2);
 }
 
 static void
