@@ -329,11 +329,10 @@ tell_room(const MskSegmentForecast *segment, const GArray *verdicts, GHashTable 
     if (worst.host != NULL && worst.n_left > 0) {
         tell_missing_room(verdicts, &worst, findings);
     } else if (segment->awaits_room) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "room",
-                       msk_reason_type(MSK_REASON_NO_ROOM)->remedy,
-                       "instances of a failed host of segment %s find no other host; "
-                       "'masakari-status instances' says why",
-                       segment->name);
+        msk_doctor_add(
+            findings, MSK_FINDING_WARNING, "room",
+            "make room or add a host; 'masakari-status instances' says what each one needs",
+            "instances of a failed host of segment %s find no other host", segment->name);
     } else if (worst.host != NULL && segment->n_tolerated > 0) {
         msk_doctor_add(
             findings, MSK_FINDING_OK, "room", NULL,
