@@ -29,9 +29,10 @@ typedef enum {
 /* Why a stopped VM is off, where the cloud knows. */
 typedef enum {
     MSK_STOP_UNKNOWN,
-    MSK_STOP_FAILURE,  /* its process died, the guest crashed, or it did not come up */
-    MSK_STOP_ORDERED,  /* shut down or destroyed by a person, or by the guest itself */
-    MSK_STOP_DEPARTED, /* migrated away, saved to disk, or reverted to a snapshot that was off */
+    MSK_STOP_FAILURE, /* its process died, the guest crashed, or it did not come up */
+    MSK_STOP_ORDERED, /* shut down or destroyed by a person, or by the guest itself */
+    MSK_STOP_MIGRATED,
+    MSK_STOP_SAVED, /* to disk, or reverted to a snapshot that was off */
 } MskStopReason;
 
 /* The last known power state on the hypervisor. The values are Nova's. */

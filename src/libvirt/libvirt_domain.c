@@ -383,9 +383,10 @@ map_shutoff(int reason)
     case VIR_DOMAIN_SHUTOFF_DAEMON:
         return MSK_STOP_FAILURE;
     case VIR_DOMAIN_SHUTOFF_MIGRATED:
+        return MSK_STOP_MIGRATED;
     case VIR_DOMAIN_SHUTOFF_SAVED:
     case VIR_DOMAIN_SHUTOFF_FROM_SNAPSHOT:
-        return MSK_STOP_DEPARTED;
+        return MSK_STOP_SAVED;
     default:
         return MSK_STOP_UNKNOWN;
     }

@@ -128,6 +128,29 @@ fail_launches(G_GNUC_UNUSED SimHost *host)
     any_server()->n_failed_launches = 1;
 }
 
+static void
+add_hooks(G_GNUC_UNUSED SimHost *host)
+{
+    static const char *const flows[] = {"host_auto", "host_rh"};
+    static const char *const names[] = {"page", "detach", "ledger"};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(flows); i++) {
+        g_autofree char *option = g_strdup_printf(
+            "taskflow_driver_recovery_flows.%s_failure_recovery_tasks=pre: ['exec:page', "
+            "'exec:detach', 'disable_compute_service_task'], main: "
+            "['prepare_HA_enabled_instances_task', 'evacuate_instances_task'], post: "
+            "['exec:ledger']",
+            flows[i]);
+
+        sim_set(option);
+    }
+    for (size_t i = 0; i < G_N_ELEMENTS(names); i++) {
+        int64_t takes_us = seconds(chance(0.3) ? 40 : 2);
+
+        sim_add_program(names[i], takes_us, chance(0.2) ? 2 : 0, true, false);
+    }
+}
+
 /* ---- the table --------------------------------------------------------------------------- */
 
 typedef enum { NOVA = 1 << 0, KVM = 1 << 1, BOTH = NOVA | KVM } Backends;
@@ -159,6 +182,7 @@ static const Kind kinds[] = {
     {"slow-evacuations", NOVA, slow_down_moves, .percent = 30},
     {"self-healing", BOTH, heal_hosts, .percent = 20},
     {"failed-launch", NOVA, fail_launches, .percent = 20},
+    {"hooks", BOTH, add_hooks, .percent = 15},
 
     {"host-dies", BOTH, host_dies, .weight = 10, .traits = SIM_HOST_FAULT},
     {"host-dies-again", BOTH, host_dies_again, .weight = 3, .traits = SIM_HOST_FAULT},
@@ -176,11 +200,13 @@ static const Kind kinds[] = {
     {"crash-in-operation", NOVA, server_crashes_around_operation, .weight = 5},
     {"wrong-host", BOTH, wrong_host_reports, .weight = 1},
     {"storage", BOTH, storage_fails, .weight = 4},
+    {"storage-flaps", BOTH, storage_flaps, .weight = 2},
     {"storage-loss", BOTH, lose_storage, .weight = 4},
     {"guest-powers-off", NOVA, guest_powers_off, .weight = 1},
     {"stop", BOTH, owner_stops, .weight = 2, .traits = SIM_REACTION},
     {"start", BOTH, owner_starts, .weight = 3, .traits = SIM_REACTION},
     {"delete", BOTH, owner_deletes, .weight = 1, .traits = SIM_REACTION},
+    {"save", KVM, owner_saves, .weight = 1, .traits = SIM_REACTION},
     {"operation", NOVA, owner_operates, .weight = 4},
     {"migrate", BOTH, operator_migrates, .weight = 4},
     {"evacuate-by-hand", BOTH, operator_evacuates, .weight = 2, .traits = SIM_REACTION},

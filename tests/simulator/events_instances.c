@@ -204,6 +204,17 @@ storage_fails(SimHost *host)
     sim_start_on_site(restore_storage, server); /* that waits for its host, which may stay dead */
 }
 
+/* The second outage comes while the recovery from the first may still wait. */
+void
+storage_flaps(SimHost *host)
+{
+    storage_fails(host);
+    sim_sleep(seconds(4));
+    sim_start_event(chance(0.5) ? SIM_REACTION : SIM_ANY_EVENT, host, 0);
+    sim_sleep(seconds(4));
+    storage_fails(host);
+}
+
 void
 guest_powers_off(SimHost *host)
 {
@@ -224,11 +235,17 @@ is_reachable(const SimHost *host)
 
 /* While its host shuts down, a stop looks like the host's, and during a restart like the engine's.
  */
+static bool
+may_be_stopped(const SimServer *server)
+{
+    return is_reachable(server->host) && server->copies != 0 && server->migrating_to == NULL &&
+           server->lost_with == NULL && !(server->hangs && is_being_restarted(server, true));
+}
+
 static void
 stop_guest(SimServer *server)
 {
-    if (is_reachable(server->host) && server->copies != 0 && server->migrating_to == NULL &&
-        server->lost_with == NULL && !(server->hangs && is_being_restarted(server, true))) {
+    if (may_be_stopped(server)) {
         server->unseen_us = sim_now_us();
         sim_guest_stop(server);
         if (cloud.has_monitors) {
@@ -241,6 +258,18 @@ void
 owner_stops(SimHost *host)
 {
     (cloud.is_libvirt ? stop_guest : sim_stop)(server_of(host));
+}
+
+/* No monitor reports that. */
+void
+owner_saves(SimHost *host)
+{
+    SimServer *server = server_of(host);
+
+    if (may_be_stopped(server) && sim_is_right(server) && server->storage_failed_on == NULL) {
+        server->unseen_us = sim_now_us();
+        sim_guest_save(server);
+    }
 }
 
 /* Nobody starts a server by hand that an engine has just been asked to start. */

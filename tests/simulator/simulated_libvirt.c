@@ -898,7 +898,15 @@ sim_guest_leave(SimServer *server)
 {
     sim_log("%s is migrated away", server->uuid);
     server->wish = SIM_WISH_OFF;
-    set_state(server, server->host, MSK_VM_STOPPED, MSK_STOP_DEPARTED);
+    set_state(server, server->host, MSK_VM_STOPPED, MSK_STOP_MIGRATED);
+}
+
+void
+sim_guest_save(SimServer *server)
+{
+    sim_log("%s is saved to a file", server->uuid);
+    server->wish = SIM_WISH_OFF;
+    set_state(server, server->host, MSK_VM_STOPPED, MSK_STOP_SAVED);
 }
 
 void
@@ -936,7 +944,7 @@ migrate_later(void *data)
         *domain = (Domain){0};
     } else {
         domain->vm_state = MSK_VM_STOPPED;
-        domain->stop_reason = MSK_STOP_DEPARTED;
+        domain->stop_reason = MSK_STOP_MIGRATED;
     }
     update(server);
 }

@@ -30,7 +30,8 @@ void sim_guest_pause(SimServer *server, MskVmState vm_state);
 void sim_guest_resume(SimServer *server);
 void sim_guest_redefine(SimServer *server); /* once it is off: it is another server then */
 void sim_guest_vanish(SimServer *server);   /* it is defined nowhere any more */
-void sim_guest_leave(SimServer *server);    /* it is migrated to a host that we don't know */
+void sim_guest_save(SimServer *server);
+void sim_guest_leave(SimServer *server); /* it is migrated to a host that we don't know */
 /** sim_guest_migrate: live. @undefine: the old host forgets it. */
 void sim_guest_migrate(SimServer *server, SimHost *target, bool undefine);
 void sim_guest_set_autostart(SimServer *server);

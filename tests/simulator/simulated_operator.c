@@ -140,6 +140,19 @@ power_on(const MskOperator *who, const MskHostRecord *status, GError **error)
     return order(who, status, MSK_WORK_POWER_ON, error);
 }
 
+static const SimServer *stopped; /* the argument of the next function */
+
+static bool
+stop_instance(const MskOperator *who, const MskHostRecord *status, GError **error)
+{
+    g_autoptr(MskWork) wanted = msk_work_new(MSK_WORK_STOP, status->host, USER);
+
+    (void) msk_work_add_step(wanted, MSK_STEP_SHUT_DOWN, stopped->uuid, NULL, status->host->name);
+    g_autoptr(MskWork) work = msk_prepare_work(who, wanted, false, error);
+
+    return work != NULL && msk_order_work(who, work, error);
+}
+
 static bool
 cancel_work(const MskOperator *who, const MskHostRecord *status, GError **error)
 {
@@ -165,6 +178,14 @@ bool
 sim_order_power_on(const SimHost *host)
 {
     return run("power-on", power_on, host);
+}
+
+bool
+sim_order_stop(SimServer *server)
+{
+    server->wish = SIM_WISH_OFF;
+    stopped = server;
+    return run("instance stop", stop_instance, server->host);
 }
 
 bool

@@ -36,6 +36,32 @@ sim_add_program(const char *name, int64_t takes_us, unsigned n_failures, bool re
     sim_add_to_list("recovery_tasks.optional", optional ? name : NULL);
 }
 
+unsigned
+sim_count_runs(const char *name)
+{
+    for (unsigned i = 0; i < n_programs; i++) {
+        if (strcmp(programs[i].name, name) == 0) {
+            return programs[i].n_runs;
+        }
+    }
+    g_assert_not_reached();
+}
+
+/* A program before an evacuation may do to the host what a fence device does. */
+static void
+check_hook(const MskChildRun *run)
+{
+    json_auto_t *input = json_loads(run->input, 0, NULL);
+    const char *stage = NULL;
+    const char *host = NULL;
+
+    g_assert_cmpint(json_unpack(input, "{s:s, s:{s:s}}", "stage", &stage, "host", "name", &host),
+                    ==, 0);
+    if (json_object_get(input, "segment") != NULL && g_str_equal(stage, "pre")) {
+        check_act(SIM_ACT_FENCE, sim_find_host(host));
+    }
+}
+
 MskChildEnd __wrap_msk_child_process_run(const MskChildRun *run, int *ret_status);
 MskChildEnd
 __wrap_msk_child_process_run(const MskChildRun *run, int *ret_status)
@@ -53,6 +79,7 @@ __wrap_msk_child_process_run(const MskChildRun *run, int *ret_status)
     if (programs[i].n_runs++ > 0 && !programs[i].repeatable) {
         sim_fail("program %s is run a second time", name);
     }
+    check_hook(run);
     SimFault fault = sim_begin_call(name);
 
     sim_sleep(programs[i].takes_us);

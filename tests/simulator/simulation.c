@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/datetime.h"
+#include "base/vm_events.h"
 #include "base/error.h"
 #include "engine/loop/engine.h"
 #include "engine/settings/engine_settings.h"
@@ -718,9 +719,14 @@ sim_report_event(const SimServer *server, const SimHost *host, const char *event
         return MSK_STORE_NOT_FOUND;
     }
     SimMachine *caller = sim_enter(&outside);
-    g_autofree char *payload = g_strdup_printf(
-        "{\"event\": \"%s\", \"instance_uuid\": \"%s\", \"vir_domain_event\": \"%s\"}", event,
-        server->uuid, detail);
+    g_autofree char *started_at = g_str_equal(detail, MSK_VM_EVENT_HOST_BOOTED)
+                                      ? msk_datetime_format_rest(monitor_time_us(
+                                            host, server->ran_since_us[host - cloud.hosts]))
+                                      : NULL;
+    json_auto_t *object =
+        json_pack("{s:s, s:s, s:s, s:s*}", "event", event, "instance_uuid", server->uuid,
+                  "vir_domain_event", detail, MSK_VM_KEY_STARTED_AT, started_at);
+    g_autofree char *payload = json_dumps(object, 0);
     MskStoreResult answer = sim_post(host, "VM", payload, monitor_time_us(host, happened_us), NULL);
 
     (void) sim_enter(caller);

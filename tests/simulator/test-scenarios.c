@@ -84,7 +84,8 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
     static const Deed deeds[] = {{"crashes", sim_guest_crash},  {"hangs", sim_guest_halt},
                                  {"stopped", sim_guest_stop},   {"started", sim_guest_start},
                                  {"resumed", sim_guest_resume}, {"redefined", sim_guest_redefine},
-                                 {"leaves", sim_guest_leave},   {"vanishes", sim_guest_vanish}};
+                                 {"saved", sim_guest_save},     {"leaves", sim_guest_leave},
+                                 {"vanishes", sim_guest_vanish}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(deeds); i++) {
         if (strcmp(deeds[i].what, what) == 0) {
@@ -96,6 +97,8 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
         sim_guest_pause(server, MSK_VM_PAUSED);
     } else if (strcmp(what, "reported") == 0) {
         g_free(sim_report_server(server, server->host, SIM_IS_DOWN, sim_now_us()));
+    } else if (strcmp(what, "wanted") == 0) {
+        server->wish = SIM_WISH_ON;
     } else if (strcmp(what, "stop-reported") == 0) {
         (void) sim_report_event(server, server->host, "LIFECYCLE", "STOPPED_SHUTDOWN",
                                 sim_now_us());
@@ -248,19 +251,19 @@ retry(const SimHost *host)
 }
 
 static void
-give_up(const char *name)
+give_up(const char *name, bool is_refused)
 {
     g_autoptr(GPtrArray) down = NULL;
 
     g_assert_true(msk_store_down_list(sim_store(), NULL, &down, NULL) == MSK_STORE_DONE);
     const MskInstanceRecord *record = msk_down_find(down, name);
 
-    if (record == NULL || !sim_give_up(record)) {
-        sim_fail("%s cannot be given up", name);
+    if ((record == NULL || !sim_give_up(record)) != is_refused) {
+        sim_fail("%s %s be given up", name, is_refused ? "can" : "cannot");
     }
 }
 
-/* @words: <command> [<host> [refused] | <server> | <seconds>] */
+/* @words: <command> [<host> [refused] | <server> [refused] | <seconds>] */
 static void
 run_command(char **words)
 {
@@ -294,7 +297,11 @@ run_command(char **words)
     } else if (strcmp(words[0], "resume") == 0) {
         sim_resume();
     } else if (strcmp(words[0], "give-up") == 0) {
-        give_up(words[1]);
+        give_up(words[1], words[2] != NULL);
+    } else if (strcmp(words[0], "stop") == 0) {
+        if (!sim_order_stop(sim_find_server(words[1]))) {
+            sim_fail("stop is refused");
+        }
     } else {
         misunderstand(words);
     }
@@ -372,6 +379,10 @@ happen(void *data)
 
         if (strcmp(state, words[4]) != 0) {
             sim_fail("the work of %s is %s, not %s", words[3], state, words[4]);
+        }
+    } else if (strcmp(words[2], "expect-runs") == 0) {
+        if (sim_count_runs(words[3]) != strtoul(words[4], NULL, 10)) {
+            sim_fail("program %s has run %u times", words[3], sim_count_runs(words[3]));
         }
     } else if (strcmp(words[2], "expect-order") == 0) {
         check_order(words + 3);

@@ -266,29 +266,46 @@ run_hook(MskRecovery *recovery, const MskExecTask *hook, json_t *subject)
 }
 
 bool
+msk_run_next_hook(MskRecovery *recovery, unsigned before, json_t *subject, const char *what)
+{
+    const MskExecTask *hook = next_hook(recovery, before);
+
+    g_assert(hook != NULL);
+    g_autofree char *failure = run_hook(recovery, hook, subject);
+
+    if (failure != NULL) {
+        /* Instances stay down behind any hook but those that end the flow. */
+        if (before < MSK_FLOW_MAX_TASKS &&
+            msk_engine_flows_program(recovery->context->settings->flows, hook->name)->repeatable) {
+            recovery->try_again = true;
+        }
+        return msk_recovery_end(recovery, MSK_NOTIFICATION_ERROR, true, "a task of the flow failed",
+                                g_strdup_printf("%s: %s", what, failure));
+    }
+    if (!msk_recovery_save_progress(recovery)) {
+        return false;
+    }
+    recovery->next_hook++;
+    return true;
+}
+
+bool
 msk_run_hooks(MskRecovery *recovery, unsigned before, json_t *subject, const char *what)
 {
     json_auto_t *owned = subject;
-    const MskExecTask *hook = NULL;
 
-    while ((hook = next_hook(recovery, before)) != NULL) {
-        g_autofree char *failure = run_hook(recovery, hook, owned);
-
-        if (failure != NULL) {
-            /* Instances stay down behind any hook but those that end the flow. */
-            if (before < MSK_FLOW_MAX_TASKS &&
-                msk_engine_flows_program(recovery->context->settings->flows, hook->name)
-                    ->repeatable) {
-                recovery->try_again = true;
-            }
-            return msk_recovery_end(recovery, MSK_NOTIFICATION_ERROR, true,
-                                    "a task of the flow failed",
-                                    g_strdup_printf("%s: %s", what, failure));
-        }
-        if (!msk_recovery_save_progress(recovery)) {
+    while (msk_hooks_due(recovery, before)) {
+        if (!msk_run_next_hook(recovery, before, owned, what)) {
             return false;
         }
-        recovery->next_hook++;
     }
     return !msk_recovery_is_stopped(recovery);
+}
+
+void
+msk_skip_hooks(MskRecovery *recovery, unsigned before)
+{
+    while (msk_hooks_due(recovery, before)) {
+        recovery->next_hook++;
+    }
 }

@@ -21,5 +21,11 @@
  */
 bool msk_run_hooks(MskRecovery *recovery, unsigned before, json_t *subject, const char *what);
 
+/** msk_run_next_hook: the same for the first of them. @subject: (transfer none) */
+bool msk_run_next_hook(MskRecovery *recovery, unsigned before, json_t *subject, const char *what);
+
+/** msk_skip_hooks: this attempt runs none of those before task @before. */
+void msk_skip_hooks(MskRecovery *recovery, unsigned before);
+
 /** msk_hooks_due: whether msk_run_hooks() would run any. */
 bool msk_hooks_due(const MskRecovery *recovery, unsigned before);

@@ -21,6 +21,7 @@ typedef enum {
     START_AT_GATES,
     START_OFF,        /* an engine that has died a moment ago had passed the gates */
     START_ALIVE,      /* only moves that have begun are followed to their end */
+    START_LAST_HOOKS, /* an earlier attempt has evacuated it, but has not ended the flow */
     START_EVACUATED,  /* there is nothing left to do */
     START_HELD,       /* by the operator */
     START_SUPERSEDED, /* the host was reported again, and that notification is its receipt */
@@ -48,7 +49,7 @@ store_beginning(MskRecordChange *change, void *data)
         record->state != MSK_HOST_DOWN) {
         self->start = START_HELD;
     } else if (record->state == MSK_HOST_DOWN) {
-        self->start = START_EVACUATED;
+        self->start = is_ours ? START_LAST_HOOKS : START_EVACUATED;
     } else if (!is_ours && claim->attempt > 1 && record->notification_uuid != NULL &&
                !msk_host_is_alive(record)) {
         self->start = START_SUPERSEDED;
@@ -213,15 +214,28 @@ describe_for_hooks(const MskEvacuation *self)
                      instances);
 }
 
+/* A program before the moves may power the host off or take its storage away. So it needs what a
+ * move needs, and none begins once the host is alive. */
 static MskOutcome
 run_hooks(MskEvacuation *self, unsigned before)
 {
-    g_autofree char *what = g_strdup_printf("Recovery of host '%s' failed", self->host);
+    while (msk_hooks_due(self->recovery, before)) {
+        MskOutcome safe = before == MSK_FLOW_MAX_TASKS ? MSK_DONE
+                          : self->is_alive             ? MSK_HOST_ALIVE
+                                                       : msk_evacuation_wait_until_safe(self, NULL);
 
-    return !msk_hooks_due(self->recovery, before) ||
-                   msk_run_hooks(self->recovery, before, describe_for_hooks(self), what)
-               ? MSK_DONE
-               : MSK_STOPPED;
+        if (safe == MSK_HOST_ALIVE) {
+            msk_skip_hooks(self->recovery, before);
+            return before == MSK_HOST_TASK_DISABLE ? MSK_HOST_ALIVE : MSK_DONE;
+        }
+        g_autofree char *what = g_strdup_printf("Recovery of host '%s' failed", self->host);
+        json_auto_t *subject = describe_for_hooks(self);
+
+        if (safe != MSK_DONE || !msk_run_next_hook(self->recovery, before, subject, what)) {
+            return MSK_STOPPED;
+        }
+    }
+    return MSK_DONE;
 }
 
 static MskOutcome
@@ -270,28 +284,21 @@ move(MskEvacuation *self)
     return outcome;
 }
 
-static MskOutcome
-run_last_hooks(MskEvacuation *self)
-{
-    return run_hooks(self, MSK_FLOW_MAX_TASKS);
-}
-
 /* @gates: DONE or HOST_ALIVE. Moves that an earlier engine has begun are followed to their end even
  * if the host lives again; no new one begins then. */
 static MskOutcome
 evacuate(MskEvacuation *self, MskOutcome gates)
 {
-    static MskOutcome (*const steps[])(MskEvacuation *) = {plan, move, run_last_hooks};
     MskOutcome outcome = gates == MSK_DONE ? isolate(self) : gates;
 
     if (outcome == MSK_HOST_ALIVE && msk_evacuation_has_open_moves(self)) {
         self->is_alive = true;
         outcome = MSK_DONE;
     }
-    for (size_t i = 0; i < G_N_ELEMENTS(steps) && outcome == MSK_DONE; i++) {
-        outcome = steps[i](self);
+    if (outcome == MSK_DONE) {
+        outcome = plan(self);
     }
-    return outcome;
+    return outcome == MSK_DONE ? move(self) : outcome;
 }
 
 /* Gives back the locks that Nova refused to give back before, and those of an earlier engine.
@@ -392,8 +399,10 @@ end_evacuated(MskEvacuation *self)
                          : has_moves ? "every instance was evacuated"
                                      : "no instance had to be evacuated";
 
+    /* The host is empty whether or not the last hooks succeed. */
     if (msk_recovery_change(self->recovery, store_ending, &(Ending){MSK_INPUT_EVACUATED, reason},
-                            NULL)) {
+                            NULL) &&
+        run_hooks(self, MSK_FLOW_MAX_TASKS) == MSK_DONE) {
         finish(self->recovery, evacuates && !has_moves && self->recovery->next_hook == 0, reason);
     }
 }
@@ -529,7 +538,13 @@ msk_recover_host(MskRecovery *recovery)
     if (beginning.start == START_HELD) {
         msk_recovery_hold(recovery, beginning.hold);
     }
-    if (beginning.start == START_EVACUATED) {
+    if (beginning.start == START_LAST_HOOKS) {
+        msk_skip_hooks(recovery, MSK_HOST_TASK_EVACUATE);
+        if (run_hooks(&self, MSK_FLOW_MAX_TASKS) == MSK_DONE) {
+            finish(recovery, self.rows->len == 0 && recovery->next_hook == 0,
+                   "the host has been evacuated");
+        }
+    } else if (beginning.start == START_EVACUATED) {
         finish(recovery, self.rows->len == 0, "the host has been evacuated already");
     } else if (beginning.start == START_SUPERSEDED) {
         (void) msk_recovery_end(

@@ -237,6 +237,10 @@ can_be_fenced(const MskHostRecord *status, GError **error)
                       "waits for",
                       msk_host_state_name(state));
     }
+    if (status->host->segment != NULL && !status->host->segment->enabled) {
+        return refuse(status, error, "is not fenced, as its segment %s is disabled",
+                      status->host->segment->name);
+    }
     if (!msk_host_lacks_storage(status)) {
         return refuse(status, error,
                       "has not lost a storage, and this command fences no other host; nothing was "
@@ -389,8 +393,11 @@ store_giving_up(MskRecordChange *change, void *data)
                       "masakari-manage recovery cancel %s",
                       record->uuid, record->notification_uuid);
     }
-    if (msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN &&
-        !host->wish.is_cancelled && !msk_attempts_are_over(&host->attempts)) {
+    /* An attempt that follows open moves may repeat them, also from a host that is back. */
+    bool may_move = (msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN) ||
+                    (host->has_open_moves && host->attempts.is_claimed);
+
+    if (may_move && !host->wish.is_cancelled && !msk_attempts_are_over(&host->attempts)) {
         g_autofree char *name = msk_quoted(host->host->name);
 
         return refuse(host, refusal,
@@ -402,8 +409,7 @@ store_giving_up(MskRecordChange *change, void *data)
 
     msk_record_change_add_event(change, MSK_EVENT_LEFT_OFF,
                                 MSK_DETAILS("instance", record->uuid, "reason", reason));
-    record->is_given_up = true;
-    msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
+    msk_instance_record_give_up(record, change->now);
     if (((const Command *) data)->is_last && host->state == MSK_HOST_EVACUATING &&
         !host->wish.is_cancelled && !host->has_open_moves) {
         (void) msk_host_apply(change, MSK_INPUT_EVACUATED, "its last instance was given up");
@@ -442,6 +448,7 @@ can_return(const MskHostRecord *status, const Command *command, GError **error)
     MskHostRecord rejoined = *status;
 
     rejoined.evidence.standing_report = MSK_ABSENCE_NONE; /* only its cluster can end that */
+    rejoined.has_open_moves = status->has_open_moves && status->wish.is_cancelled;
     if (msk_host_record_is_at_rest(&rejoined) && !status->wish.maintenance &&
         !command->is_forced_down) {
         return refuse(status, error, "is already in service; nothing was changed%s",

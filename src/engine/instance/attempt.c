@@ -291,9 +291,12 @@ read_shutdown(MskAttempt *self, MskObserved observed)
 {
     bool is_untouched =
         observed == MSK_OBSERVED_AS_NOTIFIED && self->state.own_stop == MSK_OWN_STOP_NONE;
+    /* The stop was that of its owner's reboot, if the new process has been paused. */
+    bool is_paused_anew = self->server != NULL && msk_server_is_paused_by_qemu(self->server) &&
+                          self->observation.started_us > self->facts.failed_at.wall_us;
 
     self->facts.shut_down = false;
-    if ((observed != MSK_OBSERVED_FAILED_OR_SHUT_DOWN && !is_untouched) ||
+    if ((observed != MSK_OBSERVED_FAILED_OR_SHUT_DOWN && !is_untouched) || is_paused_anew ||
         self->shutdown_after_us == INT64_MAX) {
         return true;
     }

@@ -86,4 +86,7 @@ typedef struct MskInstanceBackend {
     /** has_owners_stop: (nullable) for one that is off, and that no monitor has seen stop.
      *  Returns: false also if that is not known. */
     bool (*has_owners_stop)(const MskRecoveryContext *context, const char *uuid);
+    /** read_last_start: (nullable) where a record can still show the pause of a process that has
+     *  ended. Returns: false if that is not known. */
+    bool (*read_last_start)(const MskRecoveryContext *context, const char *uuid, MskWallTime *ret);
 } MskInstanceBackend;

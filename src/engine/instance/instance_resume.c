@@ -88,8 +88,10 @@ msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backen
         recovery->instance->clocks_agree &&
         self.observation.started_us < recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;
 
-    return observed == MSK_OBSERVED_FAILED_OR_SHUT_DOWN && !self.observation.is_elsewhere &&
-           !was_started_before;
+    /* The resume waits for a hypervisor that does not answer, and finds out if there is a process.
+     */
+    return (observed == MSK_OBSERVED_FAILED_OR_SHUT_DOWN || observed == MSK_OBSERVED_UNKNOWN) &&
+           !self.observation.is_elsewhere && !was_started_before;
 }
 
 bool

@@ -242,8 +242,20 @@ read_stall(const Watch *self, const MskInstanceRecord *record)
     if (g_error_matches(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE)) {
         return MSK_STALL_UNKNOWN;
     }
-    return server != NULL && msk_server_is_paused_by_qemu(server) ? MSK_STALL_PAUSED
-                                                                  : MSK_STALL_NONE;
+    if (server == NULL || !msk_server_is_paused_by_qemu(server)) {
+        return MSK_STALL_NONE;
+    }
+    const MskInstanceBackend *backend = self->job->context->instance_backend;
+    MskWallTime started_at;
+
+    if (backend->read_last_start == NULL || !msk_down_was_lost_with_host(record)) {
+        return MSK_STALL_PAUSED;
+    }
+    if (!backend->read_last_start(self->job->context, record->uuid, &started_at)) {
+        return MSK_STALL_UNKNOWN;
+    }
+    return started_at.wall_us >= record->failed_at.wall_us - MSK_CLOCK_SKEW_US ? MSK_STALL_PAUSED
+                                                                               : MSK_STALL_NONE;
 }
 
 static bool

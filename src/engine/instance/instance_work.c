@@ -116,12 +116,15 @@ msk_work_on_instance(MskRecovery *recovery)
     recovery->is_attempt = true;
     const MskInstanceBackend *backend = recovery->context->instance_backend;
     const MskInstanceRecord *own = recovery->instance;
-    /* A crash or a boot during an outage can have ended an earlier QEMU process. */
-    bool may_be_outdated =
-        (own->need == MSK_NEED_RESTART_AFTER_CRASH || own->need >= MSK_NEED_START_AFTER_BOOT) &&
-        own->turn_at.us == own->since.us && own->attempts.n_failed == 0;
-    bool is_paused = own->need == MSK_NEED_RESUME ||
-                     (may_be_outdated && msk_is_paused_by_storage(recovery, backend));
+    /* The QEMU process that has failed is gone, and a later one may have been paused. */
+    bool has_process_ended = own->need == MSK_NEED_RESTART_AFTER_CRASH ||
+                             own->need >= MSK_NEED_START_AFTER_BOOT ||
+                             (own->need == MSK_NEED_RESTART_AFTER_ERRORS && own->is_superseded);
+    bool has_waited = own->turn_at.us == own->since.us || own->attempts.n_failed > 0;
+    bool is_untouched = own->attempts.n_failed == 0 || own->restart.own_stop == MSK_OWN_STOP_NONE;
+    bool is_paused =
+        own->need == MSK_NEED_RESUME || (has_process_ended && has_waited && is_untouched &&
+                                         msk_is_paused_by_storage(recovery, backend));
 
     if (!is_paused || !msk_resume_instance(recovery, backend)) {
         msk_recover_instance(recovery, backend);

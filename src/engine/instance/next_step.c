@@ -185,6 +185,13 @@ step_waiting(const MskInstanceFacts *facts)
                                 .instance = record};
     MskRuling ruling = msk_rule(&act);
 
+    /* What defers a start does not defer a resume, and its owner may have started it by hand. */
+    if (ruling.kind == MSK_DEFERRED && facts->where == MSK_WHERE_LISTED &&
+        (facts->stall == MSK_STALL_NOT_ASKED || facts->stall == MSK_STALL_PAUSED)) {
+        return step(facts->stall == MSK_STALL_PAUSED ? MSK_INSTANCE_ONLY_RESUME
+                                                     : MSK_INSTANCE_NEEDS_STALL,
+                    NULL);
+    }
     if (ruling.kind != MSK_ALLOWED && !record->has_left) {
         /* The reason that its evacuation has left says more. */
         bool is_explained = facts->host->state == MSK_HOST_EVACUATING && record->reason != NULL &&

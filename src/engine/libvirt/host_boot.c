@@ -90,7 +90,7 @@ queue_instance(MskHostReading *reading, const MskPlacement *placement, MskBoot b
         (guest->server->stop_reason == MSK_STOP_UNKNOWN || (guest->saved && boot == MSK_BOOT_NEW));
     bool had_autostart = placement->autostart || (guest != NULL && guest->remembers_autostart);
 
-    if (placement->has_crashed && boot != MSK_BOOT_NEW) {
+    if (placement->last_seen == MSK_LAST_SEEN_CRASHED && boot != MSK_BOOT_NEW) {
         return true; /* a restart of libvirtd explains that as well */
     }
     if (guest == NULL && boot == MSK_BOOT_NEW && !define_again(reading, placement, &is_lost)) {

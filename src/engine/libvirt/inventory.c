@@ -63,6 +63,23 @@ store_update(const Update *self)
 
 /* ---- the host's own instances ------------------------------------------------------------ */
 
+/* @before: (nullable) */
+static MskLastSeen
+last_seen(const MskServer *server, const MskPlacement *before)
+{
+    if (server->vm_state != MSK_VM_STOPPED || server->stop_reason == MSK_STOP_MIGRATED) {
+        return MSK_LAST_SEEN_OTHERWISE;
+    }
+    if (server->stop_reason == MSK_STOP_UNKNOWN) {
+        return before != NULL ? before->last_seen : MSK_LAST_SEEN_OTHERWISE;
+    }
+    if (server->stop_reason == MSK_STOP_FAILURE) {
+        return MSK_LAST_SEEN_CRASHED;
+    }
+    /* A transient domain is about to vanish by itself. */
+    return server->is_transient ? MSK_LAST_SEEN_OTHERWISE : MSK_LAST_SEEN_STOPPED;
+}
+
 /* @before: (nullable) NULL for a new instance. @wish: what was known of it. */
 static void
 update_placement(const Update *self, const MskGuest *guest, const MskPlacement *before,
@@ -83,15 +100,11 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
     bool is_autostart_done = is_protected && (!host->is_alone || guest->remembers_autostart)
                                  ? msk_autostart_take(reading, guest)
                                  : msk_autostart_give_back(reading, guest);
-    bool has_crashed =
-        server->vm_state == MSK_VM_STOPPED &&
-        (server->stop_reason == MSK_STOP_FAILURE ||
-         (server->stop_reason == MSK_STOP_UNKNOWN && before != NULL && before->has_crashed));
     bool was_presumed = before != NULL && before->is_presumed;
     /* A domain that is off for no known reason may be one that was left here long ago. */
     bool stays_presumed =
         was_presumed && server->vm_state == MSK_VM_STOPPED &&
-        (server->stop_reason == MSK_STOP_UNKNOWN || server->stop_reason == MSK_STOP_DEPARTED);
+        (server->stop_reason == MSK_STOP_UNKNOWN || server->stop_reason == MSK_STOP_MIGRATED);
     bool is_unaccounted = before != NULL && msk_has_departed(before, guest);
     MskPlacement after = {
         .uuid = server->uuid,
@@ -104,13 +117,13 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
         .memory_mib = server->memory_mib,
         .priority = msk_server_priority(server) + (is_marked ? MSK_GUEST_MARKED : 0),
         .autostart = before != NULL && before->autostart && !is_autostart_done,
-        .has_crashed = has_crashed,
+        .last_seen = last_seen(server, before),
         .is_presumed = stays_presumed || is_unaccounted,
         .source_read_after = before != NULL && before->is_presumed ? before->source_read_after
                                                                    : host->last.read_after,
     };
 
-    if (has_crashed && after.wish == MSK_GUEST_WISH_UNKNOWN) {
+    if (after.last_seen == MSK_LAST_SEEN_CRASHED && after.wish == MSK_GUEST_WISH_UNKNOWN) {
         after.wish = wish;
     }
     /* A restart may have stopped and started it since the listing, and have closed its record. */
@@ -143,6 +156,7 @@ follow_placement(const Update *self, const MskPlacement *placement)
         }
         update_placement(self, guest, placement, placement->wish);
     } else if (placement->wish == MSK_GUEST_WANTED_STOPPED ||
+               placement->last_seen == MSK_LAST_SEEN_STOPPED ||
                (!reading->host->may_shut_down && !msk_is_host_stopping(record))) {
         /* A host that shuts down ends its transient domains too, which no owner has deleted. */
         add_change(self, placement, NULL);

@@ -93,6 +93,16 @@ residents(const MskRecoveryContext *context, const MskHost *host, GError **error
     return uuids;
 }
 
+/* While its placement is only a guess, the old domain of an instance may be its only one. */
+static bool
+is_domain_kept(MskStore *store, const char *uuid)
+{
+    g_auto(MskPlacements) rows = {0};
+
+    return msk_store_placements_of_instance(store, uuid, &rows, NULL) == MSK_STORE_DONE &&
+           msk_placements_first(&rows) != NULL && msk_placements_first(&rows)->is_presumed;
+}
+
 /* inventory.c cleans the host up as soon as it answers. */
 static MskRestore
 restore(const MskRestoreRequest *request, char **ret_text)
@@ -108,7 +118,8 @@ restore(const MskRestoreRequest *request, char **ret_text)
     for (unsigned i = 0; i < rows.tombstones->len; i++) {
         const MskTombstone *tombstone = g_ptr_array_index(rows.tombstones, i);
 
-        if (tombstone->kind == MSK_TOMBSTONE_EVACUATED) {
+        if (tombstone->kind == MSK_TOMBSTONE_EVACUATED &&
+            !is_domain_kept(request->job->context->store, tombstone->uuid)) {
             *ret_text = g_strdup_printf("masakari-engine has not undefined the moved instance %s "
                                         "there yet; it has to be running, and to reach the host",
                                         tombstone->uuid);

@@ -58,7 +58,7 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
         msk_tombstone_find(self->rows.tombstones, self->own->uuid, placement->uuid);
     bool has_left_home =
         placement->wish == MSK_GUEST_WANTED_RUNNING && at_home != NULL && at_home->error == NULL &&
-        (at_home->server == NULL || at_home->server->stop_reason == MSK_STOP_DEPARTED);
+        (at_home->server == NULL || at_home->server->stop_reason == MSK_STOP_MIGRATED);
     MskStopReason reason = self->server->stop_reason;
     /* If libvirtd has forgotten the crash, its notification counts unless it may be old. */
     bool has_run_here =
@@ -166,7 +166,7 @@ may_have_left_unseen(const Check *self, const MskInstanceQuery *query)
     }
     return self->recovery->incident == MSK_INCIDENT_HOST_BOOTED && self->own->has_monitor &&
            !query->started_by_recovery && self->server->stop_reason == MSK_STOP_UNKNOWN &&
-           (placement == NULL || !placement->has_crashed) &&
+           (placement == NULL || placement->last_seen != MSK_LAST_SEEN_CRASHED) &&
            msk_recovery_read_instance(self->recovery, NULL, self->server->uuid, &record) &&
            msk_is_unexplained_since_boot(self->own, record);
 }
@@ -207,7 +207,7 @@ follow_later_stop(const Check *self, const MskKvmHost *host)
     MskPlacementChange change = {placement, after, MSK_TOMBSTONE_CRASHED};
 
     after->wish = MSK_GUEST_WANTED_STOPPED;
-    after->has_crashed = false;
+    after->last_seen = MSK_LAST_SEEN_STOPPED;
     return MSK_RECOVERY_STORE(self->recovery, msk_store_placements_change, &self->recovery->ref,
                               &change, 1) == MSK_STORE_DONE
                ? MSK_OBSERVED_STOPPED_BY_OWNER
@@ -333,7 +333,7 @@ observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObserva
 {
     MskStopReason reason = query->server->stop_reason;
 
-    if (reason == MSK_STOP_DEPARTED) {
+    if (reason == MSK_STOP_MIGRATED || reason == MSK_STOP_SAVED) {
         return moved(details, "it was migrated, saved or reverted to a snapshot");
     }
     if (reason == MSK_STOP_ORDERED && !query->stopped_by_recovery) {

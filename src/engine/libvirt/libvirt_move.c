@@ -81,7 +81,7 @@ read_record(const Move *self, Try *try)
 
     try->is_unexplained =
         try->source != NULL && try->source->last.outage_before_boot != 0 &&
-        try->placement != NULL && !try->placement->has_crashed &&
+        try->placement != NULL && try->placement->last_seen != MSK_LAST_SEEN_CRASHED &&
         msk_recovery_read_instance(recovery, NULL, self->row->instance_uuid, &record) &&
         msk_is_unexplained_since_boot(try->source, record);
     return !msk_recovery_is_stopped(recovery);

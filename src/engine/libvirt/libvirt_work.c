@@ -338,6 +338,26 @@ record(const MskJob *job, const MskWorkStep *step)
     }
 }
 
+/* If the instance still runs, the next reading of its host undoes this. */
+static void
+keep_off(const MskJob *job, const MskWorkStep *step)
+{
+    MskStoreResult result = MSK_STORE_IN_USE;
+
+    for (unsigned i = 0; result == MSK_STORE_IN_USE && i < RECORD_TRIES; i++) {
+        g_auto(Known) known = {0};
+
+        if (!read_known(job->context, step, &known, NULL) || !known.is_on_source) {
+            return;
+        }
+        g_autoptr(MskPlacement) after = msk_placement_copy(known.placement);
+        const MskPlacementChange change = {known.placement, after, MSK_TOMBSTONE_NONE};
+
+        after->wish = MSK_GUEST_WANTED_STOPPED;
+        result = msk_store_placements_change(job->context->store, &job->lease, &change, 1, NULL);
+    }
+}
+
 const MskWorkBackend msk_libvirt_work_backend = {
     .shortest_poll_us = MSK_SHORTEST_POLL_US,
     .residents = msk_libvirt_residents,
@@ -345,4 +365,5 @@ const MskWorkBackend msk_libvirt_work_backend = {
     .observe = observe,
     .request = request,
     .record = record,
+    .keep_off = keep_off,
 };

@@ -80,12 +80,14 @@ tombstone_of(const MskServer *left)
 
 /* ---- departures -------------------------------------------------------------------------- */
 
-/* After `virsh migrate --undefinesource`, and for a transient domain, nothing is left of it. */
+/* After `virsh migrate --undefinesource`, and for a transient domain, nothing is left of it. But
+ * one that was off when it vanished has been undefined. */
 bool
 msk_has_departed(const MskPlacement *placement, const MskGuest *guest)
 {
     return placement->wish == MSK_GUEST_WANTED_RUNNING &&
-           (guest == NULL || (guest->server->stop_reason == MSK_STOP_DEPARTED && !guest->saved));
+           (guest != NULL ? guest->server->stop_reason == MSK_STOP_MIGRATED && !guest->saved
+                          : placement->last_seen != MSK_LAST_SEEN_STOPPED);
 }
 
 /* Whether the instance has run on that host since it was last recorded there, and has ended. A boot
@@ -295,8 +297,11 @@ msk_arrival_tombstone(const MskKvmHost *home, const MskSighting *sighting)
     if (home != NULL && (home->is_off || (home->is_suspected && left == NULL))) {
         return MSK_TOMBSTONE_EVACUATED;
     }
-    return left != NULL && left->stop_reason == MSK_STOP_DEPARTED ? MSK_TOMBSTONE_MIGRATED
-                                                                  : tombstone_of(left);
+    /* `virsh save` on one host and `virsh restore` on another move it too. */
+    bool was_moved = left != NULL && (left->stop_reason == MSK_STOP_MIGRATED ||
+                                      left->stop_reason == MSK_STOP_SAVED);
+
+    return was_moved ? MSK_TOMBSTONE_MIGRATED : tombstone_of(left);
 }
 
 /* The other copy has run for longer, and is the one that users reach. */
@@ -445,12 +450,12 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
     }
     bool is_off_there = there->vm_state == MSK_VM_STOPPED;
     /* That host has booted since, or the instance had crashed there before. */
-    bool is_lost_there =
-        is_off_there && (placement->has_crashed ? was_stopped_after_crash(reading, placement, there)
-                                                : there->stop_reason == MSK_STOP_UNKNOWN);
+    bool is_lost_there = is_off_there && (placement->last_seen == MSK_LAST_SEEN_CRASHED
+                                              ? was_stopped_after_crash(reading, placement, there)
+                                              : there->stop_reason == MSK_STOP_UNKNOWN);
     bool stays_there =
         there->vm_state == MSK_VM_ACTIVE ||
-        (ran_until_boot && (!is_off_there || there->stop_reason != MSK_STOP_DEPARTED ||
+        (ran_until_boot && (!is_off_there || there->stop_reason != MSK_STOP_MIGRATED ||
                             placement->wish != MSK_GUEST_WANTED_RUNNING));
 
     if (was_stopped && is_lost_there) {

@@ -146,6 +146,9 @@ note_host(const Report *self)
     MskHostSettings settings = msk_records_settings(context, record);
 
     (void) msk_host_advance(self->change, &settings, false); /* the caller takes further steps */
+    if (self->claim != NULL && has_work && record->notification_uuid == NULL) {
+        take_as_receipt(self); /* the host was degraded, and has dropped that receipt */
+    }
     if (cancels && has_work && record->notification_uuid == NULL) {
         record->notification_uuid = g_strdup(self->notification->uuid);
         record->attempts = (MskAttempts){.n_failed = 1};
@@ -193,6 +196,30 @@ owners_wish(const Report *self, const MskInstanceNotice *notice)
     return is_by_hand ? MSK_GUEST_WANTED_STOPPED : MSK_GUEST_WISH_UNKNOWN;
 }
 
+/* Only a later failure or an operator's retry takes up an instance that was given up. The boot of a
+ * dead host and the end of a storage outage are no later failures than their beginnings. */
+static bool
+is_of_given_up_failure(const Report *self, const MskInstanceNotice *notice, bool is_same_second)
+{
+    const MskInstanceRecord *record = self->change->instance;
+
+    if (!record->is_given_up || self->is_old || notice->kind == MSK_NOTICE_STOPPED) {
+        return false;
+    }
+    if (notice->kind == MSK_NOTICE_STORAGE_RESTORED) {
+        return record->need == MSK_NEED_RESUME;
+    }
+    if (notice->kind == MSK_NOTICE_HAD_IO_ERRORS && record->need == MSK_NEED_RESUME) {
+        return true;
+    }
+    bool is_of_lost =
+        notice->kind == MSK_NOTICE_HOST_BOOTED && record->need >= MSK_NEED_START_AFTER_BOOT;
+    MskRecordTime began_at =
+        msk_time_add(notice->happened_at, is_of_lost ? -self->triage.unwatched_us : 0);
+
+    return is_same_second || msk_is_later(record->since, began_at);
+}
+
 static void
 note_instance(const Report *self)
 {
@@ -227,7 +254,7 @@ note_instance(const Report *self)
         return;
     }
     /* A monitor repeats what was refused with its original time, of which the accepted copy keeps
-     * whole seconds. Only a later failure or an operator's retry takes up one that was given up. */
+     * whole seconds. */
     bool is_same_second =
         record->failed_at.wall_us / G_USEC_PER_SEC == notice.generated_at.wall_us / G_USEC_PER_SEC;
     bool is_failure =
@@ -238,15 +265,8 @@ note_instance(const Report *self)
                            ? is_same_second && record->need >= MSK_NEED_START_AFTER_BOOT
                            : record->failed_at.wall_us >= notice.generated_at.wall_us;
 
-    if (is_failure &&
-        ((notification->uuid == NULL && record->state != MSK_AT_REST && is_repeated) ||
-         (record->is_given_up && !self->is_old &&
-          (is_same_second || msk_is_later(record->since, notice.happened_at))))) {
-        return;
-    }
-    /* The end of an outage is no later failure than its beginning. */
-    if (record->is_given_up && record->need == MSK_NEED_RESUME && !self->is_old &&
-        (notice.kind == MSK_NOTICE_HAD_IO_ERRORS || notice.kind == MSK_NOTICE_STORAGE_RESTORED)) {
+    if ((is_failure && notification->uuid == NULL && record->state != MSK_AT_REST && is_repeated) ||
+        is_of_given_up_failure(self, &notice, is_same_second)) {
         return;
     }
     self->change->owners_wish = owners_wish(self, &notice);

@@ -77,7 +77,8 @@ is_wanted_by(const MskNovaMove *self, const GPtrArray *actions)
     }
     /* It may have waited long for its restart, such as for the storage that its host had lost. */
     bool awaits_restart = record != NULL && record->state != MSK_AT_REST &&
-                          record->need == MSK_NEED_RESTART_AFTER_CRASH &&
+                          (record->need == MSK_NEED_RESTART_AFTER_CRASH ||
+                           record->need == MSK_NEED_RESTART_AFTER_ERRORS) &&
                           self->is_restarted_after_crash;
 
     /* Nova logs no stop for a server that it finds off before its resize is confirmed. */
@@ -133,23 +134,23 @@ is_wanted_on(MskNovaMove *self)
 }
 
 /* An evacuation to this host may have started a server that is to stay off, and the host has died
- * before that move could stop it. */
+ * before that move could stop it. Returns: UNKNOWN if that is not so. */
 static MskWanted
-find_wanted_of_active(MskNovaMove *self)
+find_wanted_by_last_move(MskNovaMove *self)
 {
     g_autoptr(GPtrArray) rows = NULL;
 
     if (MSK_RECOVERY_STORE(self->recovery, msk_store_moves_list_awaited, self->row->instance_uuid,
                            &rows) != MSK_STORE_DONE ||
         rows == NULL) {
-        return MSK_WANTED_RUNNING; /* the recovery was stopped */
+        return MSK_WANTED_UNKNOWN; /* the recovery was stopped */
     }
     const MskMoveRow *held = msk_find_held_stop(rows);
     g_autoptr(GPtrArray) actions = held != NULL ? read_actions(self) : NULL;
 
     return held != NULL && (actions == NULL || msk_was_started_by_move(held, actions))
                ? held->wanted
-               : MSK_WANTED_RUNNING;
+               : MSK_WANTED_UNKNOWN;
 }
 
 /* Whether the last that its monitor has said is an orderly stop, and no failure. */
@@ -179,8 +180,13 @@ msk_nova_move_find_wanted(MskNovaMove *self)
         /* See late_target.h. */
         return server->power_state == MSK_POWER_RUNNING ? MSK_WANTED_RUNNING : MSK_WANTED_STOPPED;
     }
-    if (server->vm_state == MSK_VM_ACTIVE && server->task_state == NULL) {
-        return find_wanted_of_active(self);
+    bool is_active = server->vm_state == MSK_VM_ACTIVE && server->task_state == NULL;
+    MskWanted by_move = is_active || msk_server_is_being_stopped(server)
+                            ? find_wanted_by_last_move(self)
+                            : MSK_WANTED_UNKNOWN;
+
+    if (by_move != MSK_WANTED_UNKNOWN || is_active) {
+        return by_move != MSK_WANTED_UNKNOWN ? by_move : MSK_WANTED_RUNNING;
     }
     if (msk_server_is_off_in_snapshot(server) && has_reported_stop(self)) {
         return MSK_WANTED_STOPPED;

@@ -6,6 +6,7 @@
 #include "compute/nova_client.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/recovery.h"
+#include "engine/nova/held_moves.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
 #include "engine/nova/refusals.h"
@@ -168,6 +169,23 @@ wish_of(const MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
                                            .has_run_since = has_run_since,
                                            .has_run_here = recovery->instance->ran_until_boot,
                                            .crashed_us = earliest_failure_us(recovery)});
+}
+
+/* Whether it only runs because an evacuation has started it, which has yet to stop it again. */
+static bool
+is_stopped_by_move(MskRecovery *recovery, const GPtrArray *actions)
+{
+    g_autoptr(GPtrArray) rows = NULL;
+
+    if (!msk_is_as_evacuated_by_us(actions) ||
+        MSK_RECOVERY_STORE(recovery, msk_store_moves_list_awaited, recovery->triage.instance_uuid,
+                           &rows) != MSK_STORE_DONE ||
+        rows == NULL) {
+        return false; /* a recovery that was stopped sends no request */
+    }
+    const MskMoveRow *held = msk_find_held_stop(rows);
+
+    return held != NULL && msk_was_started_by_move(held, actions);
 }
 
 /* Nova has left a task unchanged for so long that it may never end. A heartbeat confirms that by
@@ -334,7 +352,8 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     if (is_busy(recovery, server, actions)) {
         return MSK_OBSERVED_BUSY;
     }
-    if (wish == MSK_WISH_STOPPED && !recovery->context->settings->restart_stopped_instances) {
+    if (!recovery->context->settings->restart_stopped_instances &&
+        (wish == MSK_WISH_STOPPED || is_stopped_by_move(recovery, actions))) {
         return MSK_OBSERVED_STOPPED_BY_OWNER;
     }
     MskReason no_stop = msk_refusal_foresee(server, MSK_REFUSES_STOP);
@@ -424,7 +443,17 @@ has_owners_stop(const MskRecoveryContext *context, const char *uuid)
                MSK_WISH_STOPPED;
 }
 
+static bool
+read_last_start(const MskRecoveryContext *context, const char *uuid, MskWallTime *ret)
+{
+    g_autoptr(GPtrArray) actions = msk_compute_list_actions(context->compute, NULL, uuid, NULL);
+
+    ret->wall_us = actions != NULL ? msk_last_start_us(actions) : 0;
+    return actions != NULL;
+}
+
 const MskInstanceBackend msk_nova_instance_backend = {
+    .read_last_start = read_last_start,
     .has_owners_stop = has_owners_stop,
     .is_running = hypervisor_runs,
     .observe = observe,

@@ -214,7 +214,8 @@ check_instance(const MskRecoveryContext *context, const MskWork *work, GError **
         return refuse(error, "the state of the instance is not known, so nothing was changed: %s",
                       seen.text);
     }
-    bool is_off = seen.kind == MSK_SEEN_OFF || seen.kind == MSK_SEEN_CRASHED;
+    /* One that has crashed is still to run, so a boot or an evacuation would start it. */
+    bool is_off = seen.kind == MSK_SEEN_OFF;
 
     return (work->kind == MSK_WORK_START ? seen.kind != MSK_SEEN_RUNNING : !is_off) ||
            refuse(error, "the instance is already %s on host %s; nothing was changed",

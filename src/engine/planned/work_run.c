@@ -136,6 +136,10 @@ end_work(Run *self, const char *reason)
     if (opens && !open_host(self, &error)) {
         return pause_for(self, error->message);
     }
+    if (work->kind == MSK_WORK_STOP && end.state == MSK_WORK_FAILED &&
+        self->backend->keep_off != NULL) {
+        self->backend->keep_off(self->claim.job, g_ptr_array_index(work->steps, 0));
+    }
     if (store(self, store_end, &end) != MSK_STORE_DONE) {
         self->is_planned = false;
         return msk_job_sleep(self->claim.job, MSK_GATE_POLL_US);

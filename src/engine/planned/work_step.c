@@ -124,7 +124,7 @@ check_state(const Step *self, const MskSeen *seen)
         end_departed(self, seen);
     } else if (seen->kind == MSK_SEEN_BROKEN && action <= MSK_STEP_START) {
         end(self, MSK_STEP_FAILED, seen->text);
-    } else if (self->claim->work->kind == MSK_WORK_STOP && seen->kind == MSK_SEEN_OFF) {
+    } else if (self->claim->work->kind == MSK_WORK_STOP && !has_process) {
         end(self, MSK_STEP_DONE, NULL); /* so the boot of its host does not start it */
     } else if (has_process != needs_process) {
         end(self, self->claim->work->kind == MSK_WORK_MOVE ? MSK_STEP_FAILED : MSK_STEP_SKIPPED,

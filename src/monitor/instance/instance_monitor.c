@@ -227,12 +227,12 @@ says_stopped(const MskReport *item)
 /* One that was being stopped, had crashed or had left was not taken down by its host. */
 static void
 report_if_running(const InstanceMonitor *self, const char *uuid, const char *name,
-                  const MskLife *life, const char *vir_domain_event)
+                  const MskLife *life, const char *vir_domain_event, const char *started_at)
 {
     bool was_running = !life->stop_requested && !life->reported && !life->elsewhere &&
                        (life->phase == MSK_LIFE_RUNNING || life->phase == MSK_LIFE_ENDED);
     const MskEventNames names = {MSK_EVENT_LIFECYCLE, vir_domain_event};
-    MskReport *item = was_running ? make_report(self, uuid, name, &names, NULL) : NULL;
+    MskReport *item = was_running ? make_report(self, uuid, name, &names, started_at) : NULL;
 
     if (item != NULL) {
         /* Without the notice of the shutdown, which is dropped, its stop would pass for the
@@ -261,7 +261,7 @@ check_host_stopping(InstanceMonitor *self)
         const MskDomainWatch *domain = value;
 
         report_if_running(self, domain->uuid, domain->name, &domain->life,
-                          MSK_VM_EVENT_HOST_STOPPING);
+                          MSK_VM_EVENT_HOST_STOPPING, NULL);
     }
     g_clear_handle_id(&self->save_source, g_source_remove);
     self->is_host_stopping = true;
@@ -275,9 +275,11 @@ report_boot(InstanceMonitor *self, const char *text, size_t length)
 
     for (unsigned i = 0; records != NULL && i < records->len; i++) {
         const MskLifeRecord *record = &g_array_index(records, MskLifeRecord, i);
+        g_autofree char *started_at =
+            record->since_us != 0 ? msk_datetime_format_rest(record->since_us) : NULL;
 
-        report_if_running(self, record->uuid, record->name, &record->life,
-                          MSK_VM_EVENT_HOST_BOOTED);
+        report_if_running(self, record->uuid, record->name, &record->life, MSK_VM_EVENT_HOST_BOOTED,
+                          started_at);
     }
     save_soon(self);
 }

@@ -151,7 +151,9 @@ take_back(MskHostRecord *self)
     MskHostEvidence *evidence = &self->evidence;
 
     self->wish.is_cancelled = false;
-    self->attempts.next = (MskRecordTime){0};
+    if (!msk_host_record_awaits_boot(self)) {
+        self->attempts.next = (MskRecordTime){0};
+    }
     self->state_if_alive = MSK_HOST_IN_SERVICE;
     if (self->state == MSK_HOST_DOWN) {
         MskRecordTime missing_since = evidence->missing_since;

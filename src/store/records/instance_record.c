@@ -76,6 +76,16 @@ msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const cha
     }
 }
 
+void
+msk_instance_record_give_up(MskInstanceRecord *self, MskRecordTime now)
+{
+    if (self->state == MSK_DOWN_STORAGE_FAILED && !msk_down_was_lost_with_host(self)) {
+        self->need = MSK_NEED_RESUME;
+    }
+    self->is_given_up = true;
+    msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
+}
+
 bool
 msk_down_awaits_shutdown(const MskInstanceRecord *self)
 {

@@ -166,6 +166,11 @@ void msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *
 void msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const char *reason,
                                MskRecordTime now);
 
+/** msk_instance_record_give_up: an operator does not want it back from its present failure. Its
+ * need then says which notice is still part of that failure: a boot, or the end of a storage
+ * outage. */
+void msk_instance_record_give_up(MskInstanceRecord *self, MskRecordTime now);
+
 /** msk_down_state_name: Returns: (static) as stored, and as operators and metrics see it. */
 const char *msk_down_state_name(MskDownState state);
 

@@ -212,8 +212,7 @@ give_up(MskDb *db, MskInstanceRecord *instance, GError **error)
                                                       "an operator has cancelled its recovery"));
 
     event->host_uuid = g_strdup(instance->host_uuid);
-    instance->is_given_up = true;
-    msk_instance_record_enter(instance, MSK_AT_REST, NULL, clock.now);
+    msk_instance_record_give_up(instance, clock.now);
     return msk_store_write_event(db, event, error) &&
            msk_store_write_instance_record(db, NULL, instance, error) &&
            msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, false, error);

@@ -7,7 +7,7 @@
 
 #define COLUMNS                                                                                    \
     "instance_uuid, host_uuid, target_uuid, version, wish, protected, name, definition, "          \
-    "memory_mib, priority, autostart, has_crashed, is_presumed, source_read_after"
+    "memory_mib, priority, autostart, last_seen, is_presumed, source_read_after"
 #define PLACEMENTS "SELECT " COLUMNS " FROM masakari_c_placements"
 #define TOMBSTONES "SELECT instance_uuid, host_uuid, kind FROM masakari_c_tombstones"
 
@@ -110,7 +110,7 @@ msk_placement_differs(const MskPlacement *before, const MskPlacement *after)
            before->is_protected != after->is_protected || !g_str_equal(before->name, after->name) ||
            !g_str_equal(before->definition, after->definition) ||
            before->memory_mib != after->memory_mib || before->priority != after->priority ||
-           before->autostart != after->autostart || before->has_crashed != after->has_crashed ||
+           before->autostart != after->autostart || before->last_seen != after->last_seen ||
            before->is_presumed != after->is_presumed;
 }
 
@@ -132,7 +132,7 @@ read_placement(MskDbStatement *row)
     self->memory_mib = (uint64_t) msk_db_int(row, 8);
     self->priority = msk_db_int(row, 9);
     self->autostart = msk_db_int(row, 10) != 0;
-    self->has_crashed = msk_db_int(row, 11) != 0;
+    self->last_seen = (MskLastSeen) msk_db_int(row, 11);
     self->is_presumed = msk_db_int(row, 12) != 0;
     self->source_read_after = msk_db_int(row, 13);
     return self;
@@ -292,7 +292,7 @@ write_placement(MskDb *db, const MskPlacement *self, int64_t version, GError **e
                                   MSK_DB_T(wish_names[self->wish]), MSK_DB_I(self->is_protected),
                                   MSK_DB_T(self->name), MSK_DB_T(self->definition),
                                   MSK_DB_I((int64_t) self->memory_mib), MSK_DB_I(self->priority),
-                                  MSK_DB_I(self->autostart), MSK_DB_I(self->has_crashed),
+                                  MSK_DB_I(self->autostart), MSK_DB_I(self->last_seen),
                                   MSK_DB_I(self->is_presumed), MSK_DB_I(self->source_read_after)),
                       NULL, error);
 }

@@ -20,6 +20,10 @@ typedef enum {
     MSK_GUEST_WANTED_STOPPED,
 } MskGuestWish;
 
+/* How an instance was last seen. libvirtd can forget why a domain is off. The numbers are stored.
+ */
+typedef enum { MSK_LAST_SEEN_OTHERWISE, MSK_LAST_SEEN_CRASHED, MSK_LAST_SEEN_STOPPED } MskLastSeen;
+
 typedef struct {
     char *uuid;
     char *host_uuid;
@@ -34,7 +38,7 @@ typedef struct {
     uint64_t memory_mib;
     int64_t priority; /* the highest is started first */
     bool autostart;   /* remembered here by an earlier release, and not in its metadata yet */
-    bool has_crashed; /* it was last seen off for that reason, which libvirtd can forget */
+    MskLastSeen last_seen;
     /* It has left a host, and nobody has seen it arrive. The placement names the likeliest of the
      * hosts that were silent, or else still that one. See msk_host_as_source(). */
     bool is_presumed;

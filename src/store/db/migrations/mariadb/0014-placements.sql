@@ -13,7 +13,7 @@ CREATE TABLE IF NOT EXISTS masakari_c_placements (
     memory_mib BIGINT NOT NULL,
     priority BIGINT NOT NULL,
     autostart INTEGER NOT NULL,
-    has_crashed INTEGER NOT NULL DEFAULT 0,
+    last_seen INTEGER NOT NULL DEFAULT 0,
     is_presumed INTEGER NOT NULL DEFAULT 0,
     source_read_after BIGINT NOT NULL DEFAULT 0,
     PRIMARY KEY (instance_uuid)
