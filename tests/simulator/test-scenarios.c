@@ -858,10 +858,10 @@ int
 main(int argc, char **argv)
 {
     static const char *const files[] = {
-        "signs_of_life", "failed_moves", "operator_edits", "lost_evacuations", "boots",
-        "storage",       "gates",        "hosts",          "instances",        "libvirt_hosts",
-        "plans",         "processes",    "returns",        "nova_services",    "nova_refusals",
-        "planned_work",  "storage_loss", "unseen_ends",    "odd_moments"};
+        "signs_of_life", "failed_moves", "give_ups",     "operator_edits", "lost_evacuations",
+        "boots",         "storage",      "gates",        "hosts",          "instances",
+        "libvirt_hosts", "plans",        "processes",    "returns",        "nova_services",
+        "nova_refusals", "planned_work", "storage_loss", "unseen_ends",    "odd_moments"};
     const char *only_file = NULL;
 
     g_test_init(&argc, &argv, NULL);

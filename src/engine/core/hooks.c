@@ -243,17 +243,10 @@ run_unless_done(MskRecovery *recovery, const MskExecTask *hook, const MskExecPro
 static char *
 run_hook(MskRecovery *recovery, const MskExecTask *hook, json_t *subject)
 {
-    MskEngineFlows *flows = recovery->context->settings->flows;
-    const MskExecProgram *program = msk_engine_flows_program(flows, hook->name);
-
-    while (!msk_limit_try(&flows->running)) {
-        if (!msk_recovery_pause(recovery, TICK_US)) {
-            return NULL;
-        }
-    }
+    const MskExecProgram *program =
+        msk_engine_flows_program(recovery->context->settings->flows, hook->name);
     g_autofree char *failure = run_unless_done(recovery, hook, program, subject);
 
-    msk_limit_leave(&flows->running);
     if (failure == NULL) {
         return NULL;
     }
@@ -268,15 +261,20 @@ run_hook(MskRecovery *recovery, const MskExecTask *hook, json_t *subject)
 bool
 msk_run_next_hook(MskRecovery *recovery, unsigned before, json_t *subject, const char *what)
 {
+    MskEngineFlows *flows = recovery->context->settings->flows;
     const MskExecTask *hook = next_hook(recovery, before);
 
     g_assert(hook != NULL);
+    if (!msk_limit_try(&flows->running)) {
+        return msk_recovery_pause(recovery, TICK_US);
+    }
     g_autofree char *failure = run_hook(recovery, hook, subject);
 
+    msk_limit_leave(&flows->running);
     if (failure != NULL) {
         /* Instances stay down behind any hook but those that end the flow. */
         if (before < MSK_FLOW_MAX_TASKS &&
-            msk_engine_flows_program(recovery->context->settings->flows, hook->name)->repeatable) {
+            msk_engine_flows_program(flows, hook->name)->repeatable) {
             recovery->try_again = true;
         }
         return msk_recovery_end(recovery, MSK_NOTIFICATION_ERROR, true, "a task of the flow failed",

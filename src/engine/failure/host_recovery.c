@@ -8,6 +8,7 @@
 #include "engine/failure/gatekeeper.h"
 #include "engine/failure/host_fencing.h"
 #include "engine/host/next_step.h"
+#include "engine/instance/instance_backend.h"
 #include "engine/move/move_round.h"
 #include "engine/move/recovery_method.h"
 #include "engine/settings/time_limits.h"
@@ -84,7 +85,9 @@ msk_end_host_attempt(MskRecordChange *change, void *data)
     MskHostRecord *record = change->host;
 
     recovery->next_attempt = (MskWallTime){0};
-    if (g_strcmp0(record->notification_uuid, recovery->ref.notification_uuid) != 0) {
+    /* An operator can take the empty host back while the last hooks run. */
+    if (g_strcmp0(record->notification_uuid, recovery->ref.notification_uuid) != 0 ||
+        msk_host_record_awaits_boot(record)) {
         return false;
     }
     record->has_open_moves = recovery->has_open_moves;
@@ -252,6 +255,43 @@ isolate(MskEvacuation *self)
                : outcome;
 }
 
+static bool
+renew_give_up(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    change->instance->since = change->now;
+    return change->instance->is_given_up;
+}
+
+/* Nova can still show an instance as active or in error that was given up in an earlier failure of
+ * the host. That give-up holds for this failure too. Returns: false when the recovery was stopped.
+ */
+static bool
+renew_give_ups(const MskEvacuation *self)
+{
+    MskRecovery *recovery = self->recovery;
+    const MskInstanceBackend *backend = recovery->context->instance_backend;
+    g_autoptr(GPtrArray) records = NULL;
+    bool goes_on = backend->has_run_since == NULL ||
+                   MSK_RECOVERY_STORE(recovery, msk_store_instance_records, recovery->host->uuid,
+                                      &records) == MSK_STORE_DONE;
+
+    for (unsigned i = 0; goes_on && records != NULL && i < records->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(records, i);
+        const MskRecordScope scope = {.host_uuid = record->host_uuid,
+                                      .instance_uuid = record->uuid};
+        bool has_run = true;
+
+        if (record->is_given_up && record->need >= MSK_NEED_START_AFTER_BOOT &&
+            !msk_is_given_up_since(record, self->missing_since) &&
+            backend->has_run_since(recovery->context, record->uuid,
+                                   msk_to_wall(record->reported_at, record->ahead_us), &has_run) &&
+            !has_run) {
+            goes_on = msk_recovery_change_in(recovery, &scope, renew_give_up, NULL, NULL);
+        }
+    }
+    return goes_on;
+}
+
 static MskOutcome
 plan(MskEvacuation *self)
 {
@@ -261,7 +301,7 @@ plan(MskEvacuation *self)
     if (outcome != MSK_DONE || !has_task(self, MSK_HOST_TASK_PREPARE)) {
         return outcome;
     }
-    outcome = msk_round_plan(self);
+    outcome = renew_give_ups(self) ? msk_round_plan(self) : MSK_STOPPED;
     if (!has_task(self, MSK_HOST_TASK_EVACUATE)) {
         g_array_set_size(self->moves, 0);
         g_ptr_array_set_size(self->rows, (int) n_earlier);

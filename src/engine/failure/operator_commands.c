@@ -15,6 +15,7 @@
 #include "engine/host/storage_step.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/host_states.h"
+#include "store/records/moves.h"
 #include "store/records/storage_reports.h"
 
 typedef struct {
@@ -409,7 +410,7 @@ store_giving_up(MskRecordChange *change, void *data)
 
     msk_record_change_add_event(change, MSK_EVENT_LEFT_OFF,
                                 MSK_DETAILS("instance", record->uuid, "reason", reason));
-    msk_instance_record_give_up(record, change->now);
+    msk_instance_record_give_up(record, !msk_host_is_alive(host), change->now);
     if (((const Command *) data)->is_last && host->state == MSK_HOST_EVACUATING &&
         !host->wish.is_cancelled && !host->has_open_moves) {
         (void) msk_host_apply(change, MSK_INPUT_EVACUATED, "its last instance was given up");
@@ -422,6 +423,7 @@ msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, G
 {
     g_autoptr(MskHostRecord) host = NULL;
     g_autoptr(GPtrArray) down = NULL;
+    g_autoptr(GPtrArray) moves = NULL;
     MskStoreResult result =
         msk_store_host_record(self->context->store, record->host_uuid, &host, error);
 
@@ -434,7 +436,15 @@ msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, G
                                                         &down, error) != MSK_STORE_DONE) {
         return false;
     }
-    Command command = {.who = self, .instance_uuid = record->uuid, .is_last = down->len == 1};
+    if (host->notification_uuid != NULL &&
+        msk_store_moves_list(self->context->store, host->notification_uuid, &moves, error) !=
+            MSK_STORE_DONE) {
+        return false;
+    }
+    /* Until the moves of a host are planned, its other instances have no records. */
+    Command command = {.who = self,
+                       .instance_uuid = record->uuid,
+                       .is_last = down->len == 1 && moves != NULL && moves->len > 0};
 
     return store(host->host, store_giving_up, &command, error);
 }

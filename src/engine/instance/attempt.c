@@ -275,6 +275,11 @@ read_shutdown_on(MskAttempt *self, const char *host)
     if (!msk_recovery_read_instance(self->recovery, host, self->uuid, &record)) {
         return false;
     }
+    /* A reboot begins with a stop, and a process that was paused after it has not shut down. */
+    if (self->server != NULL && msk_server_is_paused_by_qemu(self->server) &&
+        started_us > self->facts.failed_at.wall_us) {
+        since_us = MAX(since_us, started_us + MSK_CLOCK_SKEW_US);
+    }
     const MskInstanceRecord *own = self->recovery->instance;
     /* The clocks of the two hosts may differ, so compare when their notifications arrived. */
     bool has_arrived_later =
@@ -291,12 +296,9 @@ read_shutdown(MskAttempt *self, MskObserved observed)
 {
     bool is_untouched =
         observed == MSK_OBSERVED_AS_NOTIFIED && self->state.own_stop == MSK_OWN_STOP_NONE;
-    /* The stop was that of its owner's reboot, if the new process has been paused. */
-    bool is_paused_anew = self->server != NULL && msk_server_is_paused_by_qemu(self->server) &&
-                          self->observation.started_us > self->facts.failed_at.wall_us;
 
     self->facts.shut_down = false;
-    if ((observed != MSK_OBSERVED_FAILED_OR_SHUT_DOWN && !is_untouched) || is_paused_anew ||
+    if ((observed != MSK_OBSERVED_FAILED_OR_SHUT_DOWN && !is_untouched) ||
         self->shutdown_after_us == INT64_MAX) {
         return true;
     }

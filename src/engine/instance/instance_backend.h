@@ -86,7 +86,8 @@ typedef struct MskInstanceBackend {
     /** has_owners_stop: (nullable) for one that is off, and that no monitor has seen stop.
      *  Returns: false also if that is not known. */
     bool (*has_owners_stop)(const MskRecoveryContext *context, const char *uuid);
-    /** read_last_start: (nullable) where a record can still show the pause of a process that has
-     *  ended. Returns: false if that is not known. */
-    bool (*read_last_start)(const MskRecoveryContext *context, const char *uuid, MskWallTime *ret);
+    /** has_run_since: (nullable) where a record can still show the state from before a failure.
+     *  Returns: false if that is not known. */
+    bool (*has_run_since)(const MskRecoveryContext *context, const char *uuid, MskWallTime since,
+                          bool *ret);
 } MskInstanceBackend;

@@ -246,16 +246,13 @@ read_stall(const Watch *self, const MskInstanceRecord *record)
         return MSK_STALL_NONE;
     }
     const MskInstanceBackend *backend = self->job->context->instance_backend;
-    MskWallTime started_at;
+    bool has_run = true;
 
-    if (backend->read_last_start == NULL || !msk_down_was_lost_with_host(record)) {
-        return MSK_STALL_PAUSED;
-    }
-    if (!backend->read_last_start(self->job->context, record->uuid, &started_at)) {
+    if (backend->has_run_since != NULL && msk_down_was_lost_with_host(record) &&
+        !backend->has_run_since(self->job->context, record->uuid, record->failed_at, &has_run)) {
         return MSK_STALL_UNKNOWN;
     }
-    return started_at.wall_us >= record->failed_at.wall_us - MSK_CLOCK_SKEW_US ? MSK_STALL_PAUSED
-                                                                               : MSK_STALL_NONE;
+    return has_run ? MSK_STALL_PAUSED : MSK_STALL_NONE;
 }
 
 static bool

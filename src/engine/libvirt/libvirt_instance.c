@@ -8,6 +8,7 @@
 #include "engine/libvirt/probes.h"
 #include "engine/libvirt/relocation.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/host_states.h"
 #include "store/records/instance_records.h"
 
 static MskObserved
@@ -328,6 +329,29 @@ observe_missing(const MskRecovery *recovery, MskObservation *details)
                                                          : MSK_OBSERVED_MISSING;
 }
 
+/* Returns: UNKNOWN without the database; @otherwise unless an `instance stop` waits for the guest.
+ */
+static MskObserved
+observe_open_stop(const MskRecovery *recovery, const char *uuid, MskObserved otherwise,
+                  MskObservation *details)
+{
+    g_auto(MskHostOverview) overview = {0};
+
+    if (msk_store_host_overview(recovery->context->store, &overview, &details->error) !=
+        MSK_STORE_DONE) {
+        return MSK_OBSERVED_UNKNOWN;
+    }
+    for (unsigned i = 0; i < overview.work->len; i++) {
+        const MskWork *work = g_ptr_array_index(overview.work, i);
+
+        if (work->kind == MSK_WORK_STOP && work->cancelled_by == NULL &&
+            msk_work_find_step(work, uuid) != NULL) {
+            return MSK_OBSERVED_STOPPED_BY_OWNER;
+        }
+    }
+    return otherwise;
+}
+
 static MskObserved
 observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *details)
 {
@@ -342,10 +366,10 @@ observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObserva
     /* libvirtd forgets the reason when it is restarted. */
     bool may_be_shut_down = recovery->incident == MSK_INCIDENT_HOST_BOOTED ||
                             (reason == MSK_STOP_UNKNOWN && !query->stopped_by_recovery);
+    MskObserved failure = may_be_shut_down ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN : MSK_OBSERVED_FAILED;
+    MskObserved observed = observe_open_stop(recovery, query->server->uuid, failure, details);
 
-    return confirm(recovery, query,
-                   may_be_shut_down ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN : MSK_OBSERVED_FAILED,
-                   details);
+    return observed == failure ? confirm(recovery, query, failure, details) : observed;
 }
 
 static MskObserved

@@ -68,6 +68,18 @@ runs_on_target(const MskRecoveryContext *context, const MskWorkStep *step)
            (server->vm_state == MSK_VM_ACTIVE || server->vm_state == MSK_VM_PAUSED);
 }
 
+/* Whether it is off although it is to run. @placement: (nullable) */
+static bool
+is_crashed(const MskServer *server, const MskPlacement *placement)
+{
+    if (placement == NULL || placement->wish != MSK_GUEST_WANTED_RUNNING) {
+        return placement == NULL && server->stop_reason == MSK_STOP_FAILURE;
+    }
+    return server->stop_reason == MSK_STOP_FAILURE ||
+           (server->stop_reason == MSK_STOP_UNKNOWN &&
+            placement->last_seen == MSK_LAST_SEEN_CRASHED);
+}
+
 /* For an instance of which the source has no process, or does not say.
  * @server: (nullable) its domain there. @error: (nullable) why there is none. */
 static void
@@ -86,7 +98,7 @@ observe_absent(const MskRecoveryContext *context, const MskWorkStep *step, const
         ret->kind = MSK_SEEN_ELSEWHERE;
         ret->host = g_strdup(known.home->name);
     } else if (server != NULL) {
-        see(ret, server->stop_reason == MSK_STOP_FAILURE ? MSK_SEEN_CRASHED : MSK_SEEN_OFF, NULL);
+        see(ret, is_crashed(server, known.placement) ? MSK_SEEN_CRASHED : MSK_SEEN_OFF, NULL);
     } else if (known.placement == NULL && g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
         ret->kind = MSK_SEEN_GONE;
     } else { /* the inventory finds out where it has gone */

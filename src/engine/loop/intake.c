@@ -196,28 +196,29 @@ owners_wish(const Report *self, const MskInstanceNotice *notice)
     return is_by_hand ? MSK_GUEST_WANTED_STOPPED : MSK_GUEST_WISH_UNKNOWN;
 }
 
-/* Only a later failure or an operator's retry takes up an instance that was given up. The boot of a
- * dead host and the end of a storage outage are no later failures than their beginnings. */
+static bool
+ends_given_up_outage(const MskInstanceRecord *record, const MskInstanceNotice *notice)
+{
+    return record->need == MSK_NEED_RESUME && (notice->kind == MSK_NOTICE_STORAGE_RESTORED ||
+                                               notice->kind == MSK_NOTICE_HAD_IO_ERRORS);
+}
+
+/* Only a later failure takes up an instance that was given up. The end of its storage outage is
+ * none, and neither is the end of a QEMU process that was known to be gone. */
 static bool
 is_of_given_up_failure(const Report *self, const MskInstanceNotice *notice, bool is_same_second)
 {
     const MskInstanceRecord *record = self->change->instance;
+    bool was_gone =
+        record->need == MSK_NEED_RESTART_AFTER_CRASH || record->need >= MSK_NEED_START_AFTER_BOOT;
+    MskRecordTime began_at = msk_time_add(notice->happened_at, -self->triage.unwatched_us);
 
-    if (!record->is_given_up || self->is_old || notice->kind == MSK_NOTICE_STOPPED) {
-        return false;
+    if (notice->kind == MSK_NOTICE_STOPPED || notice->kind == MSK_NOTICE_STORAGE_RESTORED) {
+        return ends_given_up_outage(record, notice);
     }
-    if (notice->kind == MSK_NOTICE_STORAGE_RESTORED) {
-        return record->need == MSK_NEED_RESUME;
-    }
-    if (notice->kind == MSK_NOTICE_HAD_IO_ERRORS && record->need == MSK_NEED_RESUME) {
-        return true;
-    }
-    bool is_of_lost =
-        notice->kind == MSK_NOTICE_HOST_BOOTED && record->need >= MSK_NEED_START_AFTER_BOOT;
-    MskRecordTime began_at =
-        msk_time_add(notice->happened_at, is_of_lost ? -self->triage.unwatched_us : 0);
-
-    return is_same_second || msk_is_later(record->since, began_at);
+    return ends_given_up_outage(record, notice) || is_same_second ||
+           msk_is_later(record->since, notice->happened_at) ||
+           (was_gone && msk_is_later(record->reported_at, began_at));
 }
 
 static void
@@ -265,8 +266,16 @@ note_instance(const Report *self)
                            ? is_same_second && record->need >= MSK_NEED_START_AFTER_BOOT
                            : record->failed_at.wall_us >= notice.generated_at.wall_us;
 
-    if ((is_failure && notification->uuid == NULL && record->state != MSK_AT_REST && is_repeated) ||
+    if (is_failure && notification->uuid == NULL && record->state != MSK_AT_REST && is_repeated) {
+        return;
+    }
+    /* An old notification is an operator's retry. */
+    if (record->is_given_up && !self->is_old &&
         is_of_given_up_failure(self, &notice, is_same_second)) {
+        if (ends_given_up_outage(record, &notice)) { /* the next errors are a new failure */
+            record->need = MSK_NEED_RESTART_AFTER_ERRORS;
+            record->since = self->change->now;
+        }
         return;
     }
     self->change->owners_wish = owners_wish(self, &notice);

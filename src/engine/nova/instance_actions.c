@@ -122,6 +122,19 @@ msk_was_started_since(const GPtrArray *actions, int64_t since_us)
     return last != NULL && last->start_us > since_us;
 }
 
+bool
+msk_has_run_since(const GPtrArray *actions, int64_t since_us)
+{
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if ((effect_of(action) & (STARTS | REBUILDS | EVACUATES | MOVES)) != 0 && !action->failed) {
+            return time_of(action) >= since_us;
+        }
+    }
+    return false;
+}
+
 static const MskServerAction *
 find_last_operation(const GPtrArray *actions)
 {

@@ -82,6 +82,9 @@ bool msk_is_own_start_open(const GPtrArray *actions);
  *  migration that is still accepted. */
 bool msk_have_evacuations_failed_since(const GPtrArray *actions, int64_t created_us);
 
+/** msk_has_run_since: whether an operation that can start it has succeeded since then. */
+bool msk_has_run_since(const GPtrArray *actions, int64_t since_us);
+
 /** msk_was_started_since: whether a user has started, rebooted or resumed it after that time. */
 bool msk_was_started_since(const GPtrArray *actions, int64_t since_us);
 

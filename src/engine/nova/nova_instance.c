@@ -259,13 +259,15 @@ observe_stuck_task(MskRecovery *recovery, const MskServer *server, MskObservatio
     return observed == MSK_OBSERVED_UNVERIFIED || is_starting ? MSK_OBSERVED_BUSY : observed;
 }
 
-/* Compares two ages instead of two clocks, as Nova's may differ from the monitor's. */
+/* Compares two ages instead of two clocks, as Nova's may differ from the monitor's. Neither can
+ * decide about the last minute; there the monitor would have reported the stop before a start. */
 static bool
 was_started_before_report(MskRecovery *recovery, const MskServer *server, int64_t started_us)
 {
     int64_t report_age_us = ABS(g_get_real_time() - recovery->failed_at.wall_us);
 
-    return read_heartbeat(recovery, server) - started_us > report_age_us + MSK_SYNCED_SKEW_US;
+    return report_age_us <= MSK_CLOCK_SKEW_US ||
+           read_heartbeat(recovery, server) - started_us > report_age_us + MSK_SYNCED_SKEW_US;
 }
 
 /* Of an instance without a task that its owner has not stopped. */
@@ -444,16 +446,16 @@ has_owners_stop(const MskRecoveryContext *context, const char *uuid)
 }
 
 static bool
-read_last_start(const MskRecoveryContext *context, const char *uuid, MskWallTime *ret)
+has_run_since(const MskRecoveryContext *context, const char *uuid, MskWallTime since, bool *ret)
 {
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(context->compute, NULL, uuid, NULL);
 
-    ret->wall_us = actions != NULL ? msk_last_start_us(actions) : 0;
+    *ret = actions != NULL && msk_has_run_since(actions, since.wall_us - MSK_CLOCK_SKEW_US);
     return actions != NULL;
 }
 
 const MskInstanceBackend msk_nova_instance_backend = {
-    .read_last_start = read_last_start,
+    .has_run_since = has_run_since,
     .has_owners_stop = has_owners_stop,
     .is_running = hypervisor_runs,
     .observe = observe,

@@ -234,7 +234,8 @@ can_share(const MskPlanCache *self, const MskSurvey *hosts, const char *own)
         const MskTarget *host = g_ptr_array_index(failed, i);
         const MskTarget *planned = g_hash_table_lookup(self->last->survey->by_name, host->name);
 
-        if (planned == NULL || !planned->is_failed) {
+        if (planned == NULL || !planned->is_failed ||
+            (planned->instances == NULL && g_str_equal(host->name, own))) {
             return false;
         }
     }

@@ -50,6 +50,16 @@ msk_work_read(const MskWorkClaim *claim, MskHostOverview *ret, MskWorkTurn *ret_
 static bool
 store_step(MskRecordChange *change, MskWork *work, void *step)
 {
+    MskInstanceRecord *record = change->instance;
+
+    /* Its crash or the shutdown of its host may have been reported, or may still be in a spool. */
+    if (record != NULL) {
+        if (record->state != MSK_AT_REST) {
+            change->outage_end =
+                (MskOutageEnd){.result = MSK_OUTAGE_DROPPED, .reason = "it was stopped on purpose"};
+        }
+        msk_instance_record_keep_off(record, change->now);
+    }
     msk_work_store_step(change, work, step);
     return true;
 }
@@ -58,14 +68,16 @@ store_step(MskRecordChange *change, MskWork *work, void *step)
 static void
 end(const Step *self, MskStepState state, const char *message)
 {
+    bool keeps_off = state == MSK_STEP_DONE && self->claim->work->kind == MSK_WORK_STOP;
+    const MskRecordScope scope = {.instance_uuid = keeps_off ? self->step->instance_uuid : NULL};
+
     msk_step_set(self->step, state, message);
     if (state == MSK_STEP_DONE && self->backend->record != NULL) {
         self->backend->record(self->claim->job, self->step);
     }
     /* The engine logs an outage of the database. Without the claim, another engine ends the step.
      */
-    while (msk_work_change(self->claim, (MskRecordScope){0}, store_step, self->step, NULL) ==
-               MSK_STORE_FAILED &&
+    while (msk_work_change(self->claim, scope, store_step, self->step, NULL) == MSK_STORE_FAILED &&
            msk_job_sleep(self->claim->job, MSK_GATE_POLL_US)) {
     }
 }
@@ -220,13 +232,14 @@ conclude(const Step *self, const MskSeen *seen)
 {
     MskStepAction action = self->step->action;
     bool stops = action == MSK_STEP_SHUT_DOWN || action == MSK_STEP_POWER_OFF;
+    bool is_off = seen->kind == MSK_SEEN_OFF ||
+                  (seen->kind == MSK_SEEN_CRASHED && self->claim->work->kind == MSK_WORK_STOP);
     bool is_settled =
         self->is_acknowledged || msk_now_us() - self->began_us > MSK_EVACUATION_SETTLE_US;
 
     if (seen->kind == MSK_SEEN_ELSEWHERE || seen->kind == MSK_SEEN_GONE) {
         end_departed(self, seen);
-    } else if (stops ? seen->kind == MSK_SEEN_OFF
-                     : action == MSK_STEP_START && seen->kind == MSK_SEEN_RUNNING) {
+    } else if (stops ? is_off : action == MSK_STEP_START && seen->kind == MSK_SEEN_RUNNING) {
         end(self, MSK_STEP_DONE, self->step->message);
     } else if (seen->kind == MSK_SEEN_UNKNOWN || seen->kind == MSK_SEEN_BUSY || !is_settled) {
         return;

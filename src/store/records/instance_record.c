@@ -77,11 +77,26 @@ msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const cha
 }
 
 void
-msk_instance_record_give_up(MskInstanceRecord *self, MskRecordTime now)
+msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRecordTime now)
 {
-    if (self->state == MSK_DOWN_STORAGE_FAILED && !msk_down_was_lost_with_host(self)) {
+    if (is_host_missing) {
+        self->need = MAX(self->need, MSK_NEED_START_AFTER_BOOT);
+        self->reported_at = now;
+    } else if (self->state == MSK_DOWN_STORAGE_FAILED && !msk_down_awaits_shutdown(self)) {
         self->need = MSK_NEED_RESUME;
+    } else if (self->state == MSK_AT_REST || self->need == MSK_NEED_RESUME) {
+        self->need = MSK_NEED_RESTART_AFTER_ERRORS; /* no further notice is part of it */
     }
+    self->is_given_up = true;
+    msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
+}
+
+void
+msk_instance_record_keep_off(MskInstanceRecord *self, MskRecordTime now)
+{
+    self->need = MSK_NEED_RESTART_AFTER_CRASH;
+    self->reported_at = now;
+    self->restart.own_stop = MSK_OWN_STOP_NONE;
     self->is_given_up = true;
     msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
 }
@@ -103,6 +118,15 @@ keeps_need(const MskInstanceRecord *self, MskDownNeed need)
     return self->state != MSK_AT_REST && self->need > need &&
            (need == MSK_NEED_RESUME ||
             (self->state != MSK_DOWN_RECOVERING && self->need >= MSK_NEED_RESTART_AFTER_ERRORS));
+}
+
+/* Its owner has started it since the boot, so the options for a crash apply. */
+static bool
+is_crash_after_boot(const MskInstanceRecord *self, const MskInstanceNotice *notice)
+{
+    return notices[notice->kind].need == MSK_NEED_RESTART_AFTER_CRASH && self->ran_until_boot &&
+           msk_down_was_lost_with_host(self) && !msk_down_awaits_shutdown(self) &&
+           msk_is_later(notice->happened_at, self->reported_at);
 }
 
 /* A late notice about an earlier QEMU process must not replace what is known of the present one. */
@@ -176,6 +200,8 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
         msk_is_later(self->since, notice->happened_at)) {
         return; /* it has run since */
     }
+    bool has_crashed_anew = is_crash_after_boot(self, notice);
+
     if (notices[notice->kind].is_death) {
         self->died_at = notice->received_at;
     } else if (notice->kind == MSK_NOTICE_HOST_STOPPING) {
@@ -187,9 +213,14 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
     if (is_outdated(self, notice)) {
         need = self->need;
     } else if (need != MSK_NEED_RESUME || self->state == MSK_AT_REST) {
+        bool has_ended_with_errors = notice->kind == MSK_NOTICE_CRASHED &&
+                                     self->need == MSK_NEED_RESTART_AFTER_ERRORS &&
+                                     keeps_need(self, need);
+
         note_failure(self, notice, now);
+        self->is_superseded = self->is_superseded || has_ended_with_errors;
     }
-    self->need = keeps_need(self, need) ? self->need : need;
+    self->need = keeps_need(self, need) && !has_crashed_anew ? self->need : need;
     if (is_outage && !notices[notice->kind].ends_outage) {
         return;
     }

@@ -167,9 +167,12 @@ void msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, cons
                                MskRecordTime now);
 
 /** msk_instance_record_give_up: an operator does not want it back from its present failure. Its
- * need then says which notice is still part of that failure: a boot, or the end of a storage
- * outage. */
-void msk_instance_record_give_up(MskInstanceRecord *self, MskRecordTime now);
+ * need then says which notices are still part of that failure; see is_of_given_up_failure() in
+ *  engine/loop/intake.c. */
+void msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRecordTime now);
+
+/** msk_instance_record_keep_off: an operator has stopped it, so no failure until now counts. */
+void msk_instance_record_keep_off(MskInstanceRecord *self, MskRecordTime now);
 
 /** msk_down_state_name: Returns: (static) as stored, and as operators and metrics see it. */
 const char *msk_down_state_name(MskDownState state);

@@ -319,7 +319,8 @@ msk_store_down_note(MskStore *self, const MskClaimRef *ref, const char *host_uui
     return msk_store_record_change(self, ref, &scope, note, &seen, &changed, error);
 }
 
-/* A give-up stays for as long as the recovery that it has ended can be tried again. */
+/* A give-up stays for as long as the recovery that it has ended can be tried again, or a boot or
+ * the end of a storage outage could start the instance. */
 static MskStoreResult
 expire_work(MskDb *db, void *data, GError **error)
 {
@@ -329,7 +330,8 @@ expire_work(MskDb *db, void *data, GError **error)
                    msk_db_run(
                        db,
                        "DELETE FROM masakari_c_instance_records WHERE state = 'at_rest' AND "
-                       "since < ? AND (is_given_up = 0 OR (own_stop = 'none' AND host_uuid NOT IN "
+                       "since < ? AND (is_given_up = 0 OR (own_stop = 'none' AND need NOT IN "
+                       "('resume', 'start_after_boot', 'autostart') AND host_uuid NOT IN "
                        "(SELECT host_uuid FROM masakari_c_host_states WHERE state <> "
                        "'in_service')))",
                        MSK_DB_ARGS(MSK_DB_I(clock.now.us - *(const int64_t *) data)), NULL, error)

@@ -200,8 +200,10 @@ msk_store_retry_now(MskStore *self, const char *notification_uuid, GError **erro
 /* ---- cancelled --------------------------------------------------------------------------- */
 
 static bool
-give_up(MskDb *db, MskInstanceRecord *instance, GError **error)
+give_up(MskDb *db, const Receipt *receipt, GError **error)
 {
+    const MskHostRecord *host = receipt->host;
+    MskInstanceRecord *instance = receipt->instance;
     MskRecordClock clock;
 
     if (!msk_record_clock_read(db, &clock, error)) {
@@ -212,7 +214,14 @@ give_up(MskDb *db, MskInstanceRecord *instance, GError **error)
                                                       "an operator has cancelled its recovery"));
 
     event->host_uuid = g_strdup(instance->host_uuid);
-    msk_instance_record_give_up(instance, clock.now);
+    /* No engine has noted its failure, so this event is the only one that reports can show. */
+    if (instance->state == MSK_AT_REST && host != NULL) {
+        msk_event_set(event, "host", host->host->name);
+        msk_event_set(event, "failure", msk_failure_name(MSK_FAILURE_CRASH));
+        msk_event_set_time(event, "failed_us", receipt->notification->generated_time_us);
+    }
+    msk_instance_record_give_up(
+        instance, host != NULL && host->evidence.absence != MSK_ABSENCE_NONE, clock.now);
     return msk_store_write_event(db, event, error) &&
            msk_store_write_instance_record(db, NULL, instance, error) &&
            msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, false, error);
@@ -284,7 +293,7 @@ cancel_work(MskDb *db, void *data, GError **error)
                                           MSK_DB_T(instances_receipt)),
                               NULL, error) &&
                    (!is_hosts || write_host(db, receipt.host, true, error)) &&
-                   (receipt.instance == NULL || give_up(db, receipt.instance, error))
+                   (receipt.instance == NULL || give_up(db, &receipt, error))
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
