@@ -7,10 +7,15 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "engine/plan/survey.h"
+#include "engine/settings/engine_flows.h"
 #include "program/find.h"
 #include "store/records/claims.h"
 #include "store/records/host_states.h"
+#include "store/records/progress_rows.h"
 #include "store/tables/notification_rows.h"
+
+#include <string.h>
 
 typedef MskStoreResult (*ChangeNotification)(MskStore *store, const char *uuid, GError **error);
 
@@ -176,6 +181,68 @@ change_notification(MskCommandCall *call, const char *uuid, ChangeNotification c
     return result == MSK_STORE_DONE;
 }
 
+/* Returns: false if a retry is refused for another reason, or need not run the flow again. An
+ * instance of a failed host, for example, is evacuated instead. */
+static bool
+find_retried_flow(const MskNotification *notification, const MskHostRecord *host, MskFlowKind *ret)
+{
+    bool is_failed = msk_host_state_is_failed(host->state);
+    bool is_receipt =
+        is_unfinished(host) && g_strcmp0(host->notification_uuid, notification->uuid) == 0;
+
+    if (notification->status != MSK_NOTIFICATION_ERROR &&
+        notification->status != MSK_NOTIFICATION_FAILED) {
+        return false;
+    }
+    if (g_str_equal(notification->type, "VM")) {
+        *ret = MSK_FLOW_INSTANCE;
+        return !is_failed;
+    }
+    if (g_str_equal(notification->type, "PROCESS")) {
+        *ret = MSK_FLOW_PROCESS;
+        return is_receipt && !is_failed;
+    }
+    *ret = msk_recovery_method(host->host)->first == MSK_WAY_RESERVED ? MSK_FLOW_HOST_RH
+                                                                      : MSK_FLOW_HOST_AUTO;
+    return is_receipt && is_failed;
+}
+
+/* The engine starts a program at most once for a notification, unless it is repeatable. */
+static bool
+check_programs(MskCommandCall *call, const Recovery *recovery, GError **error)
+{
+    g_autoptr(MskNotification) notification = NULL;
+    g_autoptr(MskHostRecord) host = NULL;
+    g_autoptr(GPtrArray) runs = NULL;
+    MskFlowKind kind = MSK_FLOW_INSTANCE;
+    MskStoreResult result =
+        msk_store_notification_get(call->store, recovery->uuid, &notification, error);
+
+    if (result == MSK_STORE_DONE) {
+        result = msk_store_host_record(call->store, notification->source_host_uuid, &host, error);
+    }
+    if (result != MSK_STORE_DONE || !find_retried_flow(notification, host, &kind)) {
+        return result != MSK_STORE_FAILED;
+    }
+    if (msk_store_progress_list(call->store, notification->uuid, &runs, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    const MskTaskProgress *blocker = msk_engine_flows_find_blocker(call->config, kind, runs);
+    g_autofree char *typed = msk_quoted(call->arguments[0]);
+
+    if (blocker != NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "a retry for %s would fail, because its program %s %s and is not repeatable; "
+                    "nothing was changed. Add the program to [recovery_tasks] repeatable to run it "
+                    "again, or to optional to go on without it, here and for each engine. Then "
+                    "restart masakari-engine and run: masakari-manage recovery retry %s",
+                    recovery->subject, blocker->name + strlen(MSK_EXEC_PREFIX),
+                    blocker->state == MSK_PROGRESS_FAILURE ? "has failed" : "has an unknown result",
+                    typed);
+    }
+    return blocker == NULL;
+}
+
 bool
 msk_manage_recovery_retry(MskCommandCall *call, GError **error)
 {
@@ -191,7 +258,8 @@ msk_manage_recovery_retry(MskCommandCall *call, GError **error)
                     recovery.subject);
         return false;
     }
-    return change_notification(call, recovery.uuid, msk_store_retry_now,
+    return check_programs(call, &recovery, error) &&
+           change_notification(call, recovery.uuid, msk_store_retry_now,
                                "is outdated: it is finished, or its host has been evacuated, is "
                                "back, was reported again or was removed",
                                error) &&

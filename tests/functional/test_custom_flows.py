@@ -11,6 +11,8 @@ import pytest
 from fakes.nova import ModelNova
 from kit.host import KitError, tail, wait_until, whole_lines
 from kit.recovery_site import TIMEOUT, Site
+from test_host_commands import refused
+from test_manage_inventory import done
 
 GUIDE = pathlib.Path(__file__).parents[2] / "docs" / "reference" / "custom-flows.md"
 INSTANCE = "instance_failure_recovery_tasks"
@@ -215,3 +217,74 @@ def test_an_engine_with_an_impossible_flow_does_not_start(flow, words):
             site.services.engine(log_name="refused")
         text = tail(site.services.dir / "log" / "refused.log", 20)
         assert all(word in text for word in words), text
+
+
+FAILS_ONCE = "echo ran >>$here/runs\ntest -e $here/repaired"
+BLOCKED = {
+    "instance": {INSTANCE: "pre: ['exec:detach', 'stop_instance_task'],"
+                           " main: ['start_instance_task']"},
+    "host": {"host_auto_failure_recovery_tasks":
+             "pre: ['disable_compute_service_task', 'exec:detach'],"
+             " main: ['prepare_HA_enabled_instances_task', 'evacuate_instances_task']"},
+    "process": {"process_failure_recovery_tasks":
+                "pre: ['exec:detach', 'disable_compute_node_task']"},
+}
+
+
+def fail(site, kind):
+    """Reports a failure. Returns its notification, and the name that an operator would type."""
+    if kind == "instance":
+        site.nova.crash(site.guest)
+        return site.report_guest(), "g0"
+    if kind == "host":
+        site.nova.kill_host("cmp1", ago_s=90)
+        return site.report(), "cmp1"
+    site.nova.kill_host("cmp1")
+    return site.post("PROCESS", "cmp1", {"event": "STOPPED",
+                                         "process_name": "nova-compute"}), "cmp1"
+
+
+@pytest.mark.parametrize(("kind", "remedy"), [
+    ("instance", "repeatable"), ("host", "optional"), ("process", "repeatable")])
+def test_a_retry_that_a_failed_program_would_end_is_refused(kind, remedy):
+    with site_with(BLOCKED[kind], {"detach": FAILS_ONCE}) as site:
+        engine = site.engine()
+        uuid, name = fail(site, kind)
+        site.end(uuid)
+        (site.services.dir / "repaired").touch()
+        for typed in (name, uuid):
+            said = refused(site, f"recovery retry {typed}")
+            assert "program detach has failed" in said and f"recovery retry {typed}" in said
+            assert "[recovery_tasks] repeatable" in said and "optional" in said
+
+        engine.stop()
+        site.services.options["recovery_tasks"][remedy] = "detach"
+        site.engine()
+        done(site.services, f"recovery retry {name}")
+        site.end(uuid, ("finished",))
+        runs = whole_lines(site.services.dir / "runs").split()
+        assert len(runs) == (2 if remedy == "repeatable" else 1)
+
+
+def test_a_retry_is_refused_after_a_cancellation_has_killed_a_program():
+    script = "echo $$ >>$here/runs\nexec sleep 1000"
+    with site_with(BLOCKED["instance"], {"detach": script}) as site:
+        engine = site.engine()
+        uuid, _ = fail(site, "instance")
+        wait_until(lambda: whole_lines(site.services.dir / "runs"), TIMEOUT, "the program")
+        assert "already being processed" in refused(site, f"recovery retry {uuid}")
+        done(site.services, f"recovery cancel {uuid}")
+        engine.wait_log("was cancelled by an operator")
+        assert "program detach has an unknown result" in refused(site, f"recovery retry {uuid}")
+
+
+@pytest.mark.parametrize("flows", [{}, BLOCKED["process"]])
+def test_a_retry_is_accepted_where_the_configuration_does_not_tell(flows):
+    with site_with(BLOCKED["instance"], {"detach": FAILS_ONCE}) as site:
+        engine = site.engine()
+        site.end(fail(site, "instance")[0])
+        engine.stop()
+        (site.tasks / "detach").unlink()
+        assert "program detach has failed" in refused(site, "recovery retry g0")
+        site.services.options["taskflow_driver_recovery_flows"] = flows
+        done(site.services, "recovery retry g0")

@@ -155,6 +155,14 @@ check_program(const char *task, const char *directory, const char *path, GError 
     return check_owner(task, directory, &status, error);
 }
 
+/* @option: "repeatable" or "optional". */
+static bool
+is_listed_as(const MskConfig *config, const char *option, const char *task)
+{
+    return g_strv_contains(msk_config_list(config, PROGRAMS, option),
+                           task + strlen(MSK_EXEC_PREFIX));
+}
+
 static bool
 load_program(MskEngineFlows *self, const MskConfig *config, const char *task, GError **error)
 {
@@ -179,20 +187,27 @@ load_program(MskEngineFlows *self, const MskConfig *config, const char *task, GE
 
     program->path = g_steal_pointer(&path);
     program->timeout_s = (unsigned) timeout_s;
-    program->repeatable = g_strv_contains(msk_config_list(config, PROGRAMS, "repeatable"), name);
-    program->optional = g_strv_contains(msk_config_list(config, PROGRAMS, "optional"), name);
+    program->repeatable = is_listed_as(config, "repeatable", task);
+    program->optional = is_listed_as(config, "optional", task);
     g_hash_table_insert(self->programs, g_strdup(task), program);
     return true;
+}
+
+static MskRecoveryFlow *
+parse_flow(const MskConfig *config, MskFlowKind kind, GError **error)
+{
+    const char *option = msk_flow_option(kind);
+
+    return msk_recovery_flow_new(kind, msk_config_flow(config, FLOWS, option, "pre"),
+                                 msk_config_flow(config, FLOWS, option, "main"),
+                                 msk_config_flow(config, FLOWS, option, "post"), error);
 }
 
 static bool
 load_flow(MskEngineFlows *self, const MskConfig *config, MskFlowKind kind, GError **error)
 {
     const char *option = msk_flow_option(kind);
-    MskRecoveryFlow *flow =
-        msk_recovery_flow_new(kind, msk_config_flow(config, FLOWS, option, "pre"),
-                              msk_config_flow(config, FLOWS, option, "main"),
-                              msk_config_flow(config, FLOWS, option, "post"), error);
+    MskRecoveryFlow *flow = parse_flow(config, kind, error);
 
     self->flows[kind] = flow;
     for (unsigned i = 0; flow != NULL && i < flow->tasks->len; i++) {
@@ -308,4 +323,42 @@ msk_engine_flows_program(const MskEngineFlows *self, const char *task_name)
 
     g_assert(program != NULL);
     return program;
+}
+
+/* Returns: (nullable) */
+static const MskTaskProgress *
+find_last_run(const GPtrArray *runs, const char *name)
+{
+    const MskTaskProgress *last = NULL;
+
+    for (unsigned i = 0; i < runs->len; i++) {
+        const MskFlowProgress *run = g_ptr_array_index(runs, i);
+
+        for (unsigned j = 0; j < run->tasks->len; j++) {
+            const MskTaskProgress *task = g_ptr_array_index(run->tasks, j);
+
+            if (g_str_equal(task->name, name) && task->state != MSK_PROGRESS_PENDING) {
+                last = task;
+            }
+        }
+    }
+    return last;
+}
+
+const MskTaskProgress *
+msk_engine_flows_find_blocker(const MskConfig *config, MskFlowKind kind, const GPtrArray *runs)
+{
+    g_autoptr(MskRecoveryFlow) flow = parse_flow(config, kind, NULL);
+
+    for (unsigned i = 0; flow != NULL && i < flow->tasks->len; i++) {
+        const MskExecTask *task = g_ptr_array_index(flow->tasks, i);
+        const MskTaskProgress *last = find_last_run(runs, task->name);
+
+        if (last != NULL && last->state != MSK_PROGRESS_SUCCESS &&
+            !is_listed_as(config, "repeatable", task->name) &&
+            !is_listed_as(config, "optional", task->name)) {
+            return last;
+        }
+    }
+    return NULL;
 }

@@ -43,3 +43,14 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskEngineFlows, msk_engine_flows_free)
 
 /** msk_engine_flows_program: Returns: (owned by @self) the program called @task_name, of a flow. */
 const MskExecProgram *msk_engine_flows_program(const MskEngineFlows *self, const char *task_name);
+
+/**
+ * msk_engine_flows_find_blocker: finds a program that would end the next attempt of a recovery,
+ * because it may neither run again nor be passed over. The programs need not be on this machine.
+ * @runs: (element-type MskFlowProgress) the earlier attempts of its notification, oldest first.
+ *
+ * Returns: (nullable) (owned by @runs) the last run of that program; NULL also if the flow is
+ *   invalid.
+ */
+const MskTaskProgress *msk_engine_flows_find_blocker(const MskConfig *config, MskFlowKind kind,
+                                                     const GPtrArray *runs);
