@@ -448,6 +448,8 @@ note_host_record(MskHistoryBuilder *self, const MskHostRecord *record, GHashTabl
     if (entry != NULL) {
         entry->is_host_missing = !msk_host_is_alive(record);
         entry->is_on_maintenance = record->wish.maintenance;
+        entry->may_be_planned = record->wish.maintenance &&
+                                !msk_host_state_is_failed(record->state) && entry->events->len == 0;
         entry->follows_no_move = record->wish.is_cancelled ||
                                  (record->state == MSK_HOST_EVACUATING &&
                                   record->attempts.n_failed > 0 && !record->attempts.is_claimed);
@@ -596,8 +598,8 @@ list_stranded(MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHistory 
             set_text(&begin_outage(self, instance->uuid, &failure)->reason, "its host is missing");
         }
     }
-    /* A drained host may well be off. */
     if (entry->is_on_maintenance && instances != NULL && entry->outages->len == 0) {
+        entry->is_hidden = entry->may_be_planned; /* a drained host is meant to be rebooted */
         entry->advice = "No instance should run on it. When it is up again, run";
         g_free(entry->command);
         entry->command = msk_command_for_host("masakari-manage host return HOST", entry->host);
@@ -658,7 +660,7 @@ finish_entries(GPtrArray *entries, int64_t since_us, int64_t until_us)
         entry->result = result_of(entry);
         entry->end_us = entry->result <= MSK_ENTRY_OPEN ? 0 : entry->end_us;
         g_ptr_array_sort(entry->events, msk_event_compare_times);
-        if (entry->is_merged || (entry->end_us != 0 && entry->end_us < since_us) ||
+        if (entry->is_hidden || (entry->end_us != 0 && entry->end_us < since_us) ||
             (until_us != 0 && entry->start_us > until_us)) {
             g_ptr_array_remove_index_fast(entries, i - 1);
         }

@@ -86,7 +86,7 @@ struct MskHistoryEntry {
     GPtrArray *events;  /* MskEvent (owned by the history), the oldest first */
     unsigned n_outages[MSK_N_OUTAGE_STATES];
     bool lacks_storage; /* its host still does */
-    bool is_merged;     /* into another entry, and so not shown */
+    bool is_hidden;     /* it is a part of another entry, or has turned out to be no failure */
 
     /* From the records, while it has not ended. */
     char *waits_for;      /* (nullable) */
@@ -96,7 +96,8 @@ struct MskHistoryEntry {
     bool follows_no_move; /* so only their own records say that instances are still down */
     bool is_host_missing;
     bool is_on_maintenance;
-    bool is_listed; /* the instances of its failed host are among the outages */
+    bool may_be_planned; /* its host went missing during its maintenance */
+    bool is_listed;      /* the instances of its failed host are among the outages */
 };
 
 typedef struct {

@@ -51,7 +51,7 @@ msk_history_take_over_stall(MskHistoryBuilder *self, MskOutage *outage)
     g_ptr_array_remove(loss->outages, stall);
     /* A host that is fenced for its storage has had one failure, and not two. */
     if (loss->outages->len == 0 && entry->failure == MSK_FAILURE_HOST) {
-        loss->is_merged = true;
+        loss->is_hidden = true;
         g_ptr_array_extend(entry->events, loss->events, NULL, NULL);
         g_hash_table_remove(self->storage_entries, loss->host_uuid);
     }

@@ -12,9 +12,10 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.browser import Browser
-from kit.host import wait_until
+from kit.host import KitError, wait_until
 from kit.recovery_site import HOST_BACK, Site, site_with
 from kit.services import program
+from test_host_commands import host_of
 from test_manage_inventory import done as manage
 from test_records import boot_host, fail_for_lack_of_room
 
@@ -223,6 +224,24 @@ def test_instances_of_missing_hosts_count_before_their_evacuation():
             "cmp2": ("needs_operator", {"forgotten": "down"}), "cmp3": ("open", {})}
         assert "of 2</small></b>instances back<br><small>2 down" in report(
             site.services.config_file())
+
+
+def test_the_reboot_of_a_drained_host_is_no_failure():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        nova.boot("cmp1", "web")
+        nova.boot("cmp1", "off", vm_state="stopped")
+        site.engine()
+        manage(site.services, "host drain cmp1")
+        nova.kill_host("cmp1", ago_s=90)
+        with pytest.raises(KitError, match="409.*under maintenance"):
+            site.report()
+        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 60, "cmp1 to be missing", 0.3)
+        assert failures(site) == {}
+
+        nova.boot("cmp1", "forced-there")
+        failure = failures(site)["host", "cmp1"]
+        assert (failure["result"], results(failure)) == ("needs_operator", {"forced-there": "down"})
 
 
 def test_an_instance_that_the_flow_does_not_start_is_not_back():
