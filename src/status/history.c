@@ -450,10 +450,32 @@ note_host_record(MskHistoryBuilder *self, const MskHostRecord *record, GHashTabl
         entry->is_on_maintenance = record->wish.maintenance;
         entry->may_be_planned = record->wish.maintenance &&
                                 !msk_host_state_is_failed(record->state) && entry->events->len == 0;
+        entry->is_cancelled = record->wish.is_cancelled;
         entry->follows_no_move = record->wish.is_cancelled ||
                                  (record->state == MSK_HOST_EVACUATING &&
                                   record->attempts.n_failed > 0 && !record->attempts.is_claimed);
     }
+}
+
+/* No event says that a cancellation has ended a step, but its notification has ended with it. */
+static bool
+end_cancelled_step(MskHistoryBuilder *self, MskStore *store, const MskHostRecord *record,
+                   GError **error)
+{
+    const MskHistoryEntry *entry = g_hash_table_lookup(self->host_entries, record->host->uuid);
+    MskHistoryStep *step = entry != NULL && entry->is_cancelled ? open_step(entry) : NULL;
+    g_autoptr(MskNotification) receipt = NULL;
+
+    if (step == NULL || record->notification_uuid == NULL) {
+        return true;
+    }
+    MskStoreResult result =
+        msk_store_notification_get(store, record->notification_uuid, &receipt, error);
+
+    if (result == MSK_STORE_DONE) {
+        step->end_us = MAX(receipt->meta.updated_at_us, step->start_us);
+    }
+    return result != MSK_STORE_FAILED;
 }
 
 static void
@@ -511,6 +533,46 @@ find_host(MskStore *store, GHashTable *hosts, const char *uuid, MskHostRecord **
     return result != MSK_STORE_FAILED;
 }
 
+static bool
+is_unconfirmed(const MskOutage *outage, GHashTable *open)
+{
+    return outage->state == MSK_OUTAGE_IS_DOWN && !g_hash_table_contains(open, outage);
+}
+
+/* A cancelled evacuation leaves no records, so only the host's list says what is still on it. */
+static void
+confirm_cancelled(MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHistory *history,
+                  GHashTable *open)
+{
+    bool has_unconfirmed = false;
+
+    if (!entry->is_cancelled || !entry->is_host_missing || !entry->is_listed) {
+        return;
+    }
+    for (unsigned i = 0; i < entry->outages->len && !has_unconfirmed; i++) {
+        has_unconfirmed = is_unconfirmed(g_ptr_array_index(entry->outages, i), open);
+    }
+    if (!has_unconfirmed) {
+        return;
+    }
+    g_autoptr(GPtrArray) instances = history->list_instances != NULL
+                                         ? history->list_instances(history->list_data, entry->host)
+                                         : NULL;
+
+    entry->is_listed = instances != NULL;
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+        MskOutage *outage = g_hash_table_lookup(self->outages, instance->uuid);
+
+        if (outage != NULL && outage->entry == entry && is_unconfirmed(outage, open)) {
+            set_text(&outage->reason, instance->is_leaving
+                                          ? "its recovery was cancelled, but it is on its way"
+                                          : "its recovery was cancelled");
+            g_hash_table_add(open, outage);
+        }
+    }
+}
+
 /* What no record confirms is not open, whatever the last event said. */
 static void
 close_unconfirmed(MskHistoryEntry *entry, GHashTable *open)
@@ -533,7 +595,7 @@ close_unconfirmed(MskHistoryEntry *entry, GHashTable *open)
     for (unsigned i = 0; i < entry->outages->len; i++) {
         MskOutage *outage = g_ptr_array_index(entry->outages, i);
 
-        if (outage->state == MSK_OUTAGE_IS_DOWN && !g_hash_table_contains(open, outage)) {
+        if (is_unconfirmed(outage, open)) {
             msk_history_end_outage(outage, MSK_OUTAGE_IS_UNKNOWN, last_us,
                                    "the engine no longer waits for it, and has not seen it run");
         }
@@ -541,7 +603,7 @@ close_unconfirmed(MskHistoryEntry *entry, GHashTable *open)
 }
 
 static bool
-note_records(MskHistoryBuilder *self, MskStore *store, GError **error)
+note_records(MskHistoryBuilder *self, const MskHistory *history, MskStore *store, GError **error)
 {
     g_autoptr(GPtrArray) down = NULL;
     g_autoptr(GHashTable) open = g_hash_table_new(NULL, NULL); /* of entries and outages */
@@ -553,7 +615,12 @@ note_records(MskHistoryBuilder *self, MskStore *store, GError **error)
         return false;
     }
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
-        note_host_record(self, g_ptr_array_index(self->overview.troubled, i), open);
+        const MskHostRecord *record = g_ptr_array_index(self->overview.troubled, i);
+
+        note_host_record(self, record, open);
+        if (!end_cancelled_step(self, store, record, error)) {
+            return false;
+        }
     }
     for (unsigned i = 0; i < down->len; i++) {
         const MskInstanceRecord *record = g_ptr_array_index(down, i);
@@ -570,6 +637,7 @@ note_records(MskHistoryBuilder *self, MskStore *store, GError **error)
         return false;
     }
     for (unsigned i = 0; i < self->entries->len; i++) {
+        confirm_cancelled(self, g_ptr_array_index(self->entries, i), history, open);
         close_unconfirmed(g_ptr_array_index(self->entries, i), open);
     }
     return true;
@@ -733,7 +801,7 @@ msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t un
     for (unsigned i = 0; i < self->events->len; i++) {
         note_event(&builder, g_ptr_array_index(self->events, i));
     }
-    if (!note_records(&builder, store, error)) {
+    if (!note_records(&builder, self, store, error)) {
         g_ptr_array_set_size(self->entries, 0);
         return false;
     }

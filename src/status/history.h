@@ -94,6 +94,7 @@ struct MskHistoryEntry {
     char *command;        /* (nullable) that follows the advice, ready for a shell */
     bool is_urgent;       /* nothing comes back without the advice */
     bool follows_no_move; /* so only their own records say that instances are still down */
+    bool is_cancelled;
     bool is_host_missing;
     bool is_on_maintenance;
     bool may_be_planned; /* its host went missing during its maintenance */
@@ -105,7 +106,7 @@ typedef struct {
     unsigned n_engines;
     int64_t n_unclaimed; /* notifications that no engine has taken */
 
-    /* (nullable) Set by the caller, to list the missing hosts that no evacuation has listed.
+    /* (nullable) Set by the caller, to list the missing hosts that no evacuation follows.
      * Returns: (transfer full) (nullable) (element-type MskInstance) */
     GPtrArray *(*list_instances)(void *data, const char *host);
     void *list_data;

@@ -15,7 +15,7 @@ from kit.browser import Browser
 from kit.host import KitError, wait_until
 from kit.recovery_site import HOST_BACK, Site, site_with
 from kit.services import program
-from test_host_commands import host_of
+from test_host_commands import host_of, wait_for
 from test_manage_inventory import done as manage
 from test_records import boot_host, fail_for_lack_of_room
 
@@ -242,6 +242,45 @@ def test_the_reboot_of_a_drained_host_is_no_failure():
         nova.boot("cmp1", "forced-there")
         failure = failures(site)["host", "cmp1"]
         assert (failure["result"], results(failure)) == ("needs_operator", {"forced-there": "down"})
+
+
+def rows(site):
+    """[(kind, name, result)] of all failures."""
+    return [(kind, one["name"], one["result"])
+            for (kind, _), failure in failures(site).items() for one in failure["instances"]]
+
+
+def test_a_cancelled_evacuation_shows_at_once_what_stays_down():
+    with ModelNova(evacuation_s=8) as nova, \
+            site_with(nova, host_failure_recovery_threads=1) as site:
+        guests = {nova.boot("cmp1", name): name for name in ("a", "b", "c")}
+        site.engine()
+        site.report()
+        wait_for_result(site, "host", "cmp1", "open")
+        first, = wait_until(lambda: [one for one in guests if nova.evacuations(one)], 60, "a move")
+        manage(site.services, "recovery cancel cmp1")
+        text = report(site.services.config_file(), "--format", "text")
+        assert text.startswith("3 instances are down now.\n") and "Cancelled with" in text, text
+        assert len(re.findall(r"DOWN .* its recovery was cancelled\n", text)) == 2, text
+
+        wait_until(lambda: nova.evacuations(first) == ["done"], 60, "Nova to end that move")
+        assert results(failures(site)["host", "cmp1"]) == {
+            name: "unknown" if uuid == first else "down" for uuid, name in guests.items()}
+
+
+def test_a_cancellation_ends_the_wait_at_a_gate():
+    with ModelNova() as nova, site_with(nova) as site:
+        nova.boot("cmp1", "web")
+        manage(site.services, "recovery pause")
+        site.engine()
+        site.report()
+        wait_for(site, "cmp1", "suspect", "paused")
+        config = site.services.config_file()
+        wait_until(lambda: "so far" in report(config), 60, "the wait to be shown", 0.3)
+        manage(site.services, "recovery cancel cmp1")
+        page = report(config)
+        assert "Held by gate paused" in page and "so far" not in page
+        assert rows(site) == [("host", "web", "down")]
 
 
 def test_an_instance_that_the_flow_does_not_start_is_not_back():
