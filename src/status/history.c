@@ -147,13 +147,13 @@ begin_outage(MskHistoryBuilder *self, const char *uuid, const MskHistoryFailure 
     MskOutage *before = g_hash_table_lookup(self->outages, uuid);
     bool was_missed = entry->host_state != MSK_ENTRY_HOST_FINE &&
                       (before == NULL || before->end_us < entry->start_us);
-
-    if (before != NULL) {
-        before->has_successor = true;
-    }
     MskOutage *outage = msk_history_add_outage(
         entry, uuid, was_missed ? MIN(entry->start_us, failure->at_us) : failure->at_us);
 
+    outage->predecessor = before != NULL && before->is_repeat ? before->predecessor : before;
+    if (outage->predecessor != NULL) {
+        outage->predecessor->has_successor = true;
+    }
     msk_history_take_over_stall(self, outage);
     (void) g_hash_table_replace(self->outages, outage->uuid, outage);
     return outage;
@@ -205,6 +205,36 @@ note_down(MskHistoryBuilder *self, const MskEvent *event, const char *uuid)
     return outage;
 }
 
+/* The boot of an evacuated host ends its failure, however long the repair has taken. */
+static bool
+is_same_failure(const MskOutage *first, const MskOutage *second)
+{
+    return first->entry == second->entry ||
+           (first->entry->failure == MSK_FAILURE_HOST &&
+            second->entry->failure == MSK_FAILURE_REBOOT &&
+            g_str_equal(first->entry->host_uuid, second->entry->host_uuid) &&
+            (first->target != NULL || first->state != MSK_OUTAGE_IS_BACK));
+}
+
+/* A host that boots reports the instances that it had, and does not know what became of them. */
+static void
+end_dropped(MskOutage *outage, int64_t at_us, const char *reason)
+{
+    MskOutage *first = outage->predecessor;
+    int64_t entry_end_us = outage->entry->end_us;
+
+    msk_history_end_outage(outage, MSK_OUTAGE_IS_DROPPED, at_us, reason);
+    if (first == NULL || outage->target != NULL || !is_same_failure(first, outage)) {
+        return;
+    }
+    outage->is_repeat = true;
+    outage->entry->end_us = entry_end_us;
+    if (first->state == MSK_OUTAGE_IS_LEFT_DOWN) {
+        set_outage_state(first, MSK_OUTAGE_IS_DROPPED);
+        set_text(&first->reason, outage->reason);
+    }
+}
+
 /* A host that an instance has left can drop it while its present host still waits for it. */
 static void
 drop_outage(MskOutage *outage, const MskEvent *event, const char *reason)
@@ -215,7 +245,7 @@ drop_outage(MskOutage *outage, const MskEvent *event, const char *reason)
         g_ptr_array_remove_index(outage->holders, index);
     }
     if (outage->holders->len == 0) {
-        msk_history_end_outage(outage, MSK_OUTAGE_IS_DROPPED, event->at_us, reason);
+        end_dropped(outage, event->at_us, reason);
     }
 }
 
@@ -720,8 +750,31 @@ compare_entries(const void *a, const void *b)
 }
 
 static void
+remove_repeats(MskHistoryEntry *entry)
+{
+    MskHistoryEntry *first = NULL;
+
+    for (unsigned i = entry->outages->len; i > 0; i--) {
+        const MskOutage *outage = g_ptr_array_index(entry->outages, i - 1);
+
+        if (outage->is_repeat) {
+            first = outage->predecessor->entry;
+            entry->n_outages[outage->state]--;
+            g_ptr_array_remove_index(entry->outages, i - 1);
+        }
+    }
+    if (first != NULL && entry->outages->len == 0) {
+        entry->is_hidden = true;
+        g_ptr_array_extend(first->events, entry->events, NULL, NULL);
+    }
+}
+
+static void
 finish_entries(GPtrArray *entries, int64_t since_us, int64_t until_us)
 {
+    for (unsigned i = 0; i < entries->len; i++) {
+        remove_repeats(g_ptr_array_index(entries, i));
+    }
     for (unsigned i = entries->len; i > 0; i--) {
         MskHistoryEntry *entry = g_ptr_array_index(entries, i - 1);
 

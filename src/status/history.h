@@ -27,7 +27,7 @@ typedef enum {
 
 typedef struct MskHistoryEntry MskHistoryEntry;
 
-typedef struct {
+typedef struct MskOutage {
     char *uuid;
     char *target; /* (nullable) the host to which it was evacuated */
     char *reason; /* (nullable) why it is not back */
@@ -35,6 +35,10 @@ typedef struct {
     int64_t start_us;
     int64_t end_us;     /* 0: it is down */
     bool has_successor; /* the instance has a later outage */
+
+    /* While the entries are built. */
+    struct MskOutage *predecessor; /* (nullable) */
+    bool is_repeat;                /* another outage stands for it */
 
     MskHistoryEntry *entry;
     GPtrArray *holders;           /* char *: the hosts on whose behalf the engine waits for it */

@@ -15,9 +15,9 @@ from kit.browser import Browser
 from kit.host import KitError, wait_until
 from kit.recovery_site import HOST_BACK, Site, site_with
 from kit.services import program
-from test_host_commands import host_of, wait_for
+from test_host_commands import host_of, status, wait_for
 from test_manage_inventory import done as manage
-from test_records import boot_host, fail_for_lack_of_room
+from test_records import boot_host, fail_for_lack_of_room, waiting
 
 pytestmark = [pytest.mark.one_thread, pytest.mark.xdist_group("browser")]
 
@@ -248,6 +248,42 @@ def rows(site):
     """[(kind, name, result)] of all failures."""
     return [(kind, one["name"], one["result"])
             for (kind, _), failure in failures(site).items() for one in failure["instances"]]
+
+
+def post_boot(site, guest):
+    """The monitor of cmp1 says that the instance ran there before the boot."""
+    events = ["events", "--kind", "instance_dropped", "--json"]
+    before = status(site, *events).stdout
+    with contextlib.suppress(KitError):  # the API refuses it during a maintenance, but notes it
+        site.post("VM", "cmp1", {"event": "LIFECYCLE", "instance_uuid": guest,
+                                 "vir_domain_event": "HOST_BOOTED"})
+    wait_until(lambda: status(site, *events).stdout != before and not waiting(site), 90,
+               "the engine to find the instance gone", 0.3)
+
+
+@pytest.mark.parametrize("repair_s", [0, 3600])
+def test_the_boot_of_an_evacuated_host_does_not_list_its_instances_again(repair_s):
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp1", "web")
+        site.engine()
+        site.finish(site.report())
+        with contextlib.closing(sqlite3.connect(site.services.dir / "masakari.sqlite", 30)) as db:
+            db.execute("UPDATE masakari_c_events SET happened_at = happened_at - ?",
+                       (repair_s * 10**6,))
+            db.commit()
+        nova.start_host("cmp1")
+        post_boot(site, guest)
+        assert rows(site) == [("host", "web", "back")] and len(failures(site)) == 1
+
+
+def test_an_instance_that_is_not_needed_is_listed_once():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        moved = nova.boot("cmp2", "moved")
+        site.engine()
+        post_boot(site, moved)
+        post_boot(site, moved)
+        assert [(kind, result) for kind, _, result in rows(site)] == [("reboot", "not_needed")]
 
 
 def test_a_cancelled_evacuation_shows_at_once_what_stays_down():
