@@ -29,19 +29,53 @@
 #define MAX_LINE       400                              /* characters of an event */
 #define MAX_DOWN       5 /* instances that are listed for a failure */
 #define BAR_WIDTH      24
+#define LIST_LIFE_US   (INT64_C(120) * G_USEC_PER_SEC)
+
+typedef struct {
+    GPtrArray *instances; /* MskInstance */
+    int64_t read_mono_us;
+} Listing;
 
 typedef struct {
     MskStore *store;
     MskInstanceNames *names;
     MskHistory *history;
     GHashTable *repeats;
-    char *warning;    /* (nullable) the one that was printed last */
-    int64_t event_id; /* of the last event that was printed */
+    GHashTable *listings; /* a host's name to its last Listing */
+    char *warning;        /* (nullable) the one that was printed last */
+    int64_t event_id;     /* of the last event that was printed */
     bool has_begun;
     bool as_json;
     bool on_terminal;
     bool has_colours;
 } Watch;
+
+static void
+free_listing(void *data)
+{
+    Listing *self = data;
+
+    g_ptr_array_unref(self->instances);
+    g_free(self);
+}
+
+/* A host is listed only once a minute, and the picture is drawn far more often. */
+static GPtrArray *
+list_instances(void *data, const char *host)
+{
+    const Watch *self = data;
+    const Listing fresh = {msk_instance_names_list(self->names, host), g_get_monotonic_time()};
+
+    if (fresh.instances != NULL) {
+        (void) g_hash_table_replace(self->listings, g_strdup(host),
+                                    g_memdup2(&fresh, sizeof fresh));
+    }
+    const Listing *last = g_hash_table_lookup(self->listings, host);
+
+    return last != NULL && fresh.read_mono_us - last->read_mono_us < LIST_LIFE_US
+               ? g_ptr_array_ref(last->instances)
+               : NULL;
+}
 
 /* ---- line by line ------------------------------------------------------------------------ */
 
@@ -345,15 +379,20 @@ msk_status_watch(MskCommandCall *call, GError **error)
     g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
     g_autoptr(MskHistory) history = msk_history_new();
     g_autoptr(GHashTable) repeats = msk_event_repeats_new();
+    g_autoptr(GHashTable) listings =
+        g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_listing);
     bool as_json = msk_command_flag(call, "--json");
     Watch self = {.store = store,
                   .names = names,
                   .history = history,
                   .repeats = repeats,
+                  .listings = listings,
                   .as_json = as_json,
                   .on_terminal = !as_json && isatty(STDOUT_FILENO) == 1,
                   .has_colours = g_getenv("NO_COLOR") == NULL};
 
+    history->list_instances = list_instances;
+    history->list_data = &self;
     msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
     bool ok = store != NULL && watch(&self, signals, interval_s, error);
 

@@ -15,9 +15,10 @@ import termios
 import pytest
 
 from fakes.nova import ModelNova
-from kit.host import wait_until
+from kit.host import KitError, wait_until
 from kit.recovery_site import site_with
 from kit.services import program
+from test_host_commands import host_of
 
 pytestmark = pytest.mark.one_thread
 
@@ -132,6 +133,51 @@ def test_a_terminal_shows_the_progress():
     for frame in text.split("\x1b[H")[1:]:
         shown = re.sub(r"\x1b\[[0-9?]*[A-Za-z]", "", frame).split("\r\n")
         assert len(shown) <= 12 and max(map(len, shown)) <= 60, frame
+
+
+@contextlib.contextmanager
+def terminal(site):
+    master, slave = os.openpty()
+    watcher = Watcher(site.services, out=slave)
+    watcher.fd = master
+    os.close(slave)
+    try:
+        yield watcher
+    finally:
+        watcher.read()
+        watcher.interrupt()
+        os.close(master)
+
+
+def frames(watcher, count):
+    """The first pictures."""
+    wait_until(lambda: watcher.read().count("\x1b[J") >= count, 60, "the pictures")
+    return watcher.text.split("\x1b[J")[:count]
+
+
+def test_an_empty_host_that_is_off_for_its_maintenance_is_no_failure():
+    with ModelNova() as nova, site_with(nova) as site:
+        site.engine()
+        site.services.manage("host", "maintenance", "cmp1", "on")
+        with pytest.raises(KitError, match="409.*under maintenance"):
+            site.report()
+        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 60, "cmp1 to be missing", 0.3)
+        with terminal(site) as watcher:
+            assert all("No failure is on record" in frame for frame in frames(watcher, 3))
+
+
+def test_the_instances_of_a_cancelled_evacuation_stay_down():
+    with ModelNova(evacuation_s=60) as nova, site_with(nova) as site:
+        guests = [nova.boot("cmp1") for _ in range(2)]
+        site.engine()
+        site.report()
+        with terminal(site) as watcher:
+            watcher.wait("0 of 2 instances back")
+            wait_until(lambda: all(map(nova.evacuations, guests)), 60, "the evacuations")
+            site.services.manage("recovery", "cancel", "cmp1")
+            watcher.wait("Cancelled with")
+            shown = [frame for frame in watcher.text.split("\x1b[H") if "Cancelled with" in frame]
+            assert all("2 instances are down now." in frame for frame in shown), shown
 
 
 def test_it_goes_on_when_the_database_is_back_and_ends_with_its_reader():
