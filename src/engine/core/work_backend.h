@@ -74,6 +74,6 @@ typedef struct MskWorkBackend {
     /** record: (nullable) makes the backend's own records follow a step that is done. */
     void (*record)(const MskJob *job, const MskWorkStep *step);
     /** keep_off: (nullable) for a stop that has failed, perhaps with its host. Unless the instance
-     *  is seen running again, no recovery starts it. */
+     * is seen running again, neither an evacuation nor a boot starts it. */
     void (*keep_off)(const MskJob *job, const MskWorkStep *step);
 } MskWorkBackend;

@@ -8,7 +8,6 @@
 #include "engine/failure/gatekeeper.h"
 #include "engine/failure/host_fencing.h"
 #include "engine/host/next_step.h"
-#include "engine/instance/instance_backend.h"
 #include "engine/move/move_round.h"
 #include "engine/move/recovery_method.h"
 #include "engine/settings/time_limits.h"
@@ -255,43 +254,6 @@ isolate(MskEvacuation *self)
                : outcome;
 }
 
-static bool
-renew_give_up(MskRecordChange *change, G_GNUC_UNUSED void *data)
-{
-    change->instance->since = change->now;
-    return change->instance->is_given_up;
-}
-
-/* Nova can still show an instance as active or in error that was given up in an earlier failure of
- * the host. That give-up holds for this failure too. Returns: false when the recovery was stopped.
- */
-static bool
-renew_give_ups(const MskEvacuation *self)
-{
-    MskRecovery *recovery = self->recovery;
-    const MskInstanceBackend *backend = recovery->context->instance_backend;
-    g_autoptr(GPtrArray) records = NULL;
-    bool goes_on = backend->has_run_since == NULL ||
-                   MSK_RECOVERY_STORE(recovery, msk_store_instance_records, recovery->host->uuid,
-                                      &records) == MSK_STORE_DONE;
-
-    for (unsigned i = 0; goes_on && records != NULL && i < records->len; i++) {
-        const MskInstanceRecord *record = g_ptr_array_index(records, i);
-        const MskRecordScope scope = {.host_uuid = record->host_uuid,
-                                      .instance_uuid = record->uuid};
-        bool has_run = true;
-
-        if (record->is_given_up && record->need >= MSK_NEED_START_AFTER_BOOT &&
-            !msk_is_given_up_since(record, self->missing_since) &&
-            backend->has_run_since(recovery->context, record->uuid,
-                                   msk_to_wall(record->reported_at, record->ahead_us), &has_run) &&
-            !has_run) {
-            goes_on = msk_recovery_change_in(recovery, &scope, renew_give_up, NULL, NULL);
-        }
-    }
-    return goes_on;
-}
-
 static MskOutcome
 plan(MskEvacuation *self)
 {
@@ -301,7 +263,7 @@ plan(MskEvacuation *self)
     if (outcome != MSK_DONE || !has_task(self, MSK_HOST_TASK_PREPARE)) {
         return outcome;
     }
-    outcome = renew_give_ups(self) ? msk_round_plan(self) : MSK_STOPPED;
+    outcome = msk_round_plan(self);
     if (!has_task(self, MSK_HOST_TASK_EVACUATE)) {
         g_array_set_size(self->moves, 0);
         g_ptr_array_set_size(self->rows, (int) n_earlier);
@@ -406,6 +368,7 @@ has_left_any(const MskEvacuation *self)
 typedef struct {
     MskHostInput input;
     const char *cause;
+    bool has_open_moves; /* of EVACUATED */
 } Ending;
 
 static bool
@@ -417,6 +380,10 @@ store_ending(MskRecordChange *change, void *data)
     /* A host that is returning has been seen alive since, and may have instances again. */
     if (record->state != MSK_HOST_RETURNING) {
         (void) msk_host_apply(change, ending->input, ending->cause);
+    }
+    /* The attempt may be cancelled during its last hooks. */
+    if (ending->input == MSK_INPUT_EVACUATED) {
+        record->has_open_moves = ending->has_open_moves;
     }
     if (ending->input == MSK_INPUT_DRY_RUN) {
         record->attempts.next = MSK_NEVER_AGAIN;
@@ -440,7 +407,8 @@ end_evacuated(MskEvacuation *self)
                                      : "no instance had to be evacuated";
 
     /* The host is empty whether or not the last hooks succeed. */
-    if (msk_recovery_change(self->recovery, store_ending, &(Ending){MSK_INPUT_EVACUATED, reason},
+    if (msk_recovery_change(self->recovery, store_ending,
+                            &(Ending){MSK_INPUT_EVACUATED, reason, self->recovery->has_open_moves},
                             NULL) &&
         run_hooks(self, MSK_FLOW_MAX_TASKS) == MSK_DONE) {
         finish(self->recovery, evacuates && !has_moves && self->recovery->next_hook == 0, reason);
@@ -451,11 +419,24 @@ static void
 end_dry_run(MskEvacuation *self)
 {
     if ((!has_task(self, MSK_HOST_TASK_PREPARE) || msk_round_plan(self) == MSK_DONE) &&
-        msk_recovery_change(self->recovery, store_ending,
-                            &(Ending){MSK_INPUT_DRY_RUN, "[host_failure] dry_run is set"}, NULL)) {
+        msk_recovery_change(
+            self->recovery, store_ending,
+            &(Ending){.input = MSK_INPUT_DRY_RUN, .cause = "[host_failure] dry_run is set"},
+            NULL)) {
         msk_recovery_event(self->recovery, MSK_EVENT_DRY_RUN, NULL);
         finish(self->recovery, true, "a dry run: nothing was evacuated");
     }
+}
+
+static bool
+has_moved_all(const MskEvacuation *self)
+{
+    for (unsigned i = 0; i < self->rows->len; i++) {
+        if (((const MskMoveRow *) g_ptr_array_index(self->rows, i))->status != MSK_MOVE_SUCCEEDED) {
+            return false;
+        }
+    }
+    return self->rows->len > 0;
 }
 
 /* That is no failure, unless Nova has still to end an evacuation. */
@@ -465,13 +446,17 @@ end_alive(MskEvacuation *self)
     bool had_begun = self->off_us != 0 || self->rows->len > 0;
     bool is_open = msk_evacuation_has_open_moves(self);
 
+    self->recovery->has_found_it_alive = true;
+    if (!is_open && has_moved_all(self)) {
+        finish(self->recovery, false, "the host has been evacuated, and is back");
+        return;
+    }
     (void) msk_evacuation_fail(
         self, is_open ? MSK_RETRY_LATER : MSK_NEVER, MSK_EVENT_NOT_RECOVERED,
         had_begun ? "it was started while it was recovered. The instances that are left there were "
                     "not evacuated, as they may be running."
                   : "it is alive, so nothing was evacuated.",
         NULL);
-    self->recovery->has_found_it_alive = true;
     if (!is_open) {
         self->recovery->status = MSK_NOTIFICATION_FINISHED;
         self->recovery->reason = "the host is alive";

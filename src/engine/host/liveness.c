@@ -8,12 +8,16 @@ msk_host_is_alive(const MskHostRecord *record)
 }
 
 static MskRecordTime
+last_seen_down(const MskHostEvidence *evidence)
+{
+    return msk_later_of(msk_later_of(evidence->missing_since, evidence->reported_at),
+                        evidence->proof_at);
+}
+
+static MskRecordTime
 host_loss(const MskHostRecord *record)
 {
-    const MskHostEvidence *evidence = &record->evidence;
-
-    return msk_later_of(msk_later_of(evidence->missing_since, evidence->reported_at),
-                        msk_later_of(evidence->proof_at, record->evacuating_at));
+    return msk_later_of(last_seen_down(&record->evidence), record->evacuating_at);
 }
 
 MskRecordTime
@@ -31,8 +35,12 @@ outweighs(const MskHostRecord *record, MskSign source, MskRecordTime at)
         (source == MSK_SIGN_BACKEND || source == MSK_SIGN_MONITOR) &&
         record->state != MSK_HOST_EVACUATING && record->state != MSK_HOST_DOWN &&
         (record->storage.is_cause || !msk_is_later(at, record->evidence.fresh_until));
+    /* The host can boot between a proof and the evacuation that rests on it. */
+    bool voids_proof = (source == MSK_SIGN_BOOT || source == MSK_SIGN_CLUSTER) &&
+                       record->state == MSK_HOST_EVACUATING && record->evidence.proof_kind != NULL;
 
-    return msk_is_later(at, host_loss(record)) && !may_be_dying;
+    return msk_is_later(at, voids_proof ? last_seen_down(&record->evidence) : host_loss(record)) &&
+           !may_be_dying;
 }
 
 void

@@ -67,17 +67,17 @@ store_update(const Update *self)
 static MskLastSeen
 last_seen(const MskServer *server, const MskPlacement *before)
 {
+    bool was_crashed = before != NULL && before->last_seen == MSK_LAST_SEEN_CRASHED;
+
     if (server->vm_state != MSK_VM_STOPPED || server->stop_reason == MSK_STOP_MIGRATED) {
-        return MSK_LAST_SEEN_OTHERWISE;
+        return MSK_LAST_SEEN_ON;
     }
-    if (server->stop_reason == MSK_STOP_UNKNOWN) {
-        return before != NULL ? before->last_seen : MSK_LAST_SEEN_OTHERWISE;
-    }
-    if (server->stop_reason == MSK_STOP_FAILURE) {
+    if (server->stop_reason == MSK_STOP_FAILURE ||
+        (server->stop_reason == MSK_STOP_UNKNOWN && was_crashed)) {
         return MSK_LAST_SEEN_CRASHED;
     }
     /* A transient domain is about to vanish by itself. */
-    return server->is_transient ? MSK_LAST_SEEN_OTHERWISE : MSK_LAST_SEEN_STOPPED;
+    return server->is_transient ? MSK_LAST_SEEN_ON : MSK_LAST_SEEN_OFF;
 }
 
 /* @before: (nullable) NULL for a new instance. @wish: what was known of it. */
@@ -156,7 +156,7 @@ follow_placement(const Update *self, const MskPlacement *placement)
         }
         update_placement(self, guest, placement, placement->wish);
     } else if (placement->wish == MSK_GUEST_WANTED_STOPPED ||
-               placement->last_seen == MSK_LAST_SEEN_STOPPED ||
+               placement->last_seen == MSK_LAST_SEEN_OFF ||
                (!reading->host->may_shut_down && !msk_is_host_stopping(record))) {
         /* A host that shuts down ends its transient domains too, which no owner has deleted. */
         add_change(self, placement, NULL);
@@ -324,21 +324,26 @@ forget_stop(MskRecordChange *change, void *data)
     const MskInstanceRecord *read = data;
     MskInstanceRecord *record = change->instance;
 
-    if (record->state != MSK_AT_REST || record->stopped_at.wall_us != read->stopped_at.wall_us) {
+    if (record->state != MSK_AT_REST || record->stopped_at.wall_us != read->stopped_at.wall_us ||
+        record->since.us != read->since.us) {
         return false;
     }
     record->stopped_at = (MskWallTime){0};
     record->restart.own_stop = MSK_OWN_STOP_NONE;
+    record->is_given_up =
+        record->is_outage_given_up || (record->is_given_up && !msk_was_given_up_off(record));
     return true;
 }
 
-/* Monitors report stops and no starts, so only a reading shows that a stop no longer holds. The
- * host is asked again, because the record is newer than the listing. */
+/* Monitors report stops and no starts, so only a reading shows that a stop or a give-up no longer
+ * holds. The host is asked again, because the record is newer than the listing. */
 static void
 follow_start(MskHostReading *reading, MskInstanceRecord *record)
 {
-    const MskGuest *guest =
-        record->stopped_at.wall_us != 0 ? msk_reading_find(reading, record->uuid) : NULL;
+    const MskGuest *guest = record->stopped_at.wall_us != 0 ||
+                                    (msk_was_given_up_off(record) && !record->is_outage_given_up)
+                                ? msk_reading_find(reading, record->uuid)
+                                : NULL;
 
     if (guest != NULL && guest->server->vm_state == MSK_VM_ACTIVE &&
         msk_reading_state(reading, record->uuid) == MSK_VM_ACTIVE) {

@@ -208,7 +208,7 @@ follow_later_stop(const Check *self, const MskKvmHost *host)
     MskPlacementChange change = {placement, after, MSK_TOMBSTONE_CRASHED};
 
     after->wish = MSK_GUEST_WANTED_STOPPED;
-    after->last_seen = MSK_LAST_SEEN_STOPPED;
+    after->last_seen = MSK_LAST_SEEN_OFF;
     return MSK_RECOVERY_STORE(self->recovery, msk_store_placements_change, &self->recovery->ref,
                               &change, 1) == MSK_STORE_DONE
                ? MSK_OBSERVED_STOPPED_BY_OWNER

@@ -87,7 +87,7 @@ msk_has_departed(const MskPlacement *placement, const MskGuest *guest)
 {
     return placement->wish == MSK_GUEST_WANTED_RUNNING &&
            (guest != NULL ? guest->server->stop_reason == MSK_STOP_MIGRATED && !guest->saved
-                          : placement->last_seen != MSK_LAST_SEEN_STOPPED);
+                          : placement->last_seen == MSK_LAST_SEEN_ON || placement->is_presumed);
 }
 
 /* Whether the instance has run on that host since it was last recorded there, and has ended. A boot

@@ -199,8 +199,8 @@ owners_wish(const Report *self, const MskInstanceNotice *notice)
 static bool
 ends_given_up_outage(const MskInstanceRecord *record, const MskInstanceNotice *notice)
 {
-    return record->need == MSK_NEED_RESUME && (notice->kind == MSK_NOTICE_STORAGE_RESTORED ||
-                                               notice->kind == MSK_NOTICE_HAD_IO_ERRORS);
+    return record->is_outage_given_up && (notice->kind == MSK_NOTICE_STORAGE_RESTORED ||
+                                          notice->kind == MSK_NOTICE_HAD_IO_ERRORS);
 }
 
 /* Only a later failure takes up an instance that was given up. The end of its storage outage is
@@ -209,16 +209,14 @@ static bool
 is_of_given_up_failure(const Report *self, const MskInstanceNotice *notice, bool is_same_second)
 {
     const MskInstanceRecord *record = self->change->instance;
-    bool was_gone =
-        record->need == MSK_NEED_RESTART_AFTER_CRASH || record->need >= MSK_NEED_START_AFTER_BOOT;
     MskRecordTime began_at = msk_time_add(notice->happened_at, -self->triage.unwatched_us);
 
-    if (notice->kind == MSK_NOTICE_STOPPED || notice->kind == MSK_NOTICE_STORAGE_RESTORED) {
-        return ends_given_up_outage(record, notice);
+    if (notice->kind == MSK_NOTICE_STOPPED) {
+        return false;
     }
     return ends_given_up_outage(record, notice) || is_same_second ||
            msk_is_later(record->since, notice->happened_at) ||
-           (was_gone && msk_is_later(record->reported_at, began_at));
+           (msk_was_given_up_off(record) && msk_is_later(record->reported_at, began_at));
 }
 
 static void
@@ -273,8 +271,8 @@ note_instance(const Report *self)
     if (record->is_given_up && !self->is_old &&
         is_of_given_up_failure(self, &notice, is_same_second)) {
         if (ends_given_up_outage(record, &notice)) { /* the next errors are a new failure */
-            record->need = MSK_NEED_RESTART_AFTER_ERRORS;
-            record->since = self->change->now;
+            record->is_outage_given_up = false;
+            record->failed_at = notice.generated_at;
         }
         return;
     }

@@ -162,13 +162,17 @@ is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
             record->restart.own_stop != MSK_OWN_STOP_NONE);
 }
 
+/* `instance stop` leaves such a record too. Its placement has that instance moved as a stopped one.
+ */
 static bool
 is_given_up(const MskEvacuation *self, const MskInstance *instance)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
 
     return msk_recovery_read_instance(self->recovery, NULL, instance->uuid, &record) &&
-           msk_is_given_up_since(record, self->missing_since);
+           msk_is_given_up_since(record, self->missing_since) &&
+           !(self->recovery->context->host_backend->has_placements &&
+             record->need == MSK_NEED_RESTART_AFTER_CRASH);
 }
 
 /* A reset or a failed evacuation leaves an instance in error, so only that move, and the record

@@ -264,7 +264,10 @@ observe_stuck_task(MskRecovery *recovery, const MskServer *server, MskObservatio
 static bool
 was_started_before_report(MskRecovery *recovery, const MskServer *server, int64_t started_us)
 {
-    int64_t report_age_us = ABS(g_get_real_time() - recovery->failed_at.wall_us);
+    const MskInstanceRecord *record = recovery->instance;
+    int64_t report_age_us =
+        ABS(msk_to_wall(record->since, record->ahead_us).wall_us - recovery->failed_at.wall_us) +
+        g_get_monotonic_time() - recovery->claimed_mono_us;
 
     return report_age_us <= MSK_CLOCK_SKEW_US ||
            read_heartbeat(recovery, server) - started_us > report_age_us + MSK_SYNCED_SKEW_US;

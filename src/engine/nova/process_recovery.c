@@ -116,7 +116,8 @@ disable(Process *self)
         MskComputeCall call = {0};
         g_autoptr(GError) error = NULL;
 
-        if (!msk_recovery_may_change(recovery, &call)) {
+        /* The host may have been lost and taken back while Nova was away, or a hook ran. */
+        if (!is_needed(recovery) || !msk_recovery_may_change(recovery, &call)) {
             return false;
         }
         g_autoptr(MskComputeService) service =

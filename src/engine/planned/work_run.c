@@ -415,6 +415,10 @@ take_turn(Run *self)
     if (ongoing->len > 0) {
         return run_steps(self, ongoing, ongoing->len);
     }
+    /* What becomes of its host afterwards does not change the result of a single step. */
+    if (!msk_work_is_for_host(work) && msk_work_count_steps(work, MSK_STEP_DONE) > 0) {
+        return finish(self);
+    }
     if (self->turn.action == MSK_WORK_GIVE_UP) {
         return end_work(self, self->turn.reason);
     }

@@ -82,11 +82,10 @@ msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRe
     if (is_host_missing) {
         self->need = MAX(self->need, MSK_NEED_START_AFTER_BOOT);
         self->reported_at = now;
-    } else if (self->state == MSK_DOWN_STORAGE_FAILED && !msk_down_awaits_shutdown(self)) {
-        self->need = MSK_NEED_RESUME;
-    } else if (self->state == MSK_AT_REST || self->need == MSK_NEED_RESUME) {
-        self->need = MSK_NEED_RESTART_AFTER_ERRORS; /* no further notice is part of it */
+    } else if (self->state == MSK_AT_REST) {
+        self->need = MSK_NEED_RESUME; /* no engine has noted its failure yet */
     }
+    self->is_outage_given_up = self->state == MSK_DOWN_STORAGE_FAILED;
     self->is_given_up = true;
     msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
 }
@@ -166,7 +165,7 @@ note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecord
     self->clocks_agree = notice->clocks_agree;
     self->is_superseded = !is_of_host && (was_started_since || self->stopped_at.wall_us != 0);
     self->has_left = false;
-    self->is_given_up = false;
+    self->is_given_up = self->is_outage_given_up = false;
     self->restart.phase = MSK_PHASE_STOP;
 }
 
@@ -322,6 +321,13 @@ bool
 msk_down_was_lost_with_host(const MskInstanceRecord *self)
 {
     return self != NULL && self->state != MSK_AT_REST && self->need >= MSK_NEED_START_AFTER_BOOT;
+}
+
+bool
+msk_was_given_up_off(const MskInstanceRecord *self)
+{
+    return self->is_given_up &&
+           (self->need == MSK_NEED_RESTART_AFTER_CRASH || self->need >= MSK_NEED_START_AFTER_BOOT);
 }
 
 bool

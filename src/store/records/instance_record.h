@@ -70,7 +70,8 @@ typedef struct {
     MskRecordTime since; /* in this state */
     char *reason;        /* (nullable) why it still waits, for operators */
 
-    bool is_given_up; /* by an operator, until its next failure */
+    bool is_given_up;        /* by an operator, until its next failure */
+    bool is_outage_given_up; /* the end of a storage outage is still to come, and is part of that */
 
     /* What was seen of it. */
     MskRecordTime reported_at; /* when its last failure was noted */
@@ -166,9 +167,8 @@ void msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *
 void msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const char *reason,
                                MskRecordTime now);
 
-/** msk_instance_record_give_up: an operator does not want it back from its present failure. Its
- * need then says which notices are still part of that failure; see is_of_given_up_failure() in
- *  engine/loop/intake.c. */
+/** msk_instance_record_give_up: an operator does not want it back from its present failure.
+ *  engine/loop/intake.c says which notices are still part of that. */
 void msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRecordTime now);
 
 /** msk_instance_record_keep_off: an operator has stopped it, so no failure until now counts. */
@@ -189,6 +189,9 @@ bool msk_down_awaits_shutdown(const MskInstanceRecord *self);
 /** msk_down_was_lost_with_host: whether it ran until its host shut down or crashed, whatever Nova
  *  or libvirt say of it now. @self: (nullable) */
 bool msk_down_was_lost_with_host(const MskInstanceRecord *self);
+
+/** msk_was_given_up_off: whether it had no QEMU process then, so that any later one is new. */
+bool msk_was_given_up_off(const MskInstanceRecord *self);
 
 /** msk_is_given_up_since: an earlier give-up was of another failure. @self: (nullable) */
 bool msk_is_given_up_since(const MskInstanceRecord *self, MskRecordTime since);

@@ -9,8 +9,8 @@
     "host_uuid, instance_uuid, state, need, since, reason, reported_at, failed_at, clocks_agree, " \
     "is_superseded, has_left, stopped_at, died_at, notification_uuid, n_failed_attempts, "         \
     "next_attempt_at, turn_at, started_at, n_restarts, phase, own_stop, is_given_up, "             \
-    "ran_until_boot"
-#define N_COLUMNS  23
+    "ran_until_boot, is_outage_given_up"
+#define N_COLUMNS  24
 #define IS_CLAIMED MSK_HAS_OPEN_CLAIM("d.notification_uuid")
 #define SELECT                                                                                     \
     "SELECT " COLUMNS ", CASE WHEN " IS_CLAIMED " THEN 1 ELSE 0 END, " MSK_SELECT_CLOCK_AHEAD      \
@@ -80,6 +80,7 @@ read_row(MskDbStatement *row)
     self->restart = msk_rows_read_restart(row, column);
     self->is_given_up = msk_db_int(row, column + 2) != 0;
     self->ran_until_boot = msk_db_int(row, column + 3) != 0;
+    self->is_outage_given_up = msk_db_int(row, column + 4) != 0;
     self->attempts.is_claimed = msk_db_int(row, N_COLUMNS) != 0;
     self->ahead_us = msk_db_int(row, N_COLUMNS + 1);
     return self;
@@ -276,6 +277,7 @@ values_of(const MskInstanceRecord *self, const char *reason)
         MSK_DB_T(own_stop_names[self->restart.own_stop]),
         MSK_DB_I(self->is_given_up),
         MSK_DB_I(self->ran_until_boot),
+        MSK_DB_I(self->is_outage_given_up),
     }};
 }
 
@@ -293,7 +295,7 @@ msk_store_write_instance_record(MskDb *db, const MskInstanceRecord *before,
 
     return msk_db_run(db,
                       "REPLACE INTO masakari_c_instance_records (" COLUMNS ") VALUES (?, ?, ?, ?, "
-                      "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                      "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                       values.of, N_COLUMNS, NULL, error);
 }
 
@@ -330,10 +332,10 @@ expire_work(MskDb *db, void *data, GError **error)
                    msk_db_run(
                        db,
                        "DELETE FROM masakari_c_instance_records WHERE state = 'at_rest' AND "
-                       "since < ? AND (is_given_up = 0 OR (own_stop = 'none' AND need NOT IN "
-                       "('resume', 'start_after_boot', 'autostart') AND host_uuid NOT IN "
-                       "(SELECT host_uuid FROM masakari_c_host_states WHERE state <> "
-                       "'in_service')))",
+                       "since < ? AND (is_given_up = 0 OR (own_stop = 'none' AND "
+                       "is_outage_given_up = 0 "
+                       "AND host_uuid NOT IN (SELECT host_uuid FROM masakari_c_host_states WHERE "
+                       "state <> 'in_service' OR maintenance = 1)))",
                        MSK_DB_ARGS(MSK_DB_I(clock.now.us - *(const int64_t *) data)), NULL, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;

@@ -22,7 +22,11 @@ typedef enum {
 
 /* How an instance was last seen. libvirtd can forget why a domain is off. The numbers are stored.
  */
-typedef enum { MSK_LAST_SEEN_OTHERWISE, MSK_LAST_SEEN_CRASHED, MSK_LAST_SEEN_STOPPED } MskLastSeen;
+typedef enum {
+    MSK_LAST_SEEN_ON, /* or migrating */
+    MSK_LAST_SEEN_CRASHED,
+    MSK_LAST_SEEN_OFF,
+} MskLastSeen;
 
 typedef struct {
     char *uuid;

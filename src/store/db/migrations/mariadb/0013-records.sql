@@ -82,6 +82,7 @@ CREATE TABLE IF NOT EXISTS masakari_c_instance_records (
     own_stop VARCHAR(16),
     is_given_up INTEGER NOT NULL DEFAULT 0,
     ran_until_boot INTEGER NOT NULL DEFAULT 0,
+    is_outage_given_up INTEGER NOT NULL DEFAULT 0,
     PRIMARY KEY (host_uuid, instance_uuid)
 ) ENGINE=InnoDB;
 CREATE INDEX IF NOT EXISTS masakari_c_instance_records_state_idx

@@ -75,6 +75,7 @@ CREATE TABLE masakari_c_instance_records (
     own_stop VARCHAR(16),
     is_given_up INTEGER NOT NULL DEFAULT 0,
     ran_until_boot INTEGER NOT NULL DEFAULT 0,
+    is_outage_given_up INTEGER NOT NULL DEFAULT 0,
     PRIMARY KEY (host_uuid, instance_uuid)
 );
 CREATE INDEX masakari_c_instance_records_state_idx ON masakari_c_instance_records (state, since);
