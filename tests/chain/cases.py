@@ -20,6 +20,7 @@ SERVICES = ("libvirtd", "nova-compute")
 STUCK_FOR_GOOD = ("soft_reboot", "hard_reboot")
 REFUSAL_S = 30
 POWER_SYNC_S = 660  # Nova's sync_power_state_interval, and a minute
+RETRY_S = 120  # between two attempts of an evacuation
 STUCK_TASK_S = 240  # the engine gives a task of Nova some minutes before it takes it for stuck
 
 
@@ -297,6 +298,9 @@ class Case(typing.NamedTuple):
             # The request can collide with the engine's start. The instance runs then, but Nova
             # corrects its power state only when it compares the states next time.
             return POWER_SYNC_S
+        if self == ("evacuation", "finishing", "libvirtd"):
+            # The target can keep the domain, and refuse the second attempt. The third avoids it.
+            return RETRY_S
         is_stuck = (self.moment in ("starting", "copying") or self.service == "nova-compute"
                     or (self.operation, self.moment) == ("soft_reboot", "before"))
         return STUCK_TASK_S if is_stuck else 0

@@ -261,6 +261,7 @@ give_up(const char *name, bool is_refused)
     if ((record == NULL || !sim_give_up(record)) != is_refused) {
         sim_fail("%s %s be given up", name, is_refused ? "can" : "cannot");
     }
+    sim_find_server(name)->is_given_up |= !is_refused;
 }
 
 /* @words: <command> [<host> [refused] | <server> [refused] | <seconds>] */

@@ -21,9 +21,8 @@
  */
 bool msk_run_hooks(MskRecovery *recovery, unsigned before, json_t *subject, const char *what);
 
-/** msk_run_next_hook: the same for the first of them. While too many programs are running, it only
- * waits a moment, so that the caller can check again whether the hook is still due. @subject:
- * (transfer none) */
+/** msk_run_next_hook: the same for the first of them. While too many programs are running it only
+ *  waits a moment, so that the caller can check again. @subject: (transfer none) */
 bool msk_run_next_hook(MskRecovery *recovery, unsigned before, json_t *subject, const char *what);
 
 /** msk_skip_hooks: this attempt runs none of those before task @before. */

@@ -73,7 +73,7 @@ typedef struct MskWorkBackend {
                             GError **error);
     /** record: (nullable) makes the backend's own records follow a step that is done. */
     void (*record)(const MskJob *job, const MskWorkStep *step);
-    /** keep_off: (nullable) for a stop that has failed, perhaps with its host. Unless the instance
-     * is seen running again, neither an evacuation nor a boot starts it. */
+    /** keep_off: (nullable) for a stop that has failed, perhaps with its host. Neither an
+     *  evacuation nor a boot starts the instance, unless it is seen running again. */
     void (*keep_off)(const MskJob *job, const MskWorkStep *step);
 } MskWorkBackend;

@@ -354,6 +354,13 @@ has_excluded(const MskEvacuation *self)
 static bool
 has_left_any(const MskEvacuation *self)
 {
+    for (unsigned i = 0; i < self->moves->len; i++) {
+        const MskMove *move = &g_array_index(self->moves, MskMove, i);
+
+        if (move->is_given_up && move->row->status == MSK_MOVE_IGNORED) {
+            return true;
+        }
+    }
     for (unsigned i = self->first_new_row; i < self->rows->len; i++) {
         const MskMoveRow *row = g_ptr_array_index(self->rows, i);
 

@@ -92,6 +92,16 @@ judge_verdict(const MskHostRecord *record, const MskVerdict *verdict)
                            msk_reason_type(verdict->reason)->text);
 }
 
+static bool
+is_given_up(const MskRecoveryContext *context, const MskHostRecord *host, const char *uuid)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    return msk_store_instance_record(context->store, host->host->uuid, uuid, &record, NULL) ==
+               MSK_STORE_DONE &&
+           msk_is_given_up_since(record, host->storage.lost_at);
+}
+
 char *
 msk_storage_find_obstacle(const MskRecoveryContext *context, const MskHostRecord *record,
                           bool needs_victim)
@@ -123,7 +133,8 @@ msk_storage_find_obstacle(const MskRecoveryContext *context, const MskHostRecord
             obstacle = judge_verdict(record, verdict);
             has_victim = has_victim ||
                          (verdict->fate == MSK_FATE_RECOVERED && verdict->instance->should_run &&
-                          msk_host_stalls(record, verdict->instance->uuid));
+                          msk_host_stalls(record, verdict->instance->uuid) &&
+                          !is_given_up(context, record, verdict->instance->uuid));
         }
     }
     return obstacle != NULL || has_victim || !needs_victim

@@ -262,8 +262,7 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
         if (!record->has_open_moves) { /* those belong to the last receipt */
             record->attempts.n_failed = 0;
         }
-        /* An attempt for its dead nova-compute may still run, but does not stand for this failure.
-         */
+        /* An attempt for its dead nova-compute may still run, but is not of this failure. */
         if (is_new_failure && record->state == MSK_HOST_DEGRADED && !record->has_open_moves) {
             record->attempts.is_claimed = false;
         }

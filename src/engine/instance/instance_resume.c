@@ -90,8 +90,7 @@ msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backen
     bool was_stopped_since =
         recovery->instance->stopped_at.wall_us > self.observation.started_us + MSK_CLOCK_SKEW_US;
 
-    /* The resume waits for a hypervisor that does not answer, and finds out if there is a process.
-     */
+    /* If the hypervisor does not answer, the resume waits for it. */
     return (observed == MSK_OBSERVED_FAILED_OR_SHUT_DOWN || observed == MSK_OBSERVED_UNKNOWN) &&
            !self.observation.is_elsewhere && !was_started_before && !was_stopped_since;
 }

@@ -79,6 +79,17 @@ is_left_to_monitor(MskHostReading *reading, const MskPlacement *placement)
                MSK_IN_FLIGHT_US;
 }
 
+/* Its QEMU process may have outlived the give-up, so that the placement says that it is to run. */
+static bool
+is_given_up(MskHostReading *reading, const MskPlacement *placement)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    return MSK_READING_STORE(reading, msk_store_instance_record, reading->host->uuid,
+                             placement->uuid, &record) &&
+           msk_was_given_up_off(record);
+}
+
 /* One that is off without a reason has not been touched since the boot.
  * Returns: whether nothing is left to do for it. */
 static bool
@@ -96,7 +107,7 @@ queue_instance(MskHostReading *reading, const MskPlacement *placement, MskBoot b
     if (guest == NULL && boot == MSK_BOOT_NEW && !define_again(reading, placement, &is_lost)) {
         return false;
     }
-    if (!is_lost || is_left_to_monitor(reading, placement) ||
+    if (!is_lost || is_given_up(reading, placement) || is_left_to_monitor(reading, placement) ||
         (!had_autostart && is_restarted_anyway(reading, placement))) {
         return true;
     }

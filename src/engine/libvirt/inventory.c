@@ -340,10 +340,9 @@ forget_stop(MskRecordChange *change, void *data)
 static void
 follow_start(MskHostReading *reading, MskInstanceRecord *record)
 {
-    const MskGuest *guest = record->stopped_at.wall_us != 0 ||
-                                    (msk_was_given_up_off(record) && !record->is_outage_given_up)
-                                ? msk_reading_find(reading, record->uuid)
-                                : NULL;
+    bool was_off = record->stopped_at.wall_us != 0 ||
+                   (msk_was_given_up_off(record) && !record->is_outage_given_up);
+    const MskGuest *guest = was_off ? msk_reading_find(reading, record->uuid) : NULL;
 
     if (guest != NULL && guest->server->vm_state == MSK_VM_ACTIVE &&
         msk_reading_state(reading, record->uuid) == MSK_VM_ACTIVE) {

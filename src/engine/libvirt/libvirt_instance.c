@@ -329,8 +329,7 @@ observe_missing(const MskRecovery *recovery, MskObservation *details)
                                                          : MSK_OBSERVED_MISSING;
 }
 
-/* Returns: UNKNOWN without the database; @otherwise unless an `instance stop` waits for the guest.
- */
+/* Whatever has ended its process has completed an `instance stop` that waits for its guest. */
 static MskObserved
 observe_open_stop(const MskRecovery *recovery, const char *uuid, MskObserved otherwise,
                   MskObservation *details)

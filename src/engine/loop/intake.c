@@ -63,9 +63,12 @@ add_sign(const Report *self)
     MskHostRecord *record = self->change->host;
     MskSign source = self->triage.sign;
 
-    /* A monitor's last notification can be on its way while its host dies. */
+    /* A monitor's last notification can be on its way while its host dies. But a boot must not be
+     * missed because the host's clock is a little behind. */
+    bool is_recent_boot = source == MSK_SIGN_BOOT && !self->is_old &&
+                          msk_age_us(self->generated_at, self->arrived_at) <= MSK_IN_FLIGHT_US;
     bool is_dated = !self->is_impossible && !self->is_age_unknown &&
-                    (self->is_late || source == MSK_SIGN_MONITOR);
+                    ((self->is_late && !is_recent_boot) || source == MSK_SIGN_MONITOR);
     MskRecordTime at =
         is_dated ? self->generated_at : arrival_after(self, record->evidence.reported_at);
 

@@ -24,10 +24,11 @@ typedef struct MskMove {
     MskMoveRow *row;
     const MskInstance *instance; /* (nullable) NULL: an earlier try may have moved it */
     MskVerdict verdict;          /* with an instance; it points into the round's plan */
-    MskTarget *target;  /* (nullable) the planner's choice, among the evacuation's targets */
-    bool is_held;       /* the verdict keeps it from being tried in this round */
-    bool goes_first;    /* it is one of those that get a place at once */
-    bool is_settled;    /* the backend has seen that nothing is under way for its instance */
+    MskTarget *target; /* (nullable) the planner's choice, among the evacuation's targets */
+    bool is_held;      /* the verdict keeps it from being tried in this round */
+    bool is_given_up;  /* since it began: what is under way is followed, and nothing is requested */
+    bool goes_first;   /* it is one of those that get a place at once */
+    bool is_settled;   /* the backend has seen that nothing is under way for its instance */
     bool is_on_its_way; /* it has failed, and the backend may still complete it */
     MskOutcome outcome;
 } MskMove;

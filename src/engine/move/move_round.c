@@ -162,8 +162,7 @@ is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
             record->restart.own_stop != MSK_OWN_STOP_NONE);
 }
 
-/* `instance stop` leaves such a record too. Its placement has that instance moved as a stopped one.
- */
+/* `instance stop` leaves such a record too, but that instance is moved as a stopped one. */
 static bool
 is_given_up(const MskEvacuation *self, const MskInstance *instance)
 {
@@ -270,21 +269,25 @@ plan_instance(Plan *self, const MskInstance *instance)
     MskWanted wanted = recall_wanted(self, instance);
     MskMoveRow *row = g_hash_table_lookup(self->last, instance->uuid);
     bool is_unfinished = row != NULL && !msk_move_has_ended(row);
+    bool is_unwanted = wanted != MSK_WANTED_STOPPED && is_given_up(self->evacuation, instance);
+    GArray *moves = self->evacuation->moves;
 
     (void) g_hash_table_remove(self->last, instance->uuid);
     if (!is_unfinished && msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
         tell_outage(self->evacuation, instance, wanted, "it is excluded from evacuations");
         leave(self->evacuation, instance, row, msk_reason_type(instance->obstacle)->text);
-    } else if ((row == NULL || row->status != MSK_MOVE_ONGOING) && wanted != MSK_WANTED_STOPPED &&
-               is_given_up(self->evacuation, instance)) {
+    } else if ((row == NULL || row->status != MSK_MOVE_ONGOING) && is_unwanted) {
         leave(self->evacuation, instance, row, "an operator has given it up");
     } else if (is_selected(self, instance, wanted) || is_unfinished ||
                (row != NULL && instance->is_leaving)) {
-        tell_outage(self->evacuation, instance, wanted, NULL);
+        if (!is_unwanted) {
+            tell_outage(self->evacuation, instance, wanted, NULL);
+        }
         add_move(self->evacuation,
                  is_unfinished ? row
                                : add_row(self->evacuation, instance->uuid, instance->name, wanted),
                  instance);
+        g_array_index(moves, MskMove, moves->len - 1).is_given_up = is_unwanted;
     } else {
         const char *reason = "the options of [host_failure] do not select it for an evacuation";
 

@@ -27,7 +27,8 @@ typedef struct {
     MskRecovery *recovery;
     MskMoveRow *row;
     MskEvacuationFacts facts;
-    MskOutcome outcome;            /* once the move has ended */
+    MskOutcome outcome; /* once the move has ended */
+    bool is_given_up;
     bool is_restarted_after_crash; /* by its metadata and the options */
     bool has_place;                /* it counts against the limit of pace.h */
     bool has_ended;                /* Nova has told that the evacuation has, since the last wait */

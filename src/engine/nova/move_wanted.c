@@ -185,8 +185,11 @@ msk_nova_move_find_wanted(MskNovaMove *self)
                             ? find_wanted_by_last_move(self)
                             : MSK_WANTED_UNKNOWN;
 
-    if (by_move != MSK_WANTED_UNKNOWN || is_active) {
-        return by_move != MSK_WANTED_UNKNOWN ? by_move : MSK_WANTED_RUNNING;
+    if (by_move != MSK_WANTED_UNKNOWN) {
+        return by_move;
+    }
+    if (is_active) {
+        return MSK_WANTED_RUNNING;
     }
     if (msk_server_is_off_in_snapshot(server) && has_reported_stop(self)) {
         return MSK_WANTED_STOPPED;

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "compute/nova_client.h"
+#include "engine/move/move_round.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
 #include "engine/nova/move_private.h"
@@ -227,6 +228,10 @@ do_step(MskNovaMove *self)
     MskEvacuationStep step = msk_evacuation_next(&self->facts, &reason);
     bool moves_it = step == MSK_STEP_RESET || step == MSK_STEP_EVACUATE;
 
+    if (self->is_given_up && (moves_it || step == MSK_STEP_LOCK)) {
+        return msk_nova_move_end(self, MSK_MOVE_IGNORED,
+                                 MSK_STAYS_ON_HOST "an operator has given it up");
+    }
     if (moves_it && !self->has_place) {
         return enter_place(self);
     }
@@ -367,6 +372,7 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
         .evacuation = evacuation,
         .recovery = evacuation->recovery,
         .row = move->row,
+        .is_given_up = move->is_given_up,
         .facts = {.source_host = evacuation->host, .has_no_target = evacuation->has_no_target}};
 
     if (move->is_held) {

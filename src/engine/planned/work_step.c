@@ -53,7 +53,7 @@ store_step(MskRecordChange *change, MskWork *work, void *step)
     MskInstanceRecord *record = change->instance;
 
     /* Its crash or the shutdown of its host may have been reported, or may still be in a spool. */
-    if (record != NULL) {
+    if (record != NULL && work->cancelled_by == NULL) {
         if (record->state != MSK_AT_REST) {
             change->outage_end =
                 (MskOutageEnd){.result = MSK_OUTAGE_DROPPED, .reason = "it was stopped on purpose"};
@@ -233,7 +233,8 @@ conclude(const Step *self, const MskSeen *seen)
     MskStepAction action = self->step->action;
     bool stops = action == MSK_STEP_SHUT_DOWN || action == MSK_STEP_POWER_OFF;
     bool is_off = seen->kind == MSK_SEEN_OFF ||
-                  (seen->kind == MSK_SEEN_CRASHED && self->claim->work->kind == MSK_WORK_STOP);
+                  (seen->kind == MSK_SEEN_CRASHED && self->claim->work->kind == MSK_WORK_STOP &&
+                   self->given_up == NULL);
     bool is_settled =
         self->is_acknowledged || msk_now_us() - self->began_us > MSK_EVACUATION_SETTLE_US;
 

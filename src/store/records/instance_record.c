@@ -85,7 +85,7 @@ msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRe
     } else if (self->state == MSK_AT_REST) {
         self->need = MSK_NEED_RESUME; /* no engine has noted its failure yet */
     }
-    self->is_outage_given_up = self->state == MSK_DOWN_STORAGE_FAILED;
+    self->is_outage_given_up |= self->state == MSK_DOWN_STORAGE_FAILED;
     self->is_given_up = true;
     msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
 }
@@ -96,6 +96,7 @@ msk_instance_record_keep_off(MskInstanceRecord *self, MskRecordTime now)
     self->need = MSK_NEED_RESTART_AFTER_CRASH;
     self->reported_at = now;
     self->restart.own_stop = MSK_OWN_STOP_NONE;
+    self->is_outage_given_up |= self->state == MSK_DOWN_STORAGE_FAILED;
     self->is_given_up = true;
     msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
 }

@@ -333,9 +333,9 @@ expire_work(MskDb *db, void *data, GError **error)
                        db,
                        "DELETE FROM masakari_c_instance_records WHERE state = 'at_rest' AND "
                        "since < ? AND (is_given_up = 0 OR (own_stop = 'none' AND "
-                       "is_outage_given_up = 0 "
-                       "AND host_uuid NOT IN (SELECT host_uuid FROM masakari_c_host_states WHERE "
-                       "state <> 'in_service' OR maintenance = 1)))",
+                       "is_outage_given_up = 0 AND host_uuid NOT IN (SELECT host_uuid FROM "
+                       "masakari_c_host_states WHERE state <> 'in_service' OR maintenance = 1 OR "
+                       "absence <> 'none')))",
                        MSK_DB_ARGS(MSK_DB_I(clock.now.us - *(const int64_t *) data)), NULL, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;

@@ -20,8 +20,7 @@ typedef enum {
     MSK_GUEST_WANTED_STOPPED,
 } MskGuestWish;
 
-/* How an instance was last seen. libvirtd can forget why a domain is off. The numbers are stored.
- */
+/* libvirtd can forget why a domain is off. The numbers are stored. */
 typedef enum {
     MSK_LAST_SEEN_ON, /* or migrating */
     MSK_LAST_SEEN_CRASHED,
