@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The instance monitor with a real libvirtd and real QEMUs: what is reported, when, how often."""
 import datetime
+import json
 import os
 import re
 import signal
@@ -445,6 +446,8 @@ def test_what_ran_before_a_boot_is_reported_once(it, host):
     wait_until(lambda: "another" not in memory.read_text(encoding="utf-8"), 60, "the new state")
     settle()
     assert it.events() == ["HOST_BOOTED"]
+    payload = it.posts()[0]["body"]["notification"]["payload"]
+    assert payload["started_at"][:19] == json.loads(text)["domains"][0]["since"][:19]
 
 
 # -- the API away, with guests that die ----------------------------------------------------------
