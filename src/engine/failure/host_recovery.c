@@ -431,7 +431,11 @@ end_dry_run(MskEvacuation *self)
             &(Ending){.input = MSK_INPUT_DRY_RUN, .cause = "[host_failure] dry_run is set"},
             NULL)) {
         msk_recovery_event(self->recovery, MSK_EVENT_DRY_RUN, NULL);
-        finish(self->recovery, true, "a dry run: nothing was evacuated");
+        /* A receipt with open moves is not finished until they have ended. */
+        (void) msk_recovery_end(self->recovery,
+                                msk_evacuation_has_open_moves(self) ? MSK_NOTIFICATION_IGNORED
+                                                                    : MSK_NOTIFICATION_FINISHED,
+                                true, "a dry run: nothing was evacuated", NULL);
     }
 }
 

@@ -327,7 +327,7 @@ msk_down_was_lost_with_host(const MskInstanceRecord *self)
 bool
 msk_was_given_up_off(const MskInstanceRecord *self)
 {
-    return self->is_given_up &&
+    return self != NULL && self->is_given_up &&
            (self->need == MSK_NEED_RESTART_AFTER_CRASH || self->need >= MSK_NEED_START_AFTER_BOOT);
 }
 
