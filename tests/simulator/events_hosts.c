@@ -233,6 +233,10 @@ sim_follow_power(SimHost *host, bool is_on)
         host->holds_us[SIM_HOLD_STORM] = 0;
         host->holds_us[SIM_HOLD_CANCELLED] = 0;
     }
+    /* A step of the clock forwards ends that time early. */
+    if (host->answers_since_us != 0 && site.has_clock_steps) {
+        host->holds_us[SIM_HOLD_CANCELLED] = 0;
+    }
     OF(host)->is_cut_off = false;
     host->answers_since_us = 0;
     host->reported_back_us = 0;

@@ -138,7 +138,12 @@ request_start(MskAttempt *self)
 
     if (result == MSK_ACT_SENT) {
         self->n_starts++;
-        self->shutdown_after_us = g_get_real_time();
+        /* Without a stop by this recovery, the monitor's own clock orders the next one. */
+        self->shutdown_after_us = self->state.own_stop == MSK_OWN_STOP_NONE &&
+                                          self->shutdown_after_us != INT64_MAX &&
+                                          self->facts.incident == MSK_INCIDENT_DOWN
+                                      ? self->facts.failed_at.wall_us
+                                      : g_get_real_time();
     } else if (result != MSK_ACT_FAILED) {
         return REQUEST_FINAL;
     }

@@ -74,7 +74,8 @@ msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backen
     g_auto(MskAttempt)
         self = {.recovery = recovery, .backend = backend, .uuid = recovery->triage.instance_uuid};
 
-    if (!msk_attempt_read_record(&self) || self.server == NULL ||
+    /* A task that is stuck needs the restart. */
+    if (!msk_attempt_read_record(&self) || self.server == NULL || self.server->task_state != NULL ||
         !msk_server_is_paused_by_qemu(self.server)) {
         return false;
     }
