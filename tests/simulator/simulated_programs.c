@@ -47,6 +47,14 @@ sim_count_runs(const char *name)
     g_assert_not_reached();
 }
 
+void
+sim_repair_programs(void)
+{
+    for (unsigned i = 0; i < n_programs; i++) {
+        programs[i].n_failures = 0;
+    }
+}
+
 /* A program before an evacuation may do to the host what a fence device does. */
 static void
 check_hook(const MskChildRun *run)

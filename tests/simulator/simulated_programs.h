@@ -14,6 +14,8 @@ void sim_add_program(const char *name, int64_t takes_us, unsigned n_failures, bo
                      bool optional);
 
 unsigned sim_count_runs(const char *name);
+/** sim_repair_programs: from now on none fails. */
+void sim_repair_programs(void);
 
 /** sim_add_fence_device: of the host, before sim_begin(). @n_failures: the agent fails first. */
 void sim_add_fence_device(SimHost *host, unsigned n_failures);

@@ -10,6 +10,7 @@
 #include "simulated_cluster.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
+#include "simulated_programs.h"
 #include "simulation.h"
 
 #define MAX_EVENTS 10
@@ -112,6 +113,7 @@ let_events_happen(void)
         sim_sleep(SECOND);
     }
     sim_log("from now on nothing fails any more");
+    sim_repair_programs();
     trouble.random = NULL;
 }
 

@@ -166,6 +166,14 @@ msk_is_last_operation_evacuation(const GPtrArray *actions)
 }
 
 bool
+msk_has_last_operation_failed(const GPtrArray *actions)
+{
+    const MskServerAction *last = find_last_operation(actions);
+
+    return last != NULL && last->failed && effect_of(last) != EVACUATES;
+}
+
+bool
 msk_is_last_evacuation_ours(const GPtrArray *actions)
 {
     const MskServerAction *last = find_last(actions, REBUILDS | EVACUATES);

@@ -82,6 +82,9 @@ bool msk_is_own_start_open(const GPtrArray *actions);
  *  migration that is still accepted. */
 bool msk_have_evacuations_failed_since(const GPtrArray *actions, int64_t created_us);
 
+/** msk_has_last_operation_failed: other than an evacuation, and whatever stop has followed it. */
+bool msk_has_last_operation_failed(const GPtrArray *actions);
+
 /** msk_has_run_since: whether an operation that can start it has succeeded since then. */
 bool msk_has_run_since(const GPtrArray *actions, int64_t since_us);
 

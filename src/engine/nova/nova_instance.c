@@ -211,8 +211,9 @@ is_stuck_without_qemu(const MskRecovery *recovery, const MskServer *server,
         recovery->incident == MSK_INCIDENT_DOWN &&
         msk_last_operation_us(actions) <= recovery->failed_at.wall_us + MSK_CLOCK_SKEW_US;
 
-    if (server->vm_state == MSK_VM_ERROR && msk_has_last_request_failed(actions)) {
-        return true; /* two operations have collided, and both have failed */
+    if (server->vm_state == MSK_VM_ERROR &&
+        (msk_has_last_request_failed(actions) || msk_has_last_operation_failed(actions))) {
+        return true; /* two requests have collided, and the one that has set the task has failed */
     }
     if (msk_is_last_operation_evacuation(actions)) {
         return false; /* its process may run on the target, and Nova would ask the source */

@@ -267,6 +267,18 @@ test_a_named_target_may_not_have_taken_the_request(void)
     }
 }
 
+static void
+test_a_stop_does_not_hide_a_failed_operation(void)
+{
+    g_autoptr(GPtrArray) resize =
+        actions_of((Action[]){DID(ENGINE, "stop", 30), {"resize", OWNER, 10, 35, true}, {0}});
+    g_autoptr(GPtrArray) evacuation =
+        actions_of((Action[]){{"evacuate", ENGINE, 10, 15, true}, {0}});
+
+    g_assert_true(msk_has_last_operation_failed(resize));
+    g_assert_false(msk_has_last_operation_failed(evacuation));
+}
+
 int
 main(int argc, char **argv)
 {
@@ -285,5 +297,7 @@ main(int argc, char **argv)
                     test_what_others_have_done_is_left_alone);
     g_test_add_func("/instance_actions/which_completed_evacuations_have_not_ended",
                     test_which_completed_evacuations_have_not_ended);
+    g_test_add_func("/instance_actions/a_stop_does_not_hide_a_failed_operation",
+                    test_a_stop_does_not_hide_a_failed_operation);
     return g_test_run();
 }
