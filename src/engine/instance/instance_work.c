@@ -120,7 +120,8 @@ msk_work_on_instance(MskRecovery *recovery)
     bool has_process_ended = own->need == MSK_NEED_RESTART_AFTER_CRASH ||
                              own->need >= MSK_NEED_START_AFTER_BOOT ||
                              (own->need == MSK_NEED_RESTART_AFTER_ERRORS && own->is_superseded);
-    bool has_waited = own->turn_at.us == own->since.us || own->attempts.n_failed > 0;
+    bool has_waited = own->turn_at.us == own->since.us || own->attempts.n_failed > 0 ||
+                      !own->clocks_agree; /* or its notification has */
     bool is_untouched = own->attempts.n_failed == 0 || own->restart.own_stop == MSK_OWN_STOP_NONE;
     bool is_paused =
         own->need == MSK_NEED_RESUME || (has_process_ended && has_waited && is_untouched &&
