@@ -145,8 +145,7 @@ store_fate(MskRecordChange *change, void *data)
     if (msk_is_given_up_since(record, change->host->evidence.missing_since)) {
         return false; /* an earlier give-up was of another failure */
     }
-    if (record->state == MSK_AT_REST &&
-        msk_is_later(record->started_at, change->host->evacuating_at)) {
+    if (msk_is_later(record->started_at, change->host->evacuating_at)) {
         return false; /* it has been started on its own host since the move failed */
     }
     if (!msk_down_was_lost_with_host(record) || record->state == MSK_DOWN_HOST_STOPPING) {
