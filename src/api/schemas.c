@@ -3,6 +3,7 @@
 
 #include "api/uuid_like.h"
 #include "base/datetime.h"
+#include "base/vm_events.h"
 
 #include <glib.h>
 #include <string.h>
@@ -228,7 +229,8 @@ const MskSchema msk_schema_payload_process = {
 };
 const MskSchema msk_schema_payload_vm = {
     OBJECT,
-    .fields = FIELDS({"instance_uuid", &uuid}, {"vir_domain_event", &text}, {"event", &text}),
+    .fields = FIELDS({"instance_uuid", &uuid}, {"vir_domain_event", &text}, {"event", &text},
+                     {MSK_VM_KEY_STARTED_AT, &generated_time}),
     .required = WORDS("instance_uuid", "vir_domain_event", "event"),
 };
 

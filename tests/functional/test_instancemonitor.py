@@ -330,6 +330,18 @@ def test_a_death_while_the_monitor_is_dead(it, host):
     assert it.events() == ["STOPPED_FAILED"]
 
 
+def test_an_api_that_refuses_started_at_gets_the_death_without_it(it, host):
+    it.monitor.kill()
+    host.kill_guest("vm")
+    wait_until(lambda: is_down(host), 60, "libvirt to notice")
+    it.mode("400 202")
+    it.start_monitor()
+    it.wait_posts(2)
+    first, second = (post["body"]["notification"]["payload"] for post in it.posts())
+    del first["started_at"]
+    assert second == first
+
+
 def test_a_panic_that_is_kept_while_the_monitor_is_dead(it, host):
     uuid = guest.new_uuid()
     xml = guest.firmware("kept", uuid=uuid, devices=[guest.PANIC_DEVICE])

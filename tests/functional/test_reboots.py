@@ -43,6 +43,20 @@ def test_a_host_is_back_before_it_is_reported(site):
     assert recoveries(site)[:2] == uuids[::-1]
 
 
+def test_the_api_takes_a_crash_that_the_monitor_finds_late(site):
+    monitor = site.monitor("h1")
+    uuid = guest.new_uuid()
+    site.hosts["h1"].start_guest(guest.firmware("guest", uuid=uuid))
+    site.wait_remembered("h1", uuid)
+    monitor.kill()
+    site.hosts["h1"].kill_guest("guest")
+    wait_place(site, "guest", {"h1": "shut off"})
+    site.monitor("h1")
+    [posted] = wait_until(site.rest.notifications, 60, "the notification")
+    assert posted["payload"]["vir_domain_event"] == "STOPPED_FAILED"
+    assert "started_at" in posted["payload"]
+
+
 def test_an_unmarked_instance_stays_off_and_is_named(site):
     site.services.options["host_failure"] = {"evacuate_all_instances": "false"}
     engine = site.engine()

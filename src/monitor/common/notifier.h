@@ -7,9 +7,9 @@
  *
  *   answer            then
  *   200, 201, 202     done
- *   400               at once without "fenced", if the payload has it: the Python API does not know
- *                     it; else given up: the API will never take it (such as a host that it does
- *                     not know)
+ *   400               at once without "fenced" or "started_at", if the payload has one: the Python
+ *                     API does not know them; else given up: the API will never take it (such as a
+ *                     host that it does not know)
  *   409, maintenance  later. A report that starts no recovery is dropped. The others are deferred:
  *                     they stay in the spool while they are true, and do not hold up later ones.
  *                     One of them is posted every 15 s, and all follow once the API accepts one

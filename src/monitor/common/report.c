@@ -3,6 +3,7 @@
 
 #include "base/datetime.h"
 #include "base/error.h"
+#include "base/vm_events.h"
 #include "fence/proof.h"
 
 #include <jansson.h>
@@ -100,7 +101,8 @@ msk_report_make_plain(MskReport *self)
     json_t *payload = json_loads(self->payload, 0, NULL);
 
     g_assert(payload != NULL);
-    if (!msk_proof_reduce_payload(payload)) {
+    if (json_object_del(payload, MSK_VM_KEY_STARTED_AT) != 0 &&
+        !msk_proof_reduce_payload(payload)) {
         json_decref(payload);
         return false;
     }

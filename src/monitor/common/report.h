@@ -52,8 +52,9 @@ void msk_report_follow_clock(MskReport *self, int64_t step_us);
 char *msk_report_body(const MskReport *self);
 
 /**
- * msk_report_make_plain: removes the payload fields that an older API refuses with 400: at the
- * first call the details of a proof, at the second "fenced" (fence/proof.h).
+ * msk_report_make_plain: removes the payload fields that an older API refuses with 400. For an
+ * instance, that is "started_at". For a host, it is the details of a proof at the first call, and
+ * "fenced" at the second (fence/proof.h).
  *
  * Returns: whether a field was removed.
  */
