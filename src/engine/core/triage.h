@@ -36,7 +36,7 @@ typedef struct {
     MskSign sign;        /* of MSK_REPORT_ALIVE */
     char *instance_uuid; /* (nullable) */
     MskDownNotice notice;
-    int64_t unwatched_us; /* how long before its notification the QEMU process began; 0: not said */
+    int64_t unwatched_us; /* from the start of the QEMU process to the notification; 0: unknown */
     bool is_about_wait;   /* it begins or ends a wait for a host or a storage, which has no limit */
     bool is_storage_unknown;      /* the wait for a storage ends without evidence that it works */
     MskProof proof;               /* of MSK_TRIAGE_RECOVER_HOST; may be none */

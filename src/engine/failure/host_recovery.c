@@ -215,8 +215,8 @@ describe_for_hooks(const MskEvacuation *self)
                      instances);
 }
 
-/* A program before the moves may power the host off or take its storage away. So it needs what a
- * move needs, and none begins once the host is alive. */
+/* A program before the moves may power the host off or take its storage away. So it waits for
+ * the same checks as a move, and is not started once the host is alive. */
 static MskOutcome
 run_hooks(MskEvacuation *self, unsigned before)
 {

@@ -116,7 +116,8 @@ disable(Process *self)
         MskComputeCall call = {0};
         g_autoptr(GError) error = NULL;
 
-        /* The host may have been lost and taken back while Nova was away, or a hook ran. */
+        /* Check before each request: while a hook was running or Nova was unreachable, the host
+         * may have failed and been returned to service. */
         if (!is_needed(recovery) || !msk_recovery_may_change(recovery, &call)) {
             return false;
         }
