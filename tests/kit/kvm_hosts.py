@@ -31,13 +31,20 @@ from kit.witness import Witness
 ENDS = ("finished", "ignored", "failed")
 
 
-def guest_known(services, host, uuid):
-    """Whether the database has the guest as running on the host: 1, 0, or None: not at all."""
+def guest_wish(services, host, uuid):
+    """What the database has of the guest on the host: "running", "stopped" (by its owner),
+    "unknown" (it is off, as between its definition and its first start), or None."""
     with sqlite3.connect(services.dir / "masakari.sqlite", timeout=60) as database:
         row = database.execute(
-            "SELECT p.wish = 'running' FROM masakari_c_placements p JOIN hosts h ON h.uuid ="
+            "SELECT p.wish FROM masakari_c_placements p JOIN hosts h ON h.uuid ="
             " p.host_uuid WHERE h.name = ? AND p.instance_uuid = ?", (host, uuid)).fetchone()
     return row and row[0]
+
+
+def guest_known(services, host, uuid):
+    """Whether the database has the guest as running on the host: 1, 0, or None: not at all."""
+    wish = guest_wish(services, host, uuid)
+    return wish and int(wish == "running")
 
 
 class KvmHosts:
@@ -243,7 +250,9 @@ class KvmHosts:
             guest.firmware(name, uuid=uuid, devices=[disk.device(lock)], **domain))
         if not start:
             self.hosts[host].virsh("destroy", name)
-        wait_until(lambda: self._known(host, uuid) == int(start), 60, f"{name} to be known", 0.05)
+        wish = "running" if start else "stopped"
+        wait_until(lambda: guest_wish(self.services, host, uuid) == wish, 60,
+                   f"{name} to be known", 0.05)
         return uuid
 
     def _known(self, host, uuid):
