@@ -65,6 +65,7 @@ typedef struct {
     char *task_state;          /* (nullable) the task in progress */
     bool is_held_by_migration; /* libvirt has paused it for one, on the source or the target */
     bool is_transient;         /* libvirt forgets it when it stops */
+    unsigned domain_id;        /* libvirt gives each QEMU process another; 0: none, or not known */
     MskPowerState power_state;
     bool locked;        /* against its users; administrators may act */
     char *host_status;  /* (nullable) UP, DOWN, UNKNOWN or MAINTENANCE, if reported */

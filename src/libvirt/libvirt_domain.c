@@ -472,6 +472,7 @@ describe(const Call *call, virDomainPtr domain, const char *uuid)
     server->is_held_by_migration =
         state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_MIGRATION;
     server->is_transient = state != VIR_DOMAIN_SHUTOFF && virDomainIsPersistent(domain) == 0;
+    server->domain_id = virDomainGetID(domain) != UINT_MAX ? virDomainGetID(domain) : 0;
     server->name = g_strdup(virDomainGetName(domain));
     server->vm_state = msk_libvirt_map_state(state, reason, &server->stop_reason);
     if (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR) {

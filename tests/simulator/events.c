@@ -239,6 +239,9 @@ static const Kind kinds[] = {
     {"give-up", BOTH, operator_gives_up, .weight = 2, .traits = SIM_REACTION},
     {"fence", BOTH, operator_fences, .weight = 2},
     {"power-on", BOTH, operator_powers_on, .weight = 2, .traits = SIM_REACTION},
+    {"instance-stop", KVM, operator_stops_instance, .weight = 3, .traits = SIM_REACTION},
+    {"instance-start", KVM, operator_starts_instance, .weight = 2, .traits = SIM_REACTION},
+    {"instance-move", KVM, operator_moves_instance, .weight = 2, .traits = SIM_REACTION},
 };
 
 static bool is_selected[G_N_ELEMENTS(kinds)];
@@ -287,7 +290,9 @@ void
 sim_set_up_site(void)
 {
     for (size_t i = 0; i < G_N_ELEMENTS(kinds); i++) {
-        if (kinds[i].percent == 0 || !chance(kinds[i].percent / 100.0) || !applies(i)) {
+        /* A kind that is left out draws no number, so that older seeds stay the same histories. */
+        if (kinds[i].percent == 0 || !is_selected[i] || !chance(kinds[i].percent / 100.0) ||
+            !applies(i)) {
             continue;
         }
         sim_log("this site has %s", kinds[i].name);

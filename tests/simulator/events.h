@@ -88,6 +88,11 @@ void fence_device_breaks(SimHost *host);
 
 /* ---- events_instances.c ---------------------------------------------------------------------- */
 
+/** server_of: one of @host, or one that went down with it, if there is any. */
+SimServer *server_of(const SimHost *host);
+/** stop_guest: on a plain KVM host, in good order, unless no engine could tell who did it. */
+void stop_guest(SimServer *server);
+
 void server_crashes(SimHost *host);
 void server_hangs(SimHost *host);
 void server_crashes_around_operation(SimHost *host);
@@ -128,6 +133,12 @@ void operator_disables_service(SimHost *host);
 void operator_forces_down(SimHost *host);
 void operator_renames_host(SimHost *host);
 void operator_removes_host(SimHost *host);
+
+/* ---- events_work.c --------------------------------------------------------------------------- */
+
+void operator_stops_instance(SimHost *host);
+void operator_starts_instance(SimHost *host);
+void operator_moves_instance(SimHost *host);
 
 /* ---- events_services.c ----------------------------------------------------------------------- */
 

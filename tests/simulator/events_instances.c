@@ -9,8 +9,7 @@
 #include "simulation.h"
 #include "store/records/instance_records.h"
 
-/* One of @host, or one that went down with it, if there is any. */
-static SimServer *
+SimServer *
 server_of(const SimHost *host)
 {
     SimServer *server = any_server();
@@ -242,7 +241,7 @@ may_be_stopped(const SimServer *server)
            server->lost_with == NULL && !(server->hangs && is_being_restarted(server, true));
 }
 
-static void
+void
 stop_guest(SimServer *server)
 {
     if (may_be_stopped(server)) {

@@ -19,9 +19,9 @@ test('scenarios', executable('test-scenarios', 'test-scenarios.c',
   protocol: 'tap', args: ['--tap'], env: test_env, suite: simulator_suites, timeout: 900)
 
 histories = executable('test-histories', 'test-histories.c', 'events.c', 'events_hosts.c',
-  'events_instances.c', 'events_operator.c', 'events_services.c', 'properties_settled.c',
-  'simulated_cluster.c', '../../src/status/history.c', '../../src/status/host_advice.c',
-  '../../src/status/history_storage.c',
+  'events_instances.c', 'events_operator.c', 'events_services.c', 'events_work.c',
+  'properties_settled.c', 'simulated_cluster.c', '../../src/status/history.c',
+  '../../src/status/host_advice.c', '../../src/status/history_storage.c',
   link_with: simulation, link_args: wrapped, dependencies: engine_dep)
 test('histories', histories, args: ['--histories=120'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
@@ -30,6 +30,9 @@ test('libvirt-histories', histories, args: ['--libvirt', '--histories=80'],
 
 # Histories that have found a fault which no scenario shows. Kinds that were added since are left
 # out, so that the seeds stay the same histories.
+kinds_3 = '--kinds=all,-instance-stop,-instance-start,-instance-move'
+kinds_2 = kinds_3 + ',-hooks,-storage-flaps,-save'
+kinds_1 = kinds_2 + ',-give-up,-fence,-power-on'
 foreach name, arguments : {
   'hang-during-a-storage-outage': ['--libvirt', '--seed=701587'],
   'boot-of-a-host-that-it-has-left': ['--seed=803623'],
@@ -57,8 +60,7 @@ foreach name, arguments : {
   'target-with-the-only-definition': ['--libvirt', '--seed=901526'],
   'migration-to-a-host-that-is-removed': ['--libvirt', '--seed=860895'],
 }
-  test(name, histories,
-    args: ['--histories=1', '--kinds=all,-give-up,-fence,-power-on', arguments],
+  test(name, histories, args: ['--histories=1', kinds_1, arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
 endforeach
 foreach name, arguments : {
@@ -94,6 +96,13 @@ foreach name, arguments : {
   'queued-start-during-a-storage-outage': ['--seed=1024042'],
   'crash-before-a-resize-is-confirmed': ['--seed=1024058'],
 }
-  test(name, histories, args: ['--histories=1', arguments],
+  test(name, histories, args: ['--histories=1', kinds_2, arguments],
+    protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+endforeach
+foreach name, arguments : {
+  'death-that-nothing-would-show': ['--seed=1046219'],
+  'spooled-return-during-a-power-on': ['--seed=1060062'],
+}
+  test(name, histories, args: ['--histories=1', kinds_3, arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
 endforeach

@@ -81,18 +81,28 @@ typedef enum {
     SIM_WISH_OTHER, /* paused, for instance */
 } SimWish;
 
+/* A command for one server that an engine has yet to end. */
+typedef enum {
+    SIM_ORDER_NONE,
+    SIM_ORDER_MOVE,
+    SIM_ORDER_START,
+    SIM_ORDER_STOP,
+    SIM_ORDER_SLOW_STOP, /* its guest takes its time, or does not shut down at all */
+} SimOrder;
+
 typedef struct {
     char *uuid;
     SimWish wish;
     bool is_boot_unreported; /* no monitor has said yet that it ran before a boot */
     bool is_loss_hidden;     /* its evacuation or task got stuck while the control host had a wrong
                                 clock */
-    unsigned misreported_life;   /* in which another host than its own has reported a crash */
-    bool is_given_up;            /* by the operator, or by a limit in README.md: it may stay off */
-    const SimHost *lost_with;    /* (nullable) it ran until this host went down */
-    const SimHost *last_ran_on;  /* of plain KVM hosts */
-    int64_t by_hand_us;          /* when somebody last started or evacuated it; 0: never */
-    int64_t forgotten_crash_us;  /* one after which libvirtd went down before it could be read */
+    unsigned misreported_life;  /* in which another host than its own has reported a crash */
+    bool is_given_up;           /* by the operator, or by a limit in README.md: it may stay off */
+    const SimHost *lost_with;   /* (nullable) it ran until this host went down */
+    const SimHost *last_ran_on; /* of plain KVM hosts */
+    int64_t by_hand_us;         /* when somebody last started or evacuated it; 0: never */
+    int64_t forgotten_crash_us; /* one after which libvirtd went down before it could be read */
+    SimOrder order;
     bool is_outage_given_up;     /* `instance give-up` has ended the wait for its storage */
     bool has_left_storage;       /* it has run on another host since its storage failed */
     int64_t unseen_us;           /* a change that no engine can have read from libvirt yet */

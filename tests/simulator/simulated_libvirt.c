@@ -272,6 +272,18 @@ stop(const Request *request, GError **error)
     return true;
 }
 
+static bool
+shut_down(const Request *request, GError **error)
+{
+    SimServer *server = request->server;
+
+    if (server->order == SIM_ORDER_SLOW_STOP) {
+        return true;
+    }
+    server->wish = server->order == SIM_ORDER_STOP ? SIM_WISH_OFF : server->wish;
+    return stop(request, error);
+}
+
 /* See SIM_RACE_US. Here the lock of the disk image decides for the engine's copy. */
 static void
 end_race(SimServer *server, const SimHost *host)
@@ -291,6 +303,10 @@ start(const Request *request, GError **error)
 
     if (domain_of(server, request->host)->vm_state != MSK_VM_STOPPED) {
         return refuse(error, MSK_ERROR_CONFLICT, "it runs");
+    }
+    if (server->order == SIM_ORDER_START && server->wish == SIM_WISH_OFF) {
+        server->wish = SIM_WISH_ON;
+        server->unseen_us = sim_now_us();
     }
     end_race(server, request->host);
     server->host = server->copies == 0 ? request->host : server->host;
@@ -405,7 +421,7 @@ carry_out(const Request *request, GError **error)
     case ABORT_MIGRATION:
         return abort_job(request->server, error);
     case SHUT_DOWN:
-        return stop(request, error);
+        return shut_down(request, error);
     }
     g_assert_not_reached();
 }
@@ -493,7 +509,7 @@ check_wishes(const Request *request)
 
     if (source != NULL) {
         check_act(SIM_ACT_EVACUATE, source);
-    } else if (request->what <= RESUME) {
+    } else if (request->what <= RESUME && request->server->order != SIM_ORDER_START) {
         check_restart(request->server, request->host);
     }
 }
@@ -561,6 +577,7 @@ describe(MskCompute *driver, SimServer *server, const SimHost *host)
     self->name = g_strdup(server->uuid);
     self->host = g_strdup(host->name);
     self->vm_state = domain->vm_state;
+    self->domain_id = domain->vm_state != MSK_VM_STOPPED ? server->life + 1 : 0;
     self->stop_reason = compare_with_failure((Driver *) driver, server, host);
     self->is_redefined = self->stop_reason != domain->stop_reason;
     if (server->paused_by_storage && (server->copies & bit(host)) != 0) {

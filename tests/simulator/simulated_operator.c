@@ -2,6 +2,7 @@
 
 /* The commands of masakari-manage, through the functions that it calls. */
 
+#include "base/error.h"
 #include "engine/failure/operator_commands.h"
 #include "engine/loop/backends.h"
 #include "engine/planned/work_commands.h"
@@ -140,17 +141,24 @@ power_on(const MskOperator *who, const MskHostRecord *status, GError **error)
     return order(who, status, MSK_WORK_POWER_ON, error);
 }
 
-static const SimServer *stopped; /* the argument of the next function */
+/* The argument of the next function. No two of these commands run at a time. */
+static struct {
+    const char *uuid;
+    MskWorkKind kind;
+} request;
 
 static bool
-stop_instance(const MskOperator *who, const MskHostRecord *status, GError **error)
+order_for_server(const MskOperator *who, const MskHostRecord *status, GError **error)
 {
-    g_autoptr(MskWork) wanted = msk_work_new(MSK_WORK_STOP, status->host, USER);
+    MskStepAction action = request.kind == MSK_WORK_STOP    ? MSK_STEP_SHUT_DOWN
+                           : request.kind == MSK_WORK_START ? MSK_STEP_START
+                                                            : MSK_STEP_MIGRATE;
+    g_autoptr(MskWork) wanted = msk_work_new(request.kind, status->host, USER);
 
-    (void) msk_work_add_step(wanted, MSK_STEP_SHUT_DOWN, stopped->uuid, NULL, status->host->name);
+    (void) msk_work_add_step(wanted, action, request.uuid, request.uuid, status->host->name);
     g_autoptr(MskWork) work = msk_prepare_work(who, wanted, false, error);
 
-    return work != NULL && msk_order_work(who, work, error);
+    return work != NULL && msk_check_plan(work, error) && msk_order_work(who, work, error);
 }
 
 static bool
@@ -158,7 +166,10 @@ cancel_work(const MskOperator *who, const MskHostRecord *status, GError **error)
 {
     g_autoptr(MskWork) work = sim_last_work(sim_find_host(status->host->name));
 
-    g_assert_nonnull(work);
+    if (work == NULL) {
+        g_set_error_literal(error, MSK_ERROR, MSK_ERROR_NOT_FOUND, "the host has no work");
+        return false;
+    }
     return msk_cancel_work(who, work, error);
 }
 
@@ -181,11 +192,20 @@ sim_order_power_on(const SimHost *host)
 }
 
 bool
-sim_order_stop(SimServer *server)
+sim_order_for_server(const SimServer *server, MskWorkKind kind)
 {
-    server->wish = SIM_WISH_OFF;
-    stopped = server;
-    return run("instance stop", stop_instance, server->host);
+    g_autofree char *name =
+        g_strdup_printf("instance %s %s on", msk_work_kind_name(kind), server->uuid);
+
+    if (request.uuid != NULL) {
+        return false;
+    }
+    request.uuid = server->uuid;
+    request.kind = kind;
+    bool done = run(name, order_for_server, server->host);
+
+    request.uuid = NULL;
+    return done;
 }
 
 bool

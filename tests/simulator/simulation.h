@@ -167,7 +167,8 @@ bool sim_withdraw_fence(const SimHost *host);
 bool sim_give_up(const MskInstanceRecord *record);
 bool sim_return(const SimHost *host);
 bool sim_drain(const SimHost *host);
-bool sim_order_stop(SimServer *server);
+/** sim_order_for_server: `instance stop`, `instance start` or `instance move`. */
+bool sim_order_for_server(const SimServer *server, MskWorkKind kind);
 bool sim_move_back(const SimHost *host); /* host return --move-back */
 bool sim_order_power_on(const SimHost *host);
 bool sim_cancel_work(const SimHost *host);

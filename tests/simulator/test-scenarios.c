@@ -149,8 +149,10 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
             return true;
         }
     }
-    if (strcmp(what, "reported") == 0) {
-        g_free(sim_report_server(server, server->host, SIM_IS_DOWN, sim_now_us()));
+    if (strcmp(what, "reported") == 0 || strcmp(what, "hang-reported") == 0) {
+        SimIncident incident = strcmp(what, "reported") == 0 ? SIM_IS_DOWN : SIM_HANGS;
+
+        g_free(sim_report_server(server, server->host, incident, sim_now_us()));
         return true;
     }
     if (strcmp(what, "left-on") == 0) { /* a domain, of which Nova knows nothing */
@@ -300,7 +302,8 @@ run_command(char **words)
     } else if (strcmp(words[0], "give-up") == 0) {
         give_up(words[1], words[2] != NULL);
     } else if (strcmp(words[0], "stop") == 0) {
-        if (!sim_order_stop(sim_find_server(words[1]))) {
+        sim_find_server(words[1])->wish = SIM_WISH_OFF;
+        if (!sim_order_for_server(sim_find_server(words[1]), MSK_WORK_STOP)) {
             sim_fail("stop is refused");
         }
     } else {

@@ -76,10 +76,10 @@ rule(Permit *self, const MskRecordChange *change)
     }
     if (is_restart(act->purpose) && self->recovery != NULL &&
         change->instance->state != MSK_DOWN_RECOVERING) {
-        return forbid(change->instance->state == MSK_AT_REST ? "an operator has given it up"
-                      : change->instance->state == MSK_DOWN_STORAGE_FAILED
-                          ? "its storage has failed"
-                          : "it waits for its host");
+        return forbid(
+            change->instance->state == MSK_AT_REST ? "an operator has stopped it or given it up"
+            : change->instance->state == MSK_DOWN_STORAGE_FAILED ? "its storage has failed"
+                                                                 : "it waits for its host");
     }
     if (is_restart(act->purpose) && act->place != NULL) {
         self->is_by_place = true;

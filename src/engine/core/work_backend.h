@@ -26,7 +26,8 @@ typedef enum {
 
 typedef struct {
     MskSeenKind kind;
-    char *host; /* (nullable) of ELSEWHERE */
+    unsigned domain_id; /* of RUNNING on a plain KVM host; see MskServer */
+    char *host;         /* (nullable) of ELSEWHERE */
     /* (nullable) Why it is UNKNOWN, BUSY or BROKEN. Otherwise why its last request has failed. */
     char *text;
 } MskSeen;
@@ -73,7 +74,4 @@ typedef struct MskWorkBackend {
                             GError **error);
     /** record: (nullable) makes the backend's own records follow a step that is done. */
     void (*record)(const MskJob *job, const MskWorkStep *step);
-    /** keep_off: (nullable) for a stop that has failed, perhaps with its host. Neither an
-     *  evacuation nor a boot starts the instance, unless it is seen running again. */
-    void (*keep_off)(const MskJob *job, const MskWorkStep *step);
 } MskWorkBackend;

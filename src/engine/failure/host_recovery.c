@@ -178,8 +178,11 @@ store_fates(const MskEvacuation *self)
         bool should_run = row->wanted != MSK_WANTED_UNKNOWN
                               ? row->wanted == MSK_WANTED_RUNNING
                               : move->instance != NULL && move->instance->should_run;
+        /* An earlier attempt has left it on a host that is back, and its owner has it again. */
+        bool is_at_home = self->off_us == 0 && row->start_us <= 0 && move->instance != NULL &&
+                          move->instance->error == MSK_NOT_IN_ERROR && !move->instance->is_leaving;
         bool is_due = has_left(move) ? msk_down_find(down, row->instance_uuid) != NULL
-                                     : row->status != MSK_MOVE_IGNORED && should_run;
+                                     : row->status != MSK_MOVE_IGNORED && should_run && !is_at_home;
 
         goes_on = !is_due || msk_recovery_change_in(recovery, &scope, store_fate,
                                                     &(Fate){move, recovery->failed_at}, NULL);
@@ -551,6 +554,9 @@ failure_time(const MskHostRecord *record)
         msk_is_later(evidence->missing_since, evidence->reported_at) &&
         msk_age_us(evidence->reported_at, evidence->missing_since) < MSK_STALLED_US;
 
+    if (evidence->missing_since.us == 0) { /* it was taken back with open moves */
+        return msk_to_wall(record->evacuating_at, record->ahead_us);
+    }
     return msk_to_wall(was_reported_before ? evidence->reported_at : evidence->missing_since,
                        record->ahead_us);
 }

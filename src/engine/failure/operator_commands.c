@@ -21,10 +21,10 @@
 typedef struct {
     const MskOperator *who;
     GError *refusal;
-    const char *instance_uuid; /* (nullable) */
-    bool is_last;              /* of its host that is down */
-    bool is_forced_down;       /* of a return; or a drain has left it disabled */
-    bool ends_maintenance;     /* of a return: the host was on maintenance when that began */
+    const char *instance_uuid;       /* (nullable) */
+    bool is_last;                    /* of its host that is down */
+    bool is_forced_down;             /* of a return; or a drain has left it disabled */
+    MskRecordTime maintenance_since; /* of a return: the maintenance that it ends, or 0 */
 } Command;
 
 /* @format: follows "host NAME ". Returns: false. */
@@ -480,9 +480,20 @@ can_return(const MskHostRecord *status, const Command *command, GError **error)
 }
 
 static bool
+check_no_new_maintenance(const MskHostRecord *record, const Command *command, GError **error)
+{
+    return !record->wish.maintenance || record->since.us == command->maintenance_since.us ||
+           refuse(record, error,
+                  "was put on maintenance while this command ran. To end that too, run it again");
+}
+
+static bool
 store_sign_of_life(MskRecordChange *change, void *data)
 {
-    if (!can_return(change->host, data, begin(change, data))) {
+    GError **refusal = begin(change, data);
+
+    if (!can_return(change->host, data, refusal) ||
+        !check_no_new_maintenance(change->host, data, refusal)) {
         return false;
     }
     msk_liveness_add_sign(change->host, MSK_SIGN_OPERATOR, change->now);
@@ -505,10 +516,8 @@ store_return(MskRecordChange *change, void *data)
     if (record->attempts.is_claimed) {
         return can_return(record, data, refusal);
     }
-    if (record->wish.maintenance && !((const Command *) data)->ends_maintenance) {
-        return refuse(
-            record, refusal,
-            "was put on maintenance while this command ran. To end that too, run it again");
+    if (!check_no_new_maintenance(record, data, refusal)) {
+        return false;
     }
     (void) msk_host_apply(change, MSK_INPUT_RESTORED, cause); /* or it was in service */
     msk_host_record_forget_failure(record);
@@ -625,7 +634,8 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
     int64_t since_us = msk_now_us();
     MskLife life = read_life(self, status);
     Command command = {.who = self,
-                       .ends_maintenance = status->wish.maintenance,
+                       .maintenance_since =
+                           status->wish.maintenance ? status->since : (MskRecordTime){0},
                        .is_forced_down = life.is_forced_down || is_closed(self, status)};
 
     if (!check_no_drain(self, status, error) || !can_return(status, &command, error)) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/liveness.h"
 
+#include "engine/settings/time_limits.h"
+
 bool
 msk_host_is_alive(const MskHostRecord *record)
 {
@@ -220,6 +222,27 @@ msk_liveness_accept_unconfirmed(MskHostRecord *record)
     }
     evidence->absence = MSK_ABSENCE_FAILED;
     evidence->fresh_until = record->attempts.next = (MskRecordTime){0};
+    return true;
+}
+
+bool
+msk_host_would_die_unseen(const MskHostRecord *record)
+{
+    return record->evidence.service_failed_at.us != 0 &&
+           record->evidence.standing_report != MSK_ABSENCE_NONE;
+}
+
+bool
+msk_liveness_add_unknown_power(MskHostRecord *record, MskRecordTime monitor_at, MskRecordTime now)
+{
+    MskRecordTime heard_at = msk_later_of(record->evidence.alive_at, monitor_at);
+
+    /* The open moves of a missing host would wait for proof that it is off. */
+    if (!msk_host_is_alive(record) || !msk_host_would_die_unseen(record) ||
+        record->has_open_moves || msk_age_us(heard_at, now) < MSK_LAST_REPORT_US) {
+        return false;
+    }
+    go_missing(record, MSK_ABSENCE_SILENT, now);
     return true;
 }
 

@@ -38,6 +38,16 @@ void msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTi
  * as failed. The gates still have to find it silent. Returns: whether the record has changed. */
 bool msk_liveness_accept_unconfirmed(MskHostRecord *record);
 
+/** msk_host_would_die_unseen: its nova-compute is dead and its cluster has lost it, so neither a
+ *  heartbeat nor a host monitor would show its death. */
+bool msk_host_would_die_unseen(const MskHostRecord *record);
+
+/** msk_liveness_add_unknown_power: no fence device says whether it is on. A host that would die
+ *  unseen is missing once its own monitors are silent too; that justifies no fencing.
+ *  @monitor_at: its last storage report, or 0. Returns: whether it has changed the record. */
+bool msk_liveness_add_unknown_power(MskHostRecord *record, MskRecordTime monitor_at,
+                                    MskRecordTime now);
+
 /** msk_liveness_add_proof: unless a sign of life or another proof is later. */
 void msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof);
 

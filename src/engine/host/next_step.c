@@ -82,15 +82,6 @@ has_moves_to_follow(const MskHostRecord *record)
     return record->has_open_moves && !record->wish.is_cancelled;
 }
 
-/* Its nova-compute is dead and its cluster has lost it, so no heartbeat and no monitor would tell.
- */
-static bool
-would_die_unseen(const MskHostRecord *record)
-{
-    return record->evidence.service_failed_at.us != 0 &&
-           record->evidence.standing_report != MSK_ABSENCE_NONE;
-}
-
 static MskHostStep
 step_degraded(const MskHostFacts *facts)
 {
@@ -104,7 +95,7 @@ step_degraded(const MskHostFacts *facts)
     if (facts->record->evidence.service_failed_at.us == 0) {
         return step(MSK_HOST_RESTORE);
     }
-    return next.action != MSK_HOST_DISABLE_SERVICE && would_die_unseen(facts->record)
+    return next.action != MSK_HOST_DISABLE_SERVICE && msk_host_would_die_unseen(facts->record)
                ? step(MSK_HOST_QUERY_POWER)
                : next;
 }
@@ -137,7 +128,7 @@ step_returning(const MskHostFacts *facts)
             ? attempt_when_due(facts, MSK_HOST_RECOVER)
             : step(facts->settings->auto_return ? MSK_HOST_AUTO_RETURN : MSK_HOST_WATCH);
 
-    return next.action != MSK_HOST_RECOVER && would_die_unseen(facts->record)
+    return next.action != MSK_HOST_RECOVER && msk_host_would_die_unseen(facts->record)
                ? step(MSK_HOST_QUERY_POWER)
                : next;
 }

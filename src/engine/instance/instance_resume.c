@@ -112,7 +112,12 @@ msk_resume_instance(MskRecovery *recovery, const MskInstanceBackend *backend)
         bool is_off = step == MSK_RESUME_NOT_PAUSED || (step == MSK_RESUME_PAUSE && was_accepted);
 
         if (is_off && self.n_starts == 0 && recovery->instance->need != MSK_NEED_RESUME) {
-            return false;
+            if (!was_accepted || recovery->instance->stopped_at.wall_us == 0) {
+                return false;
+            }
+            /* Its monitor has seen that process end in good order, and Nova is about to. */
+            step = step == MSK_RESUME_PAUSE && !msk_attempt_is_late(&self) ? MSK_RESUME_WAIT
+                                                                           : MSK_RESUME_NOT_PAUSED;
         }
         if (step == MSK_RESUME_DONE || step == MSK_RESUME_NOT_PAUSED) {
             finish(&self, step);

@@ -329,7 +329,8 @@ observe_missing(const MskRecovery *recovery, MskObservation *details)
                                                          : MSK_OBSERVED_MISSING;
 }
 
-/* Whatever has ended its process has completed an `instance stop` that waits for its guest. */
+/* An open `instance stop` decides whether this failure has completed it; see planned/work_step.c.
+ */
 static MskObserved
 observe_open_stop(const MskRecovery *recovery, const char *uuid, MskObserved otherwise,
                   MskObservation *details)
@@ -345,7 +346,7 @@ observe_open_stop(const MskRecovery *recovery, const char *uuid, MskObserved oth
 
         if (work->kind == MSK_WORK_STOP && work->cancelled_by == NULL &&
             msk_work_find_step(work, uuid) != NULL) {
-            return MSK_OBSERVED_STOPPED_BY_OWNER;
+            return MSK_OBSERVED_BUSY;
         }
     }
     return otherwise;

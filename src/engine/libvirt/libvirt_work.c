@@ -132,6 +132,7 @@ observe(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret
         see(ret, MSK_SEEN_BUSY, "libvirt has paused it, or is starting or stopping it");
     } else {
         ret->kind = MSK_SEEN_RUNNING;
+        ret->domain_id = server->domain_id;
     }
 }
 
@@ -350,26 +351,6 @@ record(const MskJob *job, const MskWorkStep *step)
     }
 }
 
-/* If the instance still runs, the next reading of its host undoes this. */
-static void
-keep_off(const MskJob *job, const MskWorkStep *step)
-{
-    MskStoreResult result = MSK_STORE_IN_USE;
-
-    for (unsigned i = 0; result == MSK_STORE_IN_USE && i < RECORD_TRIES; i++) {
-        g_auto(Known) known = {0};
-
-        if (!read_known(job->context, step, &known, NULL) || !known.is_on_source) {
-            return;
-        }
-        g_autoptr(MskPlacement) after = msk_placement_copy(known.placement);
-        const MskPlacementChange change = {known.placement, after, MSK_TOMBSTONE_NONE};
-
-        after->wish = MSK_GUEST_WANTED_STOPPED;
-        result = msk_store_placements_change(job->context->store, &job->lease, &change, 1, NULL);
-    }
-}
-
 const MskWorkBackend msk_libvirt_work_backend = {
     .shortest_poll_us = MSK_SHORTEST_POLL_US,
     .residents = msk_libvirt_residents,
@@ -377,5 +358,4 @@ const MskWorkBackend msk_libvirt_work_backend = {
     .observe = observe,
     .request = request,
     .record = record,
-    .keep_off = keep_off,
 };

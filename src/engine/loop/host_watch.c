@@ -13,6 +13,7 @@
 #include "engine/settings/time_limits.h"
 #include "store/records/event_rows.h"
 #include "store/records/instance_records.h"
+#include "store/records/storage_reports.h"
 
 #define MAX_DOUBLINGS 10
 #define MAX_STEPS     4 /* of a backend, in one job */
@@ -270,7 +271,8 @@ watch_arrivals(MskJobs *jobs, const MskHostRecord *record, MskRecordTime now)
 
 typedef struct {
     MskProof proof;
-    MskRecordTime loss; /* when the query began */
+    MskRecordTime loss;       /* when the query began */
+    MskRecordTime monitor_at; /* its last storage report, or 0 */
 } Power;
 
 static bool
@@ -295,6 +297,13 @@ store_failure(MskRecordChange *change, void *data)
            msk_liveness_accept_unconfirmed(change->host);
 }
 
+static bool
+store_unknown_power(MskRecordChange *change, void *data)
+{
+    return msk_liveness_add_unknown_power(change->host, ((const Power *) data)->monitor_at,
+                                          change->now);
+}
+
 /* With a dead BMC no confirmation will come, and the blocklist is meant for that case. If the
  * BMC says that the host is on, its cluster may have chosen not to fence it. */
 static bool
@@ -314,17 +323,27 @@ query_power(const MskJob *job)
     const MskRecordScope scope = {.host_uuid = record->host->uuid};
     Power power = {.loss = msk_liveness_loss(record)};
     MskFencePower found = msk_host_query_power(job->context, record->host, &power.proof);
+    g_autoptr(MskStorageReport) report = NULL;
     g_autoptr(GError) error = NULL;
-    bool is_off = found == MSK_FENCE_POWER_OFF;
+    MskStoreResult result = MSK_STORE_DONE;
+    MskRecordChanger changer = NULL;
 
-    if (is_off ||
-        (found == MSK_FENCE_POWER_UNKNOWN && can_be_cut_off(job->context, record->host))) {
-        MskStoreResult result =
-            msk_records_change(job->context, &job->lease, &scope,
-                               is_off ? store_power : store_failure, &power, NULL, &error);
-
-        msk_outage_log_add(job->context->outages, result, error);
+    if (found == MSK_FENCE_POWER_OFF) {
+        changer = store_power;
+    } else if (found != MSK_FENCE_POWER_UNKNOWN || msk_engine_runs_on(job->context, record->host)) {
+        return;
+    } else if (msk_host_is_alive(record)) {
+        result = msk_store_storage_report(job->context->store, scope.host_uuid, &report, &error);
+        power.monitor_at = report != NULL ? report->reported_at : (MskRecordTime){0};
+        changer = store_unknown_power;
+    } else if (can_be_cut_off(job->context, record->host)) {
+        changer = store_failure;
     }
+    if (changer != NULL && result == MSK_STORE_DONE) {
+        result =
+            msk_records_change(job->context, &job->lease, &scope, changer, &power, NULL, &error);
+    }
+    msk_outage_log_add(job->context->outages, result, error);
 }
 
 static void

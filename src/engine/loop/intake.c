@@ -78,6 +78,13 @@ add_sign(const Report *self)
          msk_age_us(self->arrived_at, record->evidence.reported_at) > MSK_SYNCED_SKEW_US)) {
         at = msk_later_of(at, msk_time_add(record->evidence.reported_at, 1));
     }
+    /* A spooled return can be from before the fencing, if its monitor's clock is ahead. Nothing
+     * waits for a host that is down, so its own signs of life decide. */
+    if (source == MSK_SIGN_CLUSTER && is_dated && record->state == MSK_HOST_DOWN &&
+        msk_is_later(at, record->evidence.reported_at) &&
+        msk_age_us(record->evacuating_at, at) < MSK_CLOCK_SKEW_US) {
+        at = msk_time_add(record->evidence.reported_at, 1);
+    }
     /* However old it is, the host itself has just delivered it. */
     if (source != MSK_SIGN_CLUSTER && !self->is_old) {
         at = msk_later_of(at, msk_time_add(self->arrived_at, -MSK_IN_FLIGHT_US));
@@ -216,6 +223,9 @@ is_of_given_up_failure(const Report *self, const MskInstanceNotice *notice, bool
 
     if (notice->kind == MSK_NOTICE_STOPPED) {
         return false;
+    }
+    if (notice->kind == MSK_NOTICE_HANGS && record->is_outage_given_up) {
+        return true; /* its guest waits for its disks */
     }
     return ends_given_up_outage(record, notice) || is_same_second ||
            msk_is_later(record->since, notice->happened_at) ||

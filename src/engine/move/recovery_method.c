@@ -182,6 +182,41 @@ have_all_departed(const MskEvacuation *evacuation)
     return true;
 }
 
+/* Nova is slow with them, so a reserved host that was taken now would stay empty. */
+static bool
+are_all_on_their_way(const MskEvacuation *evacuation)
+{
+    for (unsigned i = 0; i < evacuation->moves->len; i++) {
+        const MskMove *move = &g_array_index(evacuation->moves, MskMove, i);
+
+        if (move->row->status == MSK_MOVE_FAILED && !move->is_on_its_way) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The host has booted and died again. What is left on it follows the instances that have moved. */
+static void
+use_earlier_reserved_host(Moving *self, const MskSurvey *survey)
+{
+    MskRecovery *recovery = self->recovery;
+    g_autofree char *uuid = NULL;
+
+    if (MSK_RECOVERY_STORE(recovery, msk_store_reserved_find_earlier, recovery->host->uuid,
+                           &uuid) != MSK_STORE_DONE) {
+        return;
+    }
+    for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
+
+        if (g_strcmp0(host->uuid, uuid) == 0 && host->is_in_service && !host->is_reserved &&
+            !host->is_disabled) {
+            run_round(self, host->name);
+        }
+    }
+}
+
 static void
 use_reserved_hosts(Moving *self)
 {
@@ -190,7 +225,9 @@ use_reserved_hosts(Moving *self)
     g_autofree char *taken = NULL;
     unsigned n_rounds = self->n_rounds;
 
-    if (MSK_RECOVERY_STORE(recovery, msk_store_reserved_find, recovery->ref.notification_uuid,
+    /* A recovery that is cancelled while it waits could not give its reserved host back. */
+    if (msk_evacuation_wait_until_safe(self->evacuation, NULL) == MSK_STOPPED ||
+        MSK_RECOVERY_STORE(recovery, msk_store_reserved_find, recovery->ref.notification_uuid,
                            &taken) == MSK_STORE_FAILED ||
         MSK_RECOVERY_RETRY(recovery, msk_survey_load_hosts, survey, recovery->context) !=
             MSK_STORE_DONE) {
@@ -198,6 +235,13 @@ use_reserved_hosts(Moving *self)
     }
     g_autoptr(GPtrArray) hosts = list_candidates(self->evacuation, survey, taken);
 
+    if (taken == NULL) {
+        use_earlier_reserved_host(self, survey);
+    }
+    if (self->n_rounds > n_rounds &&
+        (self->outcome != MSK_RETRY_LATER || are_all_on_their_way(self->evacuation))) {
+        return;
+    }
     for (unsigned i = 0; i < hosts->len; i++) {
         if (try_reserved_host(self, g_ptr_array_index(hosts, i)) ||
             self->outcome != MSK_RETRY_LATER || msk_recovery_is_stopped(recovery)) {
@@ -214,7 +258,8 @@ use_reserved_hosts(Moving *self)
 static void
 go(Moving *self, MskWay way)
 {
-    if (way == MSK_WAY_RESERVED && !have_all_departed(self->evacuation)) {
+    if (way == MSK_WAY_RESERVED && !have_all_departed(self->evacuation) &&
+        (self->n_rounds == 0 || !are_all_on_their_way(self->evacuation))) {
         use_reserved_hosts(self);
     } else {
         run_round(self, NULL);

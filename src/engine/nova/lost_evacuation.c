@@ -36,12 +36,13 @@ read_status(MskRecovery *recovery, const char *name)
 static bool
 stays_off(MskRecovery *recovery, const char *name, const MskHostRecord *status)
 {
-    if (status == NULL ||
-        (!msk_host_state_is_failed(status->state) && !msk_host_record_awaits_boot(status))) {
+    if (status == NULL || (!msk_host_state_is_failed(status->state) &&
+                           status->evidence.absence == MSK_ABSENCE_NONE)) {
         return false;
     }
     MskProof proof = msk_host_proof(status);
-    bool has_passed_gates = !msk_host_state_is_undecided(status->state);
+    bool has_passed_gates = status->state == MSK_HOST_EVACUATING ||
+                            status->state == MSK_HOST_DOWN || msk_host_record_awaits_boot(status);
 
     if (msk_proof_stays_off(&proof) && has_passed_gates) {
         return true;
@@ -49,7 +50,11 @@ stays_off(MskRecovery *recovery, const char *name, const MskHostRecord *status)
     MskLife life =
         recovery->context->host_backend->liveness(recovery->context, name, MSK_RETURN_POLL_US);
 
-    return life.verdict == MSK_LIFE_DEAD && (has_passed_gates || msk_proof_stays_off(&proof)) &&
+    /* A host that is missing during its maintenance never comes to the gates. */
+    bool was_fenced = msk_host_state_is_failed(status->state) ? msk_proof_stays_off(&proof)
+                                                              : proof.kind != MSK_PROOF_NONE;
+
+    return life.verdict == MSK_LIFE_DEAD && (has_passed_gates || was_fenced) &&
            life.checked_us - life.silent_since_us >= MSK_STALLED_US;
 }
 

@@ -79,9 +79,9 @@ MskWorkTurn
 msk_work_next_step(const MskWork *work, const MskHostOverview *overview,
                    const MskHostSettings *settings, bool is_room_shared)
 {
-    MskWorkTurn self = {.action = MSK_WORK_GO_ON};
+    MskWorkTurn self = {.action = MSK_WORK_GO_ON, .is_cancelled = work->cancelled_by != NULL};
 
-    if (work->cancelled_by != NULL) {
+    if (self.is_cancelled) {
         hold(&self, MSK_WORK_GIVE_UP, g_strconcat(work->cancelled_by, " has cancelled it", NULL));
     }
     for (unsigned i = 0; work->kind != MSK_WORK_POWER_ON && i < overview->troubled->len; i++) {

@@ -18,6 +18,7 @@ typedef struct {
     char *reason;         /* (nullable) unless it goes on */
     bool is_queued;       /* behind other work, which has time limits of its own */
     bool has_host_failed; /* its own; the recovery decides what becomes of that host */
+    bool is_cancelled;
 } MskWorkTurn;
 
 /** msk_work_next_step: @work: one of @overview's.

@@ -30,9 +30,12 @@ typedef struct {
 static MskStoreResult
 store(const Run *self, MskWorkChanger changer, void *data)
 {
+    const MskWorkStep *stop = self->work != NULL && self->work->kind == MSK_WORK_STOP
+                                  ? self->work->steps->pdata[0]
+                                  : NULL;
+    const MskRecordScope scope = {.instance_uuid = stop != NULL ? stop->instance_uuid : NULL};
     g_autoptr(GError) error = NULL;
-    MskStoreResult result =
-        msk_work_change(&self->claim, (MskRecordScope){0}, changer, data, &error);
+    MskStoreResult result = msk_work_change(&self->claim, scope, changer, data, &error);
 
     msk_outage_log_add(self->context->outages, result, error);
     return result;
@@ -70,6 +73,20 @@ typedef struct {
     const char *reason; /* (nullable) */
 } End;
 
+/* Its host has failed or is unreachable, or its guest does not shut down. If the instance still
+ * runs, the next reading of its host undoes this. */
+static void
+follow_failed_stop(MskRecordChange *change)
+{
+    const MskInstanceRecord *record = change->instance;
+
+    change->owners_wish = MSK_GUEST_WANTED_STOPPED;
+    if (msk_down_was_lost_with_host(record) ||
+        (record->state != MSK_AT_REST && record->need == MSK_NEED_RESTART_AFTER_CRASH)) {
+        msk_work_keep_off(change);
+    }
+}
+
 static bool
 store_end(MskRecordChange *change, MskWork *work, void *data)
 {
@@ -95,6 +112,10 @@ store_end(MskRecordChange *change, MskWork *work, void *data)
         if (host->state == MSK_HOST_DEGRADED && !host->has_open_moves) {
             msk_attempts_begin_anew(&host->attempts);
         }
+    }
+    if (end->state == MSK_WORK_FAILED && work->kind == MSK_WORK_STOP &&
+        work->cancelled_by == NULL && msk_work_count_steps(work, MSK_STEP_SKIPPED) == 0) {
+        follow_failed_stop(change);
     }
     msk_work_store_end(change, work, end->state, end->reason);
     return true;
@@ -135,10 +156,6 @@ end_work(Run *self, const char *reason)
 
     if (opens && !open_host(self, &error)) {
         return pause_for(self, error->message);
-    }
-    if (work->kind == MSK_WORK_STOP && end.state == MSK_WORK_FAILED &&
-        self->backend->keep_off != NULL) {
-        self->backend->keep_off(self->claim.job, g_ptr_array_index(work->steps, 0));
     }
     if (store(self, store_end, &end) != MSK_STORE_DONE) {
         self->is_planned = false;

@@ -12,12 +12,16 @@ typedef struct {
     MskWorkStep *step;
     MskHostSettings settings;
 
+    MskSeenKind last_seen;
+    unsigned domain_id; /* the first that was seen; see MskServer */
+
     /* Of an ongoing step. Times are on msk_now_us(). */
     int64_t began_us;
     bool is_acknowledged; /* otherwise its request may be lost, or still on its way */
     char *given_up;       /* (nullable) why it is not to be completed */
     int64_t given_up_us;
     bool has_host_failed;
+    bool is_cancelled;
 } Step;
 
 MskStoreResult
@@ -45,40 +49,67 @@ msk_work_read(const MskWorkClaim *claim, MskHostOverview *ret, MskWorkTurn *ret_
     return MSK_STORE_DONE;
 }
 
+static void
+observe(Step *self, MskSeen *ret)
+{
+    self->backend->observe(self->context, self->step, ret);
+    self->last_seen = ret->kind;
+    self->domain_id = self->domain_id != 0 ? self->domain_id : ret->domain_id;
+}
+
 /* ---- how a try ends ---------------------------------------------------------------------- */
+
+void
+msk_work_keep_off(MskRecordChange *change)
+{
+    if (change->instance->state != MSK_AT_REST) {
+        change->outage_end =
+            (MskOutageEnd){.result = MSK_OUTAGE_DROPPED, .reason = "it was stopped on purpose"};
+    }
+    msk_instance_record_keep_off(change->instance, change->now);
+    change->owners_wish = MSK_GUEST_WANTED_STOPPED;
+}
 
 static bool
 store_step(MskRecordChange *change, MskWork *work, void *step)
 {
-    MskInstanceRecord *record = change->instance;
-
-    /* Its crash or the shutdown of its host may have been reported, or may still be in a spool. */
-    if (record != NULL && work->cancelled_by == NULL) {
-        if (record->state != MSK_AT_REST) {
-            change->outage_end =
-                (MskOutageEnd){.result = MSK_OUTAGE_DROPPED, .reason = "it was stopped on purpose"};
-        }
-        msk_instance_record_keep_off(record, change->now);
+    if (change->instance != NULL && work->cancelled_by == NULL) {
+        msk_work_keep_off(change);
     }
     msk_work_store_step(change, work, step);
     return true;
+}
+
+/* Of an instance that was last seen off. */
+static bool
+has_run_since(const Step *self)
+{
+    g_auto(MskSeen) seen = {0};
+
+    self->backend->observe(self->context, self->step, &seen);
+    return seen.kind != self->last_seen && seen.kind != MSK_SEEN_UNKNOWN &&
+           seen.kind != MSK_SEEN_OFF;
 }
 
 /* @message: (nullable) */
 static void
 end(const Step *self, MskStepState state, const char *message)
 {
-    bool keeps_off = state == MSK_STEP_DONE && self->claim->work->kind == MSK_WORK_STOP;
-    const MskRecordScope scope = {.instance_uuid = keeps_off ? self->step->instance_uuid : NULL};
+    MskRecordScope scope = {0};
 
     msk_step_set(self->step, state, message);
-    if (state == MSK_STEP_DONE && self->backend->record != NULL) {
+    if (state == MSK_STEP_DONE && self->claim->work->kind == MSK_WORK_STOP) {
+        scope.instance_uuid = self->step->instance_uuid;
+    } else if (state == MSK_STEP_DONE && self->backend->record != NULL) {
         self->backend->record(self->claim->job, self->step);
     }
     /* The engine logs an outage of the database. Without the claim, another engine ends the step.
      */
     while (msk_work_change(self->claim, scope, store_step, self->step, NULL) == MSK_STORE_FAILED &&
            msk_job_sleep(self->claim->job, MSK_GATE_POLL_US)) {
+        if (scope.instance_uuid != NULL && has_run_since(self)) {
+            scope.instance_uuid = NULL;
+        }
     }
 }
 
@@ -162,7 +193,7 @@ begin(Step *self)
         turn.action != MSK_WORK_GO_ON) {
         return NULL;
     }
-    self->backend->observe(self->context, step, &seen);
+    observe(self, &seen);
     if (seen.kind == MSK_SEEN_UNKNOWN || seen.kind == MSK_SEEN_BUSY) {
         return g_steal_pointer(&seen.text);
     }
@@ -198,6 +229,7 @@ check_whether_to_give_up(Step *self)
         return false;
     }
     self->has_host_failed = self->has_host_failed || turn.has_host_failed;
+    self->is_cancelled = self->is_cancelled || turn.is_cancelled;
     if (self->given_up != NULL) {
         return true;
     }
@@ -234,7 +266,7 @@ conclude(const Step *self, const MskSeen *seen)
     bool stops = action == MSK_STEP_SHUT_DOWN || action == MSK_STEP_POWER_OFF;
     bool is_off = seen->kind == MSK_SEEN_OFF ||
                   (seen->kind == MSK_SEEN_CRASHED && self->claim->work->kind == MSK_WORK_STOP &&
-                   self->given_up == NULL);
+                   !self->is_cancelled);
     bool is_settled =
         self->is_acknowledged || msk_now_us() - self->began_us > MSK_EVACUATION_SETTLE_US;
 
@@ -242,6 +274,10 @@ conclude(const Step *self, const MskSeen *seen)
         end_departed(self, seen);
     } else if (stops ? is_off : action == MSK_STEP_START && seen->kind == MSK_SEEN_RUNNING) {
         end(self, MSK_STEP_DONE, self->step->message);
+    } else if (stops && seen->domain_id != 0 && seen->domain_id != self->domain_id) {
+        end(self, MSK_STEP_SKIPPED, "it was started again after it had stopped");
+    } else if (self->is_cancelled && self->claim->work->kind == MSK_WORK_STOP) {
+        end(self, MSK_STEP_FAILED, self->given_up); /* a shutdown cannot be aborted */
     } else if (seen->kind == MSK_SEEN_UNKNOWN || seen->kind == MSK_SEEN_BUSY || !is_settled) {
         return;
     } else if (action == MSK_STEP_MIGRATE && seen->kind == MSK_SEEN_BROKEN) {
@@ -262,7 +298,7 @@ follow(Step *self)
     for (;;) {
         g_auto(MskSeen) seen = {0};
 
-        self->backend->observe(self->context, self->step, &seen);
+        observe(self, &seen);
         if (msk_now_us() - checked_us >= MSK_GATE_POLL_US) {
             if (!check_whether_to_give_up(self)) {
                 return;

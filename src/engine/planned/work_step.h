@@ -23,3 +23,7 @@ MskStoreResult msk_work_read(const MskWorkClaim *claim, MskHostOverview *ret,
 /** msk_run_step: @step: (inout) pending or ongoing.
  *  Returns: (transfer full) (nullable) why it is still pending. */
 char *msk_run_step(const MskWorkClaim *claim, MskWorkStep *step);
+
+/** msk_work_keep_off: completes an `instance stop` in the records. Whatever has ended the QEMU
+ *  process needs no recovery, whether it was reported or is still in a monitor's spool. */
+void msk_work_keep_off(MskRecordChange *change);

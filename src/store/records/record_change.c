@@ -464,6 +464,12 @@ set_maintenance(MskRecordChange *change, void *data)
     bool has_work = msk_host_state_is_failed(record->state) && record->state != MSK_HOST_DOWN &&
                     !record->wish.is_cancelled && !msk_attempts_are_over(&record->attempts);
 
+    /* The maintenance keeps its age and its cause, but a `host return` that is under way notices.
+     */
+    if (on_maintenance && record->wish.maintenance && request->is_only_field) {
+        record->since = msk_time_add(record->since, 1);
+        return true;
+    }
     /* A form sends all fields again. That must not end a recovery that has instances to move. */
     if (on_maintenance == record->host->on_maintenance &&
         (!on_maintenance || record->wish.maintenance || (has_work && !request->is_only_field))) {

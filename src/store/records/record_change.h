@@ -52,7 +52,7 @@ typedef struct {
     /* What else is stored. */
     GPtrArray *events;        /* (element-type MskEvent); a host's new state adds its own */
     const char *user;         /* (nullable) for these events */
-    MskGuestWish owners_wish; /* for the instance, as far as a notification shows it */
+    MskGuestWish owners_wish; /* for the instance, as a notification or a command shows it */
     MskRecordTime ran_at;   /* on plain KVM hosts: its monitor says that it still ran then; or 0 */
     const MskMoveRow *move; /* (nullable) of the claim's notification, from this host */
     const MskWork *work;    /* (nullable) one of @open_work, which has changed or was added */

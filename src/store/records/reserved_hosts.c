@@ -11,14 +11,10 @@ typedef struct {
     char *taken; /* (nullable) the uuid of the host that the notification has */
 } Reservation;
 
+/* @uuids: (nullable) NULL after an error. */
 static MskStoreResult
-find_work(MskDb *db, void *data, GError **error)
+keep_first(Reservation *self, GPtrArray *uuids)
 {
-    Reservation *self = data;
-    g_autoptr(GPtrArray) uuids = msk_rows_read_texts(
-        db, "SELECT host_uuid FROM masakari_c_reserved_hosts WHERE notification_uuid = ?",
-        MSK_DB_ARGS(MSK_DB_T(self->ref->notification_uuid)), error);
-
     if (uuids == NULL) {
         return MSK_STORE_FAILED;
     }
@@ -27,18 +23,63 @@ find_work(MskDb *db, void *data, GError **error)
     return self->taken != NULL ? MSK_STORE_DONE : MSK_STORE_NOT_FOUND;
 }
 
-MskStoreResult
-msk_store_reserved_find(MskStore *self, const char *notification_uuid, char **ret_host_uuid,
-                        GError **error)
+static MskStoreResult
+find_work(MskDb *db, void *data, GError **error)
 {
-    Reservation reservation = {.ref = &(MskClaimRef){.notification_uuid = notification_uuid}};
-    MskStoreResult result = msk_store_look(self, find_work, &reservation, error);
+    Reservation *self = data;
+    g_autoptr(GPtrArray) uuids = msk_rows_read_texts(
+        db, "SELECT host_uuid FROM masakari_c_reserved_hosts WHERE notification_uuid = ?",
+        MSK_DB_ARGS(MSK_DB_T(self->ref->notification_uuid)), error);
+
+    return keep_first(self, uuids);
+}
+
+static MskStoreResult
+find_earlier_work(MskDb *db, void *data, GError **error)
+{
+    Reservation *self = data;
+    g_autoptr(GPtrArray) uuids = msk_rows_read_texts(
+        db,
+        "SELECT r.host_uuid FROM masakari_c_events e JOIN masakari_c_reserved_hosts r ON "
+        "r.notification_uuid = e.notification_uuid WHERE e.kind = ? AND e.host_uuid = ? AND "
+        "NOT EXISTS (SELECT 1 FROM masakari_c_events b WHERE b.kind = ? AND "
+        "b.host_uuid = e.host_uuid AND b.id > e.id) ORDER BY e.id DESC",
+        MSK_DB_ARGS(MSK_DB_T(msk_event_type(MSK_EVENT_RESERVED_TAKEN)->name),
+                    MSK_DB_T(self->host_uuid),
+                    MSK_DB_T(msk_event_type(MSK_EVENT_HOST_IN_SERVICE)->name)),
+        error);
+
+    return keep_first(self, uuids);
+}
+
+static MskStoreResult
+read_reservation(MskStore *self, MskStoreWork work, Reservation reservation, char **ret_host_uuid,
+                 GError **error)
+{
+    MskStoreResult result = msk_store_look(self, work, &reservation, error);
 
     if (result == MSK_STORE_DONE) {
         *ret_host_uuid = g_steal_pointer(&reservation.taken);
     }
     g_free(reservation.taken);
     return result;
+}
+
+MskStoreResult
+msk_store_reserved_find(MskStore *self, const char *notification_uuid, char **ret_host_uuid,
+                        GError **error)
+{
+    const MskClaimRef ref = {.notification_uuid = notification_uuid};
+
+    return read_reservation(self, find_work, (Reservation){.ref = &ref}, ret_host_uuid, error);
+}
+
+MskStoreResult
+msk_store_reserved_find_earlier(MskStore *self, const char *failed_host_uuid, char **ret_host_uuid,
+                                GError **error)
+{
+    return read_reservation(self, find_earlier_work, (Reservation){.host_uuid = failed_host_uuid},
+                            ret_host_uuid, error);
 }
 
 /* Returns: DONE if the claim has this very host, NOT_FOUND if it has not; LOST. */

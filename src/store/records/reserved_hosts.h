@@ -14,6 +14,12 @@ MskStoreResult msk_store_reserved_find(MskStore *self, const char *notification_
                                        char **ret_host_uuid,
                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+/** msk_store_reserved_find_earlier: the same for any notification of a failed host since that was
+ *  last in service. A host that boots and dies again gets a new one. */
+MskStoreResult msk_store_reserved_find_earlier(MskStore *self, const char *failed_host_uuid,
+                                               char **ret_host_uuid,
+                                               GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 /** msk_store_reserved_take: the host is not reserved any more, so no other recovery gets it.
  *  Returns: DONE, also if the claim has it already; NOT_FOUND if it is not free; LOST. */
 MskStoreResult msk_store_reserved_take(MskStore *self, const MskClaimRef *ref,
