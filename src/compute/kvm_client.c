@@ -49,6 +49,19 @@ msk_compute_define_guest(MskCompute *self, MskComputeCall *call, const MskServer
 }
 
 bool
+msk_compute_discard_save(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                         GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "discard_save") &&
+            client_of(self)->discard_save(self, work.call, ref, &work.reason),
+        error);
+}
+
+bool
 msk_compute_undefine_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                            GError **error)
 {

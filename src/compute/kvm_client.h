@@ -21,6 +21,8 @@ typedef struct MskKvmClient {
                      GError **error);
     bool (*define_guest)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                          const char *definition, GError **error);
+    bool (*discard_save)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                         GError **error);
     bool (*undefine_guest)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                            GError **error);
     bool (*set_autostart)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
@@ -48,6 +50,10 @@ bool msk_compute_get_node(MskCompute *self, MskComputeCall *call, const char *ho
  */
 bool msk_compute_define_guest(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                               const char *definition, GError **error);
+
+/** msk_compute_discard_save: removes its managed save image, as a definition does too. */
+bool msk_compute_discard_save(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                              GError **error);
 
 /** msk_compute_undefine_guest: undefines a domain, and keeps its disks and NVRAM. @error:
  * %MSK_ERROR_CONFLICT when it runs there. */

@@ -125,6 +125,16 @@ define_guest(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref,
 }
 
 static bool
+discard_save(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref, GError **error)
+{
+    GError *reason = NULL;
+    bool done =
+        msk_libvirt_discard_save(cast(compute)->libvirt, uri_of(compute, ref), ref->uuid, &reason);
+
+    return report(call, done, reason, error);
+}
+
+static bool
 undefine_guest(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref, GError **error)
 {
     GError *reason = NULL;
@@ -219,6 +229,7 @@ msk_libvirt_compute_new(MskConfig *config, GError **error)
         .list_guests = list_guests,
         .get_node = get_node,
         .define_guest = define_guest,
+        .discard_save = discard_save,
         .undefine_guest = undefine_guest,
         .set_autostart = set_autostart,
         .shut_down_guest = shut_down_guest,

@@ -55,6 +55,7 @@ typedef enum {
     CALL_RESUME,
     CALL_DEFINE,
     CALL_UNDEFINE,
+    CALL_DISCARD_SAVE,
     CALL_SET_AUTOSTART,
     CALL_LIST,
     CALL_GET_NODE,
@@ -77,6 +78,7 @@ static const struct {
     [CALL_RESUME] = {"resume", false, 1},
     [CALL_DEFINE] = {"define", false, 1},
     [CALL_UNDEFINE] = {"undefine", false, 1},
+    [CALL_DISCARD_SAVE] = {"remove the managed save image of", false, 1},
     [CALL_SET_AUTOSTART] = {"change the autostart of", false, 1},
     [CALL_LIST] = {"list the instances of", true, 1},
     [CALL_GET_NODE] = {"look at", true, 1},
@@ -625,13 +627,22 @@ read_uptime(virConnectPtr conn, int64_t *ret_s)
     return true;
 }
 
-/* The daemon looks into the disks of a domain that is off. */
+static bool
+discard_save(virDomainPtr domain)
+{
+    int has_image = virDomainHasManagedSaveImage(domain, 0);
+
+    return has_image == 0 || (has_image == 1 && virDomainManagedSaveRemove(domain, 0) == 0);
+}
+
+/* The daemon looks into the disks of a domain that is off. A start would load the memory that an
+ * earlier domain has left, which no longer matches those disks. */
 static bool
 define(const Call *call, virConnectPtr conn, GError **error)
 {
     virDomainPtr domain = virDomainDefineXML(conn, call->request.definition);
     g_auto(GStrv) disks = msk_libvirt_list_disks(call->request.definition);
-    bool done = domain != NULL;
+    bool done = domain != NULL && discard_save(domain);
 
     for (char **disk = disks; done && *disk != NULL; disk++) {
         virDomainBlockInfo info;
@@ -722,6 +733,8 @@ act(const Call *call, virDomainPtr domain, Answer *answer)
         return virDomainResume(domain) == 0;
     case CALL_UNDEFINE:
         return undefine(domain);
+    case CALL_DISCARD_SAVE:
+        return discard_save(domain);
     case CALL_SET_AUTOSTART:
         return set_autostart(domain, call->request.autostart);
     case CALL_DEFINE:
@@ -1154,6 +1167,12 @@ msk_libvirt_define_domain(MskLibvirt *self, const char *uri, const char *uuid,
     Request request = {.definition = copy};
 
     return make_call(self, CALL_DEFINE, uri, uuid, &request, NULL, error);
+}
+
+bool
+msk_libvirt_discard_save(MskLibvirt *self, const char *uri, const char *uuid, GError **error)
+{
+    return make_call(self, CALL_DISCARD_SAVE, uri, uuid, NULL, NULL, error);
 }
 
 bool

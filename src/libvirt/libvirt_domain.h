@@ -78,6 +78,8 @@ bool msk_libvirt_get_node(MskLibvirt *self, const char *uri, MskNode *ret, GErro
 bool msk_libvirt_define_domain(MskLibvirt *self, const char *uri, const char *uuid,
                                const char *definition, GError **error);
 
+bool msk_libvirt_discard_save(MskLibvirt *self, const char *uri, const char *uuid, GError **error);
+
 /** msk_libvirt_undefine_domain: @error: CONFLICT when it is on. */
 bool msk_libvirt_undefine_domain(MskLibvirt *self, const char *uri, const char *uuid,
                                  GError **error);

@@ -71,7 +71,7 @@ load_hosts(Forecast *self, MskCommandCall *call, MskSurveyScope scope, GError **
     if (self->opened == NULL || !msk_history_read_engines(self->engines, store, error) ||
         msk_survey_load_hosts(self->survey, &self->opened->context, error) != MSK_STORE_DONE ||
         msk_store_host_overview(store, &self->hosts, error) != MSK_STORE_DONE ||
-        msk_store_down_list(store, NULL, &self->down, error) != MSK_STORE_DONE) {
+        msk_store_down_and_crashed(store, &self->down, error) != MSK_STORE_DONE) {
         return false;
     }
     self->down_by_uuid = g_hash_table_new(g_str_hash, g_str_equal);
@@ -126,7 +126,7 @@ find_outage(const Forecast *self, const MskVerdict *verdict)
     Outage outage = {0};
 
     if (record != NULL) {
-        outage = (Outage){msk_down_state_name(record->state), msk_down_describe(record)};
+        outage = (Outage){msk_down_shown_name(record), msk_down_describe(record)};
     } else if (host != NULL && host->evidence.absence != MSK_ABSENCE_NONE) {
         outage = (Outage){"host_missing", "its host is missing; see 'masakari-status hosts'"};
     } else if (host != NULL && msk_host_stalls(host, verdict->instance->uuid)) {

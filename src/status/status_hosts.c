@@ -132,7 +132,7 @@ read_down(Picture *self, MskStore *store, GError **error)
 
     self->down =
         g_hash_table_new_full(g_str_hash, g_str_equal, NULL, (GDestroyNotify) g_ptr_array_unref);
-    if (msk_store_down_list(store, NULL, &rows, error) != MSK_STORE_DONE) {
+    if (msk_store_down_and_crashed(store, &rows, error) != MSK_STORE_DONE) {
         return false;
     }
     for (unsigned i = rows->len; i > 0; i--) {
@@ -297,7 +297,7 @@ describe_down(const GPtrArray *rows, const GPtrArray *instances)
 
         msk_json_push(all, json_pack("{s:o, s:o, s:s, s:o, s:o}", "uuid", msk_json_text(row->uuid),
                                      "name", msk_json_text(name_in(instances, row->uuid)), "state",
-                                     msk_down_state_name(row->state), "since",
+                                     msk_down_shown_name(row), "since",
                                      msk_json_time(msk_to_wall(row->since, row->ahead_us).wall_us),
                                      "reason", msk_json_text(msk_down_describe(row))));
     }

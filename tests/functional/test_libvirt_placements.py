@@ -2,6 +2,7 @@
 """On plain KVM hosts an instance's record says where it may start, whatever operators do to the
 instance and to its hosts, and whatever a monitor remembers."""
 import datetime
+import json
 import sqlite3
 
 import pytest
@@ -259,3 +260,48 @@ def test_a_stop_during_an_outage_counts_once_the_host_has_booted():
         site.hosts["h1"].virsh("start", "a")
         site.hosts["h1"].virsh("destroy", "a")
         wait_until(lambda: guest_known(site.services, "h1", uuid) == 0, 60, "the owner's wish")
+
+
+def is_saved(site, host):
+    return "guest" in site.hosts[host].virsh("list", "--all", "--name", "--with-managed-save")
+
+
+def test_saved_memory_is_removed_once_the_instance_runs_elsewhere(site):
+    site.engine()
+    uuid = site.guest("h1", "guest")
+    site.hosts["h1"].virsh("managedsave", "guest")
+    wait_until(lambda: guest_known(site.services, "h1", uuid) == 0, 60, "the save")
+    assert is_saved(site, "h1")
+    site.hosts["h2"].start_guest(site.hosts["h1"].virsh("dumpxml", "--inactive", "guest"))
+    wait_until(lambda: not is_saved(site, "h1"), 60, "the image to be removed", 0.2)
+
+
+def test_an_evacuation_loads_no_memory_that_was_saved_on_its_target(site):
+    site.engine()
+    uuid = site.guest("h1", "guest")
+    site.hosts["h1"].virsh("managedsave", "guest")
+    site.hosts["h1"].run(["cp", "-a", "/var/lib/libvirt/qemu/save/guest.save", "/run"])
+    site.hosts["h2"].start_guest(site.hosts["h1"].virsh("dumpxml", "--inactive", "guest"))
+    wait_until(lambda: guest_known(site.services, "h2", uuid) and not is_saved(site, "h1"), 60,
+               "the guest to be known on h2", 0.2)
+    site.crash("h2")
+    # As if h1 had been off until now.
+    site.stop_libvirtd("h1")
+    site.hosts["h1"].run(["cp", "-a", "/run/guest.save", "/var/lib/libvirt/qemu/save"])
+    site.hosts["h1"].libvirtd()
+    assert is_saved(site, "h1")
+    site.report("h2")
+    wait_until(lambda: site.where("guest") == {"h1": "running"}, 200, "the evacuation", 0.2)
+    assert "(booted)" in site.hosts["h1"].virsh("domstate", "--reason", "guest")
+
+
+def test_a_crash_without_a_recovery_is_shown_until_the_instance_is_stopped(site):
+    site.engine()
+    site.guest("h1", "guest")
+    site.hosts["h1"].kill_guest("guest")
+    wait_until(lambda: "DOWN NOW: it has crashed" in site.status("instances"), 60, "the crash", 0.2)
+    assert site.status("hosts").startswith("1 instance")
+    host, = json.loads(site.status("hosts", "h1", "--json"))["hosts"]
+    assert [(one["name"], one["state"]) for one in host["down"]] == [("guest", "crashed")]
+    site.services.manage("instance", "stop", "guest")
+    assert "DOWN NOW" not in site.status("instances")

@@ -155,3 +155,33 @@ def test_a_probe_that_hangs_delays_no_other(site):
     monitor.wait_log("the check of its disks hangs")
     assert site.where("stuck") == {"h1": "paused"}
     assert monitor.stop() == 0
+
+
+@pytest.mark.full
+def test_a_stop_ends_the_wait_and_a_start_renews_it(site):
+    site.monitor("h1")
+    filler = start_on_full_storage(site, "")
+    wait_failed(site, 1)
+    site.hosts["h1"].virsh("destroy", "guest")
+    wait_failed(site, 0)
+    site.hosts["h1"].virsh("start", "guest")
+    wait_failed(site, 1)
+    filler.unlink()
+    wait_failed(site, 0)
+    wait_until(lambda: site.where("guest") == {"h1": "running"}, 90, "the guest to go on", 0.1)
+
+
+def test_a_paused_guest_that_was_started_elsewhere_is_ended():
+    with KvmHosts(("h1", "h2"), nfs=True) as site:
+        site.stop_looking_for_twins()
+        engine = site.engine()
+        site.monitor("h1")
+        start_on_full_storage(site, "")
+        wait_until(lambda: "DOWN NOW" in site.status("instances"), 90, "the outage", 0.5)
+        wait_until(lambda: site.sql("SELECT 1 FROM masakari_c_placements"), 60, "its record")
+        site.hosts["h2"].run(["sh", "-ec", "mkdir -m777 /run/guest; qemu-img create -q -f qcow2 "
+                              f"-b {site.dir}/shared/guest-base.img -F raw /run/guest/disk.qcow2"])
+        site.hosts["h2"].start_guest(site.hosts["h1"].virsh("dumpxml", "--inactive", "guest"))
+        engine.wait_log("The copy on h1 was stopped")
+        assert site.hosts["h1"].qemu_pid("guest") is None
+        assert site.hosts["h2"].virsh("domstate", "guest").strip() == "running"

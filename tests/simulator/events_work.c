@@ -143,6 +143,15 @@ operator_moves_instance(SimHost *host)
     }
     if (give_order(server, MSK_WORK_MOVE, SIM_ORDER_MOVE)) {
         wait_for_end(server);
+        g_autoptr(MskWork) work = read_work(server);
+        const MskWorkStep *step = work != NULL ? work->steps->pdata[0] : NULL;
+
+        /* Both hosts have its definition for a while, and its owner looks where the command says.
+         */
+        if (step != NULL && step->state == MSK_STEP_DONE && step->action == MSK_STEP_RELOCATE &&
+            server->copies == 0 && server->host == sim_find_host(step->source)) {
+            server->host = sim_find_host(step->target);
+        }
         forget_order(server);
     }
 }

@@ -102,6 +102,9 @@ endforeach
 foreach name, arguments : {
   'death-that-nothing-would-show': ['--seed=1046219'],
   'spooled-return-during-a-power-on': ['--seed=1060062'],
+  'dead-neighbour-whose-flag-is-cleared': ['--libvirt', '--seed=1070262'],
+  'save-after-an-unseen-migration': ['--libvirt', '--seed=1071299'],
+  'hang-just-before-a-storage-loss': ['--libvirt', '--seed=1073270'],
 }
   test(name, histories, args: ['--histories=1', kinds_3, arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

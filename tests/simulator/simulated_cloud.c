@@ -309,6 +309,7 @@ spawn(SimServer *server, SimHost *host)
     server->had_io_errors = false;
     server->powered_itself_off = false;
     server->is_given_up = false;
+    sim_monitor_note_start(server, host);
     server->is_boot_unreported = false;
     server->lost_with = NULL;
     check_copies(server);

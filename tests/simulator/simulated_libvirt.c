@@ -183,6 +183,7 @@ boot(SimServer *server, SimHost *host)
     server->paused_by_storage = false;
     server->had_io_errors = false;
     server->is_given_up = false;
+    sim_monitor_note_start(server, host);
     server->lost_with = NULL;
     server->last_ran_on = host;
     server->arrived_us = 0;

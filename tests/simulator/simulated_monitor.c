@@ -218,6 +218,26 @@ sim_storage_fail(SimServer *server, bool pauses)
                     .is_true = is_without_storage});
 }
 
+static void
+repeat_outage(void *data)
+{
+    SimServer *server = data;
+
+    if (server->storage_failed_on == server->host) {
+        submit((Report){server, server->host, "IO_ERROR", MSK_VM_EVENT_STORAGE_FAILED,
+                        .is_true = is_without_storage});
+    }
+}
+
+void
+sim_monitor_note_start(SimServer *server, const SimHost *host)
+{
+    if (server->storage_failed_on == host) {
+        server->storage_reported_us = 0;
+        sim_start_on_site(repeat_outage, server);
+    }
+}
+
 void
 sim_follow_storage(SimServer *server)
 {

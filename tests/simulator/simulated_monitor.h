@@ -42,3 +42,6 @@ void sim_note_fence_request(const SimHost *host, bool is_requested);
 
 /** sim_monitor_begin: the first storage report of each plain KVM host, which shows its monitor. */
 void sim_monitor_begin(void);
+
+/** sim_monitor_note_start: the monitor repeats an outage that lasts for a new QEMU process. */
+void sim_monitor_note_start(SimServer *server, const SimHost *host);

@@ -222,6 +222,8 @@ send(MskCompute *compute, const MskAct *act, const char *own_host, MskComputeCal
         return msk_compute_define_guest(compute, call, &ref, act->definition, error);
     case MSK_ACT_UNDEFINE:
         return msk_compute_undefine_guest(compute, call, &ref, error);
+    case MSK_ACT_DISCARD_SAVE:
+        return msk_compute_discard_save(compute, call, &ref, error);
     case MSK_ACT_SHUT_DOWN:
         return msk_compute_shut_down_guest(compute, call, &ref, error);
     case MSK_ACT_MIGRATE:

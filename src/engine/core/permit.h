@@ -26,6 +26,7 @@ typedef enum {
     MSK_ACT_EVACUATE,
     MSK_ACT_DEFINE,
     MSK_ACT_UNDEFINE,
+    MSK_ACT_DISCARD_SAVE,
     MSK_ACT_SHUT_DOWN, /* asks the guest */
     MSK_ACT_MIGRATE,
     MSK_ACT_ABORT_MIGRATION,

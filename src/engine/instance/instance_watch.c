@@ -128,6 +128,25 @@ locate_departed(const Watch *self, const MskInstanceRecord *record, const MskSer
                                                 : MSK_WHERE_GONE;
 }
 
+/* Of one that waits for its storage. If it is started again, its monitor repeats the outage. */
+static bool
+was_stopped_in_outage(const Watch *self, const MskInstanceRecord *record)
+{
+    const MskRecoveryContext *context = self->job->context;
+    const MskInstanceBackend *backend = context->instance_backend;
+    const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
+    bool is_stop_known = record->need == MSK_NEED_RESUME
+                             ? record->stopped_at.wall_us != 0
+                             : record->need == MSK_NEED_RESTART_AFTER_CRASH &&
+                                   backend->has_owners_stop != NULL &&
+                                   backend->has_owners_stop(context, record->uuid);
+    g_autoptr(MskServer) server = /* an error leaves it waiting */
+        is_stop_known ? msk_compute_get_server(context->compute, NULL, &ref, NULL) : NULL;
+
+    return server != NULL && server->vm_state == MSK_VM_STOPPED && server->task_state == NULL &&
+           server->stop_reason != MSK_STOP_FAILURE;
+}
+
 /* Plain KVM hosts list only what would be evacuated, so one that is missing there is asked for. So
  * is one that gets no attempt soon, which an operator may have repaired. */
 static MskWhereabouts
@@ -158,6 +177,10 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
     MskWhereabouts listed = instance != NULL ? MSK_WHERE_LISTED : MSK_WHERE_UNLISTED;
     g_autoptr(GError) error = NULL;
 
+    if (record->state == MSK_DOWN_STORAGE_FAILED && is_reachable && !is_left_stopped &&
+        was_stopped_in_outage(self, record)) {
+        return MSK_WHERE_STOPPED;
+    }
     if (instance != NULL && !may_be_repaired) {
         return listed;
     }

@@ -18,7 +18,12 @@ msk_boot_compare(const MskLastReading *last, int64_t uptime_s, MskRecordTime now
 {
     int64_t expected_s = last->uptime_s + msk_age_us(last->uptime_read_at, now) / G_USEC_PER_SEC;
 
-    if (uptime_s < last->uptime_s - ROUNDING_S) {
+    /* By the clock it has booted since that reading, and has been up for longer than it was then.
+     */
+    bool is_old_boot = last->uptime_read_at.us != 0 && uptime_s > last->uptime_s + DRIFT_S &&
+                       uptime_s < expected_s - MAX(last->uptime_s, DRIFT_S);
+
+    if (uptime_s < last->uptime_s - ROUNDING_S || is_old_boot) {
         return MSK_BOOT_NEW;
     }
     return last->uptime_read_at.us == 0 || ABS(uptime_s - expected_s) > DRIFT_S ? MSK_BOOT_POSSIBLE

@@ -260,6 +260,8 @@ follow_other_domain(const Update *self, const MskGuest *guest)
         msk_autostart_end(reading, guest);
         if (tombstone == MSK_TOMBSTONE_EVACUATED && is_spare_definition(reading, guest)) {
             undefine(reading, uuid);
+        } else if (guest->saved) {
+            msk_discard_stale_save(reading, uuid);
         }
         return true;
     }

@@ -401,13 +401,23 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
 }
 
 static MskResumeStep
-resume_step(G_GNUC_UNUSED MskRecovery *recovery, const MskServer *server,
-            G_GNUC_UNUSED MskObservation *details)
+resume_step(MskRecovery *recovery, const MskServer *server, MskObservation *details)
 {
-    if (server->power_state == MSK_POWER_PAUSED) {
-        return MSK_RESUME_UNPAUSE;
+    g_auto(Check) self = {0};
+
+    if (server->power_state != MSK_POWER_PAUSED) {
+        return server->vm_state == MSK_VM_ACTIVE ? MSK_RESUME_DONE : MSK_RESUME_NOT_PAUSED;
     }
-    return server->vm_state == MSK_VM_ACTIVE ? MSK_RESUME_DONE : MSK_RESUME_NOT_PAUSED;
+    if (msk_store_kvm_hosts(recovery->context->store, &self.hosts, &details->error) !=
+        MSK_STORE_DONE) {
+        return MSK_RESUME_WAIT;
+    }
+    self.own = msk_kvm_hosts_find(&self.hosts, recovery->host->uuid);
+    if (self.own != NULL) { /* an operator may have started it on another host meanwhile */
+        self.search = msk_guest_search(recovery->context->compute, NULL, &self.hosts, self.own,
+                                       server->uuid, MSK_SEARCH_QUICK);
+    }
+    return self.search.runs != NULL ? MSK_RESUME_WAIT : MSK_RESUME_UNPAUSE;
 }
 
 /* A transient domain would end with its process, and could not be started again. */

@@ -322,6 +322,7 @@ store_placement(const MskJob *job, const MskWorkStep *step)
     after->wish = step->action == MSK_STEP_MIGRATE || step->action == MSK_STEP_START
                       ? MSK_GUEST_WANTED_RUNNING
                       : MSK_GUEST_WANTED_STOPPED;
+    after->last_seen = step->action == MSK_STEP_START ? MSK_LAST_SEEN_ON : after->last_seen;
     return msk_store_placements_change(job->context->store, &job->lease, &change, 1, NULL);
 }
 

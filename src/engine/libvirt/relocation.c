@@ -64,7 +64,8 @@ msk_has_ended_anew(MskTombstoneKind tombstone, MskStopReason reason)
     bool has_no_end = tombstone == MSK_TOMBSTONE_NONE || tombstone == MSK_TOMBSTONE_MIGRATED;
 
     return (reason == MSK_STOP_FAILURE && (has_no_end || tombstone == MSK_TOMBSTONE_STOPPED)) ||
-           (reason == MSK_STOP_ORDERED && (has_no_end || tombstone == MSK_TOMBSTONE_CRASHED));
+           (reason == MSK_STOP_ORDERED && (has_no_end || tombstone == MSK_TOMBSTONE_CRASHED)) ||
+           (reason == MSK_STOP_SAVED && tombstone == MSK_TOMBSTONE_NONE);
 }
 
 /* @left: (nullable) a domain of an instance that belongs to another host. */
@@ -278,7 +279,7 @@ msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServer *se
     MskTombstoneKind tombstone = msk_tombstone_find(tombstones, host->uuid, server->uuid);
 
     if (server->stop_reason != MSK_STOP_UNKNOWN) {
-        return server->stop_reason == MSK_STOP_ORDERED &&
+        return server->stop_reason != MSK_STOP_FAILURE &&
                msk_has_ended_anew(tombstone, server->stop_reason);
     }
     /* The stop that the monitor has seen may be older than a migration. Without the database, the
@@ -304,7 +305,7 @@ msk_arrival_tombstone(const MskKvmHost *home, const MskSighting *sighting)
     return was_moved ? MSK_TOMBSTONE_MIGRATED : tombstone_of(left);
 }
 
-/* The other copy has run for longer, and is the one that users reach. */
+/* The other copy is the one that users reach. */
 static void
 stop_stale_copy(MskHostReading *reading, const char *uuid, const MskKvmHost *home)
 {
@@ -344,8 +345,18 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
     if (state == MSK_VM_STOPPED || state == MSK_VM_OTHER) {
         return;
     }
+    /* An operator has started it here while an I/O error keeps it paused at home. Its disks change,
+     * so that copy must never go on. The reading of its host finds the tombstone, and ends it. */
+    if (state == MSK_VM_ACTIVE && search.runs != NULL && search.runs == at_home &&
+        msk_server_is_paused_by_qemu(at_home->server)) {
+        (void) store_move(reading, placement, here, MSK_TOMBSTONE_EVACUATED);
+        return;
+    }
     if (search.runs != NULL) {
-        if (state != MSK_VM_ACTIVE || search.runs->server->vm_state != MSK_VM_ACTIVE) {
+        bool is_replaced = state == MSK_VM_ERROR && tombstone == MSK_TOMBSTONE_EVACUATED;
+
+        if ((state != MSK_VM_ACTIVE && !is_replaced) ||
+            search.runs->server->vm_state != MSK_VM_ACTIVE) {
             return; /* a migration has a paused process at one end */
         }
         if (tombstone != MSK_TOMBSTONE_NONE) {
@@ -464,6 +475,27 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
         (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
                                  reading->host->uuid, placement->uuid,
                                  tombstone_of(guest->server)); /* or the next reading does it */
+    }
+}
+
+void
+msk_discard_stale_save(MskHostReading *reading, const char *uuid)
+{
+    g_auto(MskGuestSearch) search = msk_guest_search(
+        reading->context->compute, NULL, reading->hosts, reading->host, uuid, MSK_SEARCH_QUICK);
+    g_autoptr(GError) error = NULL;
+
+    if (search.runs == NULL || search.runs->server->vm_state != MSK_VM_ACTIVE) {
+        return;
+    }
+    if (msk_reading_clean_up(reading, MSK_ACT_DISCARD_SAVE, uuid, NULL, &error)) {
+        log_info("Instance %s runs on host %s, so its managed save image on host %s was removed",
+                 uuid, search.runs->host->name, reading->host->name);
+    } else if (error->code != MSK_ERROR_NOT_FOUND) {
+        msk_reading_problem(reading,
+                            "its managed save image of instance %s is outdated, and would corrupt "
+                            "the disks. Run 'virsh managedsave-remove' there: %s",
+                            uuid, error->message);
     }
 }
 

@@ -61,3 +61,8 @@ void msk_settle_target(MskHostReading *reading, const MskPlacement *placement);
  *  host's monitor has said so. @server: (nullable) its domain there. */
 bool msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServer *server,
                          const GPtrArray *tombstones);
+
+/** msk_discard_stale_save: for a domain with a tombstone and a managed save image. Once the
+ * instance runs on another host, that memory no longer matches its disks, and any later start here
+ * would load it. */
+void msk_discard_stale_save(MskHostReading *reading, const char *uuid);

@@ -21,7 +21,8 @@ test_a_boot_is_told_by_the_uptime(void)
         {"a boot, and the clock was set back", 1200, -3600, 20, MSK_BOOT_NEW},
         {"a second boot within a minute", 25, 40, 10, MSK_BOOT_NEW},
         {"the clock was set forward", 86400, 3600, 86402, MSK_BOOT_POSSIBLE},
-        {"not read for longer than it was up", 100, 9000, 7200, MSK_BOOT_POSSIBLE},
+        {"not read for longer than it was up", 100, 9000, 7200, MSK_BOOT_NEW},
+        {"the clock was set forward soon after a boot", 100, 9000, 110, MSK_BOOT_POSSIBLE},
         {"it was fenced", MSK_UPTIME_FENCED, 100, 86500, MSK_BOOT_NEW},
     };
 

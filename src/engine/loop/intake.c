@@ -259,10 +259,12 @@ note_instance(const Report *self)
         .notification_uuid = asks ? notification->uuid : NULL,
     };
 
+    const MskHostRecord *host = self->change->host;
+    bool may_wait_for_disks = msk_guest_may_wait_for_disks(host, record->uuid, self->change->now) &&
+                              !msk_is_later(host->storage.lost_at, self->arrived_at);
+
     /* Nothing can check later whether a guest still hangs; its monitor repeats what was refused. */
-    if (notice.kind == MSK_NOTICE_HANGS &&
-        (!asks || is_stale ||
-         msk_guest_may_wait_for_disks(self->change->host, record->uuid, self->change->now))) {
+    if (notice.kind == MSK_NOTICE_HANGS && (!asks || is_stale || may_wait_for_disks)) {
         return;
     }
     /* A monitor repeats what was refused with its original time, of which the accepted copy keeps

@@ -321,6 +321,8 @@ note_lifecycle(MskStorageWatch *self, const MskDomainEvent *event)
         if (msk_monitor_outdate(self->monitor, event->uuid, says_had_errors) && !is_open(outage)) {
             report(self, event->uuid, MSK_VM_EVENT_STORAGE_RESTORED);
         }
+    } else if (event->type == MSK_LIFECYCLE_STARTED && is_open(outage)) {
+        report(self, event->uuid, MSK_VM_EVENT_STORAGE_FAILED); /* its stop has ended the wait */
     } else if (event->type == MSK_LIFECYCLE_RESUMED && outage != NULL &&
                outage->phase == ON_TRIAL && outage->had_errors) {
         (void) note_error(self, event->uuid); /* its restart waits for evidence */

@@ -257,6 +257,12 @@ msk_down_state_name(MskDownState state)
 }
 
 const char *
+msk_down_shown_name(const MskInstanceRecord *self)
+{
+    return self->state == MSK_AT_REST ? "crashed" : msk_down_state_name(self->state);
+}
+
+const char *
 msk_down_describe(const MskInstanceRecord *self)
 {
     static const char *const texts[] = {

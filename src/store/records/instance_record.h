@@ -177,6 +177,9 @@ void msk_instance_record_keep_off(MskInstanceRecord *self, MskRecordTime now);
 /** msk_down_state_name: Returns: (static) as stored, and as operators and metrics see it. */
 const char *msk_down_state_name(MskDownState state);
 
+/** msk_down_shown_name: the same for a row of msk_store_down_and_crashed(). */
+const char *msk_down_shown_name(const MskInstanceRecord *self);
+
 /** msk_down_describe: Returns: (static, or owned by @self) why it is down, for operators. */
 const char *msk_down_describe(const MskInstanceRecord *self);
 

@@ -162,6 +162,52 @@ msk_store_down_list(MskStore *self, const char *host_uuid, GPtrArray **ret, GErr
                 host_uuid, ret, error);
 }
 
+static void *
+read_crashed(MskDbStatement *row)
+{
+    MskInstanceRecord *self = msk_instance_record_new(msk_db_text(row, 0), msk_db_text(row, 1));
+
+    self->reason =
+        g_strdup("it has crashed, and is not marked for a restart, or no monitor has "
+                 "reported that. Use 'masakari-manage instance start' or 'instance stop'");
+    return self;
+}
+
+/* The placement follows a restart only at the next reading of the host. */
+static MskStoreResult
+crashed_work(MskDb *db, void *data, GError **error)
+{
+    Query *query = data;
+
+    g_clear_pointer(&query->rows, g_ptr_array_unref);
+    query->rows = msk_rows_read(
+        db,
+        "SELECT p.host_uuid, p.instance_uuid FROM masakari_c_placements p JOIN hosts h ON h.uuid = "
+        "p.host_uuid AND h.deleted = 0 WHERE p.wish = 'running' AND p.last_seen = ? AND NOT EXISTS "
+        "(SELECT 1 FROM masakari_c_instance_records d WHERE d.host_uuid = p.host_uuid AND "
+        "d.instance_uuid = p.instance_uuid AND (d.state <> 'at_rest' OR d.started_at > "
+        "d.reported_at)) ORDER BY p.host_uuid, p.instance_uuid",
+        MSK_DB_ARGS(MSK_DB_I(MSK_LAST_SEEN_CRASHED)), read_crashed,
+        (GDestroyNotify) msk_instance_record_free, error);
+    return query->rows != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_down_and_crashed(MskStore *self, GPtrArray **ret, GError **error)
+{
+    Query crashed = {0};
+    MskStoreResult result = msk_store_look(self, crashed_work, &crashed, error);
+    g_autoptr(GPtrArray) rows = crashed.rows;
+
+    if (result == MSK_STORE_DONE) {
+        result = msk_store_down_list(self, NULL, ret, error);
+    }
+    if (result == MSK_STORE_DONE) {
+        g_ptr_array_extend_and_steal(*ret, g_steal_pointer(&rows));
+    }
+    return result;
+}
+
 MskStoreResult
 msk_store_instance_records(MskStore *self, const char *host_uuid, GPtrArray **ret, GError **error)
 {

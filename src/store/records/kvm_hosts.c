@@ -104,7 +104,8 @@ add_record(MskKvmHost *self, const MskHostRecord *record, MskRecordTime now)
     self->segment_uuid = g_strdup(host->failover_segment_id);
     self->on_maintenance = record->wish.maintenance;
     self->is_protected = !self->on_maintenance && host->segment != NULL && host->segment->enabled;
-    self->is_off = record->state == MSK_HOST_EVACUATING || record->state == MSK_HOST_DOWN;
+    self->is_off = record->state == MSK_HOST_EVACUATING || record->state == MSK_HOST_DOWN ||
+                   msk_host_record_awaits_boot(record);
     self->is_cut_off = record->storage.cut_off != NULL;
     self->is_no_target = msk_host_is_no_target(record);
     self->is_suspected = !self->is_off && record->evidence.absence != MSK_ABSENCE_NONE;
