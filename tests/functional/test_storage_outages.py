@@ -171,7 +171,8 @@ def test_a_stop_ends_the_wait_and_a_start_renews_it(site):
     wait_until(lambda: site.where("guest") == {"h1": "running"}, 90, "the guest to go on", 0.1)
 
 
-def test_a_paused_guest_that_was_started_elsewhere_is_ended():
+@pytest.mark.parametrize("is_home_silent", [False, pytest.param(True, marks=pytest.mark.full)])
+def test_a_paused_guest_that_was_started_elsewhere_is_ended(is_home_silent):
     with KvmHosts(("h1", "h2"), nfs=True) as site:
         site.stop_looking_for_twins()
         engine = site.engine()
@@ -181,7 +182,13 @@ def test_a_paused_guest_that_was_started_elsewhere_is_ended():
         wait_until(lambda: site.sql("SELECT 1 FROM masakari_c_placements"), 60, "its record")
         site.hosts["h2"].run(["sh", "-ec", "mkdir -m777 /run/guest; qemu-img create -q -f qcow2 "
                               f"-b {site.dir}/shared/guest-base.img -F raw /run/guest/disk.qcow2"])
-        site.hosts["h2"].start_guest(site.hosts["h1"].virsh("dumpxml", "--inactive", "guest"))
-        engine.wait_log("The copy on h1 was stopped")
+        definition = site.hosts["h1"].virsh("dumpxml", "--inactive", "guest")
+        if is_home_silent:
+            site.stop_libvirtd("h1")
+        site.hosts["h2"].start_guest(definition)
+        if is_home_silent:
+            engine.wait_log("has moved from host h1 to host h2")
+            site.hosts["h1"].libvirtd()
+        engine.wait_log("paused on host h1; its old QEMU process there was ended")
         assert site.hosts["h1"].qemu_pid("guest") is None
         assert site.hosts["h2"].virsh("domstate", "guest").strip() == "running"

@@ -103,8 +103,11 @@ send_report(void *data)
     for (int64_t pause_us = SECOND; !is_accepted && is_down(report);
          pause_us = MIN(2 * pause_us, 15 * SECOND)) {
         sim_sleep(pause_us);
-        report->happened_us = sim_now_us();
-        report->clock_us = clock_of(report->host);
+        /* The monitor keeps the time of a crash. A new one is harder, but would undo a stop. */
+        if (!cloud.is_libvirt || server->wish != SIM_WISH_OFF) {
+            report->happened_us = sim_now_us();
+            report->clock_us = clock_of(report->host);
+        }
         is_accepted = is_down(report) && !report->host->off && post(report);
     }
     /* No monitor reports a domain that has left its host. */

@@ -126,7 +126,8 @@ operator_starts_instance(SimHost *host)
         stop_guest(server);
         sim_sleep(seconds(20));
     }
-    if (give_order(server, MSK_WORK_START, SIM_ORDER_START)) {
+    if (server->storage_failed_on != server->host &&
+        give_order(server, MSK_WORK_START, SIM_ORDER_START)) {
         wait_for_end(server);
         forget_order(server);
     }

@@ -273,6 +273,12 @@ stop(const Request *request, GError **error)
     return true;
 }
 
+static void
+report_stop(void *server)
+{
+    (void) sim_report_shutdown(server); /* the inventory sees it too */
+}
+
 static bool
 shut_down(const Request *request, GError **error)
 {
@@ -282,7 +288,12 @@ shut_down(const Request *request, GError **error)
         return true;
     }
     server->wish = server->order == SIM_ORDER_STOP ? SIM_WISH_OFF : server->wish;
-    return stop(request, error);
+    bool done = stop(request, error);
+
+    if (done && server->order == SIM_ORDER_STOP && cloud.has_monitors) {
+        sim_start_on_site(report_stop, server);
+    }
+    return done;
 }
 
 /* See SIM_RACE_US. Here the lock of the disk image decides for the engine's copy. */
@@ -306,7 +317,7 @@ start(const Request *request, GError **error)
         return refuse(error, MSK_ERROR_CONFLICT, "it runs");
     }
     if (server->order == SIM_ORDER_START && server->wish == SIM_WISH_OFF) {
-        server->wish = SIM_WISH_ON;
+        server->wish = request->host->full ? SIM_WISH_OTHER : SIM_WISH_ON; /* the command fails */
         server->unseen_us = sim_now_us();
     }
     end_race(server, request->host);

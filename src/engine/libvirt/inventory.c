@@ -225,17 +225,21 @@ is_spare_definition(MskHostReading *reading, const MskGuest *guest)
     return there != NULL;
 }
 
-/* It has outlived the fencing of its host, and its disks have changed since. So it must end even if
- * the instance has been stopped or deleted on its new host. */
+/* Its disks have changed since it last ran. So it must end even if the instance has been stopped or
+ * deleted on its new host. */
 static void
-end_cut_off_copy(MskHostReading *reading, const char *uuid)
+end_outdated_copy(MskHostReading *reading, const char *uuid)
 {
     g_autoptr(GError) error = NULL;
 
     if (msk_reading_clean_up(reading, MSK_ACT_STOP, uuid, NULL, &error)) {
-        log_info("Instance %s was evacuated while host %s was cut off from Ceph; its old QEMU "
-                 "process there was ended",
-                 uuid, reading->host->name);
+        log_info(
+            reading->host->is_cut_off
+                ? "Instance %s was evacuated while host %s was cut off from Ceph; its old QEMU "
+                  "process there was ended"
+                : "Instance %s was started elsewhere while it was paused on host %s; its old "
+                  "QEMU process there was ended",
+            uuid, reading->host->name);
     } else if (error->code != MSK_ERROR_CONFLICT && error->code != MSK_ERROR_NOT_FOUND) {
         msk_reading_problem(reading, "the old QEMU process of instance %s cannot be ended: %s",
                             uuid, error->message);
@@ -260,13 +264,20 @@ follow_other_domain(const Update *self, const MskGuest *guest)
         msk_autostart_end(reading, guest);
         if (tombstone == MSK_TOMBSTONE_EVACUATED && is_spare_definition(reading, guest)) {
             undefine(reading, uuid);
+        } else if (tombstone == MSK_TOMBSTONE_REPLACED) { /* its next process here is a new one */
+            (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,
+                                     reading->host->uuid, uuid,
+                                     MSK_TOMBSTONE_ABANDONED); /* or the next reading does it */
         } else if (guest->saved) {
             msk_discard_stale_save(reading, uuid);
         }
         return true;
     }
-    if (reading->host->is_cut_off && tombstone == MSK_TOMBSTONE_EVACUATED) {
-        end_cut_off_copy(reading, uuid);
+    bool is_paused = msk_server_is_paused_by_qemu(guest->server);
+
+    if ((tombstone == MSK_TOMBSTONE_EVACUATED && (reading->host->is_cut_off || is_paused)) ||
+        (tombstone == MSK_TOMBSTONE_REPLACED && is_paused)) {
+        end_outdated_copy(reading, uuid);
         return true;
     }
     if (!MSK_READING_STORE(reading, msk_store_placements_of_instance, uuid, &rows)) {

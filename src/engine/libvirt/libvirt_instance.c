@@ -408,8 +408,15 @@ resume_step(MskRecovery *recovery, const MskServer *server, MskObservation *deta
     if (server->power_state != MSK_POWER_PAUSED) {
         return server->vm_state == MSK_VM_ACTIVE ? MSK_RESUME_DONE : MSK_RESUME_NOT_PAUSED;
     }
-    if (msk_store_kvm_hosts(recovery->context->store, &self.hosts, &details->error) !=
-        MSK_STORE_DONE) {
+    MskStore *store = recovery->context->store;
+
+    if (msk_store_kvm_hosts(store, &self.hosts, &details->error) != MSK_STORE_DONE ||
+        msk_store_placements_of_instance(store, server->uuid, &self.rows, &details->error) !=
+            MSK_STORE_DONE) {
+        return MSK_RESUME_WAIT;
+    }
+    /* The inventory either ends this process, or records that the instance has come back. */
+    if (msk_placements_view(&self.rows, recovery->host->uuid).placed == MSK_PLACED_LEFT) {
         return MSK_RESUME_WAIT;
     }
     self.own = msk_kvm_hosts_find(&self.hosts, recovery->host->uuid);

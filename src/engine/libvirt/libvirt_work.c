@@ -97,6 +97,9 @@ observe_absent(const MskRecoveryContext *context, const MskWorkStep *step, const
     } else if (known.home != NULL && !known.is_on_source) {
         ret->kind = MSK_SEEN_ELSEWHERE;
         ret->host = g_strdup(known.home->name);
+    } else if (server != NULL && server->stop_reason == MSK_STOP_MIGRATED &&
+               known.placement != NULL && known.placement->wish == MSK_GUEST_WANTED_RUNNING) {
+        see(ret, MSK_SEEN_UNKNOWN, "it has just been migrated to another host");
     } else if (server != NULL) {
         see(ret, is_crashed(server, known.placement) ? MSK_SEEN_CRASHED : MSK_SEEN_OFF, NULL);
     } else if (known.placement == NULL && g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {

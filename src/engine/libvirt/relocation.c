@@ -305,7 +305,7 @@ msk_arrival_tombstone(const MskKvmHost *home, const MskSighting *sighting)
     return was_moved ? MSK_TOMBSTONE_MIGRATED : tombstone_of(left);
 }
 
-/* The other copy is the one that users reach. */
+/* The other copy has run for longer, and is the one that users reach. */
 static void
 stop_stale_copy(MskHostReading *reading, const char *uuid, const MskKvmHost *home)
 {
@@ -345,18 +345,15 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
     if (state == MSK_VM_STOPPED || state == MSK_VM_OTHER) {
         return;
     }
-    /* An operator has started it here while an I/O error keeps it paused at home. Its disks change,
-     * so that copy must never go on. The reading of its host finds the tombstone, and ends it. */
-    if (state == MSK_VM_ACTIVE && search.runs != NULL && search.runs == at_home &&
+    /* An operator has started it here while an I/O error keeps it paused at home. */
+    if (at_home != NULL && at_home->server != NULL &&
         msk_server_is_paused_by_qemu(at_home->server)) {
-        (void) store_move(reading, placement, here, MSK_TOMBSTONE_EVACUATED);
+        (void) store_move(reading, placement, here,
+                          MSK_TOMBSTONE_REPLACED); /* or the next reading */
         return;
     }
     if (search.runs != NULL) {
-        bool is_replaced = state == MSK_VM_ERROR && tombstone == MSK_TOMBSTONE_EVACUATED;
-
-        if ((state != MSK_VM_ACTIVE && !is_replaced) ||
-            search.runs->server->vm_state != MSK_VM_ACTIVE) {
+        if (state != MSK_VM_ACTIVE || search.runs->server->vm_state != MSK_VM_ACTIVE) {
             return; /* a migration has a paused process at one end */
         }
         if (tombstone != MSK_TOMBSTONE_NONE) {
@@ -370,14 +367,16 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
         return;
     }
     bool is_home_silent = at_home == NULL || at_home->error != NULL;
+    MskTombstoneKind leaves = msk_arrival_tombstone(home, at_home);
 
+    leaves = is_home_silent && leaves == MSK_TOMBSTONE_ABANDONED ? MSK_TOMBSTONE_REPLACED : leaves;
     if (tombstone == MSK_TOMBSTONE_EVACUATED && is_home_silent && home->segment_uuid != NULL &&
         !home->is_off) {
         msk_reading_problem(reading,
                             "it runs instance %s, which was evacuated to host %s. That host does "
                             "not answer; if the instance runs there, stop it on %s at once",
                             placement->uuid, home->name, here->name);
-    } else if (store_move(reading, placement, here, msk_arrival_tombstone(home, at_home))) {
+    } else if (store_move(reading, placement, here, leaves)) {
         log_info("Instance %s has moved from host %s to host %s", placement->uuid, home->name,
                  here->name);
     }

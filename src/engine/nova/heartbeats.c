@@ -175,7 +175,8 @@ add(MskHeartbeats *self, GHashTable *table, const char *key, const MskComputeSer
         return; /* an answer that came late */
     } else if (seen->updated_us != service->stamp) {
         on_change(service, seen, asked_us);
-        if (service->forced_down && service->changes != CHANGES_NONE) {
+        if ((service->forced_down && service->changes != CHANGES_NONE) ||
+            (seen->up && !service->up)) {
             self->revived_us = asked_us;
         }
     }

@@ -76,8 +76,8 @@ unsigned msk_heartbeats_count(MskHeartbeats *self);
 /** msk_heartbeats_takes_servers: whether the scheduler can choose @host, by the last list. */
 bool msk_heartbeats_takes_servers(MskHeartbeats *self, const char *host);
 
-/** msk_heartbeats_revived_us: Returns: when a service that is forced down last seemed to report,
- *  on msk_now_us(); 0: never. */
+/** msk_heartbeats_revived_us: Returns: when a service that was down, or forced down, last seemed to
+ * report, on msk_now_us(); 0: never. */
 int64_t msk_heartbeats_revived_us(MskHeartbeats *self);
 
 /** msk_heartbeats_changed: the engine itself has edited a service, which does not interrupt its

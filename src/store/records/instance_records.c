@@ -173,7 +173,6 @@ read_crashed(MskDbStatement *row)
     return self;
 }
 
-/* The placement follows a restart only at the next reading of the host. */
 static MskStoreResult
 crashed_work(MskDb *db, void *data, GError **error)
 {
@@ -185,8 +184,8 @@ crashed_work(MskDb *db, void *data, GError **error)
         "SELECT p.host_uuid, p.instance_uuid FROM masakari_c_placements p JOIN hosts h ON h.uuid = "
         "p.host_uuid AND h.deleted = 0 WHERE p.wish = 'running' AND p.last_seen = ? AND NOT EXISTS "
         "(SELECT 1 FROM masakari_c_instance_records d WHERE d.host_uuid = p.host_uuid AND "
-        "d.instance_uuid = p.instance_uuid AND (d.state <> 'at_rest' OR d.started_at > "
-        "d.reported_at)) ORDER BY p.host_uuid, p.instance_uuid",
+        "d.instance_uuid = p.instance_uuid AND d.state <> 'at_rest') ORDER BY p.host_uuid, "
+        "p.instance_uuid",
         MSK_DB_ARGS(MSK_DB_I(MSK_LAST_SEEN_CRASHED)), read_crashed,
         (GDestroyNotify) msk_instance_record_free, error);
     return query->rows != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;

@@ -24,6 +24,7 @@ static const char *const kind_names[] = {
     [MSK_TOMBSTONE_STOPPED] = "stopped",
     [MSK_TOMBSTONE_CRASHED] = "crashed",
     [MSK_TOMBSTONE_ABANDONED] = "abandoned",
+    [MSK_TOMBSTONE_REPLACED] = "replaced",
 };
 
 MskPlacement *
@@ -361,6 +362,17 @@ write_change(MskDb *db, const MskPlacementChange *change, GError **error)
                 follow_change(db, before, after, change->leaves == MSK_TOMBSTONE_MIGRATED, error));
     }
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+bool
+msk_store_forget_crash(MskDb *db, const char *instance_uuid, const char *host_uuid, GError **error)
+{
+    return msk_db_run(db,
+                      "UPDATE masakari_c_placements SET last_seen = ?, version = version + 1 "
+                      "WHERE instance_uuid = ? AND host_uuid = ? AND last_seen = ?",
+                      MSK_DB_ARGS(MSK_DB_I(MSK_LAST_SEEN_ON), MSK_DB_T(instance_uuid),
+                                  MSK_DB_T(host_uuid), MSK_DB_I(MSK_LAST_SEEN_CRASHED)),
+                      NULL, error);
 }
 
 bool

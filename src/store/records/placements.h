@@ -63,6 +63,7 @@ typedef enum {
     MSK_TOMBSTONE_STOPPED,   /* the same; it was stopped here before it was started elsewhere */
     MSK_TOMBSTONE_CRASHED,   /* the same; it had failed here */
     MSK_TOMBSTONE_ABANDONED, /* the same; it is not known how it has ended here */
+    MSK_TOMBSTONE_REPLACED,  /* an I/O error may keep its old QEMU process paused here */
 } MskTombstoneKind;
 
 typedef struct {

@@ -247,6 +247,10 @@ follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *c
     if (instance == NULL || before == NULL) {
         return true;
     }
+    if (change->outage_end.result == MSK_OUTAGE_RUNS &&
+        !msk_store_forget_crash(db, instance->uuid, instance->host_uuid, error)) {
+        return false;
+    }
     bool stays_off = change->owners_wish == MSK_GUEST_WANTED_STOPPED ||
                      (instance->is_given_up && !before->is_given_up);
     /* A stop that the inventory has seen since its host began to shut down was not its owner's. */

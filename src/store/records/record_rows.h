@@ -91,6 +91,9 @@ bool msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_main
                                   bool is_only_field, GError **error);
 /** msk_store_inherit_records: for a new host, from the last removed one of that name. */
 bool msk_store_inherit_records(MskDb *db, const char *host_uuid, const char *name, GError **error);
+/** msk_store_forget_crash: in the placement of an instance that was seen running. */
+bool msk_store_forget_crash(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                            GError **error);
 /** msk_store_offer_target: a host can take instances now, so evacuations that wait are due. */
 bool msk_store_offer_target(MskDb *db, GError **error);
 
