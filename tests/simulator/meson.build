@@ -109,3 +109,11 @@ foreach name, arguments : {
   test(name, histories, args: ['--histories=1', kinds_3, arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
 endforeach
+foreach name, arguments : {
+  'crash-during-a-stop-with-a-clock-that-is-ahead': ['--libvirt', '--seed=1090788'],
+  'power-off-after-a-failed-migration': ['--seed=1092313'],
+  'crash-on-the-way-back-from-a-resize': ['--seed=1093006'],
+}
+  test(name, histories, args: ['--histories=1', arguments],
+    protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+endforeach

@@ -267,10 +267,12 @@ read_shutdown_on(MskAttempt *self, const char *host)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
     int64_t started_us = self->observation.started_us;
-    int64_t since_us =
-        host == NULL ? MAX(self->shutdown_after_us,
-                           self->facts.clocks_agree ? started_us - MSK_CLOCK_SKEW_US : 0)
-                     : MIN(MAX(self->shutdown_after_us, self->facts.failed_at.wall_us), started_us);
+    /* The failure is dated by the clock of another host than such a stop. */
+    int64_t failed_us = self->facts.failed_at.wall_us + MSK_CLOCK_SKEW_US / 2;
+    int64_t since_us = host == NULL
+                           ? MAX(self->shutdown_after_us,
+                                 self->facts.clocks_agree ? started_us - MSK_CLOCK_SKEW_US : 0)
+                           : MIN(MAX(self->shutdown_after_us, failed_us), started_us);
 
     if (!msk_recovery_read_instance(self->recovery, host, self->uuid, &record)) {
         return false;

@@ -150,6 +150,19 @@ msk_last_start_or_move_us(const GPtrArray *actions)
 }
 
 int64_t
+msk_last_new_process_us(const GPtrArray *actions)
+{
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if ((effect_of(action) & (MOVES | SNAPSHOTS)) != 0 && !action->failed) {
+            return MAX(time_of(action), msk_last_start_us(actions));
+        }
+    }
+    return msk_last_start_us(actions);
+}
+
+int64_t
 msk_last_operation_us(const GPtrArray *actions)
 {
     const MskServerAction *last = find_last_operation(actions);

@@ -32,6 +32,9 @@ int64_t msk_last_start_us(const GPtrArray *actions);
  *  migration and a snapshot give it without booting it; or 0. */
 int64_t msk_last_start_or_move_us(const GPtrArray *actions);
 
+/** msk_last_new_process_us: the same without live migrations and snapshots that have failed. */
+int64_t msk_last_new_process_us(const GPtrArray *actions);
+
 /** msk_last_operation_us: Returns: when the last of those operations was requested, or 0. */
 int64_t msk_last_operation_us(const GPtrArray *actions);
 

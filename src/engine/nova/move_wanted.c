@@ -60,7 +60,7 @@ is_wanted_by(const MskNovaMove *self, const GPtrArray *actions)
     bool is_restarted = record != NULL && record->state != MSK_AT_REST &&
                         record->restart.own_stop != MSK_OWN_STOP_NONE;
     bool was_shut_down = record != NULL && record->stopped_at.wall_us >
-                                               msk_last_start_or_move_us(actions) + G_USEC_PER_SEC;
+                                               msk_last_new_process_us(actions) + G_USEC_PER_SEC;
 
     if (is_halted(self->record.server)) {
         return is_restarted && msk_is_last_stop_ours(actions, false);
