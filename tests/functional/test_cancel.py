@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """What follows when an operator ends a recovery half way: a retry, a migration, a removal."""
+import json
 import time
 
 import pytest
 
 from fakes.nova import ModelNova, Refusal
+from kit.doctor import run_status
 from kit.host import wait_until
 from kit.recovery_site import Site, site_with
 from test_host_commands import refused, wait_for
@@ -122,6 +124,17 @@ def test_a_give_up_outlasts_the_expiry_of_records():
         done(site.services, "recovery retry cmp1")
         wait_for(site, "cmp1", "down")
         assert nova.evacuations(other) == ["done"] and nova.evacuations(big) == []
+
+
+def test_the_forecast_knows_a_give_up():
+    with ModelNova() as nova, site_with(nova) as site:
+        nova.boot("cmp1", "big")
+        site.engine()
+        fail_for_lack_of_room(nova, site)
+        done(site.services, "recovery cancel cmp1")
+        done(site.services, "instance give-up big")
+        shown = run_status(site.services, "instances", "--json")
+        assert [one["reason"] for one in json.loads(shown.stdout)["instances"]] == ["given_up"]
 
 
 def test_a_give_up_outlasts_the_move_of_its_host_to_another_segment():

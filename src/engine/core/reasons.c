@@ -20,6 +20,7 @@ static const MskReasonType types[MSK_N_REASONS] = {
                                    NULL},
     [MSK_REASON_NEVER_RAN] = {"never_ran", MSK_CAUSE_EXCLUSION,
                               "it has never run, so Nova neither evacuates nor starts it", NULL},
+    [MSK_REASON_GIVEN_UP] = {"given_up", MSK_CAUSE_EXCLUSION, "an operator has given it up", NULL},
     [MSK_REASON_NOT_MARKED] = {"not_marked", MSK_CAUSE_SETUP, "it is not marked for recovery",
                                "give it the metadata HA_Enabled=True, or set [host_failure] "
                                "evacuate_all_instances = true"},

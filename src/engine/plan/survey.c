@@ -8,6 +8,7 @@
 #include "fence/blocklist.h"
 #include "fence/fence_file.h"
 #include "store/records/host_states.h"
+#include "store/records/instance_records.h"
 #include "store/records/storage_reports.h"
 
 static void
@@ -308,6 +309,34 @@ recognize_shared_disks(MskSurvey *self, MskStore *store)
     }
 }
 
+void
+msk_survey_mark_given_up(MskSurvey *self, MskStore *store)
+{
+    for (unsigned i = 0; i < self->cloud.hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(self->cloud.hosts, i);
+        g_autoptr(MskHostRecord) record = NULL;
+        g_autoptr(GPtrArray) records = NULL;
+        g_autoptr(GError) error = NULL;
+        bool is_read =
+            host->is_dead && host->instances != NULL &&
+            msk_store_host_record(store, host->uuid, &record, &error) == MSK_STORE_DONE &&
+            msk_store_instance_records(store, host->uuid, &records, &error) == MSK_STORE_DONE;
+
+        if (error != NULL) {
+            msk_survey_add_gap(self, "which instances were given up", error);
+            return;
+        }
+        for (unsigned k = 0; is_read && k < host->instances->len; k++) {
+            MskInstance *instance = g_ptr_array_index(host->instances, k);
+
+            if (msk_is_given_up_since(msk_down_find(records, instance->uuid),
+                                      record->evidence.missing_since)) {
+                instance->obstacle = MSK_REASON_GIVEN_UP;
+            }
+        }
+    }
+}
+
 bool
 msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **error)
 {
@@ -328,9 +357,11 @@ msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **err
         host->is_usable = host->is_usable && !host->lacks_storage;
         host->is_reachable = host->is_reachable && !host->lacks_storage;
     }
-    if (is_read && self->scope >= MSK_SURVEY_FAILED && backend->chooses_targets &&
-        context->store != NULL) {
-        recognize_shared_disks(self, context->store);
+    if (is_read && self->scope >= MSK_SURVEY_FAILED && context->store != NULL) {
+        msk_survey_mark_given_up(self, context->store);
+        if (backend->chooses_targets) {
+            recognize_shared_disks(self, context->store);
+        }
     }
     return is_read;
 }

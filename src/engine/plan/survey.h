@@ -83,3 +83,7 @@ void msk_group_add(MskGroup *self, const char *uuid, MskInstance *instance, MskT
 
 /** msk_survey_add_gap: notes that @what is not known, and why. */
 void msk_survey_add_gap(MskSurvey *self, const char *what, const GError *error);
+
+/** msk_survey_mark_given_up: those instances of dead hosts take no room. msk_survey_read() does
+ * this for a forecast. */
+void msk_survey_mark_given_up(MskSurvey *self, MskStore *store);
