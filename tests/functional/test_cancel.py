@@ -6,7 +6,7 @@ import time
 import pytest
 
 from fakes.nova import ModelNova, Refusal
-from kit.doctor import run_status
+from kit.forecast import run_status
 from kit.host import wait_until
 from kit.recovery_site import Site, site_with
 from test_host_commands import refused, wait_for

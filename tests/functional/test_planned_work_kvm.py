@@ -227,3 +227,15 @@ def test_a_start_fails_if_the_instance_was_deleted():
         site.engine()
         result = manage(site.services, "work follow a")
         assert result.returncode == 1, result.stdout + site.status("work")
+
+
+def test_the_next_engine_does_not_stop_an_instance_that_was_started_again():
+    with KvmHosts(("h1",)) as site:
+        engine = site.engine()
+        site.guest("h1", "a")
+        begin_stop(site, "instance stop a")
+        engine.stop()
+        site.hosts["h1"].virsh("destroy", "a")
+        site.hosts["h1"].virsh("start", "a")
+        site.engine().wait_log("it was started again after it had stopped")
+        assert site.where("a") == {"h1": "running"}

@@ -244,12 +244,26 @@ may_be_stopped(const SimServer *server)
            server->lost_with == NULL && !(server->hangs && is_being_restarted(server, true));
 }
 
+/* See "What no engine can know" in README.md. */
+static bool
+has_left_all_segments_unseen(const SimServer *server)
+{
+    for (unsigned i = 0; server->arrived_us != 0 && i < cloud.n_hosts; i++) {
+        if (cloud.hosts[i].died_us > server->arrived_us &&
+            cloud.hosts[i].died_us < server->arrived_us + SIM_RACE_US) {
+            return server->host->holds_us[SIM_HOLD_REMOVED] != 0;
+        }
+    }
+    return false;
+}
+
 void
 stop_guest(SimServer *server)
 {
     if (may_be_stopped(server)) {
         server->unseen_us = sim_now_us();
         sim_guest_stop(server);
+        server->wish = has_left_all_segments_unseen(server) ? SIM_WISH_OTHER : server->wish;
         if (cloud.has_monitors) {
             (void) sim_report_shutdown(server); /* the inventory sees it too */
         }

@@ -113,6 +113,8 @@ foreach name, arguments : {
   'crash-during-a-stop-with-a-clock-that-is-ahead': ['--libvirt', '--seed=1090788'],
   'power-off-after-a-failed-migration': ['--seed=1092313'],
   'crash-on-the-way-back-from-a-resize': ['--seed=1093006'],
+  'boot-during-a-stop-and-a-clock-step': ['--libvirt', '--seed=1100189'],
+  'shutdown-after-an-arrival-that-no-engine-saw': ['--libvirt', '--seed=1101538'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

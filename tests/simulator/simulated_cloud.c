@@ -1461,9 +1461,11 @@ find_live_migration(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall
     if (!begin_read("look for a live migration", &fault, error) || !end_read(fault, error)) {
         return false;
     }
-    *ret_target = server != NULL && server->migrating_to != NULL
-                      ? g_strdup(server->migrating_to->name)
-                      : NULL;
+    const SimHost *target = server == NULL                 ? NULL
+                            : server->migrating_to != NULL ? server->migrating_to
+                                                           : server->arriving_on;
+
+    *ret_target = target != NULL ? g_strdup(target->name) : NULL;
     return true;
 }
 
@@ -1890,6 +1892,14 @@ migrate_later(void *data)
     server->copies = server->copies != 0 ? bit(job->target) : 0;
     server->host = job->target;
     end_task(server, server->copies == 0 && cloud.migration_errs ? MSK_VM_ERROR : MSK_VM_ACTIVE);
+    if (cloud.loses_arrivals) { /* the source waits for its target's answer in vain */
+        server->arriving_on = job->target;
+        sim_sleep(60 * SECOND);
+        sim_log("the source of %s records it on %s, in error", server->uuid, job->target->name);
+        server->arriving_on = NULL;
+        server->host = job->target;
+        set_state(server, MSK_VM_ERROR);
+    }
 }
 
 void

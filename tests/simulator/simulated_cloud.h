@@ -103,6 +103,7 @@ typedef struct {
     int64_t by_hand_us;         /* when somebody last started or evacuated it; 0: never */
     int64_t forgotten_crash_us; /* one after which libvirtd went down before it could be read */
     SimOrder order;
+    const SimHost *arriving_on;  /* see SimCloud.loses_arrivals */
     bool is_outage_given_up;     /* `instance give-up` has ended the wait for its storage */
     bool has_left_storage;       /* it has run on another host since its storage failed */
     int64_t unseen_us;           /* a change that no engine can have read from libvirt yet */
@@ -207,6 +208,7 @@ typedef struct {
     int64_t rebuild_gap_us; /* Nova completes one evacuation in this time; 0: any number */
     int64_t next_rebuild_us;
     int64_t snapshot_us;        /* to copy the disk */
+    bool loses_arrivals;        /* the last answer of the target of a live migration is lost */
     bool migration_errs;        /* one whose source dies leaves the server in error, not active */
     int64_t rest_us;            /* see shown_on */
     int64_t flap_us;            /* see n_flaps */

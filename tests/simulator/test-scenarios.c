@@ -614,6 +614,8 @@ read_line(char **words)
         plan.report = words;
     } else if (strcmp(word, "migration-errs") == 0) {
         cloud.migration_errs = true;
+    } else if (strcmp(word, "loses-arrivals") == 0) {
+        cloud.loses_arrivals = true;
     } else if (strcmp(word, "cells") == 0) {
         cloud.has_cells = true;
         plan.has_segment_per_cell = words[1] != NULL;

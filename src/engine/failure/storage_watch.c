@@ -306,6 +306,18 @@ set_closure(const MskJob *job)
     }
 }
 
+/* Its service is enabled at the end of other work too, by an operator or by nova-compute itself. */
+static void
+check_closure(const MskJob *job)
+{
+    const Finding *self = job->data;
+
+    if (job->context->host_backend->is_open(job->context, self->record->host->name)) {
+        (void) store(job, self->record, store_closure,
+                     &(MskClosure){MSK_HOST_CLOSING}); /* or the next job does it */
+    }
+}
+
 /* ---- the loop ---------------------------------------------------------------------------- */
 
 static void
@@ -339,6 +351,9 @@ watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOvervi
         start_job(jobs, "storage fault", 0, note_fault, &finding);
     } else if (finding.closure != storage->closure && context->host_backend->set_closed != NULL) {
         start_job(jobs, "closure", MSK_STORAGE_RETRY_US, set_closure, &finding);
+    } else if (storage->closure == MSK_HOST_CLOSED && msk_storage_may_close(record) &&
+               context->host_backend->is_open != NULL) {
+        start_job(jobs, "closure check", MSK_STORAGE_RETRY_US, check_closure, &finding);
     }
     if (finding.objection == NULL && (can_fail(record) || can_be_spared(record))) {
         start_job(jobs, "storage plan", MSK_STORAGE_PLAN_US, judge, &finding);

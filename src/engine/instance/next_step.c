@@ -62,7 +62,9 @@ step_by_placement(const MskInstanceFacts *facts)
 
     /* It may have arrived on a host that shuts down, and the inventory has yet to see that. */
     if (record->state == MSK_DOWN_HOST_STOPPING && facts->placement.placed != MSK_PLACED_NOWHERE &&
-        msk_age_us(record->since, facts->now) < MSK_PROBE_AGE_US) {
+        (msk_age_us(record->since, facts->now) < MSK_PROBE_AGE_US ||
+         (facts->placement.placed == MSK_PLACED_ELSEWHERE && facts->placement.may_have_come &&
+          facts->where != MSK_WHERE_GONE))) {
         return step(MSK_INSTANCE_WAIT, msk_down_describe(record));
     }
     switch (facts->placement.placed) {

@@ -420,9 +420,19 @@ resume_step(MskRecovery *recovery, const MskServer *server, MskObservation *deta
         return MSK_RESUME_WAIT;
     }
     self.own = msk_kvm_hosts_find(&self.hosts, recovery->host->uuid);
-    if (self.own != NULL) { /* an operator may have started it on another host meanwhile */
-        self.search = msk_guest_search(recovery->context->compute, NULL, &self.hosts, self.own,
-                                       server->uuid, MSK_SEARCH_QUICK);
+    if (self.own == NULL) {
+        return MSK_RESUME_NOT_PAUSED; /* its host was removed */
+    }
+    /* An operator may have started it on another host meanwhile. */
+    self.search = msk_guest_search(recovery->context->compute, NULL, &self.hosts, self.own,
+                                   server->uuid, MSK_SEARCH_QUICK);
+    for (unsigned i = 0; i < self.search.sightings->len; i++) {
+        const MskSighting *one = &g_array_index(self.search.sightings, MskSighting, i);
+
+        if (one->host->segment_uuid != NULL &&
+            msk_has_unseen_stop(store, one->host, one->server, self.rows.tombstones)) {
+            return MSK_RESUME_WAIT;
+        }
     }
     return self.search.runs != NULL ? MSK_RESUME_WAIT : MSK_RESUME_UNPAUSE;
 }

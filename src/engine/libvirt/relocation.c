@@ -305,6 +305,13 @@ msk_arrival_tombstone(const MskKvmHost *home, const MskSighting *sighting)
     return was_moved ? MSK_TOMBSTONE_MIGRATED : tombstone_of(left);
 }
 
+/* For a host on which the end of the instance's process was not seen. */
+static MskTombstoneKind
+tombstone_of_unseen_end(const MskKvmHost *home)
+{
+    return home->is_off || home->is_suspected ? MSK_TOMBSTONE_EVACUATED : MSK_TOMBSTONE_REPLACED;
+}
+
 /* The other copy has run for longer, and is the one that users reach. */
 static void
 stop_stale_copy(MskHostReading *reading, const char *uuid, const MskKvmHost *home)
@@ -353,10 +360,12 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
         return;
     }
     if (search.runs != NULL) {
-        if (state != MSK_VM_ACTIVE || search.runs->server->vm_state != MSK_VM_ACTIVE) {
-            return; /* a migration has a paused process at one end */
+        MskVmState other = search.runs->server->vm_state;
+
+        if (state != MSK_VM_ACTIVE || (other != MSK_VM_ACTIVE && other != MSK_VM_PAUSED)) {
+            return; /* a migration holds the process at one end */
         }
-        if (tombstone != MSK_TOMBSTONE_NONE) {
+        if (tombstone != MSK_TOMBSTONE_NONE && other == MSK_VM_ACTIVE) {
             stop_stale_copy(reading, placement->uuid, search.runs->host);
         } else {
             msk_reading_problem(reading,
@@ -367,9 +376,9 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
         return;
     }
     bool is_home_silent = at_home == NULL || at_home->error != NULL;
-    MskTombstoneKind leaves = msk_arrival_tombstone(home, at_home);
+    MskTombstoneKind leaves =
+        is_home_silent ? tombstone_of_unseen_end(home) : msk_arrival_tombstone(home, at_home);
 
-    leaves = is_home_silent && leaves == MSK_TOMBSTONE_ABANDONED ? MSK_TOMBSTONE_REPLACED : leaves;
     if (tombstone == MSK_TOMBSTONE_EVACUATED && is_home_silent && home->segment_uuid != NULL &&
         !home->is_off) {
         msk_reading_problem(reading,
@@ -390,7 +399,7 @@ follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const
                    const MskKvmHost *home)
 {
     g_autoptr(MskPlacement) moved = msk_placement_moved(placement, reading->host);
-    MskPlacementChange change = {placement, moved, msk_arrival_tombstone(home, NULL)};
+    MskPlacementChange change = {placement, moved, tombstone_of_unseen_end(home)};
     bool is_target = g_strcmp0(placement->target_uuid, reading->host->uuid) == 0;
 
     moved->wish = MSK_GUEST_WANTED_STOPPED;
@@ -468,7 +477,7 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
         (ran_until_boot && (!is_off_there || there->stop_reason != MSK_STOP_MIGRATED ||
                             placement->wish != MSK_GUEST_WANTED_RUNNING));
 
-    if (was_stopped && is_lost_there) {
+    if (was_stopped && (is_lost_there || msk_server_is_paused_by_qemu(there))) {
         follow_unseen_stop(reading, placement, guest, home);
     } else if (stays_there) {
         (void) MSK_READING_STORE(reading, msk_store_tombstone_change, &reading->job->lease,

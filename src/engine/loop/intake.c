@@ -230,12 +230,17 @@ is_of_given_up_failure(const Report *self, const MskInstanceNotice *notice, bool
             self->intake->context->settings->expiry_age_us) {
         return true;
     }
-    /* A crash can complete an `instance stop` before it is reported, by a clock that is ahead. The
-     * inventory ends the give-up when it sees the instance run. */
-    if (notice->kind == MSK_NOTICE_CRASHED && self->intake->context->host_backend->has_placements &&
-        msk_was_given_up_off(record) && record->stopped_at.wall_us == 0 &&
-        msk_age_us(record->since, notice->happened_at) < MSK_IN_FLIGHT_US) {
-        return true;
+    /* On plain KVM hosts the inventory ends the give-up when it sees the instance run. A crash or a
+     * boot can complete an `instance stop` before it is reported, by a clock that is ahead. */
+    if (self->intake->context->host_backend->has_placements && msk_was_given_up_off(record)) {
+        bool is_same_crash = notice->kind == MSK_NOTICE_CRASHED &&
+                             record->stopped_at.wall_us == 0 &&
+                             msk_age_us(record->since, notice->happened_at) < MSK_IN_FLIGHT_US;
+
+        if (is_same_crash ||
+            (notice->kind == MSK_NOTICE_HOST_BOOTED && !record->is_outage_given_up)) {
+            return true;
+        }
     }
     return ends_given_up_outage(record, notice) || is_same_second ||
            msk_is_later(record->since, notice->happened_at) ||

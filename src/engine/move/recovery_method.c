@@ -4,6 +4,7 @@
 #include "engine/core/host_backend.h"
 #include "engine/core/versioned_events.h"
 #include "engine/move/move_round.h"
+#include "store/records/host_states.h"
 #include "store/records/reserved_hosts.h"
 #include "store/tables/host_rows.h"
 
@@ -182,18 +183,55 @@ have_all_departed(const MskEvacuation *evacuation)
     return true;
 }
 
-/* Nova is slow with them, so a reserved host that was taken now would stay empty. */
+/* Whether no evacuation of an earlier attempt can still arrive anywhere. */
 static bool
-are_all_on_their_way(const MskEvacuation *evacuation)
+are_all_at_home(const MskEvacuation *evacuation)
 {
     for (unsigned i = 0; i < evacuation->moves->len; i++) {
         const MskMove *move = &g_array_index(evacuation->moves, MskMove, i);
 
-        if (move->row->status == MSK_MOVE_FAILED && !move->is_on_its_way) {
+        if (move->instance == NULL || move->instance->is_leaving ||
+            move->row->status == MSK_MOVE_ONGOING) {
             return false;
         }
     }
     return true;
+}
+
+/* For a host that was kept for an evacuation which then has failed, or has gone elsewhere.
+ * Returns: whether it has received nothing, and so was given back. */
+static bool
+give_back_if_empty(Moving *self, const MskTarget *host)
+{
+    g_autoptr(GError) error = NULL;
+
+    if (!host->is_in_service || has_received_any(self->evacuation, host)) {
+        return false;
+    }
+    if (set_in_use(self, host, false, &error) == MSK_RETRY_LATER) {
+        msk_recovery_failed(self->recovery, error);
+    }
+    give_back(self, host, "has received no instance");
+    return true;
+}
+
+/* When all moves have ended. */
+static void
+release_unused_host(Moving *self)
+{
+    MskRecovery *recovery = self->recovery;
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_HOSTS);
+    g_autoptr(MskHostRecord) taken = NULL;
+    g_autofree char *uuid = NULL;
+
+    if (MSK_RECOVERY_STORE(recovery, msk_store_reserved_find, recovery->ref.notification_uuid,
+                           &uuid) == MSK_STORE_DONE &&
+        MSK_RECOVERY_STORE(recovery, msk_store_host_record, uuid, &taken) == MSK_STORE_DONE &&
+        taken != NULL) {
+        (void) give_back_if_empty(
+            self, msk_survey_add_host(survey, taken->host,
+                                      msk_host_record_shown_state(taken))); /* or it stays in use */
+    }
 }
 
 /* The host has booted and died again. What is left on it follows the instances that have moved. */
@@ -234,12 +272,19 @@ use_reserved_hosts(Moving *self)
         return;
     }
     g_autoptr(GPtrArray) hosts = list_candidates(self->evacuation, survey, taken);
+    const MskTarget *first = hosts->len > 0 ? g_ptr_array_index(hosts, 0) : NULL;
+    bool has_other_choice =
+        hosts->len > 1 || msk_recovery_method(recovery->host)->second == MSK_WAY_ANY_HOST;
 
     if (taken == NULL) {
         use_earlier_reserved_host(self, survey);
+    } else if (first != NULL && g_str_equal(first->uuid, taken) && has_other_choice &&
+               !recovery->claim->taken_over && was_enabled(self->evacuation, first) &&
+               are_all_at_home(self->evacuation) && give_back_if_empty(self, first)) {
+        g_ptr_array_remove_index(hosts, 0); /* it has failed them after the last attempt */
     }
-    if (self->n_rounds > n_rounds &&
-        (self->outcome != MSK_RETRY_LATER || are_all_on_their_way(self->evacuation))) {
+    if (self->outcome == MSK_STOPPED ||
+        (self->n_rounds > n_rounds && self->outcome != MSK_RETRY_LATER)) {
         return;
     }
     for (unsigned i = 0; i < hosts->len; i++) {
@@ -258,8 +303,7 @@ use_reserved_hosts(Moving *self)
 static void
 go(Moving *self, MskWay way)
 {
-    if (way == MSK_WAY_RESERVED && !have_all_departed(self->evacuation) &&
-        (self->n_rounds == 0 || !are_all_on_their_way(self->evacuation))) {
+    if (way == MSK_WAY_RESERVED && !have_all_departed(self->evacuation)) {
         use_reserved_hosts(self);
     } else {
         run_round(self, NULL);
@@ -324,6 +368,10 @@ msk_move_by_method(MskEvacuation *evacuation)
     if (self.n_rounds == 0 && msk_evacuation_check(evacuation) == MSK_HOST_ALIVE) {
         evacuation->has_no_target = true;
         run_round(&self, NULL);
+    }
+    if (self.outcome != MSK_STOPPED && !has_failed(&self) &&
+        !msk_evacuation_has_open_moves(evacuation)) {
+        release_unused_host(&self);
     }
     return has_failed(&self) ? fail(&self) : self.outcome;
 }

@@ -562,16 +562,19 @@ msk_nova_close_for_storage(const MskJob *job, const char *host, bool is_closed, 
     if (service == NULL) {
         return false;
     }
-    bool is_ours = !service->enabled && g_strcmp0(service->disabled_reason, STORAGE_REASON) == 0;
-
-    if (is_closed && !service->enabled && !is_ours) {
-        g_set_error_literal(
-            error, MSK_ERROR, MSK_ERROR_CONFLICT,
-            "it is disabled for another reason, which is kept for as long as it lasts");
-        return false;
-    }
-    bool is_due = is_closed ? service->enabled : is_ours;
+    bool is_due =
+        is_closed ? service->enabled
+                  : !service->enabled && g_strcmp0(service->disabled_reason, STORAGE_REASON) == 0;
     MskComputeCall call = msk_job_call(job);
 
     return !is_due || set_service(job->context, &call, service, &change, NULL, error);
+}
+
+bool
+msk_nova_is_open(const MskRecoveryContext *context, const char *host)
+{
+    g_autoptr(MskComputeService) service = /* the check of Nova logs an outage */
+        msk_compute_get_service(context->compute, NULL, host, MSK_NOVA_COMPUTE, NULL);
+
+    return service != NULL && service->enabled;
 }

@@ -11,6 +11,7 @@ MskOutcome msk_nova_isolate(MskEvacuation *evacuation, GError **error);
 MskOutcome msk_nova_set_reserved_in_use(MskEvacuation *evacuation, const char *host, bool in_use,
                                         GError **error);
 MskRestore msk_nova_restore(const MskRestoreRequest *request, char **ret_text);
+bool msk_nova_is_open(const MskRecoveryContext *context, const char *host);
 bool msk_nova_close_for_storage(const MskJob *job, const char *host, bool is_closed,
                                 GError **error);
 

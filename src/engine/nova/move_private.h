@@ -30,13 +30,14 @@ typedef struct {
     MskOutcome outcome; /* once the move has ended */
     bool is_given_up;
     bool is_restarted_after_crash; /* by its metadata and the options */
-    bool has_place;                /* it counts against the limit of pace.h */
-    bool has_ended;                /* Nova has told that the evacuation has, since the last wait */
-    bool is_source_cleaned;        /* nova-compute has started there, and removed the domain */
-    bool is_timed;                 /* its speed is still to be noted */
-    unsigned n_uncertain;          /* refusals of its evacuation */
-    char *target;    /* (nullable) of the next request; NULL leaves it to the scheduler */
-    int64_t lost_id; /* of the last migration that was given up */
+    bool may_be_arriving;   /* Nova has changed it so lately that it was perhaps migrated here */
+    bool has_place;         /* it counts against the limit of pace.h */
+    bool has_ended;         /* Nova has told that the evacuation has, since the last wait */
+    bool is_source_cleaned; /* nova-compute has started there, and removed the domain */
+    bool is_timed;          /* its speed is still to be noted */
+    unsigned n_uncertain;   /* refusals of its evacuation */
+    char *target;           /* (nullable) of the next request; NULL leaves it to the scheduler */
+    int64_t lost_id;        /* of the last migration that was given up */
 
     /* Times are on msk_now_us(). */
     MskNovaRecord record;

@@ -134,6 +134,7 @@ const MskHostBackend msk_nova_host_backend = {
     .unlock = msk_nova_unlock,
     .complete_held_moves = msk_nova_complete_held_moves,
     .set_closed = msk_nova_close_for_storage,
+    .is_open = msk_nova_is_open,
     .residents = residents,
     .restore = msk_nova_restore,
     .work = &msk_nova_work_backend,

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#define LOG_NAME "masakari.engine.manager"
+
 #include "engine/nova/nova_move.h"
 
 #include "base/error.h"
+#include "base/log.h"
 #include "compute/nova_client.h"
 #include "engine/move/move_round.h"
 #include "engine/nova/instance_actions.h"
@@ -127,6 +130,45 @@ wait_until_avoided(MskNovaMove *self, const char *host)
     return msk_nova_move_pause(self, 0);
 }
 
+static bool
+is_arriving(MskNovaMove *self)
+{
+    MskComputeCall call = msk_recovery_read(self->recovery);
+    g_autoptr(GError) error = NULL;
+    g_autofree char *target = NULL;
+
+    if (!msk_compute_find_live_migration(self->recovery->context->compute, &call,
+                                         self->row->instance_uuid, &target, &error)) {
+        msk_recovery_failed(self->recovery, error);
+    }
+    return g_strcmp0(target, self->evacuation->host) == 0;
+}
+
+/* The target of a live migration records the server as its own, and then answers the source. If it
+ * dies in between, the source gives up a minute later, and writes the dead host into the record
+ * again, wherever the server runs by then. See _post_live_migration_update_host() in Nova. */
+static MskOutcome
+wait_for_arrival(MskNovaMove *self)
+{
+    int64_t began_us = msk_now_us();
+
+    self->may_be_arriving = false;
+    if (is_arriving(self)) {
+        log_info(
+            "Notification %s: instance %s waits until Nova has ended its live migration to host %s",
+            self->recovery->ref.notification_uuid, self->row->instance_uuid,
+            self->evacuation->host);
+        msk_nova_move_leave_place(self);
+        while (msk_now_us() - began_us < MSK_STUCK_TASK_US &&
+               msk_recovery_pause(self->recovery, MSK_SETTLE_US) && is_arriving(self)) {
+        }
+        (void) msk_recovery_pause(self->recovery, MSK_SETTLE_US); /* its state is written last */
+        self->changed_us = msk_now_us();
+    }
+    self->deadline_us += msk_now_us() - began_us;
+    return msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : MSK_DONE;
+}
+
 static MskOutcome
 request_evacuation(MskNovaMove *self)
 {
@@ -235,6 +277,9 @@ do_step(MskNovaMove *self)
     if (moves_it && !self->has_place) {
         return enter_place(self);
     }
+    if (moves_it && self->may_be_arriving) {
+        return wait_for_arrival(self);
+    }
     if (moves_it && self->record.read_us < self->locked_us) {
         self->changed_us = self->locked_us; /* its owner had time to stop it before the lock */
         return MSK_DONE;
@@ -338,10 +383,16 @@ is_left_on_its_way(const MskNovaMove *self)
 {
     const MskServer *server = self->record.server;
 
-    return self->row->status == MSK_MOVE_FAILED && self->outcome == MSK_RETRY_LATER &&
-           g_strcmp0(server->host, self->evacuation->host) == 0 &&
-           (msk_server_is_being_rebuilt(server) || self->facts.open == MSK_OPEN_UNDER_WAY ||
-            self->facts.open == MSK_OPEN_STALLED);
+    if (self->row->status != MSK_MOVE_FAILED || self->outcome != MSK_RETRY_LATER) {
+        return false;
+    }
+    /* The migrations may have been read before Nova failed this move's own request. */
+    bool has_failed = self->facts.phase == MSK_EVACUATION_ACCEPTED && self->lost_id == 0 &&
+                      server->vm_state == MSK_VM_ERROR && server->task_state == NULL;
+
+    return g_strcmp0(server->host, self->evacuation->host) == 0 &&
+           (msk_server_is_being_rebuilt(server) || self->facts.open == MSK_OPEN_STALLED ||
+            (self->facts.open == MSK_OPEN_UNDER_WAY && !has_failed));
 }
 
 bool
@@ -381,6 +432,7 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
     self.target = g_strdup(evacuation->reserved);
     if (move->instance != NULL) {
         self.is_restarted_after_crash = move->instance->is_restarted;
+        self.may_be_arriving = g_get_real_time() - move->instance->changed_us < MSK_STUCK_TASK_US;
         self.record = *(const MskNovaRecord *) move->instance->record;
         self.record.server = msk_server_copy(self.record.server);
         self.fresh_us = self.record.read_us + MSK_DECISION_LIFETIME_US;

@@ -13,7 +13,6 @@ typedef struct {
     MskHostSettings settings;
 
     MskSeenKind last_seen;
-    unsigned domain_id; /* the first that was seen; see MskServer */
 
     /* Of an ongoing step. Times are on msk_now_us(). */
     int64_t began_us;
@@ -54,7 +53,6 @@ observe(Step *self, MskSeen *ret)
 {
     self->backend->observe(self->context, self->step, ret);
     self->last_seen = ret->kind;
-    self->domain_id = self->domain_id != 0 ? self->domain_id : ret->domain_id;
 }
 
 /* ---- how a try ends ---------------------------------------------------------------------- */
@@ -198,6 +196,7 @@ begin(Step *self)
         return g_steal_pointer(&seen.text);
     }
     step->n_tries++;
+    step->domain_id = seen.domain_id;
     if (!check_state(self, &seen)) {
         return NULL;
     }
@@ -274,7 +273,8 @@ conclude(const Step *self, const MskSeen *seen)
         end_departed(self, seen);
     } else if (stops ? is_off : action == MSK_STEP_START && seen->kind == MSK_SEEN_RUNNING) {
         end(self, MSK_STEP_DONE, self->step->message);
-    } else if (stops && seen->domain_id != 0 && seen->domain_id != self->domain_id) {
+    } else if (stops && seen->domain_id != 0 && self->step->domain_id != 0 &&
+               seen->domain_id != self->step->domain_id) {
         end(self, MSK_STEP_SKIPPED, "it was started again after it had stopped");
     } else if (self->is_cancelled && self->claim->work->kind == MSK_WORK_STOP) {
         end(self, MSK_STEP_FAILED, self->given_up); /* a shutdown cannot be aborted */

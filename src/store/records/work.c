@@ -284,6 +284,7 @@ read_steps(MskWork *self, const char *text)
                      text_of(one, "message"));
         step->target = g_strdup(text_of(one, "target"));
         step->n_tries = (unsigned) json_integer_value(json_object_get(one, "tries"));
+        step->domain_id = (unsigned) json_integer_value(json_object_get(one, "domain_id"));
         step->is_grouped = json_is_true(json_object_get(one, "grouped"));
         step->has_autostart = json_is_true(json_object_get(one, "autostart"));
     }
@@ -427,12 +428,12 @@ dump_steps(const MskWork *self)
 
         (void) json_array_append_new(
             steps,
-            json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*, s:s*, s:i, s:b, s:b}", "instance",
+            json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*, s:s*, s:i, s:I, s:b, s:b}", "instance",
                       step->instance_uuid, "name", step->name, "action", action_names[step->action],
                       "state", step_state_names[step->state], "source", step->source, "target",
                       step->target, "message", step->message, "tries", (int) step->n_tries,
-                      "grouped", step->is_grouped, "autostart",
-                      step->has_autostart)); /* needs only memory */
+                      "domain_id", (json_int_t) step->domain_id, "grouped", step->is_grouped,
+                      "autostart", step->has_autostart)); /* needs only memory */
     }
     return json_dumps(steps, JSON_COMPACT);
 }

@@ -61,6 +61,7 @@ typedef struct {
     char *message; /* (nullable) why it is stopped, skipped or has failed */
     unsigned n_tries;
     bool is_grouped;    /* Nova's scheduler does not see where other members are going */
+    unsigned domain_id; /* of the QEMU process that the last request was for; see MskServer */
     bool has_autostart; /* in libvirt, which does not migrate the flag */
     bool cannot_stop;   /* paused or resized, so it would not shut down either; not stored */
 } MskWorkStep;
