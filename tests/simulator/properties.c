@@ -146,6 +146,11 @@ check_restart(const SimServer *server, const SimHost *host)
     SimAct after_boot = server->has_autostart ? SIM_ACT_AUTOSTART : SIM_ACT_START_AFTER_BOOT;
     bool is_boot_known = !host->off && (cloud.is_libvirt || !server->is_boot_unreported);
 
+    /* Nova also moves servers to hosts in no segment, and the crash was that of a protected one. */
+    if (!cloud.is_libvirt && host->holds_us[SIM_HOLD_REMOVED] != 0 && is_reported &&
+        server->crashed_on != NULL && server->crashed_on != host) {
+        return;
+    }
     check_act(server->lost_with == host && is_boot_known && !is_reported ? after_boot
                                                                          : SIM_ACT_RESTART,
               host);

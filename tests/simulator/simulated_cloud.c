@@ -1977,7 +1977,6 @@ sim_power_on(SimHost *host)
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
-        server->allocated_on &= ~bit(host);
         if (server->start_queued_on == host) {
             server->start_queued_on = NULL;
             if (server->host != host && server->wish != SIM_WISH_DELETED) {
@@ -1997,14 +1996,21 @@ sim_power_on(SimHost *host)
     sim_monitor_host_booted(host);
 }
 
+/* Those of servers that are elsewhere, once nova-compute runs. */
+static void
+free_allocations(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        cloud.servers[i].allocated_on &= ~bit(host);
+    }
+}
+
 void
 sim_restart_compute(const SimHost *host)
 {
     complete_evacuations(host);
     sim_log("the operator restarts nova-compute of %s", host->name);
-    for (unsigned i = 0; i < cloud.n_servers; i++) {
-        cloud.servers[i].allocated_on &= ~bit(host);
-    }
+    free_allocations(host);
 }
 
 bool
@@ -2044,7 +2050,9 @@ report(void *data)
         if (can_work(host) && !cloud.bus_down &&
             (cloud.conductor_died_us == 0 || (cloud.has_cells && !is_in_first_cell(host)))) {
             host->beat_us = sim_now_us();
-            host->n_beats_to_boot -= host->n_beats_to_boot > 0 ? 1 : 0;
+            if (host->n_beats_to_boot > 0 && --host->n_beats_to_boot == 0 && !host->off) {
+                free_allocations(host);
+            }
             host->written_us = nova_now_us();
         }
         sim_sleep(BEAT_US);

@@ -28,7 +28,8 @@ typedef struct {
 static Domain domains[SIM_MAX_SERVERS][SIM_MAX_HOSTS];
 /* What its owner has made of each server. */
 static struct {
-    unsigned definition; /* the number of the newest one */
+    unsigned definition;     /* the number of the newest one */
+    const SimHost *moved_to; /* (nullable) by an engine, since it last ran */
 } owners[SIM_MAX_SERVERS];
 static struct {
     unsigned n_restarts; /* of its daemon */
@@ -187,6 +188,7 @@ boot(SimServer *server, SimHost *host)
     server->lost_with = NULL;
     server->last_ran_on = host;
     server->arrived_us = 0;
+    owners[index_of(server)].moved_to = NULL;
     set_state(server, host, MSK_VM_ACTIVE, MSK_STOP_UNKNOWN);
     if (server->n_flaps > 0) {
         server->n_flaps--;
@@ -351,6 +353,7 @@ define(const Request *request)
         *domain = (Domain){.vm_state = MSK_VM_STOPPED};
     }
     domain->definition = request->definition;
+    owners[index_of(server)].moved_to = request->host;
     update(server);
     return true;
 }
@@ -1028,6 +1031,9 @@ sim_libvirt_boot(SimHost *host)
         Domain *domain = domain_of(server, host);
 
         if (domain->definition != 0) {
+            if (owners[i].moved_to == host && server->wish == SIM_WISH_OFF) {
+                server->host = host; /* and no longer the host with its old domain */
+            }
             set_state(server, host, MSK_VM_STOPPED, MSK_STOP_UNKNOWN);
         }
         if (domain->autostart == MSK_AUTOSTART_ON) {

@@ -172,8 +172,11 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
     bool is_parked = (record->state == MSK_DOWN_WAITING || has_shut_down) &&
                      (is_held || is_left_stopped || msk_attempts_are_over(&record->attempts));
     /* The second attempt comes soon, and has to repeat a hook that has failed. */
-    bool may_be_repaired = is_parked || (record->state == MSK_DOWN_WAITING &&
-                                         record->attempts.n_failed > 1 && is_reachable);
+    bool has_failed_twice = record->state == MSK_DOWN_WAITING && record->attempts.n_failed > 1;
+    bool is_boot_overdue = record->state == MSK_DOWN_HOST_STOPPING &&
+                           record->stopped_at.wall_us != 0 &&
+                           age_of(self, record->since) > MSK_STALLED_US;
+    bool may_be_repaired = is_parked || (is_reachable && (has_failed_twice || is_boot_overdue));
     MskWhereabouts listed = instance != NULL ? MSK_WHERE_LISTED : MSK_WHERE_UNLISTED;
     g_autoptr(GError) error = NULL;
 

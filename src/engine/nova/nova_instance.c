@@ -206,10 +206,13 @@ is_stuck_without_qemu(const MskRecovery *recovery, const MskServer *server,
                       const GPtrArray *actions)
 {
     const char *task = server->task_state;
+    const MskInstanceRecord *record = recovery->instance;
+    bool has_crashed = recovery->incident == MSK_INCIDENT_DOWN ||
+                       (record->need == MSK_NEED_RESTART_AFTER_ERRORS && record->is_superseded &&
+                        record->died_at.wall_us != 0);
     /* An operation that began after the crash may just be slow. */
-    bool began_before_crash =
-        recovery->incident == MSK_INCIDENT_DOWN &&
-        msk_last_operation_us(actions) <= recovery->failed_at.wall_us + MSK_CLOCK_SKEW_US;
+    bool began_before_crash = has_crashed && msk_last_operation_us(actions) <=
+                                                 recovery->failed_at.wall_us + MSK_CLOCK_SKEW_US;
 
     if (server->vm_state == MSK_VM_ERROR &&
         (msk_has_last_request_failed(actions) || msk_has_last_operation_failed(actions))) {
@@ -221,9 +224,8 @@ is_stuck_without_qemu(const MskRecovery *recovery, const MskServer *server,
     if (g_str_equal(task, "rebuild_spawning") || g_str_equal(task, "image_pending_upload")) {
         /* These two note the power state when they begin. So the arrival of the notification is
          * exact enough, which does not depend on the monitor's clock. */
-        bool began_before_report = recovery->incident == MSK_INCIDENT_DOWN &&
-                                   msk_last_operation_us(actions) <=
-                                       recovery->instance->died_at.wall_us + MSK_CLOCK_SKEW_US;
+        bool began_before_report = has_crashed && msk_last_operation_us(actions) <=
+                                                      record->died_at.wall_us + MSK_CLOCK_SKEW_US;
 
         return (began_before_crash || began_before_report) && server->power_state != MSK_POWER_OFF;
     }
