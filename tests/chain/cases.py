@@ -37,6 +37,9 @@ class Faults(typing.Protocol):
     def frozen(self, host: str, program: str) -> typing.ContextManager[None]:
         """A program of a host makes no progress inside this block."""
 
+    def wait_for_others(self) -> None:
+        """Returns when all cases that share a power cut are ready for it."""
+
     def cut_power(self) -> None:
         """Cuts the power of the instance's host."""
 
@@ -144,7 +147,9 @@ def before(instance: Instance, operation: Operation, faults: Faults) -> None:
 
 
 def reported(instance: Instance, operation: Operation, faults: Faults) -> None:
-    """The operation begins when the crash has just been reported."""
+    """The operation begins when the crash has just been reported. Any later, and the engine's
+    start could be left in RabbitMQ for the dead host, which needs an operator."""
+    faults.wait_for_others()
     faults.crash(instance.record.host)
     wait_until(instance.notifications, LIMIT_S, "the notification")
     operation.request(instance, faults)

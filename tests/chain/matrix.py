@@ -119,6 +119,7 @@ class Batch:
         self.chain = chain
         self.cases = cases
         self.cuts_power = cases[0].operation == "evacuation"
+        self.ready = Meeting(cases, lambda: None)
         self.power_cut = Meeting(cases, self._cut_power)
         self.freezer = Freezer()
         self.outages: dict[Case, Outage] = {}
@@ -144,6 +145,7 @@ class Batch:
                     outcome = case.play(instance, CaseFaults(self, case, instance))
                 instance.settle(outcome, quiet_s=2, extra_s=case.extra_s)
             finally:
+                self.ready.leave(case)
                 self.power_cut.leave(case)
                 if case in self.outages:
                     self.outages[case].leave(case)
@@ -184,7 +186,11 @@ class CaseFaults:
                 self._instance.kill_qemu(host)
                 then()
 
+    def wait_for_others(self) -> None:
+        self._batch.ready.arrive(self._case)
+
     def cut_power(self) -> None:
+        self.wait_for_others()
         self._batch.power_cut.arrive(self._case)
 
 
