@@ -239,3 +239,15 @@ def test_the_next_engine_does_not_stop_an_instance_that_was_started_again():
         site.hosts["h1"].virsh("start", "a")
         site.engine().wait_log("it was started again after it had stopped")
         assert site.where("a") == {"h1": "running"}
+
+
+def test_an_instance_is_protected_as_soon_as_its_start_is_complete():
+    with KvmHosts(("h1", "h2"), nfs=True) as site:
+        site.engine()
+        uuid = site.guest("h1", "a")
+        site.hosts["h1"].virsh("managedsave", "a")
+        wait_until(lambda: guest_known(site.services, "h1", uuid) == 0, 60, "the save")
+        done(site.services, "instance start a")
+        site.crash("h1")
+        assert site.end(site.report("h1"))["status"] == "finished"
+        assert site.where("a") == {"h2": "running"}

@@ -113,6 +113,7 @@ foreach name, arguments : {
   'crash-during-a-stop-with-a-clock-that-is-ahead': ['--libvirt', '--seed=1090788'],
   'power-off-after-a-failed-migration': ['--seed=1092313'],
   'crash-on-the-way-back-from-a-resize': ['--seed=1093006'],
+  'power-off-soon-after-a-crash-and-a-resize': ['--seed=1102616'],
   'start-by-hand-after-a-refused-boot': ['--seed=1101018'],
   'crash-in-a-snapshot-after-io-errors': ['--seed=1100179'],
   'boot-during-a-stop-and-a-clock-step': ['--libvirt', '--seed=1100189'],

@@ -152,14 +152,15 @@ rule_power_on(const MskWorkFacts *facts)
     return (MskRuling){.kind = MSK_ALLOWED};
 }
 
-static bool
-is_in_other_work(const MskWorkFacts *facts)
+bool
+msk_is_in_other_work(const GPtrArray *open_work, const MskWork *own, const char *instance_uuid)
 {
-    for (unsigned i = 0; i < facts->open_work->len; i++) {
-        const MskWork *other = g_ptr_array_index(facts->open_work, i);
-        const MskWorkStep *step = msk_work_find_step(other, facts->step->instance_uuid);
+    for (unsigned i = 0; i < open_work->len; i++) {
+        const MskWork *other = g_ptr_array_index(open_work, i);
+        const MskWorkStep *step = msk_work_find_step(other, instance_uuid);
 
-        if (other != facts->work && step != NULL && step->state == MSK_STEP_ONGOING) {
+        if (!g_str_equal(other->uuid, own->uuid) && step != NULL &&
+            step->state == MSK_STEP_ONGOING) {
             return true;
         }
     }
@@ -193,8 +194,8 @@ msk_rule_work(const MskWorkFacts *facts)
         msk_host_stalls(source, facts->step->instance_uuid)) {
         return defer("its host has lost its storage");
     }
-    if (is_in_other_work(facts)) {
-        return defer("other planned work is moving, starting or stopping it");
+    if (msk_is_in_other_work(facts->open_work, facts->work, facts->step->instance_uuid)) {
+        return defer(MSK_IN_OTHER_WORK);
     }
     const char *closed =
         facts->target != NULL ? msk_find_closed(facts->target, facts->open_work) : NULL;

@@ -70,3 +70,7 @@ MskRuling msk_rule_work(const MskWorkFacts *facts);
 
 /** msk_find_closed: Returns: (static) (nullable) why no instance may be brought to @host. */
 const char *msk_find_closed(const MskHostRecord *host, const GPtrArray *open_work);
+
+#define MSK_IN_OTHER_WORK "other planned work is moving, starting or stopping it"
+bool msk_is_in_other_work(const GPtrArray *open_work, const MskWork *own,
+                          const char *instance_uuid);

@@ -267,8 +267,11 @@ read_shutdown_on(MskAttempt *self, const char *host)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
     int64_t started_us = self->observation.started_us;
-    /* The failure is dated by the clock of another host than such a stop. */
-    int64_t failed_us = self->facts.failed_at.wall_us + MSK_CLOCK_SKEW_US / 2;
+    /* The failure is dated by the clock of another host than such a stop. In doubt the stop counts,
+     * unless the instance has arrived in error, and so has not run there. */
+    bool is_in_error = self->server != NULL && self->server->vm_state == MSK_VM_ERROR;
+    int64_t failed_us =
+        self->facts.failed_at.wall_us + (is_in_error ? 1 : -1) * MSK_CLOCK_SKEW_US / 2;
     int64_t since_us = host == NULL
                            ? MAX(self->shutdown_after_us,
                                  self->facts.clocks_agree ? started_us - MSK_CLOCK_SKEW_US : 0)

@@ -356,9 +356,10 @@ follow_start(MskHostReading *reading, MskInstanceRecord *record)
     bool was_off = record->stopped_at.wall_us != 0 ||
                    (msk_was_given_up_off(record) && !record->is_outage_given_up);
     const MskGuest *guest = was_off ? msk_reading_find(reading, record->uuid) : NULL;
+    MskVmState state = guest != NULL ? guest->server->vm_state : MSK_VM_STOPPED;
 
-    if (guest != NULL && guest->server->vm_state == MSK_VM_ACTIVE &&
-        msk_reading_state(reading, record->uuid) == MSK_VM_ACTIVE) {
+    if ((state == MSK_VM_ACTIVE || state == MSK_VM_PAUSED) &&
+        msk_reading_state(reading, record->uuid) == state) {
         const MskRecordScope scope = {.host_uuid = record->host_uuid,
                                       .instance_uuid = record->uuid};
         g_auto(MskRecordChanged) changed = {0};

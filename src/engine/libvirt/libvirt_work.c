@@ -109,6 +109,17 @@ observe_absent(const MskRecoveryContext *context, const MskWorkStep *step, const
     }
 }
 
+/* Only a reading of its host stores all that protects an instance again. */
+static bool
+is_recorded_as_running(const MskRecoveryContext *context, const MskWorkStep *step)
+{
+    g_auto(Known) known = {0};
+
+    return read_known(context, step, &known, NULL) && known.placement != NULL &&
+           known.placement->wish == MSK_GUEST_WANTED_RUNNING &&
+           known.placement->last_seen == MSK_LAST_SEEN_ON;
+}
+
 /* The job is asked for first: once it has ended, the state is final. */
 static void
 observe(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret)
@@ -133,6 +144,9 @@ observe(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret
         see(ret, MSK_SEEN_BROKEN, "it is halted by an I/O error or a crash of its guest");
     } else if (server->vm_state == MSK_VM_OTHER && step->action != MSK_STEP_POWER_OFF) {
         see(ret, MSK_SEEN_BUSY, "libvirt has paused it, or is starting or stopping it");
+    } else if (step->action == MSK_STEP_START && step->state == MSK_STEP_ONGOING &&
+               !is_recorded_as_running(context, step)) {
+        see(ret, MSK_SEEN_BUSY, "it runs, and the engine has yet to record that");
     } else {
         ret->kind = MSK_SEEN_RUNNING;
         ret->domain_id = server->domain_id;
@@ -325,7 +339,6 @@ store_placement(const MskJob *job, const MskWorkStep *step)
     after->wish = step->action == MSK_STEP_MIGRATE || step->action == MSK_STEP_START
                       ? MSK_GUEST_WANTED_RUNNING
                       : MSK_GUEST_WANTED_STOPPED;
-    after->last_seen = step->action == MSK_STEP_START ? MSK_LAST_SEEN_ON : after->last_seen;
     return msk_store_placements_change(job->context->store, &job->lease, &change, 1, NULL);
 }
 

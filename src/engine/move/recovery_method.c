@@ -234,6 +234,24 @@ release_unused_host(Moving *self)
     }
 }
 
+/* @failed has failed its evacuations after the last attempt had ended, and those before it have had
+ * their turn. They get another only if the method has no other way.
+ * Returns: (transfer container) (element-type MskTarget) */
+static GPtrArray *
+list_after(const MskRecovery *recovery, MskSurvey *survey, MskTarget *failed)
+{
+    failed->is_reserved = true;
+    GPtrArray *hosts =
+        msk_plan_reserved(&survey->cloud, msk_survey_host(survey, recovery->host->name));
+    unsigned at = 0;
+
+    if (g_ptr_array_find(hosts, failed, &at) &&
+        (at + 1 < hosts->len || msk_recovery_method(recovery->host)->second == MSK_WAY_ANY_HOST)) {
+        g_ptr_array_remove_range(hosts, 0, at + 1);
+    }
+    return hosts;
+}
+
 /* The host has booted and died again. What is left on it follows the instances that have moved. */
 static void
 use_earlier_reserved_host(Moving *self, const MskSurvey *survey)
@@ -272,7 +290,7 @@ use_reserved_hosts(Moving *self)
         return;
     }
     g_autoptr(GPtrArray) hosts = list_candidates(self->evacuation, survey, taken);
-    const MskTarget *first = hosts->len > 0 ? g_ptr_array_index(hosts, 0) : NULL;
+    MskTarget *first = hosts->len > 0 ? g_ptr_array_index(hosts, 0) : NULL;
     bool has_other_choice =
         hosts->len > 1 || msk_recovery_method(recovery->host)->second == MSK_WAY_ANY_HOST;
 
@@ -281,7 +299,8 @@ use_reserved_hosts(Moving *self)
     } else if (first != NULL && g_str_equal(first->uuid, taken) && has_other_choice &&
                !recovery->claim->taken_over && was_enabled(self->evacuation, first) &&
                are_all_at_home(self->evacuation) && give_back_if_empty(self, first)) {
-        g_ptr_array_remove_index(hosts, 0); /* it has failed them after the last attempt */
+        g_ptr_array_unref(hosts);
+        hosts = list_after(recovery, survey, first);
     }
     if (self->outcome == MSK_STOPPED ||
         (self->n_rounds > n_rounds && self->outcome != MSK_RETRY_LATER)) {

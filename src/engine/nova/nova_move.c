@@ -130,6 +130,7 @@ wait_until_avoided(MskNovaMove *self, const char *host)
     return msk_nova_move_pause(self, 0);
 }
 
+/* Returns: also true while Nova does not answer. */
 static bool
 is_arriving(MskNovaMove *self)
 {
@@ -140,6 +141,7 @@ is_arriving(MskNovaMove *self)
     if (!msk_compute_find_live_migration(self->recovery->context->compute, &call,
                                          self->row->instance_uuid, &target, &error)) {
         msk_recovery_failed(self->recovery, error);
+        return error->code == MSK_ERROR_UNAVAILABLE;
     }
     return g_strcmp0(target, self->evacuation->host) == 0;
 }
@@ -155,7 +157,7 @@ wait_for_arrival(MskNovaMove *self)
     self->may_be_arriving = false;
     if (is_arriving(self)) {
         log_info(
-            "Notification %s: instance %s waits until Nova has ended its live migration to host %s",
+            "Notification %s: instance %s waits, as Nova may still be live-migrating it to host %s",
             self->recovery->ref.notification_uuid, self->row->instance_uuid,
             self->evacuation->host);
         msk_nova_move_leave_place(self);

@@ -2,6 +2,7 @@
 #include "engine/planned/work_step.h"
 
 #include "engine/core/host_backend.h"
+#include "engine/core/wishes.h"
 #include "engine/core/work_backend.h"
 #include "engine/settings/time_limits.h"
 
@@ -190,6 +191,10 @@ begin(Step *self)
         msk_work_read(self->claim, &overview, &turn) != MSK_STORE_DONE ||
         turn.action != MSK_WORK_GO_ON) {
         return NULL;
+    }
+    /* A stop has to end after that of a drain, or the move back would start the instance. */
+    if (msk_is_in_other_work(overview.work, self->claim->work, step->instance_uuid)) {
+        return g_strdup(MSK_IN_OTHER_WORK);
     }
     observe(self, &seen);
     if (seen.kind == MSK_SEEN_UNKNOWN || seen.kind == MSK_SEEN_BUSY) {
