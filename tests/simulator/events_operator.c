@@ -547,11 +547,11 @@ operator_removes_host(SimHost *host)
     hold(host, SIM_HOLD_STORM, false);
     hold(host, SIM_HOLD_CANCELLED, false);
     host->reported_back_us = 0;
-    host->n_power_ons = 0; /* it comes back as a new host */
     host->was_cancelled = host->was_cleared = true;
     sim_give_up_servers(host);
     sim_sleep(seconds(chance(0.5) ? 2 : 60));
     sim_give_up_servers(host);
+    host->n_power_ons = 0; /* it comes back as a new host */
     host->segment = chance(0.5) ? 1 : 0;
     hold(host, SIM_HOLD_REMOVED, false);
     hold(host, SIM_HOLD_SEGMENT, is_segment_disabled && host->segment == 0);
