@@ -34,8 +34,11 @@ check_request(const SimServer *server, const char *what)
     bool is_healthy = server->wish == SIM_WISH_ON && sim_runs_where_shown(server) &&
                       !server->hangs && server->life != server->impaired_life;
     bool is_restart = strcmp(what, "stop") == 0 || strcmp(what, "start") == 0;
+    /* A stop of such a server only takes Nova's record out of error, and a start fails below. */
+    bool is_off_as_wanted = server->wish == SIM_WISH_OFF && server->copies == 0;
 
-    if (is_restart && server->storage_failed_on == server->host && !server->host->off &&
+    if (is_restart && !is_off_as_wanted && server->storage_failed_on == server->host &&
+        !server->host->off &&
         (!cloud.is_history || has_lasted(server->storage_reported_us, NOTICE_US))) {
         sim_fail("request to %s %s, whose storage has failed", what, server->uuid);
     }

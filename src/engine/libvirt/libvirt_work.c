@@ -223,7 +223,8 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
     /* On its new host it would pass for stopped by its owner. */
     if (known->placement->wish == MSK_GUEST_WANTED_RUNNING) {
         g_set_error_literal(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                            "it has crashed, and is to run; start it first");
+                            "it has crashed, and is to run; start it first, or run "
+                            "'masakari-manage instance stop'");
         return MSK_ACT_FAILED;
     }
     /* That clean-up could hit the new definition, which is the only one then. */

@@ -4,6 +4,7 @@
 #include "engine/core/host_backend.h"
 #include "engine/core/versioned_events.h"
 #include "engine/move/move_round.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/host_states.h"
 #include "store/records/reserved_hosts.h"
 #include "store/tables/host_rows.h"
@@ -76,14 +77,23 @@ give_back(Moving *self, const MskTarget *host, const char *reason)
                        MSK_DETAILS("reserved", host->name, "reason", reason));
 }
 
-/* An evacuation that has outlasted its move may still arrive there. */
 static bool
-has_received_any(const MskEvacuation *evacuation, const MskTarget *host)
+is_any_on_its_way(const MskEvacuation *evacuation)
 {
     for (unsigned i = 0; i < evacuation->moves->len; i++) {
         if (g_array_index(evacuation->moves, MskMove, i).is_on_its_way) {
             return true;
         }
+    }
+    return false;
+}
+
+/* An evacuation that has outlasted its move may still arrive there. */
+static bool
+has_received_any(const MskEvacuation *evacuation, const MskTarget *host)
+{
+    if (is_any_on_its_way(evacuation)) {
+        return true;
     }
     for (unsigned i = 0; i < evacuation->rows->len; i++) {
         const MskMoveRow *row = g_ptr_array_index(evacuation->rows, i);
@@ -330,6 +340,22 @@ go(Moving *self, MskWay way)
     self->outcome = msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : self->outcome;
 }
 
+/* It can request nothing until a slow evacuation of the first way has ended, and the next attempt
+ * would begin with that way again. */
+static void
+go_second_way(Moving *self, MskWay way)
+{
+    int64_t until_us = msk_now_us() + (is_any_on_its_way(self->evacuation) ? MSK_STALLED_US : 0);
+    unsigned n_rounds;
+
+    do {
+        n_rounds = self->n_rounds;
+        go(self, way);
+    } while (self->n_rounds > n_rounds && has_failed(self) && is_any_on_its_way(self->evacuation) &&
+             msk_now_us() < until_us && msk_recovery_pause(self->recovery, MSK_EVACUATION_POLL_US));
+    self->outcome = msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : self->outcome;
+}
+
 static MskOutcome
 fail(const Moving *self)
 {
@@ -381,7 +407,7 @@ msk_move_by_method(MskEvacuation *evacuation)
                            MSK_DETAILS("way", method->second == MSK_WAY_RESERVED
                                                   ? "with a reserved host"
                                                   : "on any host that has room"));
-        go(&self, method->second);
+        go_second_way(&self, method->second);
     }
     /* A host that lives again needs no reserved host, but its open moves have to be ended. */
     if (self.n_rounds == 0 && msk_evacuation_check(evacuation) == MSK_HOST_ALIVE) {

@@ -85,7 +85,7 @@ is_wanted_by(const MskNovaMove *self, const GPtrArray *actions)
     if (awaits_restart && !was_shut_down && self->record.server->vm_state == MSK_VM_RESIZED) {
         return msk_owner_wish(actions, context) != MSK_WISH_STOPPED;
     }
-    if (msk_was_given_up_off(record) &&
+    if (record != NULL && msk_was_given_up_off(record) &&
         !msk_has_run_since(actions, msk_to_wall(record->since, record->ahead_us).wall_us)) {
         return false;
     }

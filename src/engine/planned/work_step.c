@@ -287,6 +287,8 @@ conclude(const Step *self, const MskSeen *seen)
         return;
     } else if (action == MSK_STEP_MIGRATE && seen->kind == MSK_SEEN_BROKEN) {
         end(self, MSK_STEP_FAILED, seen->text);
+    } else if (action == MSK_STEP_START && self->is_acknowledged && seen->text == NULL) {
+        end(self, MSK_STEP_FAILED, "its start was accepted, but it has stopped or crashed since");
     } else if (stops && seen->kind == MSK_SEEN_CRASHED) {
         end(self, MSK_STEP_FAILED, "it has crashed instead, and may be restarted");
     } else if (!stops || !self->is_acknowledged ||
