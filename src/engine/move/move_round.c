@@ -155,11 +155,7 @@ is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
         down == NULL) {
         return false;
     }
-    const MskInstanceRecord *record = msk_down_find(down, instance->uuid);
-
-    return record != NULL &&
-           (record->stopped_at.wall_us == 0 || msk_down_was_lost_with_host(record) ||
-            record->restart.own_stop != MSK_OWN_STOP_NONE);
+    return msk_down_awaits_start(msk_down_find(down, instance->uuid));
 }
 
 /* `instance stop` leaves such a record too, but that instance is moved as a stopped one. */

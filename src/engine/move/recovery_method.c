@@ -13,7 +13,8 @@ typedef struct {
     MskEvacuation *evacuation;
     MskRecovery *recovery;
     unsigned n_rounds;
-    MskOutcome outcome; /* of the last one; RETRY_LATER before the first */
+    MskOutcome outcome;       /* of the last one; RETRY_LATER before the first */
+    bool have_earlier_failed; /* all evacuations of earlier attempts had, when this one began */
 } Moving;
 
 static bool
@@ -88,13 +89,9 @@ is_any_on_its_way(const MskEvacuation *evacuation)
     return false;
 }
 
-/* An evacuation that has outlasted its move may still arrive there. */
 static bool
-has_received_any(const MskEvacuation *evacuation, const MskTarget *host)
+has_arrived_on(const MskEvacuation *evacuation, const MskTarget *host)
 {
-    if (is_any_on_its_way(evacuation)) {
-        return true;
-    }
     for (unsigned i = 0; i < evacuation->rows->len; i++) {
         const MskMoveRow *row = g_ptr_array_index(evacuation->rows, i);
 
@@ -103,6 +100,13 @@ has_received_any(const MskEvacuation *evacuation, const MskTarget *host)
         }
     }
     return false;
+}
+
+/* An evacuation that has outlasted its move may still arrive there. */
+static bool
+has_received_any(const MskEvacuation *evacuation, const MskTarget *host)
+{
+    return is_any_on_its_way(evacuation) || has_arrived_on(evacuation, host);
 }
 
 /* Returns: whether the host stays in use. One that has received nothing is given back. */
@@ -208,21 +212,19 @@ are_all_at_home(const MskEvacuation *evacuation)
     return true;
 }
 
-/* For a host that was kept for an evacuation which then has failed, or has gone elsewhere.
- * Returns: whether it has received nothing, and so was given back. */
-static bool
+/* For a host that was kept for an evacuation which then has failed, or has gone elsewhere. */
+static void
 give_back_if_empty(Moving *self, const MskTarget *host)
 {
     g_autoptr(GError) error = NULL;
 
     if (!host->is_in_service || has_received_any(self->evacuation, host)) {
-        return false;
+        return;
     }
     if (set_in_use(self, host, false, &error) == MSK_RETRY_LATER) {
         msk_recovery_failed(self->recovery, error);
     }
     give_back(self, host, "has received no instance");
-    return true;
 }
 
 /* When all moves have ended. */
@@ -238,9 +240,8 @@ release_unused_host(Moving *self)
                            &uuid) == MSK_STORE_DONE &&
         MSK_RECOVERY_STORE(recovery, msk_store_host_record, uuid, &taken) == MSK_STORE_DONE &&
         taken != NULL) {
-        (void) give_back_if_empty(
-            self, msk_survey_add_host(survey, taken->host,
-                                      msk_host_record_shown_state(taken))); /* or it stays in use */
+        give_back_if_empty(
+            self, msk_survey_add_host(survey, taken->host, msk_host_record_shown_state(taken)));
     }
 }
 
@@ -307,11 +308,13 @@ use_reserved_hosts(Moving *self)
     if (taken == NULL) {
         use_earlier_reserved_host(self, survey);
     } else if (first != NULL && g_str_equal(first->uuid, taken) && has_other_choice &&
-               !recovery->claim->taken_over && was_enabled(self->evacuation, first) &&
-               are_all_at_home(self->evacuation) && give_back_if_empty(self, first)) {
+               self->have_earlier_failed && was_enabled(self->evacuation, first) &&
+               !has_arrived_on(self->evacuation, first)) {
+        give_back_if_empty(self, first);
         g_ptr_array_unref(hosts);
         hosts = list_after(recovery, survey, first);
     }
+    self->have_earlier_failed = false;
     if (self->outcome == MSK_STOPPED ||
         (self->n_rounds > n_rounds && self->outcome != MSK_RETRY_LATER)) {
         return;
@@ -391,7 +394,8 @@ MskOutcome
 msk_move_by_method(MskEvacuation *evacuation)
 {
     const MskRecoveryMethod *method = msk_recovery_method(evacuation->recovery->host);
-    Moving self = {evacuation, evacuation->recovery, 0, MSK_RETRY_LATER};
+    Moving self = {evacuation, evacuation->recovery, 0, MSK_RETRY_LATER,
+                   are_all_at_home(evacuation) && !evacuation->recovery->claim->taken_over};
     g_autofree char *uuids = msk_round_list(evacuation, MSK_MOVE_PENDING, MSK_MOVE_ONGOING);
 
     msk_recovery_event(self.recovery, MSK_EVENT_EVACUATING, MSK_DETAILS("instances", uuids));

@@ -51,10 +51,16 @@ has_higher_rank(const MskInstance *one, const MskInstance *other)
     return one->is_marked != other->is_marked ? one->is_marked : one->priority > other->priority;
 }
 
+static bool
+is_to_run(const MskInstance *instance)
+{
+    return instance->should_run || instance->awaits_start;
+}
+
 bool
 msk_plan_outranks(const MskInstance *one, const MskInstance *other)
 {
-    return one->should_run != other->should_run ? one->should_run : has_higher_rank(one, other);
+    return is_to_run(one) != is_to_run(other) ? is_to_run(one) : has_higher_rank(one, other);
 }
 
 /* @a, @b: point to pointers to instances. */
@@ -79,8 +85,8 @@ compare_instances(const void *a, const void *b)
     const MskInstance *left = *(const MskInstance *const *) a;
     const MskInstance *right = *(const MskInstance *const *) b;
 
-    if (left->should_run != right->should_run) {
-        return left->should_run ? -1 : 1;
+    if (is_to_run(left) != is_to_run(right)) {
+        return is_to_run(left) ? -1 : 1;
     }
     return compare_ranks(a, b);
 }

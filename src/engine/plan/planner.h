@@ -44,6 +44,7 @@ typedef struct MskInstance {
     int64_t priority;
     uint64_t size;     /* small instances are moved first */
     bool should_run;   /* otherwise it is moved, and stays off */
+    bool awaits_start; /* by its record, so it ranks as running although Nova shows it as off */
     bool is_restarted; /* on its host, after a crash */
     MskReason
         restart_obstacle; /* it could not be started again, so it is not stopped if it hangs */

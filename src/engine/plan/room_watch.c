@@ -44,7 +44,7 @@ run_job(const MskJob *job)
         (survey->cloud.has_scheduler && survey->gaps->len > 0)) {
         return;
     }
-    msk_survey_mark_given_up(survey, context->store);
+    msk_survey_apply_records(survey, context->store);
     g_autoptr(GArray) verdicts = msk_survey_plan(survey);
 
     if (update(job->data, verdicts)) {

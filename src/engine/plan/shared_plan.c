@@ -111,9 +111,10 @@ msk_read_cut_off_report(MskRecovery *recovery, const MskHostRecord *record, MskS
     return true;
 }
 
-/* The instances that move_round.c will not move, whatever the room. */
+/* Marks the instances that move_round.c will not move, whatever the room, and those that are off
+ * but are to run. */
 static void
-mark_held(void *target, void *data)
+apply_records(void *target, void *data)
 {
     const MskTarget *host = target;
     MskRecovery *recovery = data;
@@ -131,9 +132,10 @@ mark_held(void *target, void *data)
     }
     for (unsigned i = 0; i < host->instances->len; i++) {
         MskInstance *instance = g_ptr_array_index(host->instances, i);
+        const MskInstanceRecord *own = msk_down_find(records, instance->uuid);
 
-        instance->is_held = msk_is_given_up_since(msk_down_find(records, instance->uuid),
-                                                  record->evidence.missing_since) ||
+        instance->awaits_start = msk_down_awaits_start(own);
+        instance->is_held = msk_is_given_up_since(own, record->evidence.missing_since) ||
                             (record->storage.cut_off != NULL &&
                              !msk_cut_off_covers(record->storage.cut_off, report, instance->uuid));
     }
@@ -149,7 +151,7 @@ find_verdicts(MskRecovery *recovery, const MskSurvey *survey)
         if (msk_verdict_lacks_host(&g_array_index(verdicts, MskVerdict, i))) {
             g_autoptr(GPtrArray) failed = msk_survey_failed(survey);
 
-            g_ptr_array_foreach(failed, mark_held, recovery);
+            g_ptr_array_foreach(failed, apply_records, recovery);
             return msk_survey_plan(survey);
         }
     }

@@ -310,7 +310,7 @@ recognize_shared_disks(MskSurvey *self, MskStore *store)
 }
 
 void
-msk_survey_mark_given_up(MskSurvey *self, MskStore *store)
+msk_survey_apply_records(MskSurvey *self, MskStore *store)
 {
     for (unsigned i = 0; i < self->cloud.hosts->len; i++) {
         const MskTarget *host = g_ptr_array_index(self->cloud.hosts, i);
@@ -328,9 +328,10 @@ msk_survey_mark_given_up(MskSurvey *self, MskStore *store)
         }
         for (unsigned k = 0; is_read && k < host->instances->len; k++) {
             MskInstance *instance = g_ptr_array_index(host->instances, k);
+            const MskInstanceRecord *own = msk_down_find(records, instance->uuid);
 
-            if (msk_is_given_up_since(msk_down_find(records, instance->uuid),
-                                      record->evidence.missing_since)) {
+            instance->awaits_start = msk_down_awaits_start(own);
+            if (msk_is_given_up_since(own, record->evidence.missing_since)) {
                 instance->obstacle = MSK_REASON_GIVEN_UP;
             }
         }
@@ -358,7 +359,7 @@ msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **err
         host->is_reachable = host->is_reachable && !host->lacks_storage;
     }
     if (is_read && self->scope >= MSK_SURVEY_FAILED && context->store != NULL) {
-        msk_survey_mark_given_up(self, context->store);
+        msk_survey_apply_records(self, context->store);
         if (backend->chooses_targets) {
             recognize_shared_disks(self, context->store);
         }

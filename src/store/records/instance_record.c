@@ -331,6 +331,14 @@ msk_down_was_lost_with_host(const MskInstanceRecord *self)
 }
 
 bool
+msk_down_awaits_start(const MskInstanceRecord *self)
+{
+    return self != NULL && self->state != MSK_AT_REST &&
+           (self->stopped_at.wall_us == 0 || msk_down_was_lost_with_host(self) ||
+            self->restart.own_stop != MSK_OWN_STOP_NONE);
+}
+
+bool
 msk_was_given_up_off(const MskInstanceRecord *self)
 {
     return self != NULL && self->is_given_up &&

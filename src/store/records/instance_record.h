@@ -193,6 +193,9 @@ bool msk_down_awaits_shutdown(const MskInstanceRecord *self);
  *  or libvirt say of it now. @self: (nullable) */
 bool msk_down_was_lost_with_host(const MskInstanceRecord *self);
 
+/** msk_down_awaits_start: whether it is down, and not by its owner's stop. @self: (nullable) */
+bool msk_down_awaits_start(const MskInstanceRecord *self);
+
 /** msk_was_given_up_off: whether it had no QEMU process then, so that any later one is new.
  *  @self: (nullable) */
 bool msk_was_given_up_off(const MskInstanceRecord *self);
