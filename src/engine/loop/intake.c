@@ -24,8 +24,9 @@ typedef struct {
     bool is_old;                /* it has been claimed before */
     bool is_cancelled;          /* by an operator, before it was claimed */
     bool is_late;
-    bool is_age_unknown; /* the clock was set back since it arrived */
-    bool is_impossible;  /* its time: in the future, or before any spool would hold it */
+    bool is_certainly_late; /* by more than the rounding of its times to seconds explains */
+    bool is_age_unknown;    /* the clock was set back since it arrived */
+    bool is_impossible;     /* its time: in the future, or before any spool would hold it */
 } Report;
 
 static void
@@ -44,6 +45,7 @@ read_times(Report *self)
     self->generated_at.us = MAX(self->generated_at.us, 1);
     /* One that is noted again, or after an upgrade, has lost its place in the order. */
     self->is_late = lateness_us > MSK_SYNCED_SKEW_US || self->is_old;
+    self->is_certainly_late = lateness_us > MSK_SYNCED_SKEW_US + ROUNDING_US;
     self->is_impossible = lateness_us < -MSK_CLOCK_SKEW_US ||
                           lateness_us > self->intake->context->settings->expiry_age_us;
 }
@@ -72,9 +74,10 @@ add_sign(const Report *self)
     MskRecordTime at =
         is_dated ? self->generated_at : arrival_after(self, record->evidence.reported_at);
 
-    /* Within one second the order of arrival decides, and if the clock was set back in between. */
+    /* Within one second the order of arrival decides, and if the clock was set back in between. It
+     * also does if the failure, from the same clock, may just have counted as prompt. */
     if (source == MSK_SIGN_CLUSTER && !self->is_old &&
-        (msk_age_us(at, record->evidence.reported_at) < ROUNDING_US ||
+        (!self->is_certainly_late || msk_age_us(at, record->evidence.reported_at) < ROUNDING_US ||
          msk_age_us(self->arrived_at, record->evidence.reported_at) > MSK_SYNCED_SKEW_US)) {
         at = msk_later_of(at, msk_time_add(record->evidence.reported_at, 1));
     }

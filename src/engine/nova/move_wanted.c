@@ -22,6 +22,15 @@ is_halted(const MskServer *server)
     return server->vm_state == MSK_VM_PAUSED || msk_server_is_being_halted(server);
 }
 
+/* A rebuild or a hard reboot is reported as a stop too, but has started a new process since.
+ * @record: (nullable) */
+static bool
+was_stopped_last(const MskInstanceRecord *record, const GPtrArray *actions)
+{
+    return record != NULL &&
+           record->stopped_at.wall_us > msk_last_new_process_us(actions) + G_USEC_PER_SEC;
+}
+
 /* nova-compute records every end of a QEMU process that it did not ask for in the same way. The
  * instance's record tells a guest that powered itself off from one that went down with its host. */
 static bool
@@ -59,8 +68,7 @@ is_wanted_by(const MskNovaMove *self, const GPtrArray *actions)
         self->row->wanted == MSK_WANTED_STOPPED || self->row->wanted == MSK_WANTED_LEFT_OFF;
     bool is_restarted = record != NULL && record->state != MSK_AT_REST &&
                         record->restart.own_stop != MSK_OWN_STOP_NONE;
-    bool was_shut_down = record != NULL && record->stopped_at.wall_us >
-                                               msk_last_new_process_us(actions) + G_USEC_PER_SEC;
+    bool was_shut_down = was_stopped_last(record, actions);
 
     if (is_halted(self->record.server)) {
         return is_restarted && msk_is_last_stop_ours(actions, false);
@@ -159,12 +167,17 @@ find_wanted_by_last_move(MskNovaMove *self)
 
 /* Whether the last that its monitor has said is an orderly stop, and no failure. */
 static bool
-has_reported_stop(const MskNovaMove *self)
+has_reported_stop(MskNovaMove *self)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
 
-    return msk_recovery_read_instance(self->recovery, NULL, self->row->instance_uuid, &record) &&
-           record != NULL && record->state == MSK_AT_REST && record->stopped_at.wall_us != 0;
+    if (!msk_recovery_read_instance(self->recovery, NULL, self->row->instance_uuid, &record) ||
+        record == NULL || record->state != MSK_AT_REST || record->stopped_at.wall_us == 0) {
+        return false;
+    }
+    g_autoptr(GPtrArray) actions = read_actions(self);
+
+    return actions == NULL || was_stopped_last(record, actions);
 }
 
 /* An error hides how the server was. Its owner may have stopped it since a record or an earlier

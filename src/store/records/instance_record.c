@@ -134,10 +134,14 @@ static bool
 is_outdated(const MskInstanceRecord *self, const MskInstanceNotice *notice)
 {
     MskDownNeed need = notices[notice->kind].need;
+    /* Only a running guest gets I/O errors, whoever has started it. */
+    bool has_had_errors_since =
+        self->need == MSK_NEED_RESTART_AFTER_ERRORS && !notice->is_undated &&
+        self->failed_at.wall_us > notice->generated_at.wall_us + G_USEC_PER_SEC;
 
     return (self->state == MSK_DOWN_WAITING || self->state == MSK_DOWN_RECOVERING) &&
            !self->is_superseded && need < MSK_NEED_START_AFTER_BOOT && self->need > need &&
-           msk_is_later(self->started_at, notice->happened_at);
+           (has_had_errors_since || msk_is_later(self->started_at, notice->happened_at));
 }
 
 static void
