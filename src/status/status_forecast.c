@@ -222,6 +222,12 @@ is_restarted(const MskVerdict *verdict)
 }
 
 static bool
+is_restarted_after_crash(const MskVerdict *verdict)
+{
+    return is_restarted(verdict) && !verdict->instance->is_transient;
+}
+
+static bool
 is_restarted_after_hang(const MskVerdict *verdict)
 {
     return is_restarted(verdict) && verdict->instance->restart_obstacle == MSK_REASON_NONE;
@@ -230,7 +236,8 @@ is_restarted_after_hang(const MskVerdict *verdict)
 static const char *
 restart_answer(const MskVerdict *verdict)
 {
-    if (!is_restarted(verdict) || verdict->instance->restart_obstacle == MSK_REASON_NEVER_RAN) {
+    if (!is_restarted_after_crash(verdict) ||
+        verdict->instance->restart_obstacle == MSK_REASON_NEVER_RAN) {
         return "no";
     }
     return is_restarted_after_hang(verdict) ? "yes" : "uncertain";
@@ -267,7 +274,7 @@ describe_verdict(const Forecast *self, const MskVerdict *verdict)
         msk_json_text(verdict->source->name), "segment",
         msk_json_text(verdict->source->segment_name), "wanted", wanted_state(self, verdict),
         "marked", instance->is_marked, "priority", (json_int_t) instance->priority,
-        "restarted_after_crash", is_restarted(verdict), "restarted_after_hang",
+        "restarted_after_crash", is_restarted_after_crash(verdict), "restarted_after_hang",
         is_restarted_after_hang(verdict), "outcome", msk_fate_name(verdict->fate), "target",
         msk_json_text(verdict->target != NULL ? verdict->target->name : NULL), "reason",
         has_reason ? msk_reason_type(verdict->reason)->name : NULL, "text", msk_json_text(text),
@@ -346,6 +353,11 @@ format_why(const Forecast *self, const MskVerdict *verdict)
         g_string_append_printf(text, "%sit is not stopped if it hangs: %s",
                                text->len > 0 ? "; " : "",
                                msk_reason_type(MSK_REASON_VTPM_SECRET)->text);
+    }
+    if (is_restarted(verdict) && verdict->instance->is_transient) {
+        g_string_append_printf(
+            text, "%sits domain is transient and vanishes if it crashes; use 'virsh define'",
+            text->len > 0 ? "; " : "");
     }
     if (loses_disk(verdict)) {
         g_string_append_printf(text, "%sits local disk is lost unless the hosts share it",

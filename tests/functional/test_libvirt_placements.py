@@ -3,6 +3,7 @@
 instance and to its hosts, and whatever a monitor remembers."""
 import datetime
 import json
+import re
 import sqlite3
 
 import pytest
@@ -98,6 +99,18 @@ def test_a_transient_domain_survives_its_restart_after_io_errors(site):
     notify(site, "h1", uuid, "IO_ERROR", "IO_ERROR_REPORT")
     wait_at_rest(site)
     assert (site.where("guest"), site.n_starts("guest")) == ({"h1": "running"}, 2)
+
+
+def test_the_forecast_promises_a_transient_domain_no_restart_after_a_crash(site):
+    site.services.options["instance_failure"] = {"process_all_instances": "true"}
+    site.engine()
+    site.guest("h1", "defined")
+    site.guest("h1", "migrated")
+    site.migrate("migrated", "h1", "h2")
+    wait_until(lambda: "migrated  h1" not in site.status("instances"), 60, "its new host")
+    table = site.status("instances")
+    assert re.search(r"defined +h1 +running +yes", table)
+    assert re.search(r"migrated +h2 +running +no .*its domain is transient", table)
 
 
 def test_a_stop_counts_that_only_a_monitor_with_a_slow_clock_has_seen(site):

@@ -193,16 +193,17 @@ msk_libvirt_examine(const MskRecoveryContext *context, const MskInstance *instan
     }
 }
 
-static bool
-has_instance(const MskTarget *host, const char *uuid)
+static MskInstance *
+find_instance(const MskTarget *host, const char *uuid)
 {
     for (unsigned i = 0; i < host->instances->len; i++) {
-        if (strcmp(((const MskInstance *) g_ptr_array_index(host->instances, i))->uuid, uuid) ==
-            0) {
-            return true;
+        MskInstance *instance = g_ptr_array_index(host->instances, i);
+
+        if (g_str_equal(instance->uuid, uuid)) {
+            return instance;
         }
     }
-    return false;
+    return NULL;
 }
 
 /* Whether a domain is only what an instance has left behind on this host, or the target of its
@@ -232,8 +233,12 @@ add_unrecorded(MskStore *store, const MskInstanceRules *rules, MskTarget *host,
     for (unsigned i = 0; i < guests->len && *error == NULL; i++) {
         const MskGuest *guest = g_ptr_array_index(guests, i);
         const MskServer *server = guest->server;
+        MskInstance *recorded = find_instance(host, server->uuid);
 
-        if (has_instance(host, server->uuid) || belongs_elsewhere(store, host, server, error)) {
+        if (recorded != NULL) {
+            recorded->is_transient = server->is_transient;
+        }
+        if (recorded != NULL || belongs_elsewhere(store, host, server, error)) {
             continue;
         }
         MskPlacement *record = g_new0(MskPlacement, 1);
@@ -246,6 +251,7 @@ add_unrecorded(MskStore *store, const MskInstanceRules *rules, MskTarget *host,
                                                                       : MSK_GUEST_WISH_UNKNOWN};
         MskInstance *instance = new_instance(rules, record);
 
+        instance->is_transient = server->is_transient;
         if (instance->obstacle == MSK_REASON_NONE) {
             instance->obstacle = MSK_REASON_NOT_RECORDED;
         }

@@ -48,6 +48,7 @@ typedef struct MskInstance {
     bool is_restarted; /* on its host, after a crash */
     MskReason
         restart_obstacle; /* it could not be started again, so it is not stopped if it hangs */
+    bool is_transient;    /* a libvirt domain without a definition, which ends with its process */
     MskInstanceError error;
     MskDiskLoss disk_loss;
     char *bad_metadata; /* (nullable) the keys whose values cannot be read, and are ignored */
