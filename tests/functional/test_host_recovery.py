@@ -43,11 +43,14 @@ def test_each_way_moves_all_vms(method, reserved):
 
 # A Nova that is slow to answer, and whose evacuations end one after the other, would cost more for
 # whoever looks by the clock, or at the host for each place that becomes free.
-@pytest.mark.parametrize(("count", "evacuation_s", "spread_s", "answer_s"), [
-    (50, 1.0, 0.0, 0.0), (14, 2.0, 2.0, 0.3)])
-def test_each_vm_costs_six_calls_at_most(count, evacuation_s, spread_s, answer_s):
+# A server that has just changed costs one more call, which asks whether it is still arriving.
+@pytest.mark.parametrize(("count", "evacuation_s", "spread_s", "answer_s", "n_changed"), [
+    (50, 1.0, 0.0, 0.0, 0), (14, 2.0, 2.0, 0.3, 0), (14, 1.0, 0.0, 0.0, 14)])
+def test_each_vm_costs_six_calls_at_most(count, evacuation_s, spread_s, answer_s, n_changed):
     with ModelNova(evacuation_s=evacuation_s, spread_s=spread_s) as nova, site_with(nova) as site:
         guests = [nova.boot("cmp1", f"g{i}") for i in range(count)]
+        for guest in guests[n_changed:]:
+            nova.servers[guest].updated -= 3600
         for label in ("servers", "lock", "evacuate", "unlock") if answer_s else ():
             nova.fault(label, "slow", times=1000, delay_s=answer_s)
         site.engine()
@@ -58,7 +61,7 @@ def test_each_vm_costs_six_calls_at_most(count, evacuation_s, spread_s, answer_s
         of_the_host = sum(nova.calls[label] for label in (
             "services", "service", "migrations", "server-groups", "hypervisors",
             "resource_providers"))
-        assert nova.nova_calls() - of_the_host <= 6 * count, nova.calls
+        assert nova.nova_calls() - of_the_host <= 6 * count + n_changed, nova.calls
         assert nova.calls["token"] <= 0.1 * count, nova.calls
         assert nova.most_at_once["evacuate"] <= 2 * 2  # for each of the other hosts
 
