@@ -251,12 +251,11 @@ class KvmHosts:
         if not start:
             self.hosts[host].virsh("destroy", name)
         wish = "running" if start else "stopped"
-        wait_until(lambda: guest_wish(self.services, host, uuid) == wish, 60,
-                   f"{name} to be known", 0.05)
+        wait_until(lambda: self._wish(host, uuid) == wish, 60, f"{name} to be known", 0.05)
         return uuid
 
-    def _known(self, host, uuid):
-        return guest_known(self.services, host, uuid)
+    def _wish(self, host, uuid):
+        return guest_wish(self.services, host, uuid)
 
     def autostarts(self, host):
         """The guests that libvirt starts when the host boots."""

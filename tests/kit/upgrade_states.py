@@ -258,12 +258,12 @@ class ReleasedKvmHosts(KvmHosts):
             server.create("masakari")
             self.services.options["database"]["connection"] = server.url("masakari")
 
-    def _known(self, host: str, uuid: str) -> int | None:
+    def _wish(self, host: str, uuid: str) -> str | None:
         """In the table of the releases."""
         with transaction(self.services, self.server) as execute:
             row = execute("SELECT running FROM masakari_c_guests WHERE host = ? AND uuid = ?",
                           (host, uuid)).fetchone()
-        return row and row[0]
+        return row and ("running" if row[0] else "stopped")
 
 
 # Without Nova no host is degraded. "in-service" also has the instance whose storage has failed.
