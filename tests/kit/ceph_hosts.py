@@ -117,5 +117,5 @@ class CephHosts(KvmHosts):
             "<target dev='hda' bus='ide'/></disk>"]))
         disk = self.ceph.disk(INSTANCE_POOL, name)
         disk.wait_writer(interval=0.2)
-        wait_until(lambda: self._known(host, uuid) == 1, 60, f"{name} to be known", 0.05)
+        wait_until(lambda: self._wish(host, uuid) == "running", 60, f"{name} to be known", 0.05)
         return disk
