@@ -272,6 +272,7 @@ choose(const Plan *self, const Search *search)
             (best != NULL && is_better(best, self->heap[position]))) {
             continue;
         }
+        g_assert(self->heap[position] != NULL);
         if (check_fit(self, search, self->heap[position]) == FITS) {
             best = self->heap[position];
         } else {
