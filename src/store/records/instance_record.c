@@ -134,7 +134,7 @@ static bool
 is_outdated(const MskInstanceRecord *self, const MskInstanceNotice *notice)
 {
     MskDownNeed need = notices[notice->kind].need;
-    /* Only a running guest gets I/O errors, whoever has started it. */
+    /* I/O errors after this failure show that the instance was started again in between. */
     bool has_had_errors_since =
         self->need == MSK_NEED_RESTART_AFTER_ERRORS && !notice->is_undated &&
         self->failed_at.wall_us > notice->generated_at.wall_us + G_USEC_PER_SEC;
