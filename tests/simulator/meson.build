@@ -121,6 +121,10 @@ foreach name, arguments : {
   'crash-in-a-snapshot-after-io-errors': ['--seed=1100179'],
   'boot-during-a-stop-and-a-clock-step': ['--libvirt', '--seed=1100189'],
   'shutdown-after-an-arrival-that-no-engine-saw': ['--libvirt', '--seed=1101538'],
+  'return-after-a-confirmation-with-a-slow-clock': ['--seed=1120170'],
+  'rebuild-of-a-crashed-server-on-a-dead-host': ['--seed=1123996'],
+  'crash-during-a-stop-is-repeated': ['--libvirt', '--seed=1124252'],
+  'stop-on-the-target-of-an-open-move': ['--libvirt', '--seed=1124697'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

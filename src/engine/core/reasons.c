@@ -108,6 +108,9 @@ static const MskReasonType types[MSK_N_REASONS] = {
         {"anti_affinity", MSK_CAUSE_CAPACITY,
          "every other host has a member of its anti-affinity group",
          "add a host, so that there is one more than the group has members"},
+    [MSK_REASON_NAME_TAKEN] = {"name_taken", MSK_CAUSE_CAPACITY,
+                               "every host that could take it has another domain of its name",
+                               "rename one of the two with 'virsh domrename', or undefine it"},
     [MSK_REASON_NO_ROOM] =
         {"no_room", MSK_CAUSE_CAPACITY, "no host has room for it",
          "enable a host that is disabled or on maintenance, add one, or move instances elsewhere"},

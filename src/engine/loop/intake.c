@@ -59,6 +59,27 @@ arrival_after(const Report *self, MskRecordTime before)
     return msk_later_of(self->arrived_at, msk_time_add(before, 1));
 }
 
+/* Two clocks cannot say whether a host has rejoined its cluster shortly before or after it was
+ * found off. Returns: the time that errs on the safe side. */
+static MskRecordTime
+place_late_return(const Report *self, MskRecordTime at)
+{
+    const MskHostRecord *record = self->change->host;
+    MskRecordTime off_at = msk_later_of(record->evidence.proof_at, record->evacuating_at);
+
+    /* Nothing waits for a host that is down, so its own signs of life decide. */
+    if (record->state == MSK_HOST_DOWN) {
+        return msk_age_us(record->evacuating_at, at) < MSK_CLOCK_SKEW_US
+                   ? msk_time_add(record->evidence.reported_at, 1)
+                   : at;
+    }
+    /* A new proof costs only time, but a host that runs must not be evacuated. */
+    bool may_be_later = !self->is_old && msk_is_later(self->arrived_at, off_at) &&
+                        msk_age_us(at, off_at) < MSK_CLOCK_SKEW_US;
+
+    return may_be_later ? msk_later_of(at, msk_time_add(off_at, 1)) : at;
+}
+
 static void
 add_sign(const Report *self)
 {
@@ -81,12 +102,8 @@ add_sign(const Report *self)
          msk_age_us(self->arrived_at, record->evidence.reported_at) > MSK_SYNCED_SKEW_US)) {
         at = msk_later_of(at, msk_time_add(record->evidence.reported_at, 1));
     }
-    /* A spooled return can be from before the fencing, if its monitor's clock is ahead. Nothing
-     * waits for a host that is down, so its own signs of life decide. */
-    if (source == MSK_SIGN_CLUSTER && is_dated && record->state == MSK_HOST_DOWN &&
-        msk_is_later(at, record->evidence.reported_at) &&
-        msk_age_us(record->evacuating_at, at) < MSK_CLOCK_SKEW_US) {
-        at = msk_time_add(record->evidence.reported_at, 1);
+    if (source == MSK_SIGN_CLUSTER && is_dated && msk_is_later(at, record->evidence.reported_at)) {
+        at = place_late_return(self, at);
     }
     /* However old it is, the host itself has just delivered it. */
     if (source != MSK_SIGN_CLUSTER && !self->is_old) {
@@ -177,8 +194,10 @@ owners_wish(const Report *self, const MskInstanceNotice *notice)
 {
     const MskInstanceRecord *record = self->change->instance;
     int64_t at_us = notice->generated_at.wall_us;
+    MskHostState state = self->change->host->state;
 
-    if (self->is_old || msk_host_state_is_failed(self->change->host->state)) {
+    /* What ends on a host that was found off is no longer the instance that its owner uses. */
+    if (self->is_old || state == MSK_HOST_EVACUATING || state == MSK_HOST_DOWN) {
         return MSK_GUEST_WISH_UNKNOWN;
     }
     if (notice->kind == MSK_NOTICE_CRASHED && !notice->is_undated &&
@@ -305,6 +324,8 @@ note_instance(const Report *self)
         is_of_given_up_failure(self, &notice, is_same_second)) {
         if (ends_given_up_outage(record, &notice)) { /* the next errors are a new failure */
             record->is_outage_given_up = false;
+            record->failed_at = notice.generated_at;
+        } else if (notice.kind == MSK_NOTICE_CRASHED) { /* its repetitions are known by this time */
             record->failed_at = notice.generated_at;
         }
         return;

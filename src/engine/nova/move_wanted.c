@@ -97,6 +97,10 @@ is_wanted_by(const MskNovaMove *self, const GPtrArray *actions)
         !msk_has_run_since(actions, msk_to_wall(record->since, record->ahead_us).wall_us)) {
         return false;
     }
+    /* It has not run since its failure, as a rebuild or a snapshot does not start it. */
+    if (awaits_restart && record->stopped_at.wall_us == 0 && msk_was_found_dead_since(actions, 0)) {
+        return true;
+    }
     /* An operation on it after Nova found it off, also an earlier attempt, has left it off. */
     return !was_shut_down && msk_has_died_since_last_operation(actions) &&
            (awaits_restart || msk_was_found_dead_since(actions, failed_us));

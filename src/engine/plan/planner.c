@@ -157,7 +157,7 @@ typedef struct {
 } Search;
 
 /* How far a host gets through the checks. */
-typedef enum { CLOSED, OTHER_ZONE, AGAINST_GROUP, TOO_FULL, FITS } Fit;
+typedef enum { CLOSED, OTHER_ZONE, AGAINST_GROUP, NAME_TAKEN, TOO_FULL, FITS } Fit;
 
 static unsigned
 count_on(const GPtrArray *hosts, const MskTarget *host)
@@ -179,6 +179,23 @@ group_allows(const Plan *self, const MskGroup *group, const MskTarget *host)
 
     return group->policy == MSK_GROUP_AFFINITY ? n > 0 || group->is_incomplete
                                                : n < group->max_per_host;
+}
+
+/* libvirt refuses a second domain of a name. Nova gives each domain a name of its own. */
+static bool
+is_name_taken(const Plan *self, const MskInstance *instance, const MskTarget *host)
+{
+    const GPtrArray *others = self->cloud->has_scheduler ? NULL : host->instances;
+
+    for (unsigned i = 0; instance->name != NULL && others != NULL && i < others->len; i++) {
+        const MskInstance *other = g_ptr_array_index(others, i);
+
+        if (g_strcmp0(other->name, instance->name) == 0 &&
+            !g_str_equal(other->uuid, instance->uuid)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Returns: a bit for each amount. */
@@ -221,6 +238,9 @@ check_fit(const Plan *self, const Search *search, const Slot *slot)
     }
     if (instance->group != NULL && !group_allows(self, instance->group, host)) {
         return AGAINST_GROUP;
+    }
+    if (is_name_taken(self, instance, host)) {
+        return NAME_TAKEN;
     }
     return find_lacks(slot, &instance->needs) == 0 ? FITS : TOO_FULL;
 }
@@ -309,6 +329,8 @@ explain(const Plan *self, const Search *search, MskVerdict *verdict)
         verdict->reason = MSK_REASON_NO_ROOM;
         verdict->lacks = lacks;
         verdict->fate = instance->is_exact ? MSK_FATE_STAYS : MSK_FATE_UNCERTAIN;
+    } else if (best == NAME_TAKEN) {
+        verdict->reason = MSK_REASON_NAME_TAKEN;
     } else if (best == AGAINST_GROUP) {
         verdict->reason = instance->group->policy == MSK_GROUP_AFFINITY ? MSK_REASON_AFFINITY
                                                                         : MSK_REASON_ANTI_AFFINITY;

@@ -243,6 +243,20 @@ test_members_that_fail_take_turns(void)
 }
 
 static void
+test_a_host_has_one_domain_of_a_name(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+
+    add_instance(add_failed(survey, "f"), "a", 10, 0)->name = "web";
+    add_instance(add_host(survey, "large", 200), "b", 10, 0)->name = "web";
+    assert_plan(survey, "a!name_taken");
+    (void) add_host(survey, "small", 100);
+    assert_plan(survey, "a>small");
+    survey->cloud.has_scheduler = true;
+    assert_plan(survey, "a>large");
+}
+
+static void
 test_a_host_at_the_gates_yields_to_equals(void)
 {
     g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
@@ -391,6 +405,7 @@ main(int argc, char **argv)
     g_test_add_func("/planner/priority", test_priority_holds_across_hosts);
     g_test_add_func("/planner/choice", test_the_host_with_most_memory_is_chosen);
     g_test_add_func("/planner/turns", test_members_that_fail_take_turns);
+    g_test_add_func("/planner/names", test_a_host_has_one_domain_of_a_name);
     g_test_add_func("/planner/gates", test_a_host_at_the_gates_yields_to_equals);
     g_test_add_func("/planner/segments", test_only_a_scheduler_leaves_the_segment);
     g_test_add_func("/planner/zones", test_zones);

@@ -214,6 +214,12 @@ check_instance(const MskRecoveryContext *context, const MskWork *work, GError **
         return refuse(error, "the state of the instance is not known, so nothing was changed: %s",
                       seen.text);
     }
+    if (seen.kind == MSK_SEEN_ELSEWHERE || seen.kind == MSK_SEEN_GONE) {
+        return refuse(error,
+                      "the instance is no longer recorded on host %s; nothing was changed. "
+                      "'masakari-status instances' shows where it is",
+                      step->source);
+    }
     /* One that has crashed is still to run, so a boot or an evacuation would start it. */
     bool is_off = seen.kind == MSK_SEEN_OFF;
 

@@ -109,7 +109,7 @@ add_record(MskKvmHost *self, const MskHostRecord *record, MskRecordTime now)
     self->is_cut_off = record->storage.cut_off != NULL;
     self->is_no_target = msk_host_is_no_target(record);
     self->is_suspected = !self->is_off && record->evidence.absence != MSK_ABSENCE_NONE;
-    self->may_shut_down = self->is_suspected && !record->storage.is_cause;
+    self->may_shut_down = self->is_suspected && !self->has_monitor;
     self->state_age_us = msk_age_us(record->since, now);
 }
 
