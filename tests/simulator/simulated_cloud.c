@@ -1834,6 +1834,16 @@ sim_resize(SimServer *server)
     begin_job(server, resize_later, (Job){.target = target});
 }
 
+void
+sim_hand_over(SimServer *server, SimHost *target)
+{
+    sim_log("the source of a cold migration hands %s over to %s", server->uuid, target->name);
+    record(server, "migrate", true, false);
+    replace_process(server);
+    server->host = target;
+    server->task_state = "resize_migrated";
+}
+
 static void
 snapshot_later(void *data)
 {

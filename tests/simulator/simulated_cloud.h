@@ -250,6 +250,8 @@ void sim_delete(SimServer *server);
 void sim_reboot(SimServer *server); /* hard */
 void sim_rebuild(SimServer *server);
 void sim_snapshot(SimServer *server);
+/** sim_hand_over: the source of a cold migration does that even if @target is dead. */
+void sim_hand_over(SimServer *server, SimHost *target);
 void sim_resize(SimServer *server);                   /* nobody confirms it for a while */
 void sim_evacuate(SimServer *server);                 /* by an operator */
 void sim_migrate(SimServer *server, SimHost *target); /* live */

@@ -23,6 +23,7 @@ typedef struct {
     MskVmState vm_state;
     MskStopReason stop_reason;
     MskAutostart autostart;
+    bool is_transient; /* it does not survive a boot */
 } Domain;
 
 static Domain domains[SIM_MAX_SERVERS][SIM_MAX_HOSTS];
@@ -594,6 +595,7 @@ describe(MskCompute *driver, SimServer *server, const SimHost *host)
     self->vm_state = domain->vm_state;
     self->domain_id = domain->vm_state != MSK_VM_STOPPED ? server->life + 1 : 0;
     self->stop_reason = compare_with_failure((Driver *) driver, server, host);
+    self->is_held_by_migration = domain->vm_state == MSK_VM_OTHER;
     self->is_redefined = self->stop_reason != domain->stop_reason;
     if (server->paused_by_storage && (server->copies & bit(host)) != 0) {
         self->vm_state = MSK_VM_ERROR;
@@ -942,6 +944,20 @@ sim_guest_save(SimServer *server)
 }
 
 void
+sim_guest_set_transient(SimServer *server)
+{
+    domain_of(server, server->host)->is_transient = true;
+}
+
+void
+sim_guest_strand(SimServer *server, SimHost *target)
+{
+    sim_log("%s waits on %s for a migration that never comes", server->uuid, target->name);
+    domain_of(server, target)->definition = owners[index_of(server)].definition;
+    domain_of(server, target)->vm_state = MSK_VM_OTHER;
+}
+
+void
 sim_guest_set_autostart(SimServer *server)
 {
     domain_of(server, server->host)->autostart = MSK_AUTOSTART_ON;
@@ -1030,6 +1046,9 @@ sim_libvirt_boot(SimHost *host)
         SimServer *server = &cloud.servers[i];
         Domain *domain = domain_of(server, host);
 
+        if (domain->is_transient) {
+            *domain = (Domain){0};
+        }
         if (domain->definition != 0) {
             if (owners[i].moved_to == host && server->wish == SIM_WISH_OFF) {
                 server->host = host; /* and no longer the host with its old domain */

@@ -35,6 +35,9 @@ void sim_guest_leave(SimServer *server); /* it is migrated to a host that we don
 /** sim_guest_migrate: live. @undefine: the old host forgets it. */
 void sim_guest_migrate(SimServer *server, SimHost *target, bool undefine);
 void sim_guest_set_autostart(SimServer *server);
+void sim_guest_set_transient(SimServer *server);
+/** sim_guest_strand: its host has died as its migration to @target began. */
+void sim_guest_strand(SimServer *server, SimHost *target);
 
 /* ---- and to a host --------------------------------------------------------------------------- */
 

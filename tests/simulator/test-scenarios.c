@@ -38,6 +38,7 @@ static struct {
     int64_t until_us;
     unsigned n_checks; /* that are still to be made */
     char **end;
+    char *cancelled; /* the notification of the last cancel-restart */
     bool fragile;
     bool has_engine_on_host;
     bool has_segment_per_cell;
@@ -116,6 +117,8 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
                              g_str_has_suffix(what, "crashed") ? "STOPPED_FAILED"
                                                                : "STOPPED_SHUTDOWN",
                              g_ascii_strtoll(parts[1], NULL, 10) * G_USEC_PER_SEC);
+    } else if (strcmp(what, "stranded-on") == 0) {
+        sim_guest_strand(server, sim_find_host(argument));
     } else if (strcmp(what, "started-on") == 0) {
         g_assert_true(sim_guest_start_on(server, sim_find_host(argument)));
     } else if (strcmp(what, "migrated") == 0 || strcmp(what, "migrated-undefined") == 0) {
@@ -166,6 +169,10 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
     }
     if (strcmp(what, "migrated") == 0) {
         sim_migrate(server, sim_find_host(argument));
+        return true;
+    }
+    if (strcmp(what, "handed-over") == 0) {
+        sim_hand_over(server, sim_find_host(argument));
         return true;
     }
     if (strcmp(what, "evacuated-in") != 0) {
@@ -266,6 +273,22 @@ give_up(const char *name, bool is_refused)
     sim_find_server(name)->is_given_up |= !is_refused;
 }
 
+static void
+cancel_restart(const char *name)
+{
+    g_autoptr(GPtrArray) down = NULL;
+
+    g_assert_true(msk_store_down_list(sim_store(), NULL, &down, NULL) == MSK_STORE_DONE);
+    const MskInstanceRecord *record = msk_down_find(down, name);
+
+    if (record == NULL || record->notification_uuid == NULL ||
+        !sim_cancel(record->notification_uuid)) {
+        sim_fail("the restart of %s cannot be cancelled", name);
+    }
+    plan.cancelled = g_strdup(record->notification_uuid);
+    sim_find_server(name)->is_given_up = true;
+}
+
 /* @words: <command> [<host> [refused] | <server> [refused] | <seconds>] */
 static void
 run_command(char **words)
@@ -301,6 +324,10 @@ run_command(char **words)
         sim_resume();
     } else if (strcmp(words[0], "give-up") == 0) {
         give_up(words[1], words[2] != NULL);
+    } else if (strcmp(words[0], "cancel-restart") == 0) {
+        cancel_restart(words[1]);
+    } else if (strcmp(words[0], "retry-restart") == 0) {
+        g_assert_true(sim_retry(plan.cancelled));
     } else if (strcmp(words[0], "stop") == 0) {
         sim_find_server(words[1])->wish = SIM_WISH_OFF;
         if (!sim_order_for_server(sim_find_server(words[1]), MSK_WORK_STOP)) {
@@ -468,6 +495,8 @@ set_server(SimServer *server, const char *word)
         server->ha_enabled = false;
     } else if (strcmp(word, "autostart") == 0) {
         sim_guest_set_autostart(server);
+    } else if (strcmp(word, "transient") == 0) {
+        sim_guest_set_transient(server);
     } else if (strcmp(word, "excluded") == 0) {
         server->is_excluded = true;
     } else if (strcmp(word, "vtpm") == 0) {

@@ -38,11 +38,14 @@ rule_by_placement(const MskAct *act, MskPlacementView view)
 {
     bool removes = act->purpose == MSK_FOR_CLEANUP && act->kind != MSK_ACT_DEFINE;
     bool resumes = act->kind == MSK_ACT_PAUSE || act->kind == MSK_ACT_UNPAUSE;
+    /* A definition starts nothing, and the instance may yet stay on this host. */
+    bool is_own = view.placed == MSK_PLACED_HERE || view.placed == MSK_PLACED_NOWHERE ||
+                  (view.placed == MSK_PLACED_LEAVING && act->purpose == MSK_FOR_CLEANUP);
     const char *reason = NULL;
 
     if (removes) {
         reason = view.placed == MSK_PLACED_HERE ? "it belongs to that host by now" : NULL;
-    } else if (view.placed != MSK_PLACED_HERE && view.placed != MSK_PLACED_NOWHERE && !resumes) {
+    } else if (!is_own && !resumes) {
         reason = "its record names another host, or it was deleted";
     } else if (view.is_stopped && act->kind == MSK_ACT_START && act->purpose != MSK_FOR_RESTART) {
         reason = "its owner has stopped it"; /* a crash shows that it was started since */

@@ -176,6 +176,14 @@ msk_host_next_step(const MskHostFacts *facts)
     g_assert_not_reached();
 }
 
+bool
+msk_host_evacuation_has_ended(const MskHostRecord *record)
+{
+    return record->state == MSK_HOST_DOWN ||
+           (record->state == MSK_HOST_EVACUATING && !record->attempts.is_claimed &&
+            msk_attempts_are_over(&record->attempts));
+}
+
 MskHostQueries
 msk_host_queries(const MskHostFacts *facts, bool has_waiting_instances)
 {
@@ -190,7 +198,7 @@ msk_host_queries(const MskHostFacts *facts, bool has_waiting_instances)
                            has_waiting_instances && age_us >= MSK_STALLED_US;
 
     return (MskHostQueries){.power = is_report_overdue || is_boot_overdue,
-                            .arrivals = record->state == MSK_HOST_DOWN &&
+                            .arrivals = msk_host_evacuation_has_ended(record) &&
                                         action == MSK_HOST_WATCH && age_us >= MSK_RETURN_POLL_US};
 }
 
@@ -296,6 +304,18 @@ msk_host_apply(MskRecordChange *change, MskHostInput input, const char *cause)
         }
     }
     return false;
+}
+
+bool
+msk_host_recover_again(MskRecordChange *change, const char *cause)
+{
+    if (!msk_host_evacuation_has_ended(change->host)) {
+        return false;
+    }
+    if (!msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, cause)) { /* it is still evacuating */
+        change->host->attempts.next = (MskRecordTime){0};
+    }
+    return true;
 }
 
 MskHostStep

@@ -54,16 +54,24 @@ typedef struct {
 
 MskHostStep msk_host_next_step(const MskHostFacts *facts);
 
+/** msk_host_evacuation_has_ended: it is down, or what is left on it can never be moved. So no
+ *  further attempt will find an instance that arrives there. */
+bool msk_host_evacuation_has_ended(const MskHostRecord *record);
+
 /* What the engine asks beside the step, because no notification would tell it. */
 typedef struct {
     bool power;    /* its fence devices, whether it is off */
-    bool arrivals; /* the backend, whether an instance has arrived on it; then NEEDS_PROOF */
+    bool arrivals; /* the backend, whether an instance has arrived on it */
 } MskHostQueries;
 
 MskHostQueries msk_host_queries(const MskHostFacts *facts, bool has_waiting_instances);
 
 /** msk_host_apply: @cause: for operators. Returns: whether the table has a row for @input. */
 bool msk_host_apply(MskRecordChange *change, MskHostInput input, const char *cause);
+
+/** msk_host_recover_again: an instance that should run was found on the host.
+ *  Returns: whether its evacuation had ended, and now gets another attempt. */
+bool msk_host_recover_again(MskRecordChange *change, const char *cause);
 
 /** msk_host_advance: takes the steps that only change the state; it follows all new evidence.
  *  Returns: the next step that takes more. */

@@ -147,6 +147,25 @@ was_stopped_in_outage(const Watch *self, const MskInstanceRecord *record)
            server->stop_reason != MSK_STOP_FAILURE;
 }
 
+/* Nova accepts a stop for a dead host, and shows it as a task until that host is back. */
+static bool
+is_stop_waiting_for_host(const Watch *self, const MskInstanceRecord *record)
+{
+    const MskRecoveryContext *context = self->job->context;
+    const MskInstanceBackend *backend = context->instance_backend;
+    const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
+
+    if (backend->has_owners_stop == NULL || self->host->state != MSK_HOST_EVACUATING ||
+        self->host->attempts.is_claimed || !msk_down_was_lost_with_host(record)) {
+        return false;
+    }
+    g_autoptr(MskServer) server = /* an error leaves it waiting */
+        msk_compute_get_server(context->compute, NULL, &ref, NULL);
+
+    return server != NULL && g_strcmp0(server->task_state, "powering-off") == 0 &&
+           backend->has_owners_stop(context, record->uuid);
+}
+
 /* Plain KVM hosts list only what would be evacuated, so one that is missing there is asked for. So
  * is one that gets no attempt soon, which an operator may have repaired. */
 static MskWhereabouts
@@ -182,6 +201,9 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
 
     if (record->state == MSK_DOWN_STORAGE_FAILED && is_reachable && !is_left_stopped &&
         was_stopped_in_outage(self, record)) {
+        return MSK_WHERE_STOPPED;
+    }
+    if (instance != NULL && !instance->should_run && is_stop_waiting_for_host(self, record)) {
         return MSK_WHERE_STOPPED;
     }
     if (instance != NULL && !may_be_repaired) {
@@ -403,9 +425,8 @@ apply_update(MskRecordChange *change, void *data)
     } else if (update->step.action == MSK_INSTANCE_ONLY_RESUME) {
         record->need = MSK_NEED_RESUME;
     } else if (update->step.action == MSK_INSTANCE_EVACUATE) {
-        return change->host->state == MSK_HOST_DOWN &&
-               msk_host_apply(change, MSK_INPUT_NEEDS_PROOF,
-                              "the recovery of one of its instances is tried again");
+        return msk_host_recover_again(change,
+                                      "the recovery of one of its instances is tried again");
     } else if (update->step.action == MSK_INSTANCE_FOLLOW) {
         if (record->state == MSK_DOWN_STORAGE_FAILED) { /* that was the storage of this host */
             msk_instance_record_enter(record, MSK_DOWN_WAITING, NULL, change->now);

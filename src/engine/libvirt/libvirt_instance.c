@@ -71,6 +71,9 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
     if (!has_run_here || self->recovery->incident == MSK_INCIDENT_HOST_BOOTED) {
         return moved(self->details, "it belongs to another host");
     }
+    if (placement->target_uuid != NULL) {
+        return undecided(self, "its evacuation has not ended");
+    }
     if (home != NULL && home->segment_uuid != NULL && !home->is_off &&
         (at_home == NULL || at_home->error != NULL)) {
         return undecided(self, "the host on which it was last seen does not answer");

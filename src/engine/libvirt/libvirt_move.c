@@ -19,8 +19,7 @@ typedef struct {
     GPtrArray *refused;  /* MskTarget: hosts that cannot have it */
     MskOutcome failure;  /* what a failed move counts as */
     int64_t deadline_us;
-    int64_t stranded_us;    /* since when is_stranded() holds, on msk_now_us(); 0: it does not */
-    bool has_ended_arrival; /* so a domain that was stopped is no sign of its owner */
+    int64_t stranded_us; /* since when is_stranded() holds, on msk_now_us(); 0: it does not */
 } Move;
 
 /* What one try knows. */
@@ -129,9 +128,9 @@ find_owners_stop(const Move *self, const Try *try)
         /* An engine may have ended its hanging start there, and died before it recorded that. */
         bool has_hung = is_target_without_storage(try, one->host);
         /* The move itself defines a domain on its target, also one whose start has failed. */
-        bool may_be_own =
-            one->server != NULL && g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0 &&
-            (one->server->is_redefined || one->server->stop_reason == MSK_STOP_UNKNOWN);
+        bool may_be_own = one->server != NULL &&
+                          g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0 &&
+                          one->server->is_redefined;
 
         if (!has_hung && !may_be_own &&
             msk_has_unseen_stop(self->recovery->context->store, one->host, one->server,
@@ -485,8 +484,11 @@ end_stranded_arrival(Move *self, Try *try)
                     is_hanging_start(try) ? "hanging start" : "interrupted migration",
                     act.instance_uuid, act.place);
         self->stranded_us = 0;
-        self->has_ended_arrival = true;
-        if (msk_act(self->recovery, &act, &call, NULL) == MSK_ACT_SENT && is_hanging_start(try)) {
+        /* First, so that this stop does not pass for the owner's. */
+        if (MSK_RECOVERY_STORE(self->recovery, msk_store_tombstone_change, &self->recovery->ref,
+                               try->search.runs->host->uuid, act.instance_uuid,
+                               MSK_TOMBSTONE_ABANDONED) == MSK_STORE_DONE &&
+            msk_act(self->recovery, &act, &call, NULL) == MSK_ACT_SENT && is_hanging_start(try)) {
             (void) store_target(self, try, NULL); /* or the start hangs and is ended once more */
         }
     }
@@ -509,8 +511,7 @@ try_once(Move *self)
                                   msk_recovery_read(self->recovery).request_id, &try.hosts,
                                   try.source, try.placement->uuid, MSK_SEARCH_THOROUGH);
     const MskSighting *runs = try.search.runs;
-    const MskKvmHost *stopped_on =
-        runs == NULL && !self->has_ended_arrival ? find_owners_stop(self, &try) : NULL;
+    const MskKvmHost *stopped_on = runs == NULL ? find_owners_stop(self, &try) : NULL;
 
     if (runs != NULL && runs->server->vm_state != MSK_VM_OTHER) {
         return succeed(self, &try, runs->host, MSK_GUEST_WANTED_RUNNING);

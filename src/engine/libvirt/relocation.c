@@ -159,12 +159,9 @@ find_destination(const MskHostReading *reading, const MskGuestSearch *search,
 static bool
 reopen_failure(MskRecordChange *change, G_GNUC_UNUSED void *data)
 {
-    return change->host->state == MSK_HOST_DOWN &&
-           msk_host_apply(change, MSK_INPUT_NEEDS_PROOF,
-                          "an instance may have been migrated to it");
+    return msk_host_recover_again(change, "an instance may have been migrated to it");
 }
 
-/* A host that is down has nothing left that should run, so this one is no longer down. */
 static void
 recover_again(MskHostReading *reading, const MskKvmHost *host)
 {
@@ -173,7 +170,7 @@ recover_again(MskHostReading *reading, const MskKvmHost *host)
     MskStoreResult result = msk_records_change(reading->context, &reading->job->lease, &scope,
                                                reopen_failure, NULL, NULL, &error);
 
-    (void) msk_reading_stored(reading, result, &error); /* IN_USE: it is not down */
+    (void) msk_reading_stored(reading, result, &error); /* IN_USE: an attempt is to come */
 }
 
 bool
@@ -404,8 +401,7 @@ follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const
 
     moved->wish = MSK_GUEST_WANTED_STOPPED;
     if ((placement->target_uuid == NULL ||
-         (is_target && !reading->host->is_no_target && !guest->server->is_redefined &&
-          guest->server->stop_reason == MSK_STOP_ORDERED)) &&
+         (is_target && !reading->host->is_no_target && !guest->server->is_redefined)) &&
         MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change, 1)) {
         log_info("Instance %s has moved from host %s to host %s, and was stopped there",
                  placement->uuid, home->name, reading->host->name);

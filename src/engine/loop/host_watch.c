@@ -207,7 +207,7 @@ check_empty(const Watch *self)
                  (MskWallTime){0});
 }
 
-/* ---- a host that is down ----------------------------------------------------------------- */
+/* ---- a host whose evacuation has ended --------------------------------------------------- */
 
 static bool
 needs_evacuation(const MskJob *job, const MskHostSettings *settings, const MskInstance *instance)
@@ -223,7 +223,19 @@ needs_evacuation(const MskJob *job, const MskHostSettings *settings, const MskIn
     /* The engine logs that the database does not answer. */
     return msk_store_instance_record(job->context->store, host->host->uuid, instance->uuid, &record,
                                      NULL) == MSK_STORE_DONE &&
-           !msk_is_given_up_since(record, host->evidence.missing_since);
+           !msk_is_given_up_since(record, host->evidence.missing_since) &&
+           (host->state == MSK_HOST_DOWN || !msk_down_was_lost_with_host(record));
+}
+
+static bool
+store_arrival(MskRecordChange *change, void *data)
+{
+    const MskHostRecord *seen = data;
+    const MskHostRecord *record = change->host;
+
+    return record->since.us == seen->since.us && !record->wish.maintenance &&
+           !record->attempts.is_claimed &&
+           msk_host_recover_again(change, "an instance that should run was found on it");
 }
 
 /* The source of a cold migration or a resize hands the instance over even if the target has died
@@ -246,9 +258,10 @@ check_arrivals(const MskJob *job)
 
         if (instance->changed_us > MAX(listed_us, 0) &&
             needs_evacuation(job, &settings, instance)) {
-            (void) store(&(Watch){.job = job, .settings = &settings, .record = record},
-                         MSK_INPUT_NEEDS_PROOF, "an instance that should run was found on it",
-                         (MskWallTime){0});
+            const MskRecordScope scope = {.host_uuid = record->host->uuid};
+
+            (void) msk_records_change(context, &job->lease, &scope, store_arrival, job->data, NULL,
+                                      NULL); /* or the next check does it */
             return;
         }
     }

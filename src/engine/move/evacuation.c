@@ -286,6 +286,19 @@ msk_evacuation_wait_for_services(MskEvacuation *self)
     return ruling.kind == MSK_DEFERRED;
 }
 
+/* `instance stop` leaves such a record too, but that instance is moved as a stopped one. */
+bool
+msk_evacuation_is_given_up(const MskEvacuation *self, const char *uuid, MskWanted wanted)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    return wanted != MSK_WANTED_STOPPED &&
+           msk_recovery_read_instance(self->recovery, NULL, uuid, &record) &&
+           msk_is_given_up_since(record, self->missing_since) &&
+           !(self->recovery->context->host_backend->has_placements &&
+             record->need == MSK_NEED_RESTART_AFTER_CRASH);
+}
+
 /* ---- how many moves are under way -------------------------------------------------------- */
 
 /* The lock is held. */

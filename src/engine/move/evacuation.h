@@ -111,6 +111,9 @@ MskOutcome msk_evacuation_wait_until_safe(MskEvacuation *self, int64_t *deadline
  *  moves run. Returns: whether it has waited. */
 bool msk_evacuation_wait_for_services(MskEvacuation *self);
 
+/** msk_evacuation_is_given_up: whether an operator wants the instance to stay on the host. */
+bool msk_evacuation_is_given_up(const MskEvacuation *self, const char *uuid, MskWanted wanted);
+
 /** msk_evacuation_save: Returns: false when the recovery was stopped. */
 bool msk_evacuation_save(MskEvacuation *self, MskMoveRow *row);
 

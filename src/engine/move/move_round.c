@@ -158,18 +158,6 @@ is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
     return msk_down_awaits_start(msk_down_find(down, instance->uuid));
 }
 
-/* `instance stop` leaves such a record too, but that instance is moved as a stopped one. */
-static bool
-is_given_up(const MskEvacuation *self, const MskInstance *instance)
-{
-    g_autoptr(MskInstanceRecord) record = NULL;
-
-    return msk_recovery_read_instance(self->recovery, NULL, instance->uuid, &record) &&
-           msk_is_given_up_since(record, self->missing_since) &&
-           !(self->recovery->context->host_backend->has_placements &&
-             record->need == MSK_NEED_RESTART_AFTER_CRASH);
-}
-
 /* A reset or a failed evacuation leaves an instance in error, so only that move, and the record
  * that it has left, know how it was before. */
 static MskWanted
@@ -265,7 +253,7 @@ plan_instance(Plan *self, const MskInstance *instance)
     MskWanted wanted = recall_wanted(self, instance);
     MskMoveRow *row = g_hash_table_lookup(self->last, instance->uuid);
     bool is_unfinished = row != NULL && !msk_move_has_ended(row);
-    bool is_unwanted = wanted != MSK_WANTED_STOPPED && is_given_up(self->evacuation, instance);
+    bool is_unwanted = msk_evacuation_is_given_up(self->evacuation, instance->uuid, wanted);
     GArray *moves = self->evacuation->moves;
 
     (void) g_hash_table_remove(self->last, instance->uuid);

@@ -514,6 +514,11 @@ msk_nova_restore(const MskRestoreRequest *request, char **ret_text)
                              "failure, so an operator has to return it to service");
         return MSK_RESTORE_REFUSED;
     }
+    /* The engine forces no degraded host down. */
+    if (is_lift && is_degraded && !request->by_operator) {
+        return waiting(ret_text, "an operator has forced its compute service down; undo that, or "
+                                 "run 'masakari-manage host return'");
+    }
     if (!is_lift && !service->up) {
         return waiting(ret_text, "Nova shows its compute service down; start nova-compute there");
     }

@@ -20,6 +20,7 @@ is_being_started(const MskServer *server)
 {
     return has_task(server, "powering-on") || has_task(server, "unpausing") ||
            has_task(server, "resuming") || has_task(server, "unrescuing") ||
+           (has_task(server, "spawning") && server->vm_state == MSK_VM_SHELVED) ||
            (server->task_state != NULL && g_str_has_prefix(server->task_state, "reboot"));
 }
 

@@ -446,6 +446,7 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
     }
     MskOutcome outcome = evacuate(&self, move->goes_first);
 
+    move->is_given_up = self.is_given_up;
     move->is_on_its_way = is_left_on_its_way(&self);
     move->is_settled = !move->is_on_its_way;
     msk_server_free(self.record.server);

@@ -68,7 +68,7 @@ examine(const MskRecoveryContext *context, const MskInstance *instance, MskWorkS
     }
     if (obstacle != NULL) {
         msk_step_set(step, MSK_STEP_FAILED, obstacle);
-        step->cannot_stop = server->vm_state == MSK_VM_PAUSED || server->vm_state == MSK_VM_RESIZED;
+        step->cannot_stop = server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_ERROR;
     }
 }
 

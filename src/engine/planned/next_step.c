@@ -33,8 +33,9 @@ takes_room(const MskWork *work)
 static bool
 is_held(const MskWork *work, const MskHostOverview *overview, const MskHostSettings *settings)
 {
-    return work->is_automatic && (msk_pause_find(overview->pauses, work->segment_uuid) != NULL ||
-                                  settings->disarmed != NULL || settings->dry_run);
+    return work->is_automatic &&
+           (msk_pause_find(overview->pauses, work->segment_uuid) != NULL ||
+            work->is_segment_disabled || settings->disarmed != NULL || settings->dry_run);
 }
 
 static void
@@ -79,7 +80,9 @@ MskWorkTurn
 msk_work_next_step(const MskWork *work, const MskHostOverview *overview,
                    const MskHostSettings *settings, bool is_room_shared)
 {
-    MskWorkTurn self = {.action = MSK_WORK_GO_ON, .is_cancelled = work->cancelled_by != NULL};
+    MskWorkTurn self = {.action = MSK_WORK_GO_ON,
+                        .is_held = is_held(work, overview, settings),
+                        .is_cancelled = work->cancelled_by != NULL};
 
     if (self.is_cancelled) {
         hold(&self, MSK_WORK_GIVE_UP, g_strconcat(work->cancelled_by, " has cancelled it", NULL));

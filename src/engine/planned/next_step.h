@@ -17,6 +17,7 @@ typedef struct {
     MskWorkAction action;
     char *reason;         /* (nullable) unless it goes on */
     bool is_queued;       /* behind other work, which has time limits of its own */
+    bool is_held;         /* automatic work, by the operator's wish, for as long as that lasts */
     bool has_host_failed; /* its own; the recovery decides what becomes of that host */
     bool is_cancelled;
 } MskWorkTurn;

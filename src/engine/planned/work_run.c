@@ -180,6 +180,9 @@ wait_for(Run *self, const char *reason)
 {
     int64_t limit_us = self->settings.migration_timeout_us;
 
+    if (self->turn.is_queued || self->turn.is_held) {
+        self->progress_us = msk_now_us();
+    }
     if (msk_now_us() - self->progress_us <= limit_us) {
         return pause_for(self, reason);
     }
@@ -447,7 +450,6 @@ take_turn(Run *self)
                                                     : end_work(self, error->message);
     }
     if (self->turn.action == MSK_WORK_WAIT) {
-        self->progress_us = self->turn.is_queued ? msk_now_us() : self->progress_us;
         return wait_for(self, self->turn.reason);
     }
     if (work->kind == MSK_WORK_POWER_ON) {

@@ -309,6 +309,16 @@ follow_change(MskDb *db, const MskPlacement *before, const MskPlacement *after, 
                     MSK_DB_ARGS(MSK_DB_T(after->host_uuid)), NULL, error)) {
         return false;
     }
+    /* A stop that the target's monitor reports from now on is of this move, not of an earlier stay.
+     */
+    if (after->target_uuid != NULL && g_strcmp0(before->target_uuid, after->target_uuid) != 0 &&
+        !msk_db_run(db,
+                    "UPDATE masakari_c_instance_records SET stopped_at = 0 WHERE host_uuid = ? AND "
+                    "instance_uuid = ? AND state = 'at_rest'",
+                    MSK_DB_ARGS(MSK_DB_T(after->target_uuid), MSK_DB_T(after->uuid)), NULL,
+                    error)) {
+        return false;
+    }
     /* Once it was started, its next stop is not the drain's, and a move back must not undo it. */
     return before->wish == MSK_GUEST_WANTED_RUNNING || after->wish != MSK_GUEST_WANTED_RUNNING ||
            msk_db_run(db,

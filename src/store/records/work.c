@@ -12,7 +12,9 @@
     "SELECT " COLUMNS(                                                                             \
         "w.") ", h.name, h.failover_segment_id, (SELECT COUNT(*) FROM masakari_c_engines e WHERE " \
               "e.uuid = w.engine_uuid), " MSK_SELECT_CLOCK_AHEAD                                   \
-              " FROM masakari_c_work w JOIN hosts h ON h.uuid = w.host_uuid AND h.deleted = 0"
+              ", (SELECT COUNT(*) FROM failover_segments s WHERE s.uuid = h.failover_segment_id "  \
+              "AND s.enabled = 0) FROM masakari_c_work w JOIN hosts h ON h.uuid = w.host_uuid "    \
+              "AND h.deleted = 0"
 
 static const char *const kind_names[] = {
     [MSK_WORK_DRAIN] = "drain",       [MSK_WORK_MOVE_BACK] = "move_back",
@@ -311,6 +313,7 @@ read_work(MskDbStatement *row)
     self->segment_uuid = msk_db_dup(row, 12);
     self->is_claimed = msk_db_int(row, 13) != 0;
     self->ahead_us = msk_db_int(row, 14);
+    self->is_segment_disabled = msk_db_int(row, 15) != 0;
     return self;
 }
 

@@ -63,15 +63,16 @@ typedef struct {
     bool is_grouped;    /* Nova's scheduler does not see where other members are going */
     unsigned domain_id; /* of the QEMU process that the last request was for; see MskServer */
     bool has_autostart; /* in libvirt, which does not migrate the flag */
-    bool cannot_stop;   /* paused or resized, so it would not shut down either; not stored */
+    bool cannot_stop;   /* such as paused, so it would not shut down either; not stored */
 } MskWorkStep;
 
 typedef struct MskWork {
     char *uuid;
     MskWorkKind kind;
     char *host_uuid;
-    char *host;         /* its name; not stored */
-    char *segment_uuid; /* the same */
+    char *host;               /* its name; not stored */
+    char *segment_uuid;       /* the same */
+    bool is_segment_disabled; /* the same */
     char *user;
     bool is_automatic; /* an option has ordered it */
     MskRecordTime ordered_at;
