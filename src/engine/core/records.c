@@ -121,6 +121,23 @@ msk_engine_runs_on(const MskRecoveryContext *context, const MskHost *host)
                                      msk_host_name_equal(g_get_host_name(), host->name));
 }
 
+MskStoreResult
+msk_engine_stamp_on(MskStore *store, const char *host, int64_t *ret, GError **error)
+{
+    g_autoptr(GPtrArray) engines = NULL;
+    MskStoreResult result = msk_store_engine_list(store, &engines, error);
+
+    *ret = 0;
+    for (unsigned i = 0; engines != NULL && i < engines->len; i++) {
+        const MskEngineRecord *engine = g_ptr_array_index(engines, i);
+
+        if (engine->lease_left_ms > 0 && msk_host_name_equal(engine->host, host)) {
+            *ret = MAX(*ret, engine->stamp);
+        }
+    }
+    return result;
+}
+
 bool
 msk_vouch_for_own_host(const MskRecoveryContext *context, MskHostRecord *record, MskRecordTime now)
 {

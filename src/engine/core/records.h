@@ -45,6 +45,10 @@ MskHostSettings msk_records_settings(const MskRecoveryContext *context,
 /** msk_engine_runs_on: whether this engine runs on that host. */
 bool msk_engine_runs_on(const MskRecoveryContext *context, const MskHost *host);
 
+/** msk_engine_stamp_on: @ret: (out) changes whenever an engine on the host renews its lease; 0 if
+ *  none there has a lease. Returns: DONE. */
+MskStoreResult msk_engine_stamp_on(MskStore *store, const char *host, int64_t *ret, GError **error);
+
 /** msk_vouch_for_own_host: adds this engine's sign of life if its host is missing. Returns: whether
  *  it has. */
 bool msk_vouch_for_own_host(const MskRecoveryContext *context, MskHostRecord *record,

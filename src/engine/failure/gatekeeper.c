@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/failure/gatekeeper.h"
 
-#include "base/host_name.h"
 #include "engine/core/engine_metrics.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/life_check.h"
@@ -273,20 +272,12 @@ change_nothing(G_GNUC_UNUSED MskRecordChange *change, G_GNUC_UNUSED void *data)
 static bool
 may_hear_from_engine(const Keeper *self)
 {
-    g_autoptr(GPtrArray) engines = NULL;
-    bool is_there = false;
+    int64_t stamp = 0;
 
-    if (elapsed_us(self->view.watched_since) >= MSK_ENGINE_SIGN_US ||
-        MSK_RECOVERY_STORE(self->recovery, msk_store_engine_list, &engines) != MSK_STORE_DONE) {
-        return false;
-    }
-    for (unsigned i = 0; engines != NULL && i < engines->len; i++) {
-        const MskEngineRecord *engine = g_ptr_array_index(engines, i);
-
-        is_there = is_there || (engine->lease_left_ms > 0 &&
-                                msk_host_name_equal(engine->host, self->evacuation->host));
-    }
-    return is_there;
+    return elapsed_us(self->view.watched_since) < MSK_ENGINE_SIGN_US &&
+           MSK_RECOVERY_RETRY(self->recovery, msk_engine_stamp_on, self->recovery->context->store,
+                              self->evacuation->host, &stamp) == MSK_STORE_DONE &&
+           stamp != 0;
 }
 
 static bool
@@ -361,13 +352,18 @@ store_opening(MskRecordChange *change, void *data)
     return opening->is_stored;
 }
 
-/* Returns: RETRY_LATER if the record has changed meanwhile. */
+/* Returns: RETRY_LATER if the record has changed meanwhile, or is about to. */
 static MskOutcome
 pass(Keeper *self)
 {
     MskGateFacts facts = facts_of(self);
     g_autofree char *cause = NULL;
+    /* Silence and an operator's word can be wrong. */
+    bool is_fenced = facts.proof.kind != MSK_PROOF_NONE && facts.proof.kind != MSK_PROOF_CONFIRMED;
 
+    if (!is_fenced && may_hear_from_engine(self)) {
+        return msk_recovery_pause(self->recovery, MSK_GATE_POLL_US) ? MSK_RETRY_LATER : MSK_STOPPED;
+    }
     for (size_t i = 0; i < msk_n_gates; i++) {
         g_auto(MskGateAnswer) answer = msk_gates[i].check(&facts);
 

@@ -160,12 +160,32 @@ check_monitor_silent(const MskOperator *self, const MskHostRecord *status, GErro
     return true;
 }
 
+/* A lease outlasts its engine, so only its renewal is a sign of life. */
+static bool
+check_no_engine(const MskOperator *self, const MskHostRecord *status, GError **error)
+{
+    int64_t stamps[2] = {0};
+
+    for (unsigned i = 0; i < G_N_ELEMENTS(stamps); i++) {
+        sleep_for(stamps[0] != 0 ? MSK_ENGINE_SIGN_US : 0);
+        if (msk_engine_stamp_on(self->context->store, status->host->name, &stamps[i], error) !=
+            MSK_STORE_DONE) {
+            return false;
+        }
+    }
+    return stamps[1] == 0 || stamps[1] == stamps[0] ||
+           refuse(status, error,
+                  "runs a masakari-engine, so its instances may be running; nothing was changed. "
+                  "Power it off first");
+}
+
 bool
 msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
     int64_t since_us = msk_now_us();
 
-    if (!can_be_confirmed(status, (MskRecordTime){g_get_real_time() + status->ahead_us}, error)) {
+    if (!can_be_confirmed(status, (MskRecordTime){g_get_real_time() + status->ahead_us}, error) ||
+        !check_no_engine(self, status, error)) {
         return false;
     }
     MskLife life = read_life(self, status);

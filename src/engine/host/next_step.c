@@ -179,7 +179,7 @@ msk_host_next_step(const MskHostFacts *facts)
 bool
 msk_host_evacuation_has_ended(const MskHostRecord *record)
 {
-    return record->state == MSK_HOST_DOWN ||
+    return record->state == MSK_HOST_DOWN || msk_host_record_awaits_boot(record) ||
            (record->state == MSK_HOST_EVACUATING && !record->attempts.is_claimed &&
             msk_attempts_are_over(&record->attempts));
 }

@@ -54,8 +54,8 @@ typedef struct {
 
 MskHostStep msk_host_next_step(const MskHostFacts *facts);
 
-/** msk_host_evacuation_has_ended: it is down, or what is left on it can never be moved. So no
- *  further attempt will find an instance that arrives there. */
+/** msk_host_evacuation_has_ended: it is down, was taken back before its boot, or what is left on it
+ *  can never be moved. So no further attempt will find an instance that arrives there. */
 bool msk_host_evacuation_has_ended(const MskHostRecord *record);
 
 /* What the engine asks beside the step, because no notification would tell it. */

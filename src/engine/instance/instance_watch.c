@@ -155,8 +155,8 @@ is_stop_waiting_for_host(const Watch *self, const MskInstanceRecord *record)
     const MskInstanceBackend *backend = context->instance_backend;
     const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
 
-    if (backend->has_owners_stop == NULL || self->host->state != MSK_HOST_EVACUATING ||
-        self->host->attempts.is_claimed || !msk_down_was_lost_with_host(record)) {
+    if (backend->has_owners_stop == NULL || msk_host_is_alive(self->host) ||
+        self->host->attempts.is_claimed || !self->subject->checks_departures) {
         return false;
     }
     g_autoptr(MskServer) server = /* an error leaves it waiting */
@@ -425,6 +425,7 @@ apply_update(MskRecordChange *change, void *data)
     } else if (update->step.action == MSK_INSTANCE_ONLY_RESUME) {
         record->need = MSK_NEED_RESUME;
     } else if (update->step.action == MSK_INSTANCE_EVACUATE) {
+        msk_attempts_begin_anew(&record->attempts); /* from now on it is that recovery's */
         return msk_host_recover_again(change,
                                       "the recovery of one of its instances is tried again");
     } else if (update->step.action == MSK_INSTANCE_FOLLOW) {

@@ -2,6 +2,7 @@
 #include "engine/instance/next_step.h"
 
 #include "engine/core/wishes.h"
+#include "engine/host/next_step.h"
 #include "engine/settings/time_limits.h"
 
 #define GONE       "it was moved or deleted"
@@ -39,11 +40,27 @@ decline(const MskInstanceFacts *facts, const char *reason)
 
 /* ---- whether it is still wanted ---------------------------------------------------------- */
 
+/* An evacuation passes over an instance that was given up, or moves it and leaves it off. An
+ * operator can retry its restart afterwards, and that attempt has failed. */
+static bool
+is_retried_after_evacuation(const MskInstanceFacts *facts)
+{
+    const MskInstanceRecord *record = facts->record;
+
+    return msk_host_evacuation_has_ended(facts->host) && record->state == MSK_DOWN_WAITING &&
+           record->need > MSK_NEED_RESUME && record->attempts.n_failed > 0 &&
+           msk_is_later(record->reported_at, facts->host->evacuating_at);
+}
+
 /* An instance can crash during its migration or evacuation, and then is down on its new host. */
 static MskInstanceStep
-step_when_gone(const MskInstanceRecord *record)
+step_when_gone(const MskInstanceFacts *facts)
 {
-    if (record->need != MSK_NEED_RESTART_AFTER_CRASH || record->state == MSK_DOWN_HOST_STOPPING ||
+    const MskInstanceRecord *record = facts->record;
+    bool may_be_down =
+        record->need == MSK_NEED_RESTART_AFTER_CRASH || is_retried_after_evacuation(facts);
+
+    if (!may_be_down || record->state == MSK_DOWN_HOST_STOPPING ||
         msk_attempts_are_over(&record->attempts)) {
         return drop(GONE);
     }
@@ -100,19 +117,6 @@ step_by_placement(const MskInstanceFacts *facts)
     return step(MSK_INSTANCE_WAIT, NULL);
 }
 
-/* An evacuation passes over an instance that was given up, whose restart can be retried later. */
-static bool
-was_passed_over(const MskInstanceFacts *facts)
-{
-    const MskInstanceRecord *record = facts->record;
-
-    return facts->host->state == MSK_HOST_DOWN && record->state == MSK_DOWN_WAITING &&
-           record->need > MSK_NEED_RESUME && record->need < MSK_NEED_START_AFTER_BOOT &&
-           record->notification_uuid != NULL &&
-           msk_is_later(record->reported_at, facts->host->evacuating_at) &&
-           (facts->instance->is_marked || facts->settings->evacuate_all_instances);
-}
-
 /* Returns: WAIT if what the backend says changes nothing. */
 static MskInstanceStep
 step_by_whereabouts(const MskInstanceFacts *facts)
@@ -126,7 +130,7 @@ step_by_whereabouts(const MskInstanceFacts *facts)
     case MSK_WHERE_NOT_ASKED:
         break;
     case MSK_WHERE_GONE:
-        return step_when_gone(record);
+        return step_when_gone(facts);
     case MSK_WHERE_MIGRATING:
         return step(MSK_INSTANCE_WAIT, "its migration has not been confirmed");
     case MSK_WHERE_OFF_THERE:
@@ -156,7 +160,8 @@ step_by_whereabouts(const MskInstanceFacts *facts)
             !facts->settings->evacuate_all_instances) {
             return decline(facts, NOT_MARKED);
         }
-        if (was_passed_over(facts)) {
+        if (is_retried_after_evacuation(facts) &&
+            (facts->instance->is_marked || facts->settings->evacuate_all_instances)) {
             return step(MSK_INSTANCE_EVACUATE, NULL);
         }
         break;

@@ -58,7 +58,7 @@ typedef enum {
     MSK_INSTANCE_ONLY_RESUME, /* that is all it needs from now on */
     MSK_INSTANCE_CLOSE,       /* with a reason if it stays down */
     MSK_INSTANCE_FOLLOW,      /* note that it has left its host; it is recovered where it is */
-    MSK_INSTANCE_EVACUATE,    /* its host, which is down, is recovered once more */
+    MSK_INSTANCE_EVACUATE,    /* its host, which was evacuated, is recovered once more */
     MSK_INSTANCE_QUEUE,       /* it gets its turn by priority, among those of its host */
     MSK_INSTANCE_TAKE_TURN,   /* at once */
     MSK_INSTANCE_RECOVER,     /* an attempt of instance_work.h */

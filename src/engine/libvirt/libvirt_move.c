@@ -128,9 +128,9 @@ find_owners_stop(const Move *self, const Try *try)
         /* An engine may have ended its hanging start there, and died before it recorded that. */
         bool has_hung = is_target_without_storage(try, one->host);
         /* The move itself defines a domain on its target, also one whose start has failed. */
-        bool may_be_own = one->server != NULL &&
-                          g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0 &&
-                          one->server->is_redefined;
+        bool may_be_own =
+            one->server != NULL && g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0 &&
+            (one->server->is_redefined || one->server->stop_reason == MSK_STOP_UNKNOWN);
 
         if (!has_hung && !may_be_own &&
             msk_has_unseen_stop(self->recovery->context->store, one->host, one->server,

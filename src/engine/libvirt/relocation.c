@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "compute/kvm_client.h"
 #include "engine/host/next_step.h"
+#include "engine/libvirt/guest_wish.h"
 #include "engine/libvirt/last_end.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/instance_records.h"
@@ -275,16 +276,22 @@ msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServer *se
     }
     MskTombstoneKind tombstone = msk_tombstone_find(tombstones, host->uuid, server->uuid);
 
-    if (server->stop_reason != MSK_STOP_UNKNOWN) {
-        return server->stop_reason != MSK_STOP_FAILURE &&
-               msk_has_ended_anew(tombstone, server->stop_reason);
+    bool is_forgotten = server->stop_reason == MSK_STOP_UNKNOWN;
+    /* The stop that the monitor has seen may be older than a migration. */
+    bool may_be_new = is_forgotten ? tombstone == MSK_TOMBSTONE_NONE
+                                   : server->stop_reason != MSK_STOP_FAILURE &&
+                                         msk_has_ended_anew(tombstone, server->stop_reason);
+
+    if (!may_be_new) {
+        return false;
     }
-    /* The stop that the monitor has seen may be older than a migration. Without the database, the
-     * caller cannot act on the answer either. */
-    return tombstone == MSK_TOMBSTONE_NONE &&
-           msk_store_instance_record(store, host->uuid, server->uuid, &record, NULL) ==
-               MSK_STORE_DONE &&
-           record->state == MSK_AT_REST && record->stopped_at.wall_us != 0;
+    /* Without the database, the caller cannot act on the answer either. */
+    if (msk_store_instance_record(store, host->uuid, server->uuid, &record, NULL) !=
+        MSK_STORE_DONE) {
+        return !is_forgotten;
+    }
+    return is_forgotten ? record->state == MSK_AT_REST && record->stopped_at.wall_us != 0
+                        : !msk_is_host_stopping(record);
 }
 
 MskTombstoneKind
@@ -401,7 +408,8 @@ follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const
 
     moved->wish = MSK_GUEST_WANTED_STOPPED;
     if ((placement->target_uuid == NULL ||
-         (is_target && !reading->host->is_no_target && !guest->server->is_redefined)) &&
+         (is_target && !reading->host->is_no_target && !guest->server->is_redefined &&
+          guest->server->stop_reason == MSK_STOP_ORDERED)) &&
         MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change, 1)) {
         log_info("Instance %s has moved from host %s to host %s, and was stopped there",
                  placement->uuid, home->name, reading->host->name);

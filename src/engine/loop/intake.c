@@ -330,8 +330,6 @@ note_instance(const Report *self)
         }
         return;
     }
-    bool was_given_up = record->is_given_up;
-
     self->change->owners_wish = owners_wish(self, &notice);
     if ((notice.kind == MSK_NOTICE_STOPPED || notice.kind == MSK_NOTICE_CRASHED) &&
         !self->intake->context->host_backend->has_services) {
@@ -341,10 +339,6 @@ note_instance(const Report *self)
     msk_instance_record_note(record, &notice, self->change->now);
     if (asks && self->is_old && record->restart.own_stop == MSK_OWN_STOP_NONE) {
         record->restart = self->claim->legacy;
-    }
-    /* An operator retries an instance that the evacuation has passed over as given up. */
-    if (was_given_up && !record->is_given_up && host->state == MSK_HOST_EVACUATING) {
-        (void) msk_host_recover_again(self->change, NULL); /* or an attempt is to come anyway */
     }
 }
 

@@ -166,14 +166,15 @@ recall_wanted(Plan *self, const MskInstance *instance)
     const MskMoveRow *last = g_hash_table_lookup(self->last, instance->uuid);
     MskRecovery *recovery = self->evacuation->recovery;
     MskWanted wanted = MSK_WANTED_UNKNOWN;
+    bool has_move = last != NULL && last->wanted != MSK_WANTED_UNKNOWN;
 
-    if (last != NULL && last->wanted != MSK_WANTED_UNKNOWN) {
-        return last->status == MSK_MOVE_FAILED || !msk_move_has_ended(last) ? last->wanted : wanted;
+    if (has_move && (last->status == MSK_MOVE_FAILED || !msk_move_has_ended(last))) {
+        return last->wanted;
     }
     if (instance->error != MSK_NOT_IN_ERROR && is_waiting_to_run(recovery, instance)) {
         return MSK_WANTED_RUNNING;
     }
-    if (instance->error != MSK_IN_ERROR_BY_MOVE ||
+    if (has_move || instance->error != MSK_IN_ERROR_BY_MOVE ||
         (self->unfinished == NULL &&
          MSK_RECOVERY_STORE(recovery, msk_store_moves_list_unfinished, self->evacuation->host,
                             &self->unfinished) != MSK_STORE_DONE)) {

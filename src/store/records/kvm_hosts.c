@@ -5,6 +5,7 @@
 #include "store/records/host_states.h"
 #include "store/records/record_clock.h"
 #include "store/records/record_rows.h"
+#include "store/records/storage_reports.h"
 #include "store/tables/rows.h"
 
 static void
@@ -67,7 +68,8 @@ read_row(MskDbStatement *row)
                                   .outage_before_boot = msk_db_int(row, 6),
                                   .read_after_before_boot = msk_db_int(row, 7),
                                   .problem = msk_db_dup(row, 8)};
-    self->has_monitor = msk_db_int(row, 9) != 0;
+    self->monitor_at.us = msk_db_int(row, 9);
+    self->has_monitor = self->monitor_at.us != 0;
     return self;
 }
 
@@ -77,13 +79,13 @@ list_work(MskDb *db, void *data, GError **error)
     MskKvmHosts *found = data;
 
     msk_kvm_hosts_clear(found);
-    found->hosts =
-        msk_rows_read(db,
-                      "SELECT host_uuid, name, uptime, uptime_read_at, outage, read_after, "
-                      "outage_before_boot, read_after_before_boot, problem, (SELECT COUNT(*) FROM "
-                      "masakari_c_storage_reports s WHERE s.host_uuid = r.host_uuid) FROM "
-                      "masakari_c_host_readings r ORDER BY name",
-                      MSK_DB_NO_ARGS, read_row, free_host, error);
+    found->hosts = msk_rows_read(
+        db,
+        "SELECT host_uuid, name, uptime, uptime_read_at, outage, read_after, "
+        "outage_before_boot, read_after_before_boot, problem, (SELECT reported_at FROM "
+        "masakari_c_storage_reports s WHERE s.host_uuid = r.host_uuid) FROM "
+        "masakari_c_host_readings r ORDER BY name",
+        MSK_DB_NO_ARGS, read_row, free_host, error);
     MskRecordClock clock;
 
     if (found->hosts == NULL || !msk_record_clock_read(db, &clock, error)) {
@@ -109,7 +111,10 @@ add_record(MskKvmHost *self, const MskHostRecord *record, MskRecordTime now)
     self->is_cut_off = record->storage.cut_off != NULL;
     self->is_no_target = msk_host_is_no_target(record);
     self->is_suspected = !self->is_off && record->evidence.absence != MSK_ABSENCE_NONE;
-    self->may_shut_down = self->is_suspected && !self->has_monitor;
+    self->may_shut_down =
+        self->is_suspected && !record->storage.is_cause &&
+        !msk_storage_report_is_fresh(&(MskStorageReport){.reported_at = self->monitor_at},
+                                     MSK_STORAGE_REPORT_S, now);
     self->state_age_us = msk_age_us(record->since, now);
 }
 

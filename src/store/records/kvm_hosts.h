@@ -35,18 +35,19 @@ typedef struct {
 typedef struct {
     char *uuid;
     char *name;
-    char *segment_uuid;   /* (nullable) NULL: the host was removed */
-    bool is_protected;    /* its segment is enabled, and no operator has put it on maintenance */
-    bool on_maintenance;  /* by an operator */
-    bool is_alone;        /* its segment has no other host */
-    bool is_suspected;    /* it is missing, and not proved to be off */
-    bool is_off;          /* it was proved to be off, and has not returned */
-    bool may_shut_down;   /* it is suspected, and has no monitor that would announce a shutdown */
-    bool is_cut_off;      /* that proof is only Ceph's blocklist, so its instances may still run */
-    bool is_no_target;    /* see msk_host_is_no_target() */
-    bool has_monitor;     /* its instance monitor has posted the health of its storage */
-    int64_t state_age_us; /* for how long its record has been in its state */
-    bool is_registered;   /* see msk_store_kvm_host_register() */
+    char *segment_uuid;  /* (nullable) NULL: the host was removed */
+    bool is_protected;   /* its segment is enabled, and no operator has put it on maintenance */
+    bool on_maintenance; /* by an operator */
+    bool is_alone;       /* its segment has no other host */
+    bool is_suspected;   /* it is missing, and not proved to be off */
+    bool is_off;         /* it was proved to be off, and has not returned */
+    bool may_shut_down;  /* it is suspected, and no monitor runs that would announce a shutdown */
+    bool is_cut_off;     /* that proof is only Ceph's blocklist, so its instances may still run */
+    bool is_no_target;   /* see msk_host_is_no_target() */
+    bool has_monitor;    /* its instance monitor has posted the health of its storage */
+    MskRecordTime monitor_at; /* when it has last done that */
+    int64_t state_age_us;     /* for how long its record has been in its state */
+    bool is_registered;       /* see msk_store_kvm_host_register() */
     MskLastReading last;
 } MskKvmHost;
 

@@ -309,16 +309,6 @@ follow_change(MskDb *db, const MskPlacement *before, const MskPlacement *after, 
                     MSK_DB_ARGS(MSK_DB_T(after->host_uuid)), NULL, error)) {
         return false;
     }
-    /* A stop that the target's monitor reports from now on is of this move, not of an earlier stay.
-     */
-    if (after->target_uuid != NULL && g_strcmp0(before->target_uuid, after->target_uuid) != 0 &&
-        !msk_db_run(db,
-                    "UPDATE masakari_c_instance_records SET stopped_at = 0 WHERE host_uuid = ? AND "
-                    "instance_uuid = ? AND state = 'at_rest'",
-                    MSK_DB_ARGS(MSK_DB_T(after->target_uuid), MSK_DB_T(after->uuid)), NULL,
-                    error)) {
-        return false;
-    }
     /* Once it was started, its next stop is not the drain's, and a move back must not undo it. */
     return before->wish == MSK_GUEST_WANTED_RUNNING || after->wish != MSK_GUEST_WANTED_RUNNING ||
            msk_db_run(db,
@@ -387,16 +377,17 @@ msk_store_forget_crash(MskDb *db, const char *instance_uuid, const char *host_uu
 
 bool
 msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                             bool should_run, GError **error)
+                             bool may_be_target, bool should_run, GError **error)
 {
     MskGuestWish wish = should_run ? MSK_GUEST_WANTED_RUNNING : MSK_GUEST_WANTED_STOPPED;
 
-    return msk_db_run(
-        db,
-        "UPDATE masakari_c_placements SET wish = ?, version = version + 1 "
-        "WHERE instance_uuid = ? AND host_uuid = ?",
-        MSK_DB_ARGS(MSK_DB_T(wish_names[wish]), MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid)), NULL,
-        error);
+    return msk_db_run(db,
+                      "UPDATE masakari_c_placements SET wish = ?, version = version + 1 "
+                      "WHERE instance_uuid = ? AND (host_uuid = ? OR (target_uuid = ? AND ? <> 0))",
+                      MSK_DB_ARGS(MSK_DB_T(wish_names[wish]), MSK_DB_T(instance_uuid),
+                                  MSK_DB_T(host_uuid), MSK_DB_T(host_uuid),
+                                  MSK_DB_I(may_be_target)),
+                      NULL, error);
 }
 
 typedef struct {

@@ -258,9 +258,12 @@ follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *c
         change->owners_wish == MSK_GUEST_WANTED_RUNNING ||
         (instance->state == MSK_DOWN_HOST_STOPPING && before->state != MSK_DOWN_HOST_STOPPING) ||
         (before->is_given_up && !instance->is_given_up && instance->need != MSK_NEED_RESUME);
+    /* On a target without storage, a stop is the engine's, of a start that hangs. */
+    bool may_be_target = !msk_host_is_no_target(change->host);
 
     return (!stays_off && !should_run) ||
-           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, should_run, error);
+           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, may_be_target,
+                                        should_run, error);
 }
 
 static bool
