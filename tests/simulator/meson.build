@@ -125,6 +125,8 @@ foreach name, arguments : {
   'rebuild-of-a-crashed-server-on-a-dead-host': ['--seed=1123996'],
   'crash-during-a-stop-is-repeated': ['--libvirt', '--seed=1124252'],
   'stop-on-the-target-of-an-open-move': ['--libvirt', '--seed=1124697'],
+  'stop-during-a-drain-to-a-host-that-is-fenced': ['--libvirt', '--seed=1130202'],
+  'source-of-a-migration-is-removed': ['--libvirt', '--seed=1131183'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

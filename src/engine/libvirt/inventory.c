@@ -474,6 +474,8 @@ let_go(MskHostReading *reading)
 
         if (placement->target_uuid != NULL) {
             msk_settle_target(reading, placement);
+        } else if (msk_has_departed(placement, guest) && msk_follow_departure(reading, placement)) {
+            continue;
         } else if (guest == NULL || msk_autostart_give_back(reading, guest)) {
             add_change(&update, placement, NULL);
         }

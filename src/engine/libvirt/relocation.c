@@ -132,6 +132,14 @@ was_heard_later(const MskKvmHost *host, const MskKvmHost *other)
            (host->last.outage == 0 || host->last.outage > other->last.outage);
 }
 
+/* The segment of a source that was removed is no longer known. */
+static bool
+may_be_peer(const MskKvmHost *host, const MskKvmHost *source)
+{
+    return source->segment_uuid != NULL ? g_strcmp0(host->segment_uuid, source->segment_uuid) == 0
+                                        : host->segment_uuid != NULL;
+}
+
 /* Returns: (nullable) */
 static const MskKvmHost *
 find_destination(const MskHostReading *reading, const MskGuestSearch *search,
@@ -147,8 +155,7 @@ find_destination(const MskHostReading *reading, const MskGuestSearch *search,
         const MskSighting *one = &g_array_index(search->sightings, MskSighting, i);
 
         /* It has only just become unreachable, or it would not have been asked. */
-        if (one->error != NULL &&
-            g_strcmp0(one->host->segment_uuid, reading->host->segment_uuid) == 0 &&
+        if (one->error != NULL && may_be_peer(one->host, reading->host) &&
             (silent == NULL || was_heard_later(one->host, silent))) {
             silent = one->host;
         }

@@ -41,7 +41,9 @@ msk_work_read(const MskWorkClaim *claim, MskHostOverview *ret, MskWorkTurn *ret_
     }
     const MskWork *work = msk_work_find_uuid(ret->work, claim->work->uuid);
 
+    /* A stop that has followed its instance to another host gets a new job. */
     if (work == NULL || !work->is_claimed ||
+        !g_str_equal(work->host_uuid, claim->work->host_uuid) ||
         g_strcmp0(work->engine_uuid, claim->job->lease.engine_uuid) != 0) {
         return MSK_STORE_LOST;
     }
@@ -129,6 +131,41 @@ fail_try(const Step *self, const char *why)
     end(self, MSK_STEP_PENDING, text);
 }
 
+static bool
+store_new_host(MskRecordChange *change, MskWork *work, void *step)
+{
+    if (change->place == NULL) {
+        return false;
+    }
+    MskWorkStep *moved = msk_work_find_step(work, ((const MskWorkStep *) step)->instance_uuid);
+
+    g_free(work->host_uuid);
+    work->host_uuid = g_strdup(change->place->host->uuid);
+    g_free(moved->source);
+    moved->source = g_strdup(change->place->host->name);
+    moved->n_tries = 0;
+    msk_step_set(moved, MSK_STEP_PENDING, NULL);
+    change->work = work;
+    return true;
+}
+
+/* A stop is for the instance, wherever a migration has taken it meanwhile.
+ * Returns: false if that host is in no segment. */
+static bool
+follow_to(const Step *self, const char *host)
+{
+    MskStoreResult result = msk_work_change(self->claim, (MskRecordScope){.place = host},
+                                            store_new_host, self->step, NULL);
+
+    if (result == MSK_STORE_IN_USE) {
+        return false;
+    }
+    /* After a failure of the database, the next turn finds the same. */
+    msk_step_set(self->step, MSK_STEP_PENDING,
+                 result == MSK_STORE_FAILED ? "the database does not answer" : NULL);
+    return true;
+}
+
 /* For an instance that is no longer on the source. */
 static void
 end_departed(const Step *self, const MskSeen *seen)
@@ -144,7 +181,7 @@ end_departed(const Step *self, const MskSeen *seen)
         g_free(step->target);
         step->target = g_strdup(seen->host);
         end(self, MSK_STEP_DONE, NULL);
-    } else {
+    } else if (self->claim->work->kind != MSK_WORK_STOP || !follow_to(self, seen->host)) {
         g_autofree char *text = g_strdup_printf("it is on %s by now", seen->host);
 
         end(self, msk_work_is_for_host(self->claim->work) ? MSK_STEP_SKIPPED : MSK_STEP_FAILED,
@@ -154,7 +191,7 @@ end_departed(const Step *self, const MskSeen *seen)
 
 /* ---- the request ------------------------------------------------------------------------- */
 
-/* Returns: whether the instance is as the action needs it. Otherwise the step has ended. */
+/* Returns: whether the instance is as the action needs it. Otherwise this try has ended. */
 static bool
 check_state(const Step *self, const MskSeen *seen)
 {
@@ -164,7 +201,9 @@ check_state(const Step *self, const MskSeen *seen)
 
     if (seen->kind == MSK_SEEN_ELSEWHERE || seen->kind == MSK_SEEN_GONE) {
         end_departed(self, seen);
-    } else if (seen->kind == MSK_SEEN_BROKEN && action <= MSK_STEP_START) {
+        return false;
+    }
+    if (seen->kind == MSK_SEEN_BROKEN && action <= MSK_STEP_START) {
         end(self, MSK_STEP_FAILED, seen->text);
     } else if (self->claim->work->kind == MSK_WORK_STOP && !has_process) {
         end(self, MSK_STEP_DONE, NULL); /* so the boot of its host does not start it */
