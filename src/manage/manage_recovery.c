@@ -259,10 +259,11 @@ msk_manage_recovery_retry(MskCommandCall *call, GError **error)
         return false;
     }
     return check_programs(call, &recovery, error) &&
-           change_notification(call, recovery.uuid, msk_store_retry_now,
-                               "is outdated: it is finished, or its host has been evacuated, is "
-                               "back, was reported again or was removed",
-                               error) &&
+           change_notification(
+               call, recovery.uuid, msk_store_retry_now,
+               "is outdated: it is finished, its instance has moved, or its host has "
+               "been evacuated, is back, was reported again or was removed",
+               error) &&
            msk_manage_record(call, MSK_WORDS("recovery", "retry", call->arguments[0]), error) &&
            msk_manage_say(error,
                           "The recovery of %s is tried again now; 'masakari-status hosts' shows "

@@ -126,6 +126,7 @@ foreach name, arguments : {
   'crash-during-a-stop-is-repeated': ['--libvirt', '--seed=1124252'],
   'stop-on-the-target-of-an-open-move': ['--libvirt', '--seed=1124697'],
   'stop-during-a-drain-to-a-host-that-is-fenced': ['--libvirt', '--seed=1130202'],
+  'crash-reported-for-a-server-on-a-removed-host': ['--seed=1133176'],
   'source-of-a-migration-is-removed': ['--libvirt', '--seed=1131183'],
 }
   test(name, histories, args: ['--histories=1', arguments],

@@ -327,7 +327,7 @@ run_command(char **words)
     } else if (strcmp(words[0], "cancel-restart") == 0) {
         cancel_restart(words[1]);
     } else if (strcmp(words[0], "retry-restart") == 0) {
-        g_assert_true(sim_retry(plan.cancelled));
+        g_assert_true(sim_retry(plan.cancelled) == (words[1] == NULL));
     } else if (strcmp(words[0], "stop") == 0) {
         sim_find_server(words[1])->wish = SIM_WISH_OFF;
         if (!sim_order_for_server(sim_find_server(words[1]), MSK_WORK_STOP)) {

@@ -418,7 +418,8 @@ store_giving_up(MskRecordChange *change, void *data)
     bool may_move = (msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN) ||
                     (host->has_open_moves && host->attempts.is_claimed);
 
-    if (may_move && !host->wish.is_cancelled && !msk_attempts_are_over(&host->attempts)) {
+    if (may_move && host->notification_uuid != NULL && !host->wish.is_cancelled &&
+        !msk_attempts_are_over(&host->attempts)) {
         g_autofree char *name = msk_quoted(host->host->name);
 
         return refuse(host, refusal,

@@ -113,28 +113,19 @@ find_blocker(const Try *try)
     return NULL;
 }
 
-static bool
-is_target_without_storage(const Try *try, const MskKvmHost *host)
-{
-    return host->is_no_target && g_strcmp0(host->uuid, try->placement->target_uuid) == 0;
-}
-
 /* Returns: (nullable) a host on which the instance has run unseen, and was stopped by its owner. */
 static const MskKvmHost *
 find_owners_stop(const Move *self, const Try *try)
 {
     for (unsigned i = 0; i < try->search.sightings->len; i++) {
         const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
-        /* An engine may have ended its hanging start there, and died before it recorded that. */
-        bool has_hung = is_target_without_storage(try, one->host);
         /* The move itself defines a domain on its target, also one whose start has failed. */
         bool may_be_own =
             one->server != NULL && g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0 &&
             (one->server->is_redefined || one->server->stop_reason == MSK_STOP_UNKNOWN);
 
-        if (!has_hung && !may_be_own &&
-            msk_has_unseen_stop(self->recovery->context->store, one->host, one->server,
-                                try->rows.tombstones)) {
+        if (!may_be_own && msk_has_unseen_stop(self->recovery->context->store, one->host,
+                                               one->server, try->rows.tombstones)) {
             return one->host;
         }
     }
@@ -441,7 +432,10 @@ place(Move *self, Try *try)
 static bool
 is_hanging_start(const Try *try)
 {
-    return try->search.runs != NULL && is_target_without_storage(try, try->search.runs->host);
+    const MskKvmHost *host = try->search.runs != NULL ? try->search.runs->host : NULL;
+
+    return host != NULL && host->is_no_target &&
+           g_strcmp0(host->uuid, try->placement->target_uuid) == 0;
 }
 
 /* Whether the only process of the instance is such a start, or waits for a migration from the dead

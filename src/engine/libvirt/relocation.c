@@ -402,9 +402,8 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
     }
 }
 
-/* An evacuation finds such a stop on another host than its target by itself, and may have ended a
- * start on a target that has lost its storage. It also defines a domain again whose start failed.
- */
+/* An evacuation finds such a stop on another host than its target by itself. On its target it
+ * defines a domain again whose start has failed. */
 static void
 follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const MskGuest *guest,
                    const MskKvmHost *home)
@@ -414,9 +413,8 @@ follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const
     bool is_target = g_strcmp0(placement->target_uuid, reading->host->uuid) == 0;
 
     moved->wish = MSK_GUEST_WANTED_STOPPED;
-    if ((placement->target_uuid == NULL ||
-         (is_target && !reading->host->is_no_target && !guest->server->is_redefined &&
-          guest->server->stop_reason == MSK_STOP_ORDERED)) &&
+    if ((placement->target_uuid == NULL || (is_target && !guest->server->is_redefined &&
+                                            guest->server->stop_reason == MSK_STOP_ORDERED)) &&
         MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change, 1)) {
         log_info("Instance %s has moved from host %s to host %s, and was stopped there",
                  placement->uuid, home->name, reading->host->name);

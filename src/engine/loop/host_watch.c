@@ -214,8 +214,13 @@ needs_evacuation(const MskJob *job, const MskHostSettings *settings, const MskIn
 {
     const MskHostRecord *host = job->data;
     g_autoptr(MskInstanceRecord) record = NULL;
+    g_autoptr(GPtrArray) down = NULL;
+    bool should_run =
+        instance->should_run ||
+        (msk_store_down_list(job->context->store, NULL, &down, NULL) == MSK_STORE_DONE &&
+         msk_down_find_elsewhere(down, instance->uuid, host->host->uuid) != NULL);
 
-    if (!instance->should_run || instance->is_leaving || instance->error != MSK_NOT_IN_ERROR ||
+    if (!should_run || instance->is_leaving || instance->error != MSK_NOT_IN_ERROR ||
         instance->obstacle != MSK_REASON_NONE ||
         (!instance->is_marked && !settings->evacuate_all_instances)) {
         return false;

@@ -555,6 +555,16 @@ is_unfinished(const MskMove *move)
             (move->instance->error != MSK_NOT_IN_ERROR && was_stopped(move->row)));
 }
 
+/* An instance that has crashed is off for Nova, and only its record knows better. */
+static bool
+is_to_run(const MskEvacuation *self, const MskMove *move)
+{
+    if (move->row->wanted != MSK_WANTED_UNKNOWN || move->instance == NULL) {
+        return move->row->wanted == MSK_WANTED_RUNNING;
+    }
+    return move->instance->should_run || is_waiting_to_run(self->recovery, move->instance);
+}
+
 static void
 run_move(MskEvacuation *self, MskMove *move)
 {
@@ -583,6 +593,13 @@ run_move(MskEvacuation *self, MskMove *move)
     }
     move->is_settled = true; /* unless the backend knows better */
     move->outcome = backend_of(self)->move(self, move);
+    /* A host is down once nothing that should run is left on it. */
+    if (move->outcome == MSK_NEVER && !is_to_run(self, move)) {
+        g_autofree char *message =
+            g_strconcat(MSK_STAYS_ON_HOST "it is off, and cannot be moved. ", row->message, NULL);
+
+        move->outcome = msk_move_end(row, MSK_MOVE_IGNORED, message);
+    }
     /* No record remembers a stopped instance that is left in error, so its move stays open. */
     move->is_settled = move->is_settled && move->outcome != MSK_STOPPED &&
                        (move->outcome != MSK_RETRY_LATER || !was_stopped(row));

@@ -9,6 +9,7 @@
 #include "engine/nova/held_moves.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/move_private.h"
+#include "store/records/instance_records.h"
 
 static bool
 is_in_error(const MskServer *server)
@@ -31,6 +32,37 @@ was_stopped_last(const MskInstanceRecord *record, const GPtrArray *actions)
            record->stopped_at.wall_us > msk_last_new_process_us(actions) + G_USEC_PER_SEC;
 }
 
+/* Until its cold migration to this host is confirmed, its record is that of its old host.
+ * @ret: (out) (transfer full) Returns: false when the recovery was stopped. */
+static bool
+read_record(const MskNovaMove *self, MskInstanceRecord **ret)
+{
+    MskRecovery *recovery = self->recovery;
+    const MskServer *server = self->record.server;
+    bool has_arrived =
+        server->vm_state == MSK_VM_RESIZED ||
+        (server->task_state != NULL && g_str_has_prefix(server->task_state, "resize"));
+    g_autoptr(GPtrArray) down = NULL;
+
+    if (!msk_recovery_read_instance(recovery, NULL, server->uuid, ret)) {
+        return false;
+    }
+    if (!has_arrived || *ret == NULL || (*ret)->state != MSK_AT_REST || (*ret)->is_given_up) {
+        return true;
+    }
+    if (MSK_RECOVERY_STORE(recovery, msk_store_down_list, NULL, &down) != MSK_STORE_DONE) {
+        return false;
+    }
+    const MskInstanceRecord *old =
+        msk_down_find_elsewhere(down, server->uuid, recovery->host->uuid);
+
+    if (old != NULL && (*ret)->stopped_at.wall_us < old->failed_at.wall_us) {
+        msk_instance_record_free(*ret);
+        *ret = msk_instance_record_copy(old);
+    }
+    return true;
+}
+
 /* nova-compute records every end of a QEMU process that it did not ask for in the same way. The
  * instance's record tells a guest that powered itself off from one that went down with its host. */
 static bool
@@ -39,7 +71,7 @@ is_wanted_by(const MskNovaMove *self, const GPtrArray *actions)
     MskRecovery *recovery = self->recovery;
     g_autoptr(MskInstanceRecord) record = NULL;
 
-    if (!msk_recovery_read_instance(recovery, NULL, self->row->instance_uuid, &record)) {
+    if (!read_record(self, &record)) {
         return false;
     }
     int64_t failed_us = recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;

@@ -325,6 +325,16 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     return ask_hypervisor(recovery, server, details);
 }
 
+static bool
+is_unprotected(MskRecovery *recovery, const MskServer *server)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    return server->host != NULL &&
+           msk_recovery_read_instance(recovery, server->host, server->uuid, &record) &&
+           record == NULL;
+}
+
 static MskObserved
 observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *details)
 {
@@ -381,6 +391,11 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     }
     details->started_us = msk_last_start_or_move_us(actions);
     details->request_failed = msk_has_last_request_failed(actions);
+    if (details->is_elsewhere && !query->stopped_by_recovery && !query->started_by_recovery &&
+        details->started_us < earliest_failure_us(recovery) && is_unprotected(recovery, server)) {
+        details->why = "it was on a host in no segment before that failure";
+        return MSK_OBSERVED_MOVED;
+    }
     MskObserved observed = server->task_state != NULL
                                ? observe_stuck_task(recovery, server, details)
                                : observe_power(recovery, query, actions, details);

@@ -5,6 +5,7 @@
 #include "engine/core/host_backend.h"
 #include "engine/core/work_backend.h"
 #include "engine/failure/host_fencing.h"
+#include "engine/host/liveness.h"
 #include "engine/planned/work_plan.h"
 #include "engine/planned/work_step.h"
 #include "engine/settings/time_limits.h"
@@ -392,6 +393,14 @@ power_on(Run *self)
     if (msk_store_host_record(self->context->store, self->work->host_uuid, &record, NULL) !=
         MSK_STORE_DONE) {
         return msk_job_sleep(self->claim.job, MSK_GATE_POLL_US); /* the next turn finds out why */
+    }
+    /* It may have been held for long. A later failure of the host gets a decision of its own. */
+    if (self->work->is_automatic && msk_host_is_alive(record)) {
+        return end_work(self, NULL);
+    }
+    if (self->work->is_automatic &&
+        msk_is_later(record->evidence.missing_since, self->work->ordered_at)) {
+        return end_work(self, "the host has been up since, and has failed again");
     }
     g_autoptr(MskFencePlan) plan = msk_host_fence_plan(self->context, record->host, false, &error);
     const MskFenceRequest request = {.plan = plan,

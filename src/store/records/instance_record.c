@@ -342,6 +342,20 @@ msk_down_awaits_start(const MskInstanceRecord *self)
             self->restart.own_stop != MSK_OWN_STOP_NONE);
 }
 
+const MskInstanceRecord *
+msk_down_find_elsewhere(const GPtrArray *rows, const char *uuid, const char *host_uuid)
+{
+    for (unsigned i = 0; i < rows->len; i++) {
+        const MskInstanceRecord *row = g_ptr_array_index(rows, i);
+
+        if (g_ascii_strcasecmp(row->uuid, uuid) == 0 && !g_str_equal(row->host_uuid, host_uuid) &&
+            msk_down_awaits_start(row)) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
 bool
 msk_was_given_up_off(const MskInstanceRecord *self)
 {

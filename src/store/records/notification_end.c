@@ -142,6 +142,19 @@ is_outdated(const MskNotification *notification, const MskHostRecord *host)
            (host->evidence.absence == MSK_ABSENCE_NONE && has_lived_since);
 }
 
+/* On plain KVM hosts an instance is restarted only on the host that its placement names. */
+static bool
+read_has_moved(MskDb *db, const MskNotification *notification, bool *ret, GError **error)
+{
+    g_autofree char *uuid = msk_notification_instance(notification);
+    MskPlacementView view = {0};
+    bool is_read = uuid == NULL ||
+                   msk_store_read_placement(db, uuid, notification->source_host_uuid, &view, error);
+
+    *ret = view.placed == MSK_PLACED_LEFT || view.placed == MSK_PLACED_ELSEWHERE;
+    return is_read;
+}
+
 static MskStoreResult
 retry_work(MskDb *db, void *data, GError **error)
 {
@@ -172,6 +185,7 @@ retry_work(MskDb *db, void *data, GError **error)
         return MSK_STORE_ON_MAINTENANCE;
     }
     bool done = false;
+    bool has_moved = false;
 
     if (is_due_already(&receipt)) {
         return MSK_STORE_IN_USE;
@@ -181,7 +195,9 @@ retry_work(MskDb *db, void *data, GError **error)
     } else if (receipt.instance != NULL) {
         make_due(&receipt.instance->attempts);
         done = msk_store_write_instance_record(db, NULL, receipt.instance, error);
-    } else if (is_outdated(notification, host)) {
+    } else if (!read_has_moved(db, notification, &has_moved, error)) {
+        return MSK_STORE_FAILED;
+    } else if (has_moved || is_outdated(notification, host)) {
         return MSK_STORE_DUPLICATE;
     } else {
         done = note_again(db, notification->uuid, error);
@@ -224,8 +240,7 @@ give_up(MskDb *db, const Receipt *receipt, GError **error)
         instance, host != NULL && host->evidence.absence != MSK_ABSENCE_NONE, clock.now);
     return msk_store_write_event(db, event, error) &&
            msk_store_write_instance_record(db, NULL, instance, error) &&
-           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, true, false,
-                                        error);
+           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, false, error);
 }
 
 /* An instance that was reported twice has the later notification as its receipt, but both are of

@@ -377,17 +377,35 @@ msk_store_forget_crash(MskDb *db, const char *instance_uuid, const char *host_uu
 
 bool
 msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                             bool may_be_target, bool should_run, GError **error)
+                             bool should_run, GError **error)
 {
     MskGuestWish wish = should_run ? MSK_GUEST_WANTED_RUNNING : MSK_GUEST_WANTED_STOPPED;
 
-    return msk_db_run(db,
-                      "UPDATE masakari_c_placements SET wish = ?, version = version + 1 "
-                      "WHERE instance_uuid = ? AND (host_uuid = ? OR (target_uuid = ? AND ? <> 0))",
-                      MSK_DB_ARGS(MSK_DB_T(wish_names[wish]), MSK_DB_T(instance_uuid),
-                                  MSK_DB_T(host_uuid), MSK_DB_T(host_uuid),
-                                  MSK_DB_I(may_be_target)),
-                      NULL, error);
+    return msk_db_run(
+        db,
+        "UPDATE masakari_c_placements SET wish = ?, version = version + 1 "
+        "WHERE instance_uuid = ? AND host_uuid = ?",
+        MSK_DB_ARGS(MSK_DB_T(wish_names[wish]), MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid)), NULL,
+        error);
+}
+
+/* A tombstone that is left explains the end, as that of a start which the engine has given up. */
+bool
+msk_store_set_wish_on_target(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                             MskRecordTime ran_at, bool should_run, GError **error)
+{
+    MskGuestWish wish = should_run ? MSK_GUEST_WANTED_RUNNING : MSK_GUEST_WANTED_STOPPED;
+
+    return msk_db_run(
+        db,
+        "UPDATE masakari_c_placements SET wish = ?, version = version + 1 "
+        "WHERE instance_uuid = ? AND target_uuid = ? "
+        "AND host_uuid IN (SELECT host_uuid FROM masakari_c_host_states WHERE evacuating_at < ?) "
+        "AND target_uuid NOT IN (SELECT host_uuid FROM masakari_c_tombstones WHERE instance_uuid = "
+        "?)",
+        MSK_DB_ARGS(MSK_DB_T(wish_names[wish]), MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid),
+                    MSK_DB_I(ran_at.us), MSK_DB_T(instance_uuid)),
+        NULL, error);
 }
 
 typedef struct {
@@ -435,11 +453,13 @@ tombstone_work(MskDb *db, void *data, GError **error)
         return result;
     }
     /* The instance may have come to the host since that was read. */
-    int is_there =
-        msk_db_number(db,
-                      "SELECT 1 FROM masakari_c_placements WHERE instance_uuid = ? AND ? IN "
-                      "(host_uuid, target_uuid)",
-                      MSK_DB_ARGS(MSK_DB_T(work->uuid), MSK_DB_T(work->host_uuid)), &one, error);
+    int is_there = msk_db_number(
+        db,
+        work->kind == MSK_TOMBSTONE_ABANDONED
+            ? "SELECT 1 FROM masakari_c_placements WHERE instance_uuid = ? AND host_uuid = ?"
+            : "SELECT 1 FROM masakari_c_placements WHERE instance_uuid = ? AND ? IN "
+              "(host_uuid, target_uuid)",
+        MSK_DB_ARGS(MSK_DB_T(work->uuid), MSK_DB_T(work->host_uuid)), &one, error);
 
     return is_there > 0 || (is_there == 0 &&
                             set_tombstone(db, work->host_uuid, work->uuid, work->kind, error))

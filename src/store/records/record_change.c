@@ -258,12 +258,18 @@ follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *c
         change->owners_wish == MSK_GUEST_WANTED_RUNNING ||
         (instance->state == MSK_DOWN_HOST_STOPPING && before->state != MSK_DOWN_HOST_STOPPING) ||
         (before->is_given_up && !instance->is_given_up && instance->need != MSK_NEED_RESUME);
-    /* On a target without storage, a stop is the engine's, of a start that hangs. */
-    bool may_be_target = !msk_host_is_no_target(change->host);
 
+    if (change->ran_at.us != 0 &&
+        !msk_store_remove_outdated_tombstone(db, instance->uuid, instance->host_uuid,
+                                             change->ran_at, error)) {
+        return false;
+    }
     return (!stays_off && !should_run) ||
-           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, may_be_target,
-                                        should_run, error);
+           (msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, should_run,
+                                         error) &&
+            (change->ran_at.us == 0 ||
+             msk_store_set_wish_on_target(db, instance->uuid, instance->host_uuid, change->ran_at,
+                                          should_run, error)));
 }
 
 static bool
@@ -398,9 +404,6 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
          msk_store_write_move(db, ref->notification_uuid, host->name, change.move, error)) &&
         (change.work == NULL || msk_store_write_work(db, change.work, change.done_step, error)) &&
         follow_wish(db, around.instance_before, &change, error) &&
-        (change.ran_at.us == 0 ||
-         msk_store_remove_outdated_tombstone(db, change.instance->uuid, change.instance->host_uuid,
-                                             change.ran_at, error)) &&
         follow_return(db, around.host_before, ret->host, error) &&
         follow_host_receipt(db, around.host_before, ret->host, error) &&
         follow_instance_receipt(db, around.instance_before, ret->instance, error) &&

@@ -113,10 +113,13 @@ GPtrArray *msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error);
 /** msk_store_read_placement: what the placement of an instance says about a host. */
 bool msk_store_read_placement(MskDb *db, const char *instance_uuid, const char *host_uuid,
                               MskPlacementView *ret, GError **error);
-/** msk_store_set_placement_wish: does nothing unless the instance is placed on that host.
- *  @may_be_target: or its evacuation may have started it there. */
+/** msk_store_set_placement_wish: does nothing unless the instance is placed on that host. */
 bool msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                                  bool may_be_target, bool should_run, GError **error);
+                                  bool should_run, GError **error);
+/** msk_store_set_wish_on_target: the same for the target of its evacuation, if the instance has run
+ *  there since that began, at @ran_at. */
+bool msk_store_set_wish_on_target(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                                  MskRecordTime ran_at, bool should_run, GError **error);
 /** msk_store_remove_outdated_tombstone: a tombstone stands for how the domain had ended when it was
  *  stored. If the instance has run there since, at @ran_at, libvirt shows a new end. */
 bool msk_store_remove_outdated_tombstone(MskDb *db, const char *instance_uuid,
