@@ -138,15 +138,17 @@ list_watches(MskHostTable *self)
 }
 
 static MskStoreResult
-refresh(MskHostTable *self, GError **error)
+refresh(MskHostTable *self, bool with_sizes, GError **error)
 {
     MskHostOverview overview = {0};
 
-    if (!self->is_expired && msk_now_us() - self->read_us < MSK_HOST_TABLE_AGE_US) {
+    if (!self->is_expired && msk_now_us() - self->read_us < MSK_HOST_TABLE_AGE_US &&
+        (!with_sizes || self->overview.segment_sizes != NULL)) {
         return MSK_STORE_DONE;
     }
     self->is_expired = false;
-    if (msk_store_host_overview(self->store, &overview, error) != MSK_STORE_DONE) {
+    if ((with_sizes ? msk_store_host_overview_with_sizes(self->store, &overview, error)
+                    : msk_store_host_overview(self->store, &overview, error)) != MSK_STORE_DONE) {
         self->is_expired = true;
         return MSK_STORE_FAILED;
     }
@@ -171,7 +173,7 @@ count_failures(const MskHostTable *self, const char *segment_uuid, unsigned perc
     MskRecordTime own = view->status != NULL ? view->status->evidence.missing_since : view->now;
     g_autofree MskRecordTime *times = g_new0(MskRecordTime, self->failures->len + 1);
     unsigned n_times = 0;
-    MskFailureCount count = {.n_hosts = segment_uuid != NULL
+    MskFailureCount count = {.n_hosts = segment_uuid != NULL && self->overview.segment_sizes != NULL
                                             ? GPOINTER_TO_UINT(g_hash_table_lookup(
                                                   self->overview.segment_sizes, segment_uuid))
                                             : self->overview.n_hosts};
@@ -308,13 +310,30 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
     return view;
 }
 
+/* Counting all hosts would delay every recovery, and only the gates that compare shares need it:
+ * one host may always fail. */
+static bool
+needs_sizes(const MskHostTable *self, const MskHost *host, const MskHostSettings *settings)
+{
+    bool limits_storms = settings->storm_percent > 0 || settings->storm_segment_percent > 0;
+
+    return (limits_storms && self->failures->len > 1) ||
+           (self->overview.down != NULL &&
+            count_without_storage(self, host->failover_segment_id) > 0);
+}
+
 MskStoreResult
 msk_host_table_view(MskHostTable *self, const MskHost *host, const MskHostSettings *settings,
                     MskHostView *ret, GError **error)
 {
     msk_limit_enter(&self->one_reads);
-    MskStoreResult result = refresh(self, error);
+    /* What was read last mostly tells, which saves the second reading. */
+    MskStoreResult result = refresh(self, needs_sizes(self, host, settings), error);
 
+    if (result == MSK_STORE_DONE && self->overview.segment_sizes == NULL &&
+        needs_sizes(self, host, settings)) {
+        result = refresh(self, true, error);
+    }
     if (result == MSK_STORE_DONE) {
         msk_host_view_clear(ret);
         *ret = make_view(self, host, settings);
@@ -327,7 +346,7 @@ MskStoreResult
 msk_host_table_list_failed(MskHostTable *self, int64_t max_age_us, GPtrArray **ret, GError **error)
 {
     msk_limit_enter(&self->one_reads);
-    MskStoreResult result = refresh(self, error);
+    MskStoreResult result = refresh(self, false, error);
 
     *ret = result == MSK_STORE_DONE ? g_ptr_array_new_with_free_func(g_free) : NULL;
     for (unsigned i = 0; *ret != NULL && i < self->overview.troubled->len; i++) {

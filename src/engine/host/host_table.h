@@ -16,7 +16,7 @@ typedef struct MskHostTable MskHostTable;
 /* The failures within [host_failure] storm_window, of one segment or of all. */
 typedef struct {
     unsigned n_failed;
-    unsigned n_hosts;
+    unsigned n_hosts;          /* only counted if a gate has something to compare it with */
     MskRecordTime storm_until; /* when no more than the allowed share is left; 0: that is so now */
 } MskFailureCount;
 

@@ -10,6 +10,7 @@
 #include "store/records/host_states.h"
 #include "store/records/instance_records.h"
 #include "store/records/storage_reports.h"
+#include "store/tables/host_rows.h"
 
 static void
 free_group(void *data)
@@ -161,19 +162,34 @@ msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context, GError
 {
     int64_t hold_timeout_us = msk_engine_settings_host(context->settings, NULL, 0).hold_timeout_us;
     g_auto(MskHostOverview) overview = {0};
-    g_autoptr(GPtrArray) statuses = NULL;
+    g_autoptr(GPtrArray) hosts = NULL;
+    g_autoptr(GHashTable) troubled = g_hash_table_new(g_str_hash, g_str_equal);
+    const MskPage newest_first = {.sorts = &(MskSort){"id", true}, .n_sorts = 1, .limit = -1};
 
-    if (msk_store_host_overview(context->store, &overview, error) != MSK_STORE_DONE ||
-        msk_store_host_records(context->store, NULL, &statuses, error) != MSK_STORE_DONE) {
+    if (msk_store_host_list(context->store, &MSK_HOST_FILTER_ANY, &newest_first, &hosts, error) !=
+            MSK_STORE_DONE ||
+        msk_store_host_overview(context->store, &overview, error) != MSK_STORE_DONE) {
         return MSK_STORE_FAILED;
     }
-    for (unsigned i = 0; i < statuses->len; i++) {
-        const MskHostRecord *status = g_ptr_array_index(statuses, i);
-        MskTarget *host =
-            msk_survey_add_host(self, status->host, msk_host_record_shown_state(status));
+    for (unsigned i = 0; i < overview.troubled->len; i++) {
+        MskHostRecord *status = g_ptr_array_index(overview.troubled, i);
 
-        host->is_failed = msk_host_has_waiting_instances(status, overview.now, hold_timeout_us);
+        g_hash_table_insert(troubled, status->host->uuid, status);
+    }
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *row = g_ptr_array_index(hosts, i);
+        const MskHostRecord *status = g_hash_table_lookup(troubled, row->uuid);
+        /* The record of a host at rest says no more than its row, and takes far longer to read. */
+        MskHostState at_rest = row->on_maintenance ? MSK_HOST_MAINTENANCE : MSK_HOST_IN_SERVICE;
+        MskTarget *host = status != NULL ? msk_survey_add_host(self, status->host,
+                                                               msk_host_record_shown_state(status))
+                                         : msk_survey_add_host(self, row, at_rest);
+
         host->is_draining = msk_work_find(overview.work, MSK_WORK_DRAIN, host->uuid) != NULL;
+        if (status == NULL) {
+            continue;
+        }
+        host->is_failed = msk_host_has_waiting_instances(status, overview.now, hold_timeout_us);
         host->lacks_storage = msk_host_is_no_target(status);
         if (status->storage.is_shared_outage && host->stalled == NULL) {
             host->stalled = g_strdup(status->storage.instances);

@@ -237,19 +237,6 @@ msk_host_overview_clear(MskHostOverview *self)
 }
 
 static bool
-is_any_at_the_gates(const GPtrArray *troubled)
-{
-    for (unsigned i = 0; i < troubled->len; i++) {
-        const MskHostRecord *status = g_ptr_array_index(troubled, i);
-
-        if (msk_host_state_is_undecided(status->state)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool
 read_storage_reports(MskDb *db, MskHostOverview *self, GError **error)
 {
     for (unsigned i = 0; i < self->troubled->len; i++) {
@@ -274,6 +261,7 @@ read_segment_sizes(MskDb *db, MskHostOverview *self, GError **error)
                      MSK_DB_NO_ARGS, error);
     int more = row != NULL ? msk_db_step(row, error) : -1;
 
+    self->segment_sizes = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     for (; more == 1; more = msk_db_step(row, error)) {
         unsigned size = (unsigned) msk_db_int(row, 1);
 
@@ -290,32 +278,50 @@ overview_work(MskDb *db, void *data, GError **error)
     MskRecordClock clock = {0};
 
     msk_host_overview_clear(self);
-    self->segment_sizes = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     bool done = msk_record_clock_read(db, &clock, error) &&
                 (self->troubled = read_statuses(db, TROUBLED_HOSTS, MSK_DB_NO_ARGS, error)) &&
                 (self->pauses = msk_store_read_pauses(db, clock.wall.wall_us, error)) &&
                 (self->turns = msk_store_read_unclaimed_turns(db, error)) &&
                 (self->work = msk_store_read_open_work(db, error)) &&
                 (self->down = msk_store_read_down_counts(db, error)) &&
-                read_storage_reports(db, self, error) &&
-                (!is_any_at_the_gates(self->troubled) || read_segment_sizes(db, self, error));
+                read_storage_reports(db, self, error);
 
     self->now = clock.now;
     self->wall = clock.wall;
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
-MskStoreResult
-msk_store_host_overview(MskStore *self, MskHostOverview *ret, GError **error)
+static MskStoreResult
+sized_overview_work(MskDb *db, void *data, GError **error)
+{
+    return overview_work(db, data, error) == MSK_STORE_DONE && read_segment_sizes(db, data, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+read_overview(MskStore *self, MskStoreWork work, MskHostOverview *ret, GError **error)
 {
     g_auto(MskHostOverview) overview = {0};
-    MskStoreResult result = msk_store_read(self, overview_work, &overview, error);
+    MskStoreResult result = msk_store_read(self, work, &overview, error);
 
     if (result == MSK_STORE_DONE) {
         *ret = overview;
         overview = (MskHostOverview){0};
     }
     return result;
+}
+
+MskStoreResult
+msk_store_host_overview(MskStore *self, MskHostOverview *ret, GError **error)
+{
+    return read_overview(self, overview_work, ret, error);
+}
+
+MskStoreResult
+msk_store_host_overview_with_sizes(MskStore *self, MskHostOverview *ret, GError **error)
+{
+    return read_overview(self, sized_overview_work, ret, error);
 }
 
 /* A host that is not watched is in service or on maintenance, as its flag says. */

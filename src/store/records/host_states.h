@@ -34,8 +34,8 @@ typedef struct {
     GPtrArray *work;     /* MskWork: what is open, the oldest first */
     GHashTable *down;    /* a host's uuid to its MskDownCount */
     GPtrArray *turns;    /* MskInstanceRecord: those that have their turn, and no engine yet */
-    /* A segment's uuid to the number of its hosts without on_maintenance, and the sum. Empty unless
-     * a host has yet to pass the gates. */
+    /* (nullable) A segment's uuid to the number of its hosts without on_maintenance, and the sum.
+     * NULL and 0 unless they were asked for. */
     GHashTable *segment_sizes;
     unsigned n_hosts;
     /* (nullable) A host's uuid to its MskStorageReport, without the users. NULL unless a host has
@@ -49,6 +49,11 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHostOverview, msk_host_overview_clear)
 /** msk_store_host_overview: @ret: (out) Returns: DONE. */
 MskStoreResult msk_store_host_overview(MskStore *self, MskHostOverview *ret,
                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_host_overview_with_sizes: the same with segment_sizes, for which every host is read.
+ */
+MskStoreResult msk_store_host_overview_with_sizes(MskStore *self, MskHostOverview *ret,
+                                                  GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_host_counts: @ret: (out) the number of hosts that are shown in each state.
  *  Returns: DONE. */

@@ -263,12 +263,12 @@ test_the_overview_has_what_the_gates_need(World *self, G_GNUC_UNUSED const void 
 
     ASSERT_DONE(msk_store_host_overview(self->store, &before, error));
     g_assert_cmpuint(before.troubled->len, ==, 0);
-    g_assert_cmpuint(before.n_hosts, ==, 0); /* nobody needs the sizes */
+    g_assert_cmpuint(before.n_hosts, ==, 0);
     enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_SUSPECT);
     /* A later notification of a suspect host may bring the proof. */
     g_assert_cmpint(report(self, "h1", "{\"fenced\": true}"), ==, MSK_STORE_DONE);
     g_assert_cmpint(post_vm(self->store, "h2", "vm", g_get_real_time(), NULL), ==, MSK_STORE_DONE);
-    ASSERT_DONE(msk_store_host_overview(self->store, &after, error));
+    ASSERT_DONE(msk_store_host_overview_with_sizes(self->store, &after, error));
     g_assert_cmpuint(after.troubled->len, ==, 1);
     const MskHostRecord *suspect = g_ptr_array_index(after.troubled, 0);
 
