@@ -182,12 +182,11 @@ check_no_engine(const MskOperator *self, const MskHostRecord *status, GError **e
 bool
 msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
-    int64_t since_us = msk_now_us();
-
     if (!can_be_confirmed(status, (MskRecordTime){g_get_real_time() + status->ahead_us}, error) ||
         !check_no_engine(self, status, error)) {
         return false;
     }
+    int64_t since_us = msk_now_us();
     MskLife life = read_life(self, status);
 
     if (life.verdict == MSK_LIFE_UNREACHABLE || life.verdict == MSK_LIFE_NO_SERVICE) {

@@ -95,6 +95,15 @@ find_instance(const Watch *self, const char *uuid, unsigned *ret_place)
     return NULL;
 }
 
+static bool
+has_owners_stop(const Watch *self, const MskInstanceRecord *record)
+{
+    const MskRecoveryContext *context = self->job->context;
+    const MskInstanceBackend *backend = context->instance_backend;
+
+    return backend->has_owners_stop != NULL && backend->has_owners_stop(context, record->uuid);
+}
+
 /* A cold migration leaves an instance off that waits for its start after a boot, that has crashed
  * after I/O errors, or that the engine has stopped in order to start it. */
 static MskWhereabouts
@@ -112,6 +121,12 @@ locate_departed(const Watch *self, const MskInstanceRecord *record, const MskSer
     if (msk_down_was_lost_with_host(record) && msk_host_state_is_failed(self->host->state) &&
         server->vm_state == MSK_VM_ERROR) {
         return MSK_WHERE_ERROR_THERE;
+    }
+    /* No attempt would find that out while the migration waits for a dead host. */
+    if (record->need == MSK_NEED_RESTART_AFTER_CRASH && !is_left_stopped &&
+        server->vm_state == MSK_VM_STOPPED && server->task_state != NULL &&
+        (was_shut_down || has_owners_stop(self, record))) {
+        return MSK_WHERE_STOPPED;
     }
     if (!waits || !is_wanted || msk_host_state_is_failed(self->host->state) ||
         server->host == NULL) {
@@ -133,13 +148,11 @@ static bool
 was_stopped_in_outage(const Watch *self, const MskInstanceRecord *record)
 {
     const MskRecoveryContext *context = self->job->context;
-    const MskInstanceBackend *backend = context->instance_backend;
     const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
-    bool is_stop_known = record->need == MSK_NEED_RESUME
-                             ? record->stopped_at.wall_us != 0
-                             : record->need == MSK_NEED_RESTART_AFTER_CRASH &&
-                                   backend->has_owners_stop != NULL &&
-                                   backend->has_owners_stop(context, record->uuid);
+    bool is_stop_known =
+        record->need == MSK_NEED_RESUME
+            ? record->stopped_at.wall_us != 0
+            : record->need == MSK_NEED_RESTART_AFTER_CRASH && has_owners_stop(self, record);
     g_autoptr(MskServer) server = /* an error leaves it waiting */
         is_stop_known ? msk_compute_get_server(context->compute, NULL, &ref, NULL) : NULL;
 
@@ -225,8 +238,7 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
                          record->stopped_at.wall_us != 0;
 
     if (is_parked && server->vm_state == MSK_VM_STOPPED && server->task_state == NULL &&
-        (was_shut_down || (backend->has_owners_stop != NULL &&
-                           backend->has_owners_stop(self->job->context, record->uuid)))) {
+        (was_shut_down || has_owners_stop(self, record))) {
         return MSK_WHERE_STOPPED;
     }
     /* A guest that hangs runs for its hypervisor, and Nova's record lags that. */

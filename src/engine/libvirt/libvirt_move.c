@@ -117,15 +117,14 @@ find_blocker(const Try *try)
 static const MskKvmHost *
 find_owners_stop(const Move *self, const Try *try)
 {
+    MskStore *store = self->recovery->context->store;
+
     for (unsigned i = 0; i < try->search.sightings->len; i++) {
         const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
-        /* The move itself defines a domain on its target, also one whose start has failed. */
-        bool may_be_own =
-            one->server != NULL && g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0 &&
-            (one->server->is_redefined || one->server->stop_reason == MSK_STOP_UNKNOWN);
+        bool is_target = g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0;
 
-        if (!may_be_own && msk_has_unseen_stop(self->recovery->context->store, one->host,
-                                               one->server, try->rows.tombstones)) {
+        if (msk_has_unseen_stop(store, one->host, one->server, try->rows.tombstones) &&
+            !(is_target && msk_may_be_defined_by_move(store, try->placement, one->server))) {
             return one->host;
         }
     }

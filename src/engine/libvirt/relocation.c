@@ -7,6 +7,7 @@
 #include "engine/libvirt/guest_wish.h"
 #include "engine/libvirt/last_end.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/host_states.h"
 #include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.guests"
@@ -301,6 +302,22 @@ msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServer *se
                         : !msk_is_host_stopping(record);
 }
 
+bool
+msk_may_be_defined_by_move(MskStore *store, const MskPlacement *placement, const MskServer *server)
+{
+    g_autoptr(MskHostRecord) source = NULL;
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    if (server->is_redefined || server->stop_reason != MSK_STOP_UNKNOWN) {
+        return server->is_redefined;
+    }
+    return msk_store_host_record(store, placement->host_uuid, &source, NULL) != MSK_STORE_DONE ||
+           msk_store_instance_record(store, placement->target_uuid, server->uuid, &record, NULL) !=
+               MSK_STORE_DONE ||
+           record->stopped_at.wall_us <=
+               msk_to_wall(source->evacuating_at, source->ahead_us).wall_us;
+}
+
 MskTombstoneKind
 msk_arrival_tombstone(const MskKvmHost *home, const MskSighting *sighting)
 {
@@ -402,8 +419,7 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
     }
 }
 
-/* An evacuation finds such a stop on another host than its target by itself. On its target it
- * defines a domain again whose start has failed. */
+/* An evacuation finds such a stop on another host than its target by itself. */
 static void
 follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const MskGuest *guest,
                    const MskKvmHost *home)
@@ -413,8 +429,9 @@ follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const
     bool is_target = g_strcmp0(placement->target_uuid, reading->host->uuid) == 0;
 
     moved->wish = MSK_GUEST_WANTED_STOPPED;
-    if ((placement->target_uuid == NULL || (is_target && !guest->server->is_redefined &&
-                                            guest->server->stop_reason == MSK_STOP_ORDERED)) &&
+    if ((placement->target_uuid == NULL ||
+         (is_target &&
+          !msk_may_be_defined_by_move(reading->context->store, placement, guest->server))) &&
         MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change, 1)) {
         log_info("Instance %s has moved from host %s to host %s, and was stopped there",
                  placement->uuid, home->name, reading->host->name);

@@ -152,6 +152,7 @@ note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecord
     bool was_started_since = self->state != MSK_DOWN_STORAGE_FAILED &&
                              msk_is_later(self->started_at, notice->happened_at);
     bool is_stop_undated =
+        !notice->is_retry &&
         self->stopped_at.wall_us > notice->received_at.wall_us + G_TIME_SPAN_MINUTE;
 
     /* Python monitors post each event by itself, so a stop can overtake the failure before it. */
@@ -347,9 +348,13 @@ msk_down_find_elsewhere(const GPtrArray *rows, const char *uuid, const char *hos
 {
     for (unsigned i = 0; i < rows->len; i++) {
         const MskInstanceRecord *row = g_ptr_array_index(rows, i);
+        /* Its host has booted, so somebody has started it before this stop. */
+        bool has_stopped_anew = row->stopped_at.wall_us > row->failed_at.wall_us &&
+                                row->restart.own_stop == MSK_OWN_STOP_NONE &&
+                                !msk_down_awaits_shutdown(row);
 
         if (g_ascii_strcasecmp(row->uuid, uuid) == 0 && !g_str_equal(row->host_uuid, host_uuid) &&
-            msk_down_awaits_start(row)) {
+            msk_down_awaits_start(row) && !has_stopped_anew) {
             return row;
         }
     }

@@ -254,9 +254,13 @@ follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *c
     bool stays_off = change->owners_wish == MSK_GUEST_WANTED_STOPPED ||
                      (instance->is_given_up && !before->is_given_up);
     /* A stop that the inventory has seen since its host began to shut down was not its owner's. */
+    bool is_announced =
+        instance->state == MSK_DOWN_HOST_STOPPING && before->state != MSK_DOWN_HOST_STOPPING;
+    MskRecordTime ran_at = is_announced
+                               ? (MskRecordTime){instance->failed_at.wall_us + instance->ahead_us}
+                               : change->ran_at;
     bool should_run =
-        change->owners_wish == MSK_GUEST_WANTED_RUNNING ||
-        (instance->state == MSK_DOWN_HOST_STOPPING && before->state != MSK_DOWN_HOST_STOPPING) ||
+        change->owners_wish == MSK_GUEST_WANTED_RUNNING || is_announced ||
         (before->is_given_up && !instance->is_given_up && instance->need != MSK_NEED_RESUME);
 
     if (change->ran_at.us != 0 &&
@@ -267,9 +271,8 @@ follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *c
     return (!stays_off && !should_run) ||
            (msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, should_run,
                                          error) &&
-            (change->ran_at.us == 0 ||
-             msk_store_set_wish_on_target(db, instance->uuid, instance->host_uuid, change->ran_at,
-                                          should_run, error)));
+            (ran_at.us == 0 || msk_store_set_wish_on_target(db, instance->uuid, instance->host_uuid,
+                                                            ran_at, should_run, error)));
 }
 
 static bool
