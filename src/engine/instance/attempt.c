@@ -261,12 +261,11 @@ observe(MskAttempt *self)
 
 /* Whether a monitor has seen an orderly stop since the failure. On another host than the one that
  * reported the failure the instance may not have failed at all, so any stop since it came there
- * counts. @host: (nullable) */
+ * counts. @host: (nullable) @started_us: when the instance last got a new QEMU process. */
 static bool
-read_shutdown_on(MskAttempt *self, const char *host)
+read_shutdown_on(MskAttempt *self, const char *host, int64_t started_us)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
-    int64_t started_us = self->observation.started_us;
     /* The failure is dated by the clock of another host than such a stop. In doubt the stop counts,
      * unless the instance has arrived in error, and so has not run there. */
     bool is_in_error = self->server != NULL && self->server->vm_state == MSK_VM_ERROR;
@@ -299,6 +298,7 @@ read_shutdown_on(MskAttempt *self, const char *host)
 static bool
 read_shutdown(MskAttempt *self, MskObserved observed)
 {
+    const MskObservation *seen = &self->observation;
     bool is_untouched =
         observed == MSK_OBSERVED_AS_NOTIFIED && self->state.own_stop == MSK_OWN_STOP_NONE;
 
@@ -307,12 +307,20 @@ read_shutdown(MskAttempt *self, MskObserved observed)
         self->shutdown_after_us == INT64_MAX) {
         return true;
     }
-    if (!self->observation.is_elsewhere) {
-        return read_shutdown_on(self, NULL);
+    /* It may have been moved or rebuilt after its guest had shut down on the reporting host. */
+    if (seen->has_stayed_off && self->state.own_stop == MSK_OWN_STOP_NONE &&
+        !read_shutdown_on(self, NULL, seen->ran_from_us)) {
+        return false;
     }
-    return read_shutdown_on(self, self->server->host) &&
+    if (self->facts.shut_down) {
+        return true;
+    }
+    if (!seen->is_elsewhere) {
+        return read_shutdown_on(self, NULL, seen->started_us);
+    }
+    return read_shutdown_on(self, self->server->host, seen->started_us) &&
            (self->facts.shut_down || self->server->hypervisor == NULL ||
-            read_shutdown_on(self, self->server->hypervisor));
+            read_shutdown_on(self, self->server->hypervisor, seen->started_us));
 }
 
 /* A late notification can come from a host that the instance has left. The record of its present

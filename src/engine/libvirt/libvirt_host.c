@@ -68,7 +68,7 @@ isolate(MskEvacuation *evacuation, G_GNUC_UNUSED GError **error)
 
     return MSK_RECOVERY_STORE(recovery, msk_store_kvm_host_fenced, &recovery->ref,
                               recovery->host->uuid) == MSK_STORE_DONE &&
-                   complete_stops(recovery) && msk_claim_departures(recovery)
+                   msk_claim_departures(recovery) && complete_stops(recovery)
                ? MSK_DONE
                : MSK_STOPPED;
 }

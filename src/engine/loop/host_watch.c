@@ -10,6 +10,7 @@
 #include "engine/failure/host_fencing.h"
 #include "engine/host/next_step.h"
 #include "engine/planned/work_commands.h"
+#include "engine/instance/instance_backend.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/event_rows.h"
 #include "store/records/instance_records.h"
@@ -213,12 +214,15 @@ static bool
 needs_evacuation(const MskJob *job, const MskHostSettings *settings, const MskInstance *instance)
 {
     const MskHostRecord *host = job->data;
+    const MskInstanceBackend *backend = job->context->instance_backend;
     g_autoptr(MskInstanceRecord) record = NULL;
     g_autoptr(GPtrArray) down = NULL;
     bool should_run =
         instance->should_run ||
         (msk_store_down_list(job->context->store, NULL, &down, NULL) == MSK_STORE_DONE &&
-         msk_down_find_elsewhere(down, instance->uuid, host->host->uuid) != NULL);
+         msk_down_find_elsewhere(down, instance->uuid, host->host->uuid) != NULL &&
+         (backend->has_owners_stop == NULL ||
+          !backend->has_owners_stop(job->context, instance->uuid)));
 
     if (!should_run || instance->is_leaving || instance->error != MSK_NOT_IN_ERROR ||
         instance->obstacle != MSK_REASON_NONE ||

@@ -149,6 +149,33 @@ msk_last_start_or_move_us(const GPtrArray *actions)
     return last != NULL ? time_of(last) : 0;
 }
 
+bool
+msk_was_handled_while_off(const GPtrArray *actions, int64_t *ret_started_us)
+{
+    bool was_handled = false;
+    bool is_before_stop = false;
+
+    *ret_started_us = 0;
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+        Effect effect = effect_of(action);
+
+        if (effect == STOPS && !action->by_user) {
+            is_before_stop = true;
+        } else if (effect == OTHER || effect == STOPS || !action->by_user) {
+            continue;
+        } else if (is_before_stop) {
+            *ret_started_us = time_of(action);
+            break;
+        } else if ((effect & (STARTS | MOVES)) != 0) {
+            return false;
+        } else {
+            was_handled = true;
+        }
+    }
+    return was_handled && is_before_stop;
+}
+
 int64_t
 msk_last_new_process_us(const GPtrArray *actions)
 {

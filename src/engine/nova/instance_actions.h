@@ -32,6 +32,10 @@ int64_t msk_last_start_us(const GPtrArray *actions);
  *  migration and a snapshot give it without booting it; or 0. */
 int64_t msk_last_start_or_move_us(const GPtrArray *actions);
 
+/** msk_was_handled_while_off: whether it was rebuilt, evacuated, migrated or snapshotted after Nova
+ *  had found it off, and not started. @ret_started_us: (out) the last operation before that. */
+bool msk_was_handled_while_off(const GPtrArray *actions, int64_t *ret_started_us);
+
 /** msk_last_new_process_us: the same without live migrations and snapshots that have failed. */
 int64_t msk_last_new_process_us(const GPtrArray *actions);
 

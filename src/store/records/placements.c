@@ -455,7 +455,7 @@ tombstone_work(MskDb *db, void *data, GError **error)
     /* The instance may have come to the host since that was read. */
     int is_there = msk_db_number(
         db,
-        work->kind == MSK_TOMBSTONE_ABANDONED
+        work->kind == MSK_TOMBSTONE_ABANDONED || work->kind == MSK_TOMBSTONE_NONE
             ? "SELECT 1 FROM masakari_c_placements WHERE instance_uuid = ? AND host_uuid = ?"
             : "SELECT 1 FROM masakari_c_placements WHERE instance_uuid = ? AND ? IN "
               "(host_uuid, target_uuid)",

@@ -136,7 +136,7 @@ MskStoreResult msk_store_placements_change(MskStore *self, const MskClaimRef *re
                                            GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_tombstone_change: does nothing on the host of the instance, nor on its target unless
- *  @kind is ABANDONED. @kind: NONE removes it. Returns: DONE. */
+ *  @kind is ABANDONED, or NONE, which removes it. Returns: DONE. */
 MskStoreResult msk_store_tombstone_change(MskStore *self, const MskClaimRef *ref,
                                           const char *host_uuid, const char *uuid,
                                           MskTombstoneKind kind,
