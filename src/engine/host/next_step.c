@@ -312,9 +312,12 @@ msk_host_recover_again(MskRecordChange *change, const char *cause)
     if (!msk_host_evacuation_has_ended(change->host)) {
         return false;
     }
+    bool is_released = change->host->wish.is_released;
+
     if (!msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, cause)) { /* it is still evacuating */
         change->host->attempts.next = (MskRecordTime){0};
     }
+    change->host->wish.is_released = is_released; /* it is the same failure */
     return true;
 }
 

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/number.h"
 #include "engine/core/hooks.h"
+#include "store/records/instance_records.h"
 
 #define POLL_FRACTION 16 /* the end of an operation is noticed this part of its duration late */
 
@@ -261,24 +262,21 @@ observe(MskAttempt *self)
 
 /* Whether a monitor has seen an orderly stop since the failure. On another host than the one that
  * reported the failure the instance may not have failed at all, so any stop since it came there
- * counts. @host: (nullable) @started_us: when the instance last got a new QEMU process. */
+ * counts. @record: (nullable) @started_us: when the instance last got a new QEMU process. */
 static bool
-read_shutdown_on(MskAttempt *self, const char *host, int64_t started_us)
+shows_shutdown(const MskAttempt *self, const MskInstanceRecord *record, bool is_elsewhere,
+               int64_t started_us)
 {
-    g_autoptr(MskInstanceRecord) record = NULL;
     /* The failure is dated by the clock of another host than such a stop. In doubt the stop counts,
      * unless the instance has arrived in error, and so has not run there. */
     bool is_in_error = self->server != NULL && self->server->vm_state == MSK_VM_ERROR;
     int64_t failed_us =
         self->facts.failed_at.wall_us + (is_in_error ? 1 : -1) * MSK_CLOCK_SKEW_US / 2;
-    int64_t since_us = host == NULL
-                           ? MAX(self->shutdown_after_us,
-                                 self->facts.clocks_agree ? started_us - MSK_CLOCK_SKEW_US : 0)
-                           : MIN(MAX(self->shutdown_after_us, failed_us), started_us);
+    int64_t since_us = is_elsewhere
+                           ? MIN(MAX(self->shutdown_after_us, failed_us), started_us)
+                           : MAX(self->shutdown_after_us,
+                                 self->facts.clocks_agree ? started_us - MSK_CLOCK_SKEW_US : 0);
 
-    if (!msk_recovery_read_instance(self->recovery, host, self->uuid, &record)) {
-        return false;
-    }
     /* A reboot begins with a stop, and a process that was paused after it has not shut down. */
     if (self->server != NULL && msk_server_is_paused_by_qemu(self->server) &&
         started_us > self->facts.failed_at.wall_us) {
@@ -287,18 +285,50 @@ read_shutdown_on(MskAttempt *self, const char *host, int64_t started_us)
     const MskInstanceRecord *own = self->recovery->instance;
     /* The clocks of the two hosts may differ, so compare when their notifications arrived. */
     bool has_arrived_later =
-        host != NULL && self->n_starts == 0 && record != NULL && record->state == MSK_AT_REST &&
+        is_elsewhere && self->n_starts == 0 && record != NULL && record->state == MSK_AT_REST &&
         msk_is_later(record->since, msk_later_of(own->reported_at, own->started_at));
 
+    return record != NULL &&
+           record->stopped_at.wall_us > (has_arrived_later ? 0 : MAX(since_us, 0));
+}
+
+/* @host: NULL for the one that has reported the failure. */
+static bool
+read_shutdown_on(MskAttempt *self, const char *host)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    if (!msk_recovery_read_instance(self->recovery, host, self->uuid, &record)) {
+        return false;
+    }
     self->facts.shut_down =
-        record != NULL && record->stopped_at.wall_us > (has_arrived_later ? 0 : MAX(since_us, 0));
+        shows_shutdown(self, record, host != NULL, self->observation.started_us);
+    return true;
+}
+
+/* It may have been moved or rebuilt after its guest had shut down, on whichever host that was. */
+static bool
+read_earlier_shutdown(MskAttempt *self)
+{
+    g_autoptr(GPtrArray) records = NULL;
+
+    if (MSK_RECOVERY_STORE(self->recovery, msk_store_records_of_instance, self->uuid, &records) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; i < records->len && !self->facts.shut_down; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(records, i);
+
+        self->facts.shut_down = shows_shutdown(
+            self, record, !g_str_equal(record->host_uuid, self->recovery->host->uuid),
+            self->observation.ran_from_us);
+    }
     return true;
 }
 
 static bool
 read_shutdown(MskAttempt *self, MskObserved observed)
 {
-    const MskObservation *seen = &self->observation;
     bool is_untouched =
         observed == MSK_OBSERVED_AS_NOTIFIED && self->state.own_stop == MSK_OWN_STOP_NONE;
 
@@ -307,20 +337,19 @@ read_shutdown(MskAttempt *self, MskObserved observed)
         self->shutdown_after_us == INT64_MAX) {
         return true;
     }
-    /* It may have been moved or rebuilt after its guest had shut down on the reporting host. */
-    if (seen->has_stayed_off && self->state.own_stop == MSK_OWN_STOP_NONE &&
-        !read_shutdown_on(self, NULL, seen->ran_from_us)) {
+    if (self->observation.has_stayed_off && self->state.own_stop == MSK_OWN_STOP_NONE &&
+        !read_earlier_shutdown(self)) {
         return false;
     }
     if (self->facts.shut_down) {
         return true;
     }
-    if (!seen->is_elsewhere) {
-        return read_shutdown_on(self, NULL, seen->started_us);
+    if (!self->observation.is_elsewhere) {
+        return read_shutdown_on(self, NULL);
     }
-    return read_shutdown_on(self, self->server->host, seen->started_us) &&
+    return read_shutdown_on(self, self->server->host) &&
            (self->facts.shut_down || self->server->hypervisor == NULL ||
-            read_shutdown_on(self, self->server->hypervisor, seen->started_us));
+            read_shutdown_on(self, self->server->hypervisor));
 }
 
 /* A late notification can come from a host that the instance has left. The record of its present

@@ -419,7 +419,7 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
     }
 }
 
-/* An evacuation finds such a stop on another host than its target by itself. */
+/* While an evacuation lasts, it finds such a stop on another host than its target by itself. */
 static void
 follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const MskGuest *guest,
                    const MskKvmHost *home)
@@ -427,11 +427,12 @@ follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const
     g_autoptr(MskPlacement) moved = msk_placement_moved(placement, reading->host);
     MskPlacementChange change = {placement, moved, tombstone_of_unseen_end(home)};
     bool is_target = g_strcmp0(placement->target_uuid, reading->host->uuid) == 0;
+    bool is_left_to_move =
+        is_target ? msk_may_be_defined_by_move(reading->context->store, placement, guest->server)
+                  : placement->target_uuid != NULL && home->is_off;
 
     moved->wish = MSK_GUEST_WANTED_STOPPED;
-    if ((placement->target_uuid == NULL ||
-         (is_target &&
-          !msk_may_be_defined_by_move(reading->context->store, placement, guest->server))) &&
+    if (!is_left_to_move &&
         MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change, 1)) {
         log_info("Instance %s has moved from host %s to host %s, and was stopped there",
                  placement->uuid, home->name, reading->host->name);

@@ -185,9 +185,13 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
     bool is_stopping = self->state == MSK_DOWN_HOST_STOPPING;
 
     if (notice->kind == MSK_NOTICE_STOPPED) {
+        bool is_second = self->stopped_at.wall_us != 0 &&
+                         notice->generated_at.wall_us > self->stopped_at.wall_us + G_USEC_PER_SEC;
+        bool follows_own_start = msk_is_later(self->started_at, self->reported_at) &&
+                                 msk_is_later(notice->happened_at, self->started_at);
+
         /* Only the first stop of an instance that was given up can be the engine's. */
-        if (self->state == MSK_AT_REST && self->stopped_at.wall_us != 0 &&
-            notice->generated_at.wall_us > self->stopped_at.wall_us + G_USEC_PER_SEC) {
+        if (self->state == MSK_AT_REST && (is_second || follows_own_start)) {
             self->restart.own_stop = MSK_OWN_STOP_NONE;
         }
         self->stopped_at = notice->generated_at;
