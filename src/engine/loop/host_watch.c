@@ -157,7 +157,7 @@ return_automatically(const Watch *self, MskRecordTime heard_at)
 
     if (n_failures > settings->return_max_failures) {
         note_wait(self, MSK_LOG_WARNING,
-                  g_strdup_printf("it failed %d times within auto_return_window, more than "
+                  g_strdup_printf("it was evacuated %d times within auto_return_window, more than "
                                   "[host_failure] auto_return_max_failures, so an operator has to "
                                   "take it back",
                                   (int) n_failures),

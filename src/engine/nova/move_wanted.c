@@ -63,6 +63,34 @@ read_record(const MskNovaMove *self, MskInstanceRecord **ret)
     return true;
 }
 
+/* Its guest may have powered itself off on a host from which it was moved in that state. Returns:
+ * also true when the recovery was stopped. @record: (nullable) */
+static bool
+was_shut_down_elsewhere(const MskNovaMove *self, const MskInstanceRecord *record,
+                        const GPtrArray *actions)
+{
+    g_autoptr(GPtrArray) records = NULL;
+    int64_t ran_from_us = 0;
+
+    if (record == NULL || record->state == MSK_AT_REST ||
+        !msk_was_handled_while_off(actions, &ran_from_us)) {
+        return false;
+    }
+    if (MSK_RECOVERY_STORE(self->recovery, msk_store_records_of_instance, record->uuid, &records) !=
+        MSK_STORE_DONE) {
+        return true;
+    }
+    for (unsigned i = 0; i < records->len; i++) {
+        const MskInstanceRecord *other = g_ptr_array_index(records, i);
+
+        if (other->state == MSK_AT_REST &&
+            other->stopped_at.wall_us > MAX(ran_from_us, record->failed_at.wall_us)) {
+            return !msk_is_last_stop_ours(actions, true);
+        }
+    }
+    return false;
+}
+
 /* nova-compute records every end of a QEMU process that it did not ask for in the same way. The
  * instance's record tells a guest that powered itself off from one that went down with its host. */
 static bool
@@ -71,7 +99,8 @@ is_wanted_by(const MskNovaMove *self, const GPtrArray *actions)
     MskRecovery *recovery = self->recovery;
     g_autoptr(MskInstanceRecord) record = NULL;
 
-    if (!read_record(self, &record)) {
+    if (!read_record(self, &record) || (msk_server_is_off(self->record.server) &&
+                                        was_shut_down_elsewhere(self, record, actions))) {
         return false;
     }
     int64_t failed_us = recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;

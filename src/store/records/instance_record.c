@@ -101,6 +101,13 @@ msk_instance_record_keep_off(MskInstanceRecord *self, MskRecordTime now)
     msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
 }
 
+MskRecordTime
+msk_instance_failed_at(const MskInstanceRecord *self)
+{
+    return (MskRecordTime){self->failed_at.wall_us != 0 ? self->failed_at.wall_us + self->ahead_us
+                                                        : 0};
+}
+
 bool
 msk_down_awaits_shutdown(const MskInstanceRecord *self)
 {

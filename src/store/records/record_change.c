@@ -256,9 +256,10 @@ follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *c
     /* A stop that the inventory has seen since its host began to shut down was not its owner's. */
     bool is_announced =
         instance->state == MSK_DOWN_HOST_STOPPING && before->state != MSK_DOWN_HOST_STOPPING;
-    MskRecordTime ran_at = is_announced
-                               ? (MskRecordTime){instance->failed_at.wall_us + instance->ahead_us}
-                               : change->ran_at;
+    /* It has run there until the failure that is announced, given up or taken up again. */
+    bool is_of_failure = is_announced || instance->is_given_up != before->is_given_up;
+    MskRecordTime ran_at =
+        is_of_failure && change->ran_at.us == 0 ? msk_instance_failed_at(instance) : change->ran_at;
     bool should_run =
         change->owners_wish == MSK_GUEST_WANTED_RUNNING || is_announced ||
         (before->is_given_up && !instance->is_given_up && instance->need != MSK_NEED_RESUME);
