@@ -63,11 +63,11 @@ read_record(const MskNovaMove *self, MskInstanceRecord **ret)
     return true;
 }
 
-/* Its guest may have powered itself off on a host from which it was moved in that state. Returns:
+/* Its guest may have powered itself off before it was moved or rebuilt in that state. Returns:
  * also true when the recovery was stopped. @record: (nullable) */
 static bool
-was_shut_down_elsewhere(const MskNovaMove *self, const MskInstanceRecord *record,
-                        const GPtrArray *actions)
+was_shut_down_earlier(const MskNovaMove *self, const MskInstanceRecord *record,
+                      const GPtrArray *actions)
 {
     g_autoptr(GPtrArray) records = NULL;
     int64_t ran_from_us = 0;
@@ -82,8 +82,10 @@ was_shut_down_elsewhere(const MskNovaMove *self, const MskInstanceRecord *record
     }
     for (unsigned i = 0; i < records->len; i++) {
         const MskInstanceRecord *other = g_ptr_array_index(records, i);
+        bool is_by_host = other->state == MSK_DOWN_HOST_STOPPING ||
+                          (msk_down_was_lost_with_host(other) && msk_down_awaits_shutdown(other));
 
-        if (other->state == MSK_AT_REST &&
+        if (!is_by_host &&
             other->stopped_at.wall_us > MAX(ran_from_us, record->failed_at.wall_us)) {
             return !msk_is_last_stop_ours(actions, true);
         }
@@ -99,8 +101,8 @@ is_wanted_by(const MskNovaMove *self, const GPtrArray *actions)
     MskRecovery *recovery = self->recovery;
     g_autoptr(MskInstanceRecord) record = NULL;
 
-    if (!read_record(self, &record) || (msk_server_is_off(self->record.server) &&
-                                        was_shut_down_elsewhere(self, record, actions))) {
+    if (!read_record(self, &record) ||
+        (msk_server_is_off(self->record.server) && was_shut_down_earlier(self, record, actions))) {
         return false;
     }
     int64_t failed_us = recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;

@@ -24,6 +24,10 @@ MskStoreResult msk_work_read(const MskWorkClaim *claim, MskHostOverview *ret,
  *  Returns: (transfer full) (nullable) why it is still pending. */
 char *msk_run_step(const MskWorkClaim *claim, MskWorkStep *step);
 
+/** msk_follow_stop: hands an `instance stop` to the host that its instance was migrated to.
+ *  Returns: false if there is none. */
+bool msk_follow_stop(const MskWorkClaim *claim, MskWorkStep *step);
+
 /** msk_work_keep_off: completes an `instance stop` in the records. Whatever has ended the QEMU
  *  process needs no recovery, whether it was reported or is still in a monitor's spool. */
 void msk_work_keep_off(MskRecordChange *change);
