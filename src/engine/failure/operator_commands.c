@@ -211,7 +211,7 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
 static void
 go_on(MskHostRecord *record)
 {
-    record->wish.is_cancelled = false;
+    msk_host_record_end_cancellation(record);
     record->attempts.next = (MskRecordTime){0};
 }
 

@@ -258,8 +258,7 @@ object_by_wishes(const MskStorageFacts *facts)
     const MskHostRecord *record = facts->record;
     const MskHostSettings *settings = facts->settings;
 
-    if (record->storage.wish == MSK_LOSS_KEEP ||
-        (record->storage.is_cause && record->wish.is_cancelled)) {
+    if (msk_host_is_kept(record) || (record->storage.is_cause && record->wish.is_cancelled)) {
         return "an operator has cancelled its recovery";
     }
     if (record->wish.maintenance) {

@@ -222,6 +222,15 @@ msk_is_last_evacuation_ours(const GPtrArray *actions)
 }
 
 bool
+msk_was_rebuilt_before(const GPtrArray *actions, int64_t before_us)
+{
+    const MskServerAction *last = find_last(actions, REBUILDS | EVACUATES);
+
+    return last != NULL && effect_of(last) == REBUILDS &&
+           time_of(last) + MSK_CLOCK_SKEW_US < before_us;
+}
+
+bool
 msk_is_as_evacuated_by_us(const GPtrArray *actions)
 {
     for (unsigned i = 0; i < actions->len; i++) {

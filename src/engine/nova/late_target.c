@@ -44,7 +44,9 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
     }
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(compute, NULL, uuid, error);
 
-    if (actions == NULL || !msk_is_last_evacuation_ours(actions)) {
+    /* Otherwise the task can be that of an operator's evacuation, or of the owner's rebuild. */
+    if (actions == NULL || (!msk_is_last_evacuation_ours(actions) &&
+                            !msk_was_rebuilt_before(actions, failed->updated_us))) {
         return actions != NULL;
     }
     const MskAct reset = {.kind = runs ? MSK_ACT_RESET_TO_ACTIVE : MSK_ACT_RESET_TO_ERROR,
@@ -53,12 +55,23 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
     const MskAct stop = {.kind = MSK_ACT_STOP, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};
 
     if (!runs) {
-        g_autoptr(GPtrArray) down = NULL;
+        g_autoptr(GPtrArray) records = NULL;
+        bool is_stopped = server->power_state == MSK_POWER_OFF;
+        bool is_down = false;
 
-        if (msk_store_down_list(job->context->store, NULL, &down, error) != MSK_STORE_DONE) {
+        if (msk_store_records_of_instance(job->context->store, uuid, &records, error) !=
+            MSK_STORE_DONE) {
             return false;
         }
-        if (server->power_state != MSK_POWER_OFF || msk_down_find(down, uuid) != NULL) {
+        /* With that task, Nova no longer notices that a guest has powered itself off. */
+        for (unsigned i = 0; i < records->len; i++) {
+            const MskInstanceRecord *record = g_ptr_array_index(records, i);
+
+            is_down = is_down || record->state != MSK_AT_REST;
+            is_stopped = is_stopped || record->stopped_at.wall_us >
+                                           msk_last_new_process_us(actions) + G_USEC_PER_SEC;
+        }
+        if (!is_stopped || is_down) {
             return true; /* it has crashed, and its own recovery resets it */
         }
     }

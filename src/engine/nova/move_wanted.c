@@ -262,7 +262,9 @@ msk_nova_move_find_wanted(MskNovaMove *self)
     if (is_in_error(server) && before == MSK_WANTED_UNKNOWN &&
         msk_server_is_being_rebuilt(server) && server->power_state != MSK_POWER_UNKNOWN) {
         /* See late_target.h. */
-        return server->power_state == MSK_POWER_RUNNING ? MSK_WANTED_RUNNING : MSK_WANTED_STOPPED;
+        return server->power_state == MSK_POWER_RUNNING && !has_reported_stop(self)
+                   ? MSK_WANTED_RUNNING
+                   : MSK_WANTED_STOPPED;
     }
     bool is_active = server->vm_state == MSK_VM_ACTIVE && server->task_state == NULL;
     MskWanted by_move = is_active || msk_server_is_being_stopped(server)

@@ -221,6 +221,10 @@ is_stuck_without_qemu(const MskRecovery *recovery, const MskServer *server,
     if (msk_is_last_operation_evacuation(actions)) {
         return false; /* its process may run on the target, and Nova would ask the source */
     }
+    if (server->vm_state == MSK_VM_ERROR && g_str_equal(task, "rebuilding")) {
+        /* No operation has set that task, but a late target; see late_target.h. */
+        return msk_last_start_or_move_us(actions) + MSK_CLOCK_SKEW_US < server->updated_us;
+    }
     if (g_str_equal(task, "rebuild_spawning") || g_str_equal(task, "image_pending_upload")) {
         /* These two note the power state when they begin. So the arrival of the notification is
          * exact enough, which does not depend on the monitor's clock. */

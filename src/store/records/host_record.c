@@ -85,11 +85,41 @@ msk_host_stalls(const MskHostRecord *self, const char *instance_uuid)
     return msk_host_lacks_storage(self) && msk_host_outage_hit(self, instance_uuid);
 }
 
+bool
+msk_host_is_kept(const MskHostRecord *self)
+{
+    return self->storage.wish == MSK_LOSS_KEEP || self->storage.wish == MSK_LOSS_FENCE_CANCELLED;
+}
+
+void
+msk_host_record_keep(MskHostRecord *self)
+{
+    if (!msk_host_is_kept(self)) {
+        self->storage.wish =
+            self->storage.wish == MSK_LOSS_FENCE ? MSK_LOSS_FENCE_CANCELLED : MSK_LOSS_KEEP;
+    }
+}
+
+void
+msk_host_record_end_cancellation(MskHostRecord *self)
+{
+    if (self->wish.is_cancelled && msk_host_is_kept(self)) {
+        self->storage.wish =
+            self->storage.wish == MSK_LOSS_KEEP ? MSK_LOSS_BY_OPTIONS : MSK_LOSS_FENCE;
+    }
+    self->wish.is_cancelled = false;
+}
+
 void
 msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now)
 {
     MskHostStorage *storage = &self->storage;
 
+    /* The outage was the failure whose recovery was cancelled. */
+    if (msk_host_is_kept(self) && self->evidence.standing_report == MSK_ABSENCE_NONE &&
+        self->evidence.proof_kind == NULL) {
+        self->wish.is_cancelled = false;
+    }
     storage->lost_at = (MskRecordTime){0};
     storage->back_at = now;
     storage->is_shared_outage = false;

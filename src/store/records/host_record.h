@@ -76,7 +76,8 @@ typedef struct {
 typedef enum {
     MSK_LOSS_BY_OPTIONS,
     MSK_LOSS_FENCE,
-    MSK_LOSS_KEEP, /* its recovery was cancelled */
+    MSK_LOSS_KEEP,            /* its recovery was cancelled */
+    MSK_LOSS_FENCE_CANCELLED, /* the same after a request, which a retry brings back */
 } MskLossWish;
 
 /* Whether the scheduler was told to avoid the host. */
@@ -160,6 +161,13 @@ bool msk_guest_may_wait_for_disks(const MskHostRecord *self, const char *instanc
 
 /** msk_host_stalls: whether the instance cannot reach its disks on this host now. */
 bool msk_host_stalls(const MskHostRecord *self, const char *instance_uuid);
+
+/** msk_host_record_keep: for a cancellation, which is for the whole storage outage. */
+void msk_host_record_keep(MskHostRecord *self);
+bool msk_host_is_kept(const MskHostRecord *self);
+
+/** msk_host_record_end_cancellation: an operator lets its recovery go on. */
+void msk_host_record_end_cancellation(MskHostRecord *self);
 
 void msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now);
 

@@ -89,13 +89,13 @@ write_host(MskDb *db, const MskHostRecord *before, bool is_cancelled, GError **e
 {
     g_autoptr(MskHostRecord) host = msk_host_record_copy(before);
 
-    host->wish.is_cancelled = is_cancelled;
     /* That wish ends when the host is spared, but the cancellation is for the whole outage. */
     if (is_cancelled && msk_host_lacks_storage(host) && msk_host_state_is_undecided(host->state)) {
-        host->storage.wish = MSK_LOSS_KEEP;
-    } else if (!is_cancelled && before->wish.is_cancelled && host->storage.wish == MSK_LOSS_KEEP) {
-        host->storage.wish = MSK_LOSS_BY_OPTIONS;
+        msk_host_record_keep(host);
+    } else if (!is_cancelled) {
+        msk_host_record_end_cancellation(host);
     }
+    host->wish.is_cancelled = is_cancelled;
     make_due(&host->attempts);
     return msk_store_write_host_record(db, before, host, error);
 }
