@@ -128,6 +128,7 @@ foreach name, arguments : {
   'stop-during-a-drain-to-a-host-that-is-fenced': ['--libvirt', '--seed=1130202'],
   'crash-reported-for-a-server-on-a-removed-host': ['--seed=1133176'],
   'source-of-a-migration-is-removed': ['--libvirt', '--seed=1131183'],
+  'move-after-a-cancelled-restart': ['--libvirt', '--seed=1141140'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

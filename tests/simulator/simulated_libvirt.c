@@ -501,6 +501,9 @@ find_source(const SimServer *server, const SimHost *target)
     if (server->wish != SIM_WISH_ON || server->copies != 0 || server->last_ran_on == target) {
         return NULL;
     }
+    if (server->order == SIM_ORDER_MOVE && server->is_given_up) {
+        return NULL; /* the operator moves a server that is off */
+    }
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         const SimHost *host = &cloud.hosts[i];
 
