@@ -83,8 +83,9 @@ def test_each_reason_with_nova():
             move = moves[verdict["uuid"]]
             if verdict["outcome"] == "stays":
                 assert verdict["text"] in move["message"], name
+                # The one with a vTPM is paused, and so was not to run anyway.
                 assert (move["status"] == "ignored") == (
-                    verdict["reason"] in ("excluded", "local_disk")), name
+                    verdict["reason"] in ("excluded", "local_disk", "vtpm")), name
             else:
                 assert move["status"] == "succeeded", name
         assert "MiB are left on a host" in verdicts["huge"]["text"]

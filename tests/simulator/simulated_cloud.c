@@ -528,6 +528,7 @@ wait_for_target(const Job *job, const SimHost *target)
         if (server->task_state == NULL) { /* nova-compute saves the task that it had expected */
             server->vm_state = MSK_VM_ERROR;
             server->task_state = "rebuilding";
+            server->saved_us = job->migration->updated_us;
         }
         return false;
     }
@@ -1048,7 +1049,7 @@ describe(SimServer *server)
     self->power_state = server->is_off              ? MSK_POWER_OFF
                         : server->paused_by_storage ? MSK_POWER_PAUSED
                                                     : MSK_POWER_RUNNING;
-    self->updated_us = MAX(last->start_us, last->done_us);
+    self->updated_us = MAX(MAX(last->start_us, last->done_us), server->saved_us);
     self->host_status = g_strdup(host->forced_down ? "DOWN" : "UP");
     self->locked = server->locked;
     self->launched_at = g_strdup_printf("%u", server->n_evacuations);

@@ -107,6 +107,7 @@ typedef struct {
     bool is_outage_given_up;     /* `instance give-up` has ended the wait for its storage */
     bool has_left_storage;       /* it has run on another host since its storage failed */
     int64_t unseen_us;           /* a change that no engine can have read from libvirt yet */
+    int64_t saved_us;            /* when a late target changed its record, by Nova's clock */
     int64_t arrived_us;          /* the end of its last migration; 0 after a start */
     int64_t storage_reported_us; /* when the API learnt of the present outage; 0: not yet */
     unsigned copies;             /* a bit for each host where it runs */

@@ -320,7 +320,7 @@ store_withdrawal(MskRecordChange *change, void *data)
         return refuse(change->host, refusal,
                       "has just changed its state; nothing was changed. Run this command again");
     }
-    change->host->storage.wish = MSK_LOSS_KEEP;
+    change->host->storage.wish = MSK_LOSS_WITHDRAWN;
     return true;
 }
 

@@ -76,12 +76,14 @@ step_by_placement(const MskInstanceFacts *facts)
     const MskInstanceRecord *record = facts->record;
     bool waits = record->state == MSK_DOWN_WAITING;
     bool waits_for_start = waits && record->need >= MSK_NEED_START_AFTER_BOOT;
+    bool may_have_arrived =
+        facts->placement.is_target ||
+        (facts->placement.placed == MSK_PLACED_ELSEWHERE && facts->placement.may_have_come);
 
     /* It may have arrived on a host that shuts down, and the inventory has yet to see that. */
     if (record->state == MSK_DOWN_HOST_STOPPING && facts->placement.placed != MSK_PLACED_NOWHERE &&
         (msk_age_us(record->since, facts->now) < MSK_PROBE_AGE_US ||
-         (facts->placement.placed == MSK_PLACED_ELSEWHERE && facts->placement.may_have_come &&
-          facts->where != MSK_WHERE_GONE))) {
+         (may_have_arrived && facts->where != MSK_WHERE_GONE))) {
         return step(MSK_INSTANCE_WAIT, msk_down_describe(record));
     }
     switch (facts->placement.placed) {

@@ -226,8 +226,7 @@ msk_was_rebuilt_before(const GPtrArray *actions, int64_t before_us)
 {
     const MskServerAction *last = find_last(actions, REBUILDS | EVACUATES);
 
-    return last != NULL && effect_of(last) == REBUILDS &&
-           time_of(last) + MSK_CLOCK_SKEW_US < before_us;
+    return last != NULL && time_of(last) < before_us;
 }
 
 bool

@@ -36,8 +36,8 @@ int64_t msk_last_start_or_move_us(const GPtrArray *actions);
  *  had found it off, and not started. @ret_started_us: (out) the last operation before that. */
 bool msk_was_handled_while_off(const GPtrArray *actions, int64_t *ret_started_us);
 
-/** msk_was_rebuilt_before: whether a rebuild, resize or cold migration has followed its last
- *  evacuation, and was last heard of well before @before_us. */
+/** msk_was_rebuilt_before: whether a host last worked on its last evacuation, rebuild, resize or
+ *  cold migration before @before_us. */
 bool msk_was_rebuilt_before(const GPtrArray *actions, int64_t before_us);
 
 /** msk_last_new_process_us: the same without live migrations and snapshots that have failed. */

@@ -150,10 +150,14 @@ store_new_host(MskRecordChange *change, MskWork *work, void *step)
 }
 
 /* A stop is for the instance, wherever a migration has taken it meanwhile.
- * Returns: false if that host is in no segment. */
+ * Returns: false if that host is in no segment, or if the guest was asked to shut down already: it
+ * may have done so, and have been started there anew. */
 static bool
 follow_to(const Step *self, const char *host)
 {
+    if (self->step->state != MSK_STEP_PENDING) {
+        return false;
+    }
     MskStoreResult result = msk_work_change(self->claim, (MskRecordScope){.place = host},
                                             store_new_host, self->step, NULL);
 

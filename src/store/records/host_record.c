@@ -94,7 +94,7 @@ msk_host_is_kept(const MskHostRecord *self)
 void
 msk_host_record_keep(MskHostRecord *self)
 {
-    if (!msk_host_is_kept(self)) {
+    if (!msk_host_is_kept(self) && self->storage.wish != MSK_LOSS_WITHDRAWN) {
         self->storage.wish =
             self->storage.wish == MSK_LOSS_FENCE ? MSK_LOSS_FENCE_CANCELLED : MSK_LOSS_KEEP;
     }
@@ -115,11 +115,6 @@ msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now)
 {
     MskHostStorage *storage = &self->storage;
 
-    /* The outage was the failure whose recovery was cancelled. */
-    if (msk_host_is_kept(self) && self->evidence.standing_report == MSK_ABSENCE_NONE &&
-        self->evidence.proof_kind == NULL) {
-        self->wish.is_cancelled = false;
-    }
     storage->lost_at = (MskRecordTime){0};
     storage->back_at = now;
     storage->is_shared_outage = false;

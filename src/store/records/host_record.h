@@ -78,6 +78,7 @@ typedef enum {
     MSK_LOSS_FENCE,
     MSK_LOSS_KEEP,            /* its recovery was cancelled */
     MSK_LOSS_FENCE_CANCELLED, /* the same after a request, which a retry brings back */
+    MSK_LOSS_WITHDRAWN,       /* a request was taken back before it had led to a recovery */
 } MskLossWish;
 
 /* Whether the scheduler was told to avoid the host. */

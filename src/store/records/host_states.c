@@ -48,7 +48,8 @@ static const char *const sign_names[] = {
 static const char *const loss_wish_names[] = {[MSK_LOSS_BY_OPTIONS] = "none",
                                               [MSK_LOSS_FENCE] = "fence",
                                               [MSK_LOSS_KEEP] = "keep",
-                                              [MSK_LOSS_FENCE_CANCELLED] = "cancelled"};
+                                              [MSK_LOSS_FENCE_CANCELLED] = "cancelled",
+                                              [MSK_LOSS_WITHDRAWN] = "withdrawn"};
 static const char *const closure_names[] = {
     [MSK_HOST_OPEN] = "open", [MSK_HOST_CLOSING] = "closing", [MSK_HOST_CLOSED] = "closed"};
 

@@ -206,14 +206,16 @@ MskPlacementView
 msk_placements_view(const MskPlacements *self, const char *host_uuid)
 {
     const MskPlacement *placement = msk_placements_first(self);
-    MskPlacementView view = {MSK_PLACED_ELSEWHERE,
-                             placement != NULL && placement->wish == MSK_GUEST_WANTED_STOPPED,
-                             placement != NULL};
+    MskPlacementView view = {.placed = MSK_PLACED_ELSEWHERE,
+                             .is_stopped =
+                                 placement != NULL && placement->wish == MSK_GUEST_WANTED_STOPPED,
+                             .may_have_come = placement != NULL};
 
     if (placement == NULL && self->tombstones->len == 0) {
         view.placed = MSK_PLACED_NOWHERE;
     } else if (placement != NULL && g_strcmp0(placement->target_uuid, host_uuid) == 0) {
         view.placed = MSK_PLACED_HERE;
+        view.is_target = true;
     } else if (placement != NULL && g_str_equal(placement->host_uuid, host_uuid)) {
         view.placed = placement->target_uuid != NULL ? MSK_PLACED_LEAVING : MSK_PLACED_HERE;
     }

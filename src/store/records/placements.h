@@ -110,6 +110,7 @@ typedef struct {
     MskPlaced placed;
     bool is_stopped;    /* by its owner */
     bool may_have_come; /* it is placed on another host, and may have run here unseen */
+    bool is_target;     /* it is HERE only as the target of its evacuation */
 } MskPlacementView;
 
 /** msk_placements_view: @self: of one instance. Pure. */

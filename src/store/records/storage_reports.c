@@ -187,6 +187,13 @@ follow_report(MskRecordChange *change, void *data)
         describe_outage(data, lost, storage);
         storage->lost_at = was_lost ? storage->lost_at : change->now;
     } else if (was_lost) {
+        const MskHostEvidence *evidence = &change->host->evidence;
+
+        /* The failure whose recovery was cancelled is over, if the host itself says so. */
+        if (data != NULL && msk_host_is_kept(change->host) &&
+            evidence->standing_report == MSK_ABSENCE_NONE && evidence->proof_kind == NULL) {
+            change->host->wish.is_cancelled = false;
+        }
         msk_host_record_end_outage(change->host, change->now);
     }
     g_autofree char *stalled = list_running(data, change->host, true);
