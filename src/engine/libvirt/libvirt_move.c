@@ -379,10 +379,10 @@ bring_up(Move *self, Try *try, MskTarget *target)
     /* The next end there is a new one, even if it looks like that of an earlier stay. */
     if (sent == MSK_ACT_SENT &&
         msk_tombstone_find(try->rows.tombstones, target->uuid, ref.uuid) != MSK_TOMBSTONE_NONE) {
-        return try_again_unless_stopped(self, MSK_RECOVERY_STORE(self->recovery,
-                                                                 msk_store_tombstone_change,
-                                                                 &self->recovery->ref, target->uuid,
-                                                                 ref.uuid, MSK_TOMBSTONE_NONE));
+        result =
+            MSK_RECOVERY_STORE(self->recovery, msk_store_tombstone_change, &self->recovery->ref,
+                               target->uuid, ref.uuid, MSK_TOMBSTONE_NONE);
+        return try_again_unless_stopped(self, result);
     }
     if (sent != MSK_ACT_FAILED) { /* the next try finds it running, or finds what has changed */
         return sent == MSK_ACT_SENT      ? MSK_DONE
