@@ -59,8 +59,11 @@ step_when_gone(const MskInstanceFacts *facts)
     const MskInstanceRecord *record = facts->record;
     bool may_be_down =
         record->need == MSK_NEED_RESTART_AFTER_CRASH || is_retried_after_evacuation(facts);
+    /* No attempt can find an instance that no plain KVM host was seen to have. */
+    bool is_unknown = facts->has_placements && facts->placement.placed == MSK_PLACED_NOWHERE &&
+                      facts->host->state == MSK_HOST_DOWN;
 
-    if (!may_be_down || record->state == MSK_DOWN_HOST_STOPPING ||
+    if (!may_be_down || is_unknown || record->state == MSK_DOWN_HOST_STOPPING ||
         msk_attempts_are_over(&record->attempts)) {
         return drop(GONE);
     }
