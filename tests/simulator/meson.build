@@ -129,6 +129,8 @@ foreach name, arguments : {
   'crash-reported-for-a-server-on-a-removed-host': ['--seed=1133176'],
   'source-of-a-migration-is-removed': ['--libvirt', '--seed=1131183'],
   'move-after-a-cancelled-restart': ['--libvirt', '--seed=1141140'],
+  'deleted-server-reported-by-a-host-that-dies': ['--libvirt', '--seed=1152937'],
+  'storage-hangs-twice-before-a-request-to-fence': ['--libvirt', '--seed=1152374'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -275,8 +275,8 @@ sim_storage_restore(SimServer *server)
 static struct {
     const char *health;
     int64_t since_us;
-    bool is_requested; /* `host fence` */
-    bool justifies_fencing;
+    bool is_requested;   /* `host fence` */
+    int64_t lost_for_us; /* by its last report that was stored */
 } probes[SIM_MAX_HOSTS];
 
 static void
@@ -287,9 +287,9 @@ report_storage(const SimHost *host)
                                       probes[at].health, "source", "fsid", "seconds",
                                       (json_int_t) ((sim_now_us() - probes[at].since_us) / SECOND));
     json_auto_t *users = json_array();
-    bool justifies_fencing =
-        (g_str_equal(probes[at].health, "hung") || g_str_equal(probes[at].health, "failed")) &&
-        sim_now_us() - probes[at].since_us >= (probes[at].is_requested ? 30 : 180) * SECOND;
+    bool is_lost =
+        g_str_equal(probes[at].health, "hung") || g_str_equal(probes[at].health, "failed");
+    int64_t lost_for_us = is_lost ? sim_now_us() - probes[at].since_us : 0;
     g_auto(MskRecordChanged) changed = {0};
 
     g_autoptr(MskStorageReport) report = msk_storage_report_parse(storages, users, NULL);
@@ -308,7 +308,7 @@ report_storage(const SimHost *host)
         sim_log("the storage report of %s is lost", host->name);
         return;
     }
-    probes[at].justifies_fencing = justifies_fencing;
+    probes[at].lost_for_us = lost_for_us;
     probes[at].is_requested = probes[at].is_requested && !g_str_equal(probes[at].health, "ok");
 }
 
@@ -349,6 +349,7 @@ sim_probe_finds(const SimHost *host, const char *health)
         }
         msk_task_start("probes", probe_storages, NULL);
     }
+    sim_log("the probe of %s finds: %s", host->name, health);
     probes[host - cloud.hosts].health = health;
     probes[host - cloud.hosts].since_us = sim_now_us();
 }
@@ -365,5 +366,7 @@ sim_note_fence_request(const SimHost *host, bool is_requested)
 bool
 sim_probe_justifies_fencing(const SimHost *host)
 {
-    return probes[host - cloud.hosts].justifies_fencing;
+    size_t at = (size_t) (host - cloud.hosts);
+
+    return probes[at].lost_for_us >= (probes[at].is_requested ? 30 : 180) * SECOND;
 }
