@@ -36,7 +36,10 @@ def test_a_drain_and_a_move_back():
         assert "no segment has a host" in refusal(site, "host drain cmp9")
         assert "openstack server start web" in refusal(site, "instance start web")
         assert "no fence device" in refusal(site, "host power-on cmp1")
-        assert "rescued: cannot move: it is in rescue mode" in refusal(site, "host drain cmp1")
+        assert "rescued: cannot move: it is in rescue mode" in refusal(
+            site, "host drain cmp1 --stop-unmovable")  # Nova stops no such server
+        nova.servers[rescued].vm_state = "error"
+        assert "rescued: cannot move: it is in ERROR" in refusal(site, "host drain cmp1")
         plan = done(site.services, "host drain cmp1 --dry-run --stop-unmovable")
         assert "web: will be migrated" in plan and "rescued: will be shut down" in plan
         assert nova.orders == [] and nova.hosts["cmp1"].enabled and work(site) == []
