@@ -165,7 +165,8 @@ change_notification(MskCommandCall *call, const char *uuid, ChangeNotification c
         g_set_error(
             error, MSK_ERROR, MSK_ERROR_CONFLICT,
             "notification %s is already being processed, or is due and waits for an engine or for "
-            "what 'masakari-status hosts' shows; nothing was changed",
+            "what 'masakari-status hosts' shows; nothing was changed. If you have just cancelled "
+            "it, run this command again in a few seconds, when its engine has stopped",
             uuid);
     } else if (result == MSK_STORE_ON_MAINTENANCE) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
