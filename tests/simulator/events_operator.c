@@ -616,12 +616,15 @@ is_purge_needed(const SimHost *host)
     return false;
 }
 
-/* `doctor` names such a service. */
+/* `doctor` names such a service, and `hosts` that of a degraded host. */
 static bool
 is_left_forced_down(const SimHost *host, const MskHostRecord *record)
 {
-    return msk_host_record_is_at_rest(record) && !host->off && host->forced_down &&
-           !host->was_cleared;
+    bool is_asked_for = record->state == MSK_HOST_DEGRADED && record->wait_reason != NULL &&
+                        strstr(record->wait_reason, "has forced its compute service down") != NULL;
+
+    return !host->off && host->forced_down &&
+           (is_asked_for || (msk_host_record_is_at_rest(record) && !host->was_cleared));
 }
 
 static void
@@ -643,7 +646,8 @@ attend_to(SimHost *host)
                chance(0.3)) {
         operator_releases(host);
     } else if ((g_strcmp0(record->waits_for, "fencing") == 0 && host->fence != SIM_FENCE_WORKS) ||
-               (cloud.has_python_api && record->state == MSK_HOST_DEGRADED) ||
+               (cloud.has_python_api && record->state == MSK_HOST_DEGRADED &&
+                !is_left_forced_down(host, record)) ||
                (g_strcmp0(record->waits_for, "heartbeat") == 0 && !has_living_peer(host))) {
         if (host->holds_us[SIM_HOLD_CANCELLED] == 0 && chance(0.3)) {
             operator_confirms_off(host);

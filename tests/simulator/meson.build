@@ -131,6 +131,7 @@ foreach name, arguments : {
   'move-after-a-cancelled-restart': ['--libvirt', '--seed=1141140'],
   'deleted-server-reported-by-a-host-that-dies': ['--libvirt', '--seed=1152937'],
   'storage-hangs-twice-before-a-request-to-fence': ['--libvirt', '--seed=1152374'],
+  'degraded-host-that-an-operator-forces-down': ['--seed=1160535'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
