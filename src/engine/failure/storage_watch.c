@@ -217,7 +217,7 @@ store_reprieve(MskRecordChange *change, G_GNUC_UNUSED void *data)
         return false;
     }
     if (record->wish.is_cancelled && msk_host_lacks_storage(record)) {
-        msk_host_record_keep(record);
+        msk_storage_fencing_cancel(record);
     }
     msk_liveness_drop_storage_loss(record, change->now);
     return true;

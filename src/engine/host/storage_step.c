@@ -258,7 +258,7 @@ object_by_wishes(const MskStorageFacts *facts)
     const MskHostRecord *record = facts->record;
     const MskHostSettings *settings = facts->settings;
 
-    if (msk_host_is_kept(record) || record->storage.wish == MSK_LOSS_WITHDRAWN ||
+    if (msk_storage_fencing_is_cancelled(record) || record->storage.wish == MSK_LOSS_WITHDRAWN ||
         (record->storage.is_cause && record->wish.is_cancelled)) {
         return "an operator has cancelled its recovery";
     }

@@ -44,7 +44,7 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
     }
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(compute, NULL, uuid, error);
 
-    /* Otherwise the task can be that of an operator's evacuation, or of the owner's rebuild. */
+    /* The task may belong to an operator's evacuation or an owner's rebuild that still runs. */
     if (actions == NULL || (!msk_is_last_evacuation_ours(actions) &&
                             !msk_was_rebuilt_before(actions, failed->updated_us))) {
         return actions != NULL;

@@ -86,15 +86,15 @@ msk_host_stalls(const MskHostRecord *self, const char *instance_uuid)
 }
 
 bool
-msk_host_is_kept(const MskHostRecord *self)
+msk_storage_fencing_is_cancelled(const MskHostRecord *self)
 {
     return self->storage.wish == MSK_LOSS_KEEP || self->storage.wish == MSK_LOSS_FENCE_CANCELLED;
 }
 
 void
-msk_host_record_keep(MskHostRecord *self)
+msk_storage_fencing_cancel(MskHostRecord *self)
 {
-    if (!msk_host_is_kept(self) && self->storage.wish != MSK_LOSS_WITHDRAWN) {
+    if (!msk_storage_fencing_is_cancelled(self) && self->storage.wish != MSK_LOSS_WITHDRAWN) {
         self->storage.wish =
             self->storage.wish == MSK_LOSS_FENCE ? MSK_LOSS_FENCE_CANCELLED : MSK_LOSS_KEEP;
     }
@@ -103,7 +103,7 @@ msk_host_record_keep(MskHostRecord *self)
 void
 msk_host_record_end_cancellation(MskHostRecord *self)
 {
-    if (self->wish.is_cancelled && msk_host_is_kept(self)) {
+    if (self->wish.is_cancelled && msk_storage_fencing_is_cancelled(self)) {
         self->storage.wish =
             self->storage.wish == MSK_LOSS_KEEP ? MSK_LOSS_BY_OPTIONS : MSK_LOSS_FENCE;
     }

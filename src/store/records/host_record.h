@@ -163,9 +163,9 @@ bool msk_guest_may_wait_for_disks(const MskHostRecord *self, const char *instanc
 /** msk_host_stalls: whether the instance cannot reach its disks on this host now. */
 bool msk_host_stalls(const MskHostRecord *self, const char *instance_uuid);
 
-/** msk_host_record_keep: for a cancellation, which is for the whole storage outage. */
-void msk_host_record_keep(MskHostRecord *self);
-bool msk_host_is_kept(const MskHostRecord *self);
+/** msk_storage_fencing_cancel: the host is not fenced for its present storage outage. */
+void msk_storage_fencing_cancel(MskHostRecord *self);
+bool msk_storage_fencing_is_cancelled(const MskHostRecord *self);
 
 /** msk_host_record_end_cancellation: an operator lets its recovery go on. */
 void msk_host_record_end_cancellation(MskHostRecord *self);

@@ -359,7 +359,7 @@ msk_down_find_elsewhere(const GPtrArray *rows, const char *uuid, const char *hos
 {
     for (unsigned i = 0; i < rows->len; i++) {
         const MskInstanceRecord *row = g_ptr_array_index(rows, i);
-        /* Its host has booted, so somebody has started it before this stop. */
+        /* Neither the engine nor a shutdown of its host caused this stop, so its owner did. */
         bool has_stopped_anew = row->stopped_at.wall_us > row->failed_at.wall_us &&
                                 row->restart.own_stop == MSK_OWN_STOP_NONE &&
                                 !msk_down_awaits_shutdown(row);

@@ -203,6 +203,7 @@ bool msk_down_awaits_start(const MskInstanceRecord *self);
  *  record. @rows: (element-type MskInstanceRecord) Returns: (nullable) that of another host. */
 const MskInstanceRecord *msk_down_find_elsewhere(const GPtrArray *rows, const char *uuid,
                                                  const char *host_uuid);
+
 /** msk_was_given_up_off: whether it had no QEMU process then, so that any later one is new.
  *  @self: (nullable) */
 bool msk_was_given_up_off(const MskInstanceRecord *self);

@@ -91,7 +91,7 @@ write_host(MskDb *db, const MskHostRecord *before, bool is_cancelled, GError **e
 
     /* That wish ends when the host is spared, but the cancellation is for the whole outage. */
     if (is_cancelled && msk_host_lacks_storage(host) && msk_host_state_is_undecided(host->state)) {
-        msk_host_record_keep(host);
+        msk_storage_fencing_cancel(host);
     } else if (!is_cancelled) {
         msk_host_record_end_cancellation(host);
     }

@@ -391,7 +391,7 @@ msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *h
         error);
 }
 
-/* A tombstone that is left explains the end, as that of a start which the engine has given up. */
+/* If the target has a tombstone, the stop may be the engine's own, of a start that hung. */
 bool
 msk_store_set_wish_on_target(MskDb *db, const char *instance_uuid, const char *host_uuid,
                              MskRecordTime ran_at, bool should_run, GError **error)

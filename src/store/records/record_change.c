@@ -256,7 +256,7 @@ follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *c
     /* A stop that the inventory has seen since its host began to shut down was not its owner's. */
     bool is_announced =
         instance->state == MSK_DOWN_HOST_STOPPING && before->state != MSK_DOWN_HOST_STOPPING;
-    /* It has run there until the failure that is announced, given up or taken up again. */
+    /* A shutdown of its host, a give-up and a retry all show that it ran there until failed_at. */
     bool is_of_failure = is_announced || instance->is_given_up != before->is_given_up;
     MskRecordTime ran_at =
         is_of_failure && change->ran_at.us == 0 ? msk_instance_failed_at(instance) : change->ran_at;

@@ -189,8 +189,9 @@ follow_report(MskRecordChange *change, void *data)
     } else if (was_lost) {
         const MskHostEvidence *evidence = &change->host->evidence;
 
-        /* The failure whose recovery was cancelled is over, if the host itself says so. */
-        if (data != NULL && msk_host_is_kept(change->host) &&
+        /* The operator cancelled the fencing for this outage only. Once the host's monitor reports
+         * that the storage works again, a later failure of the host must be recovered. */
+        if (data != NULL && msk_storage_fencing_is_cancelled(change->host) &&
             evidence->standing_report == MSK_ABSENCE_NONE && evidence->proof_kind == NULL) {
             change->host->wish.is_cancelled = false;
         }
