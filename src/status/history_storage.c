@@ -108,7 +108,8 @@ static void
 advise(const MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHostRecord *host)
 {
     g_auto(MskHostAdvice) advice = msk_host_advise(host, self->overview.pauses);
-    bool is_fenced_soon = host->storage.wish == MSK_LOSS_FENCE && !host->storage.is_shared_outage;
+    bool is_fenced_soon =
+        msk_host_loss_wish(host) == MSK_LOSS_FENCE && !host->storage.is_shared_outage;
 
     g_free(entry->waits_for);
     entry->waits_for = msk_host_storage_text(host);

@@ -132,6 +132,7 @@ foreach name, arguments : {
   'deleted-server-reported-by-a-host-that-dies': ['--libvirt', '--seed=1152937'],
   'storage-hangs-twice-before-a-request-to-fence': ['--libvirt', '--seed=1152374'],
   'degraded-host-that-an-operator-forces-down': ['--seed=1160535'],
+  'cluster-reports-a-return-after-a-storage-fencing': ['--libvirt', '--seed=1152657'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

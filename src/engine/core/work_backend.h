@@ -63,9 +63,9 @@ typedef struct MskWorkBackend {
     /** is_closed: (nullable) whether the above has closed it, or with @by_anybody an operator.
      *  Returns: false if that is unknown. */
     bool (*is_closed)(const MskRecoveryContext *context, const char *host, bool by_anybody);
-    /** find_arrival: (nullable) for a closed host that has no running instance left.
-     *  Returns: (transfer full) (nullable) why one may still be on its way there. */
-    char *(*find_arrival)(const MskRecoveryContext *context, const char *host);
+    /** find_pending: for a drained host, which has no running instance left.
+     *  Returns: (transfer full) (nullable) why one may be about to run there. */
+    char *(*find_pending)(const MskRecoveryContext *context, const char *host);
 
     /** observe: @ret: (out) zeroed before. */
     void (*observe)(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret);

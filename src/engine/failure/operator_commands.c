@@ -211,7 +211,7 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
 static void
 go_on(MskHostRecord *record)
 {
-    msk_host_record_end_cancellation(record);
+    record->wish.is_cancelled = false;
     record->attempts.next = (MskRecordTime){0};
 }
 
@@ -272,7 +272,7 @@ can_be_fenced(const MskHostRecord *status, GError **error)
                       "Nothing was changed",
                       status->storage.problem);
     }
-    return status->storage.wish != MSK_LOSS_FENCE ||
+    return msk_host_loss_wish(status) != MSK_LOSS_FENCE ||
            refuse(status, error,
                   "is to be fenced already; 'masakari-status hosts' shows what it waits for");
 }
@@ -295,6 +295,9 @@ store_fence_request(MskRecordChange *change, void *data)
         return false;
     }
     change->host->storage.wish = MSK_LOSS_FENCE;
+    if (msk_host_state_is_undecided(change->host->state)) {
+        go_on(change->host);
+    }
     msk_record_change_add_event(change, MSK_EVENT_FENCE_REQUESTED, NULL);
     return true;
 }
@@ -308,7 +311,8 @@ msk_request_fence(const MskOperator *self, const MskHost *host, GError **error)
 bool
 msk_has_fence_request(const MskHostRecord *status)
 {
-    return status->storage.wish == MSK_LOSS_FENCE && !msk_host_state_is_failed(status->state);
+    return msk_host_loss_wish(status) == MSK_LOSS_FENCE &&
+           (!msk_host_state_is_failed(status->state) || msk_storage_may_fail(status));
 }
 
 static bool
@@ -320,7 +324,7 @@ store_withdrawal(MskRecordChange *change, void *data)
         return refuse(change->host, refusal,
                       "has just changed its state; nothing was changed. Run this command again");
     }
-    change->host->storage.wish = MSK_LOSS_WITHDRAWN;
+    change->host->storage.wish = MSK_LOSS_KEEP;
     return true;
 }
 
@@ -643,12 +647,14 @@ check_storage(const MskOperator *self, const MskHostRecord *status, bool *ret_ha
 bool
 msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
+    bool is_at_rest = msk_host_record_is_at_rest(status) && !status->wish.maintenance;
     bool has_outage_ended = false;
 
-    if (!status->attempts.is_claimed && !check_storage(self, status, &has_outage_ended, error)) {
+    /* Of such a host, an outage may be all that there is to end. */
+    if (is_at_rest && !check_storage(self, status, &has_outage_ended, error)) {
         return false;
     }
-    if (has_outage_ended && msk_host_record_is_at_rest(status) && !status->wish.maintenance) {
+    if (has_outage_ended) {
         return true;
     }
     int64_t since_us = msk_now_us();
@@ -672,7 +678,8 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
                                                                          : life.reason,
                       self->context->host_backend->has_services ? " and its nova-compute" : "");
     }
-    if (!store(status->host, store_sign_of_life, &command, error)) {
+    if ((!is_at_rest && !check_storage(self, status, &has_outage_ended, error)) ||
+        !store(status->host, store_sign_of_life, &command, error)) {
         return false;
     }
     /* After a false alarm the engine has changed nothing that would have to be undone. */

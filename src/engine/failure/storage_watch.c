@@ -216,9 +216,6 @@ store_reprieve(MskRecordChange *change, G_GNUC_UNUSED void *data)
     if (!can_be_spared(record)) {
         return false;
     }
-    if (record->wish.is_cancelled && msk_host_lacks_storage(record)) {
-        msk_storage_fencing_cancel(record);
-    }
     msk_liveness_drop_storage_loss(record, change->now);
     return true;
 }

@@ -250,6 +250,10 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
     bool is_new_failure =
         msk_host_state_is_undecided(state) && !msk_host_state_is_undecided(record->state);
 
+    /* A cancellation ends with the failure, but one of a fencing lasts for the storage outage. */
+    if (!msk_host_state_is_failed(state)) {
+        record->storage.wish = msk_host_loss_wish(record);
+    }
     if (is_new_failure) {
         record->state_if_alive =
             record->state == MSK_HOST_DOWN ? MSK_HOST_RETURNING : record->state;

@@ -258,8 +258,7 @@ object_by_wishes(const MskStorageFacts *facts)
     const MskHostRecord *record = facts->record;
     const MskHostSettings *settings = facts->settings;
 
-    if (msk_storage_fencing_is_cancelled(record) || record->storage.wish == MSK_LOSS_WITHDRAWN ||
-        (record->storage.is_cause && record->wish.is_cancelled)) {
+    if (msk_host_loss_wish(record) == MSK_LOSS_KEEP) {
         return "an operator has cancelled its recovery";
     }
     if (record->wish.maintenance) {

@@ -113,6 +113,17 @@ find_blocker(const Try *try)
     return NULL;
 }
 
+static MskTargetFate
+read_target_fate(const Move *self, const Try *try)
+{
+    const MskSighting *there = msk_guest_search_find(&try->search, try->placement->target_uuid);
+
+    return there != NULL && there->error == NULL
+               ? msk_target_fate(self->recovery->context->store, try->placement, there->host,
+                                 there->server, try->rows.tombstones)
+               : MSK_TARGET_UNTOUCHED;
+}
+
 /* Returns: (nullable) a host on which the instance has run unseen, and was stopped by its owner. */
 static const MskKvmHost *
 find_owners_stop(const Move *self, const Try *try)
@@ -123,15 +134,16 @@ find_owners_stop(const Move *self, const Try *try)
         const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
         bool is_target = g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0;
 
-        if (msk_has_unseen_stop(store, one->host, one->server, try->rows.tombstones) &&
-            !(is_target && msk_may_be_defined_by_move(store, try->placement, one->server))) {
+        if (is_target ? read_target_fate(self, try) == MSK_TARGET_STOPPED
+                      : msk_has_unseen_stop(store, one->host, one->server, try->rows.tombstones)) {
             return one->host;
         }
     }
     return NULL;
 }
 
-/* Returns: DONE, IN_USE (the next try reads what has changed), or the recovery was stopped. */
+/* @after: (nullable) NULL if the instance was deleted.
+ * Returns: DONE, IN_USE (the next try reads what has changed), or the recovery was stopped. */
 static MskStoreResult
 store(const Move *self, Try *try, const MskPlacement *after)
 {
@@ -139,7 +151,7 @@ store(const Move *self, Try *try, const MskPlacement *after)
     MskStoreResult result = MSK_RECOVERY_STORE(self->recovery, msk_store_placements_change,
                                                &self->recovery->ref, &change, 1);
 
-    if (result == MSK_STORE_DONE) {
+    if (result == MSK_STORE_DONE && after != NULL) {
         MskPlacement *stored = msk_placement_copy(after);
 
         stored->version = try->placement->version + 1;
@@ -519,6 +531,9 @@ try_once(Move *self)
     }
     if (stopped_on != NULL) {
         return succeed(self, &try, stopped_on, MSK_GUEST_WANTED_STOPPED);
+    }
+    if (runs == NULL && read_target_fate(self, &try) == MSK_TARGET_DELETED) {
+        return try_again_unless_stopped(self, store(self, &try, NULL));
     }
     if (safe != MSK_DONE) {
         return safe;

@@ -167,6 +167,43 @@ examine(const MskRecoveryContext *context, const MskInstance *instance, MskWorkS
     }
 }
 
+/* The notification of a crash may still be on its way, and maintenance would hold the restart. */
+static char *
+find_unreported_crash(const MskRecoveryContext *context, const char *name)
+{
+    g_auto(MskKvmHosts) hosts = {0};
+    g_auto(MskHostReading) reading = {0};
+    g_autoptr(GError) error = NULL;
+
+    if (msk_store_kvm_hosts(context->store, &hosts, &error) != MSK_STORE_DONE) {
+        return g_strdup(error->message);
+    }
+    const MskKvmHost *host = msk_kvm_hosts_find_name(&hosts, name);
+
+    if (host == NULL || !host->has_monitor) {
+        return NULL;
+    }
+    reading.guests = msk_compute_list_guests(context->compute, NULL, name, &error);
+    if (reading.guests == NULL ||
+        msk_store_placements_of_host(context->store, host->uuid, &reading.known, &error) !=
+            MSK_STORE_DONE) {
+        return g_strdup(error->message);
+    }
+    for (unsigned i = 0; i < reading.guests->len; i++) {
+        const MskServer *server = ((const MskGuest *) reading.guests->pdata[i])->server;
+        const MskPlacement *placement = msk_placement_find(reading.known.placements, server->uuid);
+
+        if (placement != NULL && is_crashed(server, placement) &&
+            (context->settings->process_all_instances ||
+             msk_server_is_marked(server, context->settings->ha_enabled_key))) {
+            return g_strdup_printf("instance %s has crashed, and its monitor has not reported that "
+                                   "yet. To leave it off, run 'masakari-manage instance stop'",
+                                   server->name);
+        }
+    }
+    return NULL;
+}
+
 /* ---- requests ---------------------------------------------------------------------------- */
 
 /* The same hosts have to answer as before an evacuation. */
@@ -373,6 +410,7 @@ const MskWorkBackend msk_libvirt_work_backend = {
     .shortest_poll_us = MSK_SHORTEST_POLL_US,
     .residents = msk_libvirt_residents,
     .examine = examine,
+    .find_pending = find_unreported_crash,
     .observe = observe,
     .request = request,
     .record = record,

@@ -302,20 +302,29 @@ msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServer *se
                         : !msk_is_host_stopping(record);
 }
 
-bool
-msk_may_be_defined_by_move(MskStore *store, const MskPlacement *placement, const MskServer *server)
+MskTargetFate
+msk_target_fate(MskStore *store, const MskPlacement *placement, const MskKvmHost *target,
+                const MskServer *server, const GPtrArray *tombstones)
 {
-    g_autoptr(MskHostRecord) source = NULL;
     g_autoptr(MskInstanceRecord) record = NULL;
 
-    if (server->is_redefined || server->stop_reason != MSK_STOP_UNKNOWN) {
-        return server->is_redefined;
+    /* Without the database, the caller cannot act on the answer either. */
+    if (msk_store_instance_record(store, target->uuid, placement->uuid, &record, NULL) !=
+        MSK_STORE_DONE) {
+        return MSK_TARGET_UNTOUCHED;
     }
-    return msk_store_host_record(store, placement->host_uuid, &source, NULL) != MSK_STORE_DONE ||
-           msk_store_instance_record(store, placement->target_uuid, server->uuid, &record, NULL) !=
-               MSK_STORE_DONE ||
-           record->stopped_at.wall_us <=
-               msk_to_wall(source->evacuating_at, source->ahead_us).wall_us;
+    bool is_stop_reported =
+        record->stopped_at.wall_us > msk_to_wall(placement->targeted_at, record->ahead_us).wall_us;
+
+    if (server == NULL) {
+        return is_stop_reported ? MSK_TARGET_DELETED : MSK_TARGET_UNTOUCHED;
+    }
+    /* The evacuation leaves a domain that is off too, if it does not get to start it. */
+    bool has_run =
+        !server->is_redefined && (server->stop_reason != MSK_STOP_UNKNOWN || is_stop_reported);
+
+    return has_run && msk_has_unseen_stop(store, target, server, tombstones) ? MSK_TARGET_STOPPED
+                                                                             : MSK_TARGET_UNTOUCHED;
 }
 
 MskTombstoneKind
@@ -428,7 +437,8 @@ follow_unseen_stop(MskHostReading *reading, const MskPlacement *placement, const
     MskPlacementChange change = {placement, moved, tombstone_of_unseen_end(home)};
     bool is_target = g_strcmp0(placement->target_uuid, reading->host->uuid) == 0;
     bool is_left_to_move =
-        is_target ? msk_may_be_defined_by_move(reading->context->store, placement, guest->server)
+        is_target ? msk_target_fate(reading->context->store, placement, reading->host,
+                                    guest->server, reading->known.tombstones) != MSK_TARGET_STOPPED
                   : placement->target_uuid != NULL && home->is_off;
 
     moved->wish = MSK_GUEST_WANTED_STOPPED;
@@ -534,6 +544,34 @@ msk_discard_stale_save(MskHostReading *reading, const char *uuid)
     }
 }
 
+/* Of an instance that runs nowhere. @there: (nullable) its target. */
+static void
+end_evacuation(MskHostReading *reading, const MskPlacement *placement, const MskSighting *there)
+{
+    g_auto(MskPlacements) rows = {0};
+
+    if (!MSK_READING_STORE(reading, msk_store_placements_of_instance, placement->uuid, &rows)) {
+        return;
+    }
+    MskTargetFate fate = there != NULL && there->error == NULL
+                             ? msk_target_fate(reading->context->store, placement, there->host,
+                                               there->server, rows.tombstones)
+                             : MSK_TARGET_UNTOUCHED;
+    g_autoptr(MskPlacement) after = NULL;
+
+    if (fate == MSK_TARGET_UNTOUCHED) {
+        after = msk_placement_moved(placement, reading->host);
+        after->is_presumed = placement->is_presumed;
+    } else if (fate == MSK_TARGET_STOPPED) {
+        after = msk_placement_moved(placement, there->host);
+        after->wish = MSK_GUEST_WANTED_STOPPED;
+    }
+    const MskPlacementChange change = {placement, after, MSK_TOMBSTONE_EVACUATED};
+
+    (void) MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change,
+                             1); /* or the next reading does it */
+}
+
 void
 msk_settle_target(MskHostReading *reading, const MskPlacement *placement)
 {
@@ -557,11 +595,6 @@ msk_settle_target(MskHostReading *reading, const MskPlacement *placement)
                             "is off, run: masakari-manage host confirm-off %s",
                             placement->uuid, target->name, target->name);
     } else {
-        g_autoptr(MskPlacement) settled = msk_placement_moved(placement, reading->host);
-        MskPlacementChange change = {placement, settled, MSK_TOMBSTONE_NONE};
-
-        settled->is_presumed = placement->is_presumed;
-        (void) MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease,
-                                 &change, 1); /* or the next reading does it */
+        end_evacuation(reading, placement, there);
     }
 }

@@ -62,11 +62,13 @@ void msk_settle_target(MskHostReading *reading, const MskPlacement *placement);
 bool msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServer *server,
                          const GPtrArray *tombstones);
 
-/** msk_may_be_defined_by_move: an evacuation defines a domain on its target, also one whose start
- *  has failed, and that is no owner's stop. Where libvirtd has no reason for the stop, a report of
- *  the target's monitor since the evacuation began tells. @server: the stopped domain there. */
-bool msk_may_be_defined_by_move(MskStore *store, const MskPlacement *placement,
-                                const MskServer *server);
+/* What its owner has done with an instance on the target of its evacuation. */
+typedef enum { MSK_TARGET_UNTOUCHED, MSK_TARGET_STOPPED, MSK_TARGET_DELETED } MskTargetFate;
+
+/** msk_target_fate: for a @target that answers. @server: (nullable) the domain there. */
+MskTargetFate msk_target_fate(MskStore *store, const MskPlacement *placement,
+                              const MskKvmHost *target, const MskServer *server,
+                              const GPtrArray *tombstones);
 
 /** msk_discard_stale_save: for a domain with a tombstone and a managed save image. Once the
  * instance runs on another host, that memory no longer matches its disks, and any later start here

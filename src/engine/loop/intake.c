@@ -102,7 +102,13 @@ add_sign(const Report *self)
          msk_age_us(self->arrived_at, record->evidence.reported_at) > MSK_SYNCED_SKEW_US)) {
         at = msk_later_of(at, msk_time_add(record->evidence.reported_at, 1));
     }
-    if (source == MSK_SIGN_CLUSTER && is_dated && msk_is_later(at, record->evidence.reported_at)) {
+    /* The engine has fenced a living host, and its cluster may not have noticed that yet. */
+    bool is_death_unreported =
+        record->state == MSK_HOST_DOWN &&
+        !msk_is_later(record->evidence.reported_at, record->evidence.alive_at);
+
+    if (source == MSK_SIGN_CLUSTER && (is_dated || is_death_unreported) &&
+        msk_is_later(at, record->evidence.reported_at)) {
         at = place_late_return(self, at);
     }
     /* However old it is, the host itself has just delivered it. */

@@ -26,6 +26,29 @@ can_be_asked(const MskRecoveryContext *context, const MskServer *server)
                MSK_SIGNS_STEADY;
 }
 
+typedef enum { FOUND_ACTIVE, FOUND_STOPPED, FOUND_CRASHED } Found;
+
+/* Of a server that does not run. With the task of a late target, Nova no longer notices what
+ * becomes of it, so its monitor's notifications tell. @records: MskInstanceRecord */
+static Found
+explain_standstill(const MskServer *server, const GPtrArray *actions, const GPtrArray *records)
+{
+    bool is_stopped = server->power_state == MSK_POWER_OFF;
+    bool is_paused = false; /* by its storage */
+
+    for (unsigned i = 0; i < records->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(records, i);
+
+        if (record->state != MSK_AT_REST && record->need != MSK_NEED_RESUME) {
+            return FOUND_CRASHED;
+        }
+        is_paused = is_paused || record->state != MSK_AT_REST;
+        is_stopped = is_stopped ||
+                     record->stopped_at.wall_us > msk_last_new_process_us(actions) + G_USEC_PER_SEC;
+    }
+    return is_stopped ? FOUND_STOPPED : is_paused ? FOUND_ACTIVE : FOUND_CRASHED;
+}
+
 static bool
 repair(const MskJob *job, const MskMigration *failed, GError **error)
 {
@@ -49,39 +72,29 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
                             !msk_was_rebuilt_before(actions, failed->updated_us))) {
         return actions != NULL;
     }
-    const MskAct reset = {.kind = runs ? MSK_ACT_RESET_TO_ACTIVE : MSK_ACT_RESET_TO_ERROR,
+    g_autoptr(GPtrArray) records = NULL;
+
+    if (!runs && msk_store_records_of_instance(job->context->store, uuid, &records, error) !=
+                     MSK_STORE_DONE) {
+        return false;
+    }
+    Found found = runs ? FOUND_ACTIVE : explain_standstill(server, actions, records);
+    const MskAct reset = {.kind = found == FOUND_ACTIVE ? MSK_ACT_RESET_TO_ACTIVE
+                                                        : MSK_ACT_RESET_TO_ERROR,
                           .purpose = MSK_FOR_CLEANUP,
                           .instance_uuid = uuid};
     const MskAct stop = {.kind = MSK_ACT_STOP, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};
 
-    if (!runs) {
-        g_autoptr(GPtrArray) records = NULL;
-        bool is_stopped = server->power_state == MSK_POWER_OFF;
-        bool is_down = false;
-
-        if (msk_store_records_of_instance(job->context->store, uuid, &records, error) !=
-            MSK_STORE_DONE) {
-            return false;
-        }
-        /* With that task, Nova no longer notices that a guest has powered itself off. */
-        for (unsigned i = 0; i < records->len; i++) {
-            const MskInstanceRecord *record = g_ptr_array_index(records, i);
-
-            is_down = is_down || record->state != MSK_AT_REST;
-            is_stopped = is_stopped || record->stopped_at.wall_us >
-                                           msk_last_new_process_us(actions) + G_USEC_PER_SEC;
-        }
-        if (!is_stopped || is_down) {
-            return true; /* it has crashed, and its own recovery resets it */
-        }
+    if (found == FOUND_CRASHED) {
+        return true; /* its own recovery resets it */
     }
     if (!msk_job_act(job, NULL, &reset, error) ||
-        (!runs && !msk_job_act(job, NULL, &stop, error))) {
+        (found == FOUND_STOPPED && !msk_job_act(job, NULL, &stop, error))) {
         return false;
     }
     log_info("Instance %s is %s on host %s, and Nova shows that again: host %s had taken an old "
              "request to evacuate it",
-             uuid, runs ? "running" : "stopped", server->host, failed->dest_host);
+             uuid, found == FOUND_ACTIVE ? "active" : "stopped", server->host, failed->dest_host);
     return true;
 }
 

@@ -218,7 +218,7 @@ const MskWorkBackend msk_nova_work_backend = {
     .examine = examine,
     .set_closed = msk_nova_set_closed,
     .is_closed = msk_nova_is_closed,
-    .find_arrival = find_arrival,
+    .find_pending = find_arrival,
     .observe = observe,
     .request = request,
 };

@@ -220,11 +220,11 @@ finish(Run *self)
         return wait_for(self, "instances of the host are down, and wait for their recovery; see "
                               "'masakari-status hosts'");
     }
-    g_autofree char *arrival = work->kind == MSK_WORK_DRAIN && self->backend->find_arrival != NULL
-                                   ? self->backend->find_arrival(self->context, work->host)
+    g_autofree char *pending = work->kind == MSK_WORK_DRAIN
+                                   ? self->backend->find_pending(self->context, work->host)
                                    : NULL;
 
-    return arrival != NULL ? wait_for(self, arrival) : end_work(self, NULL);
+    return pending != NULL ? wait_for(self, pending) : end_work(self, NULL);
 }
 
 /* ---- the plan ---------------------------------------------------------------------------- */
@@ -448,9 +448,10 @@ take_turn(Run *self)
     if (!msk_work_is_for_host(work) && msk_work_count_steps(work, MSK_STEP_DONE) > 0) {
         return finish(self);
     }
-    /* The instance may have left its host just before that failed. */
-    if (work->kind == MSK_WORK_STOP && self->turn.has_host_failed && !self->turn.is_cancelled &&
-        pending->len > 0 && msk_follow_stop(&self->claim, g_ptr_array_index(pending, 0))) {
+    /* The instance may have left its host just before that fell silent. */
+    if (work->kind == MSK_WORK_STOP && self->turn.action != MSK_WORK_GO_ON &&
+        !self->turn.is_cancelled && pending->len > 0 &&
+        msk_follow_stop(&self->claim, g_ptr_array_index(pending, 0))) {
         return msk_job_sleep(self->claim.job, MSK_GATE_POLL_US);
     }
     if (self->turn.action == MSK_WORK_GIVE_UP) {

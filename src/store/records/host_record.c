@@ -85,29 +85,12 @@ msk_host_stalls(const MskHostRecord *self, const char *instance_uuid)
     return msk_host_lacks_storage(self) && msk_host_outage_hit(self, instance_uuid);
 }
 
-bool
-msk_storage_fencing_is_cancelled(const MskHostRecord *self)
+MskLossWish
+msk_host_loss_wish(const MskHostRecord *self)
 {
-    return self->storage.wish == MSK_LOSS_KEEP || self->storage.wish == MSK_LOSS_FENCE_CANCELLED;
-}
+    bool is_cancelled = self->wish.is_cancelled && msk_host_state_is_undecided(self->state);
 
-void
-msk_storage_fencing_cancel(MskHostRecord *self)
-{
-    if (!msk_storage_fencing_is_cancelled(self) && self->storage.wish != MSK_LOSS_WITHDRAWN) {
-        self->storage.wish =
-            self->storage.wish == MSK_LOSS_FENCE ? MSK_LOSS_FENCE_CANCELLED : MSK_LOSS_KEEP;
-    }
-}
-
-void
-msk_host_record_end_cancellation(MskHostRecord *self)
-{
-    if (self->wish.is_cancelled && msk_storage_fencing_is_cancelled(self)) {
-        self->storage.wish =
-            self->storage.wish == MSK_LOSS_KEEP ? MSK_LOSS_BY_OPTIONS : MSK_LOSS_FENCE;
-    }
-    self->wish.is_cancelled = false;
+    return is_cancelled && msk_host_lacks_storage(self) ? MSK_LOSS_KEEP : self->storage.wish;
 }
 
 void

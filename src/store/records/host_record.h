@@ -76,9 +76,7 @@ typedef struct {
 typedef enum {
     MSK_LOSS_BY_OPTIONS,
     MSK_LOSS_FENCE,
-    MSK_LOSS_KEEP,            /* its recovery was cancelled */
-    MSK_LOSS_FENCE_CANCELLED, /* the same after a request, which a retry brings back */
-    MSK_LOSS_WITHDRAWN,       /* a request was taken back before it had led to a recovery */
+    MSK_LOSS_KEEP, /* a request was withdrawn, or a cancelled recovery has ended */
 } MskLossWish;
 
 /* Whether the scheduler was told to avoid the host. */
@@ -163,12 +161,8 @@ bool msk_guest_may_wait_for_disks(const MskHostRecord *self, const char *instanc
 /** msk_host_stalls: whether the instance cannot reach its disks on this host now. */
 bool msk_host_stalls(const MskHostRecord *self, const char *instance_uuid);
 
-/** msk_storage_fencing_cancel: the host is not fenced for its present storage outage. */
-void msk_storage_fencing_cancel(MskHostRecord *self);
-bool msk_storage_fencing_is_cancelled(const MskHostRecord *self);
-
-/** msk_host_record_end_cancellation: an operator lets its recovery go on. */
-void msk_host_record_end_cancellation(MskHostRecord *self);
+/** msk_host_loss_wish: Returns: storage.wish, but KEEP while its fencing is cancelled. */
+MskLossWish msk_host_loss_wish(const MskHostRecord *self);
 
 void msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now);
 

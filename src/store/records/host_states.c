@@ -45,11 +45,8 @@ static const char *const sign_names[] = {
     [MSK_SIGN_BOOT] = "boot",       [MSK_SIGN_CLUSTER] = "cluster",
     [MSK_SIGN_ENGINE] = "engine",   [MSK_SIGN_OPERATOR] = "operator",
 };
-static const char *const loss_wish_names[] = {[MSK_LOSS_BY_OPTIONS] = "none",
-                                              [MSK_LOSS_FENCE] = "fence",
-                                              [MSK_LOSS_KEEP] = "keep",
-                                              [MSK_LOSS_FENCE_CANCELLED] = "cancelled",
-                                              [MSK_LOSS_WITHDRAWN] = "withdrawn"};
+static const char *const loss_wish_names[] = {
+    [MSK_LOSS_BY_OPTIONS] = "none", [MSK_LOSS_FENCE] = "fence", [MSK_LOSS_KEEP] = "keep"};
 static const char *const closure_names[] = {
     [MSK_HOST_OPEN] = "open", [MSK_HOST_CLOSING] = "closing", [MSK_HOST_CLOSED] = "closed"};
 

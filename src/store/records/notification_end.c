@@ -89,12 +89,6 @@ write_host(MskDb *db, const MskHostRecord *before, bool is_cancelled, GError **e
 {
     g_autoptr(MskHostRecord) host = msk_host_record_copy(before);
 
-    /* That wish ends when the host is spared, but the cancellation is for the whole outage. */
-    if (is_cancelled && msk_host_lacks_storage(host) && msk_host_state_is_undecided(host->state)) {
-        msk_storage_fencing_cancel(host);
-    } else if (!is_cancelled) {
-        msk_host_record_end_cancellation(host);
-    }
     host->wish.is_cancelled = is_cancelled;
     make_due(&host->attempts);
     return msk_store_write_host_record(db, before, host, error);

@@ -7,7 +7,7 @@
 
 #define COLUMNS                                                                                    \
     "instance_uuid, host_uuid, target_uuid, version, wish, protected, name, definition, "          \
-    "memory_mib, priority, autostart, last_seen, is_presumed, source_read_after"
+    "memory_mib, priority, autostart, last_seen, is_presumed, source_read_after, targeted_at"
 #define PLACEMENTS "SELECT " COLUMNS " FROM masakari_c_placements"
 #define TOMBSTONES "SELECT instance_uuid, host_uuid, kind FROM masakari_c_tombstones"
 
@@ -136,6 +136,7 @@ read_placement(MskDbStatement *row)
     self->last_seen = (MskLastSeen) msk_db_int(row, 11);
     self->is_presumed = msk_db_int(row, 12) != 0;
     self->source_read_after = msk_db_int(row, 13);
+    self->targeted_at.us = msk_db_int(row, 14);
     return self;
 }
 
@@ -284,20 +285,29 @@ msk_store_remove_outdated_tombstone(MskDb *db, const char *instance_uuid, const 
         error);
 }
 
+/* @before: (nullable) */
 static bool
-write_placement(MskDb *db, const MskPlacement *self, int64_t version, GError **error)
+write_placement(MskDb *db, const MskPlacement *before, const MskPlacement *self, GError **error)
 {
-    return msk_db_run(db,
-                      "REPLACE INTO masakari_c_placements (" COLUMNS
-                      ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                      MSK_DB_ARGS(MSK_DB_T(self->uuid), MSK_DB_T(self->host_uuid),
-                                  msk_rows_key(self->target_uuid), MSK_DB_I(version),
-                                  MSK_DB_T(wish_names[self->wish]), MSK_DB_I(self->is_protected),
-                                  MSK_DB_T(self->name), MSK_DB_T(self->definition),
-                                  MSK_DB_I((int64_t) self->memory_mib), MSK_DB_I(self->priority),
-                                  MSK_DB_I(self->autostart), MSK_DB_I(self->last_seen),
-                                  MSK_DB_I(self->is_presumed), MSK_DB_I(self->source_read_after)),
-                      NULL, error);
+    int64_t version = before != NULL ? before->version + 1 : 1;
+    MskRecordClock clock = {.now = before != NULL ? before->targeted_at : (MskRecordTime){0}};
+
+    if (self->target_uuid != NULL &&
+        (before == NULL || g_strcmp0(before->target_uuid, self->target_uuid) != 0) &&
+        !(msk_record_clock_read(db, &clock, error) && msk_record_clock_save(db, &clock, error))) {
+        return false;
+    }
+    return msk_db_run(
+        db,
+        "REPLACE INTO masakari_c_placements (" COLUMNS
+        ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+        MSK_DB_ARGS(
+            MSK_DB_T(self->uuid), MSK_DB_T(self->host_uuid), msk_rows_key(self->target_uuid),
+            MSK_DB_I(version), MSK_DB_T(wish_names[self->wish]), MSK_DB_I(self->is_protected),
+            MSK_DB_T(self->name), MSK_DB_T(self->definition), MSK_DB_I((int64_t) self->memory_mib),
+            MSK_DB_I(self->priority), MSK_DB_I(self->autostart), MSK_DB_I(self->last_seen),
+            MSK_DB_I(self->is_presumed), MSK_DB_I(self->source_read_after), MSK_DB_I(clock.now.us)),
+        NULL, error);
 }
 
 static bool
@@ -359,7 +369,7 @@ write_change(MskDb *db, const MskPlacementChange *change, GError **error)
                                   MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error);
     } else {
         done = done && set_tombstone(db, after->host_uuid, uuid, MSK_TOMBSTONE_NONE, error) &&
-               write_placement(db, after, version + 1, error) &&
+               write_placement(db, before, after, error) &&
                (before == NULL ||
                 follow_change(db, before, after, change->leaves == MSK_TOMBSTONE_MIGRATED, error));
     }
@@ -401,8 +411,7 @@ msk_store_set_wish_on_target(MskDb *db, const char *instance_uuid, const char *h
     return msk_db_run(
         db,
         "UPDATE masakari_c_placements SET wish = ?, version = version + 1 "
-        "WHERE instance_uuid = ? AND target_uuid = ? "
-        "AND host_uuid IN (SELECT host_uuid FROM masakari_c_host_states WHERE evacuating_at < ?) "
+        "WHERE instance_uuid = ? AND target_uuid = ? AND targeted_at < ? "
         "AND target_uuid NOT IN (SELECT host_uuid FROM masakari_c_tombstones WHERE instance_uuid = "
         "?)",
         MSK_DB_ARGS(MSK_DB_T(wish_names[wish]), MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid),

@@ -33,7 +33,8 @@ typedef struct {
     /* (nullable) An evacuation may have started it on this host. Until that is known, it may start
      * nowhere else. */
     char *target_uuid;
-    int64_t version; /* grows with every change */
+    MskRecordTime targeted_at; /* when that was stored; the store sets it */
+    int64_t version;           /* grows with every change */
     MskGuestWish wish;
     bool is_protected; /* it is evacuated when its host fails */
     char *name;

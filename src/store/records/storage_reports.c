@@ -191,7 +191,7 @@ follow_report(MskRecordChange *change, void *data)
 
         /* The operator cancelled the fencing for this outage only. Once the host's monitor reports
          * that the storage works again, a later failure of the host must be recovered. */
-        if (data != NULL && msk_storage_fencing_is_cancelled(change->host) &&
+        if (data != NULL && msk_host_loss_wish(change->host) == MSK_LOSS_KEEP &&
             evidence->standing_report == MSK_ABSENCE_NONE && evidence->proof_kind == NULL) {
             change->host->wish.is_cancelled = false;
         }

@@ -16,6 +16,7 @@ CREATE TABLE IF NOT EXISTS masakari_c_placements (
     last_seen INTEGER NOT NULL DEFAULT 0,
     is_presumed INTEGER NOT NULL DEFAULT 0,
     source_read_after BIGINT NOT NULL DEFAULT 0,
+    targeted_at BIGINT NOT NULL DEFAULT 0,
     PRIMARY KEY (instance_uuid)
 ) ENGINE=InnoDB;
 CREATE INDEX IF NOT EXISTS masakari_c_placements_host_idx ON masakari_c_placements (host_uuid);
