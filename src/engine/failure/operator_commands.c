@@ -647,23 +647,20 @@ check_storage(const MskOperator *self, const MskHostRecord *status, bool *ret_ha
 bool
 msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
-    bool is_at_rest = msk_host_record_is_at_rest(status) && !status->wish.maintenance;
-    bool has_outage_ended = false;
-
-    /* Of such a host, an outage may be all that there is to end. */
-    if (is_at_rest && !check_storage(self, status, &has_outage_ended, error)) {
-        return false;
-    }
-    if (has_outage_ended) {
-        return true;
-    }
     int64_t since_us = msk_now_us();
     MskLife life = read_life(self, status);
     Command command = {.who = self,
                        .maintenance_since =
                            status->wish.maintenance ? status->since : (MskRecordTime){0},
                        .is_forced_down = life.is_forced_down || is_closed(self, status)};
+    bool has_outage_ended = false;
 
+    /* Of a host that is in service, an outage may be all that there is to end. */
+    if (!status->attempts.is_claimed && !can_return(status, &command, NULL)) {
+        return check_storage(self, status, &has_outage_ended, error) &&
+               (has_outage_ended ||
+                (check_no_drain(self, status, error) && can_return(status, &command, error)));
+    }
     if (!check_no_drain(self, status, error) || !can_return(status, &command, error)) {
         return false;
     }
@@ -678,7 +675,7 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
                                                                          : life.reason,
                       self->context->host_backend->has_services ? " and its nova-compute" : "");
     }
-    if ((!is_at_rest && !check_storage(self, status, &has_outage_ended, error)) ||
+    if (!check_storage(self, status, &has_outage_ended, error) ||
         !store(status->host, store_sign_of_life, &command, error)) {
         return false;
     }

@@ -309,9 +309,7 @@ read_stall(const Watch *self, const MskInstanceRecord *record)
     bool has_run = true;
 
     if (backend->has_run_since != NULL && msk_down_was_lost_with_host(record) &&
-        !backend->has_run_since(self->job->context, record->uuid,
-                                (MskWallTime){record->failed_at.wall_us - MSK_CLOCK_SKEW_US},
-                                &has_run)) {
+        !backend->has_run_since(self->job->context, record->uuid, record->failed_at, &has_run)) {
         return MSK_STALL_UNKNOWN;
     }
     return has_run ? MSK_STALL_PAUSED : MSK_STALL_NONE;

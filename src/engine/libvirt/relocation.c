@@ -587,6 +587,9 @@ msk_settle_target(MskHostReading *reading, const MskPlacement *placement)
 
     if (search.runs != NULL) {
         (void) store_move(reading, placement, search.runs->host, MSK_TOMBSTONE_EVACUATED);
+    } else if (msk_reading_state(reading, placement->uuid) == MSK_VM_ACTIVE) {
+        /* An operator has brought it back, so its target has only an outdated copy. */
+        (void) store_move(reading, placement, reading->host, MSK_TOMBSTONE_NONE);
     } else if (target != NULL && target->segment_uuid != NULL &&
                (!target->is_off || target->is_cut_off) && (there == NULL || there->error != NULL)) {
         msk_reading_problem(reading,

@@ -3,7 +3,6 @@
 
 #include "engine/core/host_backend.h"
 #include "engine/core/records.h"
-#include "engine/instance/instance_backend.h"
 #include "engine/move/move_turn.h"
 #include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
@@ -249,50 +248,13 @@ leave(MskEvacuation *self, const MskInstance *instance, MskMoveRow *last, const 
     }
 }
 
-static bool
-end_give_up(MskRecordChange *change, void *seen)
-{
-    MskInstanceRecord *record = change->instance;
-
-    if (record->since.us != ((const MskInstanceRecord *) seen)->since.us) {
-        return false;
-    }
-    record->is_given_up = false;
-    return true;
-}
-
-/* A host that was missing may have lived on, and the owner may have started the instance there.
- * Monitors report no starts, so Nova is asked. On plain KVM hosts the inventory sees it. */
-static bool
-is_still_given_up(const MskEvacuation *self, const MskInstance *instance, MskWanted wanted)
-{
-    MskRecovery *recovery = self->recovery;
-    const MskInstanceBackend *backend = recovery->context->instance_backend;
-    const MskRecordScope scope = {.host_uuid = recovery->host->uuid,
-                                  .instance_uuid = instance->uuid};
-    g_autoptr(MskInstanceRecord) record = NULL;
-    bool has_run = false;
-
-    if (!msk_evacuation_is_given_up(self, instance->uuid, wanted)) {
-        return false;
-    }
-    if (backend->has_run_since == NULL || instance->is_leaving ||
-        !msk_recovery_read_instance(recovery, NULL, instance->uuid, &record) || record == NULL ||
-        !backend->has_run_since(recovery->context, instance->uuid,
-                                msk_to_wall(record->since, record->ahead_us), &has_run)) {
-        return true;
-    }
-    return !has_run || !msk_recovery_change_in(recovery, &scope, end_give_up, record, NULL) ||
-           msk_evacuation_is_given_up(self, instance->uuid, wanted);
-}
-
 static void
 plan_instance(Plan *self, const MskInstance *instance)
 {
     MskWanted wanted = recall_wanted(self, instance);
     MskMoveRow *row = g_hash_table_lookup(self->last, instance->uuid);
     bool is_unfinished = row != NULL && !msk_move_has_ended(row);
-    bool is_unwanted = is_still_given_up(self->evacuation, instance, wanted);
+    bool is_unwanted = msk_evacuation_is_given_up(self->evacuation, instance->uuid, wanted);
     GArray *moves = self->evacuation->moves;
 
     (void) g_hash_table_remove(self->last, instance->uuid);

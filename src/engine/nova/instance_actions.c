@@ -49,21 +49,6 @@ time_of(const MskServerAction *action)
     return MAX(action->start_us, action->done_us);
 }
 
-/* Whether nova-compute had found the instance off before action @i, with no operation in between.
- */
-static bool
-was_off_before(const GPtrArray *actions, unsigned i)
-{
-    while (++i < actions->len) {
-        const MskServerAction *action = g_ptr_array_index(actions, i);
-
-        if (effect_of(action) != OTHER) {
-            return effect_of(action) == STOPS && !action->by_user;
-        }
-    }
-    return false;
-}
-
 MskOwnerWish
 msk_owner_wish(const GPtrArray *actions, MskWishContext context)
 {
@@ -96,8 +81,8 @@ msk_owner_wish(const GPtrArray *actions, MskWishContext context)
         }
         /* nova-compute records a stop of its own some seconds after a QEMU process has died. */
         bool by_owner =
-            action->by_user && !(action->ours && (context.stopped_by_recovery || ran_later ||
-                                                  has_run_elsewhere || was_off_before(actions, i)));
+            action->by_user &&
+            !(action->ours && (context.stopped_by_recovery || ran_later || has_run_elsewhere));
 
         if (by_owner && !(action->failed && time_of(action) < context.crashed_us)) {
             return MSK_WISH_STOPPED;

@@ -26,14 +26,20 @@ can_be_asked(const MskRecoveryContext *context, const MskServer *server)
                MSK_SIGNS_STEADY;
 }
 
-typedef enum { FOUND_ACTIVE, FOUND_STOPPED, FOUND_CRASHED } Found;
+typedef enum {
+    FOUND_ACTIVE,
+    FOUND_STOPPED,
+    FOUND_OFF, /* its crash may yet be reported, and a stop would pass for its owner's then */
+    FOUND_CRASHED,
+} Found;
 
 /* Of a server that does not run. With the task of a late target, Nova no longer notices what
  * becomes of it, so its monitor's notifications tell. @records: MskInstanceRecord */
 static Found
 explain_standstill(const MskServer *server, const GPtrArray *actions, const GPtrArray *records)
 {
-    bool is_stopped = server->power_state == MSK_POWER_OFF;
+    bool is_off = server->power_state == MSK_POWER_OFF;
+    bool is_stopped = is_off && msk_owner_wish(actions, (MskWishContext){0}) == MSK_WISH_STOPPED;
     bool is_paused = false; /* by its storage */
 
     for (unsigned i = 0; i < records->len; i++) {
@@ -46,7 +52,10 @@ explain_standstill(const MskServer *server, const GPtrArray *actions, const GPtr
         is_stopped = is_stopped ||
                      record->stopped_at.wall_us > msk_last_new_process_us(actions) + G_USEC_PER_SEC;
     }
-    return is_stopped ? FOUND_STOPPED : is_paused ? FOUND_ACTIVE : FOUND_CRASHED;
+    if (is_stopped || is_off) {
+        return is_stopped ? FOUND_STOPPED : FOUND_OFF;
+    }
+    return is_paused ? FOUND_ACTIVE : FOUND_CRASHED;
 }
 
 static bool
@@ -92,9 +101,13 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
         (found == FOUND_STOPPED && !msk_job_act(job, NULL, &stop, error))) {
         return false;
     }
-    log_info("Instance %s is %s on host %s, and Nova shows that again: host %s had taken an old "
-             "request to evacuate it",
-             uuid, found == FOUND_ACTIVE ? "active" : "stopped", server->host, failed->dest_host);
+    log_info(
+        "Instance %s was reset to %s on host %s: host %s had taken an old request to evacuate it",
+        uuid,
+        found == FOUND_ACTIVE    ? "active"
+        : found == FOUND_STOPPED ? "stopped"
+                                 : "error",
+        server->host, failed->dest_host);
     return true;
 }
 

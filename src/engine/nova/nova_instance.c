@@ -477,7 +477,7 @@ has_run_since(const MskRecoveryContext *context, const char *uuid, MskWallTime s
 {
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(context->compute, NULL, uuid, NULL);
 
-    *ret = actions != NULL && msk_has_run_since(actions, since.wall_us);
+    *ret = actions != NULL && msk_has_run_since(actions, since.wall_us - MSK_CLOCK_SKEW_US);
     return actions != NULL;
 }
 

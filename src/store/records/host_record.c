@@ -89,8 +89,12 @@ MskLossWish
 msk_host_loss_wish(const MskHostRecord *self)
 {
     bool is_cancelled = self->wish.is_cancelled && msk_host_state_is_undecided(self->state);
+    /* An outage that began during a false alarm is not what the operator has cancelled. */
+    bool is_of_outage = msk_host_lacks_storage(self) &&
+                        (self->storage.is_cause ||
+                         !msk_is_later(self->storage.lost_at, self->evidence.missing_since));
 
-    return is_cancelled && msk_host_lacks_storage(self) ? MSK_LOSS_KEEP : self->storage.wish;
+    return is_cancelled && is_of_outage ? MSK_LOSS_KEEP : self->storage.wish;
 }
 
 void
