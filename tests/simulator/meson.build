@@ -5,7 +5,7 @@ simulator_suites = get_option('b_sanitize').contains('thread') ? ['simulator'] :
 # has no hooks for tests.
 wrapped = []
 foreach name : ['g_get_real_time', 'g_get_monotonic_time', 'g_uuid_string_random', 'msk_store_look',
-    'msk_store_read', 'msk_store_write', 'msk_store_claim_finish',
+    'msk_store_read', 'msk_store_write', 'msk_store_write_lazily', 'msk_store_claim_finish',
     'msk_store_write_event', 'msk_child_process_run', 'msk_fence_agent_run']
   wrapped += '-Wl,--wrap=' + name
 endforeach

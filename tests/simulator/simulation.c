@@ -327,6 +327,7 @@ access_database(const char *what, Access access, MskStore *self, MskStoreWork wo
 WRAP_ACCESS(msk_store_look, NULL)
 WRAP_ACCESS(msk_store_read, NULL)
 WRAP_ACCESS(msk_store_write, "write to the database")
+WRAP_ACCESS(msk_store_write_lazily, "write to the database")
 
 struct MskDb;
 bool __real_msk_store_write_event(struct MskDb *db, const MskEvent *event, GError **error);

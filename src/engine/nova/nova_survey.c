@@ -576,9 +576,10 @@ relies_on_unknown_room(const MskSurvey *survey)
     return false;
 }
 
-/* Returns: (transfer container) the unread hypervisors of all failed hosts, and of @n others. */
+/* Returns: (transfer container) the unread hypervisors of all failed hosts, and of @n others.
+ * @by_records: Nova has not said yet which hosts are usable. */
 static GPtrArray *
-choose_unread(const MskSurvey *survey, const GPtrArray *hypervisors, unsigned n)
+choose_unread(const MskSurvey *survey, const GPtrArray *hypervisors, unsigned n, bool by_records)
 {
     GPtrArray *chosen = g_ptr_array_new();
     unsigned n_others = 0;
@@ -590,7 +591,9 @@ choose_unread(const MskSurvey *survey, const GPtrArray *hypervisors, unsigned n)
         if (host == NULL || host->is_room_known || hypervisor->is_read) {
             continue;
         }
-        if (host->instances != NULL || ((host->is_usable || host->is_reserved) && n_others++ < n)) {
+        bool is_usable = by_records ? host->is_in_service : host->is_usable;
+
+        if (host->instances != NULL || ((is_usable || host->is_reserved) && n_others++ < n)) {
             g_ptr_array_add(chosen, hypervisor);
         }
     }
@@ -678,6 +681,7 @@ typedef struct {
     const char *request_id; /* (nullable) */
     GError *error;          /* (nullable) without which there is no survey */
     GPtrArray *hypervisors; /* (nullable) MskHypervisor */
+    GPtrArray *first;       /* (nullable) those of them that are read beside Nova's lists */
     GError *room_error;     /* (nullable) */
 } Reading;
 
@@ -698,21 +702,18 @@ read_hypervisors(void *data)
     Reading *self = data;
     MskComputeCall call = {.request_id = self->request_id};
 
-    if (self->survey->scope == MSK_SURVEY_RECOVERY) {
-        MskNovaState *state = msk_nova_state(self->context);
-
-        self->hypervisors = recall_hypervisors(state);
-        if (self->hypervisors == NULL &&
-            msk_heartbeats_took_us(state->heartbeats) > MSK_SURVEY_US) {
-            g_set_error_literal(&self->room_error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                                "Nova's lists take too long, as they do while a cell hangs");
-            return;
-        }
+    if (self->first != NULL) {
+        (void) read_room_of(self, self->first); /* it notes the error */
+        return;
     }
-    if (self->hypervisors == NULL) {
-        self->hypervisors = msk_compute_list_hypervisors(
-            self->context->compute, &call, time_left(self->survey->until_us), &self->room_error);
+    if (self->survey->scope == MSK_SURVEY_RECOVERY &&
+        msk_heartbeats_took_us(msk_nova_state(self->context)->heartbeats) > MSK_SURVEY_US) {
+        g_set_error_literal(&self->room_error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                            "Nova's lists take too long, as they do while a cell hangs");
+        return;
     }
+    self->hypervisors = msk_compute_list_hypervisors(
+        self->context->compute, &call, time_left(self->survey->until_us), &self->room_error);
     if (self->hypervisors != NULL && self->hypervisors->len <= FIRST_HOSTS) {
         (void) read_room_of(self, self->hypervisors); /* it notes the error */
     }
@@ -724,11 +725,13 @@ static void
 add_room(Reading *self)
 {
     MskSurvey *survey = self->survey;
-    unsigned n = survey->scope == MSK_SURVEY_RECOVERY ? FIRST_HOSTS : UINT_MAX;
+    unsigned n = survey->scope != MSK_SURVEY_RECOVERY ? UINT_MAX
+                 : self->first == NULL                ? FIRST_HOSTS
+                                                      : 0;
 
     msk_nova_add_placement(survey, self->hypervisors);
-    for (bool goes_on = self->room_error == NULL; goes_on; n *= 2) {
-        g_autoptr(GPtrArray) next = choose_unread(survey, self->hypervisors, n);
+    for (bool goes_on = self->room_error == NULL; goes_on; n = MAX(2 * n, FIRST_HOSTS)) {
+        g_autoptr(GPtrArray) next = choose_unread(survey, self->hypervisors, n, false);
 
         goes_on = read_room_of(self, next);
         msk_nova_add_placement(survey, next);
@@ -765,6 +768,12 @@ msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **e
     if (survey->scope == MSK_SURVEY_HOSTS || survey->skips_placement) {
         read_nova(&self);
     } else {
+        if (survey->scope == MSK_SURVEY_RECOVERY) {
+            self.hypervisors = recall_hypervisors(msk_nova_state(context));
+        }
+        if (self.hypervisors != NULL) {
+            self.first = choose_unread(survey, self.hypervisors, FIRST_HOSTS, true);
+        }
         (void) msk_task_beside(read_nova, read_hypervisors, &self, 0); /* both run */
     }
     if (self.error == NULL && self.hypervisors != NULL) {
@@ -773,6 +782,7 @@ msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **e
     if (self.error == NULL && self.room_error != NULL) {
         msk_survey_add_gap(survey, "the room on the hosts", self.room_error);
     }
+    g_clear_pointer(&self.first, g_ptr_array_unref);
     g_clear_pointer(&self.hypervisors, g_ptr_array_unref);
     g_clear_error(&self.room_error);
     if (self.error != NULL) {

@@ -57,6 +57,9 @@ typedef enum {
     MSK_DB_CREATE, /* made when missing */
 } MskDbMode;
 
+/* When a commit is on the disk. A server has its own settings for that. */
+typedef enum { MSK_DURABLE_AT_ONCE, MSK_DURABLE_WITH_NEXT } MskDurability;
+
 /* The interface of a database driver. The functions take the connection that open() returned. */
 typedef struct {
     const char *name;
@@ -109,13 +112,14 @@ typedef struct {
 /* The part of a connection that is the same for all; a driver's own struct begins with it. */
 struct MskDb {
     const MskDbDriver *driver;
-    GHashTable *statements; /* the cache: SQL to idle MskDbStatement */
-    uint64_t uses;          /* a counter for least-recently-used eviction */
-    uint64_t n_writes;      /* counts calls of msk_db_run */
-    int64_t now_us;         /* of this transaction, once it was asked for; else 0 */
-    bool broken;            /* set by the driver: close it rather than use it again */
-    bool again;             /* set by the driver: retrying the transaction may succeed */
-    bool commit_lost;       /* a COMMIT of this work was sent, now or before, and got no answer */
+    GHashTable *statements;   /* the cache: SQL to idle MskDbStatement */
+    uint64_t uses;            /* a counter for least-recently-used eviction */
+    uint64_t n_writes;        /* counts calls of msk_db_run */
+    int64_t now_us;           /* of this transaction, once it was asked for; else 0 */
+    MskDurability durability; /* of the transaction that begins next */
+    bool broken;              /* set by the driver: close it rather than use it again */
+    bool again;               /* set by the driver: retrying the transaction may succeed */
+    bool commit_lost;         /* a COMMIT of this work was sent, now or before, and got no answer */
     /* Set by the driver when an index is missing; queries then omit their index hints. */
     bool lacks_index;
     int64_t opened_mono_us;

@@ -9,6 +9,7 @@
 typedef struct {
     MskStoreWork work;
     void *data;
+    MskDurability durability;
     MskStoreResult result;
     GError *error; /* (nullable) of a result that is FAILED */
     bool done;
@@ -102,7 +103,8 @@ run_group(MskDb *db, void *data, GError **error)
 static void
 write_alone(MskGroupCommit *self, Writer *writer)
 {
-    writer->result = self->write(self->store, writer->work, writer->data, &writer->error);
+    writer->result =
+        self->write(self->store, writer->durability, writer->work, writer->data, &writer->error);
 }
 
 /* Gives the error to every writer of the group. */
@@ -129,7 +131,8 @@ write_group(MskGroupCommit *self, Group *group)
         write_alone(self, group->writers[0]);
         return;
     }
-    if (self->write(self->store, run_group, group, &failure) != MSK_STORE_FAILED) {
+    if (self->write(self->store, MSK_DURABLE_AT_ONCE, run_group, group, &failure) !=
+        MSK_STORE_FAILED) {
         return;
     }
     if (group->culprit == NULL || group->commit_lost) {
@@ -167,9 +170,11 @@ lead(MskGroupCommit *self)
 }
 
 MskStoreResult
-msk_group_commit_write(MskGroupCommit *self, MskStoreWork work, void *data, GError **error)
+msk_group_commit_write(MskGroupCommit *self, MskDurability durability, MskStoreWork work,
+                       void *data, GError **error)
 {
-    Writer writer = {.work = work, .data = data, .result = MSK_STORE_FAILED};
+    Writer writer = {
+        .work = work, .data = data, .durability = durability, .result = MSK_STORE_FAILED};
 
     g_cond_init(&writer.turn);
     g_mutex_lock(&self->mutex);

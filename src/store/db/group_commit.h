@@ -20,7 +20,8 @@
 typedef struct MskGroupCommit MskGroupCommit;
 
 /** MskWriteFunc: runs @work in a transaction of its own; @store: as given to new(). */
-typedef MskStoreResult (*MskWriteFunc)(void *store, MskStoreWork work, void *data, GError **error);
+typedef MskStoreResult (*MskWriteFunc)(void *store, MskDurability durability, MskStoreWork work,
+                                       void *data, GError **error);
 
 /** msk_group_commit_new: @write: runs the transactions. Returns: (transfer full) */
 MskGroupCommit *msk_group_commit_new(MskWriteFunc write, void *store);
@@ -30,7 +31,7 @@ void msk_group_commit_free(MskGroupCommit *self);
  * msk_group_commit_write: runs @work in a transaction shared with other writers. One writer's
  * failure or refusal does not affect the others.
  */
-MskStoreResult msk_group_commit_write(MskGroupCommit *self, MskStoreWork work, void *data,
-                                      GError **error);
+MskStoreResult msk_group_commit_write(MskGroupCommit *self, MskDurability durability,
+                                      MskStoreWork work, void *data, GError **error);
 /** msk_group_commit_waiting: how many wait for a leader; for tests. */
 unsigned msk_group_commit_waiting(MskGroupCommit *self);

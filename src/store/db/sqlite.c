@@ -21,7 +21,8 @@ typedef struct {
     sqlite3 *handle;
     char *path;
     unsigned busy_timeout_ms;
-    dev_t device; /* these two identify the open file */
+    MskDurability durability; /* that is set on the connection */
+    dev_t device;             /* these two identify the open file */
     ino_t inode;
 } Sqlite;
 
@@ -239,10 +240,28 @@ open_connection(const char *location, MskDbMode mode, unsigned busy_timeout_ms, 
     return &self->db;
 }
 
+/* The write-ahead log keeps the order of commits, so the next sync covers a lazy one too. */
+static bool
+set_durability(Sqlite *self, GError **error)
+{
+    MskDurability wanted = self->db.durability;
+
+    if (wanted != self->durability &&
+        !script(&self->db,
+                wanted == MSK_DURABLE_AT_ONCE ? "PRAGMA synchronous = FULL"
+                                              : "PRAGMA synchronous = NORMAL",
+                error)) {
+        return false;
+    }
+    self->durability = wanted;
+    return true;
+}
+
 static bool
 begin(MskDb *db, bool write, GError **error)
 {
     return check_is_in_place((const Sqlite *) db, error) &&
+           (!write || set_durability((Sqlite *) db, error)) &&
            msk_db_run(db, write ? "BEGIN IMMEDIATE" : "BEGIN", MSK_DB_NO_ARGS, NULL, error);
 }
 

@@ -40,6 +40,7 @@ typedef enum {
 typedef struct {
     MskStore *store;
     Access access;
+    MskDurability durability; /* of a write */
     MskStoreWork work;
     void *data;
     int64_t began_us;
@@ -139,6 +140,7 @@ attempt(Task *task, GError **error)
     db->again = false;
     db->commit_lost = false;
     db->now_us = 0;
+    db->durability = task->durability;
     /* BEGIN and COMMIT would be two of three round trips to a server. */
     MskStoreResult result = task->access == ACCESS_LOOK && store->driver->is_server
                                 ? task->work(db, task->data, error)
@@ -169,14 +171,9 @@ pause_before_next(const Task *task, unsigned n_attempts)
 }
 
 static MskStoreResult
-run(MskStore *self, Access access, MskStoreWork work, void *data, GError **error)
+run(Task task, GError **error)
 {
-    Task task = {.store = self,
-                 .access = access,
-                 .work = work,
-                 .data = data,
-                 .began_us = g_get_monotonic_time()};
-
+    task.began_us = g_get_monotonic_time();
     for (unsigned n = 0;; n++) {
         GError *failure = NULL;
         MskStoreResult result = attempt(&task, &failure);
@@ -199,25 +196,36 @@ run(MskStore *self, Access access, MskStoreWork work, void *data, GError **error
 MskStoreResult
 msk_store_look(MskStore *self, MskStoreWork work, void *data, GError **error)
 {
-    return run(self, ACCESS_LOOK, work, data, error);
+    return run((Task){.store = self, .access = ACCESS_LOOK, .work = work, .data = data}, error);
 }
 
 MskStoreResult
 msk_store_read(MskStore *self, MskStoreWork work, void *data, GError **error)
 {
-    return run(self, ACCESS_READ, work, data, error);
+    return run((Task){.store = self, .access = ACCESS_READ, .work = work, .data = data}, error);
 }
 
 static MskStoreResult
-run_write(void *self, MskStoreWork work, void *data, GError **error)
+run_write(void *self, MskDurability durability, MskStoreWork work, void *data, GError **error)
 {
-    return run(self, ACCESS_WRITE, work, data, error);
+    return run((Task){.store = self,
+                      .access = ACCESS_WRITE,
+                      .durability = durability,
+                      .work = work,
+                      .data = data},
+               error);
 }
 
 MskStoreResult
 msk_store_write(MskStore *self, MskStoreWork work, void *data, GError **error)
 {
-    return msk_group_commit_write(self->writes, work, data, error);
+    return msk_group_commit_write(self->writes, MSK_DURABLE_AT_ONCE, work, data, error);
+}
+
+MskStoreResult
+msk_store_write_lazily(MskStore *self, MskStoreWork work, void *data, GError **error)
+{
+    return msk_group_commit_write(self->writes, MSK_DURABLE_WITH_NEXT, work, data, error);
 }
 
 /* ---- a store ----------------------------------------------------------------------------- */

@@ -20,6 +20,10 @@ MskStoreResult msk_store_read(MskStore *self, MskStoreWork work, void *data, GEr
  *  change whose answer was lost is neither lost nor made twice. @error: also those of the commit.
  */
 MskStoreResult msk_store_write(MskStore *self, MskStoreWork work, void *data, GError **error);
+/** msk_store_write_lazily: the same, but on SQLite a power cut can undo it until the next write has
+ *  been committed. For work that is then simply done again. */
+MskStoreResult msk_store_write_lazily(MskStore *self, MskStoreWork work, void *data,
+                                      GError **error);
 /** msk_store_n_open: how many connections there are, in use and idle. */
 unsigned msk_store_n_open(MskStore *self);
 /** msk_store_dialect: the driver, for its SQL dialect; the same for all connections. */

@@ -39,7 +39,8 @@ typedef struct {
 
 /* What the store does, without its pool; only a clash is repeated. */
 static MskStoreResult
-run_transaction(void *store, MskStoreWork work, void *data, GError **error)
+run_transaction(void *store, MskDurability durability, MskStoreWork work, void *data,
+                GError **error)
 {
     World *world = store;
     MskDb *db = world->db;
@@ -55,7 +56,7 @@ run_transaction(void *store, MskStoreWork work, void *data, GError **error)
 
     if (db->again) {
         db->driver->rollback(db);
-        return run_transaction(store, work, data, error);
+        return run_transaction(store, durability, work, data, error);
     }
     if (failure != NULL) {
         g_propagate_error(error, g_steal_pointer(&failure));
@@ -138,7 +139,8 @@ static void *
 run_writer(void *data)
 {
     Writer *self = data;
-    self->result = msk_group_commit_write(self->world->group, work, self, &self->error);
+    self->result =
+        msk_group_commit_write(self->world->group, MSK_DURABLE_AT_ONCE, work, self, &self->error);
     return NULL;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/db/db.h"
 
+#include "store/db/store_private.h"
 #include "store/tables/notification_rows.h"
 #include "store/tables/segment_rows.h"
 #include "store/test_fixture.h"
@@ -257,6 +258,31 @@ test_a_file_removed_or_replaced_in_use_takes_nothing_until_it_is_back(void)
     }
 }
 
+static MskStoreResult
+read_sync_level(MskDb *db, void *ret, GError **error)
+{
+    return msk_store_result_of(
+        msk_db_number(db, "SELECT * FROM pragma_synchronous", MSK_DB_NO_ARGS, ret, error));
+}
+
+static void
+test_only_a_lazy_write_is_not_synced(void)
+{
+    Fixture fixture;
+    int64_t level = 0;
+
+    fixture_init(&fixture);
+    for (unsigned i = 0; i < 2; i++) {
+        g_assert_true(msk_store_write_lazily(fixture.store, read_sync_level, &level, NULL) ==
+                      MSK_STORE_DONE);
+        g_assert_cmpint(level, ==, 1);
+        g_assert_true(msk_store_write(fixture.store, read_sync_level, &level, NULL) ==
+                      MSK_STORE_DONE);
+        g_assert_cmpint(level, ==, 2);
+    }
+    fixture_clear(&fixture);
+}
+
 /* What a power cut would show; 2 is FULL. */
 static void
 test_connections_are_durable_and_keep_references_whole(void)
@@ -309,5 +335,7 @@ main(int argc, char **argv)
                     test_a_file_removed_or_replaced_in_use_takes_nothing_until_it_is_back);
     g_test_add_func("/sqlite/connections_are_durable_and_keep_references_whole",
                     test_connections_are_durable_and_keep_references_whole);
+    g_test_add_func("/sqlite/only_a_lazy_write_is_not_synced",
+                    test_only_a_lazy_write_is_not_synced);
     return g_test_run();
 }
