@@ -532,8 +532,16 @@ try_once(Move *self)
     if (stopped_on != NULL) {
         return succeed(self, &try, stopped_on, MSK_GUEST_WANTED_STOPPED);
     }
-    if (runs == NULL && read_target_fate(self, &try) == MSK_TARGET_DELETED) {
+    MskTargetFate fate = runs == NULL ? read_target_fate(self, &try) : MSK_TARGET_UNTOUCHED;
+
+    if (fate == MSK_TARGET_DELETED) {
         return try_again_unless_stopped(self, store(self, &try, NULL));
+    }
+    if (fate == MSK_TARGET_STARTED_AGAIN && try.placement->wish != MSK_GUEST_WANTED_RUNNING) {
+        g_autoptr(MskPlacement) wanted = msk_placement_copy(try.placement);
+
+        wanted->wish = MSK_GUEST_WANTED_RUNNING;
+        return try_again_unless_stopped(self, store(self, &try, wanted));
     }
     if (safe != MSK_DONE) {
         return safe;

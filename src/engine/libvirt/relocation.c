@@ -313,11 +313,16 @@ msk_target_fate(MskStore *store, const MskPlacement *placement, const MskKvmHost
         MSK_STORE_DONE) {
         return MSK_TARGET_UNTOUCHED;
     }
-    bool is_stop_reported =
-        record->stopped_at.wall_us > msk_to_wall(placement->targeted_at, record->ahead_us).wall_us;
+    int64_t targeted_us = msk_to_wall(placement->targeted_at, record->ahead_us).wall_us;
+    bool is_stop_reported = record->stopped_at.wall_us > targeted_us;
+    bool is_crash_reported =
+        record->need == MSK_NEED_RESTART_AFTER_CRASH && record->failed_at.wall_us > targeted_us;
 
     if (server == NULL) {
-        return is_stop_reported ? MSK_TARGET_DELETED : MSK_TARGET_UNTOUCHED;
+        return is_stop_reported || is_crash_reported ? MSK_TARGET_DELETED : MSK_TARGET_UNTOUCHED;
+    }
+    if (is_stop_reported && server->stop_reason == MSK_STOP_FAILURE && !record->is_given_up) {
+        return MSK_TARGET_STARTED_AGAIN;
     }
     /* The evacuation leaves a domain that is off too, if it does not get to start it. */
     bool has_run =
@@ -559,8 +564,9 @@ end_evacuation(MskHostReading *reading, const MskPlacement *placement, const Msk
                              : MSK_TARGET_UNTOUCHED;
     g_autoptr(MskPlacement) after = NULL;
 
-    if (fate == MSK_TARGET_UNTOUCHED) {
+    if (fate == MSK_TARGET_UNTOUCHED || fate == MSK_TARGET_STARTED_AGAIN) {
         after = msk_placement_moved(placement, reading->host);
+        after->wish = fate == MSK_TARGET_UNTOUCHED ? after->wish : MSK_GUEST_WANTED_RUNNING;
         after->is_presumed = placement->is_presumed;
     } else if (fate == MSK_TARGET_STOPPED) {
         after = msk_placement_moved(placement, there->host);

@@ -63,7 +63,12 @@ bool msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServe
                          const GPtrArray *tombstones);
 
 /* What its owner has done with an instance on the target of its evacuation. */
-typedef enum { MSK_TARGET_UNTOUCHED, MSK_TARGET_STOPPED, MSK_TARGET_DELETED } MskTargetFate;
+typedef enum {
+    MSK_TARGET_UNTOUCHED,
+    MSK_TARGET_STOPPED,
+    MSK_TARGET_STARTED_AGAIN, /* after a stop, and it has crashed since */
+    MSK_TARGET_DELETED,
+} MskTargetFate;
 
 /** msk_target_fate: for a @target that answers. @server: (nullable) the domain there. */
 MskTargetFate msk_target_fate(MskStore *store, const MskPlacement *placement,

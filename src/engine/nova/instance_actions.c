@@ -49,6 +49,23 @@ time_of(const MskServerAction *action)
     return MAX(action->start_us, action->done_us);
 }
 
+/* Whether action @i is a stop by the engine of an instance that nova-compute had found off. That
+ * only takes it out of error, and says nothing about why it is off. */
+static bool
+is_idle_stop(const GPtrArray *actions, unsigned i)
+{
+    const MskServerAction *stop = g_ptr_array_index(actions, i);
+
+    while (stop->ours && effect_of(stop) == STOPS && ++i < actions->len) {
+        const MskServerAction *before = g_ptr_array_index(actions, i);
+
+        if (effect_of(before) != OTHER) {
+            return effect_of(before) == STOPS && !before->by_user;
+        }
+    }
+    return false;
+}
+
 MskOwnerWish
 msk_owner_wish(const GPtrArray *actions, MskWishContext context)
 {
@@ -81,7 +98,7 @@ msk_owner_wish(const GPtrArray *actions, MskWishContext context)
         }
         /* nova-compute records a stop of its own some seconds after a QEMU process has died. */
         bool by_owner =
-            action->by_user &&
+            action->by_user && !is_idle_stop(actions, i) &&
             !(action->ours && (context.stopped_by_recovery || ran_later || has_run_elsewhere));
 
         if (by_owner && !(action->failed && time_of(action) < context.crashed_us)) {
@@ -294,7 +311,7 @@ find_last_stop(const GPtrArray *actions)
     for (unsigned i = 0; i < actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(actions, i);
 
-        if (g_strcmp0(action->name, "stop") == 0) {
+        if (g_strcmp0(action->name, "stop") == 0 && !is_idle_stop(actions, i)) {
             return action;
         }
     }

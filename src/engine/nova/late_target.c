@@ -26,36 +26,31 @@ can_be_asked(const MskRecoveryContext *context, const MskServer *server)
                MSK_SIGNS_STEADY;
 }
 
-typedef enum {
-    FOUND_ACTIVE,
-    FOUND_STOPPED,
-    FOUND_OFF, /* its crash may yet be reported, and a stop would pass for its owner's then */
-    FOUND_CRASHED,
-} Found;
+typedef enum { FOUND_ACTIVE, FOUND_STOPPED, FOUND_CRASHED } Found;
 
-/* Of a server that does not run. With the task of a late target, Nova no longer notices what
- * becomes of it, so its monitor's notifications tell. @records: MskInstanceRecord */
+/* Of a server that does not run. Nova shows the power state that it had before the late target, and
+ * its monitor's notifications tell what has happened since. @records: MskInstanceRecord */
 static Found
 explain_standstill(const MskServer *server, const GPtrArray *actions, const GPtrArray *records)
 {
     bool is_off = server->power_state == MSK_POWER_OFF;
-    bool is_stopped = is_off && msk_owner_wish(actions, (MskWishContext){0}) == MSK_WISH_STOPPED;
+    bool is_stopped = is_off;
     bool is_paused = false; /* by its storage */
 
     for (unsigned i = 0; i < records->len; i++) {
         const MskInstanceRecord *record = g_ptr_array_index(records, i);
+        bool is_down = record->state != MSK_AT_REST;
 
-        if (record->state != MSK_AT_REST && record->need != MSK_NEED_RESUME) {
+        /* The recovery of one that is off may never come, as its owner may have stopped it. */
+        if (is_down && record->need != MSK_NEED_RESUME &&
+            (!is_off || record->state != MSK_DOWN_WAITING)) {
             return FOUND_CRASHED;
         }
-        is_paused = is_paused || record->state != MSK_AT_REST;
+        is_paused = is_paused || is_down;
         is_stopped = is_stopped ||
                      record->stopped_at.wall_us > msk_last_new_process_us(actions) + G_USEC_PER_SEC;
     }
-    if (is_stopped || is_off) {
-        return is_stopped ? FOUND_STOPPED : FOUND_OFF;
-    }
-    return is_paused ? FOUND_ACTIVE : FOUND_CRASHED;
+    return is_stopped ? FOUND_STOPPED : is_paused ? FOUND_ACTIVE : FOUND_CRASHED;
 }
 
 static bool
@@ -101,13 +96,9 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
         (found == FOUND_STOPPED && !msk_job_act(job, NULL, &stop, error))) {
         return false;
     }
-    log_info(
-        "Instance %s was reset to %s on host %s: host %s had taken an old request to evacuate it",
-        uuid,
-        found == FOUND_ACTIVE    ? "active"
-        : found == FOUND_STOPPED ? "stopped"
-                                 : "error",
-        server->host, failed->dest_host);
+    log_info("Instance %s is %s on host %s, and Nova shows that again: host %s had taken an old "
+             "request to evacuate it",
+             uuid, found == FOUND_ACTIVE ? "active" : "stopped", server->host, failed->dest_host);
     return true;
 }
 

@@ -187,14 +187,6 @@ follow_report(MskRecordChange *change, void *data)
         describe_outage(data, lost, storage);
         storage->lost_at = was_lost ? storage->lost_at : change->now;
     } else if (was_lost) {
-        const MskHostEvidence *evidence = &change->host->evidence;
-
-        /* The operator cancelled the fencing for this outage only. Once the host's monitor reports
-         * that the storage works again, a later failure of the host must be recovered. */
-        if (data != NULL && msk_host_loss_wish(change->host) == MSK_LOSS_KEEP &&
-            evidence->standing_report == MSK_ABSENCE_NONE && evidence->proof_kind == NULL) {
-            change->host->wish.is_cancelled = false;
-        }
         msk_host_record_end_outage(change->host, change->now);
     }
     g_autofree char *stalled = list_running(data, change->host, true);
