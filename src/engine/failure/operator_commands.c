@@ -312,7 +312,9 @@ bool
 msk_has_fence_request(const MskHostRecord *status)
 {
     return msk_host_loss_wish(status) == MSK_LOSS_FENCE &&
-           (!msk_host_state_is_failed(status->state) || msk_storage_may_fail(status));
+           (!msk_host_state_is_failed(status->state) ||
+            (msk_host_state_is_undecided(status->state) &&
+             status->evidence.absence != MSK_ABSENCE_FAILED));
 }
 
 static bool

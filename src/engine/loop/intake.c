@@ -206,8 +206,11 @@ owners_wish(const Report *self, const MskInstanceNotice *notice)
     if (self->is_old || state == MSK_HOST_EVACUATING || state == MSK_HOST_DOWN) {
         return MSK_GUEST_WISH_UNKNOWN;
     }
-    if (notice->kind == MSK_NOTICE_CRASHED && !notice->is_undated &&
-        record->stopped_at.wall_us != 0 && at_us > record->stopped_at.wall_us) {
+    bool ran_until_boot = notice->kind == MSK_NOTICE_HOST_BOOTED && self->triage.unwatched_us != 0;
+    int64_t ran_us = ran_until_boot ? at_us - self->triage.unwatched_us : at_us;
+
+    if ((notice->kind == MSK_NOTICE_CRASHED || ran_until_boot) && !notice->is_undated &&
+        record->stopped_at.wall_us != 0 && ran_us > record->stopped_at.wall_us) {
         return MSK_GUEST_WANTED_RUNNING; /* it was started in between */
     }
     if (notice->kind != MSK_NOTICE_STOPPED ||

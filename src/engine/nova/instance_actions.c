@@ -58,9 +58,10 @@ is_idle_stop(const GPtrArray *actions, unsigned i)
 
     while (stop->ours && effect_of(stop) == STOPS && ++i < actions->len) {
         const MskServerAction *before = g_ptr_array_index(actions, i);
+        Effect effect = effect_of(before);
 
-        if (effect_of(before) != OTHER) {
-            return effect_of(before) == STOPS && !before->by_user;
+        if (effect != OTHER && effect != SNAPSHOTS && !(effect == STOPS && before->ours)) {
+            return effect == STOPS && !before->by_user;
         }
     }
     return false;

@@ -26,31 +26,34 @@ can_be_asked(const MskRecoveryContext *context, const MskServer *server)
                MSK_SIGNS_STEADY;
 }
 
-typedef enum { FOUND_ACTIVE, FOUND_STOPPED, FOUND_CRASHED } Found;
-
-/* Of a server that does not run. Nova shows the power state that it had before the late target, and
- * its monitor's notifications tell what has happened since. @records: MskInstanceRecord */
-static Found
-explain_standstill(const MskServer *server, const GPtrArray *actions, const GPtrArray *records)
+/* The state that Nova would show without the late target, for a server that does not run. With that
+ * task Nova has noticed nothing more, so the monitor's notifications tell the rest. A crash is left
+ * to its recovery. @records: MskInstanceRecord Returns: OTHER if it is not to be changed now. */
+static MskVmState
+find_former_state(const MskServer *server, const GPtrArray *actions, const GPtrArray *records)
 {
     bool is_off = server->power_state == MSK_POWER_OFF;
     bool is_stopped = is_off;
-    bool is_paused = false; /* by its storage */
+    bool is_down = false;
 
     for (unsigned i = 0; i < records->len; i++) {
         const MskInstanceRecord *record = g_ptr_array_index(records, i);
-        bool is_down = record->state != MSK_AT_REST;
+        bool is_to_restart = record->state != MSK_AT_REST && record->need != MSK_NEED_RESUME;
 
-        /* The recovery of one that is off may never come, as its owner may have stopped it. */
-        if (is_down && record->need != MSK_NEED_RESUME &&
-            (!is_off || record->state != MSK_DOWN_WAITING)) {
-            return FOUND_CRASHED;
+        if (is_to_restart && (record->state == MSK_DOWN_RECOVERING ||
+                              (is_off && record->state != MSK_DOWN_WAITING))) {
+            return MSK_VM_OTHER; /* its restart resets it */
         }
-        is_paused = is_paused || is_down;
-        is_stopped = is_stopped ||
-                     record->stopped_at.wall_us > msk_last_new_process_us(actions) + G_USEC_PER_SEC;
+        is_down = is_down || record->state != MSK_AT_REST;
+        is_stopped =
+            is_stopped || (!is_to_restart && record->stopped_at.wall_us >
+                                                 msk_last_new_process_us(actions) + G_USEC_PER_SEC);
     }
-    return is_stopped ? FOUND_STOPPED : is_paused ? FOUND_ACTIVE : FOUND_CRASHED;
+    if (is_stopped) {
+        return MSK_VM_STOPPED;
+    }
+    /* Otherwise its owner has paused or suspended it, which no reset can restore. */
+    return is_down || server->power_state == MSK_POWER_RUNNING ? MSK_VM_ACTIVE : MSK_VM_OTHER;
 }
 
 static bool
@@ -82,23 +85,23 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
                      MSK_STORE_DONE) {
         return false;
     }
-    Found found = runs ? FOUND_ACTIVE : explain_standstill(server, actions, records);
-    const MskAct reset = {.kind = found == FOUND_ACTIVE ? MSK_ACT_RESET_TO_ACTIVE
-                                                        : MSK_ACT_RESET_TO_ERROR,
+    MskVmState state = runs ? MSK_VM_ACTIVE : find_former_state(server, actions, records);
+    const MskAct reset = {.kind = state == MSK_VM_ACTIVE ? MSK_ACT_RESET_TO_ACTIVE
+                                                         : MSK_ACT_RESET_TO_ERROR,
                           .purpose = MSK_FOR_CLEANUP,
                           .instance_uuid = uuid};
     const MskAct stop = {.kind = MSK_ACT_STOP, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};
 
-    if (found == FOUND_CRASHED) {
-        return true; /* its own recovery resets it */
+    if (state == MSK_VM_OTHER) {
+        return true;
     }
     if (!msk_job_act(job, NULL, &reset, error) ||
-        (found == FOUND_STOPPED && !msk_job_act(job, NULL, &stop, error))) {
+        (state == MSK_VM_STOPPED && !msk_job_act(job, NULL, &stop, error))) {
         return false;
     }
     log_info("Instance %s is %s on host %s, and Nova shows that again: host %s had taken an old "
              "request to evacuate it",
-             uuid, found == FOUND_ACTIVE ? "active" : "stopped", server->host, failed->dest_host);
+             uuid, msk_vm_state_name(state), server->host, failed->dest_host);
     return true;
 }
 
