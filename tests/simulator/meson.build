@@ -133,6 +133,7 @@ foreach name, arguments : {
   'storage-hangs-twice-before-a-request-to-fence': ['--libvirt', '--seed=1152374'],
   'degraded-host-that-an-operator-forces-down': ['--seed=1160535'],
   'cluster-reports-a-return-after-a-storage-fencing': ['--libvirt', '--seed=1152657'],
+  'storage-fails-after-a-stop-with-a-slow-clock': ['--libvirt', '--seed=1173697'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -308,12 +308,13 @@ msk_request_fence(const MskOperator *self, const MskHost *host, GError **error)
     return store(host, store_fence_request, &(Command){.who = self}, error);
 }
 
+/* A recovery that has begun is cancelled instead, which covers the request too. */
 bool
 msk_has_fence_request(const MskHostRecord *status)
 {
-    return msk_host_loss_wish(status) == MSK_LOSS_FENCE &&
+    return status->storage.wish == MSK_LOSS_FENCE &&
            (!msk_host_state_is_failed(status->state) ||
-            (msk_host_state_is_undecided(status->state) &&
+            (msk_host_state_is_undecided(status->state) && status->notification_uuid == NULL &&
              status->evidence.absence != MSK_ABSENCE_FAILED));
 }
 

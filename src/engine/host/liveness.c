@@ -103,7 +103,7 @@ go_missing(MskHostRecord *record, MskAbsence kind, MskRecordTime at)
         record->storage.is_cause || (evidence->absence == MSK_ABSENCE_UNCONFIRMED &&
                                      msk_is_later(evidence->missing_since, evidence->reported_at));
     bool has_outage_ended =
-        !msk_host_lacks_storage(record) && msk_is_later(at, record->storage.back_at);
+        !msk_host_failed_in_outage(record) && msk_is_later(at, evidence->missing_since);
 
     if (evidence->absence == MSK_ABSENCE_NONE || (is_missing_for_storage && has_outage_ended)) {
         record->wish.is_cancelled = false; /* that was for an earlier failure */

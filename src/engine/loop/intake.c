@@ -255,6 +255,12 @@ is_of_given_up_failure(const Report *self, const MskInstanceNotice *notice, bool
     if (notice->kind == MSK_NOTICE_STOPPED) {
         return false;
     }
+    /* By its monitor's own clock it has run since it was stopped, whatever other clocks say. */
+    if (notice->kind == MSK_NOTICE_STORAGE_FAILED && !record->is_outage_given_up &&
+        record->stopped_at.wall_us != 0 && !notice->is_undated &&
+        notice->generated_at.wall_us > record->stopped_at.wall_us) {
+        return false;
+    }
     /* The same guest waits for its disks, unless its monitor has lost the end of that outage. */
     if (notice->kind == MSK_NOTICE_HANGS && record->is_outage_given_up && !record->is_superseded &&
         msk_age_us(record->since, self->change->now) <
@@ -340,7 +346,8 @@ note_instance(const Report *self)
         return;
     }
     self->change->owners_wish = owners_wish(self, &notice);
-    if ((notice.kind == MSK_NOTICE_STOPPED || notice.kind == MSK_NOTICE_CRASHED) &&
+    if ((notice.kind == MSK_NOTICE_STOPPED || notice.kind == MSK_NOTICE_CRASHED ||
+         self->change->owners_wish == MSK_GUEST_WANTED_RUNNING) &&
         !self->intake->context->host_backend->has_services) {
         self->change->ran_at =
             msk_time_add(self->generated_at, -MAX(self->triage.unwatched_us, MSK_SYNCED_SKEW_US));

@@ -49,6 +49,16 @@ time_of(const MskServerAction *action)
     return MAX(action->start_us, action->done_us);
 }
 
+/* Unlike a resize or a cold migration, a rebuild also starts an instance that is in error. */
+static bool
+keeps_it_off(const MskServerAction *action)
+{
+    Effect effect = effect_of(action);
+
+    return effect == OTHER || effect == SNAPSHOTS ||
+           (effect == REBUILDS && !g_str_equal(action->name, "rebuild"));
+}
+
 /* Whether action @i is a stop by the engine of an instance that nova-compute had found off. That
  * only takes it out of error, and says nothing about why it is off. */
 static bool
@@ -60,7 +70,7 @@ is_idle_stop(const GPtrArray *actions, unsigned i)
         const MskServerAction *before = g_ptr_array_index(actions, i);
         Effect effect = effect_of(before);
 
-        if (effect != OTHER && effect != SNAPSHOTS && !(effect == STOPS && before->ours)) {
+        if (!keeps_it_off(before) && !(effect == STOPS && before->ours)) {
             return effect == STOPS && !before->by_user;
         }
     }
@@ -351,13 +361,8 @@ msk_was_stopped_before_failed_evacuations(const GPtrArray *actions)
     for (unsigned i = 0; i < actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(actions, i);
         Effect effect = effect_of(action);
-        /* Unlike a resize or a cold migration, a rebuild also starts an instance that is in error.
-         */
-        bool keeps_it_off = effect == OTHER || effect == SNAPSHOTS ||
-                            (effect == EVACUATES && action->failed) ||
-                            (effect == REBUILDS && !g_str_equal(action->name, "rebuild"));
 
-        if (!keeps_it_off) {
+        if (!keeps_it_off(action) && !(effect == EVACUATES && action->failed)) {
             return effect == STOPS && !action->ours;
         }
     }

@@ -85,16 +85,20 @@ msk_host_stalls(const MskHostRecord *self, const char *instance_uuid)
     return msk_host_lacks_storage(self) && msk_host_outage_hit(self, instance_uuid);
 }
 
+bool
+msk_host_failed_in_outage(const MskHostRecord *self)
+{
+    return msk_host_lacks_storage(self) &&
+           (self->storage.is_cause || self->storage.wish == MSK_LOSS_FENCE ||
+            !msk_is_later(self->storage.lost_at, self->evidence.missing_since));
+}
+
 MskLossWish
 msk_host_loss_wish(const MskHostRecord *self)
 {
     bool is_cancelled = self->wish.is_cancelled && msk_host_state_is_undecided(self->state);
-    /* An outage that began during a false alarm is not what the operator has cancelled. */
-    bool is_of_outage = msk_host_lacks_storage(self) &&
-                        (self->storage.is_cause ||
-                         !msk_is_later(self->storage.lost_at, self->evidence.missing_since));
 
-    return is_cancelled && is_of_outage ? MSK_LOSS_KEEP : self->storage.wish;
+    return is_cancelled && msk_host_failed_in_outage(self) ? MSK_LOSS_KEEP : self->storage.wish;
 }
 
 void
