@@ -99,16 +99,9 @@ static void
 go_missing(MskHostRecord *record, MskAbsence kind, MskRecordTime at)
 {
     MskHostEvidence *evidence = &record->evidence;
-    bool is_missing_for_storage =
-        record->storage.is_cause || (evidence->absence == MSK_ABSENCE_UNCONFIRMED &&
-                                     msk_is_later(evidence->missing_since, evidence->reported_at));
-    bool has_outage_ended =
-        !msk_host_failed_in_outage(record) && msk_is_later(at, evidence->missing_since);
 
-    if (evidence->absence == MSK_ABSENCE_NONE || (is_missing_for_storage && has_outage_ended)) {
-        record->wish.is_cancelled = false; /* that was for an earlier failure */
-    }
     if (evidence->absence == MSK_ABSENCE_NONE) {
+        record->wish.is_cancelled = false; /* that was for an earlier failure */
         evidence->missing_since = at;
         evidence->fresh_until = (MskRecordTime){0};
     }

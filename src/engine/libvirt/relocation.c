@@ -307,10 +307,13 @@ msk_target_fate(MskStore *store, const MskPlacement *placement, const MskKvmHost
                 const MskServer *server, const GPtrArray *tombstones)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
+    g_autoptr(MskInstanceRecord) on_source = NULL;
 
     /* Without the database, the caller cannot act on the answer either. */
     if (msk_store_instance_record(store, target->uuid, placement->uuid, &record, NULL) !=
-        MSK_STORE_DONE) {
+            MSK_STORE_DONE ||
+        msk_store_instance_record(store, placement->host_uuid, placement->uuid, &on_source, NULL) !=
+            MSK_STORE_DONE) {
         return MSK_TARGET_UNTOUCHED;
     }
     int64_t targeted_us = msk_to_wall(placement->targeted_at, record->ahead_us).wall_us;
@@ -318,6 +321,11 @@ msk_target_fate(MskStore *store, const MskPlacement *placement, const MskKvmHost
     bool is_crash_reported =
         record->need == MSK_NEED_RESTART_AFTER_CRASH && record->failed_at.wall_us > targeted_us;
 
+    if (on_source->state != MSK_AT_REST && on_source->need == MSK_NEED_RESTART_AFTER_CRASH &&
+        on_source->failed_at.wall_us > MAX(targeted_us, record->stopped_at.wall_us) &&
+        (is_stop_reported || is_crash_reported)) {
+        return MSK_TARGET_STARTED_AGAIN;
+    }
     if (server == NULL) {
         return is_stop_reported || is_crash_reported ? MSK_TARGET_DELETED : MSK_TARGET_UNTOUCHED;
     }

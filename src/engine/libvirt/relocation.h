@@ -66,7 +66,7 @@ bool msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServe
 typedef enum {
     MSK_TARGET_UNTOUCHED,
     MSK_TARGET_STOPPED,
-    MSK_TARGET_STARTED_AGAIN, /* after a stop, and it has crashed since */
+    MSK_TARGET_STARTED_AGAIN, /* there or on the source, and it has crashed since */
     MSK_TARGET_DELETED,
 } MskTargetFate;
 

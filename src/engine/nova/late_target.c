@@ -33,6 +33,9 @@ static MskVmState
 find_former_state(const MskServer *server, const GPtrArray *actions, const GPtrArray *records)
 {
     bool is_off = server->power_state == MSK_POWER_OFF;
+    /* Otherwise a further stop would pass for the owner's. */
+    bool is_stop_logged = msk_has_died_since_last_operation(actions) ||
+                          msk_owner_wish(actions, (MskWishContext){0}) == MSK_WISH_STOPPED;
     bool is_stopped = is_off;
     bool is_down = false;
 
@@ -41,7 +44,7 @@ find_former_state(const MskServer *server, const GPtrArray *actions, const GPtrA
         bool is_to_restart = record->state != MSK_AT_REST && record->need != MSK_NEED_RESUME;
 
         if (is_to_restart && (record->state == MSK_DOWN_RECOVERING ||
-                              (is_off && record->state != MSK_DOWN_WAITING))) {
+                              (is_off && (record->state != MSK_DOWN_WAITING || !is_stop_logged)))) {
             return MSK_VM_OTHER; /* its restart resets it */
         }
         is_down = is_down || record->state != MSK_AT_REST;

@@ -85,8 +85,9 @@ msk_host_stalls(const MskHostRecord *self, const char *instance_uuid)
     return msk_host_lacks_storage(self) && msk_host_outage_hit(self, instance_uuid);
 }
 
-bool
-msk_host_failed_in_outage(const MskHostRecord *self)
+/* Of a missing host. An outage that has only begun during a false alarm is not part of that. */
+static bool
+has_failed_in_outage(const MskHostRecord *self)
 {
     return msk_host_lacks_storage(self) &&
            (self->storage.is_cause || self->storage.wish == MSK_LOSS_FENCE ||
@@ -98,7 +99,7 @@ msk_host_loss_wish(const MskHostRecord *self)
 {
     bool is_cancelled = self->wish.is_cancelled && msk_host_state_is_undecided(self->state);
 
-    return is_cancelled && msk_host_failed_in_outage(self) ? MSK_LOSS_KEEP : self->storage.wish;
+    return is_cancelled && has_failed_in_outage(self) ? MSK_LOSS_KEEP : self->storage.wish;
 }
 
 void

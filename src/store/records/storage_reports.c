@@ -187,6 +187,16 @@ follow_report(MskRecordChange *change, void *data)
         describe_outage(data, lost, storage);
         storage->lost_at = was_lost ? storage->lost_at : change->now;
     } else if (was_lost) {
+        const MskHostEvidence *evidence = &change->host->evidence;
+        bool is_reported = evidence->standing_report != MSK_ABSENCE_NONE &&
+                           !msk_is_later(evidence->alive_at, evidence->reported_at);
+
+        /* The operator cancelled the fencing for this outage only. Once the host's monitor reports
+         * that the storage works again, a later failure of the host must be recovered. */
+        if (data != NULL && msk_host_loss_wish(change->host) == MSK_LOSS_KEEP && !is_reported &&
+            evidence->proof_kind == NULL) {
+            change->host->wish.is_cancelled = false;
+        }
         msk_host_record_end_outage(change->host, change->now);
     }
     g_autofree char *stalled = list_running(data, change->host, true);
