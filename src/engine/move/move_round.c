@@ -59,6 +59,18 @@ msk_evacuation_has_open_moves(const MskEvacuation *self)
     return false;
 }
 
+bool
+msk_evacuation_has_arrived_on(const MskEvacuation *self, const char *host)
+{
+    for (unsigned i = 0; i < self->rows->len; i++) {
+        if (g_strcmp0(((const MskMoveRow *) g_ptr_array_index(self->rows, i))->dest_host, host) ==
+            0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- the plan ---------------------------------------------------------------------------- */
 
 typedef struct {
@@ -619,19 +631,46 @@ is_overcommitted(const MskMove *move)
            move->row->status == MSK_MOVE_PENDING;
 }
 
+/* A plain KVM host takes any instance that is off. That must not tie the recovery to a reserved
+ * host on which nothing starts. */
+static bool
+waits_for_starts(const MskEvacuation *self, const MskMove *move)
+{
+    return self->reserved != NULL && !backend_of(self)->chooses_targets && move->instance != NULL &&
+           !move->instance->should_run && move->row->status == MSK_MOVE_PENDING;
+}
+
+static bool
+has_reserved_host_failed(const MskEvacuation *self)
+{
+    for (unsigned i = 0; i < self->moves->len; i++) {
+        const MskMove *move = move_at(self, i);
+
+        if (move->instance != NULL && move->instance->should_run &&
+            move->row->status == MSK_MOVE_FAILED) {
+            return !msk_evacuation_has_arrived_on(self, self->reserved);
+        }
+    }
+    return false;
+}
+
 static void
 run_if_it_fits(void *data, unsigned i)
 {
-    if (!is_overcommitted(move_at(data, i))) {
+    if (!is_overcommitted(move_at(data, i)) && !waits_for_starts(data, move_at(data, i))) {
         run_move(data, move_at(data, i));
     }
 }
 
 static void
-run_if_overcommitted(void *data, unsigned i)
+run_the_rest(void *data, unsigned i)
 {
-    if (is_overcommitted(move_at(data, i))) {
-        run_move(data, move_at(data, i));
+    MskMove *move = move_at(data, i);
+
+    if (waits_for_starts(data, move) && has_reserved_host_failed(data)) {
+        move->outcome = MSK_RETRY_LATER;
+    } else if (is_overcommitted(move) || waits_for_starts(data, move)) {
+        run_move(data, move);
     }
 }
 
@@ -691,7 +730,7 @@ msk_round_run(MskEvacuation *self)
     msk_recovery_each(self->recovery, self->moves->len, set_pace(self), run_if_it_fits, watch_host,
                       self);
     /* These compete for what is left, so they go one at a time, by priority. */
-    msk_recovery_each(self->recovery, self->moves->len, 1, run_if_overcommitted, watch_host, self);
+    msk_recovery_each(self->recovery, self->moves->len, 1, run_the_rest, watch_host, self);
 
     g_autofree char *moved = msk_round_list(self, MSK_MOVE_SUCCEEDED, MSK_MOVE_SUCCEEDED);
 

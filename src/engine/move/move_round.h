@@ -32,6 +32,9 @@ MskOutcome msk_round_run(MskEvacuation *self);
  */
 bool msk_evacuation_has_open_moves(const MskEvacuation *self);
 
+/** msk_evacuation_has_arrived_on: whether a move of any attempt has @host as its target. */
+bool msk_evacuation_has_arrived_on(const MskEvacuation *self, const char *host);
+
 /** msk_round_list: Returns: (transfer full) the uuids of the instances whose moves have a status
  * from @first to @last, with commas between them. */
 char *msk_round_list(const MskEvacuation *self, MskMoveStatus first, MskMoveStatus last);

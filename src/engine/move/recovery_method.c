@@ -89,24 +89,11 @@ is_any_on_its_way(const MskEvacuation *evacuation)
     return false;
 }
 
-static bool
-has_arrived_on(const MskEvacuation *evacuation, const MskTarget *host)
-{
-    for (unsigned i = 0; i < evacuation->rows->len; i++) {
-        const MskMoveRow *row = g_ptr_array_index(evacuation->rows, i);
-
-        if (g_strcmp0(row->dest_host, host->name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* An evacuation that has outlasted its move may still arrive there. */
 static bool
 has_received_any(const MskEvacuation *evacuation, const MskTarget *host)
 {
-    return is_any_on_its_way(evacuation) || has_arrived_on(evacuation, host);
+    return is_any_on_its_way(evacuation) || msk_evacuation_has_arrived_on(evacuation, host->name);
 }
 
 /* Returns: whether the host stays in use. One that has received nothing is given back. */
@@ -309,7 +296,7 @@ use_reserved_hosts(Moving *self)
         use_earlier_reserved_host(self, survey);
     } else if (first != NULL && g_str_equal(first->uuid, taken) && has_other_choice &&
                self->have_earlier_failed && was_enabled(self->evacuation, first) &&
-               !has_arrived_on(self->evacuation, first)) {
+               !msk_evacuation_has_arrived_on(self->evacuation, first->name)) {
         give_back_if_empty(self, first);
         g_ptr_array_unref(hosts);
         hosts = list_after(recovery, survey, first);

@@ -456,15 +456,24 @@ use_reserved_host(Plan *self, const MskTarget *source)
 
     for (unsigned k = 0; k < hosts->len; k++) {
         Slot *slot = find_slot(self, g_ptr_array_index(hosts, k));
+        bool has_refused = false;
 
         if (slot == NULL || slot->is_taken) {
             continue;
         }
         for (unsigned i = 0; i < self->verdicts->len; i++) {
             MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
+            bool is_off = !is_to_run(verdict->instance) && !self->cloud->has_scheduler;
 
-            if (verdict->source == source && is_waiting(verdict) && place(self, verdict, slot)) {
+            /* Those that are off come last, and alone do not keep it if it has refused another. */
+            if (verdict->source != source || !is_waiting(verdict) ||
+                (is_off && has_refused && !slot->is_taken)) {
+                continue;
+            }
+            if (place(self, verdict, slot)) {
                 slot->is_taken = true;
+            } else {
+                has_refused = has_refused || !is_off;
             }
         }
         if (slot->is_taken) {

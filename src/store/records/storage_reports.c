@@ -188,8 +188,7 @@ follow_report(MskRecordChange *change, void *data)
         storage->lost_at = was_lost ? storage->lost_at : change->now;
     } else if (was_lost) {
         const MskHostEvidence *evidence = &change->host->evidence;
-        bool is_reported = evidence->standing_report != MSK_ABSENCE_NONE &&
-                           !msk_is_later(evidence->alive_at, evidence->reported_at);
+        bool is_reported = !msk_is_later(evidence->missing_since, evidence->reported_at);
 
         /* The operator cancelled the fencing for this outage only. Once the host's monitor reports
          * that the storage works again, a later failure of the host must be recovered. */
