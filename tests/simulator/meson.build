@@ -134,6 +134,7 @@ foreach name, arguments : {
   'degraded-host-that-an-operator-forces-down': ['--seed=1160535'],
   'cluster-reports-a-return-after-a-storage-fencing': ['--libvirt', '--seed=1152657'],
   'storage-fails-after-a-stop-with-a-slow-clock': ['--libvirt', '--seed=1173697'],
+  'start-in-a-given-up-outage-with-a-slow-clock': ['--seed=1173947'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

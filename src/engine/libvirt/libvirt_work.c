@@ -169,12 +169,15 @@ examine(const MskRecoveryContext *context, const MskInstance *instance, MskWorkS
 
 /* The notification of a crash may still be on its way, and maintenance would hold the restart. */
 static char *
-find_unreported_crash(const MskRecoveryContext *context, const char *name)
+find_unreported_crash(const MskRecoveryContext *context, const char *name, int64_t waited_us)
 {
     g_auto(MskKvmHosts) hosts = {0};
     g_auto(MskHostReading) reading = {0};
     g_autoptr(GError) error = NULL;
 
+    if (waited_us > MSK_IN_FLIGHT_US) {
+        return NULL; /* none comes after a start that has failed */
+    }
     if (msk_store_kvm_hosts(context->store, &hosts, &error) != MSK_STORE_DONE) {
         return g_strdup(error->message);
     }
@@ -196,9 +199,8 @@ find_unreported_crash(const MskRecoveryContext *context, const char *name)
         if (placement != NULL && is_crashed(server, placement) &&
             (context->settings->process_all_instances ||
              msk_server_is_marked(server, context->settings->ha_enabled_key))) {
-            return g_strdup_printf("instance %s has crashed, and its monitor has not reported that "
-                                   "yet. To leave it off, run 'masakari-manage instance stop'",
-                                   server->name);
+            return g_strdup_printf(
+                "instance %s has crashed, and its monitor has not reported that yet", server->name);
         }
     }
     return NULL;

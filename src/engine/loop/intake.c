@@ -255,10 +255,12 @@ is_of_given_up_failure(const Report *self, const MskInstanceNotice *notice, bool
     if (notice->kind == MSK_NOTICE_STOPPED) {
         return false;
     }
-    /* By its monitor's own clock it has run since it was stopped, whatever other clocks say. */
-    if (notice->kind == MSK_NOTICE_STORAGE_FAILED && !record->is_outage_given_up &&
-        record->stopped_at.wall_us != 0 && !notice->is_undated &&
-        notice->generated_at.wall_us > record->stopped_at.wall_us) {
+    bool has_ended = record->stopped_at.wall_us != 0 ||
+                     record->died_at.wall_us > msk_to_wall(record->since, record->ahead_us).wall_us;
+
+    /* By its monitor's own clock it has run since it ended, whatever other clocks say. */
+    if (notice->kind == MSK_NOTICE_STORAGE_FAILED && has_ended && !notice->is_undated &&
+        notice->generated_at.wall_us > MAX(record->stopped_at.wall_us, record->failed_at.wall_us)) {
         return false;
     }
     /* The same guest waits for its disks, unless its monitor has lost the end of that outage. */
@@ -342,6 +344,7 @@ note_instance(const Report *self)
             record->failed_at = notice.generated_at;
         } else if (notice.kind == MSK_NOTICE_CRASHED) { /* its repetitions are known by this time */
             record->failed_at = notice.generated_at;
+            record->died_at = notice.received_at;
         }
         return;
     }

@@ -103,7 +103,7 @@ find_arriving(const MskRecoveryContext *context, const MskHypervisor *hypervisor
  * arrived, only Placement connects it with the host. An account that Placement refuses,
  * which `doctor` reports, has to do without this check. */
 static char *
-find_arrival(const MskRecoveryContext *context, const char *host)
+find_arrival(const MskRecoveryContext *context, const char *host, G_GNUC_UNUSED int64_t waited_us)
 {
     g_autoptr(GError) error = NULL;
     g_autoptr(GPtrArray) all = msk_compute_list_hypervisors(context->compute, NULL, 0, &error);

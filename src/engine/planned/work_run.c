@@ -221,7 +221,8 @@ finish(Run *self)
                               "'masakari-status hosts'");
     }
     g_autofree char *pending = work->kind == MSK_WORK_DRAIN
-                                   ? self->backend->find_pending(self->context, work->host)
+                                   ? self->backend->find_pending(self->context, work->host,
+                                                                 msk_now_us() - self->progress_us)
                                    : NULL;
 
     return pending != NULL ? wait_for(self, pending) : end_work(self, NULL);
