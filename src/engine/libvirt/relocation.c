@@ -557,6 +557,22 @@ msk_discard_stale_save(MskHostReading *reading, const char *uuid)
     }
 }
 
+/* Whether an operator has started it on its source again, so that the target has only an outdated
+ * copy. Without a boot it may be the process that the evacuation has replaced. */
+static bool
+was_brought_back(const MskHostReading *reading, const MskPlacement *placement)
+{
+    const MskLastReading *last = &reading->host->last;
+    MskRecordTime booted_at = msk_time_add(last->uptime_read_at, -MSK_SECONDS(last->uptime_s));
+
+    if (last->uptime_s == MSK_UPTIME_FENCED || !msk_is_later(booted_at, placement->targeted_at)) {
+        return false;
+    }
+    MskVmState state = msk_reading_state(reading, placement->uuid);
+
+    return state == MSK_VM_ACTIVE || state == MSK_VM_PAUSED || state == MSK_VM_ERROR;
+}
+
 /* Of an instance that runs nowhere. @there: (nullable) its target. */
 static void
 end_evacuation(MskHostReading *reading, const MskPlacement *placement, const MskSighting *there)
@@ -601,8 +617,7 @@ msk_settle_target(MskHostReading *reading, const MskPlacement *placement)
 
     if (search.runs != NULL) {
         (void) store_move(reading, placement, search.runs->host, MSK_TOMBSTONE_EVACUATED);
-    } else if (msk_reading_state(reading, placement->uuid) == MSK_VM_ACTIVE) {
-        /* An operator has brought it back, so its target has only an outdated copy. */
+    } else if (was_brought_back(reading, placement)) {
         (void) store_move(reading, placement, reading->host, MSK_TOMBSTONE_NONE);
     } else if (target != NULL && target->segment_uuid != NULL &&
                (!target->is_off || target->is_cut_off) && (there == NULL || there->error != NULL)) {
