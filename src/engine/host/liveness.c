@@ -112,6 +112,9 @@ void
 msk_liveness_add_storage_loss(MskHostRecord *record, MskRecordTime now)
 {
     go_missing(record, MSK_ABSENCE_FAILED, now);
+    /* An earlier silence was another failure. */
+    record->evidence.missing_since =
+        msk_later_of(record->evidence.missing_since, record->storage.lost_at);
     record->storage.is_cause = true;
     record->attempts.next = (MskRecordTime){0};
 }

@@ -537,7 +537,8 @@ try_once(Move *self)
     if (fate == MSK_TARGET_DELETED) {
         return try_again_unless_stopped(self, store(self, &try, NULL));
     }
-    if (fate == MSK_TARGET_STARTED_AGAIN && try.placement->wish != MSK_GUEST_WANTED_RUNNING) {
+    if ((fate == MSK_TARGET_CRASHED || fate == MSK_TARGET_LEFT) &&
+        try.placement->wish != MSK_GUEST_WANTED_RUNNING) {
         g_autoptr(MskPlacement) wanted = msk_placement_copy(try.placement);
 
         wanted->wish = MSK_GUEST_WANTED_RUNNING;

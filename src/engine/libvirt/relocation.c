@@ -324,13 +324,19 @@ msk_target_fate(MskStore *store, const MskPlacement *placement, const MskKvmHost
     if (on_source->state != MSK_AT_REST && on_source->need == MSK_NEED_RESTART_AFTER_CRASH &&
         on_source->failed_at.wall_us > MAX(targeted_us, record->stopped_at.wall_us) &&
         (is_stop_reported || is_crash_reported)) {
-        return MSK_TARGET_STARTED_AGAIN;
+        return MSK_TARGET_LEFT;
     }
     if (server == NULL) {
         return is_stop_reported || is_crash_reported ? MSK_TARGET_DELETED : MSK_TARGET_UNTOUCHED;
     }
-    if (is_stop_reported && server->stop_reason == MSK_STOP_FAILURE && !record->is_given_up) {
-        return MSK_TARGET_STARTED_AGAIN;
+    /* A start that has failed leaves the same reason, so only its monitor shows that it has run. */
+    bool has_crashed =
+        server->stop_reason == MSK_STOP_FAILURE
+            ? is_stop_reported || is_crash_reported
+            : is_crash_reported && !is_stop_reported && server->stop_reason == MSK_STOP_UNKNOWN;
+
+    if (has_crashed && !record->is_given_up) {
+        return MSK_TARGET_CRASHED;
     }
     /* The evacuation leaves a domain that is off too, if it does not get to start it. */
     bool has_run =
@@ -588,13 +594,14 @@ end_evacuation(MskHostReading *reading, const MskPlacement *placement, const Msk
                              : MSK_TARGET_UNTOUCHED;
     g_autoptr(MskPlacement) after = NULL;
 
-    if (fate == MSK_TARGET_UNTOUCHED || fate == MSK_TARGET_STARTED_AGAIN) {
+    if (fate == MSK_TARGET_UNTOUCHED || fate == MSK_TARGET_LEFT) {
         after = msk_placement_moved(placement, reading->host);
         after->wish = fate == MSK_TARGET_UNTOUCHED ? after->wish : MSK_GUEST_WANTED_RUNNING;
         after->is_presumed = placement->is_presumed;
-    } else if (fate == MSK_TARGET_STOPPED) {
+    } else if (fate != MSK_TARGET_DELETED) {
         after = msk_placement_moved(placement, there->host);
-        after->wish = MSK_GUEST_WANTED_STOPPED;
+        after->wish =
+            fate == MSK_TARGET_STOPPED ? MSK_GUEST_WANTED_STOPPED : MSK_GUEST_WANTED_RUNNING;
     }
     const MskPlacementChange change = {placement, after, MSK_TOMBSTONE_EVACUATED};
 

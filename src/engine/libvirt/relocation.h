@@ -62,11 +62,12 @@ void msk_settle_target(MskHostReading *reading, const MskPlacement *placement);
 bool msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServer *server,
                          const GPtrArray *tombstones);
 
-/* What its owner has done with an instance on the target of its evacuation. */
+/* What has become of an instance on the target of its evacuation. */
 typedef enum {
     MSK_TARGET_UNTOUCHED,
     MSK_TARGET_STOPPED,
-    MSK_TARGET_STARTED_AGAIN, /* there or on the source, and it has crashed since */
+    MSK_TARGET_CRASHED,
+    MSK_TARGET_LEFT, /* it was started on the source again, and has crashed there */
     MSK_TARGET_DELETED,
 } MskTargetFate;
 

@@ -202,8 +202,16 @@ msk_nova_move_request(MskNovaMove *self, MskEvacuationStep step)
     if (outcome == MSK_STOPPED) {
         return MSK_STOPPED;
     }
-    if (step == MSK_STEP_EVACUATE && self->facts.source == MSK_SOURCE_OFF &&
-        msk_server_needs_reset(self->record.server, self->row->wanted)) {
+    /* Nova would evacuate it as stopped. From a source that is back it is not evacuated again after
+     * the reset, but started there. */
+    bool would_stay_off = self->facts.open == MSK_OPEN_LOST &&
+                          self->record.server->vm_state == MSK_VM_STOPPED &&
+                          self->row->wanted == MSK_WANTED_RUNNING;
+
+    if (step == MSK_STEP_EVACUATE &&
+        (self->facts.source == MSK_SOURCE_OFF
+             ? msk_server_needs_reset(self->record.server, self->row->wanted)
+             : would_stay_off)) {
         step = MSK_STEP_RESET; /* it has just turned out that it is to run */
     }
     MskReason obstacle = step == MSK_STEP_RESET && !msk_server_is_being_rebuilt(self->record.server)

@@ -90,7 +90,7 @@ static bool
 has_failed_in_outage(const MskHostRecord *self)
 {
     return msk_host_lacks_storage(self) &&
-           (self->storage.is_cause || self->storage.wish == MSK_LOSS_FENCE ||
+           (self->storage.wish == MSK_LOSS_FENCE ||
             !msk_is_later(self->storage.lost_at, self->evidence.missing_since));
 }
 
