@@ -136,6 +136,7 @@ foreach name, arguments : {
   'storage-fails-after-a-stop-with-a-slow-clock': ['--libvirt', '--seed=1173697'],
   'start-in-a-given-up-outage-with-a-slow-clock': ['--seed=1173947'],
   'lost-evacuation-of-a-stopped-server-that-is-to-run': ['--seed=1182939'],
+  'found-off-after-it-was-reported-as-back': ['--seed=1184204'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -156,7 +156,11 @@ switch_power(const MskFenceAgentRun *run, SimHost *host)
         check_power_on(host);
         sim_start_on_site(boot, host);
     }
-    return run->verb == MSK_FENCE_VERB_STATUS && host->off ? MSK_FENCE_IS_OFF : MSK_FENCE_DONE;
+    if (run->verb != MSK_FENCE_VERB_STATUS || !host->off) {
+        return MSK_FENCE_DONE;
+    }
+    host->reported_back_us = 0; /* that report says nothing of its next boot */
+    return MSK_FENCE_IS_OFF;
 }
 
 MskFenceResult __wrap_msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_said);
