@@ -257,7 +257,9 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
     if (is_new_failure) {
         record->state_if_alive =
             record->state == MSK_HOST_DOWN ? MSK_HOST_RETURNING : record->state;
-        record->evidence.is_in_storm = false;
+        /* A host that was spared, as during a pause, fails again for the same storage outage. */
+        record->evidence.is_in_storm = record->evidence.is_in_storm && record->storage.is_cause &&
+                                       msk_is_later(record->since, record->storage.lost_at);
     }
     if (is_new_failure || state == MSK_HOST_DEGRADED) {
         record->wish.is_released = false;

@@ -167,24 +167,21 @@ examine(const MskRecoveryContext *context, const MskInstance *instance, MskWorkS
     }
 }
 
-/* The notification of a crash may still be on its way, and maintenance would hold the restart. */
+/* Maintenance would hold the start of an instance whose end the engine has yet to learn of. */
 static char *
-find_unreported_crash(const MskRecoveryContext *context, const char *name, int64_t waited_us)
+find_unnoted_end(const MskRecoveryContext *context, const char *name, int64_t waited_us)
 {
     g_auto(MskKvmHosts) hosts = {0};
     g_auto(MskHostReading) reading = {0};
     g_autoptr(GError) error = NULL;
 
-    if (waited_us > MSK_IN_FLIGHT_US) {
-        return NULL; /* none comes after a start that has failed */
-    }
     if (msk_store_kvm_hosts(context->store, &hosts, &error) != MSK_STORE_DONE) {
         return g_strdup(error->message);
     }
     const MskKvmHost *host = msk_kvm_hosts_find_name(&hosts, name);
 
-    if (host == NULL || !host->has_monitor) {
-        return NULL;
+    if (host == NULL) {
+        return NULL; /* it was removed, which ends the drain */
     }
     reading.guests = msk_compute_list_guests(context->compute, NULL, name, &error);
     if (reading.guests == NULL ||
@@ -192,11 +189,21 @@ find_unreported_crash(const MskRecoveryContext *context, const char *name, int64
             MSK_STORE_DONE) {
         return g_strdup(error->message);
     }
+    /* No notification follows a start that has failed, which looks like a crash. */
+    bool awaits_reports = host->has_monitor && waited_us <= MSK_IN_FLIGHT_US;
+
     for (unsigned i = 0; i < reading.guests->len; i++) {
         const MskServer *server = ((const MskGuest *) reading.guests->pdata[i])->server;
         const MskPlacement *placement = msk_placement_find(reading.known.placements, server->uuid);
 
-        if (placement != NULL && is_crashed(server, placement) &&
+        if (placement == NULL || placement->wish != MSK_GUEST_WANTED_RUNNING) {
+            continue;
+        }
+        if (!is_crashed(server, placement) && server->stop_reason == MSK_STOP_UNKNOWN) {
+            return g_strdup_printf("instance %s may have ended with a boot of the host",
+                                   server->name);
+        }
+        if (is_crashed(server, placement) && awaits_reports &&
             (context->settings->process_all_instances ||
              msk_server_is_marked(server, context->settings->ha_enabled_key))) {
             return g_strdup_printf(
@@ -412,7 +419,7 @@ const MskWorkBackend msk_libvirt_work_backend = {
     .shortest_poll_us = MSK_SHORTEST_POLL_US,
     .residents = msk_libvirt_residents,
     .examine = examine,
-    .find_pending = find_unreported_crash,
+    .find_pending = find_unnoted_end,
     .observe = observe,
     .request = request,
     .record = record,

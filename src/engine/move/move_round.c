@@ -647,7 +647,7 @@ has_reserved_host_failed(const MskEvacuation *self)
         const MskMove *move = move_at(self, i);
 
         if (move->instance != NULL && move->instance->should_run &&
-            move->row->status == MSK_MOVE_FAILED) {
+            move->outcome == MSK_RETRY_LATER) {
             return !msk_evacuation_has_arrived_on(self, self->reserved);
         }
     }
