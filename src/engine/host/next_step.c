@@ -250,16 +250,17 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
     bool is_new_failure =
         msk_host_state_is_undecided(state) && !msk_host_state_is_undecided(record->state);
 
-    /* A cancellation ends with the failure, but one of a fencing lasts for the storage outage. */
-    if (!msk_host_state_is_failed(state)) {
+    /* A cancellation and a storm end with the failure. But a host that is spared, as during a
+     * pause, can fail again for the same storage outage, so they last as long as that. */
+    if (msk_host_state_is_failed(record->state) && !msk_host_state_is_failed(state)) {
+        record->evidence.is_in_storm =
+            record->evidence.is_in_storm && msk_host_failed_in_outage(record);
         record->storage.wish = msk_host_loss_wish(record);
     }
     if (is_new_failure) {
         record->state_if_alive =
             record->state == MSK_HOST_DOWN ? MSK_HOST_RETURNING : record->state;
-        /* A host that was spared, as during a pause, fails again for the same storage outage. */
-        record->evidence.is_in_storm = record->evidence.is_in_storm && record->storage.is_cause &&
-                                       msk_is_later(record->since, record->storage.lost_at);
+        record->evidence.is_in_storm = record->evidence.is_in_storm && record->storage.is_cause;
     }
     if (is_new_failure || state == MSK_HOST_DEGRADED) {
         record->wish.is_released = false;

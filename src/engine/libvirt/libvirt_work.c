@@ -183,6 +183,9 @@ find_unnoted_end(const MskRecoveryContext *context, const char *name, int64_t wa
     if (host == NULL) {
         return NULL; /* it was removed, which ends the drain */
     }
+    if (host->last.outage != 0) {
+        return g_strdup("the host was unreachable, and has not been read since");
+    }
     reading.guests = msk_compute_list_guests(context->compute, NULL, name, &error);
     if (reading.guests == NULL ||
         msk_store_placements_of_host(context->store, host->uuid, &reading.known, &error) !=
@@ -192,16 +195,19 @@ find_unnoted_end(const MskRecoveryContext *context, const char *name, int64_t wa
     /* No notification follows a start that has failed, which looks like a crash. */
     bool awaits_reports = host->has_monitor && waited_us <= MSK_IN_FLIGHT_US;
 
-    for (unsigned i = 0; i < reading.guests->len; i++) {
-        const MskServer *server = ((const MskGuest *) reading.guests->pdata[i])->server;
-        const MskPlacement *placement = msk_placement_find(reading.known.placements, server->uuid);
+    for (unsigned i = 0; i < reading.known.placements->len; i++) {
+        const MskPlacement *placement = g_ptr_array_index(reading.known.placements, i);
+        const MskGuest *guest = msk_reading_find(&reading, placement->uuid);
+        const MskServer *server = guest != NULL ? guest->server : NULL;
 
-        if (placement == NULL || placement->wish != MSK_GUEST_WANTED_RUNNING) {
+        if (placement->wish != MSK_GUEST_WANTED_RUNNING) {
             continue;
         }
-        if (!is_crashed(server, placement) && server->stop_reason == MSK_STOP_UNKNOWN) {
+        /* A transient domain is gone after a boot. */
+        if (server == NULL ||
+            (!is_crashed(server, placement) && server->stop_reason == MSK_STOP_UNKNOWN)) {
             return g_strdup_printf("instance %s may have ended with a boot of the host",
-                                   server->name);
+                                   placement->name);
         }
         if (is_crashed(server, placement) && awaits_reports &&
             (context->settings->process_all_instances ||

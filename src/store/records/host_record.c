@@ -85,9 +85,8 @@ msk_host_stalls(const MskHostRecord *self, const char *instance_uuid)
     return msk_host_lacks_storage(self) && msk_host_outage_hit(self, instance_uuid);
 }
 
-/* Of a missing host. An outage that has only begun during a false alarm is not part of that. */
-static bool
-has_failed_in_outage(const MskHostRecord *self)
+bool
+msk_host_failed_in_outage(const MskHostRecord *self)
 {
     return msk_host_lacks_storage(self) &&
            (self->storage.wish == MSK_LOSS_FENCE ||
@@ -99,7 +98,7 @@ msk_host_loss_wish(const MskHostRecord *self)
 {
     bool is_cancelled = self->wish.is_cancelled && msk_host_state_is_undecided(self->state);
 
-    return is_cancelled && has_failed_in_outage(self) ? MSK_LOSS_KEEP : self->storage.wish;
+    return is_cancelled && msk_host_failed_in_outage(self) ? MSK_LOSS_KEEP : self->storage.wish;
 }
 
 void
@@ -111,6 +110,8 @@ msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now)
     storage->back_at = now;
     storage->is_shared_outage = false;
     storage->wish = MSK_LOSS_BY_OPTIONS;
+    self->evidence.is_in_storm =
+        self->evidence.is_in_storm && msk_host_state_is_failed(self->state);
     g_clear_pointer(&storage->problem, g_free);
     g_clear_pointer(&storage->wait_reason, g_free);
 }

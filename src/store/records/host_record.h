@@ -161,6 +161,10 @@ bool msk_guest_may_wait_for_disks(const MskHostRecord *self, const char *instanc
 /** msk_host_stalls: whether the instance cannot reach its disks on this host now. */
 bool msk_host_stalls(const MskHostRecord *self, const char *instance_uuid);
 
+/** msk_host_failed_in_outage: of a missing host: whether its present storage outage is part of that
+ *  failure, and has not merely begun during it. */
+bool msk_host_failed_in_outage(const MskHostRecord *self);
+
 /** msk_host_loss_wish: Returns: storage.wish, but KEEP while its fencing is cancelled. */
 MskLossWish msk_host_loss_wish(const MskHostRecord *self);
 
