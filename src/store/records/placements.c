@@ -321,6 +321,18 @@ follow_change(MskDb *db, const MskPlacement *before, const MskPlacement *after, 
                     MSK_DB_ARGS(MSK_DB_T(after->host_uuid)), NULL, error)) {
         return false;
     }
+    /* An earlier stop or give-up there is of another stay, and the host may boot before it is read.
+     */
+    if (g_strcmp0(before->target_uuid, after->host_uuid) == 0 &&
+        after->wish == MSK_GUEST_WANTED_RUNNING &&
+        !msk_db_run(db,
+                    "UPDATE masakari_c_instance_records SET is_given_up = is_outage_given_up "
+                    "WHERE host_uuid = ? AND instance_uuid = ? AND since < ?",
+                    MSK_DB_ARGS(MSK_DB_T(after->host_uuid), MSK_DB_T(after->uuid),
+                                MSK_DB_I(before->targeted_at.us)),
+                    NULL, error)) {
+        return false;
+    }
     /* Once it was started, its next stop is not the drain's, and a move back must not undo it. */
     return before->wish == MSK_GUEST_WANTED_RUNNING || after->wish != MSK_GUEST_WANTED_RUNNING ||
            msk_db_run(db,
