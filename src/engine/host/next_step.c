@@ -260,7 +260,8 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
     if (is_new_failure) {
         record->state_if_alive =
             record->state == MSK_HOST_DOWN ? MSK_HOST_RETURNING : record->state;
-        record->evidence.is_in_storm = record->evidence.is_in_storm && record->storage.is_cause;
+        record->evidence.is_in_storm =
+            record->evidence.is_in_storm && msk_host_lacks_storage(record);
     }
     if (is_new_failure || state == MSK_HOST_DEGRADED) {
         record->wish.is_released = false;

@@ -62,7 +62,7 @@ keeps_it_off(const MskServerAction *action)
 /* Whether action @i is a stop by the engine of an instance that nova-compute had found off. That
  * only takes it out of error, and says nothing about why it is off. */
 static bool
-is_idle_stop(const GPtrArray *actions, unsigned i)
+is_cleanup_stop(const GPtrArray *actions, unsigned i)
 {
     const MskServerAction *stop = g_ptr_array_index(actions, i);
 
@@ -109,7 +109,7 @@ msk_owner_wish(const GPtrArray *actions, MskWishContext context)
         }
         /* nova-compute records a stop of its own some seconds after a QEMU process has died. */
         bool by_owner =
-            action->by_user && !is_idle_stop(actions, i) &&
+            action->by_user && !is_cleanup_stop(actions, i) &&
             !(action->ours && (context.stopped_by_recovery || ran_later || has_run_elsewhere));
 
         if (by_owner && !(action->failed && time_of(action) < context.crashed_us)) {
@@ -322,7 +322,7 @@ find_last_stop(const GPtrArray *actions)
     for (unsigned i = 0; i < actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(actions, i);
 
-        if (g_strcmp0(action->name, "stop") == 0 && !is_idle_stop(actions, i)) {
+        if (g_strcmp0(action->name, "stop") == 0 && !is_cleanup_stop(actions, i)) {
             return action;
         }
     }

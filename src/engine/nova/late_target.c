@@ -28,7 +28,8 @@ can_be_asked(const MskRecoveryContext *context, const MskServer *server)
 
 /* The state that Nova would show without the late target, for a server that does not run. With that
  * task Nova has noticed nothing more, so the monitor's notifications tell the rest. A crash is left
- * to its recovery. @records: MskInstanceRecord Returns: OTHER if it is not to be changed now. */
+ * to its recovery. @records: (element-type MskInstanceRecord)
+ * Returns: OTHER if it is not to be changed now. */
 static MskVmState
 find_former_state(const MskServer *server, const GPtrArray *actions, const GPtrArray *records)
 {

@@ -248,8 +248,7 @@ claim(MskStore *self, MskStoreWork peek, MskStoreWork work, Request *request, GP
         return MSK_STORE_DONE;
     }
     if (result == MSK_STORE_DONE) {
-        /* A claim that a power cut undoes is made again, and any later write syncs it.
-         */
+        /* A claim that a power cut undoes is made again, and any later write syncs it. */
         result = msk_store_write_lazily(self, work, request, error);
     }
     return msk_rows_hand_over_list(result, ret, request->claims);

@@ -321,8 +321,7 @@ follow_change(MskDb *db, const MskPlacement *before, const MskPlacement *after, 
                     MSK_DB_ARGS(MSK_DB_T(after->host_uuid)), NULL, error)) {
         return false;
     }
-    /* An earlier stop or give-up there is of another stay, and the host may boot before it is read.
-     */
+    /* An earlier stop or give-up there no longer holds, even if the host boots unread. */
     if (g_strcmp0(before->target_uuid, after->host_uuid) == 0 &&
         after->wish == MSK_GUEST_WANTED_RUNNING &&
         !msk_db_run(db,
