@@ -142,6 +142,9 @@ store_fate(MskRecordChange *change, void *data)
         }
         return true;
     }
+    if (change->host->wish.is_cancelled) {
+        return false; /* as when the cancellation stops this attempt before it gets here */
+    }
     if (msk_is_given_up_since(record, change->host->evidence.missing_since)) {
         return false; /* an earlier give-up was of another failure */
     }
