@@ -493,6 +493,7 @@ fail_evacuation(const Job *job)
     SimServer *server = job->server;
 
     set_migration(job->migration, "error");
+    job->action->failed = true;
     server->evacuating = false;
     server->claimed = NULL;
     if (server->vm_state != MSK_VM_DELETED) {

@@ -118,7 +118,7 @@ typedef struct {
     bool powered_itself_off;     /* its guest did, and nobody has started it since */
     const SimHost *crashed_on;   /* (nullable) where its QEMU last died */
     unsigned ran_on;             /* a bit for each host that went down while it ran there */
-    int64_t ran_since_us[SIM_MAX_HOSTS]; /* booted_us then */
+    int64_t ran_since_us[SIM_MAX_HOSTS]; /* when that QEMU process began */
     const SimHost *storage_failed_on;    /* (nullable) */
     bool paused_by_storage;
     bool had_io_errors;     /* its present guest */

@@ -107,7 +107,7 @@ sim_monitor_host_goes_down(const SimHost *host)
 
         if (runs_on(server, host)) {
             server->ran_on |= 1u << (host - cloud.hosts);
-            server->ran_since_us[host - cloud.hosts] = server->booted_us;
+            server->ran_since_us[host - cloud.hosts] = MAX(server->booted_us, server->arrived_us);
             server->lost_with = host;
             server->paused_by_storage = false;
             server->had_io_errors = false;

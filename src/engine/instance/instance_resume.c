@@ -75,16 +75,22 @@ msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backen
         self = {.recovery = recovery, .backend = backend, .uuid = recovery->triage.instance_uuid};
 
     /* A task that is stuck needs the restart. */
-    if (!msk_attempt_read_record(&self) || self.server == NULL || self.server->task_state != NULL ||
-        !msk_server_is_paused_by_qemu(self.server)) {
+    if (!msk_attempt_read_record(&self) || self.server == NULL || self.server->task_state != NULL) {
+        return false;
+    }
+    /* Another engine has begun the resume, which takes a pause with Nova. */
+    bool is_own_pause = self.server->vm_state == MSK_VM_PAUSED &&
+                        recovery->instance->restart.own_stop != MSK_OWN_STOP_NONE;
+
+    if (!is_own_pause && !msk_server_is_paused_by_qemu(self.server)) {
         return false;
     }
     if (self.server->vm_state == MSK_VM_ERROR) {
         return backend->resume_step(recovery, self.server, &self.observation) == MSK_RESUME_UNPAUSE;
     }
     /* Nova's power state is that of the crashed process if there was no start since. */
-    MskObserved observed =
-        backend->observe(recovery, &(MskInstanceQuery){.server = self.server}, &self.observation);
+    const MskInstanceQuery query = {.server = self.server, .stopped_by_recovery = is_own_pause};
+    MskObserved observed = backend->observe(recovery, &query, &self.observation);
     bool was_started_before =
         recovery->instance->clocks_agree &&
         self.observation.started_us < recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;
@@ -92,8 +98,12 @@ msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backen
         recovery->instance->stopped_at.wall_us > self.observation.started_us + MSK_CLOCK_SKEW_US;
 
     /* If the hypervisor does not answer, the resume waits for it. */
-    return (observed == MSK_OBSERVED_FAILED_OR_SHUT_DOWN || observed == MSK_OBSERVED_UNKNOWN) &&
-           !self.observation.is_elsewhere && !was_started_before && !was_stopped_since;
+    bool may_be_paused = observed == MSK_OBSERVED_FAILED_OR_SHUT_DOWN ||
+                         observed == MSK_OBSERVED_UNKNOWN ||
+                         (observed == MSK_OBSERVED_FAILED && is_own_pause);
+
+    return may_be_paused && !self.observation.is_elsewhere && !was_started_before &&
+           !was_stopped_since;
 }
 
 bool

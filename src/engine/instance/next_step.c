@@ -96,6 +96,9 @@ step_by_placement(const MskInstanceFacts *facts)
         }
         break;
     case MSK_PLACED_HERE:
+        if (waits_for_start && facts->placement.is_target) {
+            return step(MSK_INSTANCE_WAIT, "its evacuation to this host has not ended");
+        }
         if (waits_for_start && facts->placement.is_stopped) {
             return step(MSK_INSTANCE_CLOSE, "its owner had stopped it");
         }

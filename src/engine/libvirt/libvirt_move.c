@@ -537,8 +537,11 @@ try_once(Move *self)
     if (fate == MSK_TARGET_DELETED) {
         return try_again_unless_stopped(self, store(self, &try, NULL));
     }
-    if ((fate == MSK_TARGET_CRASHED || fate == MSK_TARGET_LEFT) &&
-        try.placement->wish != MSK_GUEST_WANTED_RUNNING) {
+    if (fate == MSK_TARGET_FAILED) {
+        return succeed(self, &try, msk_kvm_hosts_find(&try.hosts, try.placement->target_uuid),
+                       MSK_GUEST_WANTED_RUNNING);
+    }
+    if (fate == MSK_TARGET_LEFT && try.placement->wish != MSK_GUEST_WANTED_RUNNING) {
         g_autoptr(MskPlacement) wanted = msk_placement_copy(try.placement);
 
         wanted->wish = MSK_GUEST_WANTED_RUNNING;

@@ -316,32 +316,30 @@ msk_target_fate(MskStore *store, const MskPlacement *placement, const MskKvmHost
             MSK_STORE_DONE) {
         return MSK_TARGET_UNTOUCHED;
     }
+    /* What its monitor has said since the evacuation chose this host. */
     int64_t targeted_us = msk_to_wall(placement->targeted_at, record->ahead_us).wall_us;
-    bool is_stop_reported = record->stopped_at.wall_us > targeted_us;
-    bool is_crash_reported =
+    bool has_stopped = record->stopped_at.wall_us > targeted_us;
+    bool has_crashed =
         record->need == MSK_NEED_RESTART_AFTER_CRASH && record->failed_at.wall_us > targeted_us;
+    bool has_ended = has_stopped || has_crashed;
+    bool ran_until_boot = record->ran_until_boot && record->ran_at.wall_us > targeted_us;
 
-    if (on_source->state != MSK_AT_REST && on_source->need == MSK_NEED_RESTART_AFTER_CRASH &&
-        on_source->failed_at.wall_us > MAX(targeted_us, record->stopped_at.wall_us) &&
-        (is_stop_reported || is_crash_reported)) {
+    if (has_ended && on_source->ran_at.wall_us > MAX(targeted_us, record->stopped_at.wall_us)) {
         return MSK_TARGET_LEFT;
     }
     if (server == NULL) {
-        return is_stop_reported || is_crash_reported ? MSK_TARGET_DELETED : MSK_TARGET_UNTOUCHED;
+        return has_ended ? MSK_TARGET_DELETED : MSK_TARGET_UNTOUCHED;
     }
-    /* A start that has failed leaves the same reason, so only its monitor shows that it has run. */
-    bool has_crashed =
-        server->stop_reason == MSK_STOP_FAILURE
-            ? is_stop_reported || is_crash_reported
-            : is_crash_reported && !is_stop_reported && server->stop_reason == MSK_STOP_UNKNOWN;
+    /* A start that has failed leaves the same reason as a crash, and a domain that the evacuation
+     * did not get to start has none, like one whose reason libvirtd has forgotten. */
+    bool is_forgotten = server->stop_reason == MSK_STOP_UNKNOWN;
+    bool has_failed = is_forgotten ? !has_stopped && (has_crashed || ran_until_boot)
+                                   : server->stop_reason == MSK_STOP_FAILURE && has_ended;
+    bool has_run = is_forgotten ? has_stopped : !server->is_redefined || has_ended;
 
-    if (has_crashed && !record->is_given_up) {
-        return MSK_TARGET_CRASHED;
+    if (has_failed && !record->is_given_up) {
+        return MSK_TARGET_FAILED;
     }
-    /* The evacuation leaves a domain that is off too, if it does not get to start it. */
-    bool has_run =
-        !server->is_redefined && (server->stop_reason != MSK_STOP_UNKNOWN || is_stop_reported);
-
     return has_run && msk_has_unseen_stop(store, target, server, tombstones) ? MSK_TARGET_STOPPED
                                                                              : MSK_TARGET_UNTOUCHED;
 }
@@ -500,6 +498,14 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
         msk_tombstone_find(tombstones, reading->host->uuid, placement->uuid) ==
             MSK_TOMBSTONE_NONE) {
         (void) store_move(reading, placement, reading->host, MSK_TOMBSTONE_ABANDONED);
+        return;
+    }
+    /* The recovery of its source may be cancelled, and then no move finds that out. */
+    if (home != NULL && home->is_off &&
+        g_strcmp0(placement->target_uuid, reading->host->uuid) == 0 &&
+        msk_target_fate(reading->context->store, placement, reading->host, guest->server,
+                        tombstones) == MSK_TARGET_FAILED) {
+        (void) store_move(reading, placement, reading->host, MSK_TOMBSTONE_EVACUATED);
         return;
     }
     bool was_stopped =

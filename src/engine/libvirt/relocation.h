@@ -66,8 +66,8 @@ bool msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServe
 typedef enum {
     MSK_TARGET_UNTOUCHED,
     MSK_TARGET_STOPPED,
-    MSK_TARGET_CRASHED,
-    MSK_TARGET_LEFT, /* it was started on the source again, and has crashed there */
+    MSK_TARGET_FAILED, /* it has run there until a crash or a boot, and is restarted there */
+    MSK_TARGET_LEFT,   /* it was started on the source again, and has failed there */
     MSK_TARGET_DELETED,
 } MskTargetFate;
 

@@ -286,6 +286,19 @@ is_of_given_up_failure(const Report *self, const MskInstanceNotice *notice, bool
            (msk_was_given_up_off(record) && msk_is_later(record->reported_at, began_at));
 }
 
+/* A monitor that has not watched the end of a process says when that process began. */
+static MskWallTime
+find_last_run(const Report *self)
+{
+    MskDownNotice kind = self->triage.notice;
+    bool is_known = kind == MSK_NOTICE_CRASHED || kind == MSK_NOTICE_PANICKED ||
+                    (kind == MSK_NOTICE_HOST_BOOTED && self->triage.unwatched_us != 0);
+
+    return (MskWallTime){is_known && !self->is_impossible
+                             ? self->notification->generated_time_us - self->triage.unwatched_us
+                             : 0};
+}
+
 static void
 note_instance(const Report *self)
 {
@@ -303,6 +316,7 @@ note_instance(const Report *self)
         .happened_at = self->generated_at,
         .generated_at = {self->is_impossible && !is_stale ? dated_us
                                                           : notification->generated_time_us},
+        .ran_at = find_last_run(self),
         .received_at = {created_us},
         .is_undated = self->is_impossible && !is_stale,
         .is_retry = self->is_old,
@@ -349,9 +363,10 @@ note_instance(const Report *self)
         return;
     }
     self->change->owners_wish = owners_wish(self, &notice);
-    if ((notice.kind == MSK_NOTICE_STOPPED || notice.kind == MSK_NOTICE_CRASHED ||
-         self->change->owners_wish == MSK_GUEST_WANTED_RUNNING) &&
-        !self->intake->context->host_backend->has_services) {
+    bool has_run = notice.kind == MSK_NOTICE_STOPPED || notice.kind == MSK_NOTICE_CRASHED ||
+                   (notice.kind == MSK_NOTICE_HOST_BOOTED && self->triage.unwatched_us != 0);
+
+    if (has_run && !self->intake->context->host_backend->has_services) {
         self->change->ran_at =
             msk_time_add(self->generated_at, -MAX(self->triage.unwatched_us, MSK_SYNCED_SKEW_US));
     }

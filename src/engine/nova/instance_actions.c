@@ -370,6 +370,27 @@ msk_was_stopped_before_failed_evacuations(const GPtrArray *actions)
 }
 
 bool
+msk_is_stopped_after_failed_evacuation(const GPtrArray *actions)
+{
+    bool is_stopped = false;
+    bool has_failed = false;
+
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+        Effect effect = effect_of(action);
+
+        if (effect == STOPS && action->ours) {
+            is_stopped = true;
+        } else if (effect == EVACUATES && is_stopped && (action->ours || action->failed)) {
+            has_failed = has_failed || action->failed;
+        } else if (!keeps_it_off(action)) {
+            return has_failed && effect == STOPS && !action->by_user;
+        }
+    }
+    return false;
+}
+
+bool
 msk_is_last_stop_ours(const GPtrArray *actions, bool is_stopped)
 {
     /* A start that is newer than the record has not changed anything yet. */

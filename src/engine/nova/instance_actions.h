@@ -76,6 +76,10 @@ bool msk_has_died_since_last_operation(const GPtrArray *actions);
  *  followed. */
 bool msk_was_stopped_before_failed_evacuations(const GPtrArray *actions);
 
+/** msk_is_stopped_after_failed_evacuation: whether nova-compute had found it off, an evacuation has
+ *  put it in error, and the engine's stop has only made it what it was before. */
+bool msk_is_stopped_after_failed_evacuation(const GPtrArray *actions);
+
 /** msk_is_last_stop_ours: whether the last request that changed its power state was a stop with the
  *  engine's credentials. @is_stopped: by its record, which was read before the list. */
 bool msk_is_last_stop_ours(const GPtrArray *actions, bool is_stopped);

@@ -340,16 +340,17 @@ is_unprotected(MskRecovery *recovery, const MskServer *server)
 }
 
 static MskObserved
-observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *details)
+observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *details)
 {
-    const MskServer *server = query->server;
+    MskInstanceQuery query = *asked;
+    const MskServer *server = query.server;
 
     if (server != NULL && (server->task_state != NULL ? !has_old_task(recovery, server)
                                                       : server->vm_state == MSK_VM_BUILDING)) {
         return MSK_OBSERVED_BUSY;
     }
     bool may_be_own_pause =
-        server != NULL && server->vm_state == MSK_VM_PAUSED && query->stopped_by_recovery;
+        server != NULL && server->vm_state == MSK_VM_PAUSED && query.stopped_by_recovery;
 
     if (server != NULL && is_paused_by_owner(server) && !may_be_own_pause) {
         return MSK_OBSERVED_PAUSED_BY_OWNER;
@@ -363,7 +364,10 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     if (may_be_own_pause && !msk_is_last_stop_ours(actions, false)) {
         return MSK_OBSERVED_PAUSED_BY_OWNER;
     }
-    MskOwnerWish wish = wish_of(recovery, query, actions);
+    /* The recovery of its host has left it off, because its restart was cancelled then. */
+    query.stopped_by_recovery |= recovery->instance->stopped_at.wall_us == 0 &&
+                                 msk_is_stopped_after_failed_evacuation(actions);
+    MskOwnerWish wish = wish_of(recovery, &query, actions);
 
     if (wish == MSK_WISH_DELETED || (server != NULL && server->vm_state == MSK_VM_DELETED)) {
         return MSK_OBSERVED_DELETED;
@@ -388,7 +392,7 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     details->start_obstacle = no_start != MSK_REASON_NONE ? msk_reason_type(no_start)->text : NULL;
     details->is_elsewhere = !is_on_notifying_host(recovery, server);
     /* Only the recovery of the source knows whether the instance is to run. */
-    if (details->is_elsewhere && server->vm_state == MSK_VM_ERROR && !query->stopped_by_recovery &&
+    if (details->is_elsewhere && server->vm_state == MSK_VM_ERROR && !query.stopped_by_recovery &&
         msk_is_last_operation_evacuation(actions) && msk_is_last_evacuation_ours(actions)) {
         details->why = "its evacuation has failed, and the recovery of its host goes on";
         return MSK_OBSERVED_MOVED;
@@ -397,17 +401,17 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     details->has_stayed_off = server->vm_state == MSK_VM_STOPPED &&
                               msk_was_handled_while_off(actions, &details->ran_from_us);
     details->request_failed = msk_has_last_request_failed(actions);
-    if (details->is_elsewhere && !query->stopped_by_recovery && !query->started_by_recovery &&
+    if (details->is_elsewhere && !query.stopped_by_recovery && !query.started_by_recovery &&
         details->started_us < earliest_failure_us(recovery) && is_unprotected(recovery, server)) {
         details->why = "it was on a host in no segment before that failure";
         return MSK_OBSERVED_MOVED;
     }
     MskObserved observed = server->task_state != NULL
                                ? observe_stuck_task(recovery, server, details)
-                               : observe_power(recovery, query, actions, details);
+                               : observe_power(recovery, &query, actions, details);
     /* The monitor reports it as an orderly stop when Nova ends a QEMU process, too. */
     bool was_ended_by_nova = wish == MSK_WISH_STOPPED || details->request_failed ||
-                             (query->stopped_by_recovery &&
+                             (query.stopped_by_recovery &&
                               msk_is_last_stop_ours(actions, server->vm_state == MSK_VM_STOPPED));
 
     return observed == MSK_OBSERVED_FAILED_OR_SHUT_DOWN && was_ended_by_nova ? MSK_OBSERVED_FAILED

@@ -73,6 +73,7 @@ msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const cha
         self->restart = (MskInstanceState){.own_stop = self->is_given_up ? self->restart.own_stop
                                                                          : MSK_OWN_STOP_NONE};
         self->ran_until_boot = false;
+        self->ran_at = (MskWallTime){0};
     }
 }
 
@@ -218,6 +219,7 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
     }
     bool has_crashed_anew = is_crash_after_boot(self, notice);
 
+    self->ran_at.wall_us = MAX(self->ran_at.wall_us, notice->ran_at.wall_us);
     if (notices[notice->kind].is_death) {
         self->died_at = notice->received_at;
     } else if (notice->kind == MSK_NOTICE_HOST_STOPPING) {

@@ -80,6 +80,7 @@ typedef struct {
     bool is_superseded;        /* the QEMU process of that failure has ended, or was replaced */
     bool has_left;             /* it is no longer on this host */
     bool ran_until_boot;       /* by its monitor, so it had not been migrated unseen */
+    MskWallTime ran_at;        /* when the QEMU process that has died is known to have run; or 0 */
     MskWallTime stopped_at;    /* an orderly stop since that failure and since the last start */
     MskWallTime died_at;       /* the last notice that its QEMU process died; 0 during a shutdown */
 
@@ -112,6 +113,7 @@ typedef struct {
     MskDownNotice kind;
     MskRecordTime happened_at;
     MskWallTime generated_at; /* the same by the monitor's clock */
+    MskWallTime ran_at;       /* of a death: when that process was last seen running; or 0 */
     MskWallTime received_at;
     bool clocks_agree;
     bool is_undated;      /* its time was impossible, and is replaced by that of its arrival */

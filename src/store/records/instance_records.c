@@ -9,8 +9,8 @@
     "host_uuid, instance_uuid, state, need, since, reason, reported_at, failed_at, clocks_agree, " \
     "is_superseded, has_left, stopped_at, died_at, notification_uuid, n_failed_attempts, "         \
     "next_attempt_at, turn_at, started_at, n_restarts, phase, own_stop, is_given_up, "             \
-    "ran_until_boot, is_outage_given_up"
-#define N_COLUMNS  24
+    "ran_until_boot, is_outage_given_up, ran_at"
+#define N_COLUMNS  25
 #define IS_CLAIMED MSK_HAS_OPEN_CLAIM("d.notification_uuid")
 #define SELECT                                                                                     \
     "SELECT " COLUMNS ", CASE WHEN " IS_CLAIMED " THEN 1 ELSE 0 END, " MSK_SELECT_CLOCK_AHEAD      \
@@ -81,6 +81,7 @@ read_row(MskDbStatement *row)
     self->is_given_up = msk_db_int(row, column + 2) != 0;
     self->ran_until_boot = msk_db_int(row, column + 3) != 0;
     self->is_outage_given_up = msk_db_int(row, column + 4) != 0;
+    self->ran_at.wall_us = msk_db_int(row, column + 5);
     self->attempts.is_claimed = msk_db_int(row, N_COLUMNS) != 0;
     self->ahead_us = msk_db_int(row, N_COLUMNS + 1);
     return self;
@@ -331,6 +332,7 @@ values_of(const MskInstanceRecord *self, const char *reason)
         MSK_DB_I(self->is_given_up),
         MSK_DB_I(self->ran_until_boot),
         MSK_DB_I(self->is_outage_given_up),
+        MSK_DB_I(self->ran_at.wall_us),
     }};
 }
 
@@ -348,7 +350,7 @@ msk_store_write_instance_record(MskDb *db, const MskInstanceRecord *before,
 
     return msk_db_run(db,
                       "REPLACE INTO masakari_c_instance_records (" COLUMNS ") VALUES (?, ?, ?, ?, "
-                      "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                      "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                       values.of, N_COLUMNS, NULL, error);
 }
 

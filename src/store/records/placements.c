@@ -332,6 +332,15 @@ follow_change(MskDb *db, const MskPlacement *before, const MskPlacement *after, 
                     NULL, error)) {
         return false;
     }
+    /* It has run since it was given up on any other host, to which it may come back unseen. */
+    if (after->wish == MSK_GUEST_WANTED_RUNNING && after->target_uuid == NULL &&
+        (before->wish != after->wish || !g_str_equal(before->host_uuid, after->host_uuid)) &&
+        !msk_db_run(db,
+                    "UPDATE masakari_c_instance_records SET is_given_up = is_outage_given_up "
+                    "WHERE instance_uuid = ? AND host_uuid <> ?",
+                    MSK_DB_ARGS(MSK_DB_T(after->uuid), MSK_DB_T(after->host_uuid)), NULL, error)) {
+        return false;
+    }
     /* Once it was started, its next stop is not the drain's, and a move back must not undo it. */
     return before->wish == MSK_GUEST_WANTED_RUNNING || after->wish != MSK_GUEST_WANTED_RUNNING ||
            msk_db_run(db,

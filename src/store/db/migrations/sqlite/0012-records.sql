@@ -76,9 +76,12 @@ CREATE TABLE masakari_c_instance_records (
     is_given_up INTEGER NOT NULL DEFAULT 0,
     ran_until_boot INTEGER NOT NULL DEFAULT 0,
     is_outage_given_up INTEGER NOT NULL DEFAULT 0,
+    ran_at BIGINT NOT NULL DEFAULT 0,
     PRIMARY KEY (host_uuid, instance_uuid)
 );
 CREATE INDEX masakari_c_instance_records_state_idx ON masakari_c_instance_records (state, since);
+CREATE INDEX masakari_c_instance_records_instance_idx
+    ON masakari_c_instance_records (instance_uuid);
 CREATE INDEX masakari_c_instance_records_notification_idx
     ON masakari_c_instance_records (notification_uuid);
 REPLACE INTO masakari_c_instance_records (host_uuid, instance_uuid, state, need, since, reason,
