@@ -265,9 +265,15 @@ give_up(const char *name, bool is_refused)
     g_autoptr(GPtrArray) down = NULL;
 
     g_assert_true(msk_store_down_list(sim_store(), NULL, &down, NULL) == MSK_STORE_DONE);
-    const MskInstanceRecord *record = msk_down_find(down, name);
+    bool is_done = msk_down_find(down, name) != NULL;
 
-    if ((record == NULL || !sim_give_up(record)) != is_refused) {
+    /* Like the command, it gives up the instance's records on all hosts. */
+    for (unsigned i = 0; i < down->len && is_done; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(down, i);
+
+        is_done = !g_str_equal(record->uuid, name) || sim_give_up(record);
+    }
+    if (is_done == is_refused) {
         sim_fail("%s %s be given up", name, is_refused ? "can" : "cannot");
     }
     sim_find_server(name)->is_given_up |= !is_refused;

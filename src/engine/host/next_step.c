@@ -254,7 +254,7 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
      * pause, can fail again for the same storage outage, so they last as long as that. */
     if (msk_host_state_is_failed(record->state) && !msk_host_state_is_failed(state)) {
         record->evidence.is_in_storm =
-            record->evidence.is_in_storm && msk_host_failed_in_outage(record);
+            record->evidence.is_in_storm && msk_host_lacks_storage(record);
         record->storage.wish = msk_host_loss_wish(record);
     }
     if (is_new_failure) {

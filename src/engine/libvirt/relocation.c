@@ -298,8 +298,11 @@ msk_has_unseen_stop(MskStore *store, const MskKvmHost *host, const MskServer *se
         MSK_STORE_DONE) {
         return !is_forgotten;
     }
-    return is_forgotten ? record->state == MSK_AT_REST && record->stopped_at.wall_us != 0
-                        : !msk_is_host_stopping(record);
+    bool is_owners_stop_reported =
+        record->stopped_at.wall_us != 0 &&
+        (record->state == MSK_AT_REST || record->restart.own_stop == MSK_OWN_STOP_NONE);
+
+    return !msk_is_host_stopping(record) && (!is_forgotten || is_owners_stop_reported);
 }
 
 MskTargetFate

@@ -370,24 +370,27 @@ msk_was_stopped_before_failed_evacuations(const GPtrArray *actions)
 }
 
 bool
-msk_is_stopped_after_failed_evacuation(const GPtrArray *actions)
+msk_was_evacuated_while_crashed(const GPtrArray *actions, int64_t crashed_us)
 {
-    bool is_stopped = false;
     bool has_failed = false;
+    bool was_found_off = false;
 
     for (unsigned i = 0; i < actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(actions, i);
         Effect effect = effect_of(action);
 
-        if (effect == STOPS && action->ours) {
-            is_stopped = true;
-        } else if (effect == EVACUATES && is_stopped && (action->ours || action->failed)) {
+        if (was_found_off && effect != OTHER) {
+            return time_of(action) < crashed_us; /* or that was the end of a later process */
+        }
+        if (effect == STOPS && !action->by_user && has_failed) {
+            was_found_off = true;
+        } else if (effect == EVACUATES && (action->ours || action->failed)) {
             has_failed = has_failed || action->failed;
-        } else if (!keeps_it_off(action)) {
-            return has_failed && effect == STOPS && !action->by_user;
+        } else if (!keeps_it_off(action) && !(effect == STOPS && action->ours)) {
+            return false;
         }
     }
-    return false;
+    return was_found_off;
 }
 
 bool

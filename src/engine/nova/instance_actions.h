@@ -76,9 +76,10 @@ bool msk_has_died_since_last_operation(const GPtrArray *actions);
  *  followed. */
 bool msk_was_stopped_before_failed_evacuations(const GPtrArray *actions);
 
-/** msk_is_stopped_after_failed_evacuation: whether nova-compute had found it off, an evacuation has
- *  put it in error, and the engine's stop has only made it what it was before. */
-bool msk_is_stopped_after_failed_evacuation(const GPtrArray *actions);
+/** msk_was_evacuated_while_crashed: whether nova-compute found it off after a crash before
+ *  @crashed_us, an evacuation then put it in error, and only the engine has moved or stopped it
+ *  since. */
+bool msk_was_evacuated_while_crashed(const GPtrArray *actions, int64_t crashed_us);
 
 /** msk_is_last_stop_ours: whether the last request that changed its power state was a stop with the
  *  engine's credentials. @is_stopped: by its record, which was read before the list. */

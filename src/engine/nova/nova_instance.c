@@ -364,9 +364,12 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
     if (may_be_own_pause && !msk_is_last_stop_ours(actions, false)) {
         return MSK_OBSERVED_PAUSED_BY_OWNER;
     }
-    /* The recovery of its host has left it off, because its restart was cancelled then. */
-    query.stopped_by_recovery |= recovery->instance->stopped_at.wall_us == 0 &&
-                                 msk_is_stopped_after_failed_evacuation(actions);
+    /* The recovery of its host keeps it off if its restart was cancelled when that began. */
+    bool is_kept_off =
+        recovery->instance->stopped_at.wall_us == 0 &&
+        msk_was_evacuated_while_crashed(actions, recovery->failed_at.wall_us + MSK_SYNCED_SKEW_US);
+
+    query.stopped_by_recovery = query.stopped_by_recovery || is_kept_off;
     MskOwnerWish wish = wish_of(recovery, &query, actions);
 
     if (wish == MSK_WISH_DELETED || (server != NULL && server->vm_state == MSK_VM_DELETED)) {
@@ -375,11 +378,14 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
     if (server == NULL) {
         return MSK_OBSERVED_MISSING;
     }
-    if (is_busy(recovery, server, actions)) {
+    bool is_to_be_stopped = is_stopped_by_move(recovery, actions);
+
+    if (is_busy(recovery, server, actions) ||
+        (is_kept_off && is_to_be_stopped && server->vm_state == MSK_VM_ACTIVE)) {
         return MSK_OBSERVED_BUSY;
     }
     if (!recovery->context->settings->restart_stopped_instances &&
-        (wish == MSK_WISH_STOPPED || is_stopped_by_move(recovery, actions))) {
+        (wish == MSK_WISH_STOPPED || (is_to_be_stopped && !is_kept_off))) {
         return MSK_OBSERVED_STOPPED_BY_OWNER;
     }
     MskReason no_stop = msk_refusal_foresee(server, MSK_REFUSES_STOP);
