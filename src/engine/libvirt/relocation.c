@@ -327,8 +327,14 @@ msk_target_fate(MskStore *store, const MskPlacement *placement, const MskKvmHost
     bool has_ended = has_stopped || has_crashed;
     bool ran_until_boot = record->ran_until_boot && record->ran_at.wall_us > targeted_us;
 
-    if (has_ended && on_source->ran_at.wall_us > MAX(targeted_us, record->stopped_at.wall_us)) {
-        return MSK_TARGET_LEFT;
+    /* It may have been started on its source afterwards. A stop there is in the placement. */
+    if (has_ended || ran_until_boot) {
+        int64_t last_us = MAX(record->stopped_at.wall_us, record->ran_at.wall_us);
+        int64_t stopped_us = msk_is_host_stopping(on_source) ? 0 : on_source->stopped_at.wall_us;
+
+        if (MAX(on_source->ran_at.wall_us, stopped_us) > MAX(last_us, targeted_us)) {
+            return stopped_us > on_source->ran_at.wall_us ? MSK_TARGET_UNTOUCHED : MSK_TARGET_LEFT;
+        }
     }
     if (server == NULL) {
         return has_ended ? MSK_TARGET_DELETED : MSK_TARGET_UNTOUCHED;
@@ -503,9 +509,10 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
         (void) store_move(reading, placement, reading->host, MSK_TOMBSTONE_ABANDONED);
         return;
     }
+    bool is_target = g_strcmp0(placement->target_uuid, reading->host->uuid) == 0;
+
     /* The recovery of its source may be cancelled, and then no move finds that out. */
-    if (home != NULL && home->is_off &&
-        g_strcmp0(placement->target_uuid, reading->host->uuid) == 0 &&
+    if (is_target && home != NULL && home->is_off &&
         msk_target_fate(reading->context->store, placement, reading->host, guest->server,
                         tombstones) == MSK_TARGET_FAILED) {
         (void) store_move(reading, placement, reading->host, MSK_TOMBSTONE_EVACUATED);
@@ -537,10 +544,10 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
     bool is_lost_there = is_off_there && (placement->last_seen == MSK_LAST_SEEN_CRASHED
                                               ? was_stopped_after_crash(reading, placement, there)
                                               : there->stop_reason == MSK_STOP_UNKNOWN);
-    bool stays_there =
-        there->vm_state == MSK_VM_ACTIVE ||
-        (ran_until_boot && (!is_off_there || there->stop_reason != MSK_STOP_MIGRATED ||
-                            placement->wish != MSK_GUEST_WANTED_RUNNING));
+    bool stays_there = there->vm_state == MSK_VM_ACTIVE ||
+                       (ran_until_boot && !is_target &&
+                        (!is_off_there || there->stop_reason != MSK_STOP_MIGRATED ||
+                         placement->wish != MSK_GUEST_WANTED_RUNNING));
 
     if (was_stopped && (is_lost_there || msk_server_is_paused_by_qemu(there))) {
         follow_unseen_stop(reading, placement, guest, home);

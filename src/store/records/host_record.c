@@ -215,9 +215,14 @@ msk_host_record_forget_proof(MskHostRecord *self)
 void
 msk_host_record_forget_failure(MskHostRecord *self)
 {
+    /* A host that was spared can fail again for the same storage outage. */
+    bool is_in_storm = self->evidence.is_in_storm && msk_host_lacks_storage(self) &&
+                       !msk_is_later(self->evacuating_at, self->storage.lost_at);
+
     msk_host_record_forget_proof(self);
     self->storage.is_cause = false;
-    self->evidence = (MskHostEvidence){.alive_at = self->evidence.alive_at,
+    self->evidence = (MskHostEvidence){.is_in_storm = is_in_storm,
+                                       .alive_at = self->evidence.alive_at,
                                        .alive_source = self->evidence.alive_source,
                                        .standing_report = self->evidence.standing_report,
                                        .reported_at = self->evidence.reported_at,
