@@ -30,6 +30,14 @@ msk_boot_compare(const MskLastReading *last, int64_t uptime_s, MskRecordTime now
                                                                                 : MSK_BOOT_SAME;
 }
 
+MskRecordTime
+msk_booted_at(const MskLastReading *last)
+{
+    return last->uptime_s != MSK_UPTIME_FENCED && last->uptime_read_at.us != 0
+               ? msk_time_add(last->uptime_read_at, -MSK_SECONDS(last->uptime_s))
+               : (MskRecordTime){0};
+}
+
 /* A transient domain does not survive its host. Returns: as queue_instance(). */
 static bool
 define_again(MskHostReading *reading, const MskPlacement *placement, bool *ret_is_defined)

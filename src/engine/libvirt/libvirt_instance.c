@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "compute/kvm_client.h"
 #include "engine/core/recovery.h"
+#include "engine/libvirt/host_boot.h"
 #include "engine/libvirt/last_end.h"
 #include "engine/libvirt/probes.h"
 #include "engine/libvirt/relocation.h"
@@ -265,6 +266,35 @@ compare_with_stops(const Check *self, MskObserved failure)
     return undecided(self, why);
 }
 
+/* The same for an instance that went down with this host. Only a stop after the boot is known to
+ * be later than that. */
+static MskObserved
+compare_with_stops_since_boot(const Check *self, MskObserved failure)
+{
+    MskRecordTime booted_at = msk_booted_at(&self->own->last);
+    g_autoptr(GPtrArray) records = NULL;
+
+    if (msk_store_kvm_instance_records(self->recovery->context->store, self->server->uuid, &records,
+                                       &self->details->error) != MSK_STORE_DONE) {
+        return MSK_OBSERVED_UNKNOWN;
+    }
+    for (unsigned i = 0; i < records->len && booted_at.us != 0; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(records, i);
+        const MskKvmHost *host = msk_kvm_hosts_find(&self->hosts, record->host_uuid);
+        const MskSighting *one = msk_guest_search_find(&self->search, record->host_uuid);
+
+        if (host != NULL && host != self->own && host->segment_uuid != NULL &&
+            (one == NULL || one->error != NULL) && record->state == MSK_AT_REST &&
+            record->stopped_at.wall_us >
+                msk_to_wall(booted_at, record->ahead_us).wall_us + MSK_CLOCK_SKEW_US &&
+            msk_tombstone_find(self->rows.tombstones, host->uuid, record->uuid) ==
+                MSK_TOMBSTONE_NONE) {
+            return follow_later_stop(self, host);
+        }
+    }
+    return failure;
+}
+
 /* Returns: @failure, which calls for a restart, if the instance may start on this host. */
 static MskObserved
 confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failure,
@@ -300,10 +330,14 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
     if (self.search.runs != NULL) {
         return moved(details, "it runs on another host");
     }
-    bool has_crashed = recovery->incident == MSK_INCIDENT_DOWN &&
-                       self.server->vm_state == MSK_VM_STOPPED && !query->started_by_recovery;
-    MskObserved observed = has_crashed ? compare_with_stops(&self, failure) : failure;
+    bool has_stayed_off = self.server->vm_state == MSK_VM_STOPPED && !query->started_by_recovery;
+    MskObserved observed = failure;
 
+    if (has_stayed_off && recovery->incident == MSK_INCIDENT_DOWN) {
+        observed = compare_with_stops(&self, failure);
+    } else if (has_stayed_off && recovery->incident == MSK_INCIDENT_HOST_BOOTED) {
+        observed = compare_with_stops_since_boot(&self, failure);
+    }
     if (observed == failure) {
         observed = compare_with_placement(&self, query, failure);
     }

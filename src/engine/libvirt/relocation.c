@@ -5,6 +5,7 @@
 #include "compute/kvm_client.h"
 #include "engine/host/next_step.h"
 #include "engine/libvirt/guest_wish.h"
+#include "engine/libvirt/host_boot.h"
 #include "engine/libvirt/last_end.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/host_states.h"
@@ -512,10 +513,15 @@ msk_follow_stopped_copy(MskHostReading *reading, const MskPlacement *placement,
     bool is_target = g_strcmp0(placement->target_uuid, reading->host->uuid) == 0;
 
     /* The recovery of its source may be cancelled, and then no move finds that out. */
-    if (is_target && home != NULL && home->is_off &&
-        msk_target_fate(reading->context->store, placement, reading->host, guest->server,
-                        tombstones) == MSK_TARGET_FAILED) {
-        (void) store_move(reading, placement, reading->host, MSK_TOMBSTONE_EVACUATED);
+    if (is_target && home != NULL && home->is_off) {
+        MskTargetFate fate = msk_target_fate(reading->context->store, placement, reading->host,
+                                             guest->server, tombstones);
+
+        if (fate == MSK_TARGET_FAILED) {
+            (void) store_move(reading, placement, reading->host, MSK_TOMBSTONE_EVACUATED);
+        } else if (fate == MSK_TARGET_STOPPED) {
+            follow_unseen_stop(reading, placement, guest, home);
+        }
         return;
     }
     bool was_stopped =
@@ -584,10 +590,7 @@ msk_discard_stale_save(MskHostReading *reading, const char *uuid)
 static bool
 was_brought_back(const MskHostReading *reading, const MskPlacement *placement)
 {
-    const MskLastReading *last = &reading->host->last;
-    MskRecordTime booted_at = msk_time_add(last->uptime_read_at, -MSK_SECONDS(last->uptime_s));
-
-    if (last->uptime_s == MSK_UPTIME_FENCED || !msk_is_later(booted_at, placement->targeted_at)) {
+    if (!msk_is_later(msk_booted_at(&reading->host->last), placement->targeted_at)) {
         return false;
     }
     MskVmState state = msk_reading_state(reading, placement->uuid);

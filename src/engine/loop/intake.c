@@ -189,7 +189,9 @@ note_host(const Report *self)
         record->notification_uuid = g_strdup(self->notification->uuid);
         record->attempts = (MskAttempts){.n_failed = 1};
     }
-    record->wish.is_cancelled = record->wish.is_cancelled || (cancels && has_work);
+    if (cancels && has_work) {
+        msk_host_record_cancel(record);
+    }
 }
 
 /* ---- the instance ------------------------------------------------------------------------ */

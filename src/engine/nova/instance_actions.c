@@ -380,9 +380,10 @@ msk_was_evacuated_while_crashed(const GPtrArray *actions, int64_t crashed_us)
         Effect effect = effect_of(action);
 
         if (was_found_off && effect != OTHER) {
-            return time_of(action) < crashed_us; /* or that was the end of a later process */
+            return time_of(action) < crashed_us + MSK_SYNCED_SKEW_US; /* or a later process ended */
         }
-        if (effect == STOPS && !action->by_user && has_failed) {
+        if (effect == STOPS && !action->by_user && has_failed &&
+            action->start_us > crashed_us - MSK_CLOCK_SKEW_US) {
             was_found_off = true;
         } else if (effect == EVACUATES && (action->ours || action->failed)) {
             has_failed = has_failed || action->failed;

@@ -76,7 +76,7 @@ bool msk_has_died_since_last_operation(const GPtrArray *actions);
  *  followed. */
 bool msk_was_stopped_before_failed_evacuations(const GPtrArray *actions);
 
-/** msk_was_evacuated_while_crashed: whether nova-compute found it off after a crash before
+/** msk_was_evacuated_while_crashed: whether nova-compute found it off after its crash at
  *  @crashed_us, an evacuation then put it in error, and only the engine has moved or stopped it
  *  since. */
 bool msk_was_evacuated_while_crashed(const GPtrArray *actions, int64_t crashed_us);

@@ -365,9 +365,8 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
         return MSK_OBSERVED_PAUSED_BY_OWNER;
     }
     /* The recovery of its host keeps it off if its restart was cancelled when that began. */
-    bool is_kept_off =
-        recovery->instance->stopped_at.wall_us == 0 &&
-        msk_was_evacuated_while_crashed(actions, recovery->failed_at.wall_us + MSK_SYNCED_SKEW_US);
+    bool is_kept_off = recovery->instance->stopped_at.wall_us == 0 &&
+                       msk_was_evacuated_while_crashed(actions, recovery->failed_at.wall_us);
 
     query.stopped_by_recovery = query.stopped_by_recovery || is_kept_off;
     MskOwnerWish wish = wish_of(recovery, &query, actions);

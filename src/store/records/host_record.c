@@ -85,20 +85,21 @@ msk_host_stalls(const MskHostRecord *self, const char *instance_uuid)
     return msk_host_lacks_storage(self) && msk_host_outage_hit(self, instance_uuid);
 }
 
-bool
-msk_host_failed_in_outage(const MskHostRecord *self)
+void
+msk_host_record_cancel(MskHostRecord *self)
 {
-    return msk_host_lacks_storage(self) &&
-           (self->storage.wish == MSK_LOSS_FENCE ||
-            !msk_is_later(self->storage.lost_at, self->evidence.missing_since));
+    self->wish.is_cancelled = true;
+    self->wish.cancelled_outage = self->storage.lost_at;
 }
 
 MskLossWish
 msk_host_loss_wish(const MskHostRecord *self)
 {
-    bool is_cancelled = self->wish.is_cancelled && msk_host_state_is_undecided(self->state);
+    bool is_cancelled = self->wish.is_cancelled && msk_host_state_is_undecided(self->state) &&
+                        msk_host_lacks_storage(self) &&
+                        self->wish.cancelled_outage.us == self->storage.lost_at.us;
 
-    return is_cancelled && msk_host_failed_in_outage(self) ? MSK_LOSS_KEEP : self->storage.wish;
+    return is_cancelled ? MSK_LOSS_KEEP : self->storage.wish;
 }
 
 void

@@ -30,7 +30,8 @@ typedef struct {
     bool maintenance;
     /* These two apply to the present failure. */
     bool is_cancelled;
-    bool is_released; /* from the storm, storage and rate gates */
+    bool is_released;               /* from the storm, storage and rate gates */
+    MskRecordTime cancelled_outage; /* storage.lost_at at the time of the cancellation */
 } MskHostWish;
 
 /* Why a host is taken to be missing. A later one is the stronger reason. */
@@ -161,9 +162,9 @@ bool msk_guest_may_wait_for_disks(const MskHostRecord *self, const char *instanc
 /** msk_host_stalls: whether the instance cannot reach its disks on this host now. */
 bool msk_host_stalls(const MskHostRecord *self, const char *instance_uuid);
 
-/** msk_host_failed_in_outage: of a missing host: whether its present storage outage is part of that
- *  failure, and has not merely begun during it. */
-bool msk_host_failed_in_outage(const MskHostRecord *self);
+/** msk_host_record_cancel: ends the recovery of its present failure. That includes a storage outage
+ *  that is known by now. */
+void msk_host_record_cancel(MskHostRecord *self);
 
 /** msk_host_loss_wish: Returns: storage.wish, but KEEP while its fencing is cancelled. */
 MskLossWish msk_host_loss_wish(const MskHostRecord *self);

@@ -89,7 +89,11 @@ write_host(MskDb *db, const MskHostRecord *before, bool is_cancelled, GError **e
 {
     g_autoptr(MskHostRecord) host = msk_host_record_copy(before);
 
-    host->wish.is_cancelled = is_cancelled;
+    if (is_cancelled) {
+        msk_host_record_cancel(host);
+    } else {
+        host->wish.is_cancelled = false;
+    }
     make_due(&host->attempts);
     return msk_store_write_host_record(db, before, host, error);
 }

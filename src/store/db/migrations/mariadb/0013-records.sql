@@ -16,6 +16,8 @@ ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS maintenance INTEGER 
 ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS shown_maintenance
     INTEGER NOT NULL DEFAULT -1;
 ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS cancelled INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE masakari_c_host_states
+    ADD COLUMN IF NOT EXISTS cancelled_outage BIGINT NOT NULL DEFAULT 0;
 ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS absence VARCHAR(16);
 ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS standing_report VARCHAR(16);
 ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS missing_since BIGINT NOT NULL DEFAULT 0;

@@ -15,6 +15,8 @@ REPLACE INTO masakari_c_clock (id, last_at, ahead) VALUES (1, 0, 0);
 ALTER TABLE masakari_c_host_states ADD COLUMN maintenance INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE masakari_c_host_states ADD COLUMN shown_maintenance INTEGER NOT NULL DEFAULT -1;
 ALTER TABLE masakari_c_host_states ADD COLUMN cancelled INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE masakari_c_host_states
+    ADD COLUMN cancelled_outage BIGINT NOT NULL DEFAULT 0;
 ALTER TABLE masakari_c_host_states ADD COLUMN absence VARCHAR(16);
 ALTER TABLE masakari_c_host_states ADD COLUMN standing_report VARCHAR(16);
 ALTER TABLE masakari_c_host_states ADD COLUMN missing_since BIGINT NOT NULL DEFAULT 0;
