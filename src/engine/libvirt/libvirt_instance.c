@@ -266,27 +266,30 @@ compare_with_stops(const Check *self, MskObserved failure)
     return undecided(self, why);
 }
 
-/* The same for an instance that went down with this host. Only a stop after the boot is known to
- * be later than that. */
+/* The same for an instance that went down with this host, at a time that nothing tells. A host that
+ * answers shows such a stop to the inventory. */
 static MskObserved
-compare_with_stops_since_boot(const Check *self, MskObserved failure)
+compare_with_silent_stops(const Check *self, MskObserved failure)
 {
+    const MskInstanceRecord *own = self->recovery->instance;
     MskRecordTime booted_at = msk_booted_at(&self->own->last);
+    int64_t ran_us = own->ran_at.wall_us != 0 || booted_at.us == 0
+                         ? own->ran_at.wall_us
+                         : msk_to_wall(booted_at, own->ahead_us).wall_us;
     g_autoptr(GPtrArray) records = NULL;
 
     if (msk_store_kvm_instance_records(self->recovery->context->store, self->server->uuid, &records,
                                        &self->details->error) != MSK_STORE_DONE) {
         return MSK_OBSERVED_UNKNOWN;
     }
-    for (unsigned i = 0; i < records->len && booted_at.us != 0; i++) {
+    for (unsigned i = 0; i < records->len && ran_us != 0; i++) {
         const MskInstanceRecord *record = g_ptr_array_index(records, i);
         const MskKvmHost *host = msk_kvm_hosts_find(&self->hosts, record->host_uuid);
         const MskSighting *one = msk_guest_search_find(&self->search, record->host_uuid);
 
         if (host != NULL && host != self->own && host->segment_uuid != NULL &&
             (one == NULL || one->error != NULL) && record->state == MSK_AT_REST &&
-            record->stopped_at.wall_us >
-                msk_to_wall(booted_at, record->ahead_us).wall_us + MSK_CLOCK_SKEW_US &&
+            record->stopped_at.wall_us > ran_us + MSK_CLOCK_SKEW_US &&
             msk_tombstone_find(self->rows.tombstones, host->uuid, record->uuid) ==
                 MSK_TOMBSTONE_NONE) {
             return follow_later_stop(self, host);
@@ -336,7 +339,7 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
     if (has_stayed_off && recovery->incident == MSK_INCIDENT_DOWN) {
         observed = compare_with_stops(&self, failure);
     } else if (has_stayed_off && recovery->incident == MSK_INCIDENT_HOST_BOOTED) {
-        observed = compare_with_stops_since_boot(&self, failure);
+        observed = compare_with_silent_stops(&self, failure);
     }
     if (observed == failure) {
         observed = compare_with_placement(&self, query, failure);

@@ -379,8 +379,11 @@ msk_was_evacuated_while_crashed(const GPtrArray *actions, int64_t crashed_us)
         const MskServerAction *action = g_ptr_array_index(actions, i);
         Effect effect = effect_of(action);
 
+        /* Or a later process has ended. The caller knows of stops on the host of the crash only,
+         * so in doubt a move counts as later. */
         if (was_found_off && effect != OTHER) {
-            return time_of(action) < crashed_us + MSK_SYNCED_SKEW_US; /* or a later process ended */
+            return time_of(action) <
+                   crashed_us + (effect == STARTS ? MSK_CLOCK_SKEW_US : MSK_SYNCED_SKEW_US);
         }
         if (effect == STOPS && !action->by_user && has_failed &&
             action->start_us > crashed_us - MSK_CLOCK_SKEW_US) {

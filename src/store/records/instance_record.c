@@ -162,9 +162,11 @@ note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecord
     bool is_stop_undated =
         !notice->is_retry &&
         self->stopped_at.wall_us > notice->received_at.wall_us + G_TIME_SPAN_MINUTE;
+    bool is_stop_by_host =
+        is_of_host && (!notice->is_retry || notice->kind == MSK_NOTICE_HOST_STOPPING);
 
     /* Python monitors post each event by itself, so a stop can overtake the failure before it. */
-    if (is_of_host || notice->is_undated ||
+    if (is_stop_by_host || notice->is_undated ||
         notice->generated_at.wall_us >= self->stopped_at.wall_us || is_stop_undated) {
         self->stopped_at = (MskWallTime){0};
     }

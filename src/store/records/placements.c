@@ -492,10 +492,22 @@ tombstone_work(MskDb *db, void *data, GError **error)
               "(host_uuid, target_uuid)",
         MSK_DB_ARGS(MSK_DB_T(work->uuid), MSK_DB_T(work->host_uuid)), &one, error);
 
-    return is_there > 0 || (is_there == 0 &&
-                            set_tombstone(db, work->host_uuid, work->uuid, work->kind, error))
-               ? MSK_STORE_DONE
-               : MSK_STORE_FAILED;
+    if (is_there != 0) {
+        return is_there > 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
+    }
+    /* Without its tombstone, the stop of a domain that is gone would pass for a later one. */
+    if (work->kind == MSK_TOMBSTONE_NONE &&
+        !msk_db_run(db,
+                    "UPDATE masakari_c_instance_records SET stopped_at = 0 WHERE host_uuid = ? "
+                    "AND instance_uuid = ? AND state = 'at_rest' AND NOT EXISTS (SELECT 1 FROM "
+                    "masakari_c_placements WHERE instance_uuid = ? AND target_uuid = ?)",
+                    MSK_DB_ARGS(MSK_DB_T(work->host_uuid), MSK_DB_T(work->uuid),
+                                MSK_DB_T(work->uuid), MSK_DB_T(work->host_uuid)),
+                    NULL, error)) {
+        return MSK_STORE_FAILED;
+    }
+    return set_tombstone(db, work->host_uuid, work->uuid, work->kind, error) ? MSK_STORE_DONE
+                                                                             : MSK_STORE_FAILED;
 }
 
 MskStoreResult
