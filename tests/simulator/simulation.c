@@ -478,8 +478,9 @@ sim_set_maintenance(const char *host, bool on_maintenance)
     g_autoptr(GError) error = NULL;
 
     row->on_maintenance = on_maintenance;
-    g_assert_cmpint(msk_store_host_update(store, row, MSK_HOST_ON_MAINTENANCE, &error), ==,
-                    MSK_STORE_DONE);
+    if (msk_store_host_update(store, row, MSK_HOST_ON_MAINTENANCE, &error) != MSK_STORE_DONE) {
+        sim_fail("the API refuses to change %s while one of its notifications is open", host);
+    }
 }
 
 /* ---- engines ----------------------------------------------------------------------------- */
