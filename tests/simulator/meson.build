@@ -138,6 +138,7 @@ foreach name, arguments : {
   'lost-evacuation-of-a-stopped-server-that-is-to-run': ['--seed=1182939'],
   'found-off-after-it-was-reported-as-back': ['--seed=1184204'],
   'resume-is-taken-over-after-its-pause': ['--seed=1192476'],
+  'crash-after-a-shutdown-with-a-slow-clock': ['--seed=1205384'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -497,7 +497,10 @@ fail_evacuation(const Job *job)
     server->evacuating = false;
     server->claimed = NULL;
     if (server->vm_state != MSK_VM_DELETED) {
+        bool was_off = server->is_off; /* Nova does not change the power state */
+
         set_state(server, MSK_VM_ERROR);
+        server->is_off = was_off;
     }
 }
 

@@ -251,6 +251,15 @@ msk_act(MskRecovery *recovery, const MskAct *act, MskComputeCall *ret_call, GErr
 }
 
 bool
+msk_may_run_hook(MskRecovery *recovery, const MskAct *act)
+{
+    MskComputeCall unused;
+
+    g_assert(is_restart(act->purpose) && act->restart == NULL);
+    return ask(recovery, act, &unused, NULL) == MSK_ACT_SENT;
+}
+
+bool
 msk_job_act(const MskJob *job, const char *host_uuid, const MskAct *act, GError **error)
 {
     const MskRecordScope scope = scope_of(job->context, act, host_uuid);

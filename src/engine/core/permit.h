@@ -60,6 +60,10 @@ typedef enum {
 MskActResult msk_act(MskRecovery *recovery, const MskAct *act, MskComputeCall *ret_call,
                      GError **error);
 
+/** msk_may_run_hook: for a program that leads up to @act of a restart. Nothing is sent.
+ *  Returns: false when the recovery is held, or was stopped. */
+bool msk_may_run_hook(MskRecovery *recovery, const MskAct *act);
+
 /** msk_job_act: the same for a job. @host_uuid: (nullable) NULL for a clean-up in Nova, which no
  *  record concerns. @error: %MSK_ERROR_UNAVAILABLE if it is not allowed now. */
 bool msk_job_act(const MskJob *job, const char *host_uuid, const MskAct *act, GError **error);

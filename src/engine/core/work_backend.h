@@ -64,7 +64,7 @@ typedef struct MskWorkBackend {
      *  Returns: false if that is unknown. */
     bool (*is_closed)(const MskRecoveryContext *context, const char *host, bool by_anybody);
     /** find_pending: for a drained host, which has no running instance left.
-     *  @waited_us: since its last step.
+     *  @waited_us: since the drain has found it so.
      *  Returns: (transfer full) (nullable) why one may be about to run there. */
     char *(*find_pending)(const MskRecoveryContext *context, const char *host, int64_t waited_us);
 

@@ -148,9 +148,16 @@ msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof)
 
     if (proof->kind != MSK_PROOF_NONE &&
         msk_is_later(at, msk_later_of(evidence->proof_at, evidence->alive_at))) {
-        msk_host_record_forget_proof(record);
-        evidence->proof_kind = g_strdup(msk_proof_kind_name(proof->kind));
-        evidence->proof_source = g_strdup(proof->source);
+        /* A confirmation holds until the next sign of life, and any other proof expires. */
+        bool stays_confirmed = msk_host_proof(record).kind == MSK_PROOF_CONFIRMED &&
+                               proof->kind != MSK_PROOF_CONFIRMED &&
+                               proof->kind != MSK_PROOF_REBOOTED;
+
+        if (!stays_confirmed) {
+            msk_host_record_forget_proof(record);
+            evidence->proof_kind = g_strdup(msk_proof_kind_name(proof->kind));
+            evidence->proof_source = g_strdup(proof->source);
+        }
         evidence->proof_at = at;
         go_missing(record, MSK_ABSENCE_FAILED, at);
         /* The instances that the blocklist did not cover have waited for this. */

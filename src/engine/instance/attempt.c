@@ -84,6 +84,17 @@ msk_attempt_back_off(MskAttempt *self, unsigned retry_after_s)
     return msk_attempt_pause(self, MAX(pause_us, MSK_SHORTEST_POLL_US));
 }
 
+static MskAct
+act_of(const MskAttempt *self, MskActKind kind)
+{
+    return (MskAct){.kind = kind,
+                    .purpose = msk_purpose_of_need(self->recovery->instance->need),
+                    .instance_uuid = self->uuid,
+                    .place = self->observation.is_elsewhere && self->server != NULL
+                                 ? self->server->host
+                                 : NULL};
+}
+
 bool
 msk_attempt_run_hooks(MskAttempt *self, unsigned before)
 {
@@ -92,11 +103,21 @@ msk_attempt_run_hooks(MskAttempt *self, unsigned before)
     }
     g_autofree char *what =
         g_strdup_printf("Recovery of instance '%s' failed: a task of the flow failed", self->uuid);
-    json_t *subject = json_pack("{s:{s:s}, s:{s:s}}", "host", "name", self->recovery->host->name,
-                                "instance", "uuid", self->uuid);
+    json_auto_t *subject = json_pack("{s:{s:s}, s:{s:s}}", "host", "name",
+                                     self->recovery->host->name, "instance", "uuid", self->uuid);
+    const MskAct next = act_of(self, before == MSK_TASK_STOP ? MSK_ACT_STOP : MSK_ACT_START);
+    bool is_before_request = before == MSK_TASK_STOP || before == MSK_TASK_START;
 
+    /* The state of the instance is not read in between, because one program may undo what another
+     * has done to it. */
     self->valid_until_us = 0;
-    return msk_run_hooks(self->recovery, before, subject, what);
+    while (msk_hooks_due(self->recovery, before)) {
+        if ((is_before_request && !msk_may_run_hook(self->recovery, &next)) ||
+            !msk_run_next_hook(self->recovery, before, subject, what)) {
+            return false;
+        }
+    }
+    return !msk_recovery_is_stopped(self->recovery);
 }
 
 /* ---- the ways to end --------------------------------------------------------------------- */
@@ -200,13 +221,10 @@ MskActResult
 msk_attempt_act(MskAttempt *self, MskActKind kind, bool has_intent, MskComputeCall *ret_call,
                 GError **error)
 {
-    const MskAct act = {.kind = kind,
-                        .purpose = msk_purpose_of_need(self->recovery->instance->need),
-                        .instance_uuid = self->uuid,
-                        .place = self->observation.is_elsewhere ? self->server->host : NULL,
-                        .restart = has_intent ? &self->state : NULL,
-                        .until_us = self->valid_until_us};
+    MskAct act = act_of(self, kind);
 
+    act.restart = has_intent ? &self->state : NULL;
+    act.until_us = self->valid_until_us;
     self->valid_until_us = 0;
     self->polled_since_us = msk_now_us();
     return msk_act(self->recovery, &act, ret_call, error);

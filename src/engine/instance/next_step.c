@@ -57,8 +57,7 @@ static MskInstanceStep
 step_when_gone(const MskInstanceFacts *facts)
 {
     const MskInstanceRecord *record = facts->record;
-    bool may_be_down =
-        record->need == MSK_NEED_RESTART_AFTER_CRASH || is_retried_after_evacuation(facts);
+    bool may_be_down = msk_down_has_crashed(record) || is_retried_after_evacuation(facts);
     /* No attempt can find an instance that no plain KVM host was seen to have. */
     bool is_unknown = facts->has_placements && facts->placement.placed == MSK_PLACED_NOWHERE &&
                       facts->host->state == MSK_HOST_DOWN;

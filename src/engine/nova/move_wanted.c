@@ -289,9 +289,14 @@ msk_nova_move_find_wanted(MskNovaMove *self)
         if (actions != NULL && is_wanted_by(self, actions)) {
             return MSK_WANTED_RUNNING;
         }
-        return actions != NULL && msk_was_stopped_before_failed_evacuations(actions)
-                   ? MSK_WANTED_STOPPED
-                   : msk_server_wanted(server, before);
+        bool was_stopped =
+            actions != NULL &&
+            (msk_was_stopped_before_failed_evacuations(actions) ||
+             (server->power_state == MSK_POWER_OFF &&
+              msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) ==
+                  MSK_WISH_STOPPED));
+
+        return was_stopped ? MSK_WANTED_STOPPED : msk_server_wanted(server, before);
     }
     /* Until a resize is confirmed, only the power state shows that Nova has found it off. */
     bool is_off = msk_server_is_off(server) ||

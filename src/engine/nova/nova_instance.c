@@ -299,7 +299,7 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     /* It has run on its new host, so the boot of the old one is not why it is off. */
     if (server->vm_state == MSK_VM_STOPPED && !is_here && !query->started_by_recovery &&
         recovery->incident == MSK_INCIDENT_HOST_BOOTED &&
-        msk_has_died_since_last_operation(actions)) {
+        !msk_down_has_crashed(recovery->instance) && msk_has_died_since_last_operation(actions)) {
         return MSK_OBSERVED_MOVED;
     }
     if (server->vm_state == MSK_VM_STOPPED) {

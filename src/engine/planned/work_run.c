@@ -19,6 +19,7 @@ typedef struct {
     const MskRecoveryContext *context;
     const MskWorkBackend *backend;
     int64_t progress_us; /* when a step last began or ended, on msk_now_us() */
+    int64_t empty_us;    /* since when a drain has had nothing else to wait for; or 0 */
     bool is_planned;     /* nothing has happened since its steps were planned */
 
     /* Of the present turn. */
@@ -217,13 +218,15 @@ finish(Run *self)
     /* Maintenance would keep them from being restarted. */
     if (work->kind == MSK_WORK_DRAIN &&
         g_hash_table_contains(self->overview.down, work->host_uuid)) {
+        self->empty_us = 0;
         return wait_for(self, "instances of the host are down, and wait for their recovery; see "
                               "'masakari-status hosts'");
     }
-    g_autofree char *pending = work->kind == MSK_WORK_DRAIN
-                                   ? self->backend->find_pending(self->context, work->host,
-                                                                 msk_now_us() - self->progress_us)
-                                   : NULL;
+    self->empty_us = self->empty_us != 0 ? self->empty_us : msk_now_us();
+    g_autofree char *pending =
+        work->kind == MSK_WORK_DRAIN
+            ? self->backend->find_pending(self->context, work->host, msk_now_us() - self->empty_us)
+            : NULL;
 
     return pending != NULL ? wait_for(self, pending) : end_work(self, NULL);
 }
@@ -363,6 +366,7 @@ run_steps(Run *self, GPtrArray *steps, unsigned at_once)
     g_autofree char *reason = NULL;
 
     msk_task_each(steps->len, at_once, run_one, &batch);
+    self->empty_us = 0;
     self->is_planned = false;
     for (unsigned i = 0; i < steps->len; i++) {
         const MskWorkStep *step = g_ptr_array_index(steps, i);
@@ -466,6 +470,7 @@ take_turn(Run *self)
                                                     : end_work(self, error->message);
     }
     if (self->turn.action == MSK_WORK_WAIT) {
+        self->empty_us = 0;
         return wait_for(self, self->turn.reason);
     }
     if (work->kind == MSK_WORK_POWER_ON) {

@@ -210,14 +210,17 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
         self->since = self->state == MSK_AT_REST && !self->is_given_up ? now : self->since;
         return;
     }
-    /* A guest does not answer without its disks, nor while it shuts down. */
+    bool awaits_resume = self->state != MSK_AT_REST && self->need == MSK_NEED_RESUME;
+
+    /* A guest does not answer without its disks, nor while it is paused or shuts down. */
     if (notice->kind == MSK_NOTICE_NONE ||
-        (notice->kind == MSK_NOTICE_HANGS && (is_outage || is_stopping))) {
+        (notice->kind == MSK_NOTICE_HANGS && (is_outage || awaits_resume || is_stopping))) {
         return;
     }
+    /* By its monitor's own clock it has run since; the times may be whole seconds. */
     if (is_stopping && need == MSK_NEED_RESTART_AFTER_CRASH &&
-        msk_is_later(self->since, notice->happened_at)) {
-        return; /* it has run since */
+        self->failed_at.wall_us > notice->generated_at.wall_us + G_USEC_PER_SEC) {
+        return;
     }
     bool has_crashed_anew = is_crash_after_boot(self, notice);
 
@@ -348,6 +351,14 @@ bool
 msk_down_was_lost_with_host(const MskInstanceRecord *self)
 {
     return self != NULL && self->state != MSK_AT_REST && self->need >= MSK_NEED_START_AFTER_BOOT;
+}
+
+bool
+msk_down_has_crashed(const MskInstanceRecord *self)
+{
+    return self->need == MSK_NEED_RESTART_AFTER_CRASH ||
+           (msk_down_was_lost_with_host(self) && self->ran_at.wall_us != 0 &&
+            !self->ran_until_boot);
 }
 
 bool

@@ -195,6 +195,9 @@ bool msk_down_awaits_shutdown(const MskInstanceRecord *self);
  *  or libvirt say of it now. @self: (nullable) */
 bool msk_down_was_lost_with_host(const MskInstanceRecord *self);
 
+/** msk_down_has_crashed: also if its host was shutting down, which then decides its need. */
+bool msk_down_has_crashed(const MskInstanceRecord *self);
+
 /** msk_instance_failed_at: Returns: failed_at on the records' clock; 0 if it has not failed. */
 MskRecordTime msk_instance_failed_at(const MskInstanceRecord *self);
 
