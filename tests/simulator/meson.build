@@ -139,6 +139,7 @@ foreach name, arguments : {
   'found-off-after-it-was-reported-as-back': ['--seed=1184204'],
   'resume-is-taken-over-after-its-pause': ['--seed=1192476'],
   'crash-after-a-shutdown-with-a-slow-clock': ['--seed=1205384'],
+  'crash-from-a-wrong-host-before-a-resume': ['--seed=1210446'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

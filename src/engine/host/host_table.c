@@ -17,6 +17,7 @@ typedef struct {
     MskRecordTime missing_since;
     bool has_left_service; /* so the size of its segment does not count it */
     bool is_in_line;       /* for an evacuation, and only the gates for all hosts keep it waiting */
+    bool was_in_service;   /* and not waiting to be taken back after an earlier failure */
 } Failure;
 
 typedef struct {
@@ -86,6 +87,16 @@ compare_failures(const void *a, const void *b)
     return strcmp(left->host_uuid, right->host_uuid);
 }
 
+static bool
+was_in_service(const MskHostRecord *status)
+{
+    if (status->state == MSK_HOST_DOWN &&
+        msk_is_later(status->evidence.missing_since, status->evacuating_at)) {
+        return false;
+    }
+    return !msk_host_state_is_failed(status->state) || status->state_if_alive != MSK_HOST_RETURNING;
+}
+
 static void
 list_failures(MskHostTable *self)
 {
@@ -93,10 +104,13 @@ list_failures(MskHostTable *self)
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
         const MskGate *gate = msk_gate_find(status->waits_for);
-        Failure failure = {status->host->uuid, status->host->failover_segment_id,
-                           status->evidence.missing_since, status->host->on_maintenance,
+        Failure failure = {status->host->uuid,
+                           status->host->failover_segment_id,
+                           status->evidence.missing_since,
+                           status->host->on_maintenance,
                            status->attempts.is_claimed && status->state < MSK_HOST_EVACUATING &&
-                               (gate == NULL || gate->keeps_place)};
+                               (gate == NULL || gate->keeps_place),
+                           was_in_service(status)};
         /* When a segment is enabled, its missing hosts become suspect one after the other. */
         bool is_about_to_fail = status->evidence.absence == MSK_ABSENCE_FAILED &&
                                 (status->host->segment == NULL || status->host->segment->enabled);
@@ -181,7 +195,7 @@ count_failures(const MskHostTable *self, const char *segment_uuid, unsigned perc
     for (unsigned i = 0; i < self->failures->len; i++) {
         const Failure *failure = &g_array_index(self->failures, Failure, i);
 
-        if (msk_age_us(failure->missing_since, own) < window_us &&
+        if (failure->was_in_service && msk_age_us(failure->missing_since, own) < window_us &&
             (segment_uuid == NULL || g_strcmp0(failure->segment_uuid, segment_uuid) == 0)) {
             times[n_times++] = failure->missing_since;
             count.n_hosts += failure->has_left_service ? 1 : 0;
@@ -240,7 +254,7 @@ count_without_storage(const MskHostTable *self, const char *segment_uuid)
     g_hash_table_iter_init(&iter, self->overview.down);
     while (g_hash_table_iter_next(&iter, NULL, &value)) {
         const MskDownCount *host = value;
-        bool counts = host->counts[MSK_DOWN_STORAGE_FAILED] > 0 &&
+        bool counts = host->counts[MSK_DOWN_STORAGE_FAILED] > 0 && !host->on_maintenance &&
                       g_strcmp0(host->segment_uuid, segment_uuid) == 0;
 
         for (unsigned i = 0; counts && i < self->failures->len; i++) {

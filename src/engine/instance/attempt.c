@@ -383,7 +383,8 @@ check_storage_elsewhere(MskAttempt *self)
     if (!msk_recovery_read_instance(self->recovery, self->server->host, self->uuid, &there)) {
         return false;
     }
-    if (there != NULL && there->state == MSK_DOWN_STORAGE_FAILED) {
+    if (there != NULL && (there->state == MSK_DOWN_STORAGE_FAILED ||
+                          (there->state != MSK_AT_REST && there->need == MSK_NEED_RESUME))) {
         msk_attempt_skip(self, MSK_OUTAGE_DROPPED,
                          "it is on another host now, and waits there for its storage");
         return false;

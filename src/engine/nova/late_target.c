@@ -21,7 +21,8 @@
 static bool
 can_be_asked(const MskRecoveryContext *context, const MskServer *server)
 {
-    return g_strcmp0(server->host_status, "DOWN") != 0 ||
+    return (g_strcmp0(server->host_status, "DOWN") != 0 &&
+            g_strcmp0(server->host_status, "UNKNOWN") != 0) ||
            context->host_backend->liveness(context, server->host, MSK_RETURN_POLL_US).signs ==
                MSK_SIGNS_STEADY;
 }

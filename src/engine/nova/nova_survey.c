@@ -56,6 +56,7 @@ new_instance(const MskInstanceRules *rules, MskNovaRecord *record, bool by_move)
         .should_run = (by_move && server->power_state != MSK_POWER_OFF) ||
                       (msk_server_wanted(server, MSK_WANTED_UNKNOWN) == MSK_WANTED_RUNNING &&
                        !msk_server_is_off_in_snapshot(server)),
+        .n_setbacks = by_move ? 1 : 0, /* a recovery counts them itself */
         .error = by_move                            ? MSK_IN_ERROR_BY_MOVE
                  : server->vm_state == MSK_VM_ERROR ? MSK_IN_ERROR
                                                     : MSK_NOT_IN_ERROR,

@@ -343,7 +343,7 @@ static void
 take(Plan *self, const MskInstance *instance, Slot *slot)
 {
     /* It is tried again, but must not keep others out for ever. */
-    bool was_refused = instance->error == MSK_IN_ERROR_BY_MOVE || instance->n_setbacks > 0;
+    bool was_refused = instance->n_setbacks > 0;
 
     for (unsigned i = 0; !was_refused && i < MSK_N_AMOUNTS; i++) {
         slot->free.of[i] -= instance->needs.of[i];

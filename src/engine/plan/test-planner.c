@@ -187,8 +187,6 @@ test_priority_holds_across_hosts(void)
     high->is_held = true;
     assert_plan(survey, "low>t tiny>t");
     high->is_held = false;
-    high->error = MSK_IN_ERROR_BY_MOVE;
-    assert_plan(survey, "high>t low>t tiny>t");
     high->is_leaving = true;
     target->is_room_known = false;
     assert_plan(survey, "high low>t?room_unknown tiny>t?room_unknown");

@@ -450,7 +450,8 @@ take_turn(Run *self)
         return run_steps(self, ongoing, ongoing->len);
     }
     /* What becomes of its host afterwards does not change the result of a single step. */
-    if (!msk_work_is_for_host(work) && msk_work_count_steps(work, MSK_STEP_DONE) > 0) {
+    if (!msk_work_is_for_host(work) && work->steps->len > 0 && pending->len == 0 &&
+        (!self->turn.is_cancelled || msk_work_count_steps(work, MSK_STEP_DONE) > 0)) {
         return finish(self);
     }
     /* The instance may have left its host just before that fell silent. */

@@ -275,11 +275,10 @@ msk_store_read_down_counts(MskDb *db, GError **error)
     g_autoptr(GHashTable) hosts = g_hash_table_new_full(g_str_hash, g_str_equal, NULL, free_count);
     g_autoptr(MskDbStatement) row =
         msk_db_query(db,
-                     "SELECT h.uuid, h.failover_segment_id, d.state, COUNT(*) FROM "
-                     "masakari_c_instance_records d "
+                     "SELECT h.uuid, h.failover_segment_id, d.state, COUNT(*), h.on_maintenance "
+                     "FROM masakari_c_instance_records d "
                      "CROSS JOIN hosts h ON h.uuid = d.host_uuid WHERE h.deleted = 0 AND " IS_DOWN
-                     " GROUP BY h.uuid, "
-                     "h.failover_segment_id, d.state",
+                     " GROUP BY h.uuid, h.failover_segment_id, h.on_maintenance, d.state",
                      MSK_DB_NO_ARGS, error);
     int more = row != NULL ? msk_db_step(row, error) : -1;
 
@@ -290,6 +289,7 @@ msk_store_read_down_counts(MskDb *db, GError **error)
             count = g_new0(MskDownCount, 1);
             count->host_uuid = msk_db_dup(row, 0);
             count->segment_uuid = msk_db_dup(row, 1);
+            count->on_maintenance = msk_db_int(row, 4) != 0;
             (void) g_hash_table_insert(hosts, count->host_uuid, count);
         }
         count->counts[state_from_name(msk_db_text(row, 2))] += (unsigned) msk_db_int(row, 3);

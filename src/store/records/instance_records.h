@@ -56,5 +56,6 @@ MskStoreResult msk_store_instance_records_expire(MskStore *self, int64_t age_us,
 typedef struct {
     char *host_uuid;
     char *segment_uuid;
+    bool on_maintenance;
     unsigned counts[MSK_N_DOWN_STATES];
 } MskDownCount;
