@@ -135,7 +135,6 @@ static MskGateAnswer
 check_storage(const MskGateFacts *facts)
 {
     const MskHostView *view = facts->view;
-    unsigned n_others = MAX(view->segment.n_hosts, 1) - 1;
 
     /* No release opens this: the host lives, and nothing else speaks against it. */
     if (is_alive_without_storage(facts) && view->storage_objection != NULL) {
@@ -149,14 +148,14 @@ check_storage(const MskGateFacts *facts)
                       "the instances could not be started there",
                       view->storage_outage);
     }
-    if (is_past_limits(view->status) || 2 * view->n_without_storage <= n_others ||
+    if (is_past_limits(view->status) || 2 * view->n_without_storage <= view->n_others ||
         view->n_without_storage == 0) {
         return quietly_open;
     }
     return answer(MSK_GATE_CLOSED, 0,
                   "instances on %u of the %u other hosts of the failover segment have lost their "
                   "storage, so none could be started there",
-                  view->n_without_storage, n_others);
+                  view->n_without_storage, view->n_others);
 }
 
 /* ---- whether the host is off ------------------------------------------------------------- */

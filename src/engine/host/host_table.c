@@ -94,6 +94,9 @@ was_in_service(const MskHostRecord *status)
         msk_is_later(status->evidence.missing_since, status->evacuating_at)) {
         return false;
     }
+    if (status->state == MSK_HOST_RETURNING) {
+        return msk_is_later(status->evacuating_at, status->evidence.reported_at);
+    }
     return !msk_host_state_is_failed(status->state) || status->state_if_alive != MSK_HOST_RETURNING;
 }
 
@@ -178,6 +181,29 @@ refresh(MskHostTable *self, bool with_sizes, GError **error)
 
 /* ---- one host ---------------------------------------------------------------------------- */
 
+/* An operator may have cleared the flag of a host that is still dead.
+ * @segment_uuid: (nullable) NULL for all hosts. @except: (nullable) */
+static unsigned
+count_in_service(const MskHostTable *self, const char *segment_uuid, const MskHostRecord *except)
+{
+    unsigned n =
+        segment_uuid != NULL && self->overview.segment_sizes != NULL
+            ? GPOINTER_TO_UINT(g_hash_table_lookup(self->overview.segment_sizes, segment_uuid))
+            : self->overview.n_hosts;
+
+    for (unsigned i = 0; i < self->overview.troubled->len && n > 0; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
+        bool is_excepted = except != NULL && g_str_equal(status->host->uuid, except->host->uuid);
+
+        if (!status->host->on_maintenance && (is_excepted || msk_host_record_awaits_boot(status)) &&
+            (segment_uuid == NULL ||
+             g_strcmp0(status->host->failover_segment_id, segment_uuid) == 0)) {
+            n--;
+        }
+    }
+    return n;
+}
+
 /* The share is of the hosts that were in service when the failures began. One host may always fail.
  * @segment_uuid: (nullable) NULL for all hosts. */
 static MskFailureCount
@@ -187,10 +213,7 @@ count_failures(const MskHostTable *self, const char *segment_uuid, unsigned perc
     MskRecordTime own = view->status != NULL ? view->status->evidence.missing_since : view->now;
     g_autofree MskRecordTime *times = g_new0(MskRecordTime, self->failures->len + 1);
     unsigned n_times = 0;
-    MskFailureCount count = {.n_hosts = segment_uuid != NULL && self->overview.segment_sizes != NULL
-                                            ? GPOINTER_TO_UINT(g_hash_table_lookup(
-                                                  self->overview.segment_sizes, segment_uuid))
-                                            : self->overview.n_hosts};
+    MskFailureCount count = {.n_hosts = count_in_service(self, segment_uuid, NULL)};
 
     for (unsigned i = 0; i < self->failures->len; i++) {
         const Failure *failure = &g_array_index(self->failures, Failure, i);
@@ -313,6 +336,7 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
                                   settings->storm_window_us, &view);
     view.all =
         count_failures(self, NULL, settings->storm_percent, settings->storm_window_us, &view);
+    view.n_others = count_in_service(self, segment, view.status);
     view.n_without_storage = count_without_storage(self, segment);
     view.storage_outage = g_strdup(msk_storage_find_outage(self->census, host));
     if (view.status != NULL) {

@@ -31,6 +31,7 @@ typedef struct {
     bool is_in_storm; /* too many hosts failed around its own failure, however long ago */
     MskFailureCount segment;
     MskFailureCount all;
+    unsigned n_others;             /* other hosts of the segment that are in service; see n_hosts */
     unsigned n_without_storage;    /* other living hosts of the segment whose storage has failed */
     char *storage_outage;          /* (nullable) see msk_storage_find_outage() */
     const char *storage_objection; /* (static) (nullable) see msk_storage_objection() */

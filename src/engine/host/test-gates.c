@@ -87,6 +87,7 @@ describe_host(World *self, unsigned flags)
         .all = {7, 9, {flags & CLOUD_STORM ? UNTIL_US : 0}},
         .n_ahead = (flags & ONE_AHEAD ? 1U : 0U) + (flags & TWO_AHEAD ? 2U : 0U),
         .rate_free_at = {UNTIL_US},
+        .n_others = 3,
         .n_without_storage =
             (flags & ONE_WITHOUT_STORAGE ? 1U : 0U) + (flags & TWO_WITHOUT_STORAGE ? 2U : 0U),
     };

@@ -85,6 +85,8 @@ typedef struct MskInstanceBackend {
     /** is_running: (nullable) asks the hypervisor, where a record can be out of date. Returns:
      * false also if that is not known. */
     bool (*is_running)(const MskRecoveryContext *context, const char *uuid);
+    /** refuses_start: (nullable) whether it is certain that @server could not be started again. */
+    bool (*refuses_start)(const MskServer *server);
     /** has_owners_stop: (nullable) for one that is off, and that no monitor has seen stop.
      *  Returns: false also if that is not known. */
     bool (*has_owners_stop)(const MskRecoveryContext *context, const char *uuid);

@@ -203,6 +203,20 @@ continue_stop(MskAttempt *self, Request last)
     return request_stop(self);
 }
 
+/* A guest that hung may have been restarted meanwhile, and no hypervisor can tell that. */
+static bool
+run_hooks_before_stop(MskAttempt *self)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    if (!msk_attempt_run_hooks(self, MSK_TASK_STOP) ||
+        !msk_recovery_read_instance(self->recovery, NULL, self->uuid, &record)) {
+        return false;
+    }
+    self->facts.superseded = self->facts.superseded || (record != NULL && record->is_superseded);
+    return true;
+}
+
 static MskInstancePhase
 stop_instance(MskAttempt *self)
 {
@@ -220,7 +234,7 @@ stop_instance(MskAttempt *self)
             self->shutdown_after_us = INT64_MAX;
         }
         if (has_hooks) {
-            return msk_attempt_run_hooks(self, MSK_TASK_STOP) ? MSK_PHASE_STOP : MSK_PHASE_ENDED;
+            return run_hooks_before_stop(self) ? MSK_PHASE_STOP : MSK_PHASE_ENDED;
         }
         if (is_off(self->server)) {
             msk_recovery_event(self->recovery, MSK_EVENT_STOPPED, NULL);

@@ -244,7 +244,9 @@ locate(const Watch *self, const MskInstanceRecord *record, const MskInstance *in
     /* A guest that hangs runs for its hypervisor, and Nova's record lags that. */
     bool may_hang = !record->is_superseded && (record->need == MSK_NEED_RESTART_AFTER_HANG ||
                                                record->need == MSK_NEED_RESTART_AFTER_ERRORS);
-    bool runs = may_be_repaired && server->vm_state == MSK_VM_ACTIVE && !may_hang;
+    bool has_process = server->vm_state == MSK_VM_ACTIVE ||
+                       (server->vm_state == MSK_VM_PAUSED && backend->is_running == NULL);
+    bool runs = may_be_repaired && has_process && !may_hang;
 
     if (runs &&
         (backend->is_running == NULL || backend->is_running(self->job->context, record->uuid))) {
@@ -372,25 +374,49 @@ next_step(Watch *self, const MskInstanceRecord *record)
 /* ---- one step ---------------------------------------------------------------------------- */
 
 typedef struct {
-    const Watch *watch;
     const MskInstanceRecord *seen;
     MskInstanceStep step;
+    const char *no_restart; /* (nullable) (static) why a guest with I/O errors is only resumed */
 } Update;
 
+/* A guest that was given errors may have been paused as well, and has to go on even if it cannot be
+ * restarted. Returns: (nullable) (static) why it cannot. */
+static const char *
+find_restart_obstacle(const Watch *self, const MskInstanceRecord *record)
+{
+    static const char not_marked[] =
+        "it is not marked for a restart, although its guest has had I/O errors";
+    const MskRecoveryContext *context = self->job->context;
+    const MskInstanceBackend *backend = context->instance_backend;
+    const MskInstance *instance = find_instance(self, record->uuid, NULL);
+    const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
+
+    if (instance != NULL && !instance->is_restarted) {
+        return not_marked;
+    }
+    g_autoptr(MskServer) server = /* after an error the restart is tried */
+        msk_compute_get_server(context->compute, NULL, &ref, NULL);
+
+    if (server == NULL || !msk_server_is_paused_by_qemu(server)) {
+        return NULL;
+    }
+    if (!context->settings->process_all_instances &&
+        !msk_server_is_marked(server, context->settings->ha_enabled_key)) {
+        return not_marked;
+    }
+    return backend->refuses_start != NULL && backend->refuses_start(server)
+               ? "Nova could not start it again, although its guest has had I/O errors"
+               : NULL;
+}
+
 static void
-give_turn(const Watch *self, MskRecordChange *change)
+give_turn(MskRecordChange *change, const char *no_restart)
 {
     MskInstanceRecord *record = change->instance;
-    const MskInstance *instance = find_instance(self, record->uuid, NULL);
 
-    /* A guest that was given errors may have been paused as well, and has to go on even if the
-     * options do not let it be restarted. */
-    if (record->need == MSK_NEED_RESTART_AFTER_ERRORS && instance != NULL &&
-        !instance->is_restarted) {
+    if (no_restart != NULL) {
         record->need = MSK_NEED_RESUME;
-        change->outage_end = (MskOutageEnd){
-            .result = MSK_OUTAGE_LEFT_DOWN,
-            .reason = "it is not marked for a restart, although its guest has had I/O errors"};
+        change->outage_end = (MskOutageEnd){.result = MSK_OUTAGE_LEFT_DOWN, .reason = no_restart};
     }
     /* From now on the instance may run there, so no earlier proof of fencing holds. */
     if (record->need >= MSK_NEED_START_AFTER_BOOT && msk_host_is_alive(change->host)) {
@@ -430,7 +456,7 @@ apply_update(MskRecordChange *change, void *data)
         return false;
     }
     if (update->step.action == MSK_INSTANCE_TAKE_TURN) {
-        give_turn(update->watch, change);
+        give_turn(change, update->no_restart);
     } else if (update->step.action == MSK_INSTANCE_CLOSE) {
         change->outage_end = update->step.end;
         close_record(change, update->step.reason);
@@ -460,7 +486,10 @@ store(const Watch *self, const MskInstanceRecord *record, MskInstanceStep step)
 {
     const MskRecoveryContext *context = self->job->context;
     const MskRecordScope scope = {.host_uuid = record->host_uuid, .instance_uuid = record->uuid};
-    Update update = {self, record, step};
+    bool is_restart_after_errors =
+        step.action == MSK_INSTANCE_TAKE_TURN && record->need == MSK_NEED_RESTART_AFTER_ERRORS;
+    Update update = {record, step,
+                     is_restart_after_errors ? find_restart_obstacle(self, record) : NULL};
     g_autoptr(GError) error = NULL;
     MskStoreResult result =
         msk_records_change(context, &self->job->lease, &scope, apply_update, &update, NULL, &error);

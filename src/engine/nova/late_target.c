@@ -27,6 +27,14 @@ can_be_asked(const MskRecoveryContext *context, const MskServer *server)
                MSK_SIGNS_STEADY;
 }
 
+static bool
+put_off(const MskServer *server, GError **error)
+{
+    g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                "nova-compute on its host %s is down; the check is repeated", server->host);
+    return false;
+}
+
 /* The state that Nova would show without the late target, for a server that does not run. With that
  * task Nova has noticed nothing more, so the monitor's notifications tell the rest. A crash is left
  * to its recovery. @records: (element-type MskInstanceRecord)
@@ -71,8 +79,11 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
     bool runs = false;
 
     if (server == NULL || server->vm_state != MSK_VM_ERROR ||
-        !msk_server_is_being_rebuilt(server) || !can_be_asked(job->context, server)) {
+        !msk_server_is_being_rebuilt(server)) {
         return server != NULL;
+    }
+    if (!can_be_asked(job->context, server)) {
+        return put_off(server, error);
     }
     if (!msk_compute_is_running(compute, NULL, uuid, &runs, error)) {
         return false;
@@ -171,6 +182,7 @@ check_late_targets(const MskJob *job)
         }
     }
     state->late_targets_us = is_complete ? began_us : state->late_targets_us;
+    state->is_check_open = !is_complete;
 }
 
 void
@@ -188,7 +200,7 @@ msk_nova_watch_late_targets(const MskRecoveryContext *context, MskJobs *jobs)
     bool is_host_back = revived_us != 0 && msk_now_us() - revived_us < MSK_STALLED_US;
 
     if (msk_jobs_is_due(jobs, "late targets", MSK_LATE_TARGET_POLL_US) &&
-        (is_host_back || state->late_targets_us == 0)) {
+        (is_host_back || state->is_check_open || state->late_targets_us == 0)) {
         msk_jobs_start(jobs, "late targets", check_late_targets, NULL, NULL);
     }
 }

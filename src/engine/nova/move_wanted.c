@@ -232,7 +232,8 @@ find_wanted_by_last_move(MskNovaMove *self)
                : MSK_WANTED_UNKNOWN;
 }
 
-/* Whether the last that its monitor has said is an orderly stop, and no failure. */
+/* Whether the last that its monitor has said is an orderly stop, and no failure. A snapshot that
+ * has found it off has started no process. */
 static bool
 has_reported_stop(MskNovaMove *self)
 {
@@ -244,7 +245,9 @@ has_reported_stop(MskNovaMove *self)
     }
     g_autoptr(GPtrArray) actions = read_actions(self);
 
-    return actions == NULL || was_stopped_last(record, actions);
+    return actions == NULL || was_stopped_last(record, actions) ||
+           (msk_server_is_off_in_snapshot(self->record.server) &&
+            record->stopped_at.wall_us > msk_last_start_us(actions) + G_USEC_PER_SEC);
 }
 
 /* An error hides how the server was. Its owner may have stopped it since a record or an earlier
@@ -289,12 +292,8 @@ msk_nova_move_find_wanted(MskNovaMove *self)
         if (actions != NULL && is_wanted_by(self, actions)) {
             return MSK_WANTED_RUNNING;
         }
-        bool was_stopped =
-            actions != NULL &&
-            (msk_was_stopped_before_failed_evacuations(actions) ||
-             (server->power_state == MSK_POWER_OFF &&
-              msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) ==
-                  MSK_WISH_STOPPED));
+        bool was_stopped = actions != NULL && (server->power_state == MSK_POWER_OFF ||
+                                               msk_was_stopped_before_failed_evacuations(actions));
 
         return was_stopped ? MSK_WANTED_STOPPED : msk_server_wanted(server, before);
     }

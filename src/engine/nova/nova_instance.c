@@ -490,7 +490,14 @@ has_run_since(const MskRecoveryContext *context, const char *uuid, MskWallTime s
     return actions != NULL;
 }
 
+static bool
+refuses_start(const MskServer *server)
+{
+    return msk_refusal_foresee(server, MSK_REFUSES_START) != MSK_REASON_NONE;
+}
+
 const MskInstanceBackend msk_nova_instance_backend = {
+    .refuses_start = refuses_start,
     .has_run_since = has_run_since,
     .has_owners_stop = has_owners_stop,
     .is_running = hypervisor_runs,

@@ -13,6 +13,7 @@ typedef struct {
     _Atomic bool is_failing;     /* the last periodic check of Nova has failed */
     _Atomic int64_t last_end_us; /* when Nova has last ended an evacuation, on msk_now_us() */
     int64_t late_targets_us;     /* of that job alone: when its last complete check began */
+    _Atomic bool is_check_open;  /* its last check was not complete */
     int64_t returning_us; /* of the engine's loop: when it last saw a host that is returning */
     GMutex lock;          /* of what follows */
     GPtrArray

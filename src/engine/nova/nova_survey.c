@@ -16,21 +16,26 @@
 
 /* ---- instances --------------------------------------------------------------------------- */
 
-/* Returns: true if that is not known: better evacuated than forgotten. */
-static bool
-was_evacuated_last(MskCompute *compute, const MskComputeCall *listing, const MskServer *server)
+/* Returns: how many of its last actions are evacuations. If that is not known, it is better
+ * evacuated than forgotten. */
+static unsigned
+count_last_evacuations(MskCompute *compute, const MskComputeCall *listing, const MskServer *server)
 {
     MskComputeCall call = {.request_id = listing->request_id};
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(compute, &call, server->uuid, NULL);
+    unsigned n = 0;
 
     for (unsigned i = 0; actions != NULL && i < actions->len; i++) {
-        const char *name = ((const MskServerAction *) g_ptr_array_index(actions, i))->name;
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+        bool is_evacuation = g_strcmp0(action->name, "evacuate") == 0;
 
-        if (g_strcmp0(name, "lock") != 0 && g_strcmp0(name, "unlock") != 0) {
-            return g_strcmp0(name, "evacuate") == 0;
+        if (is_evacuation && (n == 0 || action->failed)) {
+            n++;
+        } else if (g_strcmp0(action->name, "lock") != 0 && g_strcmp0(action->name, "unlock") != 0) {
+            return n;
         }
     }
-    return true;
+    return MAX(n, 1);
 }
 
 static MskReason
@@ -45,9 +50,10 @@ doubt_of(const MskServerDemands *demands)
 /* Its needs are those of its flavor, until Placement has told the true ones.
  * @record: (transfer full) */
 static MskInstance *
-new_instance(const MskInstanceRules *rules, MskNovaRecord *record, bool by_move)
+new_instance(const MskInstanceRules *rules, MskNovaRecord *record, unsigned n_failed_moves)
 {
     const MskServer *server = record->server;
+    bool by_move = n_failed_moves > 0;
     int64_t memory_mib = (int64_t) MIN(server->memory_mib, G_MAXINT32);
     MskInstance instance = {
         .uuid = server->uuid,
@@ -56,7 +62,7 @@ new_instance(const MskInstanceRules *rules, MskNovaRecord *record, bool by_move)
         .should_run = (by_move && server->power_state != MSK_POWER_OFF) ||
                       (msk_server_wanted(server, MSK_WANTED_UNKNOWN) == MSK_WANTED_RUNNING &&
                        !msk_server_is_off_in_snapshot(server)),
-        .n_setbacks = by_move ? 1 : 0, /* a recovery counts them itself */
+        .n_setbacks = n_failed_moves / MSK_FAILURES_PER_SETBACK,
         .error = by_move                            ? MSK_IN_ERROR_BY_MOVE
                  : server->vm_state == MSK_VM_ERROR ? MSK_IN_ERROR
                                                     : MSK_NOT_IN_ERROR,
@@ -151,8 +157,9 @@ msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call, cons
 
     for (unsigned i = 0; i < servers->len; i++) {
         const MskServer *server = g_ptr_array_index(servers, i);
-        bool by_move =
-            server->vm_state == MSK_VM_ERROR && was_evacuated_last(context->compute, call, server);
+        unsigned n_failed_moves = server->vm_state == MSK_VM_ERROR
+                                      ? count_last_evacuations(context->compute, call, server)
+                                      : 0;
 
         /* Its move reads a record again that is as old as this. */
         int64_t age_us = may_have_left(server, migrations) ? MSK_DECISION_LIFETIME_US : 0;
@@ -160,7 +167,7 @@ msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call, cons
         g_ptr_array_add(instances,
                         new_instance(&rules,
                                      msk_nova_record_new(server, migrations, read_us - age_us),
-                                     by_move));
+                                     n_failed_moves));
     }
     return instances;
 }

@@ -17,6 +17,10 @@
 #include "compute/server.h"
 #include "engine/core/reasons.h"
 
+#define MSK_FAILURES_PER_SETBACK                                                                   \
+    2u /* of the moves of an instance; one may have been an accident                               \
+        */
+
 typedef enum {
     MSK_NOT_IN_ERROR,
     MSK_IN_ERROR,

@@ -10,8 +10,6 @@
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
 
-#define MAX_FAILURES 2u /* one may have been an accident */
-
 struct MskPlanCache {
     GMutex lock;          /* protects the failures */
     GHashTable *failures; /* uuid of an instance to the number of its failed moves in a row */
@@ -90,7 +88,8 @@ mark_failing(MskPlanCache *self, const MskSurvey *survey)
         for (unsigned k = 0; instances != NULL && k < instances->len; k++) {
             MskInstance *instance = g_ptr_array_index(instances, k);
 
-            instance->n_setbacks = count_failures(self, instance->uuid) / MAX_FAILURES;
+            instance->n_setbacks = MAX(instance->n_setbacks, count_failures(self, instance->uuid) /
+                                                                 MSK_FAILURES_PER_SETBACK);
             instance->is_held = false; /* by the plan of an earlier round */
         }
     }

@@ -164,6 +164,9 @@ note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecord
         self->stopped_at.wall_us > notice->received_at.wall_us + G_TIME_SPAN_MINUTE;
     bool is_stop_by_host =
         is_of_host && (!notice->is_retry || notice->kind == MSK_NOTICE_HOST_STOPPING);
+    bool is_known_to_be_superseded =
+        notice->is_retry && self->is_superseded &&
+        notice->generated_at.wall_us <= self->failed_at.wall_us + G_USEC_PER_SEC;
 
     /* Python monitors post each event by itself, so a stop can overtake the failure before it. */
     if (is_stop_by_host || notice->is_undated ||
@@ -179,7 +182,8 @@ note_failure(MskInstanceRecord *self, const MskInstanceNotice *notice, MskRecord
     self->reported_at = now;
     self->failed_at = notice->generated_at;
     self->clocks_agree = notice->clocks_agree;
-    self->is_superseded = !is_of_host && (was_started_since || self->stopped_at.wall_us != 0);
+    self->is_superseded = !is_of_host && (was_started_since || is_known_to_be_superseded ||
+                                          self->stopped_at.wall_us != 0);
     self->has_left = false;
     self->is_given_up = self->is_outage_given_up = false;
     self->restart.phase = MSK_PHASE_STOP;
