@@ -283,6 +283,10 @@ msk_check_fence(const MskOperator *self, const MskHostRecord *status, GError **e
     if (!can_be_fenced(status, error)) {
         return false;
     }
+    if (msk_records_settings(self->context, status).dry_run) {
+        return refuse(status, error,
+                      "is not fenced, as [host_failure] dry_run is set; nothing was changed");
+    }
     g_autofree char *obstacle = msk_storage_find_obstacle(self->context, status, false);
 
     return obstacle == NULL || refuse(status, error, "is not fenced: %s", obstacle);

@@ -81,8 +81,8 @@ check_storm(const MskGateFacts *facts)
     int64_t until_us = msk_to_wall(count->storm_until, view->status->ahead_us).wall_us;
     bool needs_release = facts->settings->storm_needs_release;
 
-    /* It may only have waited for Nova, which the same fault has taken away. */
-    bool is_untouched = view->status->state == MSK_HOST_FENCING && facts->fencing_failure == NULL &&
+    /* The same fault may have taken Nova or its fence device away. */
+    bool is_untouched = view->status->state == MSK_HOST_FENCING &&
                         facts->proof.kind == MSK_PROOF_NONE && !view->status->wish.is_released;
 
     if ((is_past_limits(view->status) && !is_untouched) ||

@@ -181,10 +181,10 @@ refresh(MskHostTable *self, bool with_sizes, GError **error)
 
 /* ---- one host ---------------------------------------------------------------------------- */
 
-/* An operator may have cleared the flag of a host that is still dead.
- * @segment_uuid: (nullable) NULL for all hosts. @except: (nullable) */
+/* A dead host has its flag only from its evacuation on, and an operator may have cleared that.
+ * @segment_uuid: (nullable) NULL for all hosts. @failed_after: such hosts count as in service. */
 static unsigned
-count_in_service(const MskHostTable *self, const char *segment_uuid, const MskHostRecord *except)
+count_in_service(const MskHostTable *self, const char *segment_uuid, MskRecordTime failed_after)
 {
     unsigned n =
         segment_uuid != NULL && self->overview.segment_sizes != NULL
@@ -193,9 +193,11 @@ count_in_service(const MskHostTable *self, const char *segment_uuid, const MskHo
 
     for (unsigned i = 0; i < self->overview.troubled->len && n > 0; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
-        bool is_excepted = except != NULL && g_str_equal(status->host->uuid, except->host->uuid);
+        bool was_dead = msk_host_record_awaits_boot(status) ||
+                        (msk_host_state_is_failed(status->state) &&
+                         !msk_is_later(status->evidence.missing_since, failed_after));
 
-        if (!status->host->on_maintenance && (is_excepted || msk_host_record_awaits_boot(status)) &&
+        if (was_dead && !status->host->on_maintenance &&
             (segment_uuid == NULL ||
              g_strcmp0(status->host->failover_segment_id, segment_uuid) == 0)) {
             n--;
@@ -213,7 +215,8 @@ count_failures(const MskHostTable *self, const char *segment_uuid, unsigned perc
     MskRecordTime own = view->status != NULL ? view->status->evidence.missing_since : view->now;
     g_autofree MskRecordTime *times = g_new0(MskRecordTime, self->failures->len + 1);
     unsigned n_times = 0;
-    MskFailureCount count = {.n_hosts = count_in_service(self, segment_uuid, NULL)};
+    MskFailureCount count = {
+        .n_hosts = count_in_service(self, segment_uuid, msk_time_add(own, -window_us))};
 
     for (unsigned i = 0; i < self->failures->len; i++) {
         const Failure *failure = &g_array_index(self->failures, Failure, i);
@@ -336,7 +339,7 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
                                   settings->storm_window_us, &view);
     view.all =
         count_failures(self, NULL, settings->storm_percent, settings->storm_window_us, &view);
-    view.n_others = count_in_service(self, segment, view.status);
+    view.n_others = count_in_service(self, segment, view.now);
     view.n_without_storage = count_without_storage(self, segment);
     view.storage_outage = g_strdup(msk_storage_find_outage(self->census, host));
     if (view.status != NULL) {

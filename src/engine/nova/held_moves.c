@@ -22,7 +22,8 @@ is_idle(const MskMoveRow *row)
 bool
 msk_was_started_by_move(const MskMoveRow *row, const GPtrArray *actions)
 {
-    return msk_is_as_evacuated_by_us(actions) && !msk_was_started_since(actions, row->start_us);
+    return msk_is_as_evacuated_by_us(actions) &&
+           !msk_was_started_since_move(actions, row->start_us);
 }
 
 const MskMoveRow *

@@ -143,11 +143,21 @@ msk_last_start_us(const GPtrArray *actions)
 }
 
 bool
-msk_was_started_since(const GPtrArray *actions, int64_t since_us)
+msk_was_started_since_move(const GPtrArray *actions, int64_t moved_us)
 {
-    const MskServerAction *last = find_last(actions, STARTS);
+    const MskServerAction *start = find_last(actions, STARTS);
+    bool is_older = false; /* than that start */
 
-    return last != NULL && last->start_us > since_us;
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if (is_older && effect_of(action) == EVACUATES && action->ours &&
+            action->start_us >= moved_us - MSK_CLOCK_SKEW_US) {
+            return true;
+        }
+        is_older = is_older || action == start;
+    }
+    return start != NULL && start->start_us > moved_us + MSK_CLOCK_SKEW_US;
 }
 
 bool

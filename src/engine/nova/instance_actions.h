@@ -104,8 +104,9 @@ bool msk_has_last_operation_failed(const GPtrArray *actions);
 /** msk_has_run_since: whether an operation that can start it has succeeded since then. */
 bool msk_has_run_since(const GPtrArray *actions, int64_t since_us);
 
-/** msk_was_started_since: whether a user has started, rebooted or resumed it after that time. */
-bool msk_was_started_since(const GPtrArray *actions, int64_t since_us);
+/** msk_was_started_since_move: whether a user has started, rebooted or resumed it after the
+ *  engine's evacuation that began at @moved_us, by the engine's clock. */
+bool msk_was_started_since_move(const GPtrArray *actions, int64_t moved_us);
 
 /** msk_is_last_start_ours: whether an engine's start has made its present QEMU process. */
 bool msk_is_last_start_ours(const GPtrArray *actions);

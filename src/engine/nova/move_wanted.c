@@ -29,7 +29,7 @@ static bool
 was_stopped_last(const MskInstanceRecord *record, const GPtrArray *actions)
 {
     return record != NULL &&
-           record->stopped_at.wall_us > msk_last_new_process_us(actions) + G_USEC_PER_SEC;
+           record->stopped_at.wall_us > msk_last_new_process_us(actions) + MSK_SYNCED_SKEW_US;
 }
 
 /* Until its cold migration to this host is confirmed, its record is that of its old host.
@@ -247,7 +247,7 @@ has_reported_stop(MskNovaMove *self)
 
     return actions == NULL || was_stopped_last(record, actions) ||
            (msk_server_is_off_in_snapshot(self->record.server) &&
-            record->stopped_at.wall_us > msk_last_start_us(actions) + G_USEC_PER_SEC);
+            record->stopped_at.wall_us > msk_last_start_us(actions) + MSK_SYNCED_SKEW_US);
 }
 
 /* An error hides how the server was. Its owner may have stopped it since a record or an earlier

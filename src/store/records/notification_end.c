@@ -372,7 +372,8 @@ find_expired(MskDb *db, void *data, GError **error)
 
     g_clear_pointer(&expire->uuids, g_ptr_array_unref);
     /* A notification that arrived late, from a spool, does not expire in the middle of its
-     * recovery. Nor does that of an instance that has waited long for its host or storage. */
+     * recovery. Nor does that of an instance that has waited long for its host or storage, nor
+     * one whose moves have yet to stop or unlock their instances. */
     expire->uuids = msk_rows_read_texts(
         db,
         "SELECT notification_uuid FROM notifications n WHERE status IN ('new', 'running', "
@@ -380,6 +381,9 @@ find_expired(MskDb *db, void *data, GError **error)
         "masakari_c_claims c WHERE c.notification_uuid = n.notification_uuid AND "
         "c.state <> 'ended' AND c.claimed_at >= ?) AND NOT EXISTS (SELECT 1 FROM "
         "masakari_c_instance_records d WHERE d.notification_uuid = n.notification_uuid) "
+        "AND NOT EXISTS (SELECT 1 FROM masakari_c_host_states r WHERE r.host_uuid = "
+        "n.source_host_uuid AND r.notification_uuid = n.notification_uuid AND r.has_open_moves = "
+        "1) "
         "ORDER BY id LIMIT ?",
         MSK_DB_ARGS(MSK_DB_T(before), MSK_DB_I(before_us), MSK_DB_I(EXPIRE_BATCH)), error);
     return expire->uuids != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
