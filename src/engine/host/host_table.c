@@ -18,6 +18,7 @@ typedef struct {
     bool has_left_service; /* so the size of its segment does not count it */
     bool is_in_line;       /* for an evacuation, and only the gates for all hosts keep it waiting */
     bool was_in_service;   /* and not waiting to be taken back after an earlier failure */
+    bool is_cut_off;       /* it lives, but its cluster has lost it */
 } Failure;
 
 typedef struct {
@@ -90,7 +91,7 @@ compare_failures(const void *a, const void *b)
 static bool
 was_in_service(const MskHostRecord *status)
 {
-    if (status->state == MSK_HOST_DOWN &&
+    if ((status->state == MSK_HOST_DOWN || msk_host_record_awaits_boot(status)) &&
         msk_is_later(status->evidence.missing_since, status->evacuating_at)) {
         return false;
     }
@@ -107,26 +108,30 @@ list_failures(MskHostTable *self)
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
         const MskGate *gate = msk_gate_find(status->waits_for);
-        Failure failure = {status->host->uuid,
-                           status->host->failover_segment_id,
-                           status->evidence.missing_since,
-                           status->host->on_maintenance,
-                           status->attempts.is_claimed && status->state < MSK_HOST_EVACUATING &&
-                               (gate == NULL || gate->keeps_place),
-                           was_in_service(status)};
+        bool awaits_boot = msk_host_record_awaits_boot(status);
+        Failure failure = {
+            .host_uuid = status->host->uuid,
+            .segment_uuid = status->host->failover_segment_id,
+            .missing_since = status->evidence.missing_since,
+            .has_left_service = status->host->on_maintenance || awaits_boot,
+            .is_in_line = status->attempts.is_claimed && status->state < MSK_HOST_EVACUATING &&
+                          (gate == NULL || gate->keeps_place),
+            .was_in_service = was_in_service(status),
+        };
         /* When a segment is enabled, its missing hosts become suspect one after the other. */
         bool is_about_to_fail = status->evidence.absence == MSK_ABSENCE_FAILED &&
                                 (status->host->segment == NULL || status->host->segment->enabled);
 
         /* A host that is alive although its cluster has lost it suggests a network fault. */
-        bool is_cut_off =
+        failure.is_cut_off =
             msk_host_is_alive(status) && status->evidence.standing_report == MSK_ABSENCE_FAILED;
 
-        if (is_cut_off) {
+        if (failure.is_cut_off) {
             failure.missing_since = status->evidence.reported_at;
             failure.is_in_line = false;
         }
-        if ((msk_host_state_is_failed(status->state) || is_about_to_fail || is_cut_off) &&
+        if ((msk_host_state_is_failed(status->state) || is_about_to_fail || awaits_boot ||
+             failure.is_cut_off) &&
             !status->wish.maintenance) {
             g_array_append_val(self->failures, failure);
         }
@@ -284,8 +289,9 @@ count_without_storage(const MskHostTable *self, const char *segment_uuid)
                       g_strcmp0(host->segment_uuid, segment_uuid) == 0;
 
         for (unsigned i = 0; counts && i < self->failures->len; i++) {
-            counts =
-                !g_str_equal(g_array_index(self->failures, Failure, i).host_uuid, host->host_uuid);
+            const Failure *failure = &g_array_index(self->failures, Failure, i);
+
+            counts = failure->is_cut_off || !g_str_equal(failure->host_uuid, host->host_uuid);
         }
         n += counts ? 1 : 0;
     }

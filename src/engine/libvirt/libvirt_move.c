@@ -2,6 +2,7 @@
 #include "engine/libvirt/libvirt_move.h"
 
 #include "base/error.h"
+#include "engine/core/records.h"
 #include "engine/libvirt/relocation.h"
 #include "engine/settings/time_limits.h"
 
@@ -359,6 +360,25 @@ undefine(const Move *self, const Try *try, const char *host)
     }
 }
 
+static bool
+keep_off(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    msk_instance_record_keep_off(change->instance, change->now);
+    return true;
+}
+
+/* A domain from an earlier stay still shows how it has crashed, and that may be reported yet.
+ * Returns: false when the recovery was stopped. */
+static bool
+void_old_crash(const Move *self, const MskSighting *target)
+{
+    const MskRecordScope scope = {.host_uuid = target->host->uuid,
+                                  .instance_uuid = self->row->instance_uuid};
+
+    return target->server == NULL || target->server->stop_reason != MSK_STOP_FAILURE ||
+           msk_recovery_change_in(self->recovery, &scope, keep_off, NULL, NULL);
+}
+
 static MskOutcome
 bring_up(Move *self, Try *try, MskTarget *target)
 {
@@ -383,7 +403,9 @@ bring_up(Move *self, Try *try, MskTarget *target)
     bool is_defined = sent == MSK_ACT_SENT;
 
     if (is_defined && wish != MSK_GUEST_WANTED_RUNNING) {
-        return succeed(self, try, sighting->host, MSK_GUEST_WANTED_STOPPED);
+        return void_old_crash(self, sighting)
+                   ? succeed(self, try, sighting->host, MSK_GUEST_WANTED_STOPPED)
+                   : MSK_STOPPED;
     }
     if (is_defined) {
         sent = act(self, MSK_ACT_START, try, ref.host, &error);

@@ -346,6 +346,31 @@ go_second_way(Moving *self, MskWay way)
     self->outcome = msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : self->outcome;
 }
 
+/* Instances that have left since the last attempt need no reserved host for their moves to end. */
+static void
+end_departed_moves(Moving *self)
+{
+    MskEvacuation *evacuation = self->evacuation;
+    GArray *all = evacuation->moves;
+    g_autoptr(GArray) departed = g_array_new(FALSE, FALSE, sizeof(MskMove));
+
+    for (unsigned i = 0; i < all->len; i++) {
+        if (g_array_index(all, MskMove, i).instance == NULL) {
+            g_array_append_val(departed, g_array_index(all, MskMove, i));
+        }
+    }
+    evacuation->moves = departed;
+    if (departed->len > 0 && msk_round_run(evacuation) == MSK_STOPPED) {
+        self->outcome = MSK_STOPPED;
+    }
+    evacuation->moves = all;
+    for (unsigned i = 0, k = 0; i < all->len; i++) {
+        if (g_array_index(all, MskMove, i).instance == NULL) {
+            g_array_index(all, MskMove, i) = g_array_index(departed, MskMove, k++);
+        }
+    }
+}
+
 static MskOutcome
 fail(const Moving *self)
 {
@@ -404,6 +429,8 @@ msk_move_by_method(MskEvacuation *evacuation)
     if (self.n_rounds == 0 && msk_evacuation_check(evacuation) == MSK_HOST_ALIVE) {
         evacuation->has_no_target = true;
         run_round(&self, NULL);
+    } else if (self.n_rounds == 0 && self.outcome != MSK_STOPPED) {
+        end_departed_moves(&self);
     }
     if (self.outcome != MSK_STOPPED && !has_failed(&self) &&
         !msk_evacuation_has_open_moves(evacuation)) {

@@ -135,8 +135,11 @@ undo_late_stop(const MskJob *job, const MskMigration *completed, GError **error)
     bool runs = false;
 
     if (server == NULL || server->vm_state != MSK_VM_STOPPED || server->task_state != NULL ||
-        server->power_state != MSK_POWER_UNKNOWN || !can_be_asked(job->context, server)) {
+        server->power_state != MSK_POWER_UNKNOWN) {
         return server != NULL;
+    }
+    if (!can_be_asked(job->context, server)) {
+        return put_off(server, error);
     }
     if (!msk_compute_is_running(compute, NULL, uuid, &runs, error) ||
         (runs && !msk_job_act(job, NULL, &reset, error))) {

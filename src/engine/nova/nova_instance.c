@@ -157,12 +157,16 @@ earliest_failure_us(const MskRecovery *recovery)
     return recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;
 }
 
+/* @is_to_be_stopped: by the move that has started it, which keeps it locked until then. */
 static MskOwnerWish
-wish_of(const MskRecovery *recovery, const MskInstanceQuery *query, const GPtrArray *actions)
+wish_of(const MskRecovery *recovery, const MskInstanceQuery *query, const GPtrArray *actions,
+        bool is_to_be_stopped)
 {
-    /* An evacuated instance that is to be off runs only while it is locked. */
+    const MskServer *server = query->server;
     bool has_run_since =
-        query->server != NULL && query->server->vm_state == MSK_VM_ACTIVE && !query->server->locked;
+        server != NULL && !(server->locked && is_to_be_stopped) &&
+        (server->vm_state == MSK_VM_ACTIVE ||
+         (server->vm_state == MSK_VM_RESIZED && server->power_state == MSK_POWER_RUNNING));
 
     return msk_owner_wish(actions,
                           (MskWishContext){.stopped_by_recovery = query->stopped_by_recovery,
@@ -369,7 +373,8 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
                        msk_was_evacuated_while_crashed(actions, recovery->failed_at.wall_us);
 
     query.stopped_by_recovery = query.stopped_by_recovery || is_kept_off;
-    MskOwnerWish wish = wish_of(recovery, &query, actions);
+    bool is_to_be_stopped = server != NULL && is_stopped_by_move(recovery, actions);
+    MskOwnerWish wish = wish_of(recovery, &query, actions, is_to_be_stopped);
 
     if (wish == MSK_WISH_DELETED || (server != NULL && server->vm_state == MSK_VM_DELETED)) {
         return MSK_OBSERVED_DELETED;
@@ -377,8 +382,6 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
     if (server == NULL) {
         return MSK_OBSERVED_MISSING;
     }
-    bool is_to_be_stopped = is_stopped_by_move(recovery, actions);
-
     if (is_busy(recovery, server, actions) ||
         (is_kept_off && is_to_be_stopped && server->vm_state == MSK_VM_ACTIVE)) {
         return MSK_OBSERVED_BUSY;

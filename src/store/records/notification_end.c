@@ -394,11 +394,24 @@ expire_work(MskDb *db, void *data, GError **error)
 {
     const Expire *expire = data;
     MskStoreResult result = find_expired(db, data, error);
+    g_autofree char *now = result == MSK_STORE_DONE ? msk_store_now_text(db, error) : NULL;
     bool ended = false;
 
+    result = now != NULL ? result : MSK_STORE_FAILED;
     for (unsigned i = 0; result == MSK_STORE_DONE && i < expire->uuids->len; i++) {
-        if (!msk_claim_end(db, g_ptr_array_index(expire->uuids, i), "'new', 'running', 'error'",
-                           "failed", NULL, &ended, error)) {
+        const char *uuid = g_ptr_array_index(expire->uuids, i);
+        int64_t n_claimed = 0;
+
+        /* As after a cancellation, the engine that holds the claim stops its attempt and ends it.
+         */
+        if (!msk_db_run(db,
+                        "UPDATE notifications SET status = 'failed', updated_at = ? WHERE "
+                        "notification_uuid = ? AND EXISTS (SELECT 1 FROM masakari_c_claims WHERE "
+                        "notification_uuid = ? AND state = 'active')",
+                        MSK_DB_ARGS(MSK_DB_T(now), MSK_DB_T(uuid), MSK_DB_T(uuid)), &n_claimed,
+                        error) ||
+            (n_claimed == 0 && !msk_claim_end(db, uuid, "'new', 'running', 'error'", "failed", NULL,
+                                              &ended, error))) {
             result = MSK_STORE_FAILED;
         }
     }
