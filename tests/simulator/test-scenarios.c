@@ -357,6 +357,20 @@ keep_checking(char **words)
     }
 }
 
+/* @words: <seconds> <server that no record may show as down until then> */
+static void
+keep_unlisted(char **words)
+{
+    for (; sim_now_us() <= duration(words[0]); sim_sleep(SECOND / 2)) {
+        g_autoptr(GPtrArray) down = NULL;
+
+        g_assert_true(msk_store_down_list(sim_store(), NULL, &down, NULL) == MSK_STORE_DONE);
+        if (msk_down_find(down, words[1]) != NULL) {
+            sim_fail("%s is listed as down", words[1]);
+        }
+    }
+}
+
 /* A scenario does not end before these have been made. */
 static bool
 is_check(char **words)
@@ -406,6 +420,8 @@ happen(void *data)
         }
     } else if (strcmp(words[2], "expect-until") == 0) {
         keep_checking(words + 3);
+    } else if (strcmp(words[2], "expect-unlisted") == 0) {
+        keep_unlisted(words + 3);
     } else if (strcmp(words[2], "expect-reason") == 0) {
         if (g_strcmp0(sim_find_host(words[3])->disabled_reason, words[4]) != 0) {
             sim_fail("%s is not disabled with the reason '%s'", words[3], words[4]);

@@ -445,6 +445,10 @@ test_old_notifications_expire(void)
     g_assert_cmpstr(g_ptr_array_index(uuids, 0), ==, old->uuid);
     g_assert_cmpint(status_of(fixture.store, old->uuid, NULL), ==, MSK_NOTIFICATION_FAILED);
     g_assert_cmpint(status_of(fixture.store, fresh->uuid, NULL), ==, MSK_NOTIFICATION_NEW);
+    g_autoptr(GPtrArray) to_stop = NULL;
+
+    ASSERT_DONE(msk_store_list_cancelled(fixture.store, ENGINE_A, &to_stop, error));
+    g_assert_cmpuint(to_stop->len, ==, 1);
     ASSERT_RESULT(msk_store_claim_finish(fixture.store, &ref, MSK_NOTIFICATION_FINISHED, NULL, NULL,
                                          NULL, error),
                   MSK_STORE_LOST);
