@@ -140,6 +140,7 @@ foreach name, arguments : {
   'resume-is-taken-over-after-its-pause': ['--seed=1192476'],
   'crash-after-a-shutdown-with-a-slow-clock': ['--seed=1205384'],
   'crash-from-a-wrong-host-before-a-resume': ['--seed=1210446'],
+  'removed-host-dies-with-its-autostart-back': ['--libvirt', '--seed=1222841'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -97,9 +97,12 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
                         (self->settings.evacuate_all_instances || is_marked);
     /* A host that dies during its maintenance is evacuated when that ends, so the flag stays off.
      * The same holds for a host whose peers were removed, and may be added again. */
-    bool is_autostart_done = is_protected && (!host->is_alone || guest->remembers_autostart)
+    bool is_taken = is_protected && (!host->is_alone || guest->remembers_autostart);
+    /* libvirt gets the flag back at the next reading, when no evacuation can follow any more. */
+    bool is_still_protected = !is_protected && before != NULL && before->is_protected;
+    bool is_autostart_done = is_taken
                                  ? msk_autostart_take(reading, guest)
-                                 : msk_autostart_give_back(reading, guest);
+                                 : !is_still_protected && msk_autostart_give_back(reading, guest);
     bool was_presumed = before != NULL && before->is_presumed;
     /* A domain that is off for no known reason may be one that was left here long ago. */
     bool stays_presumed =
@@ -462,6 +465,29 @@ follow_host(MskHostReading *reading, const MskNode *node, MskLastReading *ret)
     }
 }
 
+/* If the host dies and is added again, an instance whose autostart libvirt has back must not be
+ * evacuated. So that is stored first. */
+static void
+release_instance(const Update *self, const MskPlacement *placement, const MskGuest *guest)
+{
+    MskHostReading *reading = self->reading;
+    MskPlacement *unprotected = msk_placement_copy(placement);
+    const MskPlacementChange change = {placement, unprotected, MSK_TOMBSTONE_NONE};
+
+    g_ptr_array_add(self->afters, unprotected);
+    if (placement->is_protected && (guest->remembers_autostart || placement->autostart)) {
+        unprotected->is_protected = false;
+        if (!MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change,
+                               1)) {
+            return;
+        }
+        unprotected->version++;
+    }
+    if (msk_autostart_give_back(reading, guest)) {
+        add_change(self, unprotected, NULL);
+    }
+}
+
 static void
 let_go(MskHostReading *reading)
 {
@@ -476,7 +502,9 @@ let_go(MskHostReading *reading)
             msk_settle_target(reading, placement);
         } else if (msk_has_departed(placement, guest) && msk_follow_departure(reading, placement)) {
             continue;
-        } else if (guest == NULL || msk_autostart_give_back(reading, guest)) {
+        } else if (guest != NULL) {
+            release_instance(&update, placement, guest);
+        } else {
             add_change(&update, placement, NULL);
         }
     }
