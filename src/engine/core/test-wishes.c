@@ -29,7 +29,9 @@ rule(MskPurpose purpose, unsigned flags)
     MskSegment segment = {.enabled = !(flags & DISABLED)};
     MskHost host = {.segment = &segment};
     MskHostRecord record = {.host = &host,
-                            .wish = {flags & MAINTENANCE, flags & CANCELLED, flags & RELEASED}};
+                            .wish = {.maintenance = flags & MAINTENANCE,
+                                     .is_cancelled = flags & CANCELLED,
+                                     .is_released = flags & RELEASED}};
     const MskInstanceRecord instance = {.state = flags & NO_STORAGE ? MSK_DOWN_STORAGE_FAILED
                                                                     : MSK_DOWN_RECOVERING};
     const MskHostSettings settings = {.dry_run = flags & DRY_RUN,
