@@ -227,6 +227,17 @@ msk_last_new_process_us(const GPtrArray *actions)
     return msk_last_start_us(actions);
 }
 
+bool
+msk_is_after_last_process(const GPtrArray *actions, int64_t stopped_us)
+{
+    const MskServerAction *last = find_last_operation(actions);
+    /* Any other operation ends a process itself, and a clock may date that stop after it. */
+    bool is_start = last != NULL && g_str_equal(last->name, "start");
+
+    return stopped_us >
+           msk_last_new_process_us(actions) + (is_start ? G_USEC_PER_SEC : MSK_SYNCED_SKEW_US);
+}
+
 int64_t
 msk_last_operation_us(const GPtrArray *actions)
 {

@@ -43,6 +43,9 @@ bool msk_was_rebuilt_before(const GPtrArray *actions, int64_t before_us);
 /** msk_last_new_process_us: the same without live migrations and snapshots that have failed. */
 int64_t msk_last_new_process_us(const GPtrArray *actions);
 
+/** msk_is_after_last_process: whether a stop that a monitor has reported is of that process. */
+bool msk_is_after_last_process(const GPtrArray *actions, int64_t stopped_us);
+
 /** msk_last_operation_us: Returns: when the last of those operations was requested, or 0. */
 int64_t msk_last_operation_us(const GPtrArray *actions);
 

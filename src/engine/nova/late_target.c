@@ -58,9 +58,8 @@ find_former_state(const MskServer *server, const GPtrArray *actions, const GPtrA
             return MSK_VM_OTHER; /* its restart resets it */
         }
         is_down = is_down || record->state != MSK_AT_REST;
-        is_stopped = is_stopped ||
-                     (!is_to_restart && record->stopped_at.wall_us >
-                                            msk_last_new_process_us(actions) + MSK_SYNCED_SKEW_US);
+        is_stopped = is_stopped || (!is_to_restart &&
+                                    msk_is_after_last_process(actions, record->stopped_at.wall_us));
     }
     if (is_stopped) {
         return MSK_VM_STOPPED;

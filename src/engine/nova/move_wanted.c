@@ -28,8 +28,7 @@ is_halted(const MskServer *server)
 static bool
 was_stopped_last(const MskInstanceRecord *record, const GPtrArray *actions)
 {
-    return record != NULL &&
-           record->stopped_at.wall_us > msk_last_new_process_us(actions) + MSK_SYNCED_SKEW_US;
+    return record != NULL && msk_is_after_last_process(actions, record->stopped_at.wall_us);
 }
 
 /* Until its cold migration to this host is confirmed, its record is that of its old host.
