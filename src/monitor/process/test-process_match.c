@@ -63,6 +63,11 @@ test_find(void)
     g_assert_true(g_spawn_async(NULL, argv, NULL, G_SPAWN_SEARCH_PATH | G_SPAWN_DO_NOT_REAP_CHILD,
                                 NULL, NULL, &pid, &error));
     msk_process_find(names, 2, found);
+    /* The spawn can return before the kernel shows the command line of the new program. */
+    for (unsigned i = 0; i < 1000 && found[1].match == MSK_MATCH_NONE; i++) {
+        g_usleep(10 * G_TIME_SPAN_MILLISECOND);
+        msk_process_find(names, 2, found);
+    }
     g_assert_cmpint(kill(pid, SIGKILL), ==, 0);
     g_assert_cmpint(found[0].match, ==, MSK_MATCH_NONE);
     g_assert_cmpint(found[1].match, ==, MSK_MATCH_TEXT);
