@@ -82,10 +82,10 @@ check_storm(const MskGateFacts *facts)
     bool needs_release = facts->settings->storm_needs_release;
 
     /* The same fault may have taken Nova or its fence device away. */
-    bool is_untouched = view->status->state == MSK_HOST_FENCING &&
-                        facts->proof.kind == MSK_PROOF_NONE && !view->status->wish.is_released;
+    bool is_not_fenced_yet = view->status->state == MSK_HOST_FENCING &&
+                             facts->proof.kind == MSK_PROOF_NONE && !view->status->wish.is_released;
 
-    if ((is_past_limits(view->status) && !is_untouched) ||
+    if ((is_past_limits(view->status) && !is_not_fenced_yet) ||
         facts->proof.kind == MSK_PROOF_CONFIRMED) {
         return quietly_open;
     }

@@ -186,8 +186,9 @@ refresh(MskHostTable *self, bool with_sizes, GError **error)
 
 /* ---- one host ---------------------------------------------------------------------------- */
 
-/* A dead host has its flag only from its evacuation on, and an operator may have cleared that.
- * @segment_uuid: (nullable) NULL for all hosts. @failed_after: such hosts count as in service. */
+/* A dead host has on_maintenance only from its evacuation on, and an operator may have cleared it.
+ * @segment_uuid: (nullable) NULL for all hosts.
+ * @failed_after: a host that has failed after this time still counts. */
 static unsigned
 count_in_service(const MskHostTable *self, const char *segment_uuid, MskRecordTime failed_after)
 {

@@ -99,10 +99,10 @@ update_placement(const Update *self, const MskGuest *guest, const MskPlacement *
      * The same holds for a host whose peers were removed, and may be added again. */
     bool is_taken = is_protected && (!host->is_alone || guest->remembers_autostart);
     /* libvirt gets the flag back at the next reading, when no evacuation can follow any more. */
-    bool is_still_protected = !is_protected && before != NULL && before->is_protected;
+    bool loses_protection = !is_protected && before != NULL && before->is_protected;
     bool is_autostart_done = is_taken
                                  ? msk_autostart_take(reading, guest)
-                                 : !is_still_protected && msk_autostart_give_back(reading, guest);
+                                 : !loses_protection && msk_autostart_give_back(reading, guest);
     bool was_presumed = before != NULL && before->is_presumed;
     /* A domain that is off for no known reason may be one that was left here long ago. */
     bool stays_presumed =

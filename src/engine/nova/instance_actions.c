@@ -214,8 +214,9 @@ msk_was_handled_while_off(const GPtrArray *actions, int64_t *ret_started_us)
     return was_handled && is_before_stop;
 }
 
-int64_t
-msk_last_new_process_us(const GPtrArray *actions)
+/* A live migration or a snapshot that has failed has made none. */
+static int64_t
+last_new_process_us(const GPtrArray *actions)
 {
     for (unsigned i = 0; i < actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(actions, i);
@@ -235,7 +236,7 @@ msk_is_after_last_process(const GPtrArray *actions, int64_t stopped_us)
     bool is_start = last != NULL && g_str_equal(last->name, "start");
 
     return stopped_us >
-           msk_last_new_process_us(actions) + (is_start ? G_USEC_PER_SEC : MSK_SYNCED_SKEW_US);
+           last_new_process_us(actions) + (is_start ? G_USEC_PER_SEC : MSK_SYNCED_SKEW_US);
 }
 
 int64_t

@@ -40,13 +40,12 @@ bool msk_was_handled_while_off(const GPtrArray *actions, int64_t *ret_started_us
  *  cold migration before @before_us. */
 bool msk_was_rebuilt_before(const GPtrArray *actions, int64_t before_us);
 
-/** msk_last_new_process_us: the same without live migrations and snapshots that have failed. */
-int64_t msk_last_new_process_us(const GPtrArray *actions);
-
-/** msk_is_after_last_process: whether a stop that a monitor has reported is of that process. */
+/** msk_is_after_last_process: whether a stop that a monitor has reported is of the instance's
+ *  newest QEMU process. */
 bool msk_is_after_last_process(const GPtrArray *actions, int64_t stopped_us);
 
-/** msk_last_operation_us: Returns: when the last of those operations was requested, or 0. */
+/** msk_last_operation_us: Returns: when the last start, rebuild, evacuation, migration or
+ *  snapshot was requested, or 0. */
 int64_t msk_last_operation_us(const GPtrArray *actions);
 
 /** msk_is_last_operation_evacuation: whether that operation is an evacuation. */

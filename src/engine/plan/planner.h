@@ -17,9 +17,8 @@
 #include "compute/server.h"
 #include "engine/core/reasons.h"
 
-#define MSK_FAILURES_PER_SETBACK                                                                   \
-    2u /* of the moves of an instance; one may have been an accident                               \
-        */
+/* Failed moves of an instance; the first may have been an accident. */
+#define MSK_FAILURES_PER_SETBACK 2u
 
 typedef enum {
     MSK_NOT_IN_ERROR,

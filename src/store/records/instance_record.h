@@ -113,7 +113,7 @@ typedef struct {
     MskDownNotice kind;
     MskRecordTime happened_at;
     MskWallTime generated_at; /* the same by the monitor's clock */
-    MskWallTime ran_at;       /* of a death: when that process was last seen running; or 0 */
+    MskWallTime ran_at;       /* of a death: when that process is known to have run; or 0 */
     MskWallTime received_at;
     bool clocks_agree;
     bool is_undated;      /* its time was impossible, and is replaced by that of its arrival */

@@ -402,8 +402,7 @@ expire_work(MskDb *db, void *data, GError **error)
         const char *uuid = g_ptr_array_index(expire->uuids, i);
         int64_t n_claimed = 0;
 
-        /* As after a cancellation, the engine that holds the claim stops its attempt and ends it.
-         */
+        /* As after a cancellation, the engine that holds the claim stops and ends it. */
         if (!msk_db_run(db,
                         "UPDATE notifications SET status = 'failed', updated_at = ? WHERE "
                         "notification_uuid = ? AND EXISTS (SELECT 1 FROM masakari_c_claims WHERE "
