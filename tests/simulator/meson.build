@@ -141,6 +141,7 @@ foreach name, arguments : {
   'crash-after-a-shutdown-with-a-slow-clock': ['--seed=1205384'],
   'crash-from-a-wrong-host-before-a-resume': ['--seed=1210446'],
   'removed-host-dies-with-its-autostart-back': ['--libvirt', '--seed=1222841'],
+  'rebuild-just-after-the-storage-is-back': ['--seed=1223412'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -114,6 +114,18 @@ sim_return(const SimHost *host)
 }
 
 static bool
+end_maintenance(const MskOperator *who, const MskHostRecord *status, GError **error)
+{
+    return msk_end_maintenance(who, status->host, error);
+}
+
+bool
+sim_end_maintenance(const SimHost *host)
+{
+    return run("maintenance off", end_maintenance, host);
+}
+
+static bool
 order(const MskOperator *who, const MskHostRecord *status, MskWorkKind kind, GError **error)
 {
     g_autoptr(MskWork) wanted = msk_work_new(kind, status->host, USER);

@@ -305,6 +305,7 @@ run_command(char **words)
     } commands[] = {{"confirm-off", sim_confirm_off},
                     {"release", sim_release},
                     {"return", sim_return},
+                    {"end-maintenance", sim_end_maintenance},
                     {"drain", sim_drain},
                     {"move-back", sim_move_back},
                     {"power-on", sim_order_power_on},
@@ -339,6 +340,15 @@ run_command(char **words)
         if (!sim_order_for_server(sim_find_server(words[1]), MSK_WORK_STOP)) {
             sim_fail("stop is refused");
         }
+    } else if (strcmp(words[0], "start") == 0 || strcmp(words[0], "move") == 0) {
+        SimServer *server = sim_find_server(words[1]);
+        bool is_start = strcmp(words[0], "start") == 0;
+        bool is_refused = !sim_order_for_server(server, is_start ? MSK_WORK_START : MSK_WORK_MOVE);
+
+        if (is_refused != (words[2] != NULL)) {
+            sim_fail("%s is %s", words[0], is_refused ? "refused" : "not refused");
+        }
+        server->wish = is_start && !is_refused ? SIM_WISH_ON : server->wish;
     } else {
         misunderstand(words);
     }

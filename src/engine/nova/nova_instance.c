@@ -270,18 +270,37 @@ observe_stuck_task(MskRecovery *recovery, const MskServer *server, MskObservatio
     return observed == MSK_OBSERVED_UNVERIFIED || is_starting ? MSK_OBSERVED_BUSY : observed;
 }
 
-/* Compares two ages instead of two clocks, as Nova's may differ from the monitor's. Neither can
- * decide about the last minute; there the monitor would have reported the stop before a start. */
-static bool
-was_started_before_report(MskRecovery *recovery, const MskServer *server, int64_t started_us)
-{
-    const MskInstanceRecord *record = recovery->instance;
-    int64_t report_age_us =
-        ABS(msk_to_wall(record->since, record->ahead_us).wall_us - recovery->failed_at.wall_us) +
-        g_get_monotonic_time() - recovery->claimed_mono_us;
+typedef enum {
+    START_BEFORE_REPORT,
+    START_AFTER_REPORT,
+    START_UNDECIDED,
+} StartOrder;
 
-    return report_age_us <= MSK_CLOCK_SKEW_US ||
-           read_heartbeat(recovery, server) - started_us > report_age_us + MSK_SYNCED_SKEW_US;
+/* How old the monitor's report was when this attempt began. If that may only be the error of its
+ * clock, its arrival counts instead. */
+static int64_t
+report_age_at_claim_us(const MskInstanceRecord *record)
+{
+    int64_t age_us =
+        ABS(msk_to_wall(record->since, record->ahead_us).wall_us - record->failed_at.wall_us);
+
+    return record->clocks_agree || age_us > MSK_CLOCK_SKEW_US
+               ? age_us
+               : msk_age_us(record->reported_at, record->since);
+}
+
+/* Compares two ages instead of two clocks, as Nova's may differ from the monitor's. A heartbeat
+ * gives Nova's time only while it is new, so a start counts as later only after one has come. */
+static StartOrder
+order_start(MskRecovery *recovery, const MskServer *server, int64_t started_us)
+{
+    int64_t watched_us = g_get_monotonic_time() - recovery->claimed_mono_us;
+    int64_t report_age_us = report_age_at_claim_us(recovery->instance) + watched_us;
+
+    if (read_heartbeat(recovery, server) - started_us > report_age_us + MSK_SYNCED_SKEW_US) {
+        return START_BEFORE_REPORT;
+    }
+    return watched_us < MSK_NOVA_HEARTBEAT_US ? START_UNDECIDED : START_AFTER_REPORT;
 }
 
 /* Of an instance without a task that its owner has not stopped. */
@@ -325,10 +344,14 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     /* No hypervisor can tell that a guest was given I/O errors, and no monitor says so twice. The
      * record would be superseded if the engine had started the instance since. */
     if (is_here && recovery->instance->need == MSK_NEED_RESTART_AFTER_ERRORS &&
-        query->believed_before_us != 0 &&
-        (msk_is_last_start_ours(actions) ||
-         was_started_before_report(recovery, server, started_us))) {
-        return MSK_OBSERVED_AS_NOTIFIED;
+        query->believed_before_us != 0) {
+        StartOrder order = msk_is_last_start_ours(actions)
+                               ? START_BEFORE_REPORT
+                               : order_start(recovery, server, started_us);
+
+        if (order != START_AFTER_REPORT) {
+            return order == START_UNDECIDED ? MSK_OBSERVED_BUSY : MSK_OBSERVED_AS_NOTIFIED;
+        }
     }
     return ask_hypervisor(recovery, server, details);
 }
