@@ -21,7 +21,8 @@ test('scenarios', executable('test-scenarios', 'test-scenarios.c',
 histories = executable('test-histories', 'test-histories.c', 'events.c', 'events_hosts.c',
   'events_instances.c', 'events_operator.c', 'events_services.c', 'events_work.c',
   'properties_settled.c', 'simulated_cluster.c', '../../src/status/history.c',
-  '../../src/status/host_advice.c', '../../src/status/history_storage.c',
+  '../../src/status/history_events.c', '../../src/status/history_records.c',
+  '../../src/status/history_storage.c', '../../src/status/host_advice.c',
   link_with: simulation, link_args: wrapped, dependencies: engine_dep)
 test('histories', histories, args: ['--histories=120'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

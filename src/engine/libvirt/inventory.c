@@ -7,6 +7,7 @@
 #include "engine/libvirt/guest_wish.h"
 #include "engine/libvirt/host_boot.h"
 #include "engine/libvirt/probes.h"
+#include "engine/libvirt/departure.h"
 #include "engine/libvirt/relocation.h"
 #include "engine/plan/planner.h"
 #include "engine/settings/time_limits.h"

@@ -6,7 +6,7 @@
 #include "engine/libvirt/libvirt_survey.h"
 #include "engine/libvirt/libvirt_work.h"
 #include "engine/libvirt/probes.h"
-#include "engine/libvirt/relocation.h"
+#include "engine/libvirt/departure.h"
 
 static void *
 open_probes(MskCompute *compute)

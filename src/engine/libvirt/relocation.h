@@ -5,7 +5,7 @@
  * relocation: keeps an instance's placement true when an operator moves it. Either end can notice
  * that first, and either can die before the other is read.
  *
- *   departure   Its host no longer has it. libvirt does not say where it went.
+ *   departure   Its host no longer has it; see departure.h.
  *   arrival     A host runs it, and the placement names another.
  *
  * The functions block.
@@ -18,20 +18,13 @@
 /** msk_placement_moved: Returns: (transfer full) a copy of @self on @host, without a target. */
 MskPlacement *msk_placement_moved(const MskPlacement *self, const MskKvmHost *host);
 
+/** msk_search_for_placement: asks the hosts that can have received the instance. */
+MskGuestSearch msk_search_for_placement(const MskHostReading *reading,
+                                        const MskPlacement *placement);
+
 /** msk_has_ended_anew: whether libvirt reports a crash or a stop of a domain that is later than its
  *  @tombstone, so that the instance has run on that host again. Pure. */
 bool msk_has_ended_anew(MskTombstoneKind tombstone, MskStopReason reason);
-
-/** msk_has_departed: @guest: (nullable) its domain on the host of @placement. Pure. */
-bool msk_has_departed(const MskPlacement *placement, const MskGuest *guest);
-
-/** msk_follow_departure: stores the host to which the instance has gone, or may have gone.
- *  Returns: false if there is none, so that it was deleted or saved. */
-bool msk_follow_departure(MskHostReading *reading, const MskPlacement *placement);
-
-/** msk_claim_departures: before a failed host is evacuated: what has just left any other host may
- *  have gone there. Its move finds out if it runs elsewhere. Returns: false when it was stopped. */
-bool msk_claim_departures(MskRecovery *recovery);
 
 /** msk_arrival_tombstone: what an arrival elsewhere leaves on @home.
  *  @home: (nullable) @sighting: (nullable) of @home. Pure. */
