@@ -346,25 +346,6 @@ msk_manage_host_remove(MskCommandCall *call, GError **error)
 }
 
 static bool
-check_maintenance(const MskHostRecord *status, bool is_on, GError **error)
-{
-    MskHostState state = msk_host_record_shown_state(status);
-    bool is_given_up = status->wish.is_cancelled || msk_attempts_are_over(&status->attempts);
-    bool applies = is_on ? !msk_host_state_is_failed(state) || state == MSK_HOST_DOWN ||
-                               is_given_up || !status->host->on_maintenance
-                         : state == MSK_HOST_MAINTENANCE || state == MSK_HOST_IN_SERVICE;
-
-    if (!applies) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "host %s is in state %s; nothing was changed. %s", status->host->name,
-                    msk_host_state_name(state),
-                    is_on ? "To end its recovery, use 'masakari-manage recovery cancel'"
-                          : "To take it back into service, use 'masakari-manage host return'");
-    }
-    return applies;
-}
-
-static bool
 advise_after_drain(MskStore *store, const MskHost *host, GError **error)
 {
     g_autoptr(GPtrArray) works = NULL;
@@ -400,7 +381,7 @@ msk_manage_host_maintenance(MskCommandCall *call, GError **error)
     g_autoptr(MskHostRecord) status =
         host != NULL ? msk_command_host_record(call, host, error) : NULL;
 
-    if (status == NULL || !check_maintenance(status, is_on, error)) {
+    if (status == NULL || !msk_check_maintenance(status, is_on, error)) {
         return false;
     }
     if (msk_host_record_shown_state(status) ==
@@ -408,8 +389,7 @@ msk_manage_host_maintenance(MskCommandCall *call, GError **error)
         return msk_manage_say(error, "Host %s is %s on maintenance; nothing was changed.",
                               host->name, is_on ? "already" : "not");
     }
-    if (!is_on && (status->state == MSK_HOST_DOWN || status->state == MSK_HOST_RETURNING ||
-                   status->state == MSK_HOST_DEGRADED)) {
+    if (!is_on && msk_has_failed_before_maintenance(status)) {
         const MskRecoveryContext context = {.store = call->store};
         g_autofree char *quoted = msk_quoted(host->name);
 

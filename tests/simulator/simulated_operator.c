@@ -10,6 +10,7 @@
 #include "simulation.h"
 #include "store/records/claims.h"
 #include "store/records/pauses.h"
+#include "store/records/host_edit.h"
 
 #define USER "operator"
 
@@ -114,9 +115,34 @@ sim_return(const SimHost *host)
 }
 
 static bool
+store_maintenance(const MskHostRecord *status, bool is_on, GError **error)
+{
+    g_autoptr(MskHost) row = sim_host_row(status->host->name);
+
+    row->on_maintenance = is_on;
+    return msk_store_host_update(sim_store(), row, MSK_HOST_ON_MAINTENANCE | MSK_HOST_EVEN_IN_USE,
+                                 error) == MSK_STORE_DONE;
+}
+
+static bool
+begin_maintenance(G_GNUC_UNUSED const MskOperator *who, const MskHostRecord *status, GError **error)
+{
+    return msk_check_maintenance(status, true, error) && store_maintenance(status, true, error);
+}
+
+static bool
 end_maintenance(const MskOperator *who, const MskHostRecord *status, GError **error)
 {
-    return msk_end_maintenance(who, status->host, error);
+    return msk_check_maintenance(status, false, error) &&
+           (msk_has_failed_before_maintenance(status)
+                ? msk_end_maintenance(who, status->host, error)
+                : store_maintenance(status, false, error));
+}
+
+bool
+sim_begin_maintenance(const SimHost *host)
+{
+    return run("maintenance on", begin_maintenance, host);
 }
 
 bool

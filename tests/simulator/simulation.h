@@ -166,7 +166,8 @@ bool sim_request_fence(const SimHost *host);
 bool sim_withdraw_fence(const SimHost *host);
 bool sim_give_up(const MskInstanceRecord *record);
 bool sim_return(const SimHost *host);
-bool sim_end_maintenance(const SimHost *host); /* of a host that had failed before */
+bool sim_begin_maintenance(const SimHost *host); /* host maintenance HOST on */
+bool sim_end_maintenance(const SimHost *host);
 bool sim_drain(const SimHost *host);
 /** sim_order_for_server: `instance stop`, `instance start` or `instance move`. */
 bool sim_order_for_server(const SimServer *server, MskWorkKind kind);

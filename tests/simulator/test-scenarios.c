@@ -305,6 +305,7 @@ run_command(char **words)
     } commands[] = {{"confirm-off", sim_confirm_off},
                     {"release", sim_release},
                     {"return", sim_return},
+                    {"maintenance", sim_begin_maintenance},
                     {"end-maintenance", sim_end_maintenance},
                     {"drain", sim_drain},
                     {"move-back", sim_move_back},

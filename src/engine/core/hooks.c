@@ -287,19 +287,6 @@ msk_run_next_hook(MskRecovery *recovery, unsigned before, json_t *subject, const
     return true;
 }
 
-bool
-msk_run_hooks(MskRecovery *recovery, unsigned before, json_t *subject, const char *what)
-{
-    json_auto_t *owned = subject;
-
-    while (msk_hooks_due(recovery, before)) {
-        if (!msk_run_next_hook(recovery, before, owned, what)) {
-            return false;
-        }
-    }
-    return !msk_recovery_is_stopped(recovery);
-}
-
 void
 msk_skip_hooks(MskRecovery *recovery, unsigned before)
 {

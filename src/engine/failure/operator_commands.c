@@ -381,7 +381,33 @@ msk_release(const MskOperator *self, const MskHost *host, GError **error)
     return store(host, store_release, &(Command){.who = self}, error);
 }
 
-/* ---- the end of a maintenance ------------------------------------------------------------ */
+/* ---- maintenance ------------------------------------------------------------------------- */
+
+bool
+msk_check_maintenance(const MskHostRecord *status, bool is_on, GError **error)
+{
+    MskHostState state = msk_host_record_shown_state(status);
+    bool is_given_up = status->wish.is_cancelled || msk_attempts_are_over(&status->attempts);
+    bool applies = is_on ? !msk_host_state_is_failed(state) || state == MSK_HOST_DOWN ||
+                               is_given_up || !status->host->on_maintenance
+                         : state == MSK_HOST_MAINTENANCE || state == MSK_HOST_IN_SERVICE;
+
+    if (!applies) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "host %s is in state %s; nothing was changed. %s", status->host->name,
+                    msk_host_state_name(state),
+                    is_on ? "To end its recovery, use 'masakari-manage recovery cancel'"
+                          : "To take it back into service, use 'masakari-manage host return'");
+    }
+    return applies;
+}
+
+bool
+msk_has_failed_before_maintenance(const MskHostRecord *status)
+{
+    return status->state == MSK_HOST_DOWN || status->state == MSK_HOST_RETURNING ||
+           status->state == MSK_HOST_DEGRADED;
+}
 
 static bool
 store_maintenance_end(MskRecordChange *change, void *data)

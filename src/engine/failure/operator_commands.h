@@ -50,6 +50,10 @@ bool msk_host_is_in_use(const MskOperator *self, const MskHostRecord *status);
 /** msk_return_host: takes all steps that bring a living host back into service. */
 bool msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error);
 
-/** msk_end_maintenance: of a host that had failed before, and still has to be taken back. Clearing
- *  on_maintenance would say that its compute service has been enabled too. */
+/** msk_check_maintenance: whether a maintenance may begin, or end. */
+bool msk_check_maintenance(const MskHostRecord *status, bool is_on, GError **error);
+/** msk_has_failed_before_maintenance: whether the host still has to be taken back afterwards. */
+bool msk_has_failed_before_maintenance(const MskHostRecord *status);
+/** msk_end_maintenance: for such a host. Clearing on_maintenance would say that its compute service
+ *  has been enabled too. */
 bool msk_end_maintenance(const MskOperator *self, const MskHost *host, GError **error);

@@ -115,7 +115,7 @@ list_failures(MskHostTable *self)
             .missing_since = status->evidence.missing_since,
             .has_left_service = status->host->on_maintenance || awaits_boot,
             .is_in_line = status->attempts.is_claimed && status->state < MSK_HOST_EVACUATING &&
-                          (gate == NULL || gate->keeps_place),
+                          !status->wish.maintenance && (gate == NULL || gate->keeps_place),
             .was_in_service = was_in_service(status),
         };
         /* When a segment is enabled, its missing hosts become suspect one after the other. */
@@ -130,9 +130,11 @@ list_failures(MskHostTable *self)
             failure.missing_since = status->evidence.reported_at;
             failure.is_in_line = false;
         }
-        if ((msk_host_state_is_failed(status->state) || is_about_to_fail || awaits_boot ||
-             failure.is_cut_off) &&
-            !status->wish.maintenance) {
+        /* A host that dies during its maintenance keeps its state. One that has failed before still
+         * counts, or the operator would open the gate for the others by protecting it. */
+        if (msk_host_state_is_failed(status->state) ||
+            (!status->wish.maintenance &&
+             (is_about_to_fail || awaits_boot || failure.is_cut_off))) {
             g_array_append_val(self->failures, failure);
         }
     }

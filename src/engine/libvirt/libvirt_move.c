@@ -360,15 +360,7 @@ undefine(const Move *self, const Try *try, const char *host)
     }
 }
 
-static bool
-keep_off(MskRecordChange *change, G_GNUC_UNUSED void *data)
-{
-    msk_instance_record_keep_off(change->instance, change->now);
-    return true;
-}
-
-/* A domain from an earlier stay still shows how it has crashed, and that may be reported yet.
- * Returns: false when the recovery was stopped. */
+/* Returns: false when the recovery was stopped. */
 static bool
 void_old_crash(const Move *self, const MskSighting *target)
 {
@@ -376,7 +368,7 @@ void_old_crash(const Move *self, const MskSighting *target)
                                   .instance_uuid = self->row->instance_uuid};
 
     return target->server == NULL || target->server->stop_reason != MSK_STOP_FAILURE ||
-           msk_recovery_change_in(self->recovery, &scope, keep_off, NULL, NULL);
+           msk_recovery_change_in(self->recovery, &scope, msk_void_old_crash, NULL, NULL);
 }
 
 static MskOutcome

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
+#include "engine/core/records.h"
 #include "engine/libvirt/libvirt_survey.h"
 #include "engine/libvirt/relocation.h"
 #include "engine/settings/time_limits.h"
@@ -263,6 +264,24 @@ read_definition(const MskRecoveryContext *context, const MskWorkStep *step, GErr
     return guest != NULL && !guest->saved ? g_strdup(guest->definition) : NULL;
 }
 
+static bool
+void_old_crash(const MskJob *job, const MskKvmHost *target, const char *uuid, GError **error)
+{
+    const MskServerRef ref = {.uuid = uuid, .host = target->name};
+    const MskRecordScope scope = {.host_uuid = target->uuid, .instance_uuid = uuid};
+    /* If that host does not answer, the definition fails too. */
+    g_autoptr(MskServer) old = msk_compute_get_server(job->context->compute, NULL, &ref, NULL);
+
+    if (old == NULL || old->stop_reason != MSK_STOP_FAILURE ||
+        msk_records_change(job->context, &job->lease, &scope, msk_void_old_crash, NULL, NULL,
+                           NULL) == MSK_STORE_DONE) {
+        return true;
+    }
+    g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                "its record on %s cannot be changed; check the database", target->name);
+    return false;
+}
+
 /* The target gets the definition, then the record follows, and the inventory undefines the source.
  */
 static MskActResult
@@ -284,6 +303,9 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
                                              step->instance_uuid) == MSK_TOMBSTONE_EVACUATED) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "its old domain on %s is not undefined yet", target->name);
+        return MSK_ACT_REFUSED;
+    }
+    if (target != NULL && !void_old_crash(claim->job, target, step->instance_uuid, error)) {
         return MSK_ACT_REFUSED;
     }
     g_autofree char *definition = read_definition(context, step, error);

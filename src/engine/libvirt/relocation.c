@@ -60,6 +60,13 @@ msk_has_ended_anew(MskTombstoneKind tombstone, MskStopReason reason)
            (reason == MSK_STOP_SAVED && tombstone == MSK_TOMBSTONE_NONE);
 }
 
+bool
+msk_void_old_crash(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    msk_instance_record_keep_off(change->instance, change->now);
+    return true;
+}
+
 /* @left: (nullable) a domain of an instance that belongs to another host. */
 static MskTombstoneKind
 tombstone_of(const MskServer *left)

@@ -26,6 +26,10 @@ MskGuestSearch msk_search_for_placement(const MskHostReading *reading,
  *  @tombstone, so that the instance has run on that host again. Pure. */
 bool msk_has_ended_anew(MskTombstoneKind tombstone, MskStopReason reason);
 
+/** msk_void_old_crash: a changer for the host on which a stopped instance is defined. Its domain
+ * from an earlier stay still shows how it has crashed, and that may be reported yet. */
+bool msk_void_old_crash(MskRecordChange *change, void *data);
+
 /** msk_arrival_tombstone: what an arrival elsewhere leaves on @home.
  *  @home: (nullable) @sighting: (nullable) of @home. Pure. */
 MskTombstoneKind msk_arrival_tombstone(const MskKvmHost *home, const MskSighting *sighting);

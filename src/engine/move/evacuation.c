@@ -299,6 +299,28 @@ msk_evacuation_is_given_up(const MskEvacuation *self, const char *uuid, MskWante
              record->need == MSK_NEED_RESTART_AFTER_CRASH);
 }
 
+static bool
+find_closed(MskRecordChange *change, void *ret)
+{
+    *(const char **) ret =
+        change->place != NULL ? msk_find_closed(change->place, change->open_work) : NULL;
+    return false;
+}
+
+const char *
+msk_evacuation_find_closed(const MskEvacuation *self, const char *target)
+{
+    const MskRecordScope scope = {.host_uuid = self->recovery->host->uuid,
+                                  .place = target,
+                                  .with_work = true,
+                                  .is_read_only = true};
+    const char *closed = NULL;
+
+    /* A recovery that was stopped sends no request. */
+    (void) msk_recovery_change_in(self->recovery, &scope, find_closed, (void *) &closed, NULL);
+    return closed;
+}
+
 /* ---- how many moves are under way -------------------------------------------------------- */
 
 /* The lock is held. */

@@ -114,6 +114,10 @@ bool msk_evacuation_wait_for_services(MskEvacuation *self);
 /** msk_evacuation_is_given_up: whether an operator wants the instance to stay on the host. */
 bool msk_evacuation_is_given_up(const MskEvacuation *self, const char *uuid, MskWanted wanted);
 
+/** msk_evacuation_find_closed: a target can fail or be drained after the plan was made.
+ *  Returns: (static) (nullable) why it takes no instances now. */
+const char *msk_evacuation_find_closed(const MskEvacuation *self, const char *target);
+
 /** msk_evacuation_save: Returns: false when the recovery was stopped. */
 bool msk_evacuation_save(MskEvacuation *self, MskMoveRow *row);
 

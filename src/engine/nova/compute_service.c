@@ -432,9 +432,12 @@ msk_nova_set_closed(const MskJob *job, const char *host, bool is_closed, GError 
         }
         return is_open;
     }
-    return !(is_closed
-                 ? service->enabled || g_strcmp0(service->disabled_reason, STORAGE_REASON) == 0
-                 : msk_nova_is_drained(service)) ||
+    /* Nova and the engine end these two by themselves, which would open a drained host. */
+    bool is_temporary = g_strcmp0(service->disabled_reason, STORAGE_REASON) == 0 ||
+                        (service->disabled_reason != NULL &&
+                         g_str_has_prefix(service->disabled_reason, NOVA_REASON_PREFIX));
+
+    return !(is_closed ? service->enabled || is_temporary : msk_nova_is_drained(service)) ||
            set_service(job->context, &call, service, &change, NULL, error);
 }
 

@@ -68,6 +68,31 @@ find_former_state(const MskServer *server, const GPtrArray *actions, const GPtrA
     return is_down || server->power_state == MSK_POWER_RUNNING ? MSK_VM_ACTIVE : MSK_VM_OTHER;
 }
 
+/* A repeated evacuation of a server in error shows the same task, and its source cannot see the
+ * process on the target. @ret: whether the last evacuation from its host has not ended. */
+static bool
+read_open_evacuation(MskCompute *compute, const MskServer *server, const GPtrArray *actions,
+                     bool *ret, GError **error)
+{
+    g_autoptr(GPtrArray) migrations =
+        msk_compute_list_migrations(compute, NULL, server->host, error);
+
+    *ret = false;
+    if (migrations == NULL) {
+        return false;
+    }
+    (void) msk_reopen_evacuations(migrations, actions, server->uuid); /* their state tells */
+    for (unsigned i = 0; i < migrations->len; i++) {
+        const MskMigration *one = g_ptr_array_index(migrations, i);
+
+        if (g_strcmp0(one->instance_uuid, server->uuid) == 0) {
+            *ret = one->state == MSK_MIGRATION_UNDER_WAY;
+            break;
+        }
+    }
+    return true;
+}
+
 static bool
 repair(const MskJob *job, const MskMigration *failed, GError **error)
 {
@@ -95,10 +120,15 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
         return actions != NULL;
     }
     g_autoptr(GPtrArray) records = NULL;
+    bool is_leaving = false;
 
-    if (!runs && msk_store_records_of_instance(job->context->store, uuid, &records, error) !=
-                     MSK_STORE_DONE) {
+    if (!runs && (!read_open_evacuation(compute, server, actions, &is_leaving, error) ||
+                  msk_store_records_of_instance(job->context->store, uuid, &records, error) !=
+                      MSK_STORE_DONE)) {
         return false;
+    }
+    if (is_leaving) {
+        return true; /* the recovery of its host follows that evacuation */
     }
     MskVmState state = runs ? MSK_VM_ACTIVE : find_former_state(server, actions, records);
     const MskAct reset = {.kind = state == MSK_VM_ACTIVE ? MSK_ACT_RESET_TO_ACTIVE

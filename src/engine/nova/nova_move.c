@@ -286,6 +286,16 @@ do_step(MskNovaMove *self)
         self->changed_us = self->locked_us; /* its owner had time to stop it before the lock */
         return MSK_DONE;
     }
+    /* Nova would accept the request, and leave the server in error. */
+    const char *closed = moves_it && self->target != NULL &&
+                                 self->facts.phase == MSK_EVACUATION_NOT_REQUESTED &&
+                                 self->facts.open == MSK_OPEN_NONE
+                             ? msk_evacuation_find_closed(self->evacuation, self->target)
+                             : NULL;
+
+    if (closed != NULL) {
+        return msk_nova_move_end(self, MSK_MOVE_FAILED, closed);
+    }
     switch (step) {
     case MSK_STEP_WAIT:
         return wait_for_nova(self);

@@ -30,17 +30,6 @@ fail(Process *self, unsigned task, const char *why, const char *reason)
                                             self->host, why));
 }
 
-static bool
-run_hooks(Process *self, unsigned before)
-{
-    g_autofree char *what =
-        g_strdup_printf("Recovery of " MSK_NOVA_COMPUTE " on host '%s' failed", self->host);
-    json_t *subject = json_pack("{s:{s:s}, s:{s:s}}", "host", "name", self->host, "process", "name",
-                                MSK_NOVA_COMPUTE);
-
-    return msk_run_hooks(self->recovery, before, subject, what);
-}
-
 /* Waits before a request is repeated. */
 static bool
 back_off(Process *self, unsigned task, const MskComputeCall *call, const GError *error)
@@ -95,6 +84,25 @@ is_needed(MskRecovery *recovery)
     recovery->is_attempt = true;
     if (record->wish.maintenance) {
         msk_recovery_hold(recovery, "its host is on maintenance");
+    }
+    return !msk_recovery_is_stopped(recovery);
+}
+
+/* A program before the end may reboot the host, so each is preceded by the check of a request. */
+static bool
+run_hooks(Process *self, unsigned before)
+{
+    MskRecovery *recovery = self->recovery;
+    g_autofree char *what =
+        g_strdup_printf("Recovery of " MSK_NOVA_COMPUTE " on host '%s' failed", self->host);
+    json_auto_t *subject = json_pack("{s:{s:s}, s:{s:s}}", "host", "name", self->host, "process",
+                                     "name", MSK_NOVA_COMPUTE);
+
+    while (msk_hooks_due(recovery, before)) {
+        if ((before != MSK_FLOW_MAX_TASKS && !is_needed(recovery)) ||
+            !msk_run_next_hook(recovery, before, subject, what)) {
+            return false;
+        }
     }
     return !msk_recovery_is_stopped(recovery);
 }

@@ -22,6 +22,7 @@ msk_target_free(MskTarget *self)
     g_free(self->segment_uuid);
     g_free(self->segment_name);
     g_free(self->attributes);
+    g_free(self->taken_uuid);
     g_free(self->stalled);
     g_free(self->zone);
     g_clear_pointer(&self->instances, g_ptr_array_unref);
@@ -447,12 +448,29 @@ find_slot(const Plan *self, const MskTarget *host)
     return NULL;
 }
 
+/* Returns: (transfer container) (element-type MskTarget) */
+static GPtrArray *
+list_reserved(const MskCloud *cloud, const MskTarget *source)
+{
+    GPtrArray *hosts = msk_plan_reserved(cloud, source);
+
+    for (unsigned i = 0; source->taken_uuid != NULL && i < cloud->hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(cloud->hosts, i);
+
+        if (g_strcmp0(host->uuid, source->taken_uuid) == 0 && host->is_usable) {
+            g_ptr_array_set_size(hosts, 0);
+            g_ptr_array_add(hosts, host);
+        }
+    }
+    return hosts;
+}
+
 /* A failed host keeps the first reserved host that takes any of its instances, and gets no other.
  */
 static void
 use_reserved_host(Plan *self, const MskTarget *source)
 {
-    g_autoptr(GPtrArray) hosts = msk_plan_reserved(self->cloud, source);
+    g_autoptr(GPtrArray) hosts = list_reserved(self->cloud, source);
 
     for (unsigned k = 0; k < hosts->len; k++) {
         Slot *slot = find_slot(self, g_ptr_array_index(hosts, k));

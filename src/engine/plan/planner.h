@@ -96,7 +96,8 @@ typedef struct {
     MskWay ways[2];     /* of its recovery; the second is for the instances that the first leaves */
     MskReason obstacle; /* to its recovery */
     MskReason doubt;
-    char *stalled; /* (nullable) the uuids of its instances whose storage is itself at fault */
+    char *taken_uuid; /* (nullable) of the reserved host that its recovery has taken */
+    char *stalled;    /* (nullable) the uuids of its instances whose storage is itself at fault */
 
     /* From the backend: */
     GPtrArray *instances; /* (nullable) MskInstance; NULL: not listed */

@@ -9,6 +9,7 @@
 #include "fence/fence_file.h"
 #include "store/records/host_states.h"
 #include "store/records/instance_records.h"
+#include "store/records/reserved_hosts.h"
 #include "store/records/storage_reports.h"
 #include "store/tables/host_rows.h"
 
@@ -329,7 +330,7 @@ void
 msk_survey_apply_records(MskSurvey *self, MskStore *store)
 {
     for (unsigned i = 0; i < self->cloud.hosts->len; i++) {
-        const MskTarget *host = g_ptr_array_index(self->cloud.hosts, i);
+        MskTarget *host = g_ptr_array_index(self->cloud.hosts, i);
         g_autoptr(MskHostRecord) record = NULL;
         g_autoptr(GPtrArray) records = NULL;
         g_autoptr(GError) error = NULL;
@@ -340,6 +341,13 @@ msk_survey_apply_records(MskSurvey *self, MskStore *store)
 
         if (error != NULL) {
             msk_survey_add_gap(self, "which instances were given up", error);
+            return;
+        }
+        g_clear_pointer(&host->taken_uuid, g_free);
+        if (is_read && (host->ways[0] == MSK_WAY_RESERVED || host->ways[1] == MSK_WAY_RESERVED) &&
+            msk_store_reserved_find_earlier(store, host->uuid, &host->taken_uuid, &error) ==
+                MSK_STORE_FAILED) {
+            msk_survey_add_gap(self, "which reserved hosts were taken", error);
             return;
         }
         for (unsigned k = 0; is_read && k < host->instances->len; k++) {
