@@ -392,14 +392,19 @@ msk_manage_host_maintenance(MskCommandCall *call, GError **error)
     if (!is_on && msk_has_failed_before_maintenance(status)) {
         const MskRecoveryContext context = {.store = call->store};
         g_autofree char *quoted = msk_quoted(host->name);
+        bool is_unrecovered =
+            msk_host_state_is_undecided(status->state) || status->state == MSK_HOST_EVACUATING;
+        g_autofree char *outcome =
+            is_unrecovered ? g_strdup("is recovered now if it is still missing")
+                           : g_strdup_printf("is %s again", msk_host_state_name(status->state));
 
         msk_log_set_level(MSK_LOG_WARNING);
         return msk_end_maintenance(&(MskOperator){&context, msk_manage_user(), NULL}, host,
                                    error) &&
                msk_manage_say(error,
-                              "Host %s is no longer on maintenance, and is %s again. Once it runs, "
+                              "Host %s is no longer on maintenance, and %s. Once it runs, "
                               "take it back with: masakari-manage host return %s",
-                              host->name, msk_host_state_name(status->state), quoted);
+                              host->name, outcome, quoted);
     }
     changes->on_maintenance = is_on;
     MskStoreResult result = msk_inventory_host_update(

@@ -14,6 +14,16 @@
  * 5. Every protected server that should run does run, if there is room for it, and one that is
  *    stopped can be started by its owner. What a notification says makes no difference.
  */
+
+/* The domain that a migration has left on another host does not bring a server back there. */
+static const SimHost *
+home_of(const SimServer *server)
+{
+    bool is_lost = cloud.is_libvirt && server->copies == 0 && server->last_ran_on->off;
+
+    return is_lost ? server->last_ran_on : server->host;
+}
+
 static bool
 has_room_on(const SimServer *server, const SimHost *host)
 {
@@ -28,7 +38,7 @@ has_room_on(const SimServer *server, const SimHost *host)
         }
     }
     if (cloud.is_libvirt) {
-        return host->segment == server->host->segment;
+        return host->segment == home_of(server)->segment;
     }
     /* Only the operator enables what the operator has disabled, forced down or put in service. */
     return host->disabled_by_operator_us == 0 &&
@@ -76,7 +86,7 @@ waits_for_operator(const SimHost *host)
 static bool
 has_room(const SimServer *server)
 {
-    bool found = !server->host->off;
+    bool found = !home_of(server)->off;
 
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         found = found || (has_room_on(server, &cloud.hosts[i]) &&

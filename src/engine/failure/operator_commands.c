@@ -389,7 +389,8 @@ msk_check_maintenance(const MskHostRecord *status, bool is_on, GError **error)
     MskHostState state = msk_host_record_shown_state(status);
     bool is_given_up = status->wish.is_cancelled || msk_attempts_are_over(&status->attempts);
     bool applies = is_on ? !msk_host_state_is_failed(state) || state == MSK_HOST_DOWN ||
-                               is_given_up || !status->host->on_maintenance
+                               is_given_up || msk_host_state_is_undecided(state) ||
+                               !status->host->on_maintenance
                          : state == MSK_HOST_MAINTENANCE || state == MSK_HOST_IN_SERVICE;
 
     if (!applies) {
@@ -405,8 +406,8 @@ msk_check_maintenance(const MskHostRecord *status, bool is_on, GError **error)
 bool
 msk_has_failed_before_maintenance(const MskHostRecord *status)
 {
-    return status->state == MSK_HOST_DOWN || status->state == MSK_HOST_RETURNING ||
-           status->state == MSK_HOST_DEGRADED;
+    return (msk_host_state_is_undecided(status->state) ? status->state_if_alive : status->state) !=
+           MSK_HOST_IN_SERVICE;
 }
 
 static bool
@@ -418,8 +419,18 @@ store_maintenance_end(MskRecordChange *change, void *data)
         return refuse(record, begin(change, data), "is not on maintenance any more");
     }
     (void) begin(change, data);
-    record->wish.maintenance = false;
-    msk_record_change_enter(change, record->state, "an operator ended its maintenance");
+    MskHostState state = record->state;
+
+    /* Anything may have been done to the host meanwhile, so it passes the gates again. */
+    if (state == MSK_HOST_EVACUATING) {
+        state = MSK_HOST_SUSPECT;
+        record->state_if_alive = MSK_HOST_RETURNING;
+    }
+    if (record->wish.is_cancelled || msk_host_state_is_undecided(state)) {
+        record->attempts.next = (MskRecordTime){0};
+    }
+    record->wish.maintenance = record->wish.is_cancelled = false;
+    msk_host_record_enter(record, state, "an operator ended its maintenance", change->now);
     msk_record_change_add_event(change, (MskEventKind) (MSK_EVENT_HOST_IN_SERVICE + record->state),
                                 MSK_DETAILS("from", "maintenance", "cause", record->cause));
     return true;

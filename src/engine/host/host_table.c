@@ -130,11 +130,13 @@ list_failures(MskHostTable *self)
             failure.missing_since = status->evidence.reported_at;
             failure.is_in_line = false;
         }
-        /* A host that dies during its maintenance keeps its state. One that has failed before still
-         * counts, or the operator would open the gate for the others by protecting it. */
-        if (msk_host_state_is_failed(status->state) ||
-            (!status->wish.maintenance &&
-             (is_about_to_fail || awaits_boot || failure.is_cut_off))) {
+        /* A host that has failed before its maintenance still counts, or the operator would open
+         * the gate for the others by protecting it. One that dies later keeps its state. */
+        bool counts = status->wish.maintenance
+                          ? failure.is_cut_off && msk_is_later(status->since, failure.missing_since)
+                          : is_about_to_fail || awaits_boot || failure.is_cut_off;
+
+        if (counts || msk_host_state_is_failed(status->state)) {
             g_array_append_val(self->failures, failure);
         }
     }

@@ -61,9 +61,12 @@ count_report(const MskStorageCensus *self, const MskStorageReport *report,
 {
     bool is_alive = record == NULL || msk_host_is_alive(record);
     bool is_fresh = msk_storage_report_is_fresh(report, MSK_STORAGE_REPORT_S, now);
-    bool is_in_use = record != NULL && !record->wish.maintenance &&
-                     record->state != MSK_HOST_EVACUATING && record->state != MSK_HOST_DOWN &&
-                     record->state != MSK_HOST_RETURNING;
+    /* Otherwise maintenance on some hosts of a common outage would put the blame on the rest. */
+    bool is_planned =
+        record != NULL && record->wish.maintenance &&
+        !(msk_host_lacks_storage(record) && msk_is_later(record->since, record->storage.lost_at));
+    bool is_in_use = record != NULL && !is_planned && record->state != MSK_HOST_EVACUATING &&
+                     record->state != MSK_HOST_DOWN && record->state != MSK_HOST_RETURNING;
 
     for (unsigned i = 0; i < report->storages->len; i++) {
         const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);

@@ -52,15 +52,21 @@ typedef struct {
 } Update;
 
 static bool
+is_as_seen(const MskHostRecord *record, const MskHostRecord *seen)
+{
+    return record->state == seen->state && record->since.us == seen->since.us &&
+           record->evidence.absence == seen->evidence.absence &&
+           msk_liveness_loss(record).us == msk_liveness_loss(seen).us &&
+           !record->wish.maintenance && !record->attempts.is_claimed;
+}
+
+static bool
 apply_update(MskRecordChange *change, void *data)
 {
     const Update *update = data;
     MskHostRecord *record = change->host;
 
-    if (record->state != update->seen->state || record->since.us != update->seen->since.us ||
-        record->evidence.absence != update->seen->evidence.absence ||
-        msk_liveness_loss(record).us != msk_liveness_loss(update->seen).us ||
-        record->wish.maintenance || record->attempts.is_claimed) {
+    if (!is_as_seen(record, update->seen)) {
         return false;
     }
     if (update->input == MSK_N_HOST_INPUTS) {
@@ -118,8 +124,15 @@ restore(const Watch *self)
         return;
     }
     for (unsigned i = 0; i < MAX_STEPS && result == MSK_RESTORE_STEP; i++) {
+        g_autoptr(MskHostRecord) now = NULL;
         g_autofree char *text = NULL;
 
+        /* A step can take seconds. What fails here is tried again by the next job. */
+        if (msk_store_host_record(self->job->context->store, record->host->uuid, &now, NULL) !=
+                MSK_STORE_DONE ||
+            !is_as_seen(now, record)) {
+            return;
+        }
         result = self->job->context->host_backend->restore(&request, &text);
         if (result == MSK_RESTORE_STEP) {
             log_info("Host %s: %s", record->host->name, text);
