@@ -889,9 +889,12 @@ carry_out(const Request *request, GError **error)
                                       ? "mark as active"
                                       : names[request->what]);
         }
-        server->requested_us = sim_now_us();
-        g_free(server->requested_by);
-        server->requested_by = g_strdup(request->id);
+        /* One that is refused for good, and stays off, has no result that could be confirmed. */
+        if (request->what != EVACUATE || !server->has_share || server->wish != SIM_WISH_OFF) {
+            server->requested_us = sim_now_us();
+            g_free(server->requested_by);
+            server->requested_by = g_strdup(request->id);
+        }
     }
     switch (request->what) {
     case LOCK:

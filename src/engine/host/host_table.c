@@ -95,6 +95,11 @@ was_in_service(const MskHostRecord *status)
         msk_is_later(status->evidence.missing_since, status->evacuating_at)) {
         return false;
     }
+    /* The end of a maintenance has sent its evacuation back to the gates. */
+    if (msk_host_state_is_undecided(status->state) &&
+        msk_is_later(status->evacuating_at, status->evidence.missing_since)) {
+        return true;
+    }
     if (status->state == MSK_HOST_RETURNING) {
         return msk_is_later(status->evacuating_at, status->evidence.reported_at);
     }

@@ -61,10 +61,10 @@ count_report(const MskStorageCensus *self, const MskStorageReport *report,
 {
     bool is_alive = record == NULL || msk_host_is_alive(record);
     bool is_fresh = msk_storage_report_is_fresh(report, MSK_STORAGE_REPORT_S, now);
+    bool is_on_maintenance = record != NULL && record->wish.maintenance;
     /* Otherwise maintenance on some hosts of a common outage would put the blame on the rest. */
-    bool is_planned =
-        record != NULL && record->wish.maintenance &&
-        !(msk_host_lacks_storage(record) && msk_is_later(record->since, record->storage.lost_at));
+    bool is_planned = is_on_maintenance && !(record->storage.is_shared_outage &&
+                                             msk_is_later(record->since, record->storage.lost_at));
     bool is_in_use = record != NULL && !is_planned && record->state != MSK_HOST_EVACUATING &&
                      record->state != MSK_HOST_DOWN && record->state != MSK_HOST_RETURNING;
 
@@ -76,7 +76,7 @@ count_report(const MskStorageCensus *self, const MskStorageReport *report,
         if (msk_storage_is_broken(storage->known) && is_in_use) {
             tally->n_lost += is_fresh ? 1 : 0;
             tally->n_lost_earlier += is_fresh ? 0 : 1;
-            if (storage->known == MSK_STORAGE_FULL && is_alive) {
+            if (storage->known == MSK_STORAGE_FULL && is_alive && !is_on_maintenance) {
                 *(is_fresh ? &tally->is_full : &tally->was_full) = true;
             }
         } else if (storage->health == MSK_STORAGE_OK && is_alive && is_fresh) {

@@ -450,8 +450,13 @@ place(Move *self, Try *try)
     MskTarget *target = choose(self, try);
 
     /* A start that an earlier try has requested may still take effect there. */
-    while (target != NULL && g_strcmp0(target->uuid, try->placement->target_uuid) != 0 &&
-           msk_evacuation_find_closed(self->evacuation, target->name) != NULL) {
+    while (target != NULL && g_strcmp0(target->uuid, try->placement->target_uuid) != 0) {
+        const char *closed = msk_evacuation_find_closed(self->evacuation, target->name);
+
+        if (closed == NULL) {
+            break;
+        }
+        set_text(&self->row->message, closed);
         g_ptr_array_add(self->refused, target);
         target = choose(self, try);
     }

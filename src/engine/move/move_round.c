@@ -605,6 +605,8 @@ run_move(MskEvacuation *self, MskMove *move)
     }
     move->is_settled = true; /* unless the backend knows better */
     move->outcome = backend_of(self)->move(self, move);
+    bool has_failed = row->status == MSK_MOVE_FAILED;
+
     /* A host is down once nothing that should run is left on it. */
     if (move->outcome == MSK_NEVER && !is_to_run(self, move)) {
         g_autofree char *message =
@@ -616,8 +618,7 @@ run_move(MskEvacuation *self, MskMove *move)
     move->is_settled = move->is_settled && move->outcome != MSK_STOPPED &&
                        (move->outcome != MSK_RETRY_LATER || !was_stopped(row));
     if (msk_move_has_ended(row) && !move->is_held) {
-        msk_plan_cache_note_move(self->recovery->context->plans, row->instance_uuid,
-                                 row->status == MSK_MOVE_FAILED);
+        msk_plan_cache_note_move(self->recovery->context->plans, row->instance_uuid, has_failed);
     }
     if (msk_move_has_ended(row) && msk_evacuation_save(self, row)) {
         tell_end(self, row);

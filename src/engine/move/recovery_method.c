@@ -143,7 +143,23 @@ was_enabled(const MskEvacuation *evacuation, const MskTarget *host)
     return false;
 }
 
+/* Whether no evacuation of an earlier attempt can still arrive anywhere. */
+static bool
+are_all_at_home(const MskEvacuation *evacuation)
+{
+    for (unsigned i = 0; i < evacuation->moves->len; i++) {
+        const MskMove *move = &g_array_index(evacuation->moves, MskMove, i);
+
+        if (move->instance == NULL || move->instance->is_leaving ||
+            move->row->status == MSK_MOVE_ONGOING) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* First the one that this notification has taken before, unless an operator has disabled it since.
+ * It comes last if it can take no instances now, and none is on its way there.
  * If Nova does not tell the zones, every reserved host is as good as another.
  * Returns: (transfer container) (element-type MskTarget) */
 static GPtrArray *
@@ -166,7 +182,8 @@ list_candidates(const MskEvacuation *evacuation, MskSurvey *survey, const char *
         if (host->is_in_service && g_str_equal(host->uuid, taken_uuid) &&
             !(host->is_disabled && was_enabled(evacuation, host))) {
             (void) g_ptr_array_remove(hosts, host); /* it may be reserved again */
-            g_ptr_array_insert(hosts, 0, host);
+            g_ptr_array_insert(hosts, host->is_reachable || !are_all_at_home(evacuation) ? 0 : -1,
+                               host);
         }
     }
     return hosts;
@@ -178,21 +195,6 @@ have_all_departed(const MskEvacuation *evacuation)
 {
     for (unsigned i = 0; i < evacuation->moves->len; i++) {
         if (g_array_index(evacuation->moves, MskMove, i).instance != NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Whether no evacuation of an earlier attempt can still arrive anywhere. */
-static bool
-are_all_at_home(const MskEvacuation *evacuation)
-{
-    for (unsigned i = 0; i < evacuation->moves->len; i++) {
-        const MskMove *move = &g_array_index(evacuation->moves, MskMove, i);
-
-        if (move->instance == NULL || move->instance->is_leaving ||
-            move->row->status == MSK_MOVE_ONGOING) {
             return false;
         }
     }
@@ -265,7 +267,7 @@ use_earlier_reserved_host(Moving *self, const MskSurvey *survey)
         const MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
 
         if (g_strcmp0(host->uuid, uuid) == 0 && host->is_in_service && !host->is_reserved &&
-            !host->is_disabled) {
+            !host->is_disabled && host->is_reachable) {
             run_round(self, host->name);
         }
     }
