@@ -341,9 +341,10 @@ describe_host(const Picture *self, const MskHostRecord *status, const GPtrArray 
         msk_host_state_name(msk_host_record_shown_state(status)), "since",
         msk_json_time(msk_to_wall(status->since, status->ahead_us).wall_us), "cause",
         msk_json_text(status->cause), "notification", status->notification_uuid, "instances", uuids,
-        "waits_for", status->waits_for, "reason", msk_json_text(advice.waits_for), "until",
-        msk_json_time(until.wall_us), "advice", advice.advice, "command",
-        msk_json_text(advice.command), "down", describe_down(down, instances), "missing_since",
+        "waits_for", status->wish.is_cancelled ? NULL : status->waits_for, "reason",
+        msk_json_text(advice.waits_for), "until", msk_json_time(until.wall_us), "advice",
+        advice.advice, "command", msk_json_text(advice.command), "down",
+        describe_down(down, instances), "missing_since",
         msk_json_time(msk_to_wall(missing_since, status->ahead_us).wall_us), "storage",
         describe_storage(status), "no_heartbeat", lacks_heartbeat(self, status));
 }

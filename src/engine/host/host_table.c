@@ -129,7 +129,7 @@ list_failures(MskHostTable *self)
 
         /* A host that is alive although its cluster has lost it suggests a network fault. */
         failure.is_cut_off =
-            msk_host_is_alive(status) && status->evidence.standing_report == MSK_ABSENCE_FAILED;
+            msk_host_is_alive(status) && status->evidence.standing_report != MSK_ABSENCE_NONE;
 
         if (failure.is_cut_off) {
             failure.missing_since = status->evidence.reported_at;

@@ -378,6 +378,12 @@ begin(MskAttempt *self)
                                     .superseded = record->is_superseded,
                                     .restarting = saved.phase != MSK_PHASE_STOP};
     self->n_restarts = record->n_restarts;
+    /* A program of an earlier attempt may have stopped the guest; see stop_instance(). */
+    if (self->facts.incident == MSK_INCIDENT_IMPAIRED &&
+        (claim->taken_over || record->attempts.n_failed > 0) &&
+        msk_hooks_due(self->recovery, MSK_TASK_STOP)) {
+        self->shutdown_after_us = INT64_MAX;
+    }
     return true;
 }
 

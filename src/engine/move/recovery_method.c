@@ -63,13 +63,14 @@ set_in_use(const Moving *self, const MskTarget *host, bool in_use, GError **erro
                : MSK_DONE;
 }
 
+/* @kept_uuid: (nullable) the host that this one was to stand in for. */
 static void
-give_back(Moving *self, const MskTarget *host, const char *reason)
+give_back(Moving *self, const MskTarget *host, const char *kept_uuid, const char *reason)
 {
     MskRecovery *recovery = self->recovery;
 
-    if (MSK_RECOVERY_STORE(recovery, msk_store_reserved_return, &recovery->ref, host->uuid) !=
-        MSK_STORE_DONE) {
+    if (MSK_RECOVERY_STORE(recovery, msk_store_reserved_return, &recovery->ref, host->uuid,
+                           kept_uuid) != MSK_STORE_DONE) {
         self->outcome = MSK_STOPPED;
         return;
     }
@@ -102,9 +103,12 @@ try_reserved_host(Moving *self, const MskTarget *host)
 {
     MskRecovery *recovery = self->recovery;
     g_autoptr(GError) error = NULL;
+    g_autofree char *before = NULL;
 
-    if (MSK_RECOVERY_STORE(recovery, msk_store_reserved_take, &recovery->ref, host->uuid) !=
-        MSK_STORE_DONE) {
+    if (MSK_RECOVERY_STORE(recovery, msk_store_reserved_find, recovery->ref.notification_uuid,
+                           &before) == MSK_STORE_FAILED ||
+        MSK_RECOVERY_STORE(recovery, msk_store_reserved_take, &recovery->ref, host->uuid) !=
+            MSK_STORE_DONE) {
         return false; /* another recovery was quicker, or this one was stopped */
     }
     if (host->is_reserved) {
@@ -126,7 +130,7 @@ try_reserved_host(Moving *self, const MskTarget *host)
     if (enabled == MSK_DONE && set_in_use(self, host, false, &error) == MSK_RETRY_LATER) {
         msk_recovery_failed(recovery, error);
     }
-    give_back(self, host, reason);
+    give_back(self, host, g_strcmp0(before, host->uuid) != 0 ? before : NULL, reason);
     return false;
 }
 
@@ -213,7 +217,7 @@ give_back_if_empty(Moving *self, const MskTarget *host)
     if (set_in_use(self, host, false, &error) == MSK_RETRY_LATER) {
         msk_recovery_failed(self->recovery, error);
     }
-    give_back(self, host, "has received no instance");
+    give_back(self, host, NULL, "has received no instance");
 }
 
 /* When all moves have ended. */

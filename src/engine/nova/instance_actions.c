@@ -289,6 +289,9 @@ msk_is_as_evacuated_by_us(const GPtrArray *actions)
         if (effect == EVACUATES && (action->ours || !action->failed)) {
             return action->ours;
         }
+        if (effect == MOVES && action->ours) {
+            continue; /* a drain moves whatever runs */
+        }
         if (action->by_user && (effect & (STARTS | REBUILDS | MOVES)) != 0) {
             return false;
         }

@@ -54,8 +54,8 @@ bool msk_is_last_operation_evacuation(const GPtrArray *actions);
 /** msk_is_last_evacuation_ours: and whether nobody has rebuilt or resized it since. */
 bool msk_is_last_evacuation_ours(const GPtrArray *actions);
 
-/** msk_is_as_evacuated_by_us: whether the engine's evacuation has brought it to where it is, and
- *  nobody else has moved, started, stopped or reset it since. */
+/** msk_is_as_evacuated_by_us: whether the engine's evacuation was its last, and nobody else has
+ *  moved, started, stopped or reset it since. */
 bool msk_is_as_evacuated_by_us(const GPtrArray *actions);
 
 /**

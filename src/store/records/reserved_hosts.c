@@ -8,7 +8,8 @@
 typedef struct {
     const MskClaimRef *ref;
     const char *host_uuid;
-    char *taken; /* (nullable) the uuid of the host that the notification has */
+    const char *kept_uuid; /* (nullable) */
+    char *taken;           /* (nullable) the uuid of the host that the notification has */
 } Reservation;
 
 /* @uuids: (nullable) NULL after an error. */
@@ -96,6 +97,21 @@ check_taken(MskDb *db, Reservation *self, GError **error)
                : result;
 }
 
+/* @host_uuid: (nullable) */
+static bool
+write_taken(MskDb *db, const Reservation *self, const char *host_uuid, GError **error)
+{
+    const char *uuid = self->ref->notification_uuid;
+
+    if (host_uuid == NULL) {
+        return msk_db_run(db, "DELETE FROM masakari_c_reserved_hosts WHERE notification_uuid = ?",
+                          MSK_DB_ARGS(MSK_DB_T(uuid)), NULL, error);
+    }
+    return msk_db_run(
+        db, "REPLACE INTO masakari_c_reserved_hosts (notification_uuid, host_uuid) VALUES (?, ?)",
+        MSK_DB_ARGS(MSK_DB_T(uuid), MSK_DB_T(host_uuid)), NULL, error);
+}
+
 static MskStoreResult
 take_work(MskDb *db, void *data, GError **error)
 {
@@ -118,14 +134,7 @@ take_work(MskDb *db, void *data, GError **error)
     if (changes == 0) {
         return MSK_STORE_NOT_FOUND;
     }
-    return msk_db_run(
-               db,
-               "REPLACE INTO masakari_c_reserved_hosts (notification_uuid, host_uuid) "
-               "VALUES (?, ?)",
-               MSK_DB_ARGS(MSK_DB_T(self->ref->notification_uuid), MSK_DB_T(self->host_uuid)), NULL,
-               error)
-               ? MSK_STORE_DONE
-               : MSK_STORE_FAILED;
+    return write_taken(db, self, self->host_uuid, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
 static MskStoreResult
@@ -142,18 +151,14 @@ return_work(MskDb *db, void *data, GError **error)
     return now != NULL &&
                    msk_db_run(db, "UPDATE hosts SET updated_at = ?, reserved = 1 WHERE uuid = ?",
                               MSK_DB_ARGS(MSK_DB_T(now), MSK_DB_T(self->host_uuid)), NULL, error) &&
-                   msk_db_run(db,
-                              "DELETE FROM masakari_c_reserved_hosts WHERE notification_uuid = ?",
-                              MSK_DB_ARGS(MSK_DB_T(self->ref->notification_uuid)), NULL, error)
+                   write_taken(db, self, self->kept_uuid, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
 
 static MskStoreResult
-write_reservation(MskStore *self, MskStoreWork work, const MskClaimRef *ref, const char *host_uuid,
-                  GError **error)
+write_reservation(MskStore *self, MskStoreWork work, Reservation reservation, GError **error)
 {
-    Reservation reservation = {.ref = ref, .host_uuid = host_uuid};
     MskStoreResult result = msk_store_write(self, work, &reservation, error);
 
     g_free(reservation.taken);
@@ -164,12 +169,15 @@ MskStoreResult
 msk_store_reserved_take(MskStore *self, const MskClaimRef *ref, const char *host_uuid,
                         GError **error)
 {
-    return write_reservation(self, take_work, ref, host_uuid, error);
+    return write_reservation(self, take_work, (Reservation){.ref = ref, .host_uuid = host_uuid},
+                             error);
 }
 
 MskStoreResult
 msk_store_reserved_return(MskStore *self, const MskClaimRef *ref, const char *host_uuid,
-                          GError **error)
+                          const char *kept_uuid, GError **error)
 {
-    return write_reservation(self, return_work, ref, host_uuid, error);
+    return write_reservation(
+        self, return_work,
+        (Reservation){.ref = ref, .host_uuid = host_uuid, .kept_uuid = kept_uuid}, error);
 }

@@ -27,7 +27,8 @@ MskStoreResult msk_store_reserved_take(MskStore *self, const MskClaimRef *ref,
                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_reserved_return: the host that the claim has taken is reserved again.
+ *  @kept_uuid: (nullable) the one that it had taken before, and now has again.
  *  Returns: DONE, LOST. */
 MskStoreResult msk_store_reserved_return(MskStore *self, const MskClaimRef *ref,
-                                         const char *host_uuid,
+                                         const char *host_uuid, const char *kept_uuid,
                                          GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -103,7 +103,7 @@ test_only_a_free_one_is_taken_and_only_by_the_owner(World *self, G_GNUC_UNUSED c
     ASSERT_RESULT(msk_store_reserved_take(self->store, &stale, r2, error), MSK_STORE_LOST);
     assert_has(self, &self->refs[0], NULL);
     ASSERT_DONE(msk_store_reserved_take(self->store, &self->refs[0], r2, error));
-    ASSERT_RESULT(msk_store_reserved_return(self->store, &stale, r2, error), MSK_STORE_LOST);
+    ASSERT_RESULT(msk_store_reserved_return(self->store, &stale, r2, NULL, error), MSK_STORE_LOST);
     g_assert_false(is_reserved(self, r2));
 }
 
@@ -113,12 +113,12 @@ test_a_returned_host_is_left_to_others(World *self, G_GNUC_UNUSED const void *da
     const char *r2 = self->reserved[1]->uuid;
 
     ASSERT_DONE(msk_store_reserved_take(self->store, &self->refs[0], r2, error));
-    ASSERT_DONE(msk_store_reserved_return(self->store, &self->refs[0], r2, error));
+    ASSERT_DONE(msk_store_reserved_return(self->store, &self->refs[0], r2, NULL, error));
     g_assert_true(is_reserved(self, r2));
     assert_has(self, &self->refs[0], NULL);
     ASSERT_DONE(msk_store_reserved_take(self->store, &self->refs[1], r2, error));
     /* Returning it again does not take it from the other recovery. */
-    ASSERT_DONE(msk_store_reserved_return(self->store, &self->refs[0], r2, error));
+    ASSERT_DONE(msk_store_reserved_return(self->store, &self->refs[0], r2, NULL, error));
     g_assert_false(is_reserved(self, r2));
     assert_has(self, &self->refs[1], r2);
 }
