@@ -189,15 +189,13 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
     int64_t since_us = msk_now_us();
     MskLife life = read_life(self, status);
 
+    /* Nova shows a dead host up for a minute, and a living one down while it is forced down. */
     if (life.verdict == MSK_LIFE_UNREACHABLE || life.verdict == MSK_LIFE_NO_SERVICE) {
         g_autofree char *text = g_strconcat("cannot check for signs of life: ", life.reason, NULL);
 
         say(self, status, text);
-        return true;
-    }
-    /* Nova shows a dead host up for a minute, and a living one down while it is forced down. */
-    if ((life.verdict == MSK_LIFE_UP || life.is_forced_down) &&
-        wait_for_sign(self, status, since_us, &life)) {
+    } else if ((life.verdict == MSK_LIFE_UP || life.is_forced_down) &&
+               wait_for_sign(self, status, since_us, &life)) {
         return refuse(status, error,
                       "shows signs of life, so its instances may be running; nothing was changed. "
                       "Power it off first");

@@ -64,6 +64,9 @@ msk_liveness_add_sign(MskHostRecord *record, MskSign source, MskRecordTime at)
             evidence->absence = MSK_ABSENCE_SILENT;
         }
         evidence->standing_report = MSK_ABSENCE_NONE;
+        if (!msk_host_state_is_failed(record->state)) {
+            evidence->is_in_storm = msk_host_stays_in_storm(record);
+        }
     }
     /* That nova-compute is gone, and no longer explains a silence. */
     if (source == MSK_SIGN_BOOT && msk_is_later(at, evidence->service_failed_at)) {

@@ -253,15 +253,13 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
     /* A cancellation and a storm end with the failure. But a host that is spared, as during a
      * pause, can fail again for the same storage outage, so they last as long as that. */
     if (msk_host_state_is_failed(record->state) && !msk_host_state_is_failed(state)) {
-        record->evidence.is_in_storm =
-            record->evidence.is_in_storm && msk_host_lacks_storage(record);
+        record->evidence.is_in_storm = msk_host_stays_in_storm(record);
         record->storage.wish = msk_host_loss_wish(record);
     }
     if (is_new_failure) {
         record->state_if_alive =
             record->state == MSK_HOST_DOWN ? MSK_HOST_RETURNING : record->state;
-        record->evidence.is_in_storm =
-            record->evidence.is_in_storm && msk_host_lacks_storage(record);
+        record->evidence.is_in_storm = msk_host_stays_in_storm(record);
     }
     if (is_new_failure || state == MSK_HOST_DEGRADED) {
         record->wish.is_released = false;

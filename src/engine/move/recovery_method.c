@@ -313,7 +313,9 @@ use_reserved_hosts(Moving *self)
         return;
     }
     for (unsigned i = 0; i < hosts->len; i++) {
-        if (try_reserved_host(self, g_ptr_array_index(hosts, i)) ||
+        if ((self->n_rounds > n_rounds &&
+             msk_evacuation_wait_until_safe(self->evacuation, NULL) == MSK_STOPPED) ||
+            try_reserved_host(self, g_ptr_array_index(hosts, i)) ||
             self->outcome != MSK_RETRY_LATER || msk_recovery_is_stopped(recovery)) {
             return;
         }

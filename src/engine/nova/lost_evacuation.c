@@ -478,8 +478,9 @@ msk_evacuation_other_target(const MskSurvey *survey, const GPtrArray *migrations
     for (unsigned i = 0; first != NULL && i < survey->cloud.hosts->len; i++) {
         const MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
 
-        if (!host->is_usable || is_taken_by_group(group, host) ||
-            g_strcmp0(host->zone, first->zone) != 0) {
+        /* Nova would take a host on maintenance, but the permit would not. */
+        if (!host->is_usable || (host->uuid != NULL && !host->is_in_service) ||
+            is_taken_by_group(group, host) || g_strcmp0(host->zone, first->zone) != 0) {
             continue;
         }
         int64_t id = last_failure(migrations, lost->instance_uuid, host->name);

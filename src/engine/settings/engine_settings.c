@@ -52,7 +52,7 @@ static const MskOption options[] = {
      .help = "Whether an instance that was stopped through Nova is started again when a "
              "notification arrives for it, as Python Masakari does."},
     SECONDS("wait_period_after_evacuation", "90", 0,
-            "How long the evacuation of an instance may take."),
+            "How long the evacuation of an instance may take. 0 counts as 1."),
     SECONDS("wait_period_after_service_update", "180", 0,
             "How long to wait at most for Nova to show the compute service of a failed host as "
             "down. The engine forces the service down, so the wait is normally short."),
@@ -422,7 +422,9 @@ seconds(const MskConfig *config, const char *name)
 static void
 load_host_settings(MskEngineSettings *self, const MskConfig *config)
 {
-    self->wait_period_after_evacuation_us = seconds(config, "wait_period_after_evacuation");
+    /* Otherwise the time would be up before the first request. */
+    self->wait_period_after_evacuation_us =
+        MAX(seconds(config, "wait_period_after_evacuation"), G_USEC_PER_SEC);
     self->wait_period_after_service_update_us = seconds(config, "wait_period_after_service_update");
     self->host_threads =
         msk_config_is_given(config, "DEFAULT", "host_failure_recovery_threads")

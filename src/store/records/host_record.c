@@ -102,6 +102,17 @@ msk_host_loss_wish(const MskHostRecord *self)
     return is_cancelled ? MSK_LOSS_KEEP : self->storage.wish;
 }
 
+bool
+msk_host_stays_in_storm(const MskHostRecord *self)
+{
+    const MskHostEvidence *evidence = &self->evidence;
+
+    return evidence->is_in_storm && ((msk_host_lacks_storage(self) &&
+                                      !msk_is_later(self->evacuating_at, self->storage.lost_at)) ||
+                                     (evidence->standing_report != MSK_ABSENCE_NONE &&
+                                      !msk_is_later(self->evacuating_at, evidence->reported_at)));
+}
+
 void
 msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now)
 {
@@ -111,8 +122,9 @@ msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now)
     storage->back_at = now;
     storage->is_shared_outage = false;
     storage->wish = MSK_LOSS_BY_OPTIONS;
-    self->evidence.is_in_storm =
-        self->evidence.is_in_storm && msk_host_state_is_failed(self->state);
+    self->evidence.is_in_storm = msk_host_state_is_failed(self->state)
+                                     ? self->evidence.is_in_storm
+                                     : msk_host_stays_in_storm(self);
     g_clear_pointer(&storage->problem, g_free);
     g_clear_pointer(&storage->wait_reason, g_free);
 }
@@ -216,9 +228,7 @@ msk_host_record_forget_proof(MskHostRecord *self)
 void
 msk_host_record_forget_failure(MskHostRecord *self)
 {
-    /* A host that was spared can fail again for the same storage outage. */
-    bool is_in_storm = self->evidence.is_in_storm && msk_host_lacks_storage(self) &&
-                       !msk_is_later(self->evacuating_at, self->storage.lost_at);
+    bool is_in_storm = msk_host_stays_in_storm(self);
 
     msk_host_record_forget_proof(self);
     self->storage.is_cause = false;

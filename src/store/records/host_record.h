@@ -182,6 +182,10 @@ void msk_host_record_enter(MskHostRecord *self, MskHostState state, const char *
  *  says that the host is repaired, which ends no recovery that has instances to move. */
 void msk_host_record_set_maintenance(MskHostRecord *self, bool on_maintenance, MskRecordTime now);
 
+/** msk_host_stays_in_storm: a host that was spared can fail again for the same storage outage, or
+ *  for the same report while it has not joined its cluster. Its storm lasts as long as those. */
+bool msk_host_stays_in_storm(const MskHostRecord *self);
+
 /** msk_host_record_forget_failure: the host is known to be well. The report of its cluster stands,
  *  because until the host has joined again no monitor would report its next failure. */
 void msk_host_record_forget_failure(MskHostRecord *self);
