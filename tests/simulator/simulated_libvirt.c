@@ -386,6 +386,9 @@ migrate(const Request *request)
     SimServer *server = request->server;
     const SimHost *target = request->target;
 
+    if (domain_of(server, request->host)->vm_state == MSK_VM_PAUSED) {
+        sim_fail("request to migrate %s, which its owner has paused", server->uuid);
+    }
     /* See "What no engine can know" in README.md for the I/O errors. */
     if (server->copies == bit(request->host) && !target->libvirtd_down && !target->full &&
         server->storage_failed_on == NULL && sim_is_right(server)) {

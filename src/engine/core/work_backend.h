@@ -26,6 +26,7 @@ typedef enum {
 
 typedef struct {
     MskSeenKind kind;
+    bool is_paused;     /* of RUNNING */
     unsigned domain_id; /* of RUNNING on a plain KVM host; see MskServer */
     char *host;         /* (nullable) of ELSEWHERE */
     /* (nullable) Why it is UNKNOWN, BUSY or BROKEN. Otherwise why its last request has failed. */

@@ -129,6 +129,13 @@ can_be_confirmed(const MskHostRecord *status, MskRecordTime now, GError **error)
         return refuse(status, error, "is not recovered, as its segment %s is disabled",
                       status->host->segment->name);
     }
+    /* Its nova-compute can take that long to report. */
+    if (msk_host_is_alive(status) && status->evidence.alive_source == MSK_SIGN_BOOT &&
+        msk_age_us(status->evidence.alive_at, now) < MSK_NOVA_DOWN_US) {
+        return refuse(status, error,
+                      "has just booted, so its instances may be running; nothing was changed. "
+                      "Power it off, and run this command again a minute later");
+    }
     if (msk_host_state_is_failed(status->state) && proof.kind == MSK_PROOF_CONFIRMED &&
         !status->wish.is_cancelled && msk_proof_is_fresh(&proof, now.us)) {
         return refuse(status, error,
@@ -263,6 +270,10 @@ can_be_fenced(const MskHostRecord *status, GError **error)
         return refuse(status, error,
                       "has not lost a storage, and this command fences no other host; nothing was "
                       "changed");
+    }
+    if (status->storage.blocked_at.us != 0) {
+        return refuse(status, error,
+                      "is on Ceph's blocklist, so it is cut off already; nothing was changed");
     }
     if (status->storage.is_shared_outage) {
         return refuse(status, error,

@@ -380,8 +380,7 @@ begin(MskAttempt *self)
     self->n_restarts = record->n_restarts;
     /* A program of an earlier attempt may have stopped the guest; see stop_instance(). */
     if (self->facts.incident == MSK_INCIDENT_IMPAIRED &&
-        (claim->taken_over || record->attempts.n_failed > 0) &&
-        msk_hooks_due(self->recovery, MSK_TASK_STOP)) {
+        msk_hooks_have_begun(self->recovery, MSK_TASK_STOP)) {
         self->shutdown_after_us = INT64_MAX;
     }
     return true;

@@ -192,8 +192,13 @@ locate(const MskInstanceWatch *self, const MskInstanceRecord *record, const MskI
     if (instance == NULL && g_strcmp0(server->host, ref.host) != 0) {
         return locate_departed(self, record, server);
     }
+    /* During an attempt, a program of the flow may have stopped a guest that hangs. */
+    bool is_after_attempt =
+        record->stopped_at.wall_us >
+        msk_to_wall(record->since, record->ahead_us).wall_us + MSK_CLOCK_SKEW_US;
     bool was_shut_down = (record->need == MSK_NEED_RESUME ||
-                          (record->need >= MSK_NEED_RESTART_AFTER_CRASH && !is_left_stopped)) &&
+                          ((record->need >= MSK_NEED_RESTART_AFTER_CRASH || is_after_attempt) &&
+                           !is_left_stopped)) &&
                          record->stopped_at.wall_us != 0;
 
     if (is_parked && server->vm_state == MSK_VM_STOPPED && server->task_state == NULL &&

@@ -150,6 +150,7 @@ observe(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret
         see(ret, MSK_SEEN_BUSY, "it runs, and the engine has yet to record that");
     } else {
         ret->kind = MSK_SEEN_RUNNING;
+        ret->is_paused = server->vm_state == MSK_VM_PAUSED;
         ret->domain_id = server->domain_id;
     }
 }

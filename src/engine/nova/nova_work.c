@@ -157,6 +157,7 @@ observe(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret
                                     server->fault != NULL ? server->fault : "no fault is recorded");
     } else if (g_str_equal(server->host, step->source)) {
         ret->kind = has_process(server) ? MSK_SEEN_RUNNING : MSK_SEEN_OFF;
+        ret->is_paused = server->vm_state == MSK_VM_PAUSED;
         ret->text = g_strdup_printf(
             "Nova has not carried out the request; see 'openstack server event list %s'", uuid);
     } else if (is_cleaned_up(context, uuid)) {

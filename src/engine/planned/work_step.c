@@ -209,6 +209,8 @@ check_state(const Step *self, const MskSeen *seen)
     }
     if (seen->kind == MSK_SEEN_BROKEN && action <= MSK_STEP_START) {
         end(self, MSK_STEP_FAILED, seen->text);
+    } else if (seen->is_paused && action == MSK_STEP_MIGRATE) {
+        end(self, MSK_STEP_FAILED, MSK_PAUSED_OBSTACLE); /* since the plan was made */
     } else if (self->claim->work->kind == MSK_WORK_STOP && !has_process) {
         end(self, MSK_STEP_DONE, NULL); /* so the boot of its host does not start it */
     } else if (has_process != needs_process) {

@@ -107,10 +107,11 @@ msk_host_stays_in_storm(const MskHostRecord *self)
 {
     const MskHostEvidence *evidence = &self->evidence;
 
-    return evidence->is_in_storm && ((msk_host_lacks_storage(self) &&
-                                      !msk_is_later(self->evacuating_at, self->storage.lost_at)) ||
-                                     (evidence->standing_report != MSK_ABSENCE_NONE &&
-                                      !msk_is_later(self->evacuating_at, evidence->reported_at)));
+    return evidence->is_in_storm && self->state != MSK_HOST_DOWN &&
+           ((msk_host_lacks_storage(self) &&
+             !msk_is_later(self->evacuating_at, self->storage.lost_at)) ||
+            (evidence->standing_report != MSK_ABSENCE_NONE &&
+             !msk_is_later(self->evacuating_at, evidence->reported_at)));
 }
 
 void
