@@ -102,7 +102,15 @@ observe_absent(const MskRecoveryContext *context, const MskWorkStep *step, const
                known.placement != NULL && known.placement->wish == MSK_GUEST_WANTED_RUNNING) {
         see(ret, MSK_SEEN_UNKNOWN, "it has just been migrated to another host");
     } else if (server != NULL) {
-        see(ret, is_crashed(server, known.placement) ? MSK_SEEN_CRASHED : MSK_SEEN_OFF, NULL);
+        /* A boot that no engine has noticed yet would be followed by its start. */
+        bool is_to_keep_off = step->action >= MSK_STEP_SHUT_DOWN &&
+                              step->state == MSK_STEP_PENDING &&
+                              server->stop_reason == MSK_STOP_UNKNOWN && known.placement != NULL &&
+                              known.placement->wish == MSK_GUEST_WANTED_RUNNING;
+
+        see(ret,
+            is_to_keep_off || is_crashed(server, known.placement) ? MSK_SEEN_CRASHED : MSK_SEEN_OFF,
+            NULL);
     } else if (known.placement == NULL && g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
         ret->kind = MSK_SEEN_GONE;
     } else { /* the inventory finds out where it has gone */

@@ -303,6 +303,23 @@ msk_is_as_evacuated_by_us(const GPtrArray *actions)
     return false;
 }
 
+/* Nova never ends an evacuation that it has lost. One from before a later live migration belongs to
+ * an earlier stay of the instance on that host. */
+static void
+remove_overtaken(GPtrArray *migrations, const GPtrArray *actions, const char *uuid)
+{
+    const MskServerAction *move = find_last(actions, MOVES);
+
+    for (unsigned i = migrations->len; move != NULL && !move->failed && i > 0; i--) {
+        const MskMigration *one = g_ptr_array_index(migrations, i - 1);
+
+        if (one->state == MSK_MIGRATION_UNDER_WAY && g_strcmp0(one->instance_uuid, uuid) == 0 &&
+            one->created_us + MSK_CLOCK_SKEW_US < move->start_us) {
+            g_ptr_array_remove_index(migrations, i - 1);
+        }
+    }
+}
+
 /* Each request for an evacuation makes an action, and then a migration. So the two lists are
  * compared from their newest entries, up to an action of another kind or on another host. */
 bool
@@ -311,6 +328,7 @@ msk_reopen_evacuations(GPtrArray *migrations, const GPtrArray *actions, const ch
     unsigned next = 0;
     bool has_reopened = false;
 
+    remove_overtaken(migrations, actions, uuid);
     for (unsigned i = 0; i < actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(actions, i);
         MskMigration *migration = NULL;

@@ -61,7 +61,7 @@ bool msk_is_as_evacuated_by_us(const GPtrArray *actions);
 /**
  * msk_reopen_evacuations: when nova-compute starts, it marks an evacuation from its host as
  * completed, even one that the target is still working on, or has lost. This undoes that in
- * @migrations for an instance that is still on that host.
+ * @migrations for an instance that is still on that host, and removes those of its earlier stays.
  * @migrations: (element-type MskMigration) the evacuations from the host, the newest first.
  *
  * Returns: whether there was one. Then nova-compute has removed the instance's domain there.
