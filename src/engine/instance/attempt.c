@@ -344,6 +344,17 @@ read_earlier_shutdown(MskAttempt *self)
     return true;
 }
 
+/* A program before the stop may stop the guest that hangs, but not one that was started later. */
+static bool
+may_be_stopped_by_hook(const MskAttempt *self)
+{
+    int64_t skew_us = self->facts.clocks_agree ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US;
+
+    return self->facts.incident == MSK_INCIDENT_IMPAIRED &&
+           self->observation.started_us < self->facts.failed_at.wall_us + skew_us &&
+           msk_hooks_have_begun(self->recovery, MSK_TASK_STOP);
+}
+
 static bool
 read_shutdown(MskAttempt *self, MskObserved observed)
 {
@@ -352,7 +363,7 @@ read_shutdown(MskAttempt *self, MskObserved observed)
 
     self->facts.shut_down = false;
     if ((observed != MSK_OBSERVED_FAILED_OR_SHUT_DOWN && !is_untouched) ||
-        self->shutdown_after_us == INT64_MAX) {
+        self->shutdown_after_us == INT64_MAX || may_be_stopped_by_hook(self)) {
         return true;
     }
     if (self->observation.has_stayed_off && self->state.own_stop == MSK_OWN_STOP_NONE &&

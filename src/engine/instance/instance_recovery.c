@@ -378,11 +378,6 @@ begin(MskAttempt *self)
                                     .superseded = record->is_superseded,
                                     .restarting = saved.phase != MSK_PHASE_STOP};
     self->n_restarts = record->n_restarts;
-    /* A program of an earlier attempt may have stopped the guest; see stop_instance(). */
-    if (self->facts.incident == MSK_INCIDENT_IMPAIRED &&
-        msk_hooks_have_begun(self->recovery, MSK_TASK_STOP)) {
-        self->shutdown_after_us = INT64_MAX;
-    }
     return true;
 }
 

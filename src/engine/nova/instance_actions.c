@@ -303,18 +303,25 @@ msk_is_as_evacuated_by_us(const GPtrArray *actions)
     return false;
 }
 
-/* Nova never ends an evacuation that it has lost. One from before a later live migration belongs to
- * an earlier stay of the instance on that host. */
+/* Nova never ends an evacuation that it has lost. One from before a later migration or resize
+ * belongs to an earlier stay of the instance on that host. */
 static void
 remove_overtaken(GPtrArray *migrations, const GPtrArray *actions, const char *uuid)
 {
-    const MskServerAction *move = find_last(actions, MOVES);
+    int64_t moved_us = 0;
 
-    for (unsigned i = migrations->len; move != NULL && !move->failed && i > 0; i--) {
+    for (unsigned i = 0; i < actions->len && moved_us == 0; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+        bool moves = effect_of(action) == MOVES ||
+                     (effect_of(action) == REBUILDS && !g_str_equal(action->name, "rebuild"));
+
+        moved_us = moves && !action->failed ? action->start_us : 0;
+    }
+    for (unsigned i = migrations->len; i > 0; i--) {
         const MskMigration *one = g_ptr_array_index(migrations, i - 1);
 
         if (one->state == MSK_MIGRATION_UNDER_WAY && g_strcmp0(one->instance_uuid, uuid) == 0 &&
-            one->created_us + MSK_CLOCK_SKEW_US < move->start_us) {
+            one->created_us + MSK_CLOCK_SKEW_US < moved_us) {
             g_ptr_array_remove_index(migrations, i - 1);
         }
     }
