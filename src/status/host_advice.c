@@ -30,6 +30,10 @@ advise_failed(const MskHostRecord *status)
         return (MskHostAdvice){g_strdup_printf("gate '%s': %s", gate->name, status->wait_reason),
                                gate->advice, msk_gate_command(gate, status->host->name), true};
     }
+    /* After a retry or a maintenance, the cause of the last attempt may be gone. */
+    if (has_ended && !status->wish.is_cancelled && status->attempts.next.us == 0) {
+        return (MskHostAdvice){g_strdup("its next attempt, which is due"), NULL, NULL, true};
+    }
     if (has_ended) {
         return (MskHostAdvice){
             g_strdup(status->wish.is_cancelled ? "Cancelled with masakari-manage."

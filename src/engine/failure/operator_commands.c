@@ -118,9 +118,13 @@ can_be_confirmed(const MskHostRecord *status, MskRecordTime now, GError **error)
     MskProof proof = msk_host_proof(status);
 
     if (status->wish.maintenance) {
-        return refuse(status, error,
-                      "is on maintenance, so it is not recovered. To have it evacuated, end that "
-                      "first with 'masakari-manage host maintenance'");
+        g_autofree char *command =
+            msk_command_for_host("masakari-manage host maintenance HOST off", status->host->name);
+
+        return refuse(
+            status, error,
+            "is on maintenance, so it is not recovered. To have it evacuated, first run: %s",
+            command);
     }
     if (status->state == MSK_HOST_DOWN) {
         return refuse(status, error, "is down and has been evacuated; there is nothing to confirm");
@@ -403,11 +407,13 @@ msk_check_maintenance(const MskHostRecord *status, bool is_on, GError **error)
                          : state == MSK_HOST_MAINTENANCE || state == MSK_HOST_IN_SERVICE;
 
     if (!applies) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "host %s is in state %s; nothing was changed. %s", status->host->name,
-                    msk_host_state_name(state),
-                    is_on ? "To end its recovery, use 'masakari-manage recovery cancel'"
-                          : "To take it back into service, use 'masakari-manage host return'");
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_CONFLICT, "host %s is in state %s; nothing was changed. %s",
+            status->host->name, msk_host_state_name(state),
+            is_on ? "To end its recovery, use 'masakari-manage recovery cancel'"
+            : msk_host_state_is_undecided(state) || state == MSK_HOST_EVACUATING
+                ? "It is not on maintenance; 'masakari-status hosts' shows what it waits for"
+                : "To take it back into service, use 'masakari-manage host return'");
     }
     return applies;
 }
