@@ -41,7 +41,9 @@ class Helper:
         self.process = start("root-helper", [
             "/usr/bin/systemd-socket-activate", "--accept", "--inetd", "--listen", self.socket,
             program("masakari-processmonitor-root"), self.list], self.dir / "helper.log")
-        wait_until(self.socket.exists, 60, "the socket")
+        # The file exists a moment before the socket accepts connections.
+        wait_until(lambda: "Listening on" in (self.dir / "helper.log").read_text(), 60,
+                   "the socket")
         self.socket.chmod(0o666)
 
     def ask(self, request):

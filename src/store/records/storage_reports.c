@@ -186,6 +186,10 @@ follow_report(MskRecordChange *change, void *data)
     if (lost != 0) {
         describe_outage(data, lost, storage);
         storage->lost_at = was_lost ? storage->lost_at : change->now;
+        /* A storm that has spared the host says nothing about a new outage. */
+        if (!was_lost && !msk_host_state_is_failed(change->host->state)) {
+            change->host->evidence.is_in_storm = false;
+        }
     } else if (was_lost) {
         const MskHostEvidence *evidence = &change->host->evidence;
         bool is_reported = !msk_is_later(evidence->missing_since, evidence->reported_at);
