@@ -87,6 +87,6 @@ def test_the_target_of_an_evacuation_dies(chain, moment):
         if moment == "rebuilding":
             instance.settle(RUNNING)
         else:  # cmp2 has taken the old request now, which spoils Nova's record
-            chain.engine.wait_log(instance.id, "is running on host cmp1, and Nova shows that")
+            chain.engine.wait_log(instance.id, "is active on host cmp1, and Nova shows that")
             instance.wait_idle("active")
         assert (instance.disk.writer(), instance.qemus()) == (writer, qemus)
