@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What follows when an operator ends a recovery half way: a retry, a migration, a removal."""
+import datetime
 import json
 import time
 
@@ -52,8 +53,11 @@ def move_to_another_segment(nova, site):
 def test_a_retry_starts_what_the_cancelled_restart_had_stopped(stuck):
     nova, site, guest, report, _ = stuck
     done(site.services, "recovery cancel web1")
+    # The engine's stop came before its first start; one of a later second would be the owner's.
+    hung_at = datetime.datetime.fromisoformat(site.show(report)["generated_time"] + "+00:00")
     site.end(site.post("VM", "cmp1", {"event": "LIFECYCLE", "instance_uuid": guest,
-                                      "vir_domain_event": "STOPPED_DESTROYED"}))
+                                      "vir_domain_event": "STOPPED_DESTROYED"},
+                       age_s=time.time() - hung_at.timestamp()))
     retry(site, report)
     nova.is_broken = False
     wait_until(lambda: nova.runs(guest), 60, "the instance to run")
