@@ -18,7 +18,7 @@
  * @subject: (transfer none) an object that is added to the program's input.
  * @what: begins the message when it fails, such as "Recovery of host 'h1' failed".
  *
- * Returns: false when the recovery is over: it was stopped, or the program has failed.
+ * Returns: false if the recovery was stopped, or has failed because of the program.
  */
 bool msk_run_next_hook(MskRecovery *recovery, unsigned before, json_t *subject, const char *what);
 
@@ -28,5 +28,5 @@ void msk_skip_hooks(MskRecovery *recovery, unsigned before);
 /** msk_hooks_due: whether any before task @before has yet to run. */
 bool msk_hooks_due(const MskRecovery *recovery, unsigned before);
 
-/** msk_hooks_have_begun: whether an earlier attempt has started the first of those. */
+/** msk_hooks_have_begun: whether an earlier attempt has started the next program before @before. */
 bool msk_hooks_have_begun(MskRecovery *recovery, unsigned before);

@@ -250,8 +250,8 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
     bool is_new_failure =
         msk_host_state_is_undecided(state) && !msk_host_state_is_undecided(record->state);
 
-    /* A cancellation and a storm end with the failure. But a host that is spared, as during a
-     * pause, can fail again for the same storage outage, so they last as long as that. */
+    /* A cancellation ends with the failure, unless the host can fail again for the same storage
+     * outage. For a storm, see msk_host_stays_in_storm(). */
     if (msk_host_state_is_failed(record->state) && !msk_host_state_is_failed(state)) {
         record->evidence.is_in_storm = msk_host_stays_in_storm(record);
         record->storage.wish = msk_host_loss_wish(record);

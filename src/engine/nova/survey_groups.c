@@ -17,8 +17,8 @@ has_zone(const GPtrArray *aggregates, const char *zone)
     return false;
 }
 
-/* Every Nova that tells of pins enforces them by the zone's aggregates alone. So an instance that
- * is pinned to a zone without any, such as the default one, can go anywhere. */
+/* Releases of Nova that show pinned_availability_zone enforce it only through aggregates. So an
+ * instance that is pinned to a zone without an aggregate, such as the default, can go anywhere. */
 void
 msk_nova_check_pins(MskCompute *compute, MskSurvey *survey)
 {
