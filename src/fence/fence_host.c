@@ -115,6 +115,10 @@ run_agent(Fencing *self, unsigned index, MskFenceVerb verb)
                                   .cancel_fd = self->request->cancel_fd};
     g_autofree char *said = NULL;
 
+    if (verb != MSK_FENCE_VERB_STATUS && self->request->is_held != NULL &&
+        *self->request->is_held) {
+        self->is_stopped = true;
+    }
     if (!pause_for(self, 0)) {
         return MSK_FENCE_TIMEOUT;
     }

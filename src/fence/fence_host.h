@@ -30,6 +30,7 @@ typedef struct {
     const char *host;
     const char *agents_dir;
     int cancel_fd; /* a running agent is killed as soon as this is readable; -1: none */
+    const _Atomic bool *is_held; /* (nullable) stops before the next device is switched */
     /** wait: sleeps for @delay_us. It is also called with 0 before every run of an agent.
      *  Returns: false to stop. */
     bool (*wait)(int64_t delay_us, void *data);
@@ -45,7 +46,7 @@ typedef struct {
  * msk_fence_host:
  * @ret: (out) powered_off, crash_dump, watchdog or cut_off, dated by g_get_real_time().
  * @error: %MSK_ERROR_UNAVAILABLE with what the last device said; %MSK_ERROR_CONFLICT when wait()
- *   returned false.
+ *   or is_held has stopped it.
  */
 bool msk_fence_host(const MskFenceRequest *request, MskProof *ret, GError **error);
 

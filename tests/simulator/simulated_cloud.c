@@ -947,12 +947,22 @@ carry_out(const Request *request, GError **error)
     g_assert_not_reached();
 }
 
+bool
+sim_owner_has_overtaken(const SimServer *server)
+{
+    return cloud.is_history && server != NULL && server->owner_acted_us != 0 &&
+           sim_now_us() - server->owner_acted_us < SIM_RACE_US;
+}
+
 static void
 carry_out_later(void *data)
 {
     g_autofree Request *request = data;
 
     sim_sleep(LATE_US);
+    if (sim_owner_has_overtaken(request->server)) {
+        return;
+    }
     sim_log("the lost request takes effect: %s %s", names[request->what],
             request->server != NULL ? request->server->uuid : request->host->name);
     (void) carry_out(request, NULL); /* nobody hears the answer */
@@ -1699,7 +1709,7 @@ sim_stop(SimServer *server)
     if (stop(server, NULL)) {
         sim_log("its owner stops %s", server->uuid);
         server->wish = SIM_WISH_OFF;
-        server->stopped_us = sim_now_us();
+        server->stopped_us = server->owner_acted_us = sim_now_us();
         record(server, "stop", true, false);
     }
 }
@@ -1773,6 +1783,7 @@ sim_rebuild(SimServer *server)
     }
     sim_log("its owner rebuilds %s", server->uuid);
     record(server, "rebuild", true, false);
+    server->owner_acted_us = sim_now_us();
     replace_process(server);
     server->task_state = "rebuilding";
     check_copies(server);

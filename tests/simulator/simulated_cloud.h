@@ -101,6 +101,7 @@ typedef struct {
     const SimHost *lost_with;   /* (nullable) it ran until this host went down */
     const SimHost *last_ran_on; /* of plain KVM hosts */
     int64_t by_hand_us;         /* when somebody last started or evacuated it; 0: never */
+    int64_t owner_acted_us;     /* when its owner last stopped or rebuilt it; 0: never */
     int64_t forgotten_crash_us; /* one after which libvirtd went down before it could be read */
     SimOrder order;
     const SimHost *arriving_on;  /* see SimCloud.loses_arrivals */
@@ -250,6 +251,9 @@ void sim_start_server(SimServer *server); /* the same */
 void sim_delete(SimServer *server);
 void sim_reboot(SimServer *server); /* hard */
 void sim_rebuild(SimServer *server);
+/** sim_owner_has_overtaken: whether a lost request that arrives now would undo what its owner has
+ *  just done. No engine can take a request back; see README.md. @server: (nullable) */
+bool sim_owner_has_overtaken(const SimServer *server);
 void sim_snapshot(SimServer *server);
 /** sim_hand_over: the source of a cold migration does that even if @target is dead. */
 void sim_hand_over(SimServer *server, SimHost *target);

@@ -451,6 +451,9 @@ carry_out_later(void *data)
     g_autofree Request *request = data;
 
     sim_sleep(LATE_US);
+    if (sim_owner_has_overtaken(request->server)) {
+        return;
+    }
     sim_log("the lost request takes effect: %s %s on %s", names[request->what],
             request->server->uuid, request->host->name);
     (void) carry_out(request, NULL); /* nobody hears the answer */
@@ -861,6 +864,7 @@ sim_guest_stop(SimServer *server)
     if (may_change(server) && server->vm_state != MSK_VM_STOPPED) {
         sim_log("its owner stops %s", server->uuid);
         server->wish = SIM_WISH_OFF;
+        server->owner_acted_us = sim_now_us();
         server->job++;
         set_state(server, server->host, MSK_VM_STOPPED, MSK_STOP_ORDERED);
     }

@@ -115,6 +115,7 @@ triage_instance(const MskNotification *notification, const json_t *payload)
         triage.is_about_wait = triage.kind == MSK_TRIAGE_NOTE_INSTANCE || is(event, OWN) ||
                                triage.notice == MSK_NOTICE_HAD_IO_ERRORS;
         triage.is_storage_unknown = is(vir_domain_event, MSK_VM_EVENT_STORAGE_UNKNOWN);
+        triage.is_guest_shutdown = is(vir_domain_event, "STOPPED_SHUTDOWN");
     }
     triage.host_report = is(event, OWN) ? MSK_REPORT_NONE : MSK_REPORT_ALIVE;
     triage.sign = triage.notice == MSK_NOTICE_HOST_BOOTED ? MSK_SIGN_BOOT : MSK_SIGN_MONITOR;

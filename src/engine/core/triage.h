@@ -39,6 +39,7 @@ typedef struct {
     int64_t unwatched_us; /* from the start of the QEMU process to the notification; 0: unknown */
     bool is_about_wait;   /* it begins or ends a wait for a host or a storage, which has no limit */
     bool is_storage_unknown;      /* the wait for a storage ends without evidence that it works */
+    bool is_guest_shutdown;       /* its guest has powered it off; it was not destroyed */
     MskProof proof;               /* of MSK_TRIAGE_RECOVER_HOST; may be none */
     MskNotificationStatus status; /* of MSK_TRIAGE_END */
     const char *message;          /* (static) (nullable) for the row, where users read it */

@@ -56,13 +56,12 @@ facts_of(const Keeper *self)
 {
     const MskRecoveryContext *context = self->recovery->context;
     const MskHostRecord *record = self->view.status;
-    MskProof proof = msk_host_proof(record);
 
     return (MskGateFacts){
         .settings = &self->evacuation->settings,
         .view = &self->view,
-        .proof = msk_proof_holds(&proof, 0, self->view.now.us) ? proof : (MskProof){0},
-        .may_be_dumping = proof.kind == MSK_PROOF_CRASH_DUMP,
+        .proof = msk_host_valid_proof(record, self->view.now),
+        .may_be_dumping = msk_host_proof(record).kind == MSK_PROOF_CRASH_DUMP,
         .heartbeat_us = context->host_backend->heartbeat_us,
         .life = self->check.life,
         .is_report_fresh = msk_is_later(record->evidence.fresh_until, self->view.now),

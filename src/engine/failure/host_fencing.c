@@ -8,6 +8,7 @@
 #include "engine/core/life_check.h"
 #include "engine/core/permit.h"
 #include "engine/failure/blocklist_watch.h"
+#include "engine/host/gates.h"
 #include "engine/host/liveness.h"
 #include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
@@ -27,6 +28,7 @@ typedef struct {
     MskRecordTime known_proof; /* of the proof that the host had before */
     MskMonoTime checked_at;    /* for signs of life */
     _Atomic bool is_cancelled;
+    _Atomic bool is_held; /* by the storm gate */
     MskProof proof;
     GError *error;
     MskMonoTime *ended_at;
@@ -133,6 +135,19 @@ check_life_when_due(Fencing *self)
     }
 }
 
+/* A storm does not end an agent that is running, because the host may be off by now, and its
+ * instances need that proof. */
+static void
+hold_in_storm(Fencing *self)
+{
+    const MskGateFacts facts = {.settings = &self->evacuation->settings,
+                                .view = &self->view,
+                                .proof = msk_host_valid_proof(self->view.status, self->view.now)};
+    g_auto(MskGateAnswer) answer = msk_gate_find("storm")->check(&facts);
+
+    self->is_held = answer.position == MSK_GATE_CLOSED;
+}
+
 static void
 cancel_if_pointless(void *data)
 {
@@ -149,6 +164,8 @@ cancel_if_pointless(void *data)
           msk_is_later(view->status->evidence.proof_at, self->known_proof)))) {
         self->is_cancelled = true;
         (void) eventfd_write(self->request.cancel_fd, 1); /* else the agent runs to its limit */
+    } else if (view->status != NULL) {
+        hold_in_storm(self);
     }
 }
 
@@ -173,6 +190,7 @@ msk_host_fence(MskEvacuation *evacuation, const MskFencePlan *plan, MskRecordTim
         .host = evacuation->host,
         .agents_dir = evacuation->recovery->context->settings->fence_agents_dir,
         .cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+        .is_held = &self.is_held,
         .wait = wait_for_next_run,
         .log = log_line,
         .data = &self,

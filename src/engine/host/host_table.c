@@ -15,10 +15,10 @@ typedef struct {
     const char *host_uuid;
     const char *segment_uuid;
     MskRecordTime missing_since;
-    bool has_left_service; /* so the size of its segment does not count it */
-    bool is_in_line;       /* for an evacuation, and only the gates for all hosts keep it waiting */
-    bool was_in_service;   /* and not waiting to be taken back after an earlier failure */
-    bool is_cut_off;       /* it lives, but its cluster has lost it */
+    MskRecordTime failed_at; /* for storms, which count only failures in service; or 0 */
+    bool has_left_service;   /* so the size of its segment does not count it */
+    bool is_in_line; /* for an evacuation, and only the gates for all hosts keep it waiting */
+    bool is_cut_off; /* it lives, but its cluster has lost it */
 } Failure;
 
 typedef struct {
@@ -32,7 +32,7 @@ struct MskHostTable {
     MskLimit one_reads; /* protects what follows */
     MskHostOverview overview;
     MskStorageCensus *census; /* (nullable) */
-    GArray *failures;         /* Failure, the latest first */
+    GArray *failures;         /* Failure, the latest failed_at first */
     GHashTable *watches;      /* a host's uuid to its Watch */
     int64_t read_us;          /* on msk_now_us() */
 };
@@ -79,31 +79,23 @@ msk_host_table_expire(MskHostTable *self)
 static int
 compare_failures(const void *a, const void *b)
 {
-    const Failure *left = a;
-    const Failure *right = b;
+    MskRecordTime left = ((const Failure *) a)->failed_at;
+    MskRecordTime right = ((const Failure *) b)->failed_at;
 
-    if (left->missing_since.us != right->missing_since.us) {
-        return msk_is_later(left->missing_since, right->missing_since) ? -1 : 1;
-    }
-    return strcmp(left->host_uuid, right->host_uuid);
+    return (int) msk_is_later(right, left) - (int) msk_is_later(left, right);
 }
 
-static bool
-was_in_service(const MskHostRecord *status)
+/* A host that waits to be taken back can fail any number of times, and says nothing about a storm.
+ */
+static MskRecordTime
+failed_in_service_at(const MskHostRecord *status, MskRecordTime missing_since)
 {
-    if ((status->state == MSK_HOST_DOWN || msk_host_record_awaits_boot(status)) &&
-        msk_is_later(status->evidence.missing_since, status->evacuating_at)) {
-        return false;
-    }
-    /* The end of a maintenance has sent its evacuation back to the gates. */
-    if (msk_host_state_is_undecided(status->state) &&
-        msk_is_later(status->evacuating_at, status->evidence.missing_since)) {
-        return true;
-    }
-    if (status->state == MSK_HOST_RETURNING) {
-        return msk_is_later(status->evacuating_at, status->evidence.reported_at);
-    }
-    return !msk_host_state_is_failed(status->state) || status->state_if_alive != MSK_HOST_RETURNING;
+    MskHostState state =
+        msk_host_state_is_undecided(status->state) ? status->state_if_alive : status->state;
+    bool is_in_service = (state == MSK_HOST_IN_SERVICE || state == MSK_HOST_DEGRADED) &&
+                         !msk_host_record_awaits_boot(status);
+
+    return is_in_service ? missing_since : status->left_service_at;
 }
 
 static void
@@ -121,7 +113,6 @@ list_failures(MskHostTable *self)
             .has_left_service = status->host->on_maintenance || awaits_boot,
             .is_in_line = status->attempts.is_claimed && status->state < MSK_HOST_EVACUATING &&
                           !status->wish.maintenance && (gate == NULL || gate->keeps_place),
-            .was_in_service = was_in_service(status),
         };
         /* When a segment is enabled, its missing hosts become suspect one after the other. */
         bool is_about_to_fail = status->evidence.absence == MSK_ABSENCE_FAILED &&
@@ -135,6 +126,7 @@ list_failures(MskHostTable *self)
             failure.missing_since = status->evidence.reported_at;
             failure.is_in_line = false;
         }
+        failure.failed_at = failed_in_service_at(status, failure.missing_since);
         /* A host that has failed before its maintenance still counts, or the operator would open
          * the gate for the others by protecting it. One that dies later keeps its state. */
         bool counts = status->wish.maintenance
@@ -236,11 +228,11 @@ count_failures(const MskHostTable *self, const char *segment_uuid, unsigned perc
     for (unsigned i = 0; i < self->failures->len; i++) {
         const Failure *failure = &g_array_index(self->failures, Failure, i);
 
-        if (failure->was_in_service && msk_age_us(failure->missing_since, own) < window_us &&
+        if (msk_age_us(failure->failed_at, own) < window_us &&
             (segment_uuid == NULL || g_strcmp0(failure->segment_uuid, segment_uuid) == 0)) {
-            times[n_times++] = failure->missing_since;
+            times[n_times++] = failure->failed_at;
             count.n_hosts += failure->has_left_service ? 1 : 0;
-            count.n_failed += msk_age_us(failure->missing_since, view->now) < window_us ? 1 : 0;
+            count.n_failed += msk_age_us(failure->failed_at, view->now) < window_us ? 1 : 0;
         }
     }
     uint64_t n_allowed = percent > 0 ? MAX((uint64_t) count.n_hosts * percent / 100, 1) : UINT_MAX;
@@ -264,13 +256,14 @@ count_failures(const MskHostTable *self, const char *segment_uuid, unsigned perc
 static void
 count_ahead(const MskHostTable *self, const char *host_uuid, int64_t window_us, MskHostView *view)
 {
-    bool is_earlier = false;
-
-    for (unsigned i = 0; i < self->failures->len; i++) {
+    for (unsigned i = 0; view->status != NULL && i < self->failures->len; i++) {
         const Failure *failure = &g_array_index(self->failures, Failure, i);
+        MskRecordTime own = view->status->evidence.missing_since;
+        bool is_earlier = failure->missing_since.us == own.us
+                              ? strcmp(failure->host_uuid, host_uuid) > 0
+                              : msk_is_later(own, failure->missing_since);
 
         view->n_ahead += is_earlier && failure->is_in_line ? 1 : 0;
-        is_earlier = is_earlier || g_str_equal(failure->host_uuid, host_uuid);
     }
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
         const MskHostRecord *other = g_ptr_array_index(self->overview.troubled, i);

@@ -143,6 +143,14 @@ msk_host_proof(const MskHostRecord *record)
                : (MskProof){0};
 }
 
+MskProof
+msk_host_valid_proof(const MskHostRecord *record, MskRecordTime now)
+{
+    MskProof proof = msk_host_proof(record);
+
+    return msk_proof_holds(&proof, 0, now.us) ? proof : (MskProof){0};
+}
+
 void
 msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof)
 {

@@ -62,6 +62,9 @@ void msk_liveness_drop_storage_loss(MskHostRecord *record, MskRecordTime now);
  *  records. */
 MskProof msk_host_proof(const MskHostRecord *record);
 
+/** msk_host_valid_proof: Returns: the same, or none if it has expired. */
+MskProof msk_host_valid_proof(const MskHostRecord *record, MskRecordTime now);
+
 /* What the backend has seen. */
 typedef struct {
     MskLife life;

@@ -196,6 +196,23 @@ note_host(const Report *self)
 
 /* ---- the instance ------------------------------------------------------------------------ */
 
+/* An engine can die before it has stored that its start has worked. A later stop shows that, and is
+ * not the engine's own. On plain KVM hosts its own stop destroys the domain. */
+static bool
+follows_restart(const Report *self, const MskInstanceNotice *notice)
+{
+    const MskInstanceRecord *record = self->change->instance;
+
+    if (notice->kind != MSK_NOTICE_STOPPED || record->restart.phase != MSK_PHASE_START ||
+        record->restart.own_stop != MSK_OWN_STOP_REQUESTED) {
+        return false;
+    }
+    return (self->triage.is_guest_shutdown &&
+            self->intake->context->host_backend->has_placements) ||
+           (notice->clocks_agree &&
+            msk_age_us(record->started_at, self->generated_at) > MSK_SYNCED_SKEW_US);
+}
+
 /* For plain KVM hosts, where libvirt may forget an end before the inventory has read it. */
 static MskGuestWish
 owners_wish(const Report *self, const MskInstanceNotice *notice)
@@ -363,6 +380,9 @@ note_instance(const Report *self)
             record->died_at = notice.received_at;
         }
         return;
+    }
+    if (follows_restart(self, &notice)) {
+        record->restart.own_stop = MSK_OWN_STOP_NONE;
     }
     self->change->owners_wish = owners_wish(self, &notice);
     bool has_run = notice.kind == MSK_NOTICE_STOPPED || notice.kind == MSK_NOTICE_CRASHED ||

@@ -118,7 +118,9 @@ typedef struct {
     char *cause;                 /* (nullable) human-readable */
     MskHostState state_if_alive; /* of suspect and fencing: where a false alarm leads */
     MskRecordTime evacuating_at; /* when its last evacuation began */
-    bool has_open_moves;         /* Nova may still be working on some, or has lost them */
+    MskRecordTime
+        left_service_at; /* missing_since of the last failure that took it out of service */
+    bool has_open_moves; /* Nova may still be working on some, or has lost them */
 
     MskAttempts attempts;
     char *notification_uuid; /* (nullable) the receipt of its last recovery */

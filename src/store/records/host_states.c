@@ -8,10 +8,10 @@
 
 #define RECORD(r)                                                                                  \
     r "state, " r "since, " r "cause, " r "state_if_alive, " r "evacuating_at, " r                 \
-      "has_open_moves, " r "maintenance, " r "cancelled, " r "cancelled_outage, " r                \
-      "release_state, " r "alive_at, " r "alive_source, " r "absence, " r "missing_since, " r      \
-      "standing_report, " r "reported_at, " r "fresh_until, " r "proof_kind, " r                   \
-      "proof_source, " r "proof_at, " r "off_at, " r "service_failed_at, " r                       \
+      "left_service_at, " r "has_open_moves, " r "maintenance, " r "cancelled, " r                 \
+      "cancelled_outage, " r "release_state, " r "alive_at, " r "alive_source, " r "absence, " r   \
+      "missing_since, " r "standing_report, " r "reported_at, " r "fresh_until, " r                \
+      "proof_kind, " r "proof_source, " r "proof_at, " r "off_at, " r "service_failed_at, " r      \
       "n_failed_attempts, " r "next_attempt_at, " r "notification_uuid, " r "failure, " r          \
       "waits_for, " r "wait_reason, " r "wait_until, " r "shown_maintenance"
 #define STORAGE(r)                                                                                 \
@@ -19,7 +19,7 @@
       "is_shared_outage, " r "storage_is_cause, " r "loss_wish, " r "closure, " r                  \
       "storage_wait_reason, " r "blocked_at, " r "lifting_until, " r "cut_off"
 #define N_STORAGE_COLUMNS 12
-#define N_RECORD_COLUMNS  30
+#define N_RECORD_COLUMNS  31
 #define IS_CLAIMED        MSK_HAS_OPEN_CLAIM("r.notification_uuid")
 #define COLUMNS                                                                                    \
     "SELECT " MSK_SELECT_HOST ", " RECORD("r.") ", CASE WHEN " IS_CLAIMED                          \
@@ -95,6 +95,7 @@ read_status(MskDbStatement *row)
     self->cause = msk_db_dup(row, column++);
     self->state_if_alive = state_from_name(msk_db_text(row, column++));
     self->evacuating_at.us = msk_db_int(row, column++);
+    self->left_service_at.us = msk_db_int(row, column++);
     self->has_open_moves = msk_db_int(row, column++) != 0;
     self->wish.maintenance = msk_db_int(row, column++) != 0;
     self->wish.is_cancelled = msk_db_int(row, column++) != 0;
@@ -377,6 +378,7 @@ values_of(const MskHostRecord *self)
         MSK_DB_T(self->cause),
         MSK_DB_T(msk_host_state_name(self->state_if_alive)),
         MSK_DB_I(self->evacuating_at.us),
+        MSK_DB_I(self->left_service_at.us),
         MSK_DB_I(self->has_open_moves),
         MSK_DB_I(self->wish.maintenance),
         MSK_DB_I(self->wish.is_cancelled),
@@ -443,6 +445,6 @@ msk_store_write_host_record(MskDb *db, const MskHostRecord *before, const MskHos
         "REPLACE INTO masakari_c_host_states (" RECORD("") ", " STORAGE(
             "") ", is_watched, host_uuid) "
                 "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, "
-                "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
         values.of, G_N_ELEMENTS(values.of), NULL, error);
 }
