@@ -269,7 +269,9 @@ stop(const Request *request, GError **error)
         server->n_refused_stops--;
         return refuse(error, MSK_ERROR_CONFLICT, "not now");
     }
-    if (!server->ignores_stops) {
+    /* The domain of a guest that has panicked can always be destroyed. */
+    if (!server->ignores_stops ||
+        (request->what == STOP && domain_of(server, request->host)->vm_state == MSK_VM_ERROR)) {
         server->job++;
         set_state(server, request->host, MSK_VM_STOPPED, MSK_STOP_ORDERED);
     }

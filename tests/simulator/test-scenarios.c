@@ -98,6 +98,9 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
         sim_guest_pause(server, MSK_VM_PAUSED);
     } else if (strcmp(what, "reported") == 0) {
         g_free(sim_report_server(server, server->host, SIM_IS_DOWN, sim_now_us()));
+    } else if (strcmp(what, "panic-reported") == 0) {
+        (void) sim_report_event(server, server->host, "LIFECYCLE", "CRASHED_PANICKED",
+                                sim_now_us());
     } else if (strcmp(what, "wanted") == 0) {
         server->wish = SIM_WISH_ON;
     } else if (strcmp(what, "stop-reported") == 0) {

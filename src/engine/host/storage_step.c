@@ -54,7 +54,8 @@ tally_of(const MskStorageCensus *self, const MskStorageReport *report, const Msk
 }
 
 /* The last word of a host that has just died still counts against the storage. One that is out of
- * service says nothing about it. @record: (nullable) NULL if it is at rest. */
+ * service says nothing about it, unless instances have stayed there. @record: (nullable) NULL if it
+ * is at rest. */
 static void
 count_report(const MskStorageCensus *self, const MskStorageReport *report,
              const MskHostRecord *record, MskRecordTime now)
@@ -65,12 +66,13 @@ count_report(const MskStorageCensus *self, const MskStorageReport *report,
     /* Otherwise maintenance on some hosts of a common outage would put the blame on the rest. */
     bool is_planned = is_on_maintenance && !(record->storage.is_shared_outage &&
                                              msk_is_later(record->since, record->storage.lost_at));
-    bool is_in_use = record != NULL && !is_planned && record->state != MSK_HOST_EVACUATING &&
-                     record->state != MSK_HOST_DOWN && record->state != MSK_HOST_RETURNING;
+    bool has_guests = record != NULL && !is_planned && record->state != MSK_HOST_EVACUATING &&
+                      record->state != MSK_HOST_DOWN;
 
     for (unsigned i = 0; i < report->storages->len; i++) {
         const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
         Tally *tally = tally_of(self, report, storage);
+        bool is_in_use = has_guests && (record->state != MSK_HOST_RETURNING || storage->is_used);
 
         tally->n_hosts++;
         if (msk_storage_is_broken(storage->known) && is_in_use) {
@@ -191,10 +193,9 @@ msk_storage_is_shared_outage(const MskStorageCensus *self, const MskHostRecord *
 bool
 msk_storage_may_fail(const MskHostRecord *record)
 {
-    return msk_host_is_alive(record)
-               ? record->state == MSK_HOST_IN_SERVICE || record->state == MSK_HOST_DEGRADED
-               : record->evidence.absence == MSK_ABSENCE_SILENT &&
-                     msk_host_state_is_undecided(record->state);
+    return msk_host_is_alive(record) ? !msk_host_state_is_failed(record->state)
+                                     : record->evidence.absence == MSK_ABSENCE_SILENT &&
+                                           msk_host_state_is_undecided(record->state);
 }
 
 /* At the beginning of a common outage a witness may not have noticed it yet, and at its end the

@@ -170,15 +170,15 @@ change_service(MskEvacuation *evacuation, const char *host, Purpose purpose, boo
             !service->enabled) {
             return MSK_DONE;
         }
-        if (service != NULL && purpose == ISOLATE) {
-            if (service->forced_down && !service->enabled) {
-                *ret_is_down = true; /* by an earlier attempt, or by an operator */
-                return MSK_DONE;
-            }
+        if (service != NULL && purpose == ISOLATE && service->forced_down && !service->enabled) {
+            *ret_is_down = true; /* by an earlier attempt, or by an operator */
+            return MSK_DONE;
+        }
+        if (service != NULL && purpose != RETURN_RESERVED) {
             /* The host may have booted while Nova was unreachable, or while hooks ran. */
             MskOutcome safe = msk_evacuation_wait_until_safe(evacuation, &deadline_us);
 
-            if (safe != MSK_DONE) {
+            if (safe == MSK_STOPPED || (safe != MSK_DONE && purpose == ISOLATE)) {
                 return safe;
             }
             /* An operator may have edited the service during a pause. */
@@ -186,6 +186,14 @@ change_service(MskEvacuation *evacuation, const char *host, Purpose purpose, boo
             if (is_read_again) {
                 continue;
             }
+        }
+        const char *closed = service != NULL && !service->enabled && purpose == TAKE_RESERVED
+                                 ? msk_evacuation_find_closed(evacuation, host)
+                                 : NULL;
+
+        if (closed != NULL) {
+            g_set_error_literal(error, MSK_ERROR, MSK_ERROR_CONFLICT, closed);
+            return MSK_RETRY_LATER;
         }
         if (service != NULL && !msk_recovery_may_change(recovery, &call)) {
             return MSK_STOPPED;

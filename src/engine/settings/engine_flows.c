@@ -75,8 +75,9 @@ static const MskOption options[] = {
      .type = MSK_OPTION_LIST,
      .initial = "",
      .own = true,
-     .help = "The programs that may run more than once for one failure. Other programs are started "
-             "at most once; if the result of that run is unknown, the recovery ends in error."},
+     .help =
+         "The programs that may run more than once for one notification. Other programs are "
+         "started at most once; if the result of that run is unknown, the recovery ends in error."},
     {.group = PROGRAMS,
      .name = "optional",
      .type = MSK_OPTION_LIST,
