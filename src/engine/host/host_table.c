@@ -85,19 +85,6 @@ compare_failures(const void *a, const void *b)
     return (int) msk_is_later(right, left) - (int) msk_is_later(left, right);
 }
 
-/* A host that waits to be taken back can fail any number of times, and says nothing about a storm.
- */
-static MskRecordTime
-failed_in_service_at(const MskHostRecord *status, MskRecordTime missing_since)
-{
-    MskHostState state =
-        msk_host_state_is_undecided(status->state) ? status->state_if_alive : status->state;
-    bool is_in_service = (state == MSK_HOST_IN_SERVICE || state == MSK_HOST_DEGRADED) &&
-                         !msk_host_record_awaits_boot(status);
-
-    return is_in_service ? missing_since : status->left_service_at;
-}
-
 static void
 list_failures(MskHostTable *self)
 {
@@ -110,6 +97,7 @@ list_failures(MskHostTable *self)
             .host_uuid = status->host->uuid,
             .segment_uuid = status->host->failover_segment_id,
             .missing_since = status->evidence.missing_since,
+            .failed_at = status->evidence.failed_in_service_at,
             .has_left_service = status->host->on_maintenance || awaits_boot,
             .is_in_line = status->attempts.is_claimed && status->state < MSK_HOST_EVACUATING &&
                           !status->wish.maintenance && (gate == NULL || gate->keeps_place),
@@ -121,17 +109,13 @@ list_failures(MskHostTable *self)
         /* A host that is alive although its cluster has lost it suggests a network fault. */
         failure.is_cut_off =
             msk_host_is_alive(status) && status->evidence.standing_report != MSK_ABSENCE_NONE;
-
-        if (failure.is_cut_off) {
-            failure.missing_since = status->evidence.reported_at;
-            failure.is_in_line = false;
-        }
-        failure.failed_at = failed_in_service_at(status, failure.missing_since);
+        failure.is_in_line = failure.is_in_line && !failure.is_cut_off;
         /* A host that has failed before its maintenance still counts, or the operator would open
          * the gate for the others by protecting it. One that dies later keeps its state. */
-        bool counts = status->wish.maintenance
-                          ? failure.is_cut_off && msk_is_later(status->since, failure.missing_since)
-                          : is_about_to_fail || awaits_boot || failure.is_cut_off;
+        bool counts =
+            status->wish.maintenance
+                ? failure.is_cut_off && msk_is_later(status->since, status->evidence.reported_at)
+                : is_about_to_fail || awaits_boot || failure.is_cut_off;
 
         if (counts || msk_host_state_is_failed(status->state)) {
             g_array_append_val(self->failures, failure);

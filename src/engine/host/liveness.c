@@ -99,13 +99,25 @@ msk_sign_text(MskSign source)
 /* ---- reports and proof ------------------------------------------------------------------- */
 
 static void
+set_missing_since(MskHostRecord *record, MskRecordTime at)
+{
+    MskHostState state =
+        msk_host_state_is_undecided(record->state) ? record->state_if_alive : record->state;
+
+    record->evidence.missing_since = at;
+    if (!record->wish.maintenance && (state == MSK_HOST_IN_SERVICE || state == MSK_HOST_DEGRADED)) {
+        record->evidence.failed_in_service_at = at;
+    }
+}
+
+static void
 go_missing(MskHostRecord *record, MskAbsence kind, MskRecordTime at)
 {
     MskHostEvidence *evidence = &record->evidence;
 
     if (evidence->absence == MSK_ABSENCE_NONE) {
         record->wish.is_cancelled = false; /* that was for an earlier failure */
-        evidence->missing_since = at;
+        set_missing_since(record, at);
         evidence->fresh_until = (MskRecordTime){0};
     }
     evidence->absence = MAX(evidence->absence, kind);
@@ -116,8 +128,8 @@ msk_liveness_add_storage_loss(MskHostRecord *record, MskRecordTime now)
 {
     go_missing(record, MSK_ABSENCE_FAILED, now);
     /* An earlier silence was another failure. */
-    record->evidence.missing_since =
-        msk_later_of(record->evidence.missing_since, record->storage.lost_at);
+    set_missing_since(record,
+                      msk_later_of(record->evidence.missing_since, record->storage.lost_at));
     record->storage.is_cause = true;
     record->attempts.next = (MskRecordTime){0};
 }

@@ -282,9 +282,6 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
     }
     if (state == MSK_HOST_EVACUATING) {
         record->evacuating_at = change->now;
-        if (record->state_if_alive != MSK_HOST_RETURNING) {
-            record->left_service_at = record->evidence.missing_since;
-        }
         record->host->reserved = false;
         /* Its isolation and its return take care of its compute service from now on. */
         record->evidence.service_failed_at = (MskRecordTime){0};

@@ -269,7 +269,7 @@ check_arrivals(const MskJob *job)
     const MskHostRecord *record = job->data;
     MskHostSettings settings = msk_records_settings(context, record);
     int64_t listed_us =
-        msk_to_wall(record->evacuating_at, record->ahead_us).wall_us - MSK_SYNCED_SKEW_US;
+        msk_to_wall(record->evacuating_at, record->ahead_us).wall_us - MSK_CLOCK_SKEW_US;
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL; /* the check of Nova logs an outage */
     g_autoptr(GPtrArray) instances =

@@ -120,7 +120,16 @@ examine(const Planning *self, MskWorkStep *step, GError **error)
 
         msk_step_set(step, MSK_STEP_SKIPPED, text);
     } else if (!instance->should_run && self->plan->kind != MSK_WORK_MOVE) {
-        msk_step_set(step, MSK_STEP_SKIPPED, "it is not running");
+        g_auto(MskSeen) seen = {0};
+
+        if (self->plan->kind == MSK_WORK_MOVE_BACK) {
+            self->backend->observe(self->context, step, &seen);
+        }
+        if (seen.kind == MSK_SEEN_CRASHED) {
+            msk_step_set(step, MSK_STEP_FAILED, MSK_CRASHED_OBSTACLE);
+        } else {
+            msk_step_set(step, MSK_STEP_SKIPPED, "it is not running");
+        }
     } else {
         step->action = instance->should_run ? MSK_STEP_MIGRATE : MSK_STEP_RELOCATE;
         self->backend->examine(self->context, instance, step);

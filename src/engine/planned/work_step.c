@@ -211,6 +211,9 @@ check_state(const Step *self, const MskSeen *seen)
         end(self, MSK_STEP_FAILED, seen->text);
     } else if (seen->is_paused && action == MSK_STEP_MIGRATE) {
         end(self, MSK_STEP_FAILED, MSK_PAUSED_OBSTACLE); /* since the plan was made */
+    } else if (seen->kind == MSK_SEEN_CRASHED && action == MSK_STEP_MIGRATE &&
+               self->claim->work->kind == MSK_WORK_MOVE_BACK) {
+        end(self, MSK_STEP_FAILED, MSK_CRASHED_OBSTACLE);
     } else if (self->claim->work->kind == MSK_WORK_STOP && !has_process) {
         end(self, MSK_STEP_DONE, NULL); /* so the boot of its host does not start it */
     } else if (has_process != needs_process) {

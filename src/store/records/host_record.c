@@ -234,6 +234,7 @@ msk_host_record_forget_failure(MskHostRecord *self)
     msk_host_record_forget_proof(self);
     self->storage.is_cause = false;
     self->evidence = (MskHostEvidence){.is_in_storm = is_in_storm,
+                                       .failed_in_service_at = self->evidence.failed_in_service_at,
                                        .alive_at = self->evidence.alive_at,
                                        .alive_source = self->evidence.alive_source,
                                        .standing_report = self->evidence.standing_report,

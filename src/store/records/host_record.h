@@ -57,7 +57,8 @@ typedef struct {
 
     MskAbsence absence;
     MskRecordTime missing_since;
-    bool is_in_storm; /* it went missing together with too many others */
+    MskRecordTime failed_in_service_at; /* the last such missing_since; only these make a storm */
+    bool is_in_storm;                   /* it went missing together with too many others */
 
     /* The last word of its cluster. A monitor reports a host only once until it has joined again,
      * so that word stands while other signs of life outweigh it. */
@@ -118,9 +119,7 @@ typedef struct {
     char *cause;                 /* (nullable) human-readable */
     MskHostState state_if_alive; /* of suspect and fencing: where a false alarm leads */
     MskRecordTime evacuating_at; /* when its last evacuation began */
-    MskRecordTime
-        left_service_at; /* missing_since of the last failure that took it out of service */
-    bool has_open_moves; /* Nova may still be working on some, or has lost them */
+    bool has_open_moves;         /* Nova may still be working on some, or has lost them */
 
     MskAttempts attempts;
     char *notification_uuid; /* (nullable) the receipt of its last recovery */

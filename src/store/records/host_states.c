@@ -8,7 +8,7 @@
 
 #define RECORD(r)                                                                                  \
     r "state, " r "since, " r "cause, " r "state_if_alive, " r "evacuating_at, " r                 \
-      "left_service_at, " r "has_open_moves, " r "maintenance, " r "cancelled, " r                 \
+      "failed_in_service_at, " r "has_open_moves, " r "maintenance, " r "cancelled, " r            \
       "cancelled_outage, " r "release_state, " r "alive_at, " r "alive_source, " r "absence, " r   \
       "missing_since, " r "standing_report, " r "reported_at, " r "fresh_until, " r                \
       "proof_kind, " r "proof_source, " r "proof_at, " r "off_at, " r "service_failed_at, " r      \
@@ -95,7 +95,7 @@ read_status(MskDbStatement *row)
     self->cause = msk_db_dup(row, column++);
     self->state_if_alive = state_from_name(msk_db_text(row, column++));
     self->evacuating_at.us = msk_db_int(row, column++);
-    self->left_service_at.us = msk_db_int(row, column++);
+    evidence->failed_in_service_at.us = msk_db_int(row, column++);
     self->has_open_moves = msk_db_int(row, column++) != 0;
     self->wish.maintenance = msk_db_int(row, column++) != 0;
     self->wish.is_cancelled = msk_db_int(row, column++) != 0;
@@ -378,7 +378,7 @@ values_of(const MskHostRecord *self)
         MSK_DB_T(self->cause),
         MSK_DB_T(msk_host_state_name(self->state_if_alive)),
         MSK_DB_I(self->evacuating_at.us),
-        MSK_DB_I(self->left_service_at.us),
+        MSK_DB_I(evidence->failed_in_service_at.us),
         MSK_DB_I(self->has_open_moves),
         MSK_DB_I(self->wish.maintenance),
         MSK_DB_I(self->wish.is_cancelled),

@@ -281,7 +281,10 @@ cancel_work(MskDb *db, void *data, GError **error)
     MskNotificationStatus status = receipt.notification->status;
     bool is_open = status == MSK_NOTIFICATION_NEW || status == MSK_NOTIFICATION_RUNNING ||
                    status == MSK_NOTIFICATION_ERROR;
-    bool is_hosts = (receipt.is_hosts || (is_open && is_further_report(&receipt))) &&
+    /* Only its last programs are left, but an instance can still arrive on it. */
+    bool is_down = receipt.host != NULL && receipt.host->state == MSK_HOST_DOWN &&
+                   g_strcmp0(receipt.host->notification_uuid, receipt.notification->uuid) == 0;
+    bool is_hosts = (receipt.is_hosts || (is_open && (is_down || is_further_report(&receipt)))) &&
                     !receipt.host->wish.is_cancelled;
 
     if (!is_open && !is_hosts && receipt.instance == NULL) {

@@ -158,13 +158,13 @@ fill(MskRecordChange *change, void *data)
     record->since.us = 1;
     record->state_if_alive = MSK_HOST_DEGRADED;
     record->evacuating_at.us = 5;
-    record->left_service_at.us = 2;
     record->has_open_moves = true;
     record->wish = (MskHostWish){.is_cancelled = true, .is_released = true};
     record->evidence = (MskHostEvidence){.alive_at = {3},
                                          .alive_source = MSK_SIGN_ENGINE,
                                          .absence = MSK_ABSENCE_SILENT,
                                          .missing_since = {8},
+                                         .failed_in_service_at = {2},
                                          .standing_report = MSK_ABSENCE_UNCONFIRMED,
                                          .reported_at = {4},
                                          .fresh_until = {9},
@@ -206,7 +206,7 @@ test_every_field_is_stored(World *self, G_GNUC_UNUSED const void *data)
     g_assert_cmpint(status->evidence.alive_at.us, ==, 3);
     g_assert_cmpint(status->evidence.reported_at.us, ==, 4);
     g_assert_cmpint(status->evacuating_at.us, ==, 5);
-    g_assert_cmpint(status->left_service_at.us, ==, 2);
+    g_assert_cmpint(status->evidence.failed_in_service_at.us, ==, 2);
     g_assert_cmpint(status->evidence.off_at.us, ==, 6);
     g_assert_cmpstr(status->evidence.proof_kind, ==, "confirmed");
     g_assert_cmpstr(status->evidence.proof_source, ==, USERS_TEXT);

@@ -23,7 +23,7 @@ ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS standing_report VARC
 ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS missing_since BIGINT NOT NULL DEFAULT 0;
 ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS fresh_until BIGINT NOT NULL DEFAULT 0;
 ALTER TABLE masakari_c_host_states
-    ADD COLUMN IF NOT EXISTS left_service_at BIGINT NOT NULL DEFAULT 0;
+    ADD COLUMN IF NOT EXISTS failed_in_service_at BIGINT NOT NULL DEFAULT 0;
 ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS alive_source VARCHAR(16);
 ALTER TABLE masakari_c_host_states ADD COLUMN IF NOT EXISTS service_failed_at
     BIGINT NOT NULL DEFAULT 0;
@@ -51,8 +51,8 @@ UPDATE masakari_c_host_states SET state_if_alive = 'in_service' WHERE state_if_a
 UPDATE masakari_c_host_states SET absence = 'failed', standing_report = 'failed',
     missing_since = reported_at
     WHERE state IN ('suspect', 'fencing', 'evacuating', 'down');
-UPDATE masakari_c_host_states SET left_service_at = reported_at
-    WHERE state IN ('evacuating', 'down') AND state_if_alive <> 'returning';
+UPDATE masakari_c_host_states SET failed_in_service_at = reported_at
+    WHERE absence = 'failed' AND state_if_alive <> 'returning' AND maintenance = 0;
 UPDATE masakari_c_host_states SET absence = 'unconfirmed', standing_report = 'unconfirmed'
     WHERE state = 'fencing' AND notification_uuid = '' AND proof_at = 0;
 UPDATE masakari_c_host_states SET service_failed_at = since, next_attempt_at = 9223372036854775807
