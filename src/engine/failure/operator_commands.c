@@ -371,6 +371,10 @@ msk_check_release(const MskHostRecord *status, GError **error)
                       "and rate gates; 'masakari-status hosts' shows what it waits for",
                       msk_host_state_name(state));
     }
+    if (status->host->segment != NULL && !status->host->segment->enabled) {
+        return refuse(status, error, "is not released, as its segment %s is disabled",
+                      status->host->segment->name);
+    }
     return !status->wish.is_released || status->wish.is_cancelled ||
            refuse(status, error,
                   "was already released; 'masakari-status hosts' shows what it waits for");

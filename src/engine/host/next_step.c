@@ -264,7 +264,10 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
     if (is_new_failure || state == MSK_HOST_DEGRADED) {
         record->wish.is_released = false;
         g_clear_pointer(&record->failure, g_free);
-        if (!record->has_open_moves) { /* those belong to the last receipt */
+        /* Open moves belong to the last receipt, and so does the cancellation of a host that is
+         * down. */
+        if (!record->has_open_moves &&
+            !(record->state == MSK_HOST_DOWN && record->wish.is_cancelled)) {
             record->attempts.n_failed = 0;
         }
         /* An attempt for its dead nova-compute may still run, but is not of this failure. */

@@ -108,10 +108,8 @@ was_stopped_in_outage(const MskInstanceWatch *self, const MskInstanceRecord *rec
 {
     const MskRecoveryContext *context = self->job->context;
     const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
-    bool is_stop_known =
-        record->need == MSK_NEED_RESUME
-            ? record->stopped_at.wall_us != 0
-            : record->need == MSK_NEED_RESTART_AFTER_CRASH && has_owners_stop(self, record);
+    bool is_stop_known = record->need == MSK_NEED_RESUME ? record->stopped_at.wall_us != 0
+                                                         : has_owners_stop(self, record);
     g_autoptr(MskServer) server = /* an error leaves it waiting */
         is_stop_known ? msk_compute_get_server(context->compute, NULL, &ref, NULL) : NULL;
 

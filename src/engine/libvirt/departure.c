@@ -61,6 +61,17 @@ was_lost_on(const MskSighting *sighting, const GPtrArray *down)
     return false;
 }
 
+bool
+msk_was_lost_elsewhere(const MskGuestSearch *search, const GPtrArray *down)
+{
+    for (unsigned i = 0; i < search->sightings->len; i++) {
+        if (was_lost_on(&g_array_index(search->sightings, MskSighting, i), down)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* An outage that is not recorded yet is the newest. */
 static bool
 was_heard_later(const MskKvmHost *host, const MskKvmHost *other)

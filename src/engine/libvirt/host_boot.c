@@ -2,6 +2,7 @@
 #include "engine/libvirt/host_boot.h"
 
 #include "base/error.h"
+#include "engine/libvirt/departure.h"
 #include "engine/libvirt/guest_search.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/instance_records.h"
@@ -47,10 +48,15 @@ define_again(MskHostReading *reading, const MskPlacement *placement, bool *ret_i
         msk_guest_search(reading->context->compute, NULL, reading->hosts, &source, placement->uuid,
                          MSK_SEARCH_QUICK);
     MskServerRef ref = {.uuid = placement->uuid, .host = reading->host->name};
+    g_autoptr(GPtrArray) down = NULL;
     g_autoptr(GError) error = NULL;
 
-    *ret_is_defined = search.runs == NULL;
-    if (search.runs != NULL ||
+    if (!MSK_READING_STORE(reading, msk_store_down_list, NULL, &down)) {
+        return false;
+    }
+    /* Otherwise it was migrated before the host died, and the inventory follows it. */
+    *ret_is_defined = search.runs == NULL && !msk_was_lost_elsewhere(&search, down);
+    if (!*ret_is_defined ||
         msk_reading_clean_up(reading, MSK_ACT_DEFINE, ref.uuid, placement->definition, &error)) {
         return true;
     }
