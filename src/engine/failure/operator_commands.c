@@ -133,12 +133,17 @@ can_be_confirmed(const MskHostRecord *status, MskRecordTime now, GError **error)
         return refuse(status, error, "is not recovered, as its segment %s is disabled",
                       status->host->segment->name);
     }
-    /* Its nova-compute can take that long to report. */
-    if (msk_host_is_alive(status) && status->evidence.alive_source == MSK_SIGN_BOOT &&
+    MskSign sign = status->evidence.alive_source;
+
+    /* After a boot, its nova-compute can take that long to report. */
+    if (msk_host_is_alive(status) &&
+        (sign == MSK_SIGN_BOOT || sign == MSK_SIGN_CLUSTER || sign == MSK_SIGN_MONITOR) &&
         msk_age_us(status->evidence.alive_at, now) < MSK_NOVA_DOWN_US) {
         return refuse(status, error,
-                      "has just booted, so its instances may be running; nothing was changed. "
-                      "Power it off, and run this command again a minute later");
+                      "was alive less than a minute ago (%s), so its instances may be running; "
+                      "nothing was changed. "
+                      "Power it off, and run this command again a minute later",
+                      msk_sign_text(sign));
     }
     if (msk_host_state_is_failed(status->state) && proof.kind == MSK_PROOF_CONFIRMED &&
         !status->wish.is_cancelled && msk_proof_is_fresh(&proof, now.us)) {

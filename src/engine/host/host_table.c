@@ -173,7 +173,7 @@ refresh(MskHostTable *self, bool with_sizes, GError **error)
 
 /* A dead host has on_maintenance only from its evacuation on, and an operator may have cleared it.
  * @segment_uuid: (nullable) NULL for all hosts.
- * @failed_after: a host that has failed after this time still counts. */
+ * @failed_after: a host that has failed in service after this time still counts. */
 static unsigned
 count_in_service(const MskHostTable *self, const char *segment_uuid, MskRecordTime failed_after)
 {
@@ -184,9 +184,12 @@ count_in_service(const MskHostTable *self, const char *segment_uuid, MskRecordTi
 
     for (unsigned i = 0; i < self->overview.troubled->len && n > 0; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
+        const MskHostEvidence *evidence = &status->evidence;
+        bool has_failed = msk_host_state_is_failed(status->state) ||
+                          (evidence->standing_report != MSK_ABSENCE_NONE &&
+                           msk_is_later(evidence->reported_at, failed_after));
         bool was_dead = msk_host_record_awaits_boot(status) ||
-                        (msk_host_state_is_failed(status->state) &&
-                         !msk_is_later(status->evidence.missing_since, failed_after));
+                        (has_failed && !msk_is_later(evidence->failed_in_service_at, failed_after));
 
         if (was_dead && !status->host->on_maintenance &&
             (segment_uuid == NULL ||

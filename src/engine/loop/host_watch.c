@@ -254,10 +254,21 @@ store_arrival(MskRecordChange *change, void *data)
 {
     const MskHostRecord *seen = data;
     const MskHostRecord *record = change->host;
+    const MskInstanceNotice notice = {.kind = MSK_NOTICE_LEFT_BEHIND,
+                                      .happened_at = change->now,
+                                      .generated_at = change->wall,
+                                      .received_at = change->wall};
 
-    return record->since.us == seen->since.us && !record->wish.maintenance &&
-           !record->attempts.is_claimed &&
-           msk_host_recover_again(change, "an instance that should run was found on it");
+    if (record->since.us != seen->since.us || record->wish.maintenance ||
+        record->attempts.is_claimed ||
+        !msk_host_recover_again(change, "an instance that should run was found on it")) {
+        return false;
+    }
+    /* The next attempt may fail before it lists the instance, which must not be found anew then. */
+    if (record->state == MSK_HOST_EVACUATING) {
+        msk_instance_record_note(change->instance, &notice, change->now);
+    }
+    return true;
 }
 
 /* The source of a cold migration or a resize hands the instance over even if the target has died
@@ -280,7 +291,8 @@ check_arrivals(const MskJob *job)
 
         if (instance->changed_us > MAX(listed_us, 0) &&
             needs_evacuation(job, &settings, instance)) {
-            const MskRecordScope scope = {.host_uuid = record->host->uuid};
+            const MskRecordScope scope = {.host_uuid = record->host->uuid,
+                                          .instance_uuid = instance->uuid};
 
             (void) msk_records_change(context, &job->lease, &scope, store_arrival, job->data, NULL,
                                       NULL); /* or the next check does it */
