@@ -198,9 +198,12 @@ locate(const MskInstanceWatch *self, const MskInstanceRecord *record, const MskI
                           ((record->need >= MSK_NEED_RESTART_AFTER_CRASH || is_after_attempt) &&
                            !is_left_stopped)) &&
                          record->stopped_at.wall_us != 0;
+    /* No monitor reports a save. The shutdown of a host can save its guests too. */
+    bool was_saved =
+        server->stop_reason == MSK_STOP_SAVED && record->need < MSK_NEED_START_AFTER_BOOT;
 
     if (is_parked && server->vm_state == MSK_VM_STOPPED && server->task_state == NULL &&
-        (was_shut_down || has_owners_stop(self, record))) {
+        (was_shut_down || was_saved || has_owners_stop(self, record))) {
         return MSK_WHERE_STOPPED;
     }
     /* A guest that hangs runs for its hypervisor, and Nova's record lags that. */

@@ -356,8 +356,11 @@ act_on_record(MskNovaMove *self)
     facts->migrations_known = self->migrations == MSK_MIGRATIONS_JUST_READ ||
                               (self->migrations == MSK_MIGRATIONS_OF_PLAN &&
                                facts->phase == MSK_EVACUATION_NOT_REQUESTED);
+    /* For the next record. While a cell hangs, the check of the host can outlast each list. */
     if (self->migrations == MSK_MIGRATIONS_JUST_READ) {
-        self->migrations = MSK_MIGRATIONS_OUTDATED; /* for the next record */
+        bool is_quiet = facts->open == MSK_OPEN_NONE && !msk_server_is_being_rebuilt(facts->server);
+
+        self->migrations = is_quiet ? MSK_MIGRATIONS_OF_PLAN : MSK_MIGRATIONS_OUTDATED;
     }
     do {
         facts->wanted = self->row->wanted;

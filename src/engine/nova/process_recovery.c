@@ -121,17 +121,17 @@ disable(Process *self)
         msk_recovery_event(recovery, MSK_EVENT_DISABLING, NULL);
     }
     for (;;) {
-        MskComputeCall call = {0};
+        MskComputeCall call = msk_recovery_read(recovery);
         g_autoptr(GError) error = NULL;
-
-        /* Check before each request: while a hook was running or Nova was unreachable, the host
-         * may have failed and been returned to service. */
-        if (!is_needed(recovery) || !msk_recovery_may_change(recovery, &call)) {
-            return false;
-        }
         g_autoptr(MskComputeService) service =
             msk_compute_get_service(compute, &call, self->host, MSK_NOVA_COMPUTE, &error);
 
+        /* Check before each request: while a hook was running or Nova was slow or unreachable, the
+         * host may have failed and been returned to service. */
+        if (!is_needed(recovery) ||
+            (service != NULL && !msk_recovery_may_change(recovery, &call))) {
+            return false;
+        }
         if (service != NULL && !service->enabled && !requested) {
             msk_recovery_event(recovery, MSK_EVENT_WAS_DISABLED, NULL);
             return true;
