@@ -20,7 +20,12 @@ add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
     if (msk_vouch_for_own_host(self->context, record, now)) {
         return true;
     }
-    bool joins_storm = self->is_in_storm && msk_host_state_is_undecided(record->state) &&
+    /* A host that lives while its cluster has lost it counts towards the storm too. */
+    bool is_cut_off = record->evidence.standing_report != MSK_ABSENCE_NONE &&
+                      !record->host->on_maintenance && record->state == MSK_HOST_IN_SERVICE &&
+                      msk_host_is_alive(record);
+    bool joins_storm = self->is_in_storm &&
+                       (msk_host_state_is_undecided(record->state) || is_cut_off) &&
                        !record->evidence.is_in_storm && !record->wish.is_released;
 
     record->evidence.is_in_storm = record->evidence.is_in_storm || joins_storm;

@@ -47,12 +47,15 @@ msk_reading_stored(MskHostReading *self, MskStoreResult result, GError **error)
     if (result == MSK_STORE_FAILED) {
         msk_reading_problem(self, "its instances cannot be recorded: %s", (*error)->message);
     }
+    if (result == MSK_STORE_FAILED || result == MSK_STORE_IN_USE) {
+        self->is_incomplete = true;
+    }
     g_clear_error(error);
     return result == MSK_STORE_DONE;
 }
 
 MskVmState
-msk_reading_state(const MskHostReading *self, const char *uuid)
+msk_reading_state(MskHostReading *self, const char *uuid)
 {
     MskServerRef ref = {.uuid = uuid, .host = self->host->name};
     g_autoptr(GError) error = NULL;
@@ -60,6 +63,7 @@ msk_reading_state(const MskHostReading *self, const char *uuid)
         msk_compute_get_server(self->context->compute, NULL, &ref, &error);
 
     if (server == NULL) {
+        self->is_incomplete = true;
         log_debug("Instance %s is left to the next reading of host %s: %s", uuid, ref.host,
                   error->message);
     }

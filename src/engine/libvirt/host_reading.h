@@ -20,6 +20,7 @@ typedef struct {
      * and stored for `masakari-status doctor`. */
     char *problem;
     const char *problem_kind; /* (static) the same for one cause, whatever libvirt's words are */
+    bool is_incomplete;       /* it has left something to the next reading, perhaps an arrival */
 } MskHostReading;
 
 void msk_reading_clear(MskHostReading *self);
@@ -46,7 +47,7 @@ bool msk_reading_stored(MskHostReading *self, MskStoreResult result, GError **er
 
 /** msk_reading_state: asks the host again, as the listing can be some seconds old. Blocks.
  *  Returns: MSK_VM_OTHER without an answer. */
-MskVmState msk_reading_state(const MskHostReading *self, const char *uuid);
+MskVmState msk_reading_state(MskHostReading *self, const char *uuid);
 
 /** msk_reading_clean_up: a request to the host, through the permit. Blocks.
  *  @definition: (nullable) of DEFINE. @error: as of msk_job_act(). */

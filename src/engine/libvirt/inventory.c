@@ -303,6 +303,8 @@ follow_other_domain(const Update *self, const MskGuest *guest)
         msk_follow_stopped_copy(reading, placement, guest, record);
     } else if (state != MSK_VM_OTHER) {
         msk_follow_arrival(reading, placement);
+    } else {
+        reading->is_incomplete = true; /* it may be arriving */
     }
     return true;
 }
@@ -460,8 +462,10 @@ follow_host(MskHostReading *reading, const MskNode *node, MskLastReading *ret)
         ret->outage_before_boot = last->outage;
         ret->read_after_before_boot = last->read_after;
     }
-    /* After a boot, transient domains have been defined again. */
-    if ((boot != MSK_BOOT_NEW || list_guests(reading)) && store_instances(reading, ret)) {
+    /* After a boot, transient domains have been defined again. Only a complete reading shows that
+     * the host has nothing from the hosts that are unreachable. */
+    if ((boot != MSK_BOOT_NEW || list_guests(reading)) && store_instances(reading, ret) &&
+        !reading->is_incomplete) {
         ret->read_after = MAX(last->read_after, last_outage(reading->hosts));
     }
 }

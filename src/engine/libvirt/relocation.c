@@ -220,6 +220,7 @@ msk_follow_arrival(MskHostReading *reading, const MskPlacement *placement)
     MskVmState state = msk_reading_state(reading, placement->uuid);
 
     if (state == MSK_VM_STOPPED || state == MSK_VM_OTHER) {
+        reading->is_incomplete = true;
         return;
     }
     /* An operator has started it here while an I/O error keeps it paused at home. */
@@ -394,7 +395,7 @@ msk_discard_stale_save(MskHostReading *reading, const char *uuid)
 /* Whether an operator has started it on its source again, so that the target has only an outdated
  * copy. Without a boot it may be the process that the evacuation has replaced. */
 static bool
-was_brought_back(const MskHostReading *reading, const MskPlacement *placement)
+was_brought_back(MskHostReading *reading, const MskPlacement *placement)
 {
     if (!msk_is_later(msk_booted_at(&reading->host->last), placement->targeted_at)) {
         return false;
