@@ -75,7 +75,9 @@ msk_manage_host_fence(MskCommandCall *call, GError **error)
                               status->host->name) &&
            msk_request_fence(&who, status->host, error) &&
            msk_manage_say(error,
-                          "Host %s will be fenced and evacuated unless its storage returns first.",
+                          "Host %s will be fenced and evacuated unless its storage returns first. "
+                          "Its monitor and other hosts have to confirm that only it has lost that "
+                          "storage; 'masakari-status hosts' shows what it waits for.",
                           status->host->name) &&
            hand_to_engines(call, status->host, error);
 }

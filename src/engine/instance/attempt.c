@@ -264,6 +264,24 @@ is_enabled(const MskAttempt *self)
             msk_is_true(g_hash_table_lookup(self->server->metadata, settings->ha_enabled_key)));
 }
 
+/* The guest that hung is gone if its host has died while this attempt has waited.
+ * Returns: false when the recovery was stopped. */
+static bool
+note_lost_guest(MskAttempt *self)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    if (self->facts.incident != MSK_INCIDENT_IMPAIRED || self->facts.superseded) {
+        return true;
+    }
+    if (!msk_recovery_read_instance(self->recovery, NULL, self->uuid, &record)) {
+        return false;
+    }
+    self->facts.superseded =
+        msk_down_was_lost_with_host(record) && !msk_down_awaits_shutdown(record);
+    return true;
+}
+
 static MskObserved
 observe(MskAttempt *self)
 {
@@ -499,7 +517,7 @@ msk_attempt_decide(MskAttempt *self)
         if (observed == MSK_OBSERVED_UNVERIFIED && previous != observed) {
             msk_recovery_event(self->recovery, MSK_EVENT_UNVERIFIED, NULL);
         }
-        if (!wait_for_change(self, observed)) {
+        if (!wait_for_change(self, observed) || !note_lost_guest(self)) {
             return MSK_VERDICT_ENDED;
         }
         previous = observed;
