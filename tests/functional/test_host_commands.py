@@ -143,7 +143,7 @@ def test_a_pause_survives_the_engine_and_holds_only_its_segment():
 def test_release_lets_one_host_of_a_storm_pass():
     with ModelNova((*RACK, "cmp4")) as nova, Site(nova) as site:
         site.services.options["host_failure"] = {}
-        site.segment_of("auto", *RACK, "cmp4")
+        path = f"/segments/{site.segment_of('auto', *RACK, 'cmp4')}"
         guests = {name: nova.boot(name) for name in RACK}
         for name in RACK:
             nova.kill_host(name, ago_s=90)
@@ -160,6 +160,10 @@ def test_release_lets_one_host_of_a_storm_pass():
         done(site.services, "recovery release cmp2")
         site.finish(reports["cmp2"])
         assert [nova.evacuations(guests[name]) for name in RACK] == [[], ["done"], []]
+
+        site.rest.put(path, {"segment": {"enabled": False}})
+        result = manage(site.services, "recovery release cmp1")
+        assert result.returncode == 1 and "segment-auto is disabled" in result.stderr
 
 
 def test_options_for_host_failures_take_effect_on_reload():

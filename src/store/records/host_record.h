@@ -57,7 +57,7 @@ typedef struct {
 
     MskAbsence absence;
     MskRecordTime missing_since;
-    MskRecordTime failed_in_service_at; /* the last such missing_since; only these make a storm */
+    MskRecordTime failed_in_service_at; /* its last failure in service; only these make a storm */
     bool is_in_storm;                   /* it went missing together with too many others */
 
     /* The last word of its cluster. A monitor reports a host only once until it has joined again,

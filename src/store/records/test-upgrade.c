@@ -547,6 +547,8 @@ test_states_become_records(void)
         g_assert_cmpint(count(&world, row), >=, !msk_host_record_is_at_rest(record));
         if (states[i].absence != MSK_ABSENCE_NONE) {
             g_assert_cmpint(record->evidence.missing_since.us, ==, 5);
+            g_assert_true(record->evidence.failed_in_service_at.us == 5 ||
+                          record->wish.maintenance);
             g_assert_cmpint(record->evidence.fresh_until.us, ==, 0);
             g_assert_cmpint(record->evidence.is_in_storm, ==,
                             states[i].shown != MSK_HOST_IN_SERVICE);
