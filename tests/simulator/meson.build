@@ -146,6 +146,7 @@ foreach name, arguments : {
   'stop-before-a-restart-is-taken-over': ['--libvirt', '--seed=1252391'],
   'both-hosts-of-an-unread-migration-boot': ['--libvirt', '--seed=1260185'],
   'started-after-a-boot-while-its-hang-is-recovered': ['--libvirt', '--seed=1261749'],
+  'clock-steps-back-between-a-shutdown-and-its-boot': ['--seed=1272185'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

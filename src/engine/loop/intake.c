@@ -361,10 +361,13 @@ note_instance(const Report *self)
     bool is_failure =
         notice.kind != MSK_NOTICE_STOPPED && notice.kind != MSK_NOTICE_STORAGE_RESTORED;
 
-    /* A shutdown is announced only while it lasts, whatever the host's clock has done. */
-    bool is_repeated = notice.kind == MSK_NOTICE_HOST_STOPPING
-                           ? is_same_second && record->need >= MSK_NEED_START_AFTER_BOOT
-                           : record->failed_at.wall_us >= notice.generated_at.wall_us;
+    /* A shutdown is announced only while it lasts, and the boot ends it, whatever the host's clock
+     * has done. */
+    bool is_ordered =
+        notice.kind == MSK_NOTICE_HOST_STOPPING ||
+        (notice.kind == MSK_NOTICE_HOST_BOOTED && record->state == MSK_DOWN_HOST_STOPPING);
+    bool is_repeated = is_ordered ? is_same_second && record->need >= MSK_NEED_START_AFTER_BOOT
+                                  : record->failed_at.wall_us >= notice.generated_at.wall_us;
 
     if (is_failure && notification->uuid == NULL && record->state != MSK_AT_REST && is_repeated) {
         return;
