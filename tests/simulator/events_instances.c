@@ -151,8 +151,12 @@ server_hangs(SimHost *host)
 {
     SimServer *server = server_of(host);
 
+    /* Its hang could not be told from a wait for its disks; see README.md. */
+    bool waits_for_disks = server->paused_by_storage ||
+                           (server->storage_failed_on == server->host && !server->had_io_errors);
+
     if (sim_runs_where_shown(server) && server->vm_state == MSK_VM_ACTIVE &&
-        server->migrating_to == NULL && !server->paused_by_storage) {
+        server->migrating_to == NULL && !waits_for_disks) {
         (cloud.is_libvirt ? sim_guest_halt : sim_halt)(server);
         report_soon(server, server->host, SIM_HANGS);
     }
