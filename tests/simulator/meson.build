@@ -147,6 +147,7 @@ foreach name, arguments : {
   'both-hosts-of-an-unread-migration-boot': ['--libvirt', '--seed=1260185'],
   'started-after-a-boot-while-its-hang-is-recovered': ['--libvirt', '--seed=1261749'],
   'clock-steps-back-between-a-shutdown-and-its-boot': ['--seed=1272185'],
+  'removed-host-is-added-under-another-name': ['--libvirt', '--seed=1273058'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -330,6 +330,11 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
         }
         details->answered_us = msk_now_us();
     }
+    /* The engine forgets a removed host within a minute. */
+    if (self.search.runs != NULL && self.search.runs->host->segment_uuid == NULL &&
+        self.server->vm_state != MSK_VM_STOPPED) {
+        return undecided(&self, "it also runs on a removed host, which may be the same machine");
+    }
     if (self.search.runs != NULL) {
         return moved(details, "it runs on another host");
     }
