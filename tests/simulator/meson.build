@@ -148,6 +148,7 @@ foreach name, arguments : {
   'started-after-a-boot-while-its-hang-is-recovered': ['--libvirt', '--seed=1261749'],
   'clock-steps-back-between-a-shutdown-and-its-boot': ['--seed=1272185'],
   'removed-host-is-added-under-another-name': ['--libvirt', '--seed=1273058'],
+  'errors-from-before-a-boot-are-repeated-in-a-dry-run': ['--seed=1282460'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

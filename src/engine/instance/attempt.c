@@ -264,7 +264,7 @@ is_enabled(const MskAttempt *self)
             msk_is_true(g_hash_table_lookup(self->server->metadata, settings->ha_enabled_key)));
 }
 
-/* The guest that hung is gone if its host has died while this attempt has waited.
+/* The guest that hung is gone if its host has died since this attempt began.
  * Returns: false when the recovery was stopped. */
 static bool
 note_lost_guest(MskAttempt *self)
@@ -362,14 +362,19 @@ read_earlier_shutdown(MskAttempt *self)
     return true;
 }
 
+static bool
+was_started_since_failure(const MskAttempt *self)
+{
+    int64_t skew_us = self->facts.clocks_agree ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US;
+
+    return self->observation.started_us >= self->facts.failed_at.wall_us + skew_us;
+}
+
 /* A program before the stop may stop the guest that hangs, but not one that was started later. */
 static bool
 may_be_stopped_by_hook(const MskAttempt *self)
 {
-    int64_t skew_us = self->facts.clocks_agree ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US;
-
-    return self->facts.incident == MSK_INCIDENT_IMPAIRED &&
-           self->observation.started_us < self->facts.failed_at.wall_us + skew_us &&
+    return self->facts.incident == MSK_INCIDENT_IMPAIRED && !was_started_since_failure(self) &&
            msk_hooks_have_begun(self->recovery, MSK_TASK_STOP);
 }
 
@@ -380,6 +385,9 @@ read_shutdown(MskAttempt *self, MskObserved observed)
         observed == MSK_OBSERVED_AS_NOTIFIED && self->state.own_stop == MSK_OWN_STOP_NONE;
 
     self->facts.shut_down = false;
+    if (self->shutdown_after_us == INT64_MAX && was_started_since_failure(self)) {
+        self->shutdown_after_us = 0; /* the stop that the flow expects was of the guest before */
+    }
     if ((observed != MSK_OBSERVED_FAILED_OR_SHUT_DOWN && !is_untouched) ||
         self->shutdown_after_us == INT64_MAX || may_be_stopped_by_hook(self)) {
         return true;
@@ -485,6 +493,9 @@ msk_attempt_decide(MskAttempt *self)
         return self->verdict;
     }
     for (;;) {
+        if (!note_lost_guest(self)) {
+            return MSK_VERDICT_ENDED;
+        }
         int64_t asked_us = msk_now_us();
         bool has_answered = msk_attempt_read_record(self);
 
@@ -517,7 +528,7 @@ msk_attempt_decide(MskAttempt *self)
         if (observed == MSK_OBSERVED_UNVERIFIED && previous != observed) {
             msk_recovery_event(self->recovery, MSK_EVENT_UNVERIFIED, NULL);
         }
-        if (!wait_for_change(self, observed) || !note_lost_guest(self)) {
+        if (!wait_for_change(self, observed)) {
             return MSK_VERDICT_ENDED;
         }
         previous = observed;

@@ -142,14 +142,17 @@ static bool
 is_outdated(const MskInstanceRecord *self, const MskInstanceNotice *notice)
 {
     MskDownNeed need = notices[notice->kind].need;
-    /* I/O errors after this failure show that the instance was started again in between. */
-    bool has_had_errors_since =
-        self->need == MSK_NEED_RESTART_AFTER_ERRORS && !notice->is_undated &&
-        self->failed_at.wall_us > notice->generated_at.wall_us + G_USEC_PER_SEC;
+    bool is_older = !notice->is_undated &&
+                    self->failed_at.wall_us > notice->generated_at.wall_us + G_USEC_PER_SEC;
+    /* I/O errors after this failure show that the instance was started again in between. A boot
+     * has ended the process that had errors before it. */
+    bool is_replaced =
+        is_older && (self->need == MSK_NEED_RESTART_AFTER_ERRORS ||
+                     (need == MSK_NEED_RESTART_AFTER_ERRORS && self->ran_until_boot));
 
     return (self->state == MSK_DOWN_WAITING || self->state == MSK_DOWN_RECOVERING) &&
            !self->is_superseded && need < MSK_NEED_START_AFTER_BOOT && self->need > need &&
-           (has_had_errors_since || msk_is_later(self->started_at, notice->happened_at));
+           (is_replaced || msk_is_later(self->started_at, notice->happened_at));
 }
 
 static void
