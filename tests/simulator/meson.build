@@ -149,6 +149,7 @@ foreach name, arguments : {
   'clock-steps-back-between-a-shutdown-and-its-boot': ['--seed=1272185'],
   'removed-host-is-added-under-another-name': ['--libvirt', '--seed=1273058'],
   'errors-from-before-a-boot-are-repeated-in-a-dry-run': ['--seed=1282460'],
+  'outage-from-before-a-boot-is-refused': ['--seed=1291388'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

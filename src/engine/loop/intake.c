@@ -369,7 +369,12 @@ note_instance(const Report *self)
     bool is_repeated = is_ordered ? is_same_second && record->need >= MSK_NEED_START_AFTER_BOOT
                                   : record->failed_at.wall_us >= notice.generated_at.wall_us;
 
-    if (is_failure && notification->uuid == NULL && record->state != MSK_AT_REST && is_repeated) {
+    /* An outage lasts beyond later failures, and is repeated only while it does. */
+    bool is_new_outage =
+        notice.kind == MSK_NOTICE_STORAGE_FAILED && record->state != MSK_DOWN_STORAGE_FAILED;
+
+    if (is_failure && notification->uuid == NULL && record->state != MSK_AT_REST && is_repeated &&
+        !is_new_outage) {
         return;
     }
     /* An old notification is an operator's retry. */
