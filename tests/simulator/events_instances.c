@@ -153,7 +153,8 @@ server_hangs(SimHost *host)
 
     /* Its hang could not be told from a wait for its disks; see README.md. */
     bool waits_for_disks = server->paused_by_storage ||
-                           (server->storage_failed_on == server->host && !server->had_io_errors);
+                           (server->storage_failed_on == server->host && !server->had_io_errors) ||
+                           (server->resumed_us != 0 && sim_now_us() - server->resumed_us < SECOND);
 
     if (sim_runs_where_shown(server) && server->vm_state == MSK_VM_ACTIVE &&
         server->migrating_to == NULL && !waits_for_disks) {

@@ -577,7 +577,10 @@ rebuild_on(const Job *job, SimHost *target)
         cloud.next_rebuild_us = MAX(cloud.next_rebuild_us, sim_now_us()) + cloud.rebuild_gap_us;
         sim_sleep(cloud.next_rebuild_us - sim_now_us());
     }
-    sim_sleep(cloud.evacuation_us / 2);
+    for (int64_t until_us = sim_now_us() + cloud.evacuation_us / 2;
+         sim_now_us() < until_us && target->n_deaths == n_deaths;) {
+        sim_sleep(MIN(until_us - sim_now_us(), SECOND));
+    }
     if (target->n_deaths != n_deaths) {
         sim_log("the evacuation of %s has died with %s", server->uuid, target->name);
         server->is_evacuation_lost = true;

@@ -101,6 +101,7 @@ typedef struct {
     const SimHost *lost_with;   /* (nullable) it ran until this host went down */
     const SimHost *last_ran_on; /* of plain KVM hosts */
     int64_t by_hand_us;         /* when somebody last started or evacuated it; 0: never */
+    int64_t resumed_us;         /* when an engine last resumed it; 0: never */
     int64_t owner_acted_us;     /* when its owner last stopped or rebuilt it; 0: never */
     int64_t forgotten_crash_us; /* one after which libvirtd went down before it could be read */
     SimOrder order;

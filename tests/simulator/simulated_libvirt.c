@@ -429,6 +429,7 @@ carry_out(const Request *request, GError **error)
     case RESUME:
         note_request(request);
         request->server->paused_by_storage = request->server->storage_failed_on != NULL;
+        request->server->resumed_us = sim_now_us();
         return true;
     case DEFINE:
         return define(request);
