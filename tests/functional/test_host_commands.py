@@ -161,6 +161,8 @@ def test_release_lets_one_host_of_a_storm_pass():
         site.finish(reports["cmp2"])
         assert [nova.evacuations(guests[name]) for name in RACK] == [[], ["done"], []]
 
+        for name in ("cmp1", "cmp3"):  # the API changes no segment with open notifications
+            done(site.services, f"recovery cancel {name}")
         site.rest.put(path, {"segment": {"enabled": False}})
         result = manage(site.services, "recovery release cmp1")
         assert result.returncode == 1 and "segment-auto is disabled" in result.stderr
