@@ -20,10 +20,11 @@ add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
     if (msk_vouch_for_own_host(self->context, record, now)) {
         return true;
     }
-    /* A host that lives while its cluster has lost it counts towards the storm too. */
+    /* A host that lives while its cluster has lost it counts towards the storm too. A later loss of
+     * its storage is another failure. */
     bool is_cut_off = record->evidence.standing_report != MSK_ABSENCE_NONE &&
                       !record->host->on_maintenance && record->state == MSK_HOST_IN_SERVICE &&
-                      msk_host_is_alive(record);
+                      msk_host_is_alive(record) && !msk_host_lacks_storage(record);
     bool joins_storm = self->is_in_storm &&
                        (msk_host_state_is_undecided(record->state) || is_cut_off) &&
                        !record->evidence.is_in_storm && !record->wish.is_released;
