@@ -52,6 +52,7 @@ typedef struct {
     bool request_failed;  /* Nova accepted the last stop or start, and then dropped it */
     int64_t answered_us;  /* when the last answer from Nova or libvirt came, on msk_now_us() */
     int64_t started_us;   /* when it was last started or moved, by Nova's clock; 0: not known */
+    int64_t booted_us;    /* the same for starts alone, as a guest outlasts a move or a snapshot */
     bool has_stayed_off;  /* it was rebuilt or moved while it was off, and not started */
     int64_t ran_from_us;  /* with has_stayed_off: its last start or move before that */
     int64_t heartbeat_us; /* the last one of a nova-compute that did not answer; 0: it answered */

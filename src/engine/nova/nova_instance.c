@@ -429,6 +429,7 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
         return MSK_OBSERVED_MOVED;
     }
     details->started_us = msk_last_start_or_move_us(actions);
+    details->booted_us = msk_last_start_us(actions);
     details->has_stayed_off = server->vm_state == MSK_VM_STOPPED &&
                               msk_was_handled_while_off(actions, &details->ran_from_us);
     details->request_failed = msk_has_last_request_failed(actions);
