@@ -22,9 +22,11 @@ add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
     }
     /* A host that lives while its cluster has lost it counts towards the storm too. A later loss of
      * its storage is another failure. */
+    bool has_lost_storage_since =
+        msk_is_later(record->storage.lost_at, record->evidence.reported_at);
     bool is_cut_off = record->evidence.standing_report != MSK_ABSENCE_NONE &&
                       !record->host->on_maintenance && record->state == MSK_HOST_IN_SERVICE &&
-                      msk_host_is_alive(record) && !msk_host_lacks_storage(record);
+                      msk_host_is_alive(record) && !has_lost_storage_since;
     bool joins_storm = self->is_in_storm &&
                        (msk_host_state_is_undecided(record->state) || is_cut_off) &&
                        !record->evidence.is_in_storm && !record->wish.is_released;
