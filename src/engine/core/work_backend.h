@@ -41,9 +41,10 @@ msk_seen_clear(MskSeen *self)
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskSeen, msk_seen_clear)
 
+#define MSK_CRASHED_OBSTACLE "it has crashed; repeat the move back when it runs again"
+
 /* QEMU can abort when it migrates a paused guest that has not run since its last migration, and
  * nothing tells whether a guest has. */
-#define MSK_CRASHED_OBSTACLE "it has crashed; repeat the move back when it runs again"
 #define MSK_PAUSED_OBSTACLE                                                                        \
     "it is paused, and QEMU can crash when it migrates a paused guest; resume it first"
 
