@@ -32,6 +32,9 @@ CIB = """<configuration><resources><primitive id="d" class="stonith" type="fence
 <instance_attributes id="a"><nvpair id="p" name="ip" value="192.0.2.1"/></instance_attributes>
 </primitive></resources></configuration>
 """
+# The monitor logs "are watched" before it dates its first sight of a host, and an older fencing
+# is no proof.
+WATCHED = "host h3: it is up"
 
 
 class Pacemaker:
@@ -108,7 +111,7 @@ def test_an_answer_that_cannot_be_used(it, spoil, message):
     """It is said once, and the monitor goes on once there is a better one."""
     answer = it.pacemaker.has()
     it.start_monitor()
-    it.wait_log("are watched")
+    it.wait_log(WATCHED)
     it.pacemaker.tell("crm_mon.xml", spoil(answer))
     it.wait_log(message)
     it.pacemaker.has(down=["h3"])
@@ -120,7 +123,7 @@ def test_only_a_third_400_is_final(it):
     """A released API does not know the details of a proof, and a Python API not even "fenced"."""
     it.pacemaker.has(fences=True)
     it.start_monitor()
-    it.wait_log("are watched")
+    it.wait_log(WATCHED)
     it.mode("400 400 400 202")
     it.pacemaker.has(down=["h3"], fenced=["h3"], fences=True)
     it.wait_log("is dropped, because the API rejected it (400)")
@@ -170,7 +173,7 @@ def test_a_clock_that_jumps(it, step):
     it.pacemaker.has(fences=True)
     it.start_monitor(env={"LD_PRELOAD": str(BUILD / "tests" / "kit" / "clock_shift.so"),
                           "MSK_CLOCK_SHIFT": str(clock)})
-    it.wait_log("are watched")
+    it.wait_log(WATCHED)
     with open(clock, "r+b") as file:
         file.write(struct.pack("=q", step))
     looks = len(it.pacemaker.lines("looks"))
@@ -191,7 +194,7 @@ def test_a_report_keeps_its_age_when_the_clock_jumps(it, step):
                "MSK_CLOCK_SHIFT": str(clock)}
     it.pacemaker.has(fences=True)
     it.start_monitor(env=shifted)
-    it.wait_log("are watched")
+    it.wait_log(WATCHED)
     it.mode("503")
     it.pacemaker.has(down=["h3"], fenced=["h3"], fences=True)
     before = it.wait_posts(1)[0]["body"]["notification"]
@@ -215,7 +218,7 @@ def test_the_device_is_queried_again_for_a_report_after_maintenance(it):
     it.host.path("/usr/sbin/fence_apc").write_text("#!/bin/sh\nexit 2\n")
     it.pacemaker.has(fences=True)
     it.start_monitor()
-    it.wait_log("are watched")
+    it.wait_log(WATCHED)
     it.mode("maintenance maintenance maintenance 202")
     it.pacemaker.has(down=["h3"], fences=True)
     posts = it.wait_posts(4, 120)
@@ -238,7 +241,7 @@ def test_a_fence_device_that_hangs_delays_no_other(it):
     it.options["host"]["ipmi_timeout"] = 30
     it.pacemaker.has(fences=True)
     it.start_monitor()
-    it.wait_log("are watched")
+    it.wait_log(WATCHED)
     it.pacemaker.has(down=["h1", "h3"], fences=True)
     it.wait_host_reports(("h3", "STOPPED"))
     assert it.posts()[0]["body"]["notification"]["payload"]["fenced"]
@@ -249,7 +252,7 @@ def test_a_configuration_that_cannot_be_used(it):
     it.pacemaker.tell("cib.xml", CIB[:-30])
     it.pacemaker.has(fences=True)
     it.start_monitor()
-    it.wait_log("are watched")
+    it.wait_log(WATCHED)
     it.pacemaker.has(down=["h3"], fences=True)
     payload = it.wait_posts(1)[0]["body"]["notification"]["payload"]
     assert payload == {"event": "STOPPED", "cluster_status": "OFFLINE", "host_status": "UNKNOWN"}
