@@ -50,7 +50,6 @@ typedef struct {
     int64_t deadline_us;
 } MskNovaMove;
 
-bool msk_nova_record_has_failed_before(const MskNovaRecord *self);
 MskOutcome msk_nova_move_read_server(MskNovaMove *self);
 MskOutcome msk_nova_move_read_migrations(MskNovaMove *self);
 MskWanted msk_nova_move_find_wanted(MskNovaMove *self);

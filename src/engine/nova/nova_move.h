@@ -20,6 +20,9 @@ typedef struct {
 /** msk_nova_record_may_be_leaving: whether an evacuation may not have ended for the server. */
 bool msk_nova_record_may_be_leaving(const MskNovaRecord *self);
 
+/** msk_nova_record_has_failed_before: whether it is in ERROR, and an evacuation of it has ended. */
+bool msk_nova_record_has_failed_before(const MskNovaRecord *self);
+
 /** msk_nova_record_new: @migrations: (element-type MskMigration) of its host, read before it. */
 MskNovaRecord *msk_nova_record_new(const MskServer *server, const GPtrArray *migrations,
                                    int64_t read_us);

@@ -12,13 +12,17 @@
 #include "engine/plan/instance_rules.h"
 #include "engine/settings/time_limits.h"
 
-/* Returns: how many of its last actions are evacuations. If that is not known, it is better
- * evacuated than forgotten. */
+/* Returns: how many of its last actions are evacuations. If its actions do not tell, any evacuation
+ * from its host counts as one: it is better evacuated than forgotten. */
 static unsigned
-count_last_evacuations(MskCompute *compute, const MskComputeCall *listing, const MskServer *server)
+count_last_evacuations(MskCompute *compute, const MskComputeCall *listing,
+                       const MskNovaRecord *record)
 {
     MskComputeCall call = {.request_id = listing->request_id};
-    g_autoptr(GPtrArray) actions = msk_compute_list_actions(compute, &call, server->uuid, NULL);
+    g_autoptr(GPtrArray) actions =
+        msk_compute_list_actions(compute, &call, record->server->uuid, NULL);
+    bool was_evacuated =
+        msk_nova_record_has_failed_before(record) || msk_nova_record_may_be_leaving(record);
     unsigned n = 0;
 
     for (unsigned i = 0; actions != NULL && i < actions->len; i++) {
@@ -31,7 +35,7 @@ count_last_evacuations(MskCompute *compute, const MskComputeCall *listing, const
             return n;
         }
     }
-    return MAX(n, 1);
+    return MAX(n, was_evacuated ? 1 : 0);
 }
 
 static MskReason
@@ -153,17 +157,14 @@ msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call, cons
 
     for (unsigned i = 0; i < servers->len; i++) {
         const MskServer *server = g_ptr_array_index(servers, i);
-        unsigned n_failed_moves = server->vm_state == MSK_VM_ERROR
-                                      ? count_last_evacuations(context->compute, call, server)
-                                      : 0;
-
         /* Its move reads a record again that is as old as this. */
         int64_t age_us = may_have_left(server, migrations) ? MSK_DECISION_LIFETIME_US : 0;
+        MskNovaRecord *record = msk_nova_record_new(server, migrations, read_us - age_us);
+        unsigned n_failed_moves = server->vm_state == MSK_VM_ERROR
+                                      ? count_last_evacuations(context->compute, call, record)
+                                      : 0;
 
-        g_ptr_array_add(instances,
-                        new_instance(&rules,
-                                     msk_nova_record_new(server, migrations, read_us - age_us),
-                                     n_failed_moves));
+        g_ptr_array_add(instances, new_instance(&rules, record, n_failed_moves));
     }
     return instances;
 }
