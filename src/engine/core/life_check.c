@@ -20,10 +20,11 @@ add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
     if (msk_vouch_for_own_host(self->context, record, now)) {
         return true;
     }
-    /* A host that lives while its cluster has lost it counts towards the storm too. A later loss of
-     * its storage is another failure. */
+    /* A host that lives while its cluster has lost it counts towards the storm too. A loss of its
+     * storage after that storm is another failure. */
     bool has_lost_storage_since =
-        msk_is_later(record->storage.lost_at, record->evidence.reported_at);
+        msk_is_later(record->storage.lost_at, msk_time_add(record->evidence.reported_at,
+                                                           self->check->settings->storm_window_us));
     bool is_cut_off = record->evidence.standing_report != MSK_ABSENCE_NONE &&
                       !record->host->on_maintenance && record->state == MSK_HOST_IN_SERVICE &&
                       msk_host_is_alive(record) && !has_lost_storage_since;
