@@ -367,8 +367,7 @@ was_started_since_failure(const MskAttempt *self)
 {
     int64_t skew_us = self->facts.clocks_agree ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US;
 
-    return !self->observation.has_stayed_off &&
-           self->observation.booted_us >= self->facts.failed_at.wall_us + skew_us;
+    return self->observation.booted_us >= self->facts.failed_at.wall_us + skew_us;
 }
 
 /* A program before the stop may stop the guest that hangs, but not one that was started later. */

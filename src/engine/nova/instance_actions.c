@@ -137,9 +137,21 @@ find_last(const GPtrArray *actions, unsigned effects)
 int64_t
 msk_last_start_us(const GPtrArray *actions)
 {
-    const MskServerAction *last = find_last(actions, STARTS | REBUILDS | EVACUATES);
+    return msk_last_start_until_us(actions, INT64_MAX);
+}
 
-    return last != NULL ? time_of(last) : 0;
+int64_t
+msk_last_start_until_us(const GPtrArray *actions, int64_t until_us)
+{
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if (action->by_user && (effect_of(action) & (STARTS | REBUILDS | EVACUATES)) != 0 &&
+            time_of(action) <= until_us) {
+            return time_of(action);
+        }
+    }
+    return 0;
 }
 
 bool

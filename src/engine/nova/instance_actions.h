@@ -28,6 +28,9 @@ MskOwnerWish msk_owner_wish(const GPtrArray *actions, MskWishContext context);
  *  count, as no notification can be about an earlier process. */
 int64_t msk_last_start_us(const GPtrArray *actions);
 
+/** msk_last_start_until_us: the same, without the actions after @until_us. */
+int64_t msk_last_start_until_us(const GPtrArray *actions, int64_t until_us);
+
 /** msk_last_start_or_move_us: Returns: when it last may have got a new QEMU process, which a live
  *  migration and a snapshot give it without booting it; or 0. */
 int64_t msk_last_start_or_move_us(const GPtrArray *actions);

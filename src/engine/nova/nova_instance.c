@@ -429,9 +429,12 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
         return MSK_OBSERVED_MOVED;
     }
     details->started_us = msk_last_start_or_move_us(actions);
-    details->booted_us = msk_last_start_us(actions);
     details->has_stayed_off = server->vm_state == MSK_VM_STOPPED &&
                               msk_was_handled_while_off(actions, &details->ran_from_us);
+    /* A rebuild of an instance that is off boots no guest. */
+    details->booted_us = details->has_stayed_off
+                             ? msk_last_start_until_us(actions, details->ran_from_us)
+                             : msk_last_start_us(actions);
     details->request_failed = msk_has_last_request_failed(actions);
     if (details->is_elsewhere && !query.stopped_by_recovery && !query.started_by_recovery &&
         details->started_us < earliest_failure_us(recovery) && is_unprotected(recovery, server)) {
