@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/core/host_backend.h"
+#include "engine/core/life_check.h"
 #include "engine/core/records.h"
 #include "engine/host/host_table.h"
 #include "engine/host/liveness.h"
@@ -31,6 +32,23 @@ read_status(MskRecovery *recovery, const char *name)
                : NULL;
 }
 
+/* The record of a host shows its boot only after the next check of its heartbeats. */
+static bool
+may_have_booted(MskRecovery *recovery, const MskHostRecord *status)
+{
+    MskHostSettings settings = msk_records_settings(recovery->context, status);
+    g_auto(MskHostView) view = {0};
+    g_autoptr(GError) error = NULL;
+    MskLifeCheck check;
+
+    if (msk_check_life(recovery->context, NULL, status->host, &settings, MSK_GATE_POLL_US, &view,
+                       &check, &error) == MSK_STORE_FAILED) {
+        msk_recovery_failed(recovery, error);
+        return true;
+    }
+    return check.life.is_undecided || (view.status != NULL && msk_host_is_alive(view.status));
+}
+
 /* Whether a request that waits in RabbitMQ for @name will not be taken for a while.
  * @status: (nullable) */
 static bool
@@ -45,7 +63,7 @@ stays_off(MskRecovery *recovery, const char *name, const MskHostRecord *status)
                             status->state == MSK_HOST_DOWN || msk_host_record_awaits_boot(status);
 
     if (msk_proof_stays_off(&proof) && has_passed_gates) {
-        return true;
+        return !may_have_booted(recovery, status);
     }
     MskLife life =
         recovery->context->host_backend->liveness(recovery->context, name, MSK_RETURN_POLL_US);
