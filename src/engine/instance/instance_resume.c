@@ -23,6 +23,10 @@ request(MskAttempt *self, bool paused, bool *ret_accepted)
         msk_attempt_note_failure(self, error);
     }
     self->n_starts += paused ? 0 : 1;
+    /* A pause that is still on its way would follow the unpause. */
+    if (paused && call.effect_unknown && !msk_attempt_pause(self, MSK_SETTLE_US)) {
+        return false;
+    }
     /* Also after a success: if the storage is still broken, the instance pauses again at once. */
     return msk_attempt_back_off(self, call.retry_after_s);
 }
