@@ -150,6 +150,9 @@ foreach name, arguments : {
   'removed-host-is-added-under-another-name': ['--libvirt', '--seed=1273058'],
   'errors-from-before-a-boot-are-repeated-in-a-dry-run': ['--seed=1282460'],
   'outage-from-before-a-boot-is-refused': ['--seed=1291388'],
+  'pause-whose-answer-is-lost': ['--seed=1311705'],
+  'stopped-server-is-evacuated-to-a-host-that-dies': ['--libvirt', '--seed=1311925'],
+  'target-boots-before-a-lost-evacuation-is-repeated': ['--seed=1321089'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

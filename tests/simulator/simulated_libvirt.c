@@ -357,6 +357,9 @@ define(const Request *request)
     }
     domain->definition = request->definition;
     owners[index_of(server)].moved_to = request->host;
+    if (server->wish == SIM_WISH_OFF) {
+        server->last_ran_on = request->host; /* no start will follow that moves it there */
+    }
     update(server);
     return true;
 }
