@@ -229,6 +229,24 @@ def test_a_host_with_only_excluded_instances_needs_no_segment():
     assert not any("amphora" in line and not line.startswith("OK") for line in lines), lines
 
 
+def test_only_an_error_that_no_evacuation_has_caused_is_ignored():
+    with ModelNova() as nova, Site(nova, **ONE_ATTEMPT) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        site.services.options["host_failure"]["ignore_instances_in_error_state"] = "true"
+        uuids = {name: nova.boot("cmp1", name) for name in ("broken", "arrived", "stranded")}
+        nova.owner_did(uuids["broken"], "reboot", vm_state="error")
+        nova.owner_did(uuids["arrived"], "evacuate", vm_state="error")
+        nova.owner_did(uuids["stranded"], "evacuate", vm_state="error")
+        nova.servers[uuids["stranded"]].actions[0]["message"] = "Error"
+        expected = {"broken": ("stays", "in_error"), "arrived": ("stays", "in_error"),
+                    "stranded": BACK}
+        shown = json.loads(run_status(site.services, "instances", "--json").stdout)["instances"]
+        assert fates({row["name"]: row for row in shown}) == expected
+        assert fates(what_if(site.services, "cmp1")[1]) == expected
+        fail(site, "cmp1")
+        assert [name for name, uuid in uuids.items() if nova.evacuations(uuid)] == ["stranded"]
+
+
 def test_instances_and_the_gauges_agree():
     port = free_port()
 

@@ -12,8 +12,9 @@
 #include "engine/plan/instance_rules.h"
 #include "engine/settings/time_limits.h"
 
-/* Returns: how many of its last actions are evacuations. If its actions do not tell, any evacuation
- * from its host counts as one: it is better evacuated than forgotten. */
+/* Returns: how many of its last actions are evacuations, without the one that has brought it to its
+ * host. If its actions do not tell, any evacuation from its host counts as one: it is better
+ * evacuated than forgotten. */
 static unsigned
 count_last_evacuations(MskCompute *compute, const MskComputeCall *listing,
                        const MskNovaRecord *record)
@@ -29,7 +30,7 @@ count_last_evacuations(MskCompute *compute, const MskComputeCall *listing,
         const MskServerAction *action = g_ptr_array_index(actions, i);
         bool is_evacuation = g_strcmp0(action->name, "evacuate") == 0;
 
-        if (is_evacuation && (n == 0 || action->failed)) {
+        if (is_evacuation && (action->failed || (n == 0 && was_evacuated))) {
             n++;
         } else if (g_strcmp0(action->name, "lock") != 0 && g_strcmp0(action->name, "unlock") != 0) {
             return n;
@@ -185,7 +186,13 @@ msk_nova_list_all_instances(const MskRecoveryContext *context, MskSurvey *survey
 
             record->server = g_ptr_array_steal_index_fast(servers, i - 1);
             host->instances = host->instances != NULL ? host->instances : new_instances();
-            g_ptr_array_add(host->instances, new_instance(&rules, record, false));
+            /* That takes a query, so it is asked only where it decides whether it stays. */
+            unsigned n_failed_moves =
+                server->vm_state == MSK_VM_ERROR && rules.host.ignore_error_instances
+                    ? count_last_evacuations(context->compute, &survey->call, record)
+                    : 0;
+
+            g_ptr_array_add(host->instances, new_instance(&rules, record, n_failed_moves));
         }
     }
     return servers != NULL;
