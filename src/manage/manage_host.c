@@ -163,7 +163,8 @@ msk_manage_instance_give_up(MskCommandCall *call, GError **error)
     if (records->len == 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "no instance with the UUID or the name %s waits for its recovery; nothing was "
-                    "changed. 'masakari-status hosts' lists those that do",
+                    "changed. 'masakari-status hosts' lists those that do. An instance of a dead "
+                    "host waits only after an attempt to evacuate it; to keep it off, stop it",
                     typed);
         return false;
     }
@@ -225,8 +226,8 @@ msk_manage_recovery_pause(MskCommandCall *call, GError **error)
     if (result == MSK_STORE_IN_USE) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "%s has already paused the recovery of %s %s; nothing was changed. To replace "
-                    "that pause, run 'masakari-manage recovery resume' first",
-                    pause->user, scope, end);
+                    "that pause, run 'masakari-manage recovery resume'%s first",
+                    pause->user, scope, end, pause->segment != NULL ? " with --segment" : "");
     }
     msk_pause_free(pause);
     return result == MSK_STORE_DONE &&

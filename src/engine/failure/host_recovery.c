@@ -355,16 +355,22 @@ has_excluded(const MskEvacuation *self)
     return false;
 }
 
-/* Such as one that an operator has given up. */
+/* Such as one that an operator has given up, or that the options do not select. */
 static bool
 has_left_any(const MskEvacuation *self)
 {
+    unsigned n_selected = 0;
+
     for (unsigned i = 0; i < self->moves->len; i++) {
         const MskMove *move = &g_array_index(self->moves, MskMove, i);
 
         if (move->is_given_up && move->row->status == MSK_MOVE_IGNORED) {
             return true;
         }
+        n_selected += move->instance != NULL ? 1 : 0;
+    }
+    if (n_selected > 0 && n_selected < self->instances->len) {
+        return true;
     }
     for (unsigned i = self->first_new_row; i < self->rows->len; i++) {
         const MskMoveRow *row = g_ptr_array_index(self->rows, i);

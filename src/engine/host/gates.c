@@ -333,8 +333,8 @@ const MskGate msk_gates[] = {
      .check = check_storm,
      .life_poll_us = MSK_SECONDS(5),
      .keeps_place = true,
-     .advice = "If the network is at fault, run 'masakari-manage recovery pause' before the gate "
-               "opens. If the host has really failed, run",
+     .advice = "If the network is at fault, 'masakari-manage recovery pause' holds the hosts "
+               "whatever this gate does. If the host has really failed, run",
      .command = "masakari-manage recovery release HOST"},
     {.name = "storage",
      .check = check_storage,
