@@ -369,7 +369,7 @@ has_left_any(const MskEvacuation *self)
         }
         n_selected += move->instance != NULL ? 1 : 0;
     }
-    if (n_selected > 0 && n_selected < self->instances->len) {
+    if (self->rows->len > 0 && self->instances != NULL && n_selected < self->instances->len) {
         return true;
     }
     for (unsigned i = self->first_new_row; i < self->rows->len; i++) {

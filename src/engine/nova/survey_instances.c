@@ -22,8 +22,10 @@ count_last_evacuations(MskCompute *compute, const MskComputeCall *listing,
     MskComputeCall call = {.request_id = listing->request_id};
     g_autoptr(GPtrArray) actions =
         msk_compute_list_actions(compute, &call, record->server->uuid, NULL);
-    bool was_evacuated =
-        msk_nova_record_has_failed_before(record) || msk_nova_record_may_be_leaving(record);
+    /* A late target leaves it in error and being rebuilt on its new host; see late_target.h. */
+    bool was_evacuated = msk_nova_record_has_failed_before(record) ||
+                         msk_nova_record_may_be_leaving(record) ||
+                         msk_server_is_being_rebuilt(record->server);
     unsigned n = 0;
 
     for (unsigned i = 0; actions != NULL && i < actions->len; i++) {
