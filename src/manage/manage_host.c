@@ -164,7 +164,7 @@ msk_manage_instance_give_up(MskCommandCall *call, GError **error)
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "no instance with the UUID or the name %s waits for its recovery; nothing was "
                     "changed. 'masakari-status hosts' lists those that do. An instance of a dead "
-                    "host waits only after an attempt to evacuate it; to keep it off, stop it",
+                    "host waits only after an attempt to evacuate it",
                     typed);
         return false;
     }

@@ -22,10 +22,10 @@ count_last_evacuations(MskCompute *compute, const MskComputeCall *listing,
     MskComputeCall call = {.request_id = listing->request_id};
     g_autoptr(GPtrArray) actions =
         msk_compute_list_actions(compute, &call, record->server->uuid, NULL);
-    /* A late target leaves it in error and being rebuilt on its new host; see late_target.h. */
-    bool was_evacuated = msk_nova_record_has_failed_before(record) ||
-                         msk_nova_record_may_be_leaving(record) ||
-                         msk_server_is_being_rebuilt(record->server);
+    bool was_evacuated =
+        msk_nova_record_has_failed_before(record) || msk_nova_record_may_be_leaving(record);
+    /* A late target leaves this task, and no new action; see late_target.h. */
+    unsigned n_unlisted = msk_server_is_being_rebuilt(record->server) ? 1 : 0;
     unsigned n = 0;
 
     for (unsigned i = 0; actions != NULL && i < actions->len; i++) {
@@ -35,10 +35,10 @@ count_last_evacuations(MskCompute *compute, const MskComputeCall *listing,
         if (is_evacuation && (action->failed || (n == 0 && was_evacuated))) {
             n++;
         } else if (g_strcmp0(action->name, "lock") != 0 && g_strcmp0(action->name, "unlock") != 0) {
-            return n;
+            return MAX(n, n_unlisted);
         }
     }
-    return MAX(n, was_evacuated ? 1 : 0);
+    return MAX(n, was_evacuated ? 1 : n_unlisted);
 }
 
 static MskReason
