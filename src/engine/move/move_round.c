@@ -171,9 +171,10 @@ is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
 }
 
 /* A reset or a failed evacuation leaves an instance in error, so only that move, and the record
- * that it has left, know how it was before. */
+ * that it has left, know how it was before.
+ * @ret_locked: (inout) set if a move of an earlier notification has left it locked. */
 static MskWanted
-recall_wanted(Plan *self, const MskInstance *instance)
+recall_wanted(Plan *self, const MskInstance *instance, bool *ret_locked)
 {
     const MskMoveRow *last = g_hash_table_lookup(self->last, instance->uuid);
     MskRecovery *recovery = self->evacuation->recovery;
@@ -186,7 +187,7 @@ recall_wanted(Plan *self, const MskInstance *instance)
     if (instance->error != MSK_NOT_IN_ERROR && is_waiting_to_run(recovery, instance)) {
         return MSK_WANTED_RUNNING;
     }
-    if (has_move || instance->error != MSK_IN_ERROR_BY_MOVE ||
+    if (has_move || instance->error == MSK_NOT_IN_ERROR ||
         (self->unfinished == NULL &&
          MSK_RECOVERY_STORE(recovery, msk_store_moves_list_unfinished, self->evacuation->host,
                             &self->unfinished) != MSK_STORE_DONE)) {
@@ -194,8 +195,14 @@ recall_wanted(Plan *self, const MskInstance *instance)
     }
     for (unsigned i = 0; i < self->unfinished->len; i++) {
         const MskMoveRow *row = g_ptr_array_index(self->unfinished, i);
+        /* A reset leaves no trace in Nova. A move of an earlier failure explains no new error. */
+        bool has_caused_error = instance->error == MSK_IN_ERROR_BY_MOVE ||
+                                row->start_us >= recovery->failed_at.wall_us - MSK_SYNCED_SKEW_US;
 
-        wanted = g_str_equal(row->instance_uuid, instance->uuid) ? row->wanted : wanted;
+        if (has_caused_error && g_str_equal(row->instance_uuid, instance->uuid)) {
+            wanted = row->wanted;
+            *ret_locked = row->locked;
+        }
     }
     return wanted;
 }
@@ -263,7 +270,8 @@ leave(MskEvacuation *self, const MskInstance *instance, MskMoveRow *last, const 
 static void
 plan_instance(Plan *self, const MskInstance *instance)
 {
-    MskWanted wanted = recall_wanted(self, instance);
+    bool is_locked = false;
+    MskWanted wanted = recall_wanted(self, instance, &is_locked);
     MskMoveRow *row = g_hash_table_lookup(self->last, instance->uuid);
     bool is_unfinished = row != NULL && !msk_move_has_ended(row);
     bool is_unwanted = msk_evacuation_is_given_up(self->evacuation, instance->uuid, wanted);
@@ -280,10 +288,11 @@ plan_instance(Plan *self, const MskInstance *instance)
         if (!is_unwanted) {
             tell_outage(self->evacuation, instance, wanted, NULL);
         }
-        add_move(self->evacuation,
-                 is_unfinished ? row
-                               : add_row(self->evacuation, instance->uuid, instance->name, wanted),
-                 instance);
+        if (!is_unfinished) {
+            row = add_row(self->evacuation, instance->uuid, instance->name, wanted);
+            row->locked = is_locked;
+        }
+        add_move(self->evacuation, row, instance);
         g_array_index(moves, MskMove, moves->len - 1).is_given_up = is_unwanted;
     } else {
         const char *reason = "the options of [host_failure] do not select it for an evacuation";
