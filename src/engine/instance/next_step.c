@@ -101,6 +101,11 @@ step_by_placement(const MskInstanceFacts *facts)
         if (waits_for_start && facts->placement.is_stopped) {
             return step(MSK_INSTANCE_CLOSE, "its owner had stopped it");
         }
+        /* The list of its host is older than this placement. */
+        if (waits_for_start && facts->placement.is_protected &&
+            (facts->where == MSK_WHERE_UNLISTED || facts->where == MSK_WHERE_NOT_MARKED)) {
+            return step(MSK_INSTANCE_WAIT, "it has only just been found on this host");
+        }
         break;
     case MSK_PLACED_LEAVING:
         if (waits && !msk_host_state_is_failed(facts->host->state)) {

@@ -208,6 +208,7 @@ msk_placements_view(const MskPlacements *self, const char *host_uuid)
 {
     const MskPlacement *placement = msk_placements_first(self);
     MskPlacementView view = {.placed = MSK_PLACED_ELSEWHERE,
+                             .is_protected = placement != NULL && placement->is_protected,
                              .is_stopped =
                                  placement != NULL && placement->wish == MSK_GUEST_WANTED_STOPPED,
                              .may_have_come = placement != NULL};

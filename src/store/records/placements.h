@@ -109,6 +109,7 @@ typedef enum {
 
 typedef struct {
     MskPlaced placed;
+    bool is_protected;
     bool is_stopped;    /* by its owner */
     bool may_have_come; /* it is placed on another host, and may have run here unseen */
     bool is_target;     /* it is HERE only as the target of its evacuation */
