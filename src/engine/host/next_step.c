@@ -193,9 +193,12 @@ msk_host_queries(const MskHostFacts *facts, bool has_waiting_instances)
     bool is_report_overdue =
         action == MSK_HOST_QUERY_POWER &&
         msk_age_us(record->evidence.missing_since, facts->now) >= MSK_REPORT_DUE_US;
+    /* An engine that starts on a host tells of its boot before any instance has a record. */
+    bool may_have_instances =
+        has_waiting_instances || record->evidence.alive_source == MSK_SIGN_ENGINE;
     /* It may have died before the backend has heard it, and a Python API refuses that report. */
     bool is_boot_overdue = record->state == MSK_HOST_RETURNING && action != MSK_HOST_HOLD &&
-                           has_waiting_instances && age_us >= MSK_STALLED_US;
+                           may_have_instances && age_us >= MSK_STALLED_US;
 
     return (MskHostQueries){.power = is_report_overdue || is_boot_overdue,
                             .arrivals = msk_host_evacuation_has_ended(record) &&
