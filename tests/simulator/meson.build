@@ -153,6 +153,9 @@ foreach name, arguments : {
   'pause-whose-answer-is-lost': ['--seed=1311705'],
   'stopped-server-is-evacuated-to-a-host-that-dies': ['--libvirt', '--seed=1311925'],
   'target-boots-before-a-lost-evacuation-is-repeated': ['--seed=1321089'],
+  'arrival-after-the-list-of-a-booted-host': ['--libvirt', '--seed=1350475'],
+  'crash-between-a-pause-and-its-unpause': ['--seed=1352041'],
+  'host-of-an-engine-dies-while-it-boots': ['--seed=1352668'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -892,8 +892,15 @@ carry_out(const Request *request, GError **error)
                                       ? "mark as active"
                                       : names[request->what]);
         }
-        /* One that is refused for good, and stays off, has no result that could be confirmed. */
-        if (request->what != EVACUATE || !server->has_share || server->wish != SIM_WISH_OFF) {
+        /* One that is refused for good, and stays off, has no result that could be confirmed. Nor
+         * has the rest of a resume whose process has crashed since it began. */
+        bool is_void_pause = (request->what == PAUSE || request->what == UNPAUSE) &&
+                             server->crashed_us > server->requested_us &&
+                             g_strcmp0(server->requested_by, request->id) == 0 &&
+                             server->copies == 0;
+
+        if (!is_void_pause &&
+            (request->what != EVACUATE || !server->has_share || server->wish != SIM_WISH_OFF)) {
             server->requested_us = sim_now_us();
             g_free(server->requested_by);
             server->requested_by = g_strdup(request->id);
