@@ -466,6 +466,17 @@ msk_recovery_may_change(MskRecovery *self, MskComputeCall *ret)
 }
 
 bool
+msk_recovery_wait_for_lease(MskRecovery *self)
+{
+    while (msk_now_us() >= *self->context->lease_until_us - MSK_LEASE_MARGIN_US) {
+        if (!msk_recovery_pause(self, LEASE_POLL_US)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool
 msk_recovery_may_undo(MskRecovery *self, MskComputeCall *ret)
 {
     return wait_for_lease(self, MSK_CANCELLED, ret);

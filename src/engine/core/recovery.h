@@ -171,6 +171,11 @@ MskComputeCall msk_recovery_read(const MskRecovery *self);
  */
 bool msk_recovery_may_change(MskRecovery *self, MskComputeCall *ret);
 
+/** msk_recovery_wait_for_lease: the same wait, before a decision. After an outage of the database
+ *  it ends only when the records have the notifications that arrived meanwhile.
+ *  Returns: false when the recovery was stopped. */
+bool msk_recovery_wait_for_lease(MskRecovery *self);
+
 /** msk_recovery_may_undo: the same for a request that unlocks an instance, which is also allowed
  *  after the recovery was cancelled. */
 bool msk_recovery_may_undo(MskRecovery *self, MskComputeCall *ret);

@@ -493,7 +493,7 @@ msk_attempt_decide(MskAttempt *self)
         return self->verdict;
     }
     for (;;) {
-        if (!note_lost_guest(self)) {
+        if (!msk_recovery_wait_for_lease(self->recovery) || !note_lost_guest(self)) {
             return MSK_VERDICT_ENDED;
         }
         int64_t asked_us = msk_now_us();
