@@ -157,6 +157,7 @@ foreach name, arguments : {
   'crash-between-a-pause-and-its-unpause': ['--seed=1352041'],
   'host-of-an-engine-dies-while-it-boots': ['--seed=1352668'],
   'power-off-while-the-database-is-away': ['--seed=1362750'],
+  'crash-from-a-wrong-host-after-a-give-up': ['--seed=1371965'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -420,8 +420,14 @@ check_storage_elsewhere(MskAttempt *self)
     if (!msk_recovery_read_instance(self->recovery, self->server->host, self->uuid, &there)) {
         return false;
     }
-    if (there != NULL && (there->state == MSK_DOWN_STORAGE_FAILED ||
-                          (there->state != MSK_AT_REST && there->need == MSK_NEED_RESUME))) {
+    /* One that was given up has no open record there, but has not failed anew while it is paused.
+     */
+    bool is_left_paused =
+        there != NULL && there->is_given_up && msk_server_is_paused_by_qemu(self->server);
+
+    if (is_left_paused ||
+        (there != NULL && (there->state == MSK_DOWN_STORAGE_FAILED ||
+                           (there->state != MSK_AT_REST && there->need == MSK_NEED_RESUME)))) {
         msk_attempt_skip(self, MSK_OUTAGE_DROPPED,
                          "it is on another host now, and waits there for its storage");
         return false;
