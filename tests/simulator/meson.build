@@ -158,6 +158,7 @@ foreach name, arguments : {
   'host-of-an-engine-dies-while-it-boots': ['--seed=1352668'],
   'power-off-while-the-database-is-away': ['--seed=1362750'],
   'crash-from-a-wrong-host-after-a-give-up': ['--seed=1371965'],
+  'lost-evacuation-with-a-wrong-clock-keeps-its-work': ['--seed=1380271'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -188,14 +188,17 @@ find_false_instance(const GPtrArray *records)
     return NULL;
 }
 
-/* Work that is left could still do harm. Servers without room keep theirs. */
+/* Work that is left could still do harm. Servers without room keep theirs, and so does one whose
+ * lost evacuation a wrong clock hides. */
 static char *
 find_open_notification(void)
 {
     g_autoptr(GPtrArray) all = sim_notifications();
 
     for (unsigned i = 0; i < cloud.n_servers; i++) {
-        if (!sim_is_right(&cloud.servers[i])) {
+        const SimServer *server = &cloud.servers[i];
+
+        if (!sim_is_right(server) || (server->is_loss_hidden && server->is_evacuation_lost)) {
             return NULL;
         }
     }
