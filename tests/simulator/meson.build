@@ -160,6 +160,7 @@ foreach name, arguments : {
   'crash-from-a-wrong-host-after-a-give-up': ['--seed=1371965'],
   'lost-evacuation-with-a-wrong-clock-keeps-its-work': ['--seed=1380271'],
   'start-after-a-crash-in-a-given-up-outage': ['--seed=1394017'],
+  'crash-on-the-target-of-a-stopped-server': ['--seed=1402781'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

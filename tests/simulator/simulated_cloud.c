@@ -135,6 +135,10 @@ sim_add_server(const char *uuid, SimHost *host, MskVmState vm_state)
                     .ha_enabled = true,
                     .size = 1};
     record(server, "create", true, false);
+    /* Nova creates no server that is off. A scenario says for itself who has stopped one. */
+    if (vm_state == MSK_VM_STOPPED && cloud.is_history) {
+        record(server, "stop", true, false);
+    }
     return server;
 }
 
