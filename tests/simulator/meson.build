@@ -162,6 +162,7 @@ foreach name, arguments : {
   'start-after-a-crash-in-a-given-up-outage': ['--seed=1394017'],
   'crash-on-the-target-of-a-stopped-server': ['--seed=1402781'],
   'crash-in-a-migration-back-after-a-resize': ['--seed=1422523'],
+  'storm-with-a-host-that-is-added-again': ['--libvirt', '--seed=1433635'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

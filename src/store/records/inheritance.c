@@ -15,6 +15,7 @@ inherit_report(MskDb *db, const char *heir, const char *removed, GError **error)
     g_autoptr(MskHostRecord) before = NULL;
     int64_t reported_us = 0;
     int64_t missing_us = 0;
+    int64_t failed_us = 0;
     int found = msk_db_number(db,
                               "SELECT reported_at FROM masakari_c_host_states WHERE host_uuid = ? "
                               "AND standing_report IN ('unconfirmed', 'failed')",
@@ -31,7 +32,11 @@ inherit_report(MskDb *db, const char *heir, const char *removed, GError **error)
     if (is_missing < 0 || found + is_missing == 0) {
         return is_missing == 0;
     }
-    if (msk_store_read_host_record(db, heir, &before, error) != MSK_STORE_DONE) {
+    /* It still counts towards the storm in which it has failed. */
+    if (msk_db_number(db,
+                      "SELECT failed_in_service_at FROM masakari_c_host_states WHERE host_uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_T(removed)), &failed_us, error) < 0 ||
+        msk_store_read_host_record(db, heir, &before, error) != MSK_STORE_DONE) {
         return false;
     }
     g_autoptr(MskHostRecord) record = msk_host_record_copy(before);
@@ -40,6 +45,7 @@ inherit_report(MskDb *db, const char *heir, const char *removed, GError **error)
     record->evidence.reported_at.us = reported_us;
     record->evidence.absence = is_missing > 0 ? MSK_ABSENCE_SILENT : MSK_ABSENCE_NONE;
     record->evidence.missing_since.us = missing_us;
+    record->evidence.failed_in_service_at.us = failed_us;
     return msk_store_write_host_record(db, before, record, error);
 }
 
