@@ -324,10 +324,11 @@ shows_shutdown(const MskAttempt *self, const MskInstanceRecord *record, bool is_
         is_elsewhere && self->n_starts == 0 && record != NULL && record->state == MSK_AT_REST &&
         msk_is_later(record->since, msk_later_of(own->reported_at, own->started_at));
     /* It came there after its failure, so a stop that was known by then is of an earlier stay. A
-     * retry renews reported_at. */
+     * retry renews reported_at, and a stop does not renew the time of a give-up. */
     bool is_of_earlier_stay =
         is_elsewhere && self->facts.clocks_agree && record != NULL &&
-        record->state == MSK_AT_REST && msk_is_later(own->reported_at, record->since) &&
+        record->state == MSK_AT_REST && !record->is_given_up &&
+        msk_is_later(own->reported_at, record->since) &&
         msk_age_us(msk_instance_failed_at(own), record->since) < MSK_SYNCED_SKEW_US &&
         started_us > self->facts.failed_at.wall_us + MSK_SYNCED_SKEW_US;
 
