@@ -163,6 +163,7 @@ foreach name, arguments : {
   'crash-on-the-target-of-a-stopped-server': ['--seed=1402781'],
   'crash-in-a-migration-back-after-a-resize': ['--seed=1422523'],
   'storm-with-a-host-that-is-added-again': ['--libvirt', '--seed=1433635'],
+  'stopped-server-whose-source-boots-and-dies': ['--libvirt', '--seed=1440824'],
 }
   test(name, histories, args: ['--histories=1', arguments],
     protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

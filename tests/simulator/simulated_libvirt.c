@@ -358,7 +358,7 @@ define(const Request *request)
     domain->definition = request->definition;
     owners[index_of(server)].moved_to = request->host;
     if (server->wish == SIM_WISH_OFF) {
-        server->last_ran_on = request->host; /* no start will follow that moves it there */
+        server->last_ran_on = server->host = request->host; /* no start will move it there */
     }
     update(server);
     return true;
