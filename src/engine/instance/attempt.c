@@ -296,6 +296,23 @@ observe(MskAttempt *self)
     return self->backend->observe(self->recovery, &query, &self->observation);
 }
 
+/* Whether the stop in @record was certainly known by the time of the failure. A retry renews
+ * reported_at, and a stop does not renew the time of a give-up. @record: (nullable) */
+static bool
+was_stopped_before_failure(const MskAttempt *self, const MskInstanceRecord *record)
+{
+    const MskInstanceRecord *own = self->recovery->instance;
+
+    if (!self->facts.clocks_agree || record == NULL || record->state != MSK_AT_REST) {
+        return false;
+    }
+    if (record->is_given_up) {
+        return record->stopped_at.wall_us < self->facts.failed_at.wall_us;
+    }
+    return msk_is_later(own->reported_at, record->since) &&
+           msk_age_us(msk_instance_failed_at(own), record->since) < MSK_SYNCED_SKEW_US;
+}
+
 /* Whether a monitor has seen an orderly stop since the failure. On another host than the one that
  * reported the failure the instance may not have failed at all, so any stop since it came there
  * counts. @record: (nullable) @started_us: when the instance last got a new QEMU process. */
@@ -323,14 +340,9 @@ shows_shutdown(const MskAttempt *self, const MskInstanceRecord *record, bool is_
     bool has_arrived_later =
         is_elsewhere && self->n_starts == 0 && record != NULL && record->state == MSK_AT_REST &&
         msk_is_later(record->since, msk_later_of(own->reported_at, own->started_at));
-    /* It came there after its failure, so a stop that was known by then is of an earlier stay. A
-     * retry renews reported_at, and a stop does not renew the time of a give-up. */
-    bool is_of_earlier_stay =
-        is_elsewhere && self->facts.clocks_agree && record != NULL &&
-        record->state == MSK_AT_REST && !record->is_given_up &&
-        msk_is_later(own->reported_at, record->since) &&
-        msk_age_us(msk_instance_failed_at(own), record->since) < MSK_SYNCED_SKEW_US &&
-        started_us > self->facts.failed_at.wall_us + MSK_SYNCED_SKEW_US;
+    bool is_of_earlier_stay = is_elsewhere &&
+                              started_us > self->facts.failed_at.wall_us + MSK_SYNCED_SKEW_US &&
+                              was_stopped_before_failure(self, record);
 
     return record != NULL && !is_of_earlier_stay &&
            record->stopped_at.wall_us > (has_arrived_later ? 0 : MAX(since_us, 0));
