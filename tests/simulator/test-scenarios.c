@@ -161,6 +161,11 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
         g_free(sim_report_server(server, server->host, incident, sim_now_us()));
         return true;
     }
+    if (strcmp(what, "spooled-outage") == 0) { /* SECONDS */
+        (void) sim_report_event(server, server->host, "IO_ERROR", "STORAGE_FAILED",
+                                g_ascii_strtoll(argument, NULL, 10) * G_USEC_PER_SEC);
+        return true;
+    }
     if (strcmp(what, "left-on") == 0) { /* a domain, of which Nova knows nothing */
         server->left_on = 1u << (sim_find_host(argument) - cloud.hosts);
         return true;

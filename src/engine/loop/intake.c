@@ -274,10 +274,10 @@ is_of_given_up_failure(const Report *self, const MskInstanceNotice *notice, bool
     if (notice->kind == MSK_NOTICE_STOPPED) {
         return false;
     }
-    bool has_ended =
-        record->stopped_at.wall_us != 0 ||
-        (msk_was_given_up_off(record) && msk_is_later(self->arrived_at, record->since)) ||
-        record->died_at.wall_us > msk_to_wall(record->since, record->ahead_us).wall_us;
+    bool was_dead = record->need == MSK_NEED_RESTART_AFTER_CRASH && record->died_at.wall_us != 0 &&
+                    msk_is_later(self->arrived_at, record->since);
+    bool has_ended = record->stopped_at.wall_us != 0 || was_dead ||
+                     record->died_at.wall_us > msk_to_wall(record->since, record->ahead_us).wall_us;
 
     /* By its monitor's own clock it has run since it ended, whatever other clocks say. */
     if (notice->kind == MSK_NOTICE_STORAGE_FAILED && has_ended && !notice->is_undated &&

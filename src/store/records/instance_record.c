@@ -230,11 +230,15 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
         return;
     }
     bool has_crashed_anew = is_crash_after_boot(self, notice);
+    /* Only a QEMU process gets I/O errors, so one was started since the crash. */
+    bool runs_again = notice->kind == MSK_NOTICE_STORAGE_FAILED &&
+                      self->need == MSK_NEED_RESTART_AFTER_CRASH &&
+                      notice->generated_at.wall_us > self->failed_at.wall_us + G_USEC_PER_SEC;
 
     self->ran_at.wall_us = MAX(self->ran_at.wall_us, notice->ran_at.wall_us);
     if (notices[notice->kind].is_death) {
         self->died_at = notice->received_at;
-    } else if (notice->kind == MSK_NOTICE_HOST_STOPPING) {
+    } else if (notice->kind == MSK_NOTICE_HOST_STOPPING || runs_again) {
         self->died_at = (MskWallTime){0};
     }
     if (notice->kind == MSK_NOTICE_HOST_BOOTED && notice->is_from_monitor) {
