@@ -230,16 +230,21 @@ msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notic
         return;
     }
     bool has_crashed_anew = is_crash_after_boot(self, notice);
-    /* Only a QEMU process gets I/O errors, so one was started since the crash. */
-    bool runs_again = notice->kind == MSK_NOTICE_STORAGE_FAILED &&
-                      self->need == MSK_NEED_RESTART_AFTER_CRASH &&
-                      notice->generated_at.wall_us > self->failed_at.wall_us + G_USEC_PER_SEC;
+    /* Only a QEMU process gets I/O errors, so one was started after whatever ended before them. */
+    int64_t ran_us = notice->kind == MSK_NOTICE_STORAGE_FAILED && !notice->is_undated
+                         ? notice->generated_at.wall_us - G_USEC_PER_SEC
+                         : 0;
+    bool runs_again =
+        self->need == MSK_NEED_RESTART_AFTER_CRASH && ran_us > self->failed_at.wall_us;
 
     self->ran_at.wall_us = MAX(self->ran_at.wall_us, notice->ran_at.wall_us);
     if (notices[notice->kind].is_death) {
         self->died_at = notice->received_at;
     } else if (notice->kind == MSK_NOTICE_HOST_STOPPING || runs_again) {
         self->died_at = (MskWallTime){0};
+    }
+    if (ran_us > self->stopped_at.wall_us) {
+        self->stopped_at = (MskWallTime){0};
     }
     if (notice->kind == MSK_NOTICE_HOST_BOOTED && notice->is_from_monitor) {
         self->ran_until_boot = true;
