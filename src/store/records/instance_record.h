@@ -82,8 +82,7 @@ typedef struct {
     bool ran_until_boot;       /* by its monitor, so it had not been migrated unseen */
     MskWallTime ran_at;        /* when the QEMU process that has died is known to have run; or 0 */
     MskWallTime stopped_at;    /* an orderly stop since that failure and since the last start */
-    /* The last notice that its QEMU process died; 0 once a shutdown or I/O errors show a new one.
-     */
+    /* The last notice that its QEMU process died; 0 after a shutdown or new I/O errors. */
     MskWallTime died_at;
 
     /* What was done for it. */
