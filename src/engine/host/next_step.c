@@ -193,7 +193,7 @@ msk_host_queries(const MskHostFacts *facts, bool has_waiting_instances)
     bool is_report_overdue =
         action == MSK_HOST_QUERY_POWER &&
         msk_age_us(record->evidence.missing_since, facts->now) >= MSK_REPORT_DUE_US;
-    /* An engine that starts on a host tells of its boot before any instance has a record. */
+    /* If we know of its boot only because an engine runs on it, no instance has a record yet. */
     bool may_have_instances =
         has_waiting_instances || record->evidence.alive_source == MSK_SIGN_ENGINE;
     /* It may have died before the backend has heard it, and a Python API refuses that report. */

@@ -440,8 +440,7 @@ check_storage_elsewhere(MskAttempt *self)
     if (!msk_recovery_read_instance(self->recovery, self->server->host, self->uuid, &there)) {
         return false;
     }
-    /* One that was given up has no open record there, but has not failed anew while it is paused.
-     */
+    /* A give-up has closed its record there. If it is still paused, it has not crashed. */
     bool is_left_paused =
         there != NULL && there->is_given_up && msk_server_is_paused_by_qemu(self->server);
 

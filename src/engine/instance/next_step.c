@@ -101,7 +101,7 @@ step_by_placement(const MskInstanceFacts *facts)
         if (waits_for_start && facts->placement.is_stopped) {
             return step(MSK_INSTANCE_CLOSE, "its owner had stopped it");
         }
-        /* The list of its host is older than this placement. */
+        /* The host's instances were listed before this one arrived; the next job lists it. */
         if (waits_for_start && facts->placement.is_protected &&
             (facts->where == MSK_WHERE_UNLISTED || facts->where == MSK_WHERE_NOT_MARKED)) {
             return step(MSK_INSTANCE_WAIT, "it has only just been found on this host");

@@ -188,7 +188,7 @@ msk_nova_list_all_instances(const MskRecoveryContext *context, MskSurvey *survey
 
             record->server = g_ptr_array_steal_index_fast(servers, i - 1);
             host->instances = host->instances != NULL ? host->instances : new_instances();
-            /* That takes a query, so it is asked only where it decides whether it stays. */
+            /* The cause of an error costs a query, and matters only with this option. */
             unsigned n_failed_moves =
                 server->vm_state == MSK_VM_ERROR && rules.host.ignore_error_instances
                     ? count_last_evacuations(context->compute, &survey->call, record)
