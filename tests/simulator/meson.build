@@ -13,10 +13,17 @@ simulation = static_library('simulation', 'properties.c', 'simulated_cloud.c',
   'simulated_database.c', 'simulated_libvirt.c', 'simulated_monitor.c', 'simulated_operator.c',
   'simulated_programs.c', 'simulated_task.c', 'simulation.c', dependencies: engine_dep)
 
-test('scenarios', executable('test-scenarios', 'test-scenarios.c',
-    c_args: '-DSCENARIOS="@0@"'.format(meson.current_source_dir()),
-    link_with: simulation, link_args: wrapped, dependencies: engine_dep),
-  protocol: 'tap', args: ['--tap'], env: test_env, suite: simulator_suites, timeout: 900)
+scenarios = executable('test-scenarios', 'test-scenarios.c',
+  c_args: '-DSCENARIOS="@0@"'.format(meson.current_source_dir()),
+  link_with: simulation, link_args: wrapped, dependencies: engine_dep)
+# One test for each file, so that they run side by side.
+foreach name : ['boots', 'failed_moves', 'gates', 'give_ups', 'hosts', 'instances', 'libvirt_hosts',
+    'lost_evacuations', 'nova_refusals', 'nova_services', 'odd_moments', 'operator_edits',
+    'planned_work', 'plans', 'processes', 'returns', 'signs_of_life', 'storage', 'storage_loss',
+    'unseen_ends']
+  test('scenarios-' + name, scenarios, args: ['--tap', '-p', '/' + name],
+    protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+endforeach
 
 histories = executable('test-histories', 'test-histories.c', 'events.c', 'events_hosts.c',
   'events_instances.c', 'events_operator.c', 'events_services.c', 'events_work.c',

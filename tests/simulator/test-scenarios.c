@@ -930,14 +930,27 @@ add_file(const char *name, const char *path)
     add_scenarios(name, text);
 }
 
+static void
+add_all_files(void)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GDir) dir = g_dir_open(SCENARIOS, 0, &error);
+    const char *entry = NULL;
+
+    g_assert_no_error(error);
+    while ((entry = g_dir_read_name(dir)) != NULL) {
+        if (g_str_has_suffix(entry, ".txt")) {
+            g_autofree char *name = g_strndup(entry, strlen(entry) - strlen(".txt"));
+            g_autofree char *path = g_build_filename(SCENARIOS, entry, NULL);
+
+            add_file(name, path);
+        }
+    }
+}
+
 int
 main(int argc, char **argv)
 {
-    static const char *const files[] = {
-        "signs_of_life", "failed_moves", "give_ups",     "operator_edits", "lost_evacuations",
-        "boots",         "storage",      "gates",        "hosts",          "instances",
-        "libvirt_hosts", "plans",        "processes",    "returns",        "nova_services",
-        "nova_refusals", "planned_work", "storage_loss", "unseen_ends",    "odd_moments"};
     const char *only_file = NULL;
 
     g_test_init(&argc, &argv, NULL);
@@ -953,10 +966,6 @@ main(int argc, char **argv)
         add_file("file", only_file);
         return g_test_run();
     }
-    for (size_t i = 0; i < G_N_ELEMENTS(files); i++) {
-        g_autofree char *path = g_strdup_printf(SCENARIOS "/%s.txt", files[i]);
-
-        add_file(files[i], path);
-    }
+    add_all_files();
     return g_test_run();
 }
