@@ -22,6 +22,7 @@ SANITIZER_ENV = {
 LOWEST_PRIORITY = ["sh", "-c", '(echo 19 >/proc/self/autogroup) 2>/dev/null; exec nice -n 19 "$@"',
                    "nicely"]
 NOT_FULL = ["-m", "not full"]
+OUTAGES = "tests/ceph/test_outages.py"
 STARTS_THREADS = re.compile(r"g_thread_new|msk_task_start|msk_worker_new|msk_http_server_")
 # Without optimization they compile faster, and no memory access is removed before it is checked.
 SANITIZER_OPTIONS = ["-Doptimization=0", "-Dc_args=-g1"]
@@ -179,7 +180,12 @@ def chain_installed(stage: Stage) -> None:
 
 def ceph(stage: Stage) -> None:
     """the chain with the disks in Ceph, and with volumes of Cinder"""
-    stage.pytest(build_plain(stage), ["tests/ceph"], workers=0)
+    stage.pytest(build_plain(stage), [f"--ignore={OUTAGES}", "tests/ceph"], workers=0)
+
+
+def storage(stage: Stage) -> None:
+    """outages of Ceph and of a shared directory, with Nova and on plain KVM hosts"""
+    stage.pytest(build_plain(stage), [OUTAGES], workers=0)
 
 
 def neutron(stage: Stage) -> None:
@@ -235,12 +241,12 @@ STAGES = {
     "model": Plan(model, 1800, TEST),
     "fuzz": Plan(fuzz, 1800, TEST),
     "asan": Plan(asan, 1800, TEST),
-    "asan-full": Plan(asan_full, 7200, GUESTS),
+    "asan-full": Plan(asan_full, 10800, GUESTS),
     "tsan": Plan(tsan, 1800, GUESTS),
     "tsan-full": Plan(tsan_full, 7200, GUESTS),
     "functional": Plan(functional, 2400, GUESTS),
     "functional-plain": Plan(functional_plain, 2400, GUESTS, "grafana"),
-    "functional-full": Plan(functional_full, 3600, GUESTS, "grafana"),
+    "functional-full": Plan(functional_full, 5400, GUESTS, "grafana"),
     "cloud": Plan(cloud, 3600, f"{TEST} cloud", "consul kubernetes mysql9"),
     # It has up to three clouds at a time. Beside it, the Nova of a chain takes 40 s for a start.
     "cloud-full": Plan(cloud_full, 7200, f"{TEST} cloud chain", "consul kubernetes mysql8 mysql9",
@@ -251,10 +257,11 @@ STAGES = {
     "chain": Plan(chain, 3600, CHAIN),
     "chain-full": Plan(chain_full, 10800, CHAIN),
     "chain-installed": Plan(chain_installed, 10800, CHAIN),
-    "ceph": Plan(ceph, 10800, CHAIN),
+    "ceph": Plan(ceph, 5400, CHAIN),
+    "storage": Plan(storage, 7200, CHAIN),
     "neutron": Plan(neutron, 3600, CHAIN),
     "role": Plan(role, 3600, f"{TEST} role"),
-    "role-full": Plan(role_full, 7200, f"{TEST} role"),
+    "role-full": Plan(role_full, 10800, f"{TEST} role"),
     "packages": Plan(packages, 2400, f"{TEST} packages"),
     "packages-full": Plan(packages_full, 7200, f"{TEST} packages"),
     "image": Plan(image, 2400, IMAGE),
@@ -270,6 +277,6 @@ GROUPS = {
               "cluster", "tsan"],
     "full": ["style", "analysis-full", "unit", "contract", "model", "fuzz",
              "role-full", "functional-full", "cloud-full", "chain-full", "chain-installed",
-             "ceph", "neutron", "cluster-full", "asan-full", "packages-full", "image-full",
-             "tsan-full"],
+             "storage", "ceph", "neutron", "cluster-full", "asan-full", "packages-full",
+             "image-full", "tsan-full"],
 }
