@@ -251,9 +251,10 @@ isolate(MskEvacuation *self)
     g_autoptr(GError) error = NULL;
     MskOutcome outcome = run_hooks(self, MSK_HOST_TASK_DISABLE);
 
-    if (outcome == MSK_DONE) {
-        outcome = self->recovery->context->host_backend->isolate(self, &error);
+    if (outcome != MSK_DONE) {
+        return outcome;
     }
+    outcome = self->recovery->context->host_backend->isolate(self, &error);
     return outcome == MSK_RETRY_LATER
                ? msk_evacuation_fail(self, outcome, MSK_EVENT_NOT_RECOVERED, error->message, NULL)
                : outcome;
