@@ -16,13 +16,13 @@ simulation = static_library('simulation', 'properties.c', 'simulated_cloud.c',
 scenarios = executable('test-scenarios', 'test-scenarios.c',
   c_args: '-DSCENARIOS="@0@"'.format(meson.current_source_dir()),
   link_with: simulation, link_args: wrapped, dependencies: engine_dep)
-# One test for each file, so that they run side by side.
-foreach name : ['boots', 'failed_moves', 'gates', 'give_ups', 'hosts', 'instances', 'libvirt_hosts',
-    'lost_evacuations', 'nova_refusals', 'nova_services', 'odd_moments', 'operator_edits',
-    'planned_work', 'plans', 'processes', 'returns', 'signs_of_life', 'storage', 'storage_loss',
-    'unseen_ends']
-  test('scenarios-' + name, scenarios, args: ['--tap', '-p', '/' + name],
-    protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+# One test for each file, so that they run side by side. The list is made when the build is configured.
+foreach file : run_command('ls', meson.current_source_dir(), check: true).stdout().split()
+  if file.endswith('.txt')
+    name = file.split('.')[0]
+    test('scenarios-' + name, scenarios, args: ['--tap', '-p', '/' + name],
+      protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+  endif
 endforeach
 
 histories = executable('test-histories', 'test-histories.c', 'events.c', 'events_hosts.c',
