@@ -24,7 +24,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 def list_stages() -> None:
     """Prints what each stage does, and the stages of each group."""
     for name, plan in STAGES.items():
-        print(f"{name:<16}{(plan.function.__doc__ or '').splitlines()[0]}")
+        print(f"{name:<18}{(plan.function.__doc__ or '').splitlines()[0]}")
     for group, names in GROUPS.items():
         print(f"\n{group}: {' '.join(names)}")
 
