@@ -68,7 +68,7 @@ check-%:
 lint: ## layers, format, clang-tidy, cppcheck, mypy and the other style checks, on all files
 	@$(CHECKS) style analysis-full
 
-bench: ## measure start, memory, detection, API rate, and recoveries beside the Python engine (root, about 90 min)
+bench: ## measure start, memory, detection, API rate, and recoveries beside the Python services (root, about 2 h)
 	@$(PACKAGES) build demo test cloud cluster chain bench
 	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
 	@ninja -C $(BUILD) all bench/bare_mhd
