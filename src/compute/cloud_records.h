@@ -47,7 +47,7 @@ typedef struct {
     MskChange forced_down;
 } MskServiceChange;
 
-/* What became of an evacuation, by its record. */
+/* What became of an evacuation or a live migration, by its record. */
 typedef enum {
     MSK_MIGRATION_UNDER_WAY, /* accepted, pre-migrating or an unknown status */
     MSK_MIGRATION_DONE,      /* the server is on its new host ("done", later "completed") */

@@ -125,6 +125,19 @@ msk_compute_find_live_migration(MskCompute *self, MskComputeCall *call, const ch
         error);
 }
 
+GPtrArray *
+msk_compute_list_live_migrations(MskCompute *self, MskComputeCall *call, const char *uuid,
+                                 GError **error)
+{
+    MskDriverCall work = {0};
+    GPtrArray *result = NULL;
+
+    if (msk_driver_call_begin(&work, self, call, "list_live_migrations")) {
+        result = client_of(self)->list_live_migrations(self, work.call, uuid, &work.reason);
+    }
+    return msk_driver_call_end(&work, result != NULL, error) ? result : NULL;
+}
+
 bool
 msk_compute_has_share(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
                       GError **error)

@@ -36,6 +36,8 @@ typedef struct MskNovaClient {
                        GError **error);
     bool (*find_live_migration)(MskCompute *self, MskComputeCall *call, const char *uuid,
                                 char **ret_target, GError **error);
+    GPtrArray *(*list_live_migrations)(MskCompute *self, MskComputeCall *call, const char *uuid,
+                                       GError **error);
     bool (*has_share)(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
                       GError **error);
     bool (*is_start_queued)(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
@@ -145,6 +147,11 @@ bool msk_compute_is_running(MskCompute *self, MskComputeCall *call, const char *
  *  server is being migrated to; NULL when it is not. */
 bool msk_compute_find_live_migration(MskCompute *self, MskComputeCall *call, const char *uuid,
                                      char **ret_target, GError **error);
+
+/** msk_compute_list_live_migrations: Returns: (transfer full) (element-type MskMigration) those of
+ * a server, the newest first; also those that have ended, or that no host has taken up yet. */
+GPtrArray *msk_compute_list_live_migrations(MskCompute *self, MskComputeCall *call,
+                                            const char *uuid, GError **error);
 
 /** msk_compute_is_start_queued: @ret: (out) whether no nova-compute has begun with the last request
  *  that starts a server, such as a start, a resume or a rescue. */

@@ -548,6 +548,24 @@ find_live_migration(MskCompute *compute, MskComputeCall *call, const char *uuid,
            msk_nova_parse_live_migration(answer.body, answer.body_length, ret_target, error);
 }
 
+static GPtrArray *
+list_live_migrations(MskCompute *compute, MskComputeCall *call, const char *uuid, GError **error)
+{
+    g_autoptr(GPtrArray) migrations =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_migration_free);
+    g_autofree char *what = g_strdup_printf("list the live migrations of server %s", uuid);
+    g_autofree char *uuid_text = g_uri_escape_string(uuid, NULL, false);
+    g_autofree char *path =
+        g_strdup_printf("/os-migrations?migration_type=live-migration&instance_uuid=%s", uuid_text);
+
+    if (!list_pages(compute, call, (MskNovaRequest){.what = what, .path = path},
+                    msk_nova_parse_migrations, migrations, NULL, error)) {
+        return NULL;
+    }
+    g_ptr_array_sort(migrations, newest_first);
+    return g_steal_pointer(&migrations);
+}
+
 static bool
 has_share(MskCompute *compute, MskComputeCall *call, const char *uuid, bool *ret, GError **error)
 {
@@ -1000,6 +1018,7 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .list_actions = list_actions,
         .is_running = is_running,
         .find_live_migration = find_live_migration,
+        .list_live_migrations = list_live_migrations,
         .has_share = has_share,
         .is_start_queued = is_start_queued,
         .evacuate = evacuate,

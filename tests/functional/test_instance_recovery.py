@@ -68,6 +68,57 @@ def test_it_is_started_where_a_failed_migration_has_left_it(nova, site, vm_state
     assert requests(nova) == RESTART and nova.runs(instance)
 
 
+@pytest.mark.parametrize("end", ["error", "completed", "lost"])
+def test_it_waits_for_a_live_migration_without_a_task(nova, site, end):
+    engine = site.engine()
+    instance = nova.boot("cmp1")
+    nova.crash(instance)
+    migration = nova.live_migration(instance, "cmp2", "accepted")
+    notification = site.report("cmp1", instance)
+    wait_until(lambda: "its live migration has not ended" in engine.log.read_text("utf-8"), 60,
+               "the reason for the wait")
+    assert not requests(nova)
+    if end == "lost":
+        migration.created -= 200
+    else:
+        migration.status = end
+    site.finish(notification)
+    assert requests(nova) == RESTART and nova.runs(instance)
+
+
+@pytest.mark.parametrize("why", ["late report", "started meanwhile"])
+def test_it_is_not_started_on_a_host_that_it_has_left_unrecorded(nova, site, why):
+    engine = site.engine()
+    instance = nova.boot("cmp1")
+    migration = nova.live_migration(instance, "cmp2", "completed")
+    if why == "late report":
+        migration.created -= 30
+    else:
+        nova.owner_did(instance, "start")
+    time.sleep(1.1)  # Nova dates a migration in whole seconds
+    migration.updated = time.time()
+    nova.crash(instance)  # for nova-compute on the source that looks the same
+    nova.owner_did(instance, "createImage")  # neither of these says where it runs
+    nova.live_migration(instance, "cmp2", "error")
+    notification = site.report("cmp1", instance)
+    wait_until(lambda: "has live-migrated it to host 'cmp2'" in engine.log.read_text("utf-8"), 60,
+               "the reason for the wait")
+    assert not requests(nova)
+    nova.owner_did(instance, "reboot")  # its QEMU dies again
+    site.finish(notification)
+    assert requests(nova) == RESTART
+
+
+def test_it_is_restarted_without_the_permission_to_list_migrations(nova, site):
+    site.engine()
+    instance = nova.boot("cmp1")
+    nova.crash(instance)
+    nova.live_migration(instance, "cmp2", "error")
+    nova.fault("migrations", "status", status=403, times=ALWAYS)
+    site.finish(site.report("cmp1", instance))
+    assert requests(nova) == RESTART and nova.calls["migrations"]
+
+
 @pytest.mark.parametrize("notifying", ["cmp1.a.example", "cmp1"])
 def test_a_host_of_another_domain_is_another_host(notifying):
     hosts = (notifying, "cmp1.b.example")

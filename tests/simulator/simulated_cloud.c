@@ -866,6 +866,7 @@ abort_live_migration(SimServer *server, GError **error)
     }
     server->job++;
     server->migrating_to = NULL;
+    set_migration(&server->live_migration, "cancelled");
     end_task(server, server->vm_state);
     return true;
 }
@@ -1501,6 +1502,25 @@ find_live_migration(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall
     return true;
 }
 
+/* Only the last one is kept. */
+static GPtrArray *
+list_live_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
+                     const char *uuid, GError **error)
+{
+    const SimServer *server = sim_find_server(uuid);
+    SimFault fault;
+
+    if (!begin_read("list live migrations", &fault, error) || !end_read(fault, error)) {
+        return NULL;
+    }
+    GPtrArray *answer = g_ptr_array_new_with_free_func(free_migration);
+
+    if (server != NULL && server->live_migration.status != NULL) {
+        g_ptr_array_add(answer, copy_migration(&server->live_migration));
+    }
+    return answer;
+}
+
 static bool
 is_start_queued(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
                 const char *uuid, bool *ret, GError **error)
@@ -1651,6 +1671,7 @@ sim_compute_new(void)
         .list_actions = list_actions,
         .is_running = is_running,
         .find_live_migration = find_live_migration,
+        .list_live_migrations = list_live_migrations,
         .has_share = has_share,
         .is_start_queued = is_start_queued,
         .evacuate = evacuate_server,
@@ -1926,6 +1947,7 @@ migrate_later(void *data)
         return;
     }
     server->migrating_to = NULL;
+    set_migration(&server->live_migration, can_work(job->target) ? "completed" : "error");
     if (!can_work(job->target)) { /* it was cancelled */
         end_task(server, server->vm_state);
         return;
@@ -1945,6 +1967,15 @@ migrate_later(void *data)
     }
 }
 
+static void
+open_live_migration(SimServer *server, SimHost *target, const char *status)
+{
+    server->live_migration.source_host = server->host->name;
+    server->live_migration.dest_host = target->name;
+    server->live_migration.created_us = nova_now_us();
+    set_migration(&server->live_migration, status);
+}
+
 void
 sim_migrate(SimServer *server, SimHost *target)
 {
@@ -1956,10 +1987,36 @@ sim_migrate(SimServer *server, SimHost *target)
     }
     sim_log("%s begins to be migrated to %s", server->uuid, target->name);
     record(server, "live-migration", true, false);
+    open_live_migration(server, target, "running");
     server->migrating_to = target;
     server->task_state = "migrating";
     check_copies(server);
     begin_job(server, migrate_later, (Job){.target = target});
+}
+
+/* No other request replaces it, and its target cannot record a server that has no task. */
+static void
+migrate_without_task_later(void *data)
+{
+    g_autofree Job *job = data;
+    SimServer *server = job->server;
+
+    sim_sleep(40 * SECOND);
+    set_migration(&server->live_migration, "completed");
+    if (server->copies != 0) {
+        sim_log("%s runs on %s, and Nova does not know", server->uuid, job->target->name);
+        server->copies = bit(job->target);
+    }
+}
+
+void
+sim_migrate_without_task(SimServer *server, SimHost *target)
+{
+    const Job job = {.server = server, .target = target};
+
+    record(server, "live-migration", true, false);
+    open_live_migration(server, target, "accepted");
+    sim_start(&nova, migrate_without_task_later, g_memdup2(&job, sizeof job));
 }
 
 void
@@ -2029,6 +2086,9 @@ sim_power_on(SimHost *host)
         /* When it starts, nova-compute ends the snapshots and migrations that it finds. */
         if (server->host == host && server->task_state != NULL &&
             (server->migrating_to != NULL || g_str_has_prefix(server->task_state, "image_"))) {
+            if (server->migrating_to != NULL) {
+                set_migration(&server->live_migration, "error");
+            }
             server->task_state = NULL;
             server->migrating_to = NULL;
         }

@@ -157,6 +157,7 @@ typedef struct {
     const SimHost *start_queued_on; /* RabbitMQ keeps that request until the host takes it */
     bool has_stuck_start;  /* nova-compute still waits to see a QEMU process run that has died */
     SimHost *migrating_to; /* (nullable) */
+    MskMigration live_migration; /* the last one; it has no status if there was none */
 
     /* What goes wrong with it. */
     bool no_valid_host; /* the scheduler finds none */
@@ -261,6 +262,8 @@ void sim_hand_over(SimServer *server, SimHost *target);
 void sim_resize(SimServer *server);                   /* nobody confirms it for a while */
 void sim_evacuate(SimServer *server);                 /* by an operator */
 void sim_migrate(SimServer *server, SimHost *target); /* live */
+/** sim_migrate_without_task: as after a restart of nova-compute; it begins after 40 s. */
+void sim_migrate_without_task(SimServer *server, SimHost *target);
 
 /* ---- and to a host --------------------------------------------------------------------------- */
 

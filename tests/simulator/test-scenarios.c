@@ -179,6 +179,10 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
         sim_migrate(server, sim_find_host(argument));
         return true;
     }
+    if (strcmp(what, "migrated-without-task") == 0) {
+        sim_migrate_without_task(server, sim_find_host(argument));
+        return true;
+    }
     if (strcmp(what, "handed-over") == 0) {
         sim_hand_over(server, sim_find_host(argument));
         return true;

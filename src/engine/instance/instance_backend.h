@@ -45,7 +45,7 @@ typedef struct {
 /* What a backend knows beyond its answer. One serves a whole recovery. */
 typedef struct {
     const char *why; /* (static) of RUNNING and MOVED; ends "Skipping recovery ... as " */
-    GError *error;   /* of UNVERIFIED, UNKNOWN and FORBIDDEN */
+    GError *error;   /* of UNVERIFIED, UNKNOWN and FORBIDDEN; BUSY may have one */
     const char *start_obstacle; /* (static) (nullable) why a start is expected to fail */
     unsigned retry_after_s;
     bool is_elsewhere;    /* on another host than the one that sent the notification */

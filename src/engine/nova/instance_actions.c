@@ -268,6 +268,30 @@ msk_is_last_operation_evacuation(const GPtrArray *actions)
 }
 
 bool
+msk_has_live_migration(const GPtrArray *actions)
+{
+    return find_last(actions, MOVES) != NULL;
+}
+
+/* The migration takes along what was started before its end. An evacuation from a target that has
+ * died can begin before the source records that end. */
+bool
+msk_was_placed_since(const GPtrArray *actions, const MskMigration *completed)
+{
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+        Effect effect = effect_of(action);
+
+        if (!action->failed && (effect & (STARTS | REBUILDS | EVACUATES)) != 0 &&
+            action->start_us >=
+                (effect == EVACUATES ? completed->created_us : completed->updated_us)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
 msk_has_last_operation_failed(const GPtrArray *actions)
 {
     const MskServerAction *last = find_last_operation(actions);

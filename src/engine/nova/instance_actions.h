@@ -54,6 +54,13 @@ int64_t msk_last_operation_us(const GPtrArray *actions);
 /** msk_is_last_operation_evacuation: whether that operation is an evacuation. */
 bool msk_is_last_operation_evacuation(const GPtrArray *actions);
 
+/** msk_has_live_migration: whether one was ever requested. */
+bool msk_has_live_migration(const GPtrArray *actions);
+
+/** msk_was_placed_since: whether it has got a QEMU process on the host that Nova has it on, by an
+ *  operation that followed the live migration @completed. */
+bool msk_was_placed_since(const GPtrArray *actions, const MskMigration *completed);
+
 /** msk_is_last_evacuation_ours: and whether nobody has rebuilt or resized it since. */
 bool msk_is_last_evacuation_ours(const GPtrArray *actions);
 

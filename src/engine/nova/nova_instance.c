@@ -192,14 +192,20 @@ is_stopped_by_move(MskRecovery *recovery, const GPtrArray *actions)
     return held != NULL && msk_was_started_by_move(held, actions);
 }
 
-/* Nova has left a task unchanged for so long that it may never end. A heartbeat confirms that by
- * Nova's own clock. */
+/* Whether Nova has left a record unchanged for so long that its operation may never end. A
+ * heartbeat confirms that by Nova's own clock. */
+static bool
+is_old(MskRecovery *recovery, const MskServer *server, int64_t updated_us)
+{
+    return g_get_real_time() - updated_us > MSK_STUCK_TASK_US &&
+           read_heartbeat(recovery, server) - updated_us > MSK_STUCK_TASK_US / 2;
+}
+
 static bool
 has_old_task(MskRecovery *recovery, const MskServer *server)
 {
     return is_on_notifying_host(recovery, server) && server->updated_us != 0 &&
-           g_get_real_time() - server->updated_us > MSK_STUCK_TASK_US &&
-           read_heartbeat(recovery, server) - server->updated_us > MSK_STUCK_TASK_US / 2;
+           is_old(recovery, server, server->updated_us);
 }
 
 /* Whether an old task is stuck if no QEMU process runs. nova-compute waits without a time limit for
@@ -356,6 +362,79 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     return ask_hypervisor(recovery, server, details);
 }
 
+/* Nova calls a live migration completed even if the guest was dead all along. */
+static bool
+was_down_throughout(const MskRecovery *recovery, const GPtrArray *actions,
+                    const MskMigration *completed)
+{
+    return recovery->incident == MSK_INCIDENT_DOWN &&
+           recovery->failed_at.wall_us < completed->created_us + MSK_SYNCED_SKEW_US &&
+           msk_last_start_until_us(actions, completed->updated_us) < earliest_failure_us(recovery);
+}
+
+/* When nova-compute starts, it clears the task of a live migration, also of one that nova-conductor
+ * is still preparing. That migration goes on, and takes along a guest that is started meanwhile.
+ * The target then cannot record the server as its own, so Nova shows it on the source, where it
+ * does not run. See _reset_live_migration() and post_live_migration_at_destination() in Nova.
+ * @error: %MSK_ERROR_CONFLICT if such a migration forbids a restart. */
+static bool
+check_live_migrations(MskRecovery *recovery, const MskServer *server, const GPtrArray *actions,
+                      MskObservation *details, GError **error)
+{
+    MskComputeCall call = msk_recovery_read(recovery);
+    g_autoptr(GPtrArray) migrations =
+        msk_compute_list_live_migrations(recovery->context->compute, &call, server->uuid, error);
+
+    note_answer(details, &call);
+    for (unsigned i = 0; migrations != NULL && i < migrations->len; i++) {
+        const MskMigration *one = g_ptr_array_index(migrations, i);
+        bool is_on_source = g_strcmp0(one->source_host, server->host) == 0;
+
+        if (one->state == MSK_MIGRATION_UNDER_WAY && is_on_source &&
+            !is_old(recovery, server, one->updated_us)) {
+            g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                        "Instance %s has no task, but its live migration has not ended",
+                        server->uuid);
+            return false;
+        }
+        if (one->state != MSK_MIGRATION_DONE) {
+            continue;
+        }
+        if (!is_on_source || msk_was_placed_since(actions, one) ||
+            was_down_throughout(recovery, actions, one)) {
+            return true;
+        }
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "Nova has instance %s on host '%s', but has live-migrated it to host '%s'. If "
+                    "virsh shows it running there, correct its host in Nova's database; otherwise "
+                    "hard-reboot it",
+                    server->uuid, server->host, one->dest_host != NULL ? one->dest_host : "");
+        return false;
+    }
+    return migrations != NULL;
+}
+
+/* Returns: @observed, or why the server must not be restarted now. */
+static MskObserved
+observe_live_migrations(MskRecovery *recovery, const MskServer *server, const GPtrArray *actions,
+                        MskObserved observed, MskObservation *details)
+{
+    g_autoptr(GError) error = NULL;
+
+    if ((observed != MSK_OBSERVED_AS_NOTIFIED && observed != MSK_OBSERVED_FAILED_OR_SHUT_DOWN) ||
+        !msk_has_live_migration(actions) ||
+        check_live_migrations(recovery, server, actions, details, &error)) {
+        return observed;
+    }
+    /* Restarts do not depend on this permission. doctor reports it as missing. */
+    if (error->code == MSK_ERROR_DENIED) {
+        return observed;
+    }
+    g_clear_error(&details->error);
+    details->error = g_steal_pointer(&error);
+    return details->error->code == MSK_ERROR_CONFLICT ? MSK_OBSERVED_BUSY : MSK_OBSERVED_UNKNOWN;
+}
+
 static bool
 is_unprotected(MskRecovery *recovery, const MskServer *server)
 {
@@ -444,6 +523,8 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
     MskObserved observed = server->task_state != NULL
                                ? observe_stuck_task(recovery, server, details)
                                : observe_power(recovery, &query, actions, details);
+
+    observed = observe_live_migrations(recovery, server, actions, observed, details);
     /* The monitor reports it as an orderly stop when Nova ends a QEMU process, too. */
     bool was_ended_by_nova = wish == MSK_WISH_STOPPED || details->request_failed ||
                              (query.stopped_by_recovery &&

@@ -33,8 +33,9 @@
 /* or this long after the last answer; otherwise a slow Nova would never get a request. */
 #define MSK_SLOW_DECISION_LIFETIME_US MSK_SECONDS(2)
 
-/* A task whose QEMU process died is stuck when Nova's record has not changed for this long. Even
- * with the largest clock skew that is more than a minute. */
+/* A task whose QEMU process died is stuck when Nova's record has not changed for this long, and so
+ * is a live migration without a task. Even with the largest clock skew that is more than a minute.
+ */
 #define MSK_STUCK_TASK_US MSK_SECONDS(150)
 
 /* A stop or a start often takes a fraction of a second. */
