@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """masakari-hostmonitor on h1, with a real Consul cluster of three agents."""
+import signal
 import time
 
 import pytest
@@ -32,6 +33,16 @@ def test_an_agent_dies_and_returns(consul, it):
     it.wait_host_reports(("h3", "STOPPED"))
     consul.start("h3")
     it.wait_host_reports(("h3", "STOPPED"), ("h3", "STARTED"))
+
+
+def test_a_crashed_server_that_autopilot_has_removed_is_reported_at_once(consul, it):
+    """Consul lists it as failed for a few seconds only, which may fall between two polls."""
+    it.monitor.signal(signal.SIGSTOP)
+    consul.kill("h3")
+    consul.wait_left("h1", "h3")
+    it.monitor.signal(signal.SIGCONT)
+    it.wait_host_reports(("h3", "STOPPED"))
+    assert "shut down cleanly" not in it.log()
 
 
 def test_without_a_leader_nothing_is_reported(consul, it):

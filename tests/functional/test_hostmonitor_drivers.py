@@ -16,7 +16,7 @@ from kit.host import environment, start as start_process, wait_until
 from kit.monitoring import Monitoring
 from kit.services import program
 
-ALIVE, FAILED = 1, 4
+ALIVE, LEFT, FAILED = 1, 3, 4
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -144,6 +144,19 @@ def test_consul_by_default_storage_decides(it, agents):
     it.wait_host_reports(("h3", "STOPPED"))
     see(agents["storage"], "h3", ALIVE)
     it.wait_host_reports(("h3", "STOPPED"), ("h3", "STARTED"))
+    assert monitor.stop() == 0
+
+
+def test_consul_only_a_client_that_has_left_counts_as_shut_down_cleanly(it, agents):
+    it.options["host"]["absence_wait"] = 3600
+    for member, role in zip(agents["storage"].answers["/v1/agent/members"],
+                            ("consul", "node", "consul"), strict=True):
+        member["Tags"] = {"role": role}
+    monitor = start(it)
+    see(agents["storage"], "h2", LEFT)
+    monitor.wait_log("host h2: it was shut down cleanly")
+    see(agents["storage"], "h3", LEFT)
+    it.wait_host_reports(("h3", "STOPPED"))
     assert monitor.stop() == 0
 
 

@@ -17,7 +17,7 @@ from kit.daemon import Daemon
 from kit.host import KitError, short_directory, wait_until
 from kit.services import Rest, free_port
 
-ALIVE = 1
+ALIVE, LEFT = 1, 3
 
 
 class Consul:
@@ -94,24 +94,29 @@ class Consul:
         """Where the agent of a host answers, as [consul] agent_… names it."""
         return f"127.0.0.1:{self._http[host]}"
 
-    def _alive(self, host):
-        """The hosts that the agent of `host` sees alive."""
+    def _members(self, host, state):
+        """The hosts that the agent of `host` sees in a state."""
         status, _, members = Rest(self._http[host]).call("GET", "/agent/members",
                                                          headers=self._headers)
         return {member["Name"] for member in (members if status == 200 else [])
-                if member["Status"] == ALIVE}
+                if member["Status"] == state}
 
     def _is_ready(self, host):
         """Whether the agent of a host knows a leader and sees all others."""
         try:
-            return (self._alive(host) == set(self._agents)
+            return (self._members(host, ALIVE) == set(self._agents)
                     and Rest(self._http[host]).get("/status/leader") != "")
         except (OSError, KitError):
             return False
 
     def wait_failed(self, witness, *hosts):
         """Waits until the agent of one host sees these others as failed."""
-        wait_until(lambda: not self._alive(witness) & set(hosts), 60, f"{hosts} to be failed")
+        wait_until(lambda: not self._members(witness, ALIVE) & set(hosts), 60,
+                   f"{hosts} to be failed")
+
+    def wait_left(self, witness, host):
+        """Waits until the agent of one host lists another as left."""
+        wait_until(lambda: host in self._members(witness, LEFT), 120, f"{host} to have left", 0.1)
 
     def kill(self, *hosts):
         """SIGKILL for the agents of these hosts, at once."""

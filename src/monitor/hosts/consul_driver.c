@@ -25,6 +25,8 @@
 #define LOG_NAME "masakari.monitor.consul"
 #include "base/log.h"
 
+#define SERVER_ROLE "consul" /* a client has the role "node" */
+
 enum {
     PORT = 8500,
     TIMEOUT_MS = 10000,
@@ -76,6 +78,17 @@ always_says(const MskHealthMatrix *matrix, unsigned down, unsigned unknown, bool
     return true;
 }
 
+/* Consul's autopilot marks a server that has crashed as left within seconds. Only a client has that
+ * status because it was stopped. */
+static bool
+has_left_cleanly(const json_t *member)
+{
+    const char *role = json_string_value(json_object_get(json_object_get(member, "Tags"), "role"));
+
+    return json_integer_value(json_object_get(member, "Status")) == LEFT &&
+           g_strcmp0(role, SERVER_ROLE) != 0;
+}
+
 static void
 add_host(const Consul *self, const char *name, MskClusterState *state)
 {
@@ -95,7 +108,7 @@ add_host(const Consul *self, const char *name, MskClusterState *state)
             unknown |= 1U << i;
         } else if (status != ALIVE) {
             down |= 1U << i;
-            left = left && status == LEFT;
+            left = left && has_left_cleanly(member);
         }
     }
     if (down != 0 && always_says(&self->matrix, down, unknown, true)) {
