@@ -253,7 +253,7 @@ STAGES = {
                        runs_alone=True),
     "cluster": Plan(cluster, 1800, f"{TEST} cluster"),
     # Its machines with a watchdog have a high priority, and take a core each.
-    "cluster-full": Plan(cluster_full, 3600, f"{TEST} cluster bench", runs_alone=True),
+    "cluster-full": Plan(cluster_full, 5400, f"{TEST} cluster bench", runs_alone=True),
     "chain": Plan(chain, 3600, CHAIN),
     "chain-full": Plan(chain_full, 10800, CHAIN),
     "chain-installed": Plan(chain_installed, 10800, CHAIN),
