@@ -22,14 +22,9 @@ sys.path.insert(0, str(ROOT / "tests"))
 
 from kit.host import BUILD
 from kit.services import Services, free_port
+from usage import cpu_s
 
 PROJECT = "0af0000000000000000000000000beef"
-
-
-def cpu_s(pid):
-    """CPU time of all threads of a process."""
-    return sum(int((task / "schedstat").read_text(encoding="ascii").split()[0])
-               for task in pathlib.Path(f"/proc/{pid}/task").iterdir()) / 1e9
 
 
 def load(pid, url, connections, seconds):

@@ -30,7 +30,8 @@ import urllib.error
 import urllib.request
 
 import report
-from wrk import BadAnswers, Load, pss_mib
+from usage import pss_mib
+from wrk import BadAnswers, Load
 
 sys.path.insert(0, str(report.ROOT / "tests"))
 
@@ -349,7 +350,7 @@ def measure(bench):
     bench.compare()
     for name in SERVICES:
         bench.loads[name].run(["/v1/segments"], 16, 2)
-        found["memory"][name]["warm"] = pss_mib(bench.loads[name].pids())
+        found["memory"][name]["warm"] = pss_mib(*bench.loads[name].pids())
     for number in range(bench.options.rounds):
         for kind in bench.kinds:
             for connections in CONNECTIONS:
@@ -363,7 +364,7 @@ def measure(bench):
     time.sleep(QUIET_S)
     for name in SERVICES:
         bench.loads[name].settle()
-        found["memory"][name]["after load"] = pss_mib(bench.loads[name].pids())
+        found["memory"][name]["after load"] = pss_mib(*bench.loads[name].pids())
     return found
 
 

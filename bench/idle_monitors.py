@@ -9,6 +9,7 @@ import time
 
 from kit.agent_guest import AgentGuest
 from kit.services import program, write_config
+from usage import cpu_s, pss_mib
 
 OTHERS = ("instancemonitor", "processmonitor", "introspectiveinstancemonitor")
 SETTLE_S = 15  # more than the longest interval of these
@@ -50,17 +51,10 @@ def _processes(host, pattern):
     found = {}
     for pid, line in host.pids().items():
         if re.search(pattern, line):
-            tasks = pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")
-            own_ns = sum(int(task.read_text("ascii").split()[0]) for task in tasks)
             stat = pathlib.Path(f"/proc/{pid}/stat").read_text("latin-1").rpartition(")")[2]
             ticks = sum(map(int, stat.split()[13:15]))
-            found[pid] = own_ns / 1e9 + ticks / os.sysconf("SC_CLK_TCK")
+            found[pid] = cpu_s(pid) + ticks / os.sysconf("SC_CLK_TCK")
     return found
-
-
-def _pss_mib(pid):
-    text = pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text(encoding="ascii")
-    return int(re.search(r"(?m)^Pss: +(\d+)", text)[1]) / 1024
 
 
 def measure(it, name, who, seconds):
@@ -74,6 +68,6 @@ def measure(it, name, who, seconds):
     for one in who:
         after = _processes(host, PATTERNS[one])
         spent = sum(after[pid] - used for pid, used in before[one].items())
-        memory[one] = [sum(map(_pss_mib, after))]
+        memory[one] = [pss_mib(*after)]
         cpu[one] = [100 * spent / seconds]
     return memory, cpu

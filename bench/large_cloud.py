@@ -18,6 +18,7 @@ from kit.host import KitError, wait_until
 from kit.mariadb import MariaDb
 from kit.recovery_site import Reports
 from kit.services import Services
+from usage import cpu_s
 
 HISTORY_DAYS = 60  # `db purge` removes the older half
 HOST_FAILURE_EVERY = 50  # the other old notifications are about instances
@@ -209,11 +210,6 @@ class LargeCloud(contextlib.ExitStack):
 
 
 # -- measurements
-
-def cpu_s(*pids: int) -> float:
-    """The CPU time of processes, with that of their ended threads (clock_getcpuclockid)."""
-    return sum(time.clock_gettime((~pid << 3) | 2) for pid in pids)
-
 
 def cpu_percent(groups: list[list[int]]) -> list[float]:
     """The share of a core that each group of processes takes, all in the same seconds."""

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """wrk against one service, and what the service spends on it. An answer that is no 2xx ends the
 measurement: it would be quick, and no request served."""
-import os
 import pathlib
 import re
 import subprocess
@@ -9,8 +8,9 @@ import time
 import urllib.error
 import urllib.request
 
+from usage import cpu_s
+
 HERE = pathlib.Path(__file__).resolve().parent
-TICKS = os.sysconf("SC_CLK_TCK")
 TCP_LISTEN = "0A"
 TCP_SERVED = ("01", "03", "08")  # established, still to be accepted, closed by the client alone
 UNITS_MS = {"us": 0.001, "ms": 1, "s": 1000, "m": 60000}
@@ -18,24 +18,6 @@ UNITS_MS = {"us": 0.001, "ms": 1, "s": 1000, "m": 60000}
 
 class BadAnswers(SystemExit):
     """A service answered with errors."""
-
-
-def cpu_s(pids):
-    """CPU time of processes in all their threads, those that ended included."""
-    total = 0
-    for pid in pids:
-        stat = pathlib.Path(f"/proc/{pid}/stat").read_text(encoding="latin-1")
-        total += sum(map(int, stat.rpartition(")")[2].split()[11:13]))
-    return total / TICKS
-
-
-def pss_mib(pids):
-    """Proportional set size of processes."""
-    total = 0
-    for pid in pids:
-        text = pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text(encoding="ascii")
-        total += int(re.search(r"^Pss: +(\d+)", text, re.M)[1])
-    return total / 1024
 
 
 def _connections(port):
@@ -115,9 +97,9 @@ class Load:
         """{"rate": 2xx a second, "p99": ms, "cpu": ms of CPU a request}"""
         self.settle()
         while True:
-            before = cpu_s(self.pids())
+            before = cpu_s(*self.pids())
             output = self._wrk(self._argv(paths, connections, seconds, post_host))
-            spent = cpu_s(self.pids()) - before
+            spent = cpu_s(*self.pids()) - before
             answers, took, p99, bad, late = _read(output)
             if answers or bad or late or seconds > 60:
                 break
