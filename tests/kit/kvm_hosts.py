@@ -81,10 +81,12 @@ class KvmHosts:
             self.close()
             raise
 
-    def __exit__(self, *_):
-        for log in sorted((self.services.dir / "log").glob("engine*")):
-            print(f"--- {log.name}\n{tail(log, 60)}")  # pytest shows it with a failure
+    def __exit__(self, failure, *_):
         written = [disk.path.name for disk in self.disks if disk.twice()]
+        # A fixture does not learn that its test has failed, but pytest shows the output only then.
+        if failure or self.twice or written or "PYTEST_CURRENT_TEST" in os.environ:
+            for log in sorted((self.services.dir / "log").glob("engine*")):
+                print(f"--- {log.name}\n{tail(log, 60)}")
         self.close()
         assert not self.twice, f"these guests ran on two hosts at once: {self.twice}"
         assert not written, f"two guests at a time wrote on each of {written}"
