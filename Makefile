@@ -68,7 +68,7 @@ check-%:
 lint: ## layers, format, clang-tidy, cppcheck, mypy and the other style checks, on all files
 	@$(CHECKS) style analysis-full
 
-bench: ## measure start, memory, detection, API rate, and recoveries beside the Python services (root, about 2 h)
+bench: ## measure start, memory, detection, API rate, and recoveries beside the Python services (root, about 100 min)
 	@$(PACKAGES) build demo test cloud cluster chain bench
 	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
 	@ninja -C $(BUILD) all bench/bare_mhd
@@ -80,7 +80,7 @@ bench-peer: ### measure masakari-api beside the Python service, real Keystone an
 	@ninja -C $(BUILD) src/cmd/masakari-api src/cmd/masakari-manage
 	@MSK_BUILD="$(abspath $(BUILD))" $(PYTHON) bench/bench_peer.py
 
-bench-scale: ### measure what ten times the hosts and history cost, on SQLite and MariaDB (about 15 min)
+bench-scale: ### measure what ten times the hosts and history cost, on SQLite and MariaDB (about 20 min)
 	@$(PACKAGES) build test cloud
 	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
 	@ninja -C $(BUILD) $(addprefix src/cmd/masakari-,api engine manage status)
