@@ -256,7 +256,9 @@ STAGES = {
     "cluster-full": Plan(cluster_full, 5400, f"{TEST} cluster bench", runs_alone=True),
     "chain": Plan(chain, 3600, CHAIN),
     "chain-full": Plan(chain_full, 10800, CHAIN),
-    "chain-installed": Plan(chain_installed, 10800, CHAIN),
+    # Its matrix and that of chain-full each run many instances at once. Side by side they slow Nova
+    # down so much that recoveries reach their time limit.
+    "chain-installed": Plan(chain_installed, 10800, CHAIN, runs_alone=True),
     "ceph": Plan(ceph, 5400, CHAIN),
     "storage": Plan(storage, 7200, CHAIN),
     "neutron": Plan(neutron, 3600, CHAIN),
