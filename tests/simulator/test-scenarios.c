@@ -901,7 +901,7 @@ free_scenario(void *data)
 
 /* @text: the file @name; scenarios begin with "== <name>", remarks with "#". */
 static void
-add_scenarios(const char *name, const char *text)
+add_scenarios(GPtrArray *scenarios, const char *name, const char *text)
 {
     g_autofree char *whole = g_strconcat("\n", text, NULL); /* one may begin in the first line */
     g_auto(GStrv) parts = g_strsplit(whole, "\n== ", -1);
@@ -919,23 +919,24 @@ add_scenarios(const char *name, const char *text)
         }
         scenario->lines = g_strv_builder_end(kept);
         scenario->name = g_strdup(path);
-        g_test_add_data_func_full(path, scenario, run_scenario, free_scenario);
+        g_ptr_array_add(scenarios, scenario);
+        g_test_add_data_func(path, scenario, run_scenario);
     }
 }
 
 static void
-add_file(const char *name, const char *path)
+add_file(GPtrArray *scenarios, const char *name, const char *path)
 {
     g_autofree char *text = NULL;
     g_autoptr(GError) error = NULL;
 
     (void) g_file_get_contents(path, &text, NULL, &error);
     g_assert_no_error(error);
-    add_scenarios(name, text);
+    add_scenarios(scenarios, name, text);
 }
 
 static void
-add_all_files(void)
+add_all_files(GPtrArray *scenarios)
 {
     g_autoptr(GError) error = NULL;
     g_autoptr(GDir) dir = g_dir_open(SCENARIOS, 0, &error);
@@ -947,7 +948,7 @@ add_all_files(void)
             g_autofree char *name = g_strndup(entry, strlen(entry) - strlen(".txt"));
             g_autofree char *path = g_build_filename(SCENARIOS, entry, NULL);
 
-            add_file(name, path);
+            add_file(scenarios, name, path);
         }
     }
 }
@@ -955,6 +956,8 @@ add_all_files(void)
 int
 main(int argc, char **argv)
 {
+    /* GLib would free only the data of the tests that it runs, and -p leaves most of them out. */
+    g_autoptr(GPtrArray) scenarios = g_ptr_array_new_with_free_func(free_scenario);
     const char *only_file = NULL;
 
     g_test_init(&argc, &argv, NULL);
@@ -967,9 +970,9 @@ main(int argc, char **argv)
     }
     sim_init();
     if (only_file != NULL) {
-        add_file("file", only_file);
+        add_file(scenarios, "file", only_file);
         return g_test_run();
     }
-    add_all_files();
+    add_all_files(scenarios);
     return g_test_run();
 }
