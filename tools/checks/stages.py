@@ -92,10 +92,11 @@ def fuzz(stage: Stage) -> None:
 
 
 def asan(stage: Stage) -> None:
-    """unit tests and random histories, under ASan and UBSan"""
+    """unit tests, random histories and one short file of scenarios, under ASan and UBSan"""
     build = build_asan(stage)
     stage.meson(build, ["--suite", "unit", "--no-suite", "simulator"], SANITIZER_ENV)
-    stage.meson(build, ["histories", "libvirt-histories"], SANITIZER_ENV)
+    stage.meson(build, ["histories", "libvirt-histories", "scenarios-operator_edits"],
+                SANITIZER_ENV)
 
 
 def functional(stage: Stage) -> None:
