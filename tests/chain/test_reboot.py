@@ -5,6 +5,7 @@ import pytest
 from kit.chain import HOSTS, LIMIT_S
 from kit.chain_instance import OFF, RUNNING, Instance
 from kit.host import wait_until
+from kit.recovery_site import HOST_BACK
 from kit.systemd import Systemd
 
 GRACE_S = 240  # instead of 45 minutes
@@ -110,6 +111,10 @@ def test_an_orderly_reboot(chain, maintenance):
 @pytest.mark.full
 def test_the_site_loses_power(chain):
     """cmp1 is back before the control plane, cmp2 after it, and cmp3 never."""
+    # Earlier tests make hosts flap, and the monitors then take minutes to report a return. A host
+    # whose failure is still their last word gets no grace from the engine.
+    for name in HOSTS:
+        chain.reports.finish(chain.reports.post("COMPUTE_HOST", name, HOST_BACK))
     with (Instance(chain, "early", "cmp1") as early, Instance(chain, "late", "cmp2") as late,
           Instance(chain, "never", "cmp3") as never, Instance(chain, "off", "cmp1") as off):
         off.stop()
