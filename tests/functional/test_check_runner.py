@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """tools/run-checks.py counts correctly, prints a failure at once, and cannot miss one."""
-import pathlib
 import shutil
 import subprocess
 
@@ -10,7 +9,7 @@ from checks import results
 from checks.schedule import Plan, run_stages
 from checks.stage import Run
 from checks.stages import GROUPS, STAGES
-from kit.host import ROOT
+from kit.host import ROOT, began
 
 pytestmark = pytest.mark.plain_build
 
@@ -181,8 +180,7 @@ def test_a_stage_that_cannot_run_is_a_failure(run):
 def test_a_stage_that_is_stopped_leaves_no_daemon(run, tmp_path):
     script = "setsid -f sh -c 'echo $$ >pid; exec sleep 100'; sleep 100"
     _, lines = run(limit_s=2, hangs=lambda stage: stage.run(["sh", "-c", script]))
-    status = pathlib.Path(f"/proc/{(tmp_path / 'pid').read_text().strip()}/status")
-    assert not status.exists() or "zombie" in status.read_text(encoding="ascii")
+    assert began(int((tmp_path / "pid").read_text(encoding="ascii"))) is None
     assert any("that it left running" in line for line in lines)
 
 

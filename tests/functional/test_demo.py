@@ -41,7 +41,10 @@ def children():
     """The children of this process that still run."""
     found = []
     for task in os.listdir("/proc/self/task"):
-        text = pathlib.Path(f"/proc/self/task/{task}/children").read_text(encoding="ascii")
+        try:
+            text = pathlib.Path(f"/proc/self/task/{task}/children").read_text(encoding="ascii")
+        except (FileNotFoundError, ProcessLookupError):  # a thread that ended just now
+            continue
         found += map(int, text.split())
     return found
 

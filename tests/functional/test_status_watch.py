@@ -35,8 +35,11 @@ class Watcher:
         wait_until(self._reads, 60, "it to open the database")
 
     def _reads(self):
-        files = pathlib.Path(f"/proc/{self.popen.pid}/fd").iterdir()
-        return any(os.path.realpath(file).endswith(".sqlite") for file in files)
+        for file in pathlib.Path(f"/proc/{self.popen.pid}/fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):  # it closed the file just now
+                if os.readlink(file).endswith(".sqlite"):
+                    return True
+        return False
 
     def read(self):
         """All that was written up to now."""
