@@ -143,6 +143,9 @@ OPERATIONS = {
 
 def before(instance: Instance, operation: Operation, faults: Faults) -> None:
     """Nova accepts the request for an instance that is dead, which nobody has noticed yet."""
+    # nova-compute may still be handling libvirt's events of the last start. It would find the
+    # crash then, and stop the instance ahead of the request.
+    instance.settle(RUNNING)
     faults.crash(instance.record.host, then=lambda: operation.request(instance, faults))
 
 
