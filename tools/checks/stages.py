@@ -256,9 +256,9 @@ STAGES = {
     # Its machines with a watchdog have a high priority, and take a core each.
     "cluster-full": Plan(cluster_full, 5400, f"{TEST} cluster bench", runs_alone=True),
     "chain": Plan(chain, 3600, CHAIN),
-    "chain-full": Plan(chain_full, 10800, CHAIN),
-    # Its matrix and that of chain-full each run many instances at once. Side by side they slow Nova
-    # down so much that recoveries reach their time limit.
+    # The matrix of these two runs many instances at once. Beside another stage, Nova needs over
+    # 20 s for a start, and a recovery that has to repeat its start reaches its time limit.
+    "chain-full": Plan(chain_full, 10800, CHAIN, runs_alone=True),
     "chain-installed": Plan(chain_installed, 10800, CHAIN, runs_alone=True),
     "ceph": Plan(ceph, 5400, CHAIN),
     "storage": Plan(storage, 7200, CHAIN),
