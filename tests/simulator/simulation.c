@@ -4,6 +4,7 @@
 #include <glib/gstdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -31,8 +32,12 @@
 #define STORE_US    (SECOND / 1000)
 #define RESTART_US  (5 * SECOND) /* until a crashed engine is started again */
 #define MAX_ENGINES 256
-#define MAX_REAL_S  120 /* for one simulation: then it hangs */
 #define DUPLICATE_S 180 /* duplicate_notification_detection_interval */
+
+/* One simulation that needs more hangs: in a loop, or blocked. The real time has to suffice under
+ * AddressSanitizer on a busy machine. */
+#define MAX_PROCESSOR_S 120
+#define MAX_REAL_S      1200
 
 SimTrouble trouble;
 
@@ -178,6 +183,9 @@ sim_run_alone(void (*simulate)(void *data), void *data, SimOutput wanted, unsign
 
     g_assert_cmpint(child, >=, 0);
     if (child == 0) {
+        struct itimerval limit = {.it_value.tv_sec = MAX_PROCESSOR_S};
+
+        (void) setitimer(ITIMER_PROF, &limit, NULL);
         (void) alarm(MAX_REAL_S);
         history = g_string_new(NULL);
         output = wanted;
@@ -188,8 +196,10 @@ sim_run_alone(void (*simulate)(void *data), void *data, SimOutput wanted, unsign
         leave(0, output == SIM_SHOW_LOG);
     }
     g_assert_cmpint(waitpid(child, &status, 0), ==, child);
-    if (wanted == SIM_SHOW_VERDICT && WIFSIGNALED(status)) {
-        g_print("# %s: WRONG: it has ended with signal %d\n", label, WTERMSIG(status));
+    if (WIFSIGNALED(status)) {
+        g_print("# %s: WRONG: it has ended with signal %d (%s)\n",
+                label != NULL ? label : "the simulation", WTERMSIG(status),
+                g_strsignal(WTERMSIG(status)));
     }
     if (ret_n_calls != NULL) {
         *ret_n_calls = *n_calls;
