@@ -266,21 +266,25 @@
   tags:
     - masakari-config
     - masakari-verify
+  vars:
+    _masakari_lacks: "{{ _masakari_findings.stdout_lines | default([]) | select('match', 'PROBLEM (configuration|database|broker|Keystone|Nova):') | list }}"
   block:
+    # A single login can fail: see "Get a token as the service user" in masakari_verify.yml.
     - name: Run masakari-status doctor
       ansible.builtin.command:
         argv: "{{ _masakari_doctor }}"
       become: true
       become_user: "{{ masakari_system_user_name }}"
       register: _masakari_findings
+      until: _masakari_lacks | length == 0 or _masakari_findings.attempts >= 3
+      retries: 3
+      delay: 2
       changed_when: false
       failed_when: _masakari_findings.rc not in [0, 1, 2]
 
     - name: Fail if Masakari cannot use a service that it depends on
       ansible.builtin.fail:
         msg: "{{ _masakari_lacks | join('; ') }}"
-      vars:
-        _masakari_lacks: "{{ _masakari_findings.stdout_lines | select('match', 'PROBLEM (configuration|database|broker|Keystone|Nova):') }}"
       when: _masakari_lacks | length > 0
 
 - name: Check the deployment as a whole, once its last host is done

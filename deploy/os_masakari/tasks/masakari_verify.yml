@@ -20,6 +20,8 @@
       loop_control:
         label: "{{ item.path }}: {{ item.status }}"
 
+    # During a change of the password, the hosts that come later still log in with the old one. Keystone counts those failures in
+    # the user's row. With the snapshot isolation of MariaDB 11.8, a correct login that resets the count at the same moment gets no answer.
     - name: Get a token as the service user
       ansible.builtin.uri:
         url: "{{ keystone_service_adminuri }}/v3/auth/tokens"
@@ -42,6 +44,9 @@
         validate_certs: "{{ not keystone_service_adminuri_insecure | default(false) | bool }}"
         ca_path: "{{ masakari_ca_certificates_file | default(omit, true) }}"
       register: _masakari_token
+      until: _masakari_token.status | default(-1) in range(200, 500)
+      retries: 3
+      delay: 2
       no_log: true
 
     - name: List the segments
@@ -50,6 +55,10 @@
         headers:
           X-Auth-Token: "{{ _masakari_token.x_subject_token }}"
         ca_path: "{{ masakari_ca_certificates_file | default(omit, true) }}"
+      register: _masakari_own_answer
+      until: _masakari_own_answer is success
+      retries: 3
+      delay: 2
       no_log: true  # the journal would have the token
 
     - name: Enable the API in HAProxy
