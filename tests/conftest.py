@@ -1,9 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """What tests share: a throw-away host, and the released programs."""
+import os
+
 import pytest
 
 from kit import released
 from kit.host import Host
+
+
+def pytest_collection_modifyitems(items):
+    """MSK_REVERSE=1 runs the cases backwards, to find those that depend on their order."""
+    if os.environ.get("MSK_REVERSE") == "1":
+        items.reverse()
 
 
 @pytest.fixture

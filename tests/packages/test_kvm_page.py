@@ -2,7 +2,8 @@
 """The commands of docs/install/libvirt.md, as they stand, on three booted Debian machines.
 
 Everything is real but the BMCs, for which a stand-in of ipmitool asks the test's power switch, and
-the shared storage, which is a directory of this machine. The cases build on one another.
+the shared storage, which is a directory of this machine. Each case starts the instances that it
+needs, and leaves all hosts in service with the page's configuration.
 """
 import contextlib
 import json
@@ -68,6 +69,7 @@ class Hosts:
         self.power = PowerSwitch(bmc / "power", self.crash, lambda name: name not in self.off)
         self.machines = {name: Machine(site[name]) for name in NAMES}
         self.disks = {}
+        self.monitor_line = ""
 
     def type(self, name, commands):
         """Runs commands in a shell that has the variables of step 1."""
@@ -96,9 +98,14 @@ class Hosts:
         self.site[name].wait_off(LIMIT_S)
         self.off.add(name)
 
-    def set_monitor_option(self, line):
+    def configure_monitors(self, line=""):
+        """Gives the host monitors the page's configuration, and this line in [host]."""
+        if line == self.monitor_line:
+            return
+        self.monitor_line = line
         for name in NAMES:
-            self.type(name, f"printf '[host]\\n{line}\\n' >>{MONITORS_CONF}\n"
+            self.type(name, f"sed -i '/^# test$/,$d' {MONITORS_CONF}\n"
+                            f"printf '# test\\n[host]\\n{line}\\n' >>{MONITORS_CONF}\n"
                             "systemctl restart masakari-hostmonitor")
 
     def wait_restart(self, name, writer):
@@ -203,6 +210,7 @@ def fixture_installed():
 
 @pytest.fixture(name="hosts")
 def fixture_hosts(installed):
+    installed.configure_monitors()
     installed.wait_ready()
     installed.power.runs.clear()
     yield installed
@@ -258,11 +266,12 @@ def test_a_host_is_drained_and_rebooted(hosts):
 
 
 def test_a_host_is_rebooted_with_its_instances(hosts):
-    writer = hosts.disks["mail"].writer()
+    hosts.start("h2", "wiki")
+    writer = hosts.disks["wiki"].writer()
     hosts.shut_down("h2", "systemctl reboot")
     hosts.boot("h2")
     hosts.site["h2"].wait(LIMIT_S)
-    assert hosts.wait_restart("mail", writer) == "h2"
+    assert hosts.wait_restart("wiki", writer) == "h2"
 
 
 def power_cut(hosts, back):
@@ -278,6 +287,8 @@ def power_cut(hosts, back):
 
 
 def test_a_power_cut_after_which_a_host_is_slow(hosts):
+    hosts.start("h1", "shop")
+    hosts.start("h2", "blog")
     homes = {name: hosts.where(name) for name in hosts.disks}
     writers = power_cut(hosts, ["h1", "h3"])
     hosts.wait(lambda: "startup_grace to boot" in hosts.type(
@@ -290,15 +301,17 @@ def test_a_power_cut_after_which_a_host_is_slow(hosts):
 
 def test_a_host_is_shut_down_and_stays_off(hosts):
     """Its monitor has to say why the instances stop before the API on that host stops too."""
-    hosts.set_monitor_option("absence_wait = 20")
-    writer = hosts.disks["mail"].writer()
+    hosts.configure_monitors("absence_wait = 20")
+    hosts.start("h2", "chat")
+    writer = hosts.disks["chat"].writer()
     hosts.shut_down("h2", "systemctl poweroff")
-    assert hosts.wait_restart("mail", writer) != "h2"
+    assert hosts.wait_restart("chat", writer) != "h2"
     hosts.take_back("h2")
 
 
 def test_a_power_cut_after_which_a_host_stays_dead(hosts):
-    hosts.set_monitor_option("startup_grace = 30")
+    hosts.configure_monitors("startup_grace = 30")
+    hosts.start("h1", "dns")
     hosts.start("h2", "news")
     writers = power_cut(hosts, ["h1", "h3"])
     hosts.wait(lambda: "mariadb.service is not running" in hosts.type(
@@ -318,3 +331,4 @@ def test_a_power_cut_after_which_a_host_stays_dead(hosts):
     for name in hosts.live():
         hosts.wait(lambda name=name: "Synced" in hosts.type(
             name, "mariadb -e \"SHOW STATUS LIKE 'wsrep_local_state_comment'\""), "Galera")
+    hosts.take_back("h2")
