@@ -18,7 +18,7 @@ import signal
 import subprocess
 import time
 
-from kit.host import KitError, ROOT, short_directory, tail, wait_until
+from kit.host import KitError, ROOT, kill_and_wait, short_directory, tail, wait_until
 
 PR_SET_PDEATHSIG = 1
 NETWORK = "10.99.0"
@@ -59,6 +59,16 @@ for attempt in 1 2 3 4 5 6 7 8 9 10; do  # its last processes may still be endin
     [ -e /sys/fs/cgroup/{group} ] || break
     sleep 0.2
 done
+"""
+
+# The host is frozen meanwhile, so that the copy of a database is one that it can recover from.
+SAVE = """
+mount -t cgroup2 cgroup2 /sys/fs/cgroup
+cd /sys/fs/cgroup/{group}
+trap 'echo 0 >cgroup.freeze' EXIT
+echo 1 >cgroup.freeze
+until grep -q 'frozen 1' cgroup.events; do sleep 0.01; done
+cp -aT {dir}/upper {dir}/saved
 """
 
 ADDRESS = """\
@@ -162,6 +172,23 @@ class BootedHost:
         """Removes what the kernel keeps of it."""
         subprocess.run(["unshare", "--mount", "sh", "-c", FORGET.format(group=self._group)],
                        stderr=subprocess.DEVNULL, check=False)
+
+    # -- snapshot
+
+    def save(self) -> None:
+        """Copies the files of a running host, as a power cut would leave them now."""
+        subprocess.run(["unshare", "--mount", "--cgroup", "sh", "-ec",
+                        SAVE.format(group=self._group, dir=self.dir)], check=True, timeout=300)
+
+    def revert(self) -> None:
+        """Powers the host off, and gives it the files that it had at save()."""
+        if self._init is not None:
+            kill_and_wait(self._init)  # it ends last, so nothing writes afterwards
+        self.crash()
+        self.forget()
+        for part in ("upper", "work"):
+            shutil.rmtree(self.dir / part)
+        subprocess.run(["cp", "-a", self.dir / "saved", self.dir / "upper"], check=True)
 
     # -- commands
 

@@ -38,7 +38,7 @@ def cloud(request):
 
 
 @pytest.fixture(scope="session")
-def deployed(cloud):
+def first_deployment(cloud):
     """The cloud with Masakari in it. With more than two compute hosts there is time to see first
     what --check says to hosts without it."""
     unit = "masakari-introspectiveinstancemonitor.service"
@@ -47,4 +47,13 @@ def deployed(cloud):
     if len(cloud.compute) > 2:
         cloud.checked = cloud.play("--check", ok=False)
     cloud.first = cloud.play("--diff")
+    cloud.save()
     return cloud
+
+
+@pytest.fixture
+def deployed(first_deployment):
+    """The cloud as its first deployment has left it, whichever cases have run since."""
+    if first_deployment.is_changed:
+        first_deployment.restore()
+    return first_deployment

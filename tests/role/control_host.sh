@@ -56,6 +56,9 @@ keystone-manage --config-file /etc/keystone/site.conf bootstrap --bootstrap-pass
     --bootstrap-region-id RegionOne --bootstrap-admin-url "$url" --bootstrap-internal-url "$url" --bootstrap-public-url "$url"
 chown -R keystone: /etc/keystone
 cat >/etc/systemd/system/site-keystone.service <<EOF
+[Unit]
+Wants=network-online.target
+After=network-online.target mariadb.service
 [Service]
 User=keystone
 Environment=OS_KEYSTONE_CONFIG_FILES=/etc/keystone/site.conf
@@ -132,6 +135,7 @@ backend masakari_api-back
     server infra1 $address:15868
 EOF
 ip address add "$vip/24" dev host0
+echo "Address=$vip/24" >>/etc/systemd/network/10-site.network  # for later boots
 systemctl enable --quiet --now haproxy
 
 systemctl start rabbitmq-server

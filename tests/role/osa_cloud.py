@@ -7,7 +7,7 @@ import pathlib
 import re
 import subprocess
 
-from kit.host import KitError, ROOT, release_version
+from kit.host import KitError, ROOT, release_version, wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROLES = "/etc/ansible/roles"
@@ -70,6 +70,7 @@ class Cloud:
         self.site = site
         self.control = site["infra1"]
         self.compute = [name for name in site.hosts if name.startswith("compute")]
+        self.is_changed = False  # since save(), by the playbook or by a new inventory
 
     def prepare(self):
         """MariaDB, RabbitMQ, Keystone; the role, from its git repository; the inventory."""
@@ -89,12 +90,36 @@ class Cloud:
             self.control.write(f"/etc/site/{name}", (HERE / name).read_text(encoding="utf-8"))
         return self
 
+    def save(self):
+        """Takes a snapshot of all hosts."""
+        self.control.run(["mariadb", "-e", "FLUSH ENGINE LOGS"])
+        for host in self.site.hosts.values():
+            host.save()
+        self.is_changed = False
+
+    def restore(self):
+        """Boots all hosts from their snapshot, and waits for the API and the cluster. The model of
+        Nova starts without instances."""
+        for host in self.site.hosts.values():
+            host.revert()
+        for host in self.site.hosts.values():
+            host.power_on()
+        for host in self.site.hosts.values():
+            host.wait()
+        wait_until(lambda: self.ask("GET", "/healthcheck")[0] == 200, 180,
+                   "the API to answer after the boot", interval=1)
+        online = f"Online: [ {' '.join(self.compute)} ]"
+        wait_until(lambda: online in self.site["compute1"].run(
+            ["crm_mon", "--one-shot"], check=False).stdout, 180, "the cluster to form", interval=1)
+        self.is_changed = False
+
     def repack(self, packages):
         """Gives the role a finished build of its sources, from a directory of their packages."""
         self.control.run(["sh", "-ec", REPACK, "repack", packages])
 
     def place(self, control, compute, without_nova=()):
         """The inventory of the next run: the hosts that Masakari is to run on."""
+        self.is_changed = True
         hosts = {name: {"address": host.address} for name, host in self.site.hosts.items()}
         hosts["infra1"]["ansible_connection"] = "local"
         infra, monitored = ({"hosts": {name: {} for name in names}} for names in (control, compute))
@@ -159,6 +184,7 @@ class Cloud:
              + ":".join([*map(str, places), "/usr/lib/python3/dist-packages"]),
              "ansible-playbook", "--inventory", "/etc/site/hosts.yml", playbook,
              "--extra-vars", json.dumps(variables), *arguments], check=False, timeout=1800))
+        self.is_changed |= any(play.changed.values())
         if ok and play.status != 0:
             # Last, because a summary shows only the end of a message.
             fatal = re.findall(r"^(?:fatal|failed):.*", play.text, re.MULTILINE)[:2]

@@ -49,7 +49,6 @@ def test_check_mode_takes_hosts_without_masakari(deployed):
 
 
 def test_check_mode_changes_nothing(deployed):
-    deployed.configure()  # other cases have left their settings
     play = deployed.play("--check")
     assert set(play.changed.values()) == {0}, play.changes()
 
@@ -188,7 +187,6 @@ def test_a_cluster_that_others_keep_is_only_asked(deployed):
 def test_a_setting_restarts_who_reads_it(deployed):
     """Each run has the settings of those before it, so that only its own are new."""
     two = ("--limit", "infra1,compute1")
-    deployed.configure(*two)
     before, variables, old = pids(deployed), {}, certificate(deployed)
     for changed, readers in SETTINGS:
         variables |= changed

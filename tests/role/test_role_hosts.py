@@ -121,6 +121,5 @@ def test_a_compute_host_comes_and_goes(deployed):
 def test_a_cluster_that_is_too_large_is_refused(deployed):
     deployed.place(["infra1"], [f"compute{number}" for number in range(1, 18)])
     play = deployed.play("--limit", "infra1", ok=False)
-    deployed.place(["infra1"], deployed.compute)
     assert "masakari_cluster_mode: remote" in play.text
     assert play.changed == {"infra1": 0}

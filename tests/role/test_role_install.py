@@ -35,7 +35,6 @@ def test_a_host_without_services_may_come_first(deployed):
     deployed.place(["infra1"], deployed.compute, without_nova=["compute1"])
     play = deployed.play("--limit", "compute1,compute2", "--tags", "masakari-install",
                          ok=False, masakari_api_serial="100%")
-    deployed.place(["infra1"], deployed.compute)
     assert play.status == 0, play.text[-4000:]
     assert "no monitors here: compute1" in play.text
 

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compute hosts as pacemaker_remote nodes of a cluster of control hosts. The last of the role's
-cases, as it takes the cluster of the others apart."""
+"""Compute hosts as pacemaker_remote nodes of a cluster of control hosts."""
 import pytest
 
 from kit.host import wait_until
@@ -18,22 +17,22 @@ def online(cloud):
     return said.partition("RemoteOnline: [ ")[2].partition(" ]")[0].split()
 
 
-def test_a_remote_node_that_dies_is_recovered(cloud):
+def test_a_remote_node_that_dies_is_recovered(deployed):
     """With the two commands of docs/install/openstack-ansible.md."""
-    more_packages.offer(cloud)
+    more_packages.offer(deployed)
     variables = {"masakari_cluster_mode": "remote", "masakari_evacuate_without_fencing": True,
                  "pacemaker_corosync_install": False, "cache_timeout": 0,
                  "masakari_monitors_conf_overrides": {"host": {"absence_wait": 20}}}
-    cloud.play(playbook=f"{ROLES}/os_masakari/examples/cluster.yml")
-    cloud.play(**variables)
-    wait_until(lambda: online(cloud) == cloud.compute, 120, "the remote nodes to be there",
+    deployed.play(playbook=f"{ROLES}/os_masakari/examples/cluster.yml")
+    deployed.play(**variables)
+    wait_until(lambda: online(deployed) == deployed.compute, 120, "the remote nodes to be there",
                interval=1)
-    assert list(active(cloud.site["compute1"], *MONITORS)) == MONITORS
-    play = cloud.play("--tags", "masakari-cluster", **variables)
+    assert list(active(deployed.site["compute1"], *MONITORS)) == MONITORS
+    play = deployed.play("--tags", "masakari-cluster", **variables)
     assert set(play.changed.values()) == {0}, play.changes()
 
-    server = cloud.nova("boot", "compute2")
-    cloud.nova("kill_host", "compute2")
-    cloud.site["compute2"].crash()
-    wait_until(lambda: cloud.nova("evacuations", server) == ["done"], 600,
+    server = deployed.nova("boot", "compute2")
+    deployed.nova("kill_host", "compute2")
+    deployed.site["compute2"].crash()
+    wait_until(lambda: deployed.nova("evacuations", server) == ["done"], 600,
                "the server of compute2 to be evacuated", interval=1)

@@ -53,7 +53,3 @@ def test_no_notification_is_lost(deployed):
         running = active(host, *CONTROL)
         assert [host.run([f"/proc/{pid}/exe", "--version"]).stdout.split()
                 for pid in running.values()] == [[name, release_version()] for name in CONTROL]
-
-    deployed.place(["infra1"], deployed.compute)
-    deployed.balance(["infra1"])
-    deployed.site["infra2"].run(["systemctl", "disable", "--now", *CONTROL])
