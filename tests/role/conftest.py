@@ -52,8 +52,11 @@ def first_deployment(cloud):
 
 
 @pytest.fixture
-def deployed(first_deployment):
+def deployed(request, first_deployment):
     """The cloud as its first deployment has left it, whichever cases have run since."""
     if first_deployment.is_changed:
         first_deployment.restore()
-    return first_deployment
+    n_failed = request.session.testsfailed
+    yield first_deployment
+    if request.session.testsfailed > n_failed:  # it may have left a host half edited
+        first_deployment.is_changed = True

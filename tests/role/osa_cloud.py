@@ -70,7 +70,7 @@ class Cloud:
         self.site = site
         self.control = site["infra1"]
         self.compute = [name for name in site.hosts if name.startswith("compute")]
-        self.is_changed = False  # since save(), by the playbook or by a new inventory
+        self.is_changed = False  # since save(), by the playbook, a new inventory or a failed case
 
     def prepare(self):
         """MariaDB, RabbitMQ, Keystone; the role, from its git repository; the inventory."""
@@ -98,14 +98,17 @@ class Cloud:
         self.is_changed = False
 
     def restore(self):
-        """Boots all hosts from their snapshot, and waits for the API and the cluster. The model of
-        Nova starts without instances."""
+        """Boots all hosts from their snapshot, and waits for Keystone, the API and the cluster. The
+        model of Nova starts without instances."""
         for host in self.site.hosts.values():
             host.revert()
         for host in self.site.hosts.values():
             host.power_on()
         for host in self.site.hosts.values():
             host.wait()
+        keystone = ["curl", "--silent", "--fail", f"http://{self.control.address}:5000/v3"]
+        wait_until(lambda: self.control.run(keystone, check=False).returncode == 0, 180,
+                   "Keystone to answer after the boot", interval=1)
         wait_until(lambda: self.ask("GET", "/healthcheck")[0] == 200, 180,
                    "the API to answer after the boot", interval=1)
         online = f"Online: [ {' '.join(self.compute)} ]"
