@@ -201,7 +201,11 @@ def remote_daemon(debian=None):
     if debian is not None:
         place = debian.path.parent / f"pacemaker-remote-{debian.release}"
         debian.fetch(["pacemaker-remote"], place)
-        subprocess.run(["sh", "-ec", "dpkg-deb -x pacemaker-remote_*.deb ."], cwd=place, check=True)
+        # Another process of the tests may be copying the program. A new download is newer than
+        # the marker, and is unpacked again.
+        unpack = ("[ unpacked -nt made ] ||"
+                  " { dpkg-deb -x pacemaker-remote_*.deb .; touch unpacked; }")
+        subprocess.run(["flock", "lock", "sh", "-ec", unpack], cwd=place, check=True)
         return place / "usr" / "sbin" / "pacemaker-remoted"
     place = DIRECTORY / "pacemaker-remote"
     program = place / "usr" / "sbin" / "pacemaker-remoted"

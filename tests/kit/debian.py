@@ -111,7 +111,9 @@ class Debian:
         """Builds one of our programs for this Debian, beside the image; returns its path."""
         directory = IMAGES / f"monitors-{self.release}"
         directory.mkdir(exist_ok=True)
-        with Host("build", binds=[(self.path / "usr", "/usr"), directory]) as host:
+        with (open(f"{directory}.lock", "w", encoding="ascii") as lock,
+              Host("build", binds=[(self.path / "usr", "/usr"), directory]) as host):
+            fcntl.flock(lock, fcntl.LOCK_EX)  # tests run in several processes
             host.run(["ldconfig"])
             host.run(["sh", "-ec", f"meson setup {directory} {ROOT}\n"
                       f"ninja -C {directory} src/cmd/{name}"], timeout=1800)
