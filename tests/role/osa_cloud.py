@@ -7,12 +7,16 @@ import pathlib
 import re
 import subprocess
 
+import pytest
+
 from kit.host import KitError, ROOT, release_version, wait_until
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROLES = "/etc/ansible/roles"
 VIP = "10.99.0.100"
 BUILDS = "/var/cache/masakari-c"  # on all hosts the same directory
+# Without the fixtures, or the shared deployment would count against whichever case comes first.
+CASE_LIMIT = pytest.mark.timeout(2400, func_only=True)
 # A directory whose roles/ and ansible_collections/ are used in place of the stand-ins.
 REAL = [pathlib.Path(path) for path in os.environ.get("MSK_OSA", "").split()]
 # The role's build is made from the packages, so that the tree is compiled only once.

@@ -5,7 +5,9 @@ import re
 
 import pytest
 
-pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400)]
+from role.osa_cloud import CASE_LIMIT
+
+pytestmark = [pytest.mark.xdist_group("role"), CASE_LIMIT]
 CONTROL = ["masakari-api", "masakari-engine"]
 MONITORS = ["masakari-hostmonitor", "masakari-instancemonitor", "masakari-processmonitor"]
 SECRETS = re.compile("5ec4e7-[0-9a-z]+")

@@ -8,9 +8,9 @@ import pytest
 import yaml
 
 from kit.host import ROOT
-from role.osa_cloud import HERE
+from role.osa_cloud import CASE_LIMIT, HERE
 
-pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.xdist_group("role"), CASE_LIMIT]
 ROLE = ROOT / "deploy/os_masakari"
 DIRECTORY = "/srv/distributions"
 

@@ -6,9 +6,9 @@ import subprocess
 import pytest
 
 from kit.host import ROOT, release_version
-from role.osa_cloud import HERE, ROLES, repository
+from role.osa_cloud import CASE_LIMIT, HERE, ROLES, repository
 
-pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.xdist_group("role"), CASE_LIMIT]
 PATHS = [f"ANSIBLE_COLLECTIONS_PATH={HERE}/standins:/usr/lib/python3/dist-packages",
          f"ANSIBLE_ROLES_PATH={ROLES}:{HERE}/standins/roles"]
 

@@ -7,8 +7,9 @@ import pytest
 
 from kit.host import wait_until
 from role.test_role import CONTROL, MONITORS, SECRETS, active
+from role.osa_cloud import CASE_LIMIT
 
-pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400), pytest.mark.full]
+pytestmark = [pytest.mark.xdist_group("role"), CASE_LIMIT, pytest.mark.full]
 
 # A device that turns no host off, and notes that it was asked to. It tells the truth, unless it is
 # broken.

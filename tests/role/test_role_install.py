@@ -4,11 +4,11 @@ import pytest
 
 from kit import packages
 from role import more_packages
-from role.osa_cloud import BUILDS
+from role.osa_cloud import BUILDS, CASE_LIMIT
 from role.test_role import CONTROL, MONITORS, active
 
 # Most of them deploy twice more.
-pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400), pytest.mark.full]
+pytestmark = [pytest.mark.xdist_group("role"), CASE_LIMIT, pytest.mark.full]
 
 
 def run_from(host, names, tree):

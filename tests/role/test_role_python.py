@@ -9,11 +9,11 @@ import yaml
 from kit.host import wait_until
 from kit.python_twin import MANAGE
 from role import more_packages
-from role.osa_cloud import HERE
+from role.osa_cloud import CASE_LIMIT, HERE
 from role.test_role import CONTROL, MONITORS, active
 
 # It installs the Python services, and deploys.
-pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400), pytest.mark.full]
+pytestmark = [pytest.mark.xdist_group("role"), CASE_LIMIT, pytest.mark.full]
 
 # In the words of the role for the Python services.
 DATABASE = ("mysql+pymysql://masakari:{masakari_container_mysql_password}@{control_address}:3306"

@@ -4,11 +4,11 @@ import pytest
 
 from kit.host import wait_until
 from role import more_packages
-from role.osa_cloud import ROLES
+from role.osa_cloud import CASE_LIMIT, ROLES
 from role.test_role import MONITORS, active
 
 # It deploys twice, and waits until a host counts as dead.
-pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400), pytest.mark.full]
+pytestmark = [pytest.mark.xdist_group("role"), CASE_LIMIT, pytest.mark.full]
 
 
 def online(cloud):

@@ -8,11 +8,11 @@ import pytest
 from kit import released
 from kit.host import release_version
 from role.crashes import Crashes
-from role.osa_cloud import VIP
+from role.osa_cloud import CASE_LIMIT, VIP
 from role.test_role import CONTROL, active
 
 # It deploys to a second control host, and then to both.
-pytestmark = [pytest.mark.xdist_group("role"), pytest.mark.timeout(2400), pytest.mark.full]
+pytestmark = [pytest.mark.xdist_group("role"), CASE_LIMIT, pytest.mark.full]
 HOSTS = ["infra1", "infra2"]
 BIN = "/openstack/venvs/masakari-c-31.0.0/bin"
 
