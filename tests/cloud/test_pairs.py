@@ -13,24 +13,18 @@ from kit.services import Services
 HOST = "cmp4"
 
 
-@pytest.fixture(scope="module", name="pair_db")
+@pytest.fixture(name="pair_db")
 def fixture_pair_db(cloud):
     """Our services and their Python twins on a database that Debian's masakari-manage has made."""
     with Services() as ours:
         cloud.configure(ours)
+        cloud.mariadb.drop("pairs")
         cloud.mariadb.create("pairs")
         ours.options["database"]["connection"] = cloud.mariadb.url("pairs")
         twin = PythonTwin(ours.dir / "python", cloud, ours.options["database"]["connection"])
         twin.db_sync()
         yield ours, twin
         twin.close()
-
-
-@pytest.fixture(name="guest")
-def fixture_guest(cloud):
-    made = cloud.nova.boot("pair-guest", HOST, {"HA_Enabled": "True"})
-    yield made
-    cloud.nova.delete(made)
 
 
 def orders(cloud, guest):
@@ -70,16 +64,15 @@ def take_over(cloud, ours):
     assert after == before
 
 
-@pytest.mark.parametrize(("engine_kind", "api_kind"), [
-    pytest.param("python", "python", marks=pytest.mark.full), ("python", "ours"),
-    ("ours", "python"), pytest.param("ours", "ours", marks=pytest.mark.full)])
-def test_a_failed_guest_is_recovered(cloud, pair_db, guest, api_kind, engine_kind):
+def recover_a_guest(cloud, pair_db, api_kind, engine_kind):
+    """Starts an API and an engine, has them recover a new guest, and stops them."""
     ours, twin = pair_db
     if "ours" in (api_kind, engine_kind):
         take_over(cloud, ours)
     api = twin.api() if api_kind == "python" else ours.api(log_name=f"api-{engine_kind}")
     engine = twin.engine() if engine_kind == "python" else ours.engine(log_name=f"e-{api_kind}")
     reports = Reports(twin.rest if api_kind == "python" else ours.rest)
+    guest = cloud.nova.boot("pair-guest", HOST, {"HA_Enabled": "True"})
     try:
         if not reports.rest.get("/segments")["segments"]:
             reports.segment_of("auto", HOST)
@@ -91,10 +84,21 @@ def test_a_failed_guest_is_recovered(cloud, pair_db, guest, api_kind, engine_kin
     finally:
         for program in (api, engine):
             program.stop()
+        cloud.nova.delete(guest)
+
+
+@pytest.mark.parametrize(("engine_kind", "api_kind"), [
+    pytest.param("python", "python", marks=pytest.mark.full), ("python", "ours"),
+    ("ours", "python"), pytest.param("ours", "ours", marks=pytest.mark.full)])
+def test_a_failed_guest_is_recovered(cloud, pair_db, api_kind, engine_kind):
+    recover_a_guest(cloud, pair_db, api_kind, engine_kind)
 
 
 def test_the_python_service_gets_its_database_back(cloud, pair_db):
+    """Both services have recorded a recovery in it."""
     ours, twin = pair_db
+    recover_a_guest(cloud, pair_db, "python", "python")
+    recover_a_guest(cloud, pair_db, "ours", "ours")
     take_over(cloud, ours)
     ours.api(log_name="api-before")
     segment = ours.rest.post("/segments", {"segment": {
@@ -106,6 +110,7 @@ def test_the_python_service_gets_its_database_back(cloud, pair_db):
     paths = ["/segments", f"/segments/{segment['uuid']}/hosts", "/notifications"]
     ours.rest.version = "1.2"  # the newest that Debian's knows
     shown = {path: ours.rest.get(path) for path in paths}
+    assert len(shown["/notifications"]["notifications"]) == 2
     for entry in shown["/notifications"]["notifications"]:
         del entry["failover_segment_uuid"], entry["message"]  # Debian's does not know them
     before = contents(cloud)

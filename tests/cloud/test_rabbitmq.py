@@ -34,6 +34,7 @@ objects_base.MasakariObjectRegistry.register_notification_objects()
 
 def new_conf():
     """The defaults: oslo.messaging registers some of its options in the global object alone."""
+    cfg.CONF.reset()  # drops the overrides of an earlier client
     cfg.CONF([], project="none", default_config_files=[], default_config_dirs=[])
     return cfg.CONF
 
@@ -338,7 +339,6 @@ def test_compressed_requests(broker, services, compression):
             wait_until(is_said, LONG, "a warning", 0.5)
     finally:
         transport.cleanup()
-        transport.conf.clear_override("kombu_compression", group="oslo_messaging_rabbit")
 
 
 def test_python_server_gets_our_casts(broker, services):
@@ -474,8 +474,6 @@ def test_an_engine_answers_with_other_options(broker, services):
             assert client.call({}, "oslo_rpc_server_ping") == "pong", name
         finally:
             transport.cleanup()
-            for option in options:
-                cfg.CONF.clear_override(option, group="oslo_messaging_rabbit")
         engine.stop()
         del services.options["oslo_messaging_rabbit"][name]
 
