@@ -27,7 +27,7 @@ COMMANDS = {
 }
 
 
-@pytest.fixture(scope="module", name="api")
+@pytest.fixture(name="api")
 def fixture_api(cloud):
     with Services() as services:
         cloud.configure(services)
