@@ -34,8 +34,9 @@ CASES = [
 ]
 
 
-@pytest.fixture(scope="module", name="own_cloud")
+@pytest.fixture(name="own_cloud")
 def fixture_own_cloud():
+    """One for each case: they leave hosts dead and cells without a conductor."""
     made = Cloud(hosts=("cmp1", "cmp2"), openstack=chosen())
     made.nova.heartbeat_s, made.nova.down_s = 2, 20
     with made:

@@ -174,11 +174,14 @@ def test_check_says_how_the_agents_are(it, site):
 
 
 def test_an_agent_that_sends_nonsense(it, site):
-    """The last one with these guests: libvirt does not talk to such an agent any more."""
     one = site[1][0]
     answers(it, one)
     one.mode = "garbage"
-    assert it.wait_posts(1) and it.events(one.uuid) == ["STOPPED_FAILED"]
+    try:
+        assert it.wait_posts(1) and it.events(one.uuid) == ["STOPPED_FAILED"]
+    finally:
+        one.mode = "answer"
+        one.restart()  # libvirt does not talk to such an agent again
 
 
 def test_libvirtd_is_away_for_a_while(tmp_path):
