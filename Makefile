@@ -42,6 +42,7 @@ all: ## build everything into build/
 	@ninja -C $(BUILD)
 
 demo: ## kill real virtual machines and a host, and watch how they come back (root, < 2 min)
+	@demo/check-machine.sh
 	@$(PACKAGES) build demo
 	@MSK_BUILD="$(abspath $(BUILD))" PYTHONPATH=tests PYTHONDONTWRITEBYTECODE=1 $(PYTHON) demo/demo.py
 

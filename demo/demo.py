@@ -141,8 +141,6 @@ def write_page(site, since_s):
 
 def play(screen):
     """The whole demo; returns whether every check held."""
-    if os.geteuid() != 0:
-        raise DemoError("this needs root, to make namespaces and run libvirtd: sudo make demo")
     screen.title("Preparing")
     build(screen)
     image = prepare_image(screen)

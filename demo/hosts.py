@@ -17,7 +17,7 @@ from kit.cluster import NETWORK
 from kit.fencing import write_devices
 from kit.host import wait_until
 from kit.host_monitoring import HostMonitoring
-from kit.kvm_hosts import guest_known
+from kit.placements import guest_known
 from kit.services import Rest, Services, program
 
 NAMES = ("h1", "h2", "h3")

@@ -11,7 +11,7 @@ from kit.cluster import DEVICE, nvpairs
 from kit.guest_cluster import GuestCluster
 from kit.host import wait_until
 from kit.host_monitoring import HostMonitoring
-from kit.kvm_hosts import guest_known
+from kit.placements import guest_known
 from kit.services import program
 from kit.watchdog_host import BOOT_S, WATCHDOG_S, WATCHED_S, WatchdogCluster
 from kit.witness import Witness

@@ -11,7 +11,8 @@ from kit import guest
 from kit.doctor import doctor, one, run_doctor
 from kit.forecast import fates, run_status, what_if
 from kit.host import wait_until
-from kit.kvm_hosts import KvmHosts, guest_known
+from kit.kvm_hosts import KvmHosts
+from kit.placements import guest_known
 from kit.recovery_site import OVER, Site
 from kit.services import Rest, free_port
 from kit.witness import Witness

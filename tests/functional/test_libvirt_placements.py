@@ -11,7 +11,8 @@ import pytest
 from kit import guest
 from kit.doctor import doctor, one
 from kit.host import wait_until
-from kit.kvm_hosts import KvmHosts, guest_known
+from kit.kvm_hosts import KvmHosts
+from kit.placements import guest_known
 from kit.services import Services
 
 

@@ -8,7 +8,8 @@ import time
 import pytest
 
 from kit.host import ROOT, wait_until
-from kit.kvm_hosts import KvmHosts, guest_known
+from kit.kvm_hosts import KvmHosts
+from kit.placements import guest_known
 from kit.services import program
 from kit.witness import NOVA_PROGRAM
 from test_manage_inventory import done, manage

@@ -5,7 +5,8 @@ import pytest
 
 from kit import guest
 from kit.host import wait_until
-from kit.kvm_hosts import KvmHosts, guest_known
+from kit.kvm_hosts import KvmHosts
+from kit.placements import guest_known
 from kit.recovery_site import NO_STORMS
 from kit.systemd import Systemd
 

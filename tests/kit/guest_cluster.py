@@ -13,7 +13,7 @@ import subprocess
 from kit import guest
 from kit.host import tail, wait_until
 from kit.host_monitoring import HostMonitoring
-from kit.kvm_hosts import guest_known
+from kit.placements import guest_known
 from kit.services import Services, program
 from kit.witness import Witness
 

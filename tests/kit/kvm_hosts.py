@@ -24,27 +24,12 @@ from kit import guest
 from kit.compute_host import STORAGE_SHIM
 from kit.fencing import Agents, plug, write_devices
 from kit.host import Host, environment, short_directory, tail, wait_until
+from kit.placements import guest_wish
 from kit.relay import Relay
 from kit.services import Services, program
 from kit.witness import Witness
 
 ENDS = ("finished", "ignored", "failed")
-
-
-def guest_wish(services, host, uuid):
-    """What the database has of the guest on the host: "running", "stopped" (by its owner),
-    "unknown" (it is off, as between its definition and its first start), or None."""
-    with sqlite3.connect(services.dir / "masakari.sqlite", timeout=60) as database:
-        row = database.execute(
-            "SELECT p.wish FROM masakari_c_placements p JOIN hosts h ON h.uuid ="
-            " p.host_uuid WHERE h.name = ? AND p.instance_uuid = ?", (host, uuid)).fetchone()
-    return row and row[0]
-
-
-def guest_known(services, host, uuid):
-    """Whether the database has the guest as running on the host: 1, 0, or None: not at all."""
-    wish = guest_wish(services, host, uuid)
-    return wish and int(wish == "running")
 
 
 class KvmHosts:
