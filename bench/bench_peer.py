@@ -38,7 +38,7 @@ sys.path.insert(0, str(report.ROOT / "tests"))
 from kit.cloud import Cloud
 from kit.host import BUILD, tail, wait_until
 from kit.python_twin import KeystoneRest, PythonTwin
-from kit.mariadb import PASSWORD
+from kit.servers.mariadb import PASSWORD
 from kit.services import Services, free_port
 
 HOST = "bench"

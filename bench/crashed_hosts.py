@@ -7,13 +7,13 @@ import datetime
 import time
 
 from kit.cloud import Cloud
-from kit.guest_cluster import GuestCluster
 from kit.host import wait_until
-from kit.host_monitoring import HostMonitoring
 from kit.keystone import PASSWORD, REGION
+from kit.pacemaker.guest_cluster import GuestCluster
+from kit.pacemaker.host_monitoring import HostMonitoring
+from kit.product.recovery_site import NO_STORMS, Reports
 from kit.python_twin import PythonTwin
-from kit.recovery_site import NO_STORMS, Reports
-from kit.relay import Relay
+from kit.servers.relay import Relay
 from kit.services import Services
 
 NAMES = ("h1", "h2", "h3")

@@ -7,7 +7,7 @@ import pathlib
 import re
 import time
 
-from kit.agent_guest import AgentGuest
+from kit.kvm.agent_guest import AgentGuest
 from kit.services import program, write_config
 from usage import cpu_s, pss_mib
 

@@ -6,8 +6,8 @@ import datetime
 import re
 import time
 
-from kit import guest
 from kit.host import Host, wait_until
+from kit.kvm import guest
 from kit.services import Services
 
 STAMP = r"(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3})"

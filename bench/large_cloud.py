@@ -15,8 +15,8 @@ from typing import Any, Callable, Iterator
 
 from fakes.nova import Host, ModelNova, Server
 from kit.host import KitError, wait_until
-from kit.mariadb import MariaDb
-from kit.recovery_site import Reports
+from kit.product.recovery_site import Reports
+from kit.servers.mariadb import MariaDb
 from kit.services import Services
 from usage import cpu_s
 

@@ -12,8 +12,8 @@ import time
 
 import guest_image
 from logs import Logs
-from kit import guest
 from kit.host import wait_until
+from kit.kvm import guest
 
 VM = "vm1"
 LIMIT_S = 120  # an act that takes longer has failed, however busy the machine

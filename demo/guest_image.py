@@ -17,7 +17,7 @@ import subprocess
 import tempfile
 import time
 
-from kit import guest
+from kit.kvm import guest
 
 KERNEL_PACKAGE = "linux-image-cloud-amd64"
 BUSYBOX = "/bin/busybox"

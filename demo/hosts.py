@@ -12,12 +12,12 @@ The engine and the monitors communicate only over the network, which the demo ca
 import threading
 
 import guest_image
-from kit import guest
-from kit.cluster import NETWORK
-from kit.fencing import write_devices
 from kit.host import wait_until
-from kit.host_monitoring import HostMonitoring
-from kit.placements import guest_known
+from kit.kvm import guest
+from kit.kvm.placements import guest_known
+from kit.pacemaker.cluster import NETWORK
+from kit.pacemaker.fencing import write_devices
+from kit.pacemaker.host_monitoring import HostMonitoring
 from kit.services import Rest, Services, program
 
 NAMES = ("h1", "h2", "h3")

@@ -4,8 +4,8 @@ import os
 
 import pytest
 
-from kit import released
 from kit.host import Host
+from kit.upgrades import released
 
 
 def pytest_collection_modifyitems(items):
@@ -22,7 +22,7 @@ def host():
 
 
 def built(commit):
-    """The build directory of a release; see kit/released.py."""
+    """The build directory of a release; see kit/upgrades/released.py."""
     try:
         return released.build(commit)
     except released.NoHistory as error:
@@ -41,7 +41,7 @@ def latest_release():
     return built(released.RELEASES[-1])
 
 
-# For the third release `make check` has kit/upgrade_states.py, which covers more in less time.
+# For the third release `make check` has kit/upgrades/upgrade_states.py, which covers more in less time.
 @pytest.fixture(scope="session", name="release", params=[
     pytest.param(commit, id=commit[:7], marks=pytest.mark.full if commit == released.THIRD else [])
     for commit in released.RELEASES])

@@ -8,12 +8,12 @@ import contextlib
 
 import pytest
 
-from kit.ceph_chain import CephChain, VolumeInstance
-from kit.chain import LIMIT_S
-from kit.chain_instance import RUNNING, Instance
 from kit.host import wait_until
-from kit.least_privilege import PROJECT, USER, least_privileged
 from kit.python_twin import KeystoneRest
+from kit.real_chain.chain import LIMIT_S
+from kit.real_chain.chain_instance import RUNNING, Instance
+from kit.real_chain.least_privilege import PROJECT, USER, least_privileged
+from kit.storage.ceph_chain import CephChain, VolumeInstance
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(2400)]
 KEPT_COUNT = 20  # a guest on a disk that was made anew needs 10 s to count that far

@@ -7,10 +7,10 @@ import textwrap
 
 import pytest
 
-from kit.ceph_hosts import AGENT, CephHosts
 from kit.host import BUILD, ROOT, wait_until
+from kit.machines.systemd import Systemd
 from kit.services import Services, program
-from kit.systemd import Systemd
+from kit.storage.ceph_hosts import AGENT, CephHosts
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(900)]
 

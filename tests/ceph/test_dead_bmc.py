@@ -2,12 +2,12 @@
 """The blocklist as the second fencing level of both Pacemaker and the engine, with Nova."""
 import pytest
 
-from kit.ceph_hosts import AGENT, add_agent
-from kit.chain import HOSTS, LIMIT_S
-from kit.cluster import DEVICE, nvpairs
 from kit.host import wait_until
+from kit.pacemaker.cluster import DEVICE, nvpairs
+from kit.real_chain.chain import HOSTS, LIMIT_S
 from kit.services import program
-from kit.storage_sites import NovaOnCeph
+from kit.storage.ceph_hosts import AGENT, add_agent
+from kit.storage.storage_sites import NovaOnCeph
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(1500)]
 

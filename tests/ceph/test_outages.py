@@ -4,10 +4,10 @@ import time
 
 import pytest
 
-from kit.ceph import INSTANCE_POOL
-from kit.chain import HOSTS, LIMIT_S
 from kit.host import wait_until
-from kit.storage_sites import KvmOnCeph, KvmOnDirectory, Nova, NovaOnCeph, NovaOnDirectory
+from kit.real_chain.chain import HOSTS, LIMIT_S
+from kit.storage.ceph import INSTANCE_POOL
+from kit.storage.storage_sites import KvmOnCeph, KvmOnDirectory, Nova, NovaOnCeph, NovaOnDirectory
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(1500)]
 ALL = [KvmOnDirectory, KvmOnCeph, NovaOnDirectory, NovaOnCeph]

@@ -5,10 +5,10 @@ import subprocess
 
 import pytest
 
-from kit.ceph import USER, new_key
-from kit.ceph_hosts import AGENT, NETWORK, CephHosts
 from kit.host import wait_until
 from kit.services import program, write_config
+from kit.storage.ceph import USER, new_key
+from kit.storage.ceph_hosts import AGENT, NETWORK, CephHosts
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(900)]
 LIMIT_S = 180

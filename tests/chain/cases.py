@@ -10,9 +10,9 @@ import signal
 import time
 import typing
 
-from kit.chain import BIGGER_FLAVOR_ID, LIMIT_S
-from kit.chain_instance import OFF, RUNNING, Instance, Outcome
 from kit.host import wait_until
+from kit.real_chain.chain import BIGGER_FLAVOR_ID, LIMIT_S
+from kit.real_chain.chain_instance import OFF, RUNNING, Instance, Outcome
 
 SERVICES = ("libvirtd", "nova-compute")
 # When QEMU dies at the moment "starting", Nova waits for it for ever. A reboot holds the lock of

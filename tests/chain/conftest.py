@@ -5,7 +5,7 @@ import typing
 
 import pytest
 
-from kit.chain import Chain
+from kit.real_chain.chain import Chain
 
 HERE = pathlib.Path(__file__).parent
 TEST_LIMIT_S = 1800
@@ -20,6 +20,6 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 @pytest.fixture(scope="session")
 def chain() -> typing.Iterator[Chain]:
-    """See kit/chain.py."""
+    """See kit/real_chain/chain.py."""
     with Chain(say=print) as made:
         yield made

@@ -22,9 +22,9 @@ import time
 import typing
 
 from cases import OPERATIONS, Case
-from kit.chain import HOSTS, LIMIT_S, Chain
-from kit.chain_instance import Instance
 from kit.host import Process, wait_until
+from kit.real_chain.chain import HOSTS, LIMIT_S, Chain
+from kit.real_chain.chain_instance import Instance
 
 OUTAGE_S = 3
 SIDE_BY_SIDE = 6  # more would only slow each other down, and blur the moments

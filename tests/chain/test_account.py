@@ -2,10 +2,10 @@
 """The account of docs/install/least-privilege.md may do what the engine needs, and no more."""
 import pytest
 
-from kit.chain import NovaRest
-from kit.chain_instance import Instance
-from kit.doctor import doctor, one
-from kit.least_privilege import PROJECT, USER, least_privileged, policy, rules_of
+from kit.product.doctor import doctor, one
+from kit.real_chain.chain import NovaRest
+from kit.real_chain.chain_instance import Instance
+from kit.real_chain.least_privilege import PROJECT, USER, least_privileged, policy, rules_of
 
 pytestmark = pytest.mark.current_openstack
 

@@ -2,9 +2,9 @@
 """The check that all other tests of the chain rely on can fail."""
 import pytest
 
-from kit.chain import LIMIT_S
-from kit.chain_instance import Instance, TwoWriters
 from kit.host import wait_until
+from kit.real_chain.chain import LIMIT_S
+from kit.real_chain.chain_instance import Instance, TwoWriters
 
 
 def test_a_second_qemu_on_the_disk_fails_a_test(chain):

@@ -2,9 +2,9 @@
 """A live migration that goes on after its task was cleared."""
 import pytest
 
-from kit.chain import LIMIT_S
-from kit.chain_instance import RUNNING, Instance
 from kit.host import wait_until
+from kit.real_chain.chain import LIMIT_S
+from kit.real_chain.chain_instance import RUNNING, Instance
 
 
 @pytest.mark.full

@@ -7,12 +7,12 @@ import time
 
 import pytest
 
-from kit.chain import LIMIT_S
-from kit.chain_instance import RUNNING, Instance
-from kit.forecast import run_status
 from kit.host import KitError, wait_until
-from kit.least_privilege import least_privileged
-from kit.rabbitmq import VHOST
+from kit.product.forecast import run_status
+from kit.real_chain.chain import LIMIT_S
+from kit.real_chain.chain_instance import RUNNING, Instance
+from kit.real_chain.least_privilege import least_privileged
+from kit.servers.rabbitmq import VHOST
 from kit.services import Services
 
 CONCURRENT_EVACUATIONS = 4  # two for each host that can take instances

@@ -4,10 +4,10 @@ import contextlib
 
 import pytest
 
-from kit.chain import LIMIT_S
-from kit.chain_instance import RUNNING, Instance
 from kit.host import wait_until
-from kit.least_privilege import least_privileged
+from kit.real_chain.chain import LIMIT_S
+from kit.real_chain.chain_instance import RUNNING, Instance
+from kit.real_chain.least_privilege import least_privileged
 
 pytestmark = pytest.mark.full
 

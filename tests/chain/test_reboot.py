@@ -2,11 +2,11 @@
 """Hosts that come back, with a real nova-compute whose resume_guests_state_on_host_boot is off."""
 import pytest
 
-from kit.chain import HOSTS, LIMIT_S
-from kit.chain_instance import OFF, RUNNING, Instance
 from kit.host import wait_until
-from kit.recovery_site import HOST_BACK
-from kit.systemd import Systemd
+from kit.machines.systemd import Systemd
+from kit.product.recovery_site import HOST_BACK
+from kit.real_chain.chain import HOSTS, LIMIT_S
+from kit.real_chain.chain_instance import OFF, RUNNING, Instance
 
 GRACE_S = 240  # instead of 45 minutes
 

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from kit.chain_instance import RUNNING, Instance
+from kit.real_chain.chain_instance import RUNNING, Instance
 
 pytestmark = pytest.mark.full
 OUTAGE_S = 25  # the monitor takes 10 s without errors as a sign that the outage is over

@@ -5,11 +5,11 @@ import time
 
 import pytest
 
-from kit.chain import LIMIT_S
-from kit.chain_instance import RUNNING, Instance
-from kit.forecast import fates, what_if
 from kit.host import wait_until
-from kit.nova_guests import forget, leave_room
+from kit.openstack.nova_guests import forget, leave_room
+from kit.product.forecast import fates, what_if
+from kit.real_chain.chain import LIMIT_S
+from kit.real_chain.chain_instance import RUNNING, Instance
 
 pytestmark = pytest.mark.full
 DOOMED = ("cmp2", "cmp3")

@@ -5,8 +5,8 @@ import time
 
 import pytest
 
-from kit.consul import Consul
-from kit.monitoring import Monitoring
+from kit.product.monitoring import Monitoring
+from kit.servers.consul import Consul
 
 
 @pytest.fixture(name="consul")

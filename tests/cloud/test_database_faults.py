@@ -10,9 +10,9 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.host import wait_until
-from kit.load import TIMEOUT, Load, deliver, report, use_model, wait_all_recovered
-from kit.mariadb import MariaDb
-from kit.relay import COMMIT, Relay
+from kit.product.load import TIMEOUT, Load, deliver, report, use_model, wait_all_recovered
+from kit.servers.mariadb import MariaDb
+from kit.servers.relay import COMMIT, Relay
 from kit.services import Services
 
 pytestmark = pytest.mark.xdist_group("database_faults")

@@ -13,8 +13,8 @@ import time
 import pytest
 
 from kit.host import wait_until
-from kit.nova_guests import copies, forget
-from kit.recovery_site import cloud_site
+from kit.openstack.nova_guests import copies, forget
+from kit.product.recovery_site import cloud_site
 
 STATE_HOST, CRASH_HOST = "dying-states", "dying-crash"
 # What a guest was made to be, and what it is after its evacuation. As with the Python engine, what

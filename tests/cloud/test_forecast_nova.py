@@ -6,11 +6,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from kit.forecast import fates, what_if
 from kit.host import KitError, wait_until
-from kit.nova_guests import forget, leave_room
-from kit.openstack_stubs import IMAGE_ID
-from kit.recovery_site import cloud_site
+from kit.openstack.nova_guests import forget, leave_room
+from kit.openstack.openstack_stubs import IMAGE_ID
+from kit.product.forecast import fates, what_if
+from kit.product.recovery_site import cloud_site
 
 DOOMED, SPARE = "forecast-doomed", "forecast-spare"
 ZONE = "forecast"

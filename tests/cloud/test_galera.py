@@ -5,9 +5,9 @@ import contextlib
 import threading
 
 from fakes.nova import ModelNova
-from kit.galera import Galera
-from kit.load import TIMEOUT, Load, use_model, wait_all_recovered
 from kit.host import KitError, wait_until
+from kit.product.load import TIMEOUT, Load, use_model, wait_all_recovered
+from kit.servers.galera import Galera
 from kit.services import Services
 
 

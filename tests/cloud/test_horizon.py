@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Masakari's dashboard in Horizon, unchanged, against our API with real Keystone and Nova."""
-from kit.horizon import Horizon
 from kit.keystone import PASSWORD
-from kit.recovery_site import cloud_site
+from kit.openstack.horizon import Horizon
+from kit.product.recovery_site import cloud_site
 
 SEGMENTS = "/masakaridashboard/segments/"
 HOSTS = "/masakaridashboard/hosts/"

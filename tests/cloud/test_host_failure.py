@@ -6,9 +6,9 @@ import json
 
 import pytest
 
-from kit.fencing import SECRET, Agents
 from kit.host import wait_until
-from kit.recovery_site import HOST_GONE, cloud_site
+from kit.pacemaker.fencing import SECRET, Agents
+from kit.product.recovery_site import HOST_GONE, cloud_site
 
 DEAD, RESERVED = "cmp1", "cmp3"
 

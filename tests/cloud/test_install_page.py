@@ -12,12 +12,12 @@ import subprocess
 
 import pytest
 
-from kit import rabbitmq
 from kit.daemon import SYSTEM_PATH
 from kit.host import BUILD, environment, wait_until
 from kit.keystone import REGION
-from kit.pages import shell_blocks
+from kit.product.pages import shell_blocks
 from kit.python_twin import KeystoneRest
+from kit.servers import rabbitmq
 from kit.services import free_port
 
 PAGE = "install/openstack.md"

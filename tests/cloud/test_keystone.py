@@ -17,9 +17,9 @@ from oslo_config import cfg
 
 from kit.host import KitError, wait_until
 from kit.keystone import PASSWORD, Keystone
-from kit.mariadb import MariaDb
-from kit.memcached import Memcached
-from kit.pki import Authority
+from kit.servers.mariadb import MariaDb
+from kit.servers.memcached import Memcached
+from kit.servers.pki import Authority
 from kit.services import Services
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "contract"))

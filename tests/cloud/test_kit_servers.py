@@ -9,7 +9,7 @@ import textwrap
 import pytest
 
 from kit.host import ROOT, KitError, wait_until
-from kit.mariadb import MariaDb
+from kit.servers.mariadb import MariaDb
 
 
 def test_a_server_keeps_its_rows_and_leaves_nothing_behind():
@@ -30,8 +30,8 @@ def test_a_server_keeps_its_rows_and_leaves_nothing_behind():
 
 
 @pytest.mark.parametrize(("kind", "number"), [
-    ("kit.mariadb MariaDb", signal.SIGKILL),
-    pytest.param("kit.rabbitmq RabbitMq", signal.SIGTERM, marks=pytest.mark.full)])
+    ("kit.servers.mariadb MariaDb", signal.SIGKILL),
+    pytest.param("kit.servers.rabbitmq RabbitMq", signal.SIGTERM, marks=pytest.mark.full)])
 def test_a_server_ends_with_its_maker(tmp_path, kind, number):
     module, name = kind.split()
     program = textwrap.dedent(f"""\

@@ -7,8 +7,8 @@ import pytest
 import yaml
 
 from kit.host import ROOT
-from kit.kubernetes import Kubernetes
-from kit.monitoring import Monitoring
+from kit.product.monitoring import Monitoring
+from kit.servers.kubernetes import Kubernetes
 
 PAGE = ROOT / "docs" / "reference" / "hostmonitor.md"
 RIGHTS = "/apis/rbac.authorization.k8s.io/v1"

@@ -9,9 +9,9 @@ import threading
 import pytest
 
 from kit.host import BUILD, ROOT, KitError, wait_until
-from kit.mariadb import MariaDb
-from kit.mysql import MySql
-from kit.relay import Relay
+from kit.servers.mariadb import MariaDb
+from kit.servers.mysql import MySql
+from kit.servers.relay import Relay
 from kit.services import Services
 
 STORE_TESTS = ["db", "list_query", "segment_rows", "host_rows", "notification_rows", "engine_rows",

@@ -8,13 +8,13 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.cloud import Cloud
-from kit.forecast import run_status
 from kit.host import wait_until
-from kit.nova_cell import hanging, second_cell
-from kit.nova_driver import Driver
-from kit.openstack import chosen
+from kit.machines.openstack import chosen
+from kit.openstack.nova_cell import hanging, second_cell
+from kit.product.forecast import run_status
+from kit.product.nova_driver import Driver
+from kit.product.recovery_site import HOST_GONE, cloud_site
 from kit.python_twin import client_options
-from kit.recovery_site import HOST_GONE, cloud_site
 
 pytestmark = pytest.mark.full
 

@@ -5,7 +5,7 @@ import time
 import pytest
 
 from kit.host import wait_until
-from kit.nova_driver import Driver
+from kit.product.nova_driver import Driver
 from kit.python_twin import client_options
 
 NOBODY = "11111111-1111-4111-8111-111111111111"

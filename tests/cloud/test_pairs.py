@@ -6,8 +6,8 @@ The database is one that Debian's masakari-manage has made, ours takes over, and
 gets back."""
 import pytest
 
+from kit.product.recovery_site import Reports
 from kit.python_twin import PythonTwin
-from kit.recovery_site import Reports
 from kit.services import Services
 
 HOST = "cmp4"

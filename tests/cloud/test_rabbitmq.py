@@ -17,9 +17,9 @@ from oslo_config import cfg
 
 from fakes.nova import ModelNova
 from kit.host import wait_until
-from kit.load import GENERATED, Load, use_model, wait_all_recovered
-from kit.rabbitmq import VHOST, RabbitMq, make_certificates, place_of, transport_url
-from kit.relay import Relay
+from kit.product.load import GENERATED, Load, use_model, wait_all_recovered
+from kit.servers.rabbitmq import VHOST, RabbitMq, make_certificates, place_of, transport_url
+from kit.servers.relay import Relay
 from kit.services import Services
 
 DATA = pathlib.Path(__file__).resolve().parents[1] / "data" / "rpc"

@@ -2,7 +2,7 @@
 """Our API and engine with real Keystone, RabbitMQ and Nova: a guest that failed is recovered."""
 import pytest
 
-from kit.recovery_site import cloud_site
+from kit.product.recovery_site import cloud_site
 
 HOST = "cmp4"
 

@@ -6,7 +6,7 @@ import re
 import subprocess
 
 from kit.host import ROOT, KitError, wait_until
-from kit.recovery_site import cloud_site
+from kit.product.recovery_site import cloud_site
 from kit.services import program
 
 DEAD, OTHER = "cmp1", "cmp2"

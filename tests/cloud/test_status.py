@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """masakari-status among real services."""
-from kit.doctor import doctor, one
-from kit.recovery_site import cloud_site
+from kit.product.doctor import doctor, one
+from kit.product.recovery_site import cloud_site
 
 
 def test_the_doctor_understands_real_services(cloud):

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from kit.mariadb import MariaDb
+from kit.servers.mariadb import MariaDb
 from kit.services import Services, program
 
 # The Python tool takes seconds to import what it needs: one process does it and forks.

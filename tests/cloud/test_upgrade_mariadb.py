@@ -7,11 +7,11 @@ import threading
 import pytest
 
 from fakes.nova import ModelNova
-from kit import upgrade, upgrade_states
-from kit.mariadb import MariaDb
-from kit.relay import Relay
-from kit.upgrade import MOMENTS, Upgrade
-from kit.upgrade_states import KVM_HOSTS, NOVA_HOSTS, ReleasedKvmHosts
+from kit.servers.mariadb import MariaDb
+from kit.servers.relay import Relay
+from kit.upgrades import upgrade, upgrade_states
+from kit.upgrades.upgrade import MOMENTS, Upgrade
+from kit.upgrades.upgrade_states import KVM_HOSTS, NOVA_HOSTS, ReleasedKvmHosts
 
 pytestmark = pytest.mark.xdist_group("upgrade")
 

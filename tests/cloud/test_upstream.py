@@ -8,7 +8,7 @@ import pytest
 
 from kit import host as kit_host
 from kit.daemon import SYSTEM_PATH
-from kit.recovery_site import cloud_site
+from kit.product.recovery_site import cloud_site
 
 TESTS = "masakari.tests.functional"
 COUNT = 17  # of Masakari 14; newer releases have more

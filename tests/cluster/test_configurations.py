@@ -5,9 +5,9 @@ import time
 
 import pytest
 
-from kit.debian import Debian
 from kit.host import wait_until
-from kit.host_monitoring import HostMonitoring
+from kit.machines.debian import Debian
+from kit.pacemaker.host_monitoring import HostMonitoring
 from kit.services import Rest
 from test_hostmonitor import stays
 

@@ -6,10 +6,10 @@ import time
 
 import pytest
 
-from kit import guest
-from kit.guest_cluster import GuestCluster
 from kit.host import Host, wait_until
-from kit.witness import Witness
+from kit.kvm import guest
+from kit.kvm.witness import Witness
+from kit.pacemaker.guest_cluster import GuestCluster
 
 
 def check_finished(it):

@@ -5,10 +5,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from kit.cluster import Cluster
-from kit.debian import Debian
 from kit.host import wait_until
-from kit.host_monitoring import STATE, HostMonitoring
+from kit.machines.debian import Debian
+from kit.pacemaker.cluster import Cluster
+from kit.pacemaker.host_monitoring import STATE, HostMonitoring
 
 # Whoever reports too much needs time to do it: longer than a monitor waits for its turn.
 QUIET_S = 12

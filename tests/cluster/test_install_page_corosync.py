@@ -3,8 +3,8 @@
 monitor reports a failed host."""
 import pytest
 
-from kit.host_monitoring import HostMonitoring
-from kit.pages import shell_blocks
+from kit.pacemaker.host_monitoring import HostMonitoring
+from kit.product.pages import shell_blocks
 
 NAMES = ("h1", "h2", "h3")
 # Real-time scheduling would reach beyond the namespaces of a test.

@@ -3,7 +3,7 @@
 import pytest
 
 from kit.host import wait_until
-from kit.host_monitoring import HostMonitoring
+from kit.pacemaker.host_monitoring import HostMonitoring
 from test_configurations import FULL, PACEMAKER_3, fencings, monitoring
 from test_hostmonitor import stays
 

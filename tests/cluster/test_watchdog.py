@@ -1,20 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fencing by a real sbd and an emulated watchdog. sbd runs only inside QEMU machines: see the
-warning in kit/watchdog_host.py."""
+warning in kit/pacemaker/watchdog_host.py."""
 import shutil
 import time
 
 import pytest
 
-from kit import guest
-from kit.cluster import DEVICE, nvpairs
-from kit.guest_cluster import GuestCluster
 from kit.host import wait_until
-from kit.host_monitoring import HostMonitoring
-from kit.placements import guest_known
+from kit.kvm import guest
+from kit.kvm.placements import guest_known
+from kit.kvm.witness import Witness
+from kit.pacemaker.cluster import DEVICE, nvpairs
+from kit.pacemaker.guest_cluster import GuestCluster
+from kit.pacemaker.host_monitoring import HostMonitoring
+from kit.pacemaker.watchdog_host import BOOT_S, WATCHDOG_S, WATCHED_S, WatchdogCluster
 from kit.services import program
-from kit.watchdog_host import BOOT_S, WATCHDOG_S, WATCHED_S, WatchdogCluster
-from kit.witness import Witness
 from test_hostmonitor import stays
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(3600), pytest.mark.xdist_group("watchdog")]

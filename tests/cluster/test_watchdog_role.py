@@ -11,12 +11,12 @@ import xml.etree.ElementTree as ElementTree
 
 import pytest
 
-from kit.cluster import Cluster
-from kit.debian import Debian
 from kit.host import ROOT, environment
-from kit.host_monitoring import HostMonitoring
-from kit.watchdog_host import BOOT_S, WATCHED_S
-from kit.watchdog_systemd import SystemdWatchdogCluster
+from kit.machines.debian import Debian
+from kit.pacemaker.cluster import Cluster
+from kit.pacemaker.host_monitoring import HostMonitoring
+from kit.pacemaker.watchdog_host import BOOT_S, WATCHED_S
+from kit.pacemaker.watchdog_systemd import SystemdWatchdogCluster
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(3600), pytest.mark.xdist_group("watchdog role")]
 

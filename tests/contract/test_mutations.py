@@ -16,7 +16,7 @@ import pytest
 
 import mutations
 import run_contract
-from kit.mariadb import MariaDb
+from kit.servers.mariadb import MariaDb
 from kit.services import Services
 
 pytestmark = pytest.mark.one_thread  # one request after the other

@@ -11,10 +11,10 @@ import threading
 
 import pytest
 
+from fakes.keystone import ModelKeystone, ask, services_of
 from fakes.nova import ModelNova
 from kit.host import wait_until
-from kit.model_keystone import ModelKeystone, ask, services_of
-from kit.recovery_site import Reports, Site
+from kit.product.recovery_site import Reports, Site
 from kit.services import NOAUTH_HEADERS, Services
 
 PATIENCE = 60

@@ -14,7 +14,7 @@ import warnings
 import pytest
 
 from kit.host import environment, tail, wait_until
-from kit.pki import Authority
+from kit.servers.pki import Authority
 from kit.services import NOAUTH_HEADERS, Services, program
 
 EX_CONFIG = 78

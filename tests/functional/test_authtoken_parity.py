@@ -27,7 +27,7 @@ import webob.dec
 from oslo_config import cfg
 from oslo_middleware import http_proxy_to_wsgi
 
-from kit.model_keystone import PATIENCE, ModelKeystone, ask, services_of
+from fakes.keystone import PATIENCE, ModelKeystone, ask, services_of
 
 BAD_CONFIG = 78
 

@@ -7,7 +7,7 @@ import pytest
 
 from fakes.nova import POWER_OFF, POWER_ON, Answer, Migration, ModelNova
 from kit.host import KitError, wait_until
-from kit.recovery_site import site_with
+from kit.product.recovery_site import site_with
 from test_host_commands import status, wait_for
 from test_manage_inventory import done, manage
 from test_planned_work import living_site

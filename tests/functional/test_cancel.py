@@ -7,9 +7,9 @@ import time
 import pytest
 
 from fakes.nova import ModelNova, Refusal
-from kit.forecast import run_status
 from kit.host import wait_until
-from kit.recovery_site import Site, site_with
+from kit.product.forecast import run_status
+from kit.product.recovery_site import Site, site_with
 from test_host_commands import refused, wait_for
 from test_manage_inventory import done, manage
 from test_records import fail_for_lack_of_room

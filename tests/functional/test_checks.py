@@ -6,8 +6,8 @@ import subprocess
 
 import pytest
 
-from kit import programs
 from kit.host import ROOT, KitError, release_version
+from kit.servers import programs
 
 pytestmark = pytest.mark.plain_build
 

@@ -10,7 +10,7 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.host import KitError, tail, wait_until, whole_lines
-from kit.recovery_site import TIMEOUT, Site
+from kit.product.recovery_site import TIMEOUT, Site
 from test_host_commands import refused
 from test_manage_inventory import done
 

@@ -15,8 +15,8 @@ import tempfile
 
 import pytest
 
-from kit.browser import Browser
 from kit.host import BUILD, ROOT, wait_until
+from kit.product.browser import Browser
 
 # One after the other: they share the build's demo directory, and each looks for what is left.
 pytestmark = [pytest.mark.plain_build, pytest.mark.xdist_group("demo")]

@@ -7,7 +7,7 @@ import pytest
 
 from fakes.nova import POWER_OFF, POWER_ON, Answer, Migration, ModelNova
 from kit.host import wait_until
-from kit.recovery_site import HOST_BACK, site_with
+from kit.product.recovery_site import HOST_BACK, site_with
 from test_by_hand import notify, refused
 from test_host_commands import status, wait_for
 from test_manage_inventory import done

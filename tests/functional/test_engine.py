@@ -12,8 +12,8 @@ import time
 
 import pytest
 
-from kit import guest
 from kit.host import BUILD, Host, wait_until
+from kit.kvm import guest
 from kit.services import Rest, Services
 
 METRICS_PORT = 9542  # within the host

@@ -7,9 +7,9 @@ import threading
 import pytest
 
 from fakes.nova import ModelNova
-from kit.fencing import SECRET, Agents, Machine, write_devices
 from kit.host import tail, wait_until
-from kit.recovery_site import Site
+from kit.pacemaker.fencing import SECRET, Agents, Machine, write_devices
+from kit.product.recovery_site import Site
 from kit.services import Services
 
 EX_CONFIG = 78

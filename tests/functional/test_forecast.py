@@ -7,15 +7,15 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 from fakes.nova import ModelNova
-from kit import guest
-from kit.doctor import doctor, one, run_doctor
-from kit.forecast import fates, run_status, what_if
 from kit.host import wait_until
-from kit.kvm_hosts import KvmHosts
-from kit.placements import guest_known
-from kit.recovery_site import OVER, Site
+from kit.kvm import guest
+from kit.kvm.kvm_hosts import KvmHosts
+from kit.kvm.placements import guest_known
+from kit.kvm.witness import Witness
+from kit.product.doctor import doctor, one, run_doctor
+from kit.product.forecast import fates, run_status, what_if
+from kit.product.recovery_site import OVER, Site
 from kit.services import Rest, free_port
-from kit.witness import Witness
 
 BACK = ("recovered", None)
 VTPM = {"hw:tpm_version": "2.0"}

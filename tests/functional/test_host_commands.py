@@ -10,7 +10,7 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.host import wait_until
-from kit.recovery_site import Site, site_with
+from kit.product.recovery_site import Site, site_with
 from kit.services import program
 from test_fencing import living_host
 from test_manage_inventory import done, manage

@@ -6,7 +6,7 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.host import wait_until
-from kit.recovery_site import OVER, Site, site_with
+from kit.product.recovery_site import OVER, Site, site_with
 from kit.services import events_of
 
 

@@ -11,9 +11,9 @@ import time
 
 import pytest
 
-from kit import pki
 from kit.host import environment, start as start_process, wait_until
-from kit.monitoring import Monitoring
+from kit.product.monitoring import Monitoring
+from kit.servers import pki
 from kit.services import program
 
 ALIVE, LEFT, FAILED = 1, 3, 4

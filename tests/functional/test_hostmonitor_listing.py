@@ -3,8 +3,8 @@
 import pathlib
 
 from kit.host import wait_until
-from kit.monitoring import Monitoring
-from kit.recovery_site import Reports
+from kit.product.monitoring import Monitoring
+from kit.product.recovery_site import Reports
 from test_hostmonitor_drivers import ALIVE, FAILED, agent, see, start
 
 ESTABLISHED = "01"

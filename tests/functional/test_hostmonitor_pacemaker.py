@@ -8,7 +8,7 @@ import struct
 import pytest
 
 from kit.host import BUILD, Host, wait_until
-from kit.monitoring import Monitoring
+from kit.product.monitoring import Monitoring
 from kit.services import program
 
 TOOLS = {

@@ -6,7 +6,7 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.host import wait_until
-from kit.recovery_site import Site
+from kit.product.recovery_site import Site
 
 RESTART = ["os-stop", "os-start"]
 ALWAYS = 10_000

@@ -9,9 +9,9 @@ import time
 
 import pytest
 
-from kit import guest
 from kit.host import wait_until
-from kit.monitoring import Monitoring
+from kit.kvm import guest
+from kit.product.monitoring import Monitoring
 from test_instancemonitor_reports import put_report
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from kit.host import wait_until
-from kit.monitoring import Monitoring
+from kit.product.monitoring import Monitoring
 from test_instancemonitor_reports import DOWN, put_report
 
 

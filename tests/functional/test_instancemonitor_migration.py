@@ -7,9 +7,9 @@ import time
 
 import pytest
 
-from kit import guest
 from kit.host import Host, short_directory, wait_until
-from kit.monitoring import Monitoring
+from kit.kvm import guest
+from kit.product.monitoring import Monitoring
 
 FAST, SLOW = 1000, 1  # MiB a second
 FILLED_MIB = 64  # so many seconds a slow migration takes

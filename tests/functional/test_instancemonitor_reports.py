@@ -9,7 +9,7 @@ import time
 import pytest
 
 from kit.host import wait_until
-from kit.monitoring import Monitoring
+from kit.product.monitoring import Monitoring
 from kit.services import program, write_config
 
 DOWN = "11111111-2222-3333-4444-555555555555"

@@ -6,9 +6,9 @@ import time
 
 import pytest
 
-from kit.agent_guest import AgentGuest, image
 from kit.host import Host, wait_until
-from kit.monitoring import Monitoring
+from kit.kvm.agent_guest import AgentGuest, image
+from kit.product.monitoring import Monitoring
 from kit.services import program
 
 pytestmark = pytest.mark.xdist_group("agent_guests")

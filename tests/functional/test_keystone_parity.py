@@ -13,8 +13,8 @@ from keystoneauth1 import exceptions, loading, session
 from keystonemiddleware import auth_token
 from oslo_config import cfg
 
+from fakes.keystone import PATIENCE, ModelKeystone, ask, services_of
 from kit.host import KitError
-from kit.model_keystone import PATIENCE, ModelKeystone, ask, services_of
 
 BAD_CONFIG = 78
 

@@ -9,8 +9,8 @@ import textwrap
 
 import pytest
 
-from kit import guest
 from kit.host import ROOT, Host, KitError, began, wait_until
+from kit.kvm import guest
 
 pytestmark = pytest.mark.plain_build
 

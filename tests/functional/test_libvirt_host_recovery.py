@@ -6,7 +6,7 @@ import struct
 import pytest
 
 from kit.host import wait_until
-from kit.kvm_hosts import KvmHosts
+from kit.kvm.kvm_hosts import KvmHosts
 from kit.services import Rest, events_of, free_port
 from test_host_commands import host_of
 

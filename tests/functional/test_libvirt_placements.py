@@ -8,11 +8,11 @@ import sqlite3
 
 import pytest
 
-from kit import guest
-from kit.doctor import doctor, one
 from kit.host import wait_until
-from kit.kvm_hosts import KvmHosts
-from kit.placements import guest_known
+from kit.kvm import guest
+from kit.kvm.kvm_hosts import KvmHosts
+from kit.kvm.placements import guest_known
+from kit.product.doctor import doctor, one
 from kit.services import Services
 
 

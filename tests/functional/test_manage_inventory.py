@@ -10,7 +10,7 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.host import ROOT
-from kit.recovery_site import Reports, Site
+from kit.product.recovery_site import Reports, Site
 from kit.services import Services, program
 
 pytestmark = pytest.mark.one_thread

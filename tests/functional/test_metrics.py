@@ -12,9 +12,9 @@ import pytest
 import yaml
 from prometheus_client.parser import text_string_to_metric_families
 
-from kit import programs
 from kit.host import start, tail, wait_until
-from kit.monitoring import Monitoring
+from kit.product.monitoring import Monitoring
+from kit.servers import programs
 from kit.services import Rest, Services, free_port
 from test_instancemonitor_reports import put_report
 
@@ -22,7 +22,7 @@ EX_TEMPFAIL = 75
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ALERTS = ROOT / "deploy/prometheus/alerts.yml"
 DASHBOARD = ROOT / "deploy/grafana/masakari.json"
-SCHEMA = ROOT / "tests/kit/grafana.ts"
+SCHEMA = ROOT / "tests/kit/product/grafana.ts"
 DOCS = ROOT / "docs/reference/metrics.md"
 ENDS = ("finished", "ignored", "error", "failed")
 PORTS = {"api": free_port(), "engine": free_port(), "instancemonitor": free_port()}

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from kit.monitoring import Monitoring
+from kit.product.monitoring import Monitoring
 from kit.services import program
 
 GUEST = "11111111-2222-3333-4444-555555555555"

@@ -6,8 +6,8 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.host import wait_until
-from kit.nova_driver import Driver
-from kit.pki import Authority
+from kit.product.nova_driver import Driver
+from kit.servers.pki import Authority
 
 pytestmark = pytest.mark.one_thread  # the tool makes one call after the other
 

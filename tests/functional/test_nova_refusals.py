@@ -6,9 +6,9 @@ import json
 import pytest
 
 from fakes.nova import ModelNova
-from kit.doctor import doctor, one
-from kit.forecast import fates, run_status, what_if
-from kit.recovery_site import OVER, Site, site_with
+from kit.product.doctor import doctor, one
+from kit.product.forecast import fates, run_status, what_if
+from kit.product.recovery_site import OVER, Site, site_with
 
 BACK = ("recovered", None)
 ONE_ATTEMPT = {"process_unfinished_notifications_interval": 3600}

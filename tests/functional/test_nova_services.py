@@ -4,10 +4,10 @@ database. tests/simulator/nova_services.txt has the cases that take minutes."""
 import time
 
 from fakes.nova import ModelNova
-from kit.doctor import doctor, one
-from kit.forecast import run_status
 from kit.host import wait_until
-from kit.recovery_site import HOST_GONE, Site, site_with
+from kit.product.doctor import doctor, one
+from kit.product.forecast import run_status
+from kit.product.recovery_site import HOST_GONE, Site, site_with
 
 
 def hosts(site):

@@ -7,7 +7,7 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.host import wait_until
-from kit.recovery_site import site_with
+from kit.product.recovery_site import site_with
 from test_host_commands import host_of, status
 from test_manage_inventory import done, manage
 

@@ -8,10 +8,10 @@ import time
 import pytest
 
 from kit.host import ROOT, wait_until
-from kit.kvm_hosts import KvmHosts
-from kit.placements import guest_known
+from kit.kvm.kvm_hosts import KvmHosts
+from kit.kvm.placements import guest_known
+from kit.kvm.witness import NOVA_PROGRAM
 from kit.services import program
-from kit.witness import NOVA_PROGRAM
 from test_manage_inventory import done, manage
 
 PLAYBOOK = ROOT / "deploy" / "os_masakari" / "examples" / "rolling-reboot.yml"
@@ -60,7 +60,7 @@ def test_an_instance_is_moved_stopped_and_started():
 @pytest.mark.full
 def test_a_migration_that_takes_too_long_is_aborted(monkeypatch):
     # That guest fills enough memory for its migration to outlast the limit.
-    monkeypatch.setattr("kit.witness.PROGRAM", NOVA_PROGRAM)
+    monkeypatch.setattr("kit.kvm.witness.PROGRAM", NOVA_PROGRAM)
     with KvmHosts(("h1", "h2"), nfs=True) as site:
         site.services.options["planned_work"] = {"migration_timeout": 1}
         engine = site.engine()

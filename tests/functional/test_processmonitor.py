@@ -12,7 +12,7 @@ import time
 import pytest
 
 from kit.host import wait_until
-from kit.monitoring import Monitoring
+from kit.product.monitoring import Monitoring
 from kit.services import Rest, free_port, program
 
 KEYS = ("start_command", "pre_start_command", "post_start_command", "restart_command",

@@ -11,7 +11,7 @@ import time
 import pytest
 
 from kit.host import environment, start, wait_until
-from kit.monitoring import Monitoring
+from kit.product.monitoring import Monitoring
 from kit.services import program
 
 NOBODY = ("/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--")

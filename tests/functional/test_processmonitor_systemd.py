@@ -7,9 +7,9 @@ import time
 import pytest
 
 from kit.host import wait_until
-from kit.monitoring import Monitoring
+from kit.machines.systemd import Systemd
+from kit.product.monitoring import Monitoring
 from kit.services import program
-from kit.systemd import Systemd
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 CHECK_S = 8  # so long systemd may take to restart a service itself

@@ -3,9 +3,9 @@
 programs come from the build folder; test_checks.py covers `make install`."""
 import pytest
 
-from kit import guest
 from kit.host import BUILD, ROOT, Host, wait_until
-from kit.pages import shell_blocks
+from kit.kvm import guest
+from kit.product.pages import shell_blocks
 
 pytestmark = pytest.mark.plain_build
 

@@ -3,12 +3,12 @@
 running runs again, exactly once, and what was off stays off."""
 import pytest
 
-from kit import guest
 from kit.host import wait_until
-from kit.kvm_hosts import KvmHosts
-from kit.placements import guest_known
-from kit.recovery_site import NO_STORMS
-from kit.systemd import Systemd
+from kit.kvm import guest
+from kit.kvm.kvm_hosts import KvmHosts
+from kit.kvm.placements import guest_known
+from kit.machines.systemd import Systemd
+from kit.product.recovery_site import NO_STORMS
 
 
 @pytest.fixture(name="site")

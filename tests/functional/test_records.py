@@ -8,9 +8,9 @@ import time
 import pytest
 
 from fakes.nova import ModelNova
-from kit.fencing import Machine
 from kit.host import KitError, wait_until
-from kit.recovery_site import HOST_BACK, HOST_GONE, Site, site_with
+from kit.pacemaker.fencing import Machine
+from kit.product.recovery_site import HOST_BACK, HOST_GONE, Site, site_with
 from kit.services import Rest, free_port
 from test_fencing import FencedSite, check_untouched, living_host
 from test_host_commands import RACK, host_of, refused, status, wait_for

@@ -6,7 +6,7 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.host import KitError, wait_until
-from kit.recovery_site import site_with
+from kit.product.recovery_site import site_with
 
 CANCELLED = "Cancelled with masakari-manage."
 

@@ -9,10 +9,10 @@ import subprocess
 import pytest
 
 from fakes.nova import ModelNova
-from kit.doctor import doctor, one, run_doctor
-from kit.fencing import Agents, Machine, write_devices
-from kit.kvm_hosts import KvmHosts
-from kit.recovery_site import Site
+from kit.kvm.kvm_hosts import KvmHosts
+from kit.pacemaker.fencing import Agents, Machine, write_devices
+from kit.product.doctor import doctor, one, run_doctor
+from kit.product.recovery_site import Site
 from kit.services import Services, program
 
 pytestmark = pytest.mark.one_thread

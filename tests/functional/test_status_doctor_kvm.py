@@ -3,11 +3,12 @@
 and Galera, on which it finds nothing wrong."""
 import pytest
 
-from kit import guest, pki
-from kit.doctor import doctor, one
 from kit.host import wait_until
-from kit.kvm_hosts import KvmHosts
-from kit.placements import guest_known
+from kit.kvm import guest
+from kit.kvm.kvm_hosts import KvmHosts
+from kit.kvm.placements import guest_known
+from kit.product.doctor import doctor, one
+from kit.servers import pki
 from kit.services import program, write_config
 
 pytestmark = pytest.mark.one_thread

@@ -6,9 +6,9 @@ import re
 import pytest
 
 from fakes.nova import ModelNova
-from kit.doctor import doctor, one
 from kit.host import wait_until
-from kit.recovery_site import Site, site_with
+from kit.product.doctor import doctor, one
+from kit.product.recovery_site import Site, site_with
 from test_host_commands import host_of, refused, status
 from test_manage_inventory import done
 from test_records import fail_for_lack_of_room

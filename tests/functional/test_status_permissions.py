@@ -3,8 +3,8 @@
 import pytest
 
 from fakes.nova import Migration, ModelNova, Refusal
-from kit.doctor import doctor, one
-from kit.recovery_site import Site
+from kit.product.doctor import doctor, one
+from kit.product.recovery_site import Site
 
 pytestmark = pytest.mark.one_thread
 

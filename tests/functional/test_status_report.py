@@ -11,9 +11,9 @@ import time
 import pytest
 
 from fakes.nova import ModelNova
-from kit.browser import Browser
 from kit.host import KitError, wait_until
-from kit.recovery_site import HOST_BACK, Site, site_with
+from kit.product.browser import Browser
+from kit.product.recovery_site import HOST_BACK, Site, site_with
 from kit.services import program
 from test_host_commands import host_of, status, wait_for
 from test_manage_inventory import done as manage

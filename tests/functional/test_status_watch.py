@@ -16,7 +16,7 @@ import pytest
 
 from fakes.nova import ModelNova
 from kit.host import KitError, wait_until
-from kit.recovery_site import site_with
+from kit.product.recovery_site import site_with
 from kit.services import program
 from test_host_commands import host_of
 

@@ -5,11 +5,11 @@ import time
 
 import pytest
 
-from kit import guest
 from kit.host import wait_until
-from kit.kvm_hosts import KvmHosts
+from kit.kvm import guest
+from kit.kvm.kvm_hosts import KvmHosts
+from kit.kvm.witness import Witness
 from kit.services import Rest, free_port
-from kit.witness import Witness
 
 
 @pytest.fixture(name="site")

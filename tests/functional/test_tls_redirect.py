@@ -8,8 +8,8 @@ import pytest
 from fakes.fault_server import Answer, FaultServer
 from fakes.nova import ModelNova
 from kit.host import wait_until
-from kit.nova_driver import Driver
-from kit.pki import Authority
+from kit.product.nova_driver import Driver
+from kit.servers.pki import Authority
 from kit.services import Services
 
 pytestmark = pytest.mark.one_thread

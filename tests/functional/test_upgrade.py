@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """From each release to today's programs, on SQLite; cloud/test_upgrade_mariadb.py has MariaDB.
-kit/released.py builds the releases."""
+kit/upgrades/released.py builds the releases."""
 import itertools
 import signal
 import subprocess
@@ -8,11 +8,12 @@ import subprocess
 import pytest
 
 from fakes.nova import ModelNova
-from kit import guest, released, upgrade, upgrade_states
 from kit.host import BUILD, wait_until
-from kit.monitoring import Monitoring
-from kit.upgrade import MOMENTS, Upgrade
-from kit.upgrade_states import KVM_HOSTS, NOVA_HOSTS, ReleasedKvmHosts
+from kit.kvm import guest
+from kit.product.monitoring import Monitoring
+from kit.upgrades import released, upgrade, upgrade_states
+from kit.upgrades.upgrade import MOMENTS, Upgrade
+from kit.upgrades.upgrade_states import KVM_HOSTS, NOVA_HOSTS, ReleasedKvmHosts
 from test_engine import Site as KvmSite
 
 pytestmark = pytest.mark.plain_build

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What operators and their programs rely on is there after an upgrade: options, flags, routes,
 metrics, and what the programs of recovery flows are given. Each is asked of each release
-and of today's programs; kit/released.py builds the former."""
+and of today's programs; kit/upgrades/released.py builds the former."""
 import json
 import re
 import subprocess
@@ -11,12 +11,12 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 from fakes.nova import ModelNova
-from kit import released
 from kit.host import BUILD, wait_until
-from kit.monitoring import Monitoring
-from kit.recovery_site import Site
+from kit.product.monitoring import Monitoring
+from kit.product.recovery_site import Site
 from kit.services import Rest, free_port, program
-from kit.upgrade import PROCESS, Upgrade, has_all_of
+from kit.upgrades import released
+from kit.upgrades.upgrade import PROCESS, Upgrade, has_all_of
 
 pytestmark = [pytest.mark.plain_build, pytest.mark.parametrize(
     "release", released.RELEASES, indirect=True, ids=lambda commit: commit[:7])]

@@ -8,7 +8,7 @@ import threading
 from typing import Any
 
 from kit.host import Host
-from kit.pki import Authority
+from kit.servers.pki import Authority
 from kit.services import in_network
 
 SYSTEM = "/redfish/v1/Systems/1"

@@ -2,8 +2,8 @@
 """The images, and a host that has them."""
 import pytest
 
-from kit import containers
 from kit.host import Host
+from kit.machines import containers
 
 
 @pytest.fixture(name="store", scope="session")

@@ -10,9 +10,9 @@ from typing import Any
 import yaml
 from jinja2.nativetypes import NativeEnvironment
 
-from kit import containers
-from kit.containers import Podman
 from kit.host import Host, KitError, Process, ROOT, wait_until, whole_lines
+from kit.machines import containers
+from kit.machines.containers import Podman
 from kit.services import write_config
 
 Options = dict[str, dict[str, Any]]

@@ -3,11 +3,12 @@
 import pytest
 
 from image.deployments import ENDPOINT, PORT, Helm, Kolla, merged, settings, start_libvirt
-from kit import containers, guest
-from kit.cluster import NETWORK, Cluster
-from kit.containers import Podman
 from kit.host import release_version, wait_until
-from kit.host_monitoring import HostMonitoring
+from kit.kvm import guest
+from kit.machines import containers
+from kit.machines.containers import Podman
+from kit.pacemaker.cluster import NETWORK, Cluster
+from kit.pacemaker.host_monitoring import HostMonitoring
 from kit.services import Rest
 
 # The first case waits until the packages and the images are built.

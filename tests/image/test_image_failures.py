@@ -9,12 +9,12 @@ import pytest
 from image.bmc import PASSWORD, Bmc
 from image.deployments import (ENDPOINT, NOVA_DIR, NOVA_ID, PORT, Helm, Kolla, settings,
                                start_libvirt)
-from kit import guest
-from kit.fencing import write_devices
 from kit.host import Host, short_directory, wait_until
+from kit.kvm import guest
+from kit.kvm.witness import Witness
+from kit.machines.systemd import Systemd
+from kit.pacemaker.fencing import write_devices
 from kit.services import Rest
-from kit.systemd import Systemd
-from kit.witness import Witness
 
 pytestmark = [pytest.mark.full, pytest.mark.xdist_group("image"), pytest.mark.timeout(2400)]
 each_tool = pytest.mark.parametrize("tool", [Kolla, Helm])

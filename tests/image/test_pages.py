@@ -6,7 +6,7 @@ import time
 import pytest
 
 from kit.host import Host, ROOT, release_version
-from kit.systemd import Systemd
+from kit.machines.systemd import Systemd
 
 # Kolla-Ansible names the unit after the container, and restarts it always, after 11 s.
 UNIT = "kolla-masakari_engine-container.service"

@@ -18,12 +18,12 @@ import time
 
 from kit import host as kit_host
 from kit.keystone import Keystone
-from kit.mariadb import MariaDb
-from kit.memcached import Memcached
+from kit.machines.openstack import INSTALLED
 from kit.nova import Nova
-from kit.openstack import INSTALLED
 from kit.python_twin import KeystoneRest, client_options
-from kit.rabbitmq import RabbitMq
+from kit.servers.mariadb import MariaDb
+from kit.servers.memcached import Memcached
+from kit.servers.rabbitmq import RabbitMq
 
 # A commit survives the death of the server, as tests need, if not that of the machine.
 FAST = ("--innodb-flush-log-at-trx-commit=2", "--innodb-doublewrite=0")

@@ -17,7 +17,7 @@ import urllib.request
 from kit import host as kit_host
 from kit.daemon import Daemon, answers_http, entry_point, run, uwsgi
 from kit.host import KitError
-from kit.openstack import INSTALLED
+from kit.machines.openstack import INSTALLED
 from kit.services import free_port, write_config
 
 PASSWORD = "pw"

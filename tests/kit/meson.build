@@ -3,16 +3,16 @@
 # hangs in a process that has changed its pid namespace.
 executable('hostns', 'hostns.c', dependencies: glib, override_options: ['b_sanitize=none'])
 # Preloaded by plain programs, see clock_shift.c and late_log.c.
-shared_module('clock_shift', 'clock_shift.c', name_prefix: '', override_options: ['b_sanitize=none'])
-shared_module('late_log', 'late_log.c', name_prefix: '', dependencies: dependency('threads'), override_options: ['b_sanitize=none'])
-shared_module('die_at', 'die_at.c', name_prefix: '', dependencies: dependency('libvirt').partial_dependency(compile_args: true, includes: true),
+shared_module('clock_shift', 'preload/clock_shift.c', name_prefix: '', override_options: ['b_sanitize=none'])
+shared_module('late_log', 'preload/late_log.c', name_prefix: '', dependencies: dependency('threads'), override_options: ['b_sanitize=none'])
+shared_module('die_at', 'preload/die_at.c', name_prefix: '', dependencies: dependency('libvirt').partial_dependency(compile_args: true, includes: true),
   override_options: ['b_sanitize=none'])
 # Preloaded by libvirtd and QEMU, see shared_storage.c.
-shared_module('shared_storage', 'shared_storage.c', name_prefix: '', override_options: ['b_sanitize=none'])
-# What a guest boots, see witness.py.
+shared_module('shared_storage', 'preload/shared_storage.c', name_prefix: '', override_options: ['b_sanitize=none'])
+# What a guest boots, see kvm/witness.py.
 if host_machine.cpu_family() == 'x86_64'
   foreach name, defines : {'witness': [], 'nova_guest': ['-DNOVA_GUEST'], 'network_guest': ['-DNOVA_GUEST', '-DNETWORK']}
-    custom_target(name, input: 'witness.S', output: name + '.bin', build_by_default: true, depend_files: 'arp_responder.S',
+    custom_target(name, input: 'kvm/witness.S', output: name + '.bin', build_by_default: true, depend_files: 'kvm/arp_responder.S',
       command: [cc.cmd_array(), '-m32', '-nostdlib', '-static', '-Wl,-Ttext=0x7c00,--oformat=binary,--build-id=none',
                 defines, '@INPUT@', '-o', '@OUTPUT@'])
   endforeach

@@ -21,10 +21,10 @@ from collections.abc import Iterator
 from kit.daemon import Daemon, answers_http, answers_tcp, entry_point, run, uwsgi
 from kit.host import KitError, wait_until
 from kit.keystone import PASSWORD, REGION
-from kit.openstack_stubs import IMAGE_ID
+from kit.openstack.openstack_stubs import IMAGE_ID
 from kit.services import free_port, write_config
 
-HERE = pathlib.Path(__file__).resolve().parent
+SCRIPTS = pathlib.Path(__file__).resolve().parent / "openstack"
 DATABASES = {"nova": "nova", "nova_api": "nova", "nova_cell0": "nova", "placement": "placement"}
 FLAVOR_ID = "1"
 # -P: the folder of the script is not searched, so that Nova's `nova` is not this file.
@@ -62,7 +62,7 @@ class Nova:
     def _daemons(self):
         conf = ["--config-file", self.config]
         stubs = self.stubs_port
-        yield Daemon("openstack-stubs", [*PYTHON, HERE / "openstack_stubs.py", stubs],
+        yield Daemon("openstack-stubs", [*PYTHON, SCRIPTS / "openstack_stubs.py", stubs],
                      self.dir, lambda: answers_http(stubs, "/v2.0/networks"))
         placement = uwsgi(self.placement_port, "placement.wsgi:init_application()")
         yield Daemon("placement", self.openstack.command(placement), self.dir,
@@ -72,7 +72,7 @@ class Nova:
             yield Daemon(name, self._program(name), self.dir, lambda: True)
         yield Daemon("nova-api", self._program("nova-api"), self.dir,
                      lambda: answers_tcp(self.port))
-        computes = [*PYTHON, HERE / "nova_computes.py", self.socket, *self.hosts, "--", *conf]
+        computes = [*PYTHON, SCRIPTS / "nova_computes.py", self.socket, *self.hosts, "--", *conf]
         yield Daemon("nova-computes", self.openstack.command(computes), self.dir,
                      self._hosts_are_up)
 
@@ -91,7 +91,7 @@ class Nova:
                     "placement-manage": [*entry_point("placement.cmd.manage", "placement-manage"),
                                          "--config-file", self.dir / "placement.conf",
                                          "db", "sync"],
-                    "nova-schema": [*PYTHON, HERE / "nova_schema.py", cell0,
+                    "nova-schema": [*PYTHON, SCRIPTS / "nova_schema.py", cell0,
                                     "--config-file", self.config]}.items()]
             for job in jobs:
                 job.result()

@@ -2,10 +2,10 @@
 """A real Neutron moves the port of an evacuated instance, and the guest answers on it again."""
 import pytest
 
-from kit.chain import LIMIT_S
 from kit.host import wait_until
-from kit.least_privilege import least_privileged
-from kit.neutron_chain import NetworkInstance, NeutronChain
+from kit.real_chain.chain import LIMIT_S
+from kit.real_chain.least_privilege import least_privileged
+from kit.real_chain.neutron_chain import NetworkInstance, NeutronChain
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(2400)]
 

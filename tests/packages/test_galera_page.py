@@ -6,12 +6,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from kit.booted import Site
-from kit.debian import Debian
 from kit.host import wait_until
-from kit.packages import Machine
-from kit.pages import shell_blocks
-from kit.pki import Authority
+from kit.machines.booted import Site
+from kit.machines.debian import Debian
+from kit.machines.packages import Machine
+from kit.product.pages import shell_blocks
+from kit.servers.pki import Authority
 
 pytestmark = [pytest.mark.xdist_group("packages"), pytest.mark.timeout(3600), pytest.mark.full]
 PAGE = "install/libvirt.md"

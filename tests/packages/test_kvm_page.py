@@ -13,14 +13,14 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from kit import guest
-from kit.booted import Site
-from kit.cluster import PowerSwitch
-from kit.debian import Debian, IMAGES
 from kit.host import KitError, short_directory, wait_until
-from kit.packages import Machine, build
-from kit.pages import shell_blocks
-from kit.witness import NovaWitness, Witness
+from kit.kvm import guest
+from kit.kvm.witness import NovaWitness, Witness
+from kit.machines.booted import Site
+from kit.machines.debian import Debian, IMAGES
+from kit.machines.packages import Machine, build
+from kit.pacemaker.cluster import PowerSwitch
+from kit.product.pages import shell_blocks
 
 pytestmark = [pytest.mark.xdist_group("packages"), pytest.mark.timeout(3600), pytest.mark.full]
 PAGE = "install/libvirt.md"

@@ -9,10 +9,10 @@ import types
 
 import pytest
 
-from kit.booted import Site
-from kit.debian import Debian, IMAGES
 from kit.host import BUILD, KitError, ROOT, release_version, short_directory, tail, wait_until
-from kit.packages import Machine, SingleMachine, build, tarball
+from kit.machines.booted import Site
+from kit.machines.debian import Debian, IMAGES
+from kit.machines.packages import Machine, SingleMachine, build, tarball
 from role.crashes import Crashes
 
 # The first case waits until the image is made and the packages are built, which all others use.

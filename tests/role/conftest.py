@@ -4,10 +4,10 @@ import shutil
 
 import pytest
 
-from kit import packages
-from kit.booted import Site
-from kit.debian import Debian, IMAGES
 from kit.host import short_directory
+from kit.machines import packages
+from kit.machines.booted import Site
+from kit.machines.debian import Debian, IMAGES
 from role.osa_cloud import BUILDS, REAL, Cloud, repository
 
 # The role for the Python services runs this monitor on every compute host.

@@ -4,8 +4,8 @@ import json
 import pathlib
 import subprocess
 
-from kit.booted import BootedHost
 from kit.host import wait_until
+from kit.machines.booted import BootedHost
 
 SCRIPT = pathlib.Path(__file__).resolve().parent / "steady_crashes.py"
 

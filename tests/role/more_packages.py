@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Packages for hosts that reach no mirror: those of Debian that the image lacks, and our own."""
-from kit.debian import Debian, IMAGES
+from kit.machines.debian import Debian, IMAGES
 from role.osa_cloud import BUILDS
 
 DEBIAN = ["masakari-api", "pacemaker-remote", "python3-masakari-monitors", "python3-systemd"]

@@ -2,7 +2,7 @@
 """The role installs a finished build, and our packages, as well as it builds."""
 import pytest
 
-from kit import packages
+from kit.machines import packages
 from role import more_packages
 from role.osa_cloud import BUILDS, CASE_LIMIT
 from role.test_role import CONTROL, MONITORS, active

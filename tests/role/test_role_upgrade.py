@@ -5,8 +5,8 @@ import shutil
 
 import pytest
 
-from kit import released
 from kit.host import release_version
+from kit.upgrades import released
 from role.crashes import Crashes
 from role.osa_cloud import CASE_LIMIT, VIP
 from role.test_role import CONTROL, active

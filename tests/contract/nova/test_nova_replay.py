@@ -11,7 +11,7 @@ import pytest
 
 from fakes.fault_server import Answer
 from fakes.nova import ModelNova
-from kit.nova_driver import Driver
+from kit.product.nova_driver import Driver
 
 pytestmark = pytest.mark.one_thread  # one request after the other
 

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Debian images, and what is built or booted in them."""

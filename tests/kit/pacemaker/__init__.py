@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Clusters with Corosync and Pacemaker, fence devices and watchdogs."""

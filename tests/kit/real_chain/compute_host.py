@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What makes a node of a kit Cluster a compute host: libvirtd, nova-compute with the libvirt
+driver, and masakari-instancemonitor. chain.py puts three of them into a cloud.
+
+The control plane listens on the machine's loopback. A host reaches it through relays, on the same
+ports of its own loopback, so all hosts and services use the same addresses. Live migration and
+Corosync use the network of the cluster.
+"""
+import contextlib
+import os
+import pathlib
+import signal
+import typing
+import uuid
+
+from kit.daemon import SYSTEM_PATH, entry_point
+from kit.host import BUILD, Host, Process, environment
+from kit.machines.openstack import OpenStack
+from kit.pacemaker.cluster import Cluster
+from kit.real_chain.timeline import Timeline
+from kit.servers.relay import Relay
+from kit.services import Services, write_config
+
+STORAGE_SHIM = BUILD / "tests" / "kit" / "shared_storage.so"
+LOGS = ("libvirtd", "nova-compute", "masakari-instancemonitor")
+# At the first start on a new host, Nova 31 connects to libvirtd before it registers an event loop,
+# and gets no lifecycle events until it is restarted. This saves that restart.
+LIBVIRT_EVENTS = "import libvirt; libvirt.virEventRegisterDefaultImpl()"
+
+
+class ControlPlane(typing.NamedTuple):
+    """What a compute host needs to know of the cloud."""
+    openstack: OpenStack
+    nova_config: pathlib.Path
+    storage: pathlib.Path
+    ports: list[int]
+    monitor_api: dict[str, str]  # the [api] section of the monitors
+
+
+class ComputeHost:
+    """One host across its boots. `dir` is its local disk: the domain definitions, the state of Nova
+    and of the monitor, and the logs survive a power cut."""
+
+    def __init__(self, name: str, directory: pathlib.Path, cluster: Cluster, control: ControlPlane,
+                 timeline: Timeline) -> None:
+        self.name = name
+        self.dir = directory
+        self.programs: dict[str, Process] = {}
+        self.nova_options: dict[str, dict[str, object]] = {}  # added to those of nova-compute
+        self.monitor_options: dict[str, dict[str, object]] = {}  # whole sections
+        self._cluster = cluster
+        self._control = control
+        self._timeline = timeline
+        self._relays = contextlib.ExitStack()
+
+    @property
+    def node(self) -> Host:
+        """The namespaces of the current boot."""
+        return self._cluster[self.name]
+
+    def prepare(self) -> None:
+        """Gives a node that has just booted its disk and its network, and starts libvirtd."""
+        self.close()
+        for name in ("domains", "nova", "log"):
+            (self.dir / name).mkdir(parents=True, exist_ok=True)
+        for name in LOGS:
+            (self.node.dir / "log" / f"{name}.log").symlink_to(self.dir / "log" / f"{name}.log")
+        self.node.run(["mount", "--make-shared", "/run"])  # for programs of kit/machines/openstack.py
+        self.node.path("/etc/libvirt/qemu").mkdir()
+        self.node.run(["mount", "--bind", self.dir / "domains", "/etc/libvirt/qemu"])
+        # The kernel is the machine's, so a monitor could not tell that its host has rebooted.
+        self.node.path("/run/boot_id").write_text(f"{uuid.uuid4()}\n", encoding="ascii")
+        self.node.run(["mount", "--bind", "/run/boot_id", "/proc/sys/kernel/random/boot_id"])
+        with open(self.node.path("/etc/hosts"), "a", encoding="utf-8") as hosts:
+            hosts.writelines(f"{self._cluster.address(name)} {name}\n"
+                             for name in self._cluster.names)
+        for port in self._control.ports:
+            self._relays.enter_context(Relay(port, self.node))
+        self.start("libvirtd")
+
+    def close(self) -> None:
+        """Closes the relays. The programs end with the node."""
+        self._relays.close()
+
+    def start(self, program: str) -> None:
+        """Starts "libvirtd", "nova-compute" or "instancemonitor". Only nova-compute is not waited
+        for."""
+        starters = {"libvirtd": self._libvirtd, "nova-compute": self._nova_compute,
+                    "instancemonitor": self._monitor}
+        self.programs[program] = starters[program]()
+        self._timeline.note(self.name, f"{program} was started on {self.name}")
+
+    def kill(self, program: str) -> None:
+        """SIGKILL for one of these programs. The instances keep running."""
+        self.programs[program].kill()
+        self._timeline.note(self.name, f"{program} was killed on {self.name}")
+
+    @contextlib.contextmanager
+    def frozen(self, program: str) -> typing.Iterator[None]:
+        """One of these programs makes no progress inside this block."""
+        process = self.programs[program]
+        process.hang()
+        try:
+            yield
+        finally:
+            if process.alive():
+                process.signal(signal.SIGCONT)
+
+    def qemus(self, instance: str) -> list[int]:
+        """The QEMU processes of an instance, by the ids that they have inside this host. Its own
+        /proc is much shorter than the machine's, and many tests poll it."""
+        found = []
+        with contextlib.suppress(OSError):  # the host has just lost power
+            for pid in os.listdir(self.node.path("/proc")) if self.node.is_on() else ():
+                with contextlib.suppress(OSError):  # the process has just ended, or it is none
+                    words = self.node.path(f"/proc/{pid}/cmdline").read_bytes().split(b"\0")
+                    if b"/qemu-system" in words[0] and instance.encode() in words:
+                        found.append(int(pid))
+        return found
+
+    def signal(self, pid: int, number: int) -> None:
+        """Sends a signal to a process of qemus()."""
+        process = os.open(self.node.path(f"/proc/{pid}"), os.O_DIRECTORY)
+        try:
+            signal.pidfd_send_signal(process, number)
+        finally:
+            os.close(process)
+
+    def _libvirtd(self) -> Process:
+        process = self.node.libvirtd(tcp=True, openstack=self._control.openstack, env=environment(
+            LD_PRELOAD=str(STORAGE_SHIM), MSK_SHARED_STORAGE=str(self._control.storage)))
+        self._timeline.listen(self.name, self.node.libvirt_uri())
+        return process
+
+    def _nova_compute(self) -> Process:
+        own = self.dir / "nova-compute.conf"
+        options: dict[str, dict[str, object]] = {
+            "DEFAULT": {"host": self.name, "state_path": self.dir / "nova"},
+            "oslo_concurrency": {"lock_path": self.dir / "nova"},
+            "libvirt": {"virt_type": "qemu", "cpu_mode": "none",
+                        "live_migration_inbound_addr": self._cluster.address(self.name)},
+            # The comparison fails for emulated CPUs, although all hosts are the same machine.
+            "workarounds": {"skip_cpu_compare_on_dest": "true"},
+            # nova-compute is root already, and needs neither sudo nor rootwrap.
+            **{section: {"helper_command": f"privsep-helper --config-file {own}"}
+               for section in ("nova_sys_admin", "privsep_osbrick", "vif_plug_ovs_privileged")},
+        }
+        write_config(own, {section: options.get(section, {}) | self.nova_options.get(section, {})
+                           for section in options | self.nova_options})
+        return self.node.spawn(
+            self._control.openstack.command([
+                *entry_point("nova.cmd.compute", "nova-compute", LIBVIRT_EVENTS),
+                "--config-file", self._control.nova_config, "--config-file", own]),
+            name="nova-compute", env=environment(PATH=SYSTEM_PATH))
+
+    def _monitor(self) -> Process:
+        services = Services(self.dir, host=self.node)
+        services.monitor_options["api"] = self._control.monitor_api
+        services.monitor_options.update(self.monitor_options)
+        del services.monitor_options["DEFAULT"]["debug"]
+        return services.monitor()

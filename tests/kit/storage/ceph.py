@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The smallest real Ceph: a monitor, a manager and one OSD in memory, with cephx.
+
+    ceph = Ceph(directory, openstack, host, "10.77.0.1"); ceph.start()
+    disk = ceph.disk("vms", f"{instance}_disk")        # a Witness, see witness.py
+
+Its daemons run on a throw-away host and end with it. The manager has no modules, so HEALTH_ERR is
+normal; Nova needs it for `ceph df`.
+"""
+import base64
+import os
+import pathlib
+import socket
+import struct
+import uuid
+
+from kit.daemon import SYSTEM_PATH
+from kit.host import BUILD, Host, Process, environment, wait_until
+from kit.kvm.witness import SECTOR, Witness
+from kit.machines.openstack import OpenStack
+from kit.services import write_config
+
+INSTANCE_POOL, VOLUME_POOL = POOLS = ("vms", "volumes")
+USER = "openstack"
+LIMIT_S = 300
+CLOCK_SHIFT = BUILD / "tests" / "kit" / "clock_shift.so"
+READER = pathlib.Path(__file__).with_name("ceph_reader.py")
+
+# `profile rbd` lets a QEMU put its dead predecessor on the blocklist, and so break its lock.
+CAPS = {
+    "mon.": {"mon": "allow *"},
+    "mgr.a": {"mon": "allow profile mgr", "osd": "allow *"},
+    "osd.0": {"mon": "allow profile osd", "mgr": "allow profile osd", "osd": "allow *"},
+    "client.admin": {"mon": "allow *", "mgr": "allow *", "osd": "allow *"},
+    f"client.{USER}": {"mon": "profile rbd",
+                       "osd": ", ".join(f"profile rbd pool={pool}" for pool in POOLS)},
+}
+
+
+def new_key() -> str:
+    """As ceph-authtool makes one: the type AES, a time, the length and the secret."""
+    return base64.b64encode(struct.pack("<HIIH", 1, 0, 0, 16) + os.urandom(16)).decode()
+
+
+class RbdWitness(Witness):
+    """The disk of a guest, as Ceph has it. It reads as empty while the image does not exist."""
+
+    def __init__(self, reader: pathlib.Path, pool: str, image: str) -> None:
+        self.path = pathlib.Path(pool, image)
+        self._reader = reader
+
+    def _sector(self, number: int) -> bytes:
+        with socket.socket(socket.AF_UNIX) as reader:
+            reader.settimeout(LIMIT_S)
+            reader.connect(str(self._reader))
+            reader.sendall(f"{' '.join(self.path.parts)} {number * SECTOR} {SECTOR}\n".encode())
+            with reader.makefile("rb") as answer:
+                return answer.read()
+
+
+class Ceph:
+    """One cluster. Clients use `config` and USER; `key` is that user's."""
+
+    def __init__(self, directory: pathlib.Path, openstack: OpenStack, host: Host,
+                 address: str) -> None:
+        self.dir = directory
+        self.config = directory / "ceph.conf"
+        self.fsid = str(uuid.uuid4())
+        self._keys = {name: new_key() for name in CAPS}
+        self.key = self._keys[f"client.{USER}"]
+        self._openstack = openstack
+        self._host = host
+        self._address = address
+        self._monitor = f"[v2:{address}:3300,v1:{address}:6789]"
+        self._programs: list[Process] = []
+
+    def start(self) -> None:
+        """Creates the cluster, and waits until its pools can be used."""
+        self._write_files()
+        monmap, osd = self.dir / "monmap", uuid.uuid4()
+        self.run("monmaptool", "--create", "--fsid", self.fsid, "--addv", "a", self._monitor,
+                 monmap)
+        self.run("ceph-mon", "--mkfs", "-i", "a", "--monmap", monmap,
+                 "--keyring", self.dir / "keyring")
+        self._spawn("ceph-mon", "-d", "-i", "a")
+        self.run("ceph", "osd", "new", osd)
+        self._spawn("ceph-mgr", "-d", "-i", "a")
+        self.run("ceph-osd", "-i", "0", "--mkfs", "--osd-uuid", osd)
+        self._spawn("ceph-osd", "-d", "-i", "0")
+        for pool in POOLS:
+            self.run("ceph", "osd", "pool", "create", pool, "4")
+        for pool in POOLS:
+            self.run("rbd", "pool", "init", pool)
+        self._spawn("python3", "-P", READER, self.dir / "reader")
+        wait_until(self._is_ready, LIMIT_S, "Ceph to report its pools", 1)
+
+    def run(self, *argv: object) -> str:
+        """Runs a tool as the administrator, and returns its output."""
+        return self._host.run(self._openstack.command(argv), env=self._env(),
+                              timeout=LIMIT_S).stdout
+
+    def disk(self, pool: str, image: str) -> RbdWitness:
+        """The image of a guest that runs witness.S."""
+        return RbdWitness(self.dir / "reader", pool, image)
+
+    def set_clock_ahead(self, seconds: int) -> None:
+        """That of the daemons, by which the entries of the blocklist expire."""
+        with open(self.dir / "clock", "r+b") as clock:
+            clock.write(struct.pack("=q", seconds))
+
+    def _env(self, **more: str) -> dict[str, str]:
+        return environment(PATH=SYSTEM_PATH, CEPH_CONF=str(self.config), **more)
+
+    def _spawn(self, name: str, *arguments: object) -> None:
+        (self._host.dir / "log" / f"{name}.log").symlink_to(self.dir / "log" / f"{name}.log")
+        clock = {"LD_PRELOAD": str(CLOCK_SHIFT), "MSK_CLOCK_SHIFT": str(self.dir / "clock")}
+        env = self._env(**clock) if name.startswith("ceph-") else self._env()
+        self._programs.append(self._host.spawn(self._openstack.command([name, *arguments]),
+                                               name=name, env=env))
+
+    def _is_ready(self) -> bool:
+        for program in self._programs:
+            program.must_live()
+        return (self.dir / "reader").exists() and POOLS[-1] in self.run("ceph", "df")
+
+    def _write_files(self) -> None:
+        for name in ("log", "mon", "mgr", "osd", "modules"):
+            (self.dir / name).mkdir(parents=True)
+        (self.dir / "clock").write_bytes(struct.pack("=q", 0))
+        keyring = write_config(self.dir / "keyring", {
+            name: {"key": self._keys[name],
+                   **{f"caps {daemon}": f'"{cap}"' for daemon, cap in caps.items()}}
+            for name, caps in CAPS.items()})
+        write_config(self.config, {
+            "global": {"fsid": self.fsid, "mon_host": self._monitor, "keyring": keyring,
+                       "run_dir": self.dir, "crash_dir": self.dir / "log", "admin_socket": '""',
+                       "log_file": '""', "osd_pool_default_size": 1,
+                       "osd_pool_default_pg_autoscale_mode": "off",
+                       "osd_crush_chooseleaf_type": 0},
+            "mon": {"mon_data": self.dir / "mon", "keyring": self.dir / "mon" / "keyring",
+                    "mon_cluster_log_to_file": "false", "mon_data_avail_crit": 0,
+                    "auth_allow_insecure_global_id_reclaim": "false"},
+            "mgr": {"mgr_data": self.dir / "mgr", "mgr_module_path": self.dir / "modules",
+                    "public_addr": self._address},
+            "osd": {"osd_data": self.dir / "osd", "osd_objectstore": "memstore",
+                    "memstore_device_bytes": "64G", "public_addr": self._address,
+                    "cluster_addr": self._address},
+        })
