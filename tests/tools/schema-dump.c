@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * schema-dump: writes the option tables of a configuration file as JSON, for
- * tests/functional/test_option_tables.py.
+ * tests/functional/configuration/test_option_tables.py.
  *
  *     schema-dump masakari | masakarimonitors [FILE]
  *     {"options": [{"group": s, "name": s, "type": s, "default": s or null, "choices": [s],

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 /* Files that cannot be used, and locks that are held. What a full disk and a read-only one do needs
- * a mount; tests/functional/test_store_faults.py has that. */
+ * a mount; tests/functional/store/test_store_faults.py has that. */
 
 static MskErrorCode
 open_error(const Fixture *fixture, char **ret_message)
