@@ -41,7 +41,7 @@ def latest_release():
     return built(released.RELEASES[-1])
 
 
-# For the third release `make check` has kit/upgrades/upgrade_states.py, which covers more in less time.
+# For the third release `make check` has upgrade_states.py, which covers more in less time.
 @pytest.fixture(scope="session", name="release", params=[
     pytest.param(commit, id=commit[:7], marks=pytest.mark.full if commit == released.THIRD else [])
     for commit in released.RELEASES])

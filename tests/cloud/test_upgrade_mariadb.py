@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""From each release to today's programs, on MariaDB; functional/upgrade/test_upgrade.py has SQLite."""
+"""From each release to today's programs, on MariaDB; functional/upgrade has SQLite."""
 import itertools
 import subprocess
 import threading

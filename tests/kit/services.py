@@ -10,8 +10,8 @@
 
 Programs come from $MSK_BUILD/src/cmd. `options` and `monitor_options` are what goes into the two
 configuration files, {group: {name: value}}; change them before starting a program. `build=` takes a
-program from another build directory, such as that of kit.upgrades.released. A program counts as started
-when it has told its service manager READY=1.
+program from another build directory, such as that of kit.upgrades.released. A program counts as
+started when it has told its service manager READY=1.
 """
 import ctypes
 import http.client

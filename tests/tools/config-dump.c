@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * config-dump: loads configuration files with one option of every type and writes the values as
- * JSON, for the comparison with the Python library in tests/functional/configuration/test_oslo_parity.py, which
- * has the same options.
+ * JSON, for the comparison with the Python library in
+ * tests/functional/configuration/test_oslo_parity.py, which has the same options.
  *
  *     config-dump (file:PATH | dir:PATH | set:GROUP.NAME=VALUE)...
  *     {"values": {"group.name": v}, "notices": [s]}  or  {"error": s}

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * policy-probe: answers questions about a policy file, for the comparison with the Python library
- * in tests/functional/api/test_policy_parity.py. Reads an array of cases, writes an array of answers:
+ * in tests/functional/api/test_policy_parity.py. Reads an array of cases, writes an array of
+ * answers:
  *
  *     {"file": path, "defaults": [{"name": s, "check": s}],
  *      "questions": [[rule, {"user_id": s|null, …, "roles": [s], "is_admin": b|null}]]}

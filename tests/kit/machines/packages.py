@@ -3,7 +3,7 @@
 
     directory = packages.build("trixie")   # with the .deb files, and a file Packages for apt
 
-They are built as users do it, on a booted machine, and kept beside the images of kit/machines/debian.py.
+They are built as users do it, on a booted machine, and kept beside the images of debian.py.
 """
 import fcntl
 import hashlib

@@ -65,7 +65,7 @@ class ComputeHost:
             (self.dir / name).mkdir(parents=True, exist_ok=True)
         for name in LOGS:
             (self.node.dir / "log" / f"{name}.log").symlink_to(self.dir / "log" / f"{name}.log")
-        self.node.run(["mount", "--make-shared", "/run"])  # for programs of kit/machines/openstack.py
+        self.node.run(["mount", "--make-shared", "/run"])  # for kit/machines/openstack.py
         self.node.path("/etc/libvirt/qemu").mkdir()
         self.node.run(["mount", "--bind", self.dir / "domains", "/etc/libvirt/qemu"])
         # The kernel is the machine's, so a monitor could not tell that its host has rebooted.
