@@ -13,16 +13,18 @@ simulation = static_library('simulation', 'properties.c', 'simulated_cloud.c',
   'simulated_database.c', 'simulated_libvirt.c', 'simulated_monitor.c', 'simulated_operator.c',
   'simulated_programs.c', 'simulated_task.c', 'simulation.c', dependencies: engine_dep)
 
+scenario_dir = meson.current_source_dir() / 'scenarios'
 scenarios = executable('test-scenarios', 'test-scenarios.c',
-  c_args: '-DSCENARIOS="@0@"'.format(meson.current_source_dir()),
+  c_args: '-DSCENARIOS="@0@"'.format(scenario_dir),
   link_with: simulation, link_args: wrapped, dependencies: engine_dep)
 # One test for each file, so that they run side by side. The list is made when the build is configured.
-foreach file : run_command('ls', meson.current_source_dir(), check: true).stdout().split()
-  if file.endswith('.txt')
+foreach subject : run_command('ls', scenario_dir, check: true).stdout().split()
+  foreach file : run_command('ls', scenario_dir / subject, check: true).stdout().split()
     name = file.split('.')[0]
-    test('scenarios-' + name, scenarios, args: ['--tap', '-p', '/' + name],
+    test('scenarios-@0@-@1@'.format(subject, name), scenarios,
+      args: ['--tap', '-p', '/@0@/@1@'.format(subject, name)],
       protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
-  endif
+  endforeach
 endforeach
 
 histories = executable('test-histories', 'test-histories.c', 'events.c', 'events_hosts.c',

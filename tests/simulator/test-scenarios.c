@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /*
- * The scenarios of the .txt files: what happens, and how it has to end. README.md explains their
- * lines.
+ * The scenarios in scenarios/: what happens, and how it has to end. README.md explains their lines.
  *
  * --faults=<n> also runs each so often with one call of an engine going wrong: it has to end the
  * same, unless it is marked as fragile.
@@ -23,7 +22,7 @@
 #define MAX_US (INT64_C(4) * 3600 * SECOND) /* until then each scenario has ended */
 
 typedef struct {
-    char *name; /* such as "hosts/fenced" */
+    char *name; /* such as "/hosts/failures/fenced" */
     char **lines;
 } Scenario;
 
@@ -935,20 +934,25 @@ add_file(GPtrArray *scenarios, const char *name, const char *path)
     add_scenarios(scenarios, name, text);
 }
 
+/* @folder: below SCENARIOS, with a slash at its end unless it is empty. */
 static void
-add_all_files(GPtrArray *scenarios)
+add_folder(GPtrArray *scenarios, const char *folder)
 {
+    g_autofree char *folder_path = g_build_filename(SCENARIOS, folder, NULL);
     g_autoptr(GError) error = NULL;
-    g_autoptr(GDir) dir = g_dir_open(SCENARIOS, 0, &error);
+    g_autoptr(GDir) dir = g_dir_open(folder_path, 0, &error);
     const char *entry = NULL;
 
     g_assert_no_error(error);
     while ((entry = g_dir_read_name(dir)) != NULL) {
-        if (g_str_has_suffix(entry, ".txt")) {
-            g_autofree char *name = g_strndup(entry, strlen(entry) - strlen(".txt"));
-            g_autofree char *path = g_build_filename(SCENARIOS, entry, NULL);
+        g_autofree char *path = g_build_filename(folder_path, entry, NULL);
+        g_autofree char *name = g_strconcat(folder, entry, "/", NULL);
 
+        if (g_str_has_suffix(entry, ".txt")) {
+            name[strlen(name) - strlen(".txt/")] = '\0';
             add_file(scenarios, name, path);
+        } else if (g_file_test(path, G_FILE_TEST_IS_DIR)) {
+            add_folder(scenarios, name);
         }
     }
 }
@@ -973,6 +977,6 @@ main(int argc, char **argv)
         add_file(scenarios, "file", only_file);
         return g_test_run();
     }
-    add_all_files(scenarios);
+    add_folder(scenarios, "");
     return g_test_run();
 }
