@@ -6,12 +6,15 @@ simulator_suites = get_option('b_sanitize').contains('thread') ? ['simulator'] :
 wrapped = []
 foreach name : ['g_get_real_time', 'g_get_monotonic_time', 'g_uuid_string_random', 'msk_store_look',
     'msk_store_read', 'msk_store_write', 'msk_store_write_lazily', 'msk_store_claim_finish',
-    'msk_store_write_event', 'msk_child_process_run', 'msk_fence_agent_run']
+    'msk_store_write_event', 'msk_child_process_run', 'msk_fence_agent_run', 'g_str_hash',
+    'g_cond_signal', 'g_cond_broadcast']
   wrapped += '-Wl,--wrap=' + name
 endforeach
-simulation = static_library('simulation', 'properties.c', 'simulated_cloud.c',
+simulation = static_library('simulation', 'properties.c', 'query_cache.c', 'simulated_cloud.c',
   'simulated_database.c', 'simulated_libvirt.c', 'simulated_monitor.c', 'simulated_operator.c',
-  'simulated_programs.c', 'simulated_task.c', 'simulation.c', dependencies: engine_dep)
+  'simulated_programs.c', 'simulated_task.c', 'simulation.c',
+  # With _FORTIFY_SOURCE, _longjmp() refuses to jump to the stack of another task.
+  c_args: '-U_FORTIFY_SOURCE', dependencies: engine_dep)
 
 scenario_dir = meson.current_source_dir() / 'scenarios'
 scenarios = executable('test-scenarios', 'test-scenarios.c',

@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "simulated_database.h"
 
+#include <sqlite3.h>
+#include <string.h>
+
+#include "query_cache.h"
 #include "store/db/store_private.h"
 #include "store/records/upgrade.h"
 #include "store/tables/rows.h"
+
+#define LONG_KEY_BYTES 48 /* longer than any name or uuid */
 
 static bool is_writing;
 
@@ -36,6 +42,20 @@ rollback(MskDb *db)
 {
     g_assert(!is_writing ||
              (msk_db_run(db, "ROLLBACK TO work", MSK_DB_NO_ARGS, NULL, NULL) && commit(db, NULL)));
+    if (is_writing) {
+        sim_query_cache_clear();
+    }
+}
+
+/* The store finds a prepared statement by its SQL, and GLib hashes that byte by byte. */
+unsigned __real_g_str_hash(const void *key);
+unsigned __wrap_g_str_hash(const void *key);
+unsigned
+__wrap_g_str_hash(const void *key)
+{
+    size_t length = strlen(key);
+
+    return length < LONG_KEY_BYTES ? __real_g_str_hash(key) : (unsigned) length;
 }
 
 MskStore *
@@ -47,8 +67,12 @@ sim_database_open(const char *path)
         .connection = connection, .max_connections = 1, .busy_timeout_ms = 1000};
     g_autoptr(GError) error = NULL;
 
+    /* One thread needs no locks. */
+    g_assert_cmpint(sqlite3_config(SQLITE_CONFIG_SINGLETHREAD), ==, SQLITE_OK);
+    g_assert_cmpint(sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0), ==, SQLITE_OK);
     g_assert_true(msk_store_sync(&options, NULL, &error));
     driver = msk_sqlite_driver;
+    sim_query_cache_install(&driver);
     driver.check = begin_for_good;
     driver.begin = begin;
     driver.commit = commit;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "simulated_task.h"
 
+#include <setjmp.h>
 #include <sys/mman.h>
 #include <ucontext.h>
 
@@ -14,6 +15,8 @@
 struct MskTask {
     SimMachine *machine;
     ucontext_t context;
+    bool has_paused;
+    jmp_buf paused_at;
     void *stack;
     void *shadow; /* see leave_stack() */
     const void *bottom;
@@ -137,6 +140,27 @@ next_task(void)
     return next;
 }
 
+/* swapcontext() makes a system call each time, for the signal mask. But the sanitizers do not
+ * expect _longjmp() to change the stack. */
+static void
+switch_tasks(MskTask *self)
+{
+    leave_stack(self, current);
+#if defined(HAS_SANITIZER) || defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+    g_assert(swapcontext(&self->context, &current->context) == 0);
+#else
+    self->has_paused = true;
+    if (_setjmp(self->paused_at) == 0) {
+        if (current->has_paused) {
+            _longjmp(current->paused_at, 1);
+        }
+        (void) setcontext(&current->context); /* it returns only if it fails */
+        g_assert_not_reached();
+    }
+#endif
+    enter_stack(current);
+}
+
 static void
 wait_until(const void *waits_for, int64_t until_us)
 {
@@ -152,9 +176,7 @@ wait_until(const void *waits_for, int64_t until_us)
     g_ptr_array_add(tasks, next);
     current = next;
     if (next != self) {
-        leave_stack(self, next);
-        g_assert(swapcontext(&self->context, &next->context) == 0);
-        enter_stack(self);
+        switch_tasks(self);
     }
 }
 
@@ -242,6 +264,19 @@ void
 msk_task_wake(GCond *changed)
 {
     wake(changed);
+}
+
+/* No thread waits in GLib, which would still make a system call for each of these. */
+void __wrap_g_cond_signal(GCond *changed);
+void
+__wrap_g_cond_signal(G_GNUC_UNUSED GCond *changed)
+{
+}
+
+void __wrap_g_cond_broadcast(GCond *changed);
+void
+__wrap_g_cond_broadcast(G_GNUC_UNUSED GCond *changed)
+{
 }
 
 /* ---- the simulation ---------------------------------------------------------------------- */
