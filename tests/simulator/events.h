@@ -70,8 +70,8 @@ bool sim_has_events(void);
 void sim_follow_power(SimHost *host, bool is_on);
 /** sim_observe: a task that notes for the properties what the engines can see. */
 void sim_observe(void *data);
-/** sim_give_up_servers: those that are down on @host. */
-void sim_give_up_servers(const SimHost *host);
+/** sim_give_up_servers: those that are down on @host, by a @decision of the operator. */
+void sim_give_up_servers(const SimHost *host, SimExemption decision);
 /** sim_keep_off: nobody starts @host while the operator confirms that it is off. */
 void sim_keep_off(const SimHost *host, bool keeps_off);
 

@@ -87,20 +87,31 @@ sim_observe(G_GNUC_UNUSED void *data)
     }
 }
 
+static bool
+is_down_on(const SimServer *server, const SimHost *host)
+{
+    return (server->host == host || server->lost_with == host) &&
+           (host->off || !sim_is_right(server));
+}
+
 void
-sim_give_up_servers(const SimHost *host)
+sim_give_up_servers(const SimHost *host, SimExemption decision)
 {
     for (unsigned i = 0; i < cloud.n_servers; i++) {
-        SimServer *server = &cloud.servers[i];
-
-        if ((server->host == host || server->lost_with == host) &&
-            (host->off || !sim_is_right(server))) {
-            server->is_given_up = true;
+        if (is_down_on(&cloud.servers[i], host)) {
+            sim_excuse_by_operator(&cloud.servers[i], decision);
         }
     }
 }
 
-/* What is lost with the power of a host: see "What no engine can know" in README.md. */
+static void
+lose_wish(SimServer *server, SimExemption limit)
+{
+    sim_forget_wish(server, limit);
+    sim_excuse_by_limit(server, limit);
+}
+
+/* What no engine can learn any more once the host has lost its power. */
 static void
 lose_knowledge(const SimHost *host)
 {
@@ -117,22 +128,21 @@ lose_knowledge(const SimHost *host)
                              : server->is_off || server->vm_state == MSK_VM_ERROR;
 
         if ((is_unreported || is_in_spool) && is_cause_unknown) {
-            server->wish = SIM_WISH_OTHER;
-            server->is_given_up = true;
+            lose_wish(server,
+                      cloud.is_libvirt ? SIM_EXEMPT_FORGOTTEN_CRASH : SIM_EXEMPT_UNREPORTED_CRASH);
         }
         bool looks_like_reboot = server->stopped_us - server->booted_us < MSK_CLOCK_SKEW_US;
 
         if (server->host == host && server->powered_itself_off &&
             server->wish != SIM_WISH_DELETED &&
             (!server->is_off || (looks_like_reboot && nova.clock_us != 0))) {
-            server->wish = SIM_WISH_OTHER;
+            sim_forget_wish(server, SIM_EXEMPT_UNNOTICED_POWER_OFF);
         }
         if (server->host == host && server->migrating_to != NULL && !cloud.is_libvirt) {
-            server->is_given_up = true;
+            sim_excuse_by_limit(server, SIM_EXEMPT_DEATH_DURING_MIGRATION);
         }
         if (server->host == host && server->unseen_us != 0) {
-            server->wish = SIM_WISH_OTHER;
-            server->is_given_up = true;
+            lose_wish(server, SIM_EXEMPT_UNREAD_CHANGE);
         }
     }
 }
@@ -194,15 +204,13 @@ follow_boot(SimHost *host)
     if (host == site.engine_host) {
         sim_start_fault(start_engine_later, host);
     }
-    if (!cloud.is_libvirt && !cloud.has_monitors) {
-        sim_give_up_servers(host);
-    }
     for (unsigned i = 0; !cloud.has_monitors && i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
-        if (server->lost_with == host && server->arrived_us > server->seen_us &&
-            sim_engine_since_us(NULL) == 0) {
-            server->is_given_up = true;
+        if ((!cloud.is_libvirt && is_down_on(server, host)) ||
+            (server->lost_with == host && server->arrived_us > server->seen_us &&
+             sim_engine_since_us(NULL) == 0)) {
+            sim_excuse_by_limit(server, SIM_EXEMPT_BOOT_WITHOUT_MONITOR);
         }
     }
 }
@@ -234,7 +242,9 @@ sim_follow_power(SimHost *host, bool is_on)
         host->holds_us[SIM_HOLD_CANCELLED] = 0;
     }
     /* A step of the clock forwards ends that time early. */
-    if (host->answers_since_us != 0 && site.has_clock_steps) {
+    if (host->answers_since_us != 0 && site.has_clock_steps &&
+        host->holds_us[SIM_HOLD_CANCELLED] != 0) {
+        sim_exempt(SIM_EXEMPT_CLOCK_STEP_ENDS_CANCELLATION);
         host->holds_us[SIM_HOLD_CANCELLED] = 0;
     }
     OF(host)->is_cut_off = false;
@@ -249,7 +259,9 @@ sim_follow_power(SimHost *host, bool is_on)
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         if (cloud.servers[i].host == host &&
             (host->may_be_cancelled || host->holds_us[SIM_HOLD_REMOVED] != 0)) {
-            cloud.servers[i].is_given_up = true;
+            sim_excuse_by_operator(&cloud.servers[i], host->may_be_cancelled
+                                                          ? SIM_EXEMPT_CANCELLED
+                                                          : SIM_EXEMPT_HOST_REMOVED);
         }
     }
 }
@@ -357,7 +369,9 @@ static void
 cut_off(SimHost *host)
 {
     if (host->off || !sim_cluster_has(host) ||
-        (would_look_dead(host) && (host->compute_dead || host->beat_us < host->restarted_us))) {
+        sim_exempt_if(would_look_dead(host) &&
+                          (host->compute_dead || host->beat_us < host->restarted_us),
+                      SIM_EXEMPT_SILENT_LIVING_HOST)) {
         return;
     }
     sim_log("%s is cut off from its cluster", host->name);
@@ -396,7 +410,8 @@ compute_dies(SimHost *host)
     bool is_doubted = !sim_cluster_has(host) || !sim_cluster_is_quiet() ||
                       (host->reported_gone_us != 0 && host->reported_back_us == 0);
 
-    if (host->off || host->compute_dead || (would_look_dead(host) && is_doubted)) {
+    if (host->off || host->compute_dead ||
+        sim_exempt_if(would_look_dead(host) && is_doubted, SIM_EXEMPT_SILENT_LIVING_HOST)) {
         return;
     }
     unsigned n_deaths = host->n_deaths;

@@ -77,7 +77,7 @@ post(const Report *report)
     /* Nothing can tell later whether the guest still hangs, and its monitor says so only once. */
     if (uuid != NULL && report->incident == SIM_HANGS && report->server->hangs &&
         report->host->holds_us[SIM_HOLD_SEGMENT] != 0) {
-        report->server->is_given_up = true;
+        sim_excuse_by_limit(report->server, SIM_EXEMPT_HANG_IN_DISABLED_SEGMENT);
     }
     return uuid != NULL;
 }
@@ -94,7 +94,7 @@ send_report(void *data)
         /* Nova takes a crash that nobody reports for a shutdown by the guest. */
         if (!cloud.is_libvirt && server->host != report->host && server->life == report->life &&
             server->vm_state == MSK_VM_STOPPED) {
-            server->is_given_up = true;
+            sim_excuse_by_limit(server, SIM_EXEMPT_UNREPORTED_CRASH);
         }
         sim_sleep(SECOND); /* its monitor is on that host */
     }
@@ -113,7 +113,7 @@ send_report(void *data)
     /* No monitor reports a domain that has left its host. */
     if (!is_accepted && (cloud.has_python_api || report->host->holds_us[SIM_HOLD_REMOVED] != 0) &&
         server->host != report->host && server->life == report->life) {
-        server->is_given_up = true;
+        sim_excuse_by_limit(server, SIM_EXEMPT_REFUSED_NOTIFICATION);
     }
 }
 
@@ -151,13 +151,14 @@ server_hangs(SimHost *host)
 {
     SimServer *server = server_of(host);
 
-    /* Its hang could not be told from a wait for its disks; see README.md. */
+    /* Its hang could not be told from a wait for its disks. */
     bool waits_for_disks = server->paused_by_storage ||
                            (server->storage_failed_on == server->host && !server->had_io_errors) ||
                            (server->resumed_us != 0 && sim_now_us() - server->resumed_us < SECOND);
 
     if (sim_runs_where_shown(server) && server->vm_state == MSK_VM_ACTIVE &&
-        server->migrating_to == NULL && !waits_for_disks) {
+        server->migrating_to == NULL &&
+        !sim_exempt_if(waits_for_disks, SIM_EXEMPT_HANG_WITHOUT_STORAGE)) {
         (cloud.is_libvirt ? sim_guest_halt : sim_halt)(server);
         report_soon(server, server->host, SIM_HANGS);
     }
@@ -191,8 +192,10 @@ storage_fails(SimHost *host)
         server->storage_failed_on != NULL || sim_monitor_has_backlog(server->host)) {
         return;
     }
-    server->impaired_life =
-        is_being_restarted(server, false) ? server->life : server->impaired_life;
+    if (is_being_restarted(server, false)) {
+        sim_exempt(SIM_EXEMPT_OUTAGE_DURING_RESTART);
+        server->impaired_life = server->life;
+    }
     bool pauses = chance(0.5);
 
     sim_storage_fail(server, pauses);
@@ -227,7 +230,9 @@ guest_powers_off(SimHost *host)
 {
     SimServer *server = server_of(host);
 
-    if (!sim_monitor_has_backlog(server->host) && server->lost_with == NULL) {
+    if (!sim_monitor_has_backlog(server->host) &&
+        !sim_exempt_if(server->lost_with != NULL && server->copies != 0,
+                       SIM_EXEMPT_AMBIGUOUS_STOP)) {
         sim_shut_down(server);
     }
 }
@@ -246,10 +251,11 @@ static bool
 may_be_stopped(const SimServer *server)
 {
     return is_reachable(server->host) && server->copies != 0 && server->migrating_to == NULL &&
-           server->lost_with == NULL && !(server->hangs && is_being_restarted(server, true));
+           !sim_exempt_if(server->lost_with != NULL ||
+                              (server->hangs && is_being_restarted(server, true)),
+                          SIM_EXEMPT_AMBIGUOUS_STOP);
 }
 
-/* See "What no engine can know" in README.md. */
 static bool
 has_left_all_segments_unseen(const SimServer *server)
 {
@@ -268,7 +274,9 @@ stop_guest(SimServer *server)
     if (may_be_stopped(server)) {
         server->unseen_us = sim_now_us();
         sim_guest_stop(server);
-        server->wish = has_left_all_segments_unseen(server) ? SIM_WISH_OTHER : server->wish;
+        if (has_left_all_segments_unseen(server)) {
+            sim_forget_wish(server, SIM_EXEMPT_STOP_ON_REMOVED_TARGET);
+        }
         if (cloud.has_monitors) {
             (void) sim_report_shutdown(server); /* the inventory sees it too */
         }
@@ -298,13 +306,16 @@ static bool
 may_start_by_hand(const SimServer *server)
 {
     return server->copies == 0 && server->wish != SIM_WISH_DELETED &&
-           (server->requested_us == 0 || sim_now_us() - server->requested_us > SIM_RACE_US);
+           !sim_exempt_if(server->requested_us != 0 &&
+                              sim_now_us() - server->requested_us <= SIM_RACE_US,
+                          SIM_EXEMPT_RACE_WITH_OPERATOR);
 }
 
 static void
 start_guest_on(SimServer *server, SimHost *host)
 {
-    if (is_reachable(host) && may_start_by_hand(server) && !is_being_restarted(server, true) &&
+    if (is_reachable(host) && may_start_by_hand(server) &&
+        !sim_exempt_if(is_being_restarted(server, true), SIM_EXEMPT_AMBIGUOUS_STOP) &&
         server->storage_failed_on != host && host->holds_us[SIM_HOLD_REMOVED] == 0 &&
         sim_guest_start_on(server, host)) {
         server->by_hand_us = server->unseen_us = sim_now_us();
@@ -323,7 +334,7 @@ owner_starts(SimHost *host)
     }
 }
 
-/* Without Nova it is stopped first: see "What no engine can know" in README.md. */
+/* Without Nova it is stopped first, as a running domain that vanishes looks migrated. */
 void
 owner_deletes(SimHost *host)
 {
@@ -335,6 +346,7 @@ owner_deletes(SimHost *host)
     }
     stop_guest(server);
     while (server->unseen_us != 0 && !server->host->off) {
+        sim_exempt(SIM_EXEMPT_AMBIGUOUS_STOP);
         sim_sleep(SECOND);
     }
     if (is_reachable(server->host) && server->wish == SIM_WISH_OFF) {
@@ -354,7 +366,9 @@ migrate_anywhere(SimServer *server)
     if (!cloud.is_libvirt) {
         sim_migrate(server, target);
     } else if (is_reachable(server->host) && is_reachable(target) && server->copies != 0 &&
-               server->storage_failed_on == NULL && sim_is_right(server)) {
+               !sim_exempt_if(server->storage_failed_on != NULL,
+                              SIM_EXEMPT_MIGRATION_AFTER_IO_ERROR) &&
+               sim_is_right(server)) {
         server->unseen_us = target->segment != server->host->segment ||
                                     (target == site.engine_host && !site.has_control_host)
                                 ? sim_now_us()

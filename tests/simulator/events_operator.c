@@ -161,11 +161,11 @@ operator_cancels(SimHost *host)
                         strstr(server->requested_by, one->uuid) != NULL;
 
         if (is_moved || strstr(one->payload, server->uuid) != NULL) {
-            server->is_given_up = true;
+            sim_excuse_by_operator(server, SIM_EXEMPT_CANCELLED);
         }
     }
     if (g_str_equal(one->type, "COMPUTE_HOST")) {
-        sim_give_up_servers(host);
+        sim_give_up_servers(host, SIM_EXEMPT_CANCELLED);
         host->was_cancelled = true;
     }
     if (g_str_equal(one->type, "COMPUTE_HOST") &&
@@ -191,7 +191,7 @@ operator_gives_up(SimHost *host)
     if (record != NULL && sim_give_up(record)) {
         SimServer *server = sim_find_server(record->uuid);
 
-        server->is_given_up = true;
+        sim_excuse_by_operator(server, SIM_EXEMPT_GIVEN_UP);
         server->is_outage_given_up = true;
         server->storage_reported_us = 0;
     }
@@ -237,6 +237,7 @@ operator_purges(G_GNUC_UNUSED SimHost *host)
         SimServer *server = &cloud.servers[i];
 
         if (server->storage_failed_on != NULL && is_removed(server->storage_failed_on)) {
+            sim_exempt(SIM_EXEMPT_PURGED_OUTAGE);
             server->storage_reported_us = 0; /* that record has gone with the host's row */
         }
     }
@@ -350,10 +351,11 @@ set_maintenance(SimHost *host, Way way, bool is_on)
                      record->wish.is_cancelled &&
                      sim_now_us() - host->holds_us[SIM_HOLD_MAINTENANCE] < 5 * SECOND;
 
-    if (!is_on && !is_unseen) {
+    if (!is_on && !sim_exempt_if(is_unseen, SIM_EXEMPT_SHORT_MAINTENANCE)) {
         hold(host, SIM_HOLD_CANCELLED, false); /* its failures are to be recovered again */
         /* A host that is put into service while it is still booting is missing anew. */
-        host->n_ordered_power_ons += host->is_booting ? 1 : 0;
+        host->n_ordered_power_ons +=
+            sim_exempt_if(host->is_booting, SIM_EXEMPT_MAINTENANCE_ENDS_DURING_BOOT) ? 1 : 0;
     }
     /* A form sends all fields again, so the same value need not be a wish. */
     hold(host, SIM_HOLD_MAINTENANCE,
@@ -548,9 +550,9 @@ operator_removes_host(SimHost *host)
     hold(host, SIM_HOLD_CANCELLED, false);
     host->reported_back_us = 0;
     host->was_cancelled = host->was_cleared = true;
-    sim_give_up_servers(host);
+    sim_give_up_servers(host, SIM_EXEMPT_HOST_REMOVED);
     sim_sleep(seconds(chance(0.5) ? 2 : 60));
-    sim_give_up_servers(host);
+    sim_give_up_servers(host, SIM_EXEMPT_HOST_REMOVED);
     host->n_power_ons = 0; /* it comes back as a new host */
     host->segment = chance(0.5) ? 1 : 0;
     hold(host, SIM_HOLD_REMOVED, false);
@@ -650,6 +652,9 @@ attend_to(SimHost *host)
                 !is_left_forced_down(host, record)) ||
                (g_strcmp0(record->waits_for, "heartbeat") == 0 && !has_living_peer(host))) {
         if (host->holds_us[SIM_HOLD_CANCELLED] == 0 && chance(0.3)) {
+            (void) sim_exempt_if(host->off && cloud.has_python_api &&
+                                     record->state == MSK_HOST_DEGRADED,
+                                 SIM_EXEMPT_DEGRADED_HOST_DIES);
             operator_confirms_off(host);
         }
     } else if ((msk_host_record_shown_state(record) == MSK_HOST_RETURNING &&

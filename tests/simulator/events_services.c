@@ -75,8 +75,10 @@ step_clock(SimHost *host, int64_t step_us)
         return;
     }
     for (unsigned i = 0; step_us > 0 && i < cloud.n_hosts; i++) {
-        sim_cluster_forget_failure(
-            &cloud.hosts[i]); /* that time has passed, for all an engine knows */
+        /* That time has passed, for all an engine knows. */
+        (void) sim_exempt_if(sim_cluster_has_just_failed(&cloud.hosts[i]),
+                             SIM_EXEMPT_CLOCK_STEP_SPLITS_STORM);
+        sim_cluster_forget_failure(&cloud.hosts[i]);
     }
     database.clock_us += step_us;
     sim_machine()->clock_us += step_us;

@@ -112,7 +112,7 @@ operator_stops_instance(SimHost *host)
         server->wish = SIM_WISH_ON;
         server->unseen_us = sim_now_us();
     } else if (server->wish == SIM_WISH_OFF && (work == NULL || work->cancelled_by != NULL)) {
-        server->wish = SIM_WISH_OTHER; /* the stop was withdrawn after its process had ended */
+        sim_forget_wish(server, SIM_EXEMPT_STOP_WITHDRAWN);
     }
     forget_order(server);
 }

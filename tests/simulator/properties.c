@@ -152,6 +152,7 @@ check_restart(const SimServer *server, const SimHost *host)
     /* Nova also moves servers to hosts in no segment, and the crash was that of a protected one. */
     if (!cloud.is_libvirt && host->holds_us[SIM_HOLD_REMOVED] != 0 && is_reported &&
         server->crashed_on != NULL && server->crashed_on != host) {
+        sim_exempt(SIM_EXEMPT_CRASH_ON_REMOVED_TARGET);
         return;
     }
     check_act(server->lost_with == host && is_boot_known && !is_reported ? after_boot
@@ -197,7 +198,9 @@ check_service_change(SimHost *host, const MskServiceChange *change)
 
     /* `host return` is the operator's wish too. */
     if (!keeps_it && !g_str_equal(sim_machine()->name, "site") &&
-        has_lasted(host->disabled_by_operator_us, SIM_RACE_US)) {
+        host->disabled_by_operator_us != 0 &&
+        !sim_exempt_if(!has_lasted(host->disabled_by_operator_us, SIM_RACE_US),
+                       SIM_EXEMPT_RACE_WITH_OPERATOR)) {
         sim_fail("request to %s the service of %s, which the operator has disabled",
                  change->enabled == MSK_CHANGE_TO_TRUE ? "enable" : "give another reason to",
                  host->name);
@@ -240,7 +243,7 @@ check_finished(const MskNotification *notification, const GPtrArray *down)
 
         if (g_strcmp0(server->requested_by, request) == 0 &&
             server->seen_us <= server->requested_us && !is_of_another(server, notification) &&
-            server->wish != SIM_WISH_DELETED && !server->is_given_up && !is_left_to_record) {
+            server->wish != SIM_WISH_DELETED && !sim_may_stay_off(server) && !is_left_to_record) {
             sim_fail(
                 "finished, and nobody has seen %s as its owner wants it: it should %s, and is %s",
                 server->uuid, server->wish == SIM_WISH_ON ? "run" : "not run",

@@ -53,3 +53,5 @@ void check_finished(const MskNotification *notification, const GPtrArray *down);
 
 /** sim_find_unsettled: Returns: (transfer full) (nullable) what is not yet as it has to become. */
 char *sim_find_unsettled(void);
+/** sim_count_final_exemptions: those that sim_find_unsettled() needed to find nothing. */
+void sim_count_final_exemptions(void);

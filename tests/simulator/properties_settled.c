@@ -67,7 +67,7 @@ needs_operator(const SimServer *server)
     bool is_own_request = server->by_hand_us > server->requested_us && !server->host->off;
 
     return server->is_loss_hidden || (target != NULL && target->off && target->may_be_cancelled) ||
-           (server->is_evacuation_lost && (is_own_request || server->is_given_up)) ||
+           (server->is_evacuation_lost && (is_own_request || sim_may_stay_off(server))) ||
            (target != NULL && !target->off &&
             (!has_room_on(server, target) || target->forced_down));
 }
@@ -98,7 +98,7 @@ has_room(const SimServer *server)
 static bool
 is_down(const SimServer *server)
 {
-    return !sim_is_right(server) && !server->is_given_up && !needs_operator(server) &&
+    return !sim_is_right(server) && !sim_may_stay_off(server) && !needs_operator(server) &&
            !is_unheard(server->host);
 }
 
@@ -337,6 +337,25 @@ check_late_move(SimServer *server)
         }
     }
     server->late_move_at_us = 0;
+}
+
+/* These depend on the state at the end, and not on an event. */
+void
+sim_count_final_exemptions(void)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+
+        if (sim_is_right(server)) {
+            continue;
+        }
+        if (needs_operator(server)) {
+            sim_exempt(server->is_loss_hidden ? SIM_EXEMPT_CLOCK_HIDES_STUCK_TASK
+                                              : SIM_EXEMPT_LOST_EVACUATION);
+        } else if (is_unheard(server->host)) {
+            sim_exempt(SIM_EXEMPT_HOST_NOT_TAKEN_BACK);
+        }
+    }
 }
 
 char *

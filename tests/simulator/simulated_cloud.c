@@ -173,6 +173,33 @@ sim_is_right(const SimServer *server)
     g_assert_not_reached();
 }
 
+void
+sim_excuse_by_operator(SimServer *server, SimExemption decision)
+{
+    sim_exempt(decision);
+    server->is_given_up = true;
+}
+
+void
+sim_excuse_by_limit(SimServer *server, SimExemption limit)
+{
+    sim_exempt(limit);
+    server->has_met_limit = true;
+}
+
+bool
+sim_may_stay_off(const SimServer *server)
+{
+    return server->is_given_up || server->has_met_limit;
+}
+
+void
+sim_forget_wish(SimServer *server, SimExemption why)
+{
+    sim_exempt(why);
+    server->wish = SIM_WISH_OTHER;
+}
+
 /* ---- what is done to a server ------------------------------------------------------------ */
 
 static void
@@ -259,7 +286,7 @@ is_dropped(SimServer *server, MskVmState vm_state)
     last_action(server)->failed = true;
     end_task(server, vm_state);
     if (!last_action(server)->ours) {
-        server->wish = SIM_WISH_OTHER; /* its owner sees the failure, and may not try again */
+        sim_forget_wish(server, SIM_EXEMPT_REQUEST_FAILED);
     }
     return true;
 }
@@ -312,7 +339,7 @@ spawn(SimServer *server, SimHost *host)
     server->paused_by_storage = false;
     server->had_io_errors = false;
     server->powered_itself_off = false;
-    server->is_given_up = false;
+    server->is_given_up = server->has_met_limit = false;
     sim_monitor_note_start(server, host);
     server->is_boot_unreported = false;
     server->lost_with = NULL;
@@ -336,13 +363,18 @@ boot(SimServer *server, SimHost *host)
     end_boot(server);
 }
 
-/* nova-compute does what it was told once it runs; after a boot see README.md. */
+static bool
+takes_requests(const SimHost *host)
+{
+    return can_work(host) && !sim_exempt_if(host->n_beats_to_boot > 0, SIM_EXEMPT_UNREPORTED_BOOT);
+}
+
+/* nova-compute does what it was told once it runs. */
 static bool
 wait_for_compute(const Job *job, int64_t duration_us)
 {
     sim_sleep(duration_us);
-    while (!is_replaced(job) &&
-           (!can_work(job->server->host) || job->server->host->n_beats_to_boot > 0)) {
+    while (!is_replaced(job) && !takes_requests(job->server->host)) {
         sim_sleep(SECOND);
     }
     return !is_replaced(job);
@@ -372,7 +404,7 @@ fail_both_starts(SimServer *server)
     sim_sleep(5 * SECOND);
     action->failed = true;
     if (!action->ours) {
-        server->wish = SIM_WISH_OTHER;
+        sim_forget_wish(server, SIM_EXEMPT_REQUEST_FAILED);
     }
 }
 
@@ -393,8 +425,9 @@ start_later(void *data)
     }
     spawn(server, server->host);
     sim_sleep(cloud.stop_us / 4);
-    /* nova-compute waits for ever to see it running. Of a reboot see README.md. */
-    if (!is_replaced(job) && server->copies == 0 && server->vm_state == MSK_VM_STOPPED) {
+    /* nova-compute waits for ever to see it running. */
+    if (!is_replaced(job) && server->copies == 0 &&
+        !sim_exempt_if(server->vm_state != MSK_VM_STOPPED, SIM_EXEMPT_CRASH_DURING_REBOOT)) {
         sim_log("the task %s of %s is stuck", server->task_state, server->uuid);
         server->has_stuck_start = true;
         return;
@@ -524,7 +557,7 @@ wait_for_target(const Job *job, const SimHost *target)
 {
     SimServer *server = job->server;
 
-    while (!can_work(target) || target->n_beats_to_boot > 0) {
+    while (!takes_requests(target)) {
         server->is_evacuation_lost =
             is_replaced(job) ? server->is_evacuation_lost : looks_dead(target);
         sim_sleep(SECOND);
@@ -642,7 +675,7 @@ evacuate_later(void *data)
     server->host = target;
     server->n_evacuations++;
     server->has_lost_evacuation = false;
-    if (server->is_given_up && before != MSK_VM_ACTIVE) {
+    if (sim_may_stay_off(server) && before != MSK_VM_ACTIVE) {
         server->wish = SIM_WISH_OTHER; /* the engine may restore the state that it has found */
     }
     if (before == MSK_VM_STOPPED) {
@@ -885,6 +918,7 @@ carry_out(const Request *request, GError **error)
     }
     if (server != NULL && request->what >= RESET && server->by_hand_us != 0 &&
         sim_now_us() - server->by_hand_us < SIM_RACE_US) {
+        sim_exempt(SIM_EXEMPT_RACE_WITH_OPERATOR);
         return refuse(error, MSK_ERROR_CONFLICT, "it is in task_state rebuilding, by an operator");
     }
     if (server != NULL && request->what >= STOP && server->has_never_run) {
@@ -966,7 +1000,8 @@ bool
 sim_owner_has_overtaken(const SimServer *server)
 {
     return cloud.is_history && server != NULL && server->owner_acted_us != 0 &&
-           sim_now_us() - server->owner_acted_us < SIM_RACE_US;
+           sim_exempt_if(sim_now_us() - server->owner_acted_us < SIM_RACE_US,
+                         SIM_EXEMPT_LATE_REQUEST);
 }
 
 static void
@@ -1723,7 +1758,11 @@ sim_shut_down(SimServer *server)
     server->powered_itself_off = true;
     server->stopped_us = sim_now_us();
     /* Without the notification nobody can tell this from a crash. */
-    server->wish = sim_report_shutdown(server) ? SIM_WISH_OFF : SIM_WISH_OTHER;
+    if (sim_report_shutdown(server)) {
+        server->wish = SIM_WISH_OFF;
+    } else {
+        sim_forget_wish(server, SIM_EXEMPT_REFUSED_NOTIFICATION);
+    }
     begin_job(server, notice_death, (Job){0});
 }
 
@@ -1979,10 +2018,10 @@ open_live_migration(SimServer *server, SimHost *target, const char *status)
 void
 sim_migrate(SimServer *server, SimHost *target)
 {
-    /* See "What no engine can know" in README.md for the I/O errors. */
     if (!may_change(server) || !sim_runs_where_shown(server) || server->host == target ||
-        !has_room(target) || !can_work(target) || server->paused_by_storage ||
-        server->had_io_errors) {
+        !has_room(target) || !can_work(target) ||
+        sim_exempt_if(server->paused_by_storage || server->had_io_errors,
+                      SIM_EXEMPT_MIGRATION_AFTER_IO_ERROR)) {
         return;
     }
     sim_log("%s begins to be migrated to %s", server->uuid, target->name);

@@ -12,6 +12,7 @@
  */
 
 #include "compute/compute.h"
+#include "exemptions.h"
 #include "simulated_task.h"
 
 #define SIM_MAX_HOSTS   8
@@ -97,7 +98,8 @@ typedef struct {
     bool is_loss_hidden;     /* its evacuation or task got stuck while the control host had a wrong
                                 clock */
     unsigned misreported_life;  /* in which another host than its own has reported a crash */
-    bool is_given_up;           /* by the operator, or by a limit in README.md: it may stay off */
+    bool is_given_up;           /* the operator has decided that it may stay off */
+    bool has_met_limit;         /* it may stay off, although it should run */
     const SimHost *lost_with;   /* (nullable) it ran until this host went down */
     const SimHost *last_ran_on; /* of plain KVM hosts */
     int64_t by_hand_us;         /* when somebody last started or evacuated it; 0: never */
@@ -239,6 +241,14 @@ bool sim_is_silent(const SimHost *host);
 bool sim_runs_where_shown(const SimServer *server);
 /** sim_is_right: whether a server is as its owner wants it, on a host that is alive. */
 bool sim_is_right(const SimServer *server);
+
+/** sim_excuse_by_operator, sim_excuse_by_limit: it may stay off until it has been started again. */
+void sim_excuse_by_operator(SimServer *server, SimExemption decision);
+void sim_excuse_by_limit(SimServer *server, SimExemption limit);
+/** sim_may_stay_off: for either reason. */
+bool sim_may_stay_off(const SimServer *server);
+/** sim_forget_wish: it may run or not, until its owner starts or stops it. */
+void sim_forget_wish(SimServer *server, SimExemption why);
 
 /** sim_compute_new: Returns: (transfer full) the driver of an engine. */
 MskCompute *sim_compute_new(void);

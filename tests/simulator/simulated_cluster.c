@@ -47,8 +47,8 @@ is_held(const SimHost *host)
     return host->holds_us[SIM_HOLD_PAUSE] != 0 || host->holds_us[SIM_HOLD_DISARMED] != 0;
 }
 
-static bool
-has_just_failed(const SimHost *host)
+bool
+sim_cluster_has_just_failed(const SimHost *host)
 {
     int64_t failed_us = member_of(host)->failed_us;
 
@@ -65,14 +65,14 @@ note_storm(const SimHost *last)
     unsigned n_in_service = 0;
 
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
-        n_failed += has_just_failed(&cloud.hosts[i]) ? 1 : 0;
+        n_failed += sim_cluster_has_just_failed(&cloud.hosts[i]) ? 1 : 0;
         n_in_service += cloud.hosts[i].holds_us[SIM_HOLD_MAINTENANCE] == 0 ? 1 : 0;
     }
     for (unsigned i = 0; i < cloud.n_hosts && n_failed > 1 && 2 * n_failed > n_in_service; i++) {
         SimHost *host = &cloud.hosts[i];
 
         /* An engine refutes the report of its own host, whose next failure is a new one. */
-        if (has_just_failed(host) && sim_engine_since_us(host) == 0 &&
+        if (sim_cluster_has_just_failed(host) && sim_engine_since_us(host) == 0 &&
             (host == last || (members[i].was_held && is_held(host)))) {
             host->holds_us[SIM_HOLD_STORM] = sim_now_us();
         }

@@ -184,7 +184,7 @@ boot(SimServer *server, SimHost *host)
     server->hangs = false;
     server->paused_by_storage = false;
     server->had_io_errors = false;
-    server->is_given_up = false;
+    server->is_given_up = server->has_met_limit = false;
     sim_monitor_note_start(server, host);
     server->lost_with = NULL;
     server->last_ran_on = host;
@@ -306,8 +306,10 @@ static void
 end_race(SimServer *server, const SimHost *host)
 {
     if (server->by_hand_us != 0 && server->copies != 0 && server->host != host &&
-        (sim_now_us() - server->by_hand_us < SIM_RACE_US ||
-         (server->unseen_us != 0 && server->host->libvirtd_down))) {
+        (sim_exempt_if(sim_now_us() - server->by_hand_us < SIM_RACE_US,
+                       SIM_EXEMPT_RACE_WITH_OPERATOR) ||
+         sim_exempt_if(server->unseen_us != 0 && server->host->libvirtd_down,
+                       SIM_EXEMPT_START_ON_UNREACHABLE_HOST))) {
         sim_log("the start of %s by hand fails after all", server->uuid);
         set_state(server, server->host, MSK_VM_STOPPED, MSK_STOP_FAILURE);
     }
@@ -322,7 +324,10 @@ start(const Request *request, GError **error)
         return refuse(error, MSK_ERROR_CONFLICT, "it runs");
     }
     if (server->order == SIM_ORDER_START && server->wish == SIM_WISH_OFF) {
-        server->wish = request->host->full ? SIM_WISH_OTHER : SIM_WISH_ON; /* the command fails */
+        server->wish = SIM_WISH_ON;
+        if (request->host->full) {
+            sim_forget_wish(server, SIM_EXEMPT_REQUEST_FAILED);
+        }
         server->unseen_us = sim_now_us();
     }
     end_race(server, request->host);
@@ -394,9 +399,9 @@ migrate(const Request *request)
     if (domain_of(server, request->host)->vm_state == MSK_VM_PAUSED) {
         sim_fail("request to migrate %s, which its owner has paused", server->uuid);
     }
-    /* See "What no engine can know" in README.md for the I/O errors. */
     if (server->copies == bit(request->host) && !target->libvirtd_down && !target->full &&
-        server->storage_failed_on == NULL && sim_is_right(server)) {
+        !sim_exempt_if(server->storage_failed_on != NULL, SIM_EXEMPT_MIGRATION_AFTER_IO_ERROR) &&
+        sim_is_right(server)) {
         sim_guest_migrate(server, request->target, true);
     }
     return true;
@@ -513,19 +518,21 @@ find_source(const SimServer *server, const SimHost *target)
     if (server->wish != SIM_WISH_ON || server->copies != 0 || server->last_ran_on == target) {
         return NULL;
     }
-    if (server->order == SIM_ORDER_MOVE && server->is_given_up) {
+    if (server->order == SIM_ORDER_MOVE && sim_may_stay_off(server)) {
         return NULL; /* the operator moves a server that is off */
     }
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         const SimHost *host = &cloud.hosts[i];
 
         if (host != server->last_ran_on && host->off && has_newest(server, host)) {
+            sim_exempt(SIM_EXEMPT_PRESUMED_MIGRATION);
             return NULL; /* it may have been on its way to that one */
         }
         if (host != server->last_ran_on && server->arrived_us != 0 &&
             host->died_us > server->arrived_us - AWAY_US - MIGRATE_US &&
             host->died_us <
                 MAX(server->arrived_us, trouble.database_back_us) + AWAY_US + MIGRATE_US) {
+            sim_exempt(SIM_EXEMPT_PRESUMED_MIGRATION);
             return NULL; /* or have been migrated to that one */
         }
     }

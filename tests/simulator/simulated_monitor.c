@@ -156,7 +156,7 @@ sim_host_shut_down(SimHost *host)
         if (runs_on(server, host) &&
             !sim_is_kept(sim_report_event(server, host, "LIFECYCLE", MSK_VM_EVENT_HOST_STOPPING,
                                           sim_now_us()))) {
-            server->is_given_up = true;
+            sim_excuse_by_limit(server, SIM_EXEMPT_REFUSED_NOTIFICATION);
         }
     }
     sim_monitor_host_goes_down(host);
@@ -167,9 +167,12 @@ sim_host_shut_down(SimHost *host)
 
         if (runs_on(server, host)) {
             (cloud.is_libvirt ? sim_guest_stop : sim_shut_down)(server);
-            /* The monitor announces a shutdown once, so not for one that has arrived since. */
-            server->wish = server->lost_with == host ? wish : SIM_WISH_OTHER;
+            server->wish = wish;
             server->powered_itself_off = false;
+            /* The monitor announces a shutdown once, so not for one that has arrived since. */
+            if (server->lost_with != host) {
+                sim_forget_wish(server, SIM_EXEMPT_ARRIVAL_DURING_SHUTDOWN);
+            }
         }
     }
     sim_sleep(cloud.shutdown_us);
@@ -177,7 +180,9 @@ sim_host_shut_down(SimHost *host)
         SimServer *server = &cloud.servers[i];
 
         /* Nor has an engine seen it arrive. */
-        server->wish = runs_on(server, host) ? SIM_WISH_OTHER : server->wish;
+        if (runs_on(server, host)) {
+            sim_forget_wish(server, SIM_EXEMPT_ARRIVAL_DURING_SHUTDOWN);
+        }
     }
     if (host->n_deaths == n_deaths) {
         sim_power_off(host);

@@ -162,6 +162,7 @@ sim_init(void)
     g_autofree char *path = g_build_filename(directory, "masakari.sqlite", NULL);
 
     store = sim_database_open(path);
+    sim_exemptions_init();
     n_calls =
         mmap(NULL, sizeof *n_calls, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     g_assert(n_calls != MAP_FAILED);

@@ -129,6 +129,7 @@ simulate(void *seed)
                                      : sim_find_unsettled();
 
         if (wrong == NULL) {
+            sim_count_final_exemptions();
             return;
         }
         if (sim_now_us() > until_us) {
@@ -215,6 +216,7 @@ main(int argc, char **argv)
     for (unsigned i = 0; wanted.n_histories > 0 && i < n; i++) {
         n_broken += run_history(argv[0], first + i) ? 0 : 1;
     }
+    sim_print_exemptions(true);
     g_print("1..1\n%s 1 %u of %u histories went well\n", n_broken == 0 ? "ok" : "not ok",
             n - n_broken, n);
     return n_broken == 0 ? 0 : 1;

@@ -287,7 +287,9 @@ give_up(const char *name, bool is_refused)
     if (is_done == is_refused) {
         sim_fail("%s %s be given up", name, is_refused ? "can" : "cannot");
     }
-    sim_find_server(name)->is_given_up |= !is_refused;
+    if (!is_refused) {
+        sim_excuse_by_operator(sim_find_server(name), SIM_EXEMPT_GIVEN_UP);
+    }
 }
 
 static void
@@ -303,7 +305,7 @@ cancel_restart(const char *name)
         sim_fail("the restart of %s cannot be cancelled", name);
     }
     plan.cancelled = g_strdup(record->notification_uuid);
-    sim_find_server(name)->is_given_up = true;
+    sim_excuse_by_operator(sim_find_server(name), SIM_EXEMPT_CANCELLED);
 }
 
 /* @words: <command> [<host> [refused] | <server> [refused] | <seconds>] */
@@ -975,8 +977,11 @@ main(int argc, char **argv)
     sim_init();
     if (only_file != NULL) {
         add_file(scenarios, "file", only_file);
-        return g_test_run();
+    } else {
+        add_folder(scenarios, "");
     }
-    add_folder(scenarios, "");
-    return g_test_run();
+    int status = g_test_run();
+
+    sim_print_exemptions(false);
+    return status;
 }
