@@ -4,7 +4,7 @@
 
 #include "engine/settings/time_limits.h"
 #include "events.h"
-#include "fence/proof.h"
+#include "facts.h"
 #include "properties.h"
 #include "simulated_cluster.h"
 #include "simulated_libvirt.h"
@@ -27,20 +27,6 @@ static struct {
 /* ---- what the engines can see ------------------------------------------------------------ */
 
 static bool
-can_be_seen(const SimHost *host)
-{
-    int64_t engine_us = sim_engine_since_us(NULL);
-
-    if (host->off || engine_us == 0 || sim_now_us() - engine_us < SECOND ||
-        host->holds_us[SIM_HOLD_REMOVED] != 0) {
-        return false;
-    }
-    return cloud.is_libvirt
-               ? !host->libvirtd_down
-               : !host->compute_dead && !cloud.bus_down && !cloud.away && !sim_is_silent(host);
-}
-
-static bool
 is_in(const SimHost *host, MskHostState state)
 {
     g_autoptr(MskHostRecord) record = sim_host_status(host->name);
@@ -53,13 +39,7 @@ void
 sim_observe(G_GNUC_UNUSED void *data)
 {
     for (;; sim_sleep(SECOND)) {
-        for (unsigned i = 0; i < cloud.n_hosts; i++) {
-            SimHost *host = &cloud.hosts[i];
-
-            if (!can_be_seen(host) || host->answers_since_us == 0) {
-                host->answers_since_us = can_be_seen(host) ? sim_now_us() : 0;
-            }
-        }
+        sim_note_answers();
         for (unsigned i = 0; i < cloud.n_servers; i++) {
             SimServer *server = &cloud.servers[i];
             int64_t since_us = server->host->answers_since_us;
@@ -194,12 +174,7 @@ start_engine_later(SimHost *host)
 static void
 follow_boot(SimHost *host)
 {
-    /* These were for its last failure. */
-    host->holds_us[SIM_HOLD_CANCELLED] = 0;
-    host->holds_us[SIM_HOLD_STORM] = 0;
-    sim_cluster_forget_failure(host);
-    /* A late report of an earlier boot has only now become true. */
-    host->reported_back_us = host->reported_back_us != 0 ? sim_now_us() : 0;
+    sim_note_boot(host);
     sim_start_fault(join_later, host);
     if (host == site.engine_host) {
         sim_start_fault(start_engine_later, host);
@@ -236,11 +211,6 @@ sim_follow_power(SimHost *host, bool is_on)
     int64_t silence_us = OF(host)->silence_us;
 
     OF(host)->silence_us = 0;
-    /* A host that has outlived its false alarm fails by itself this time. */
-    if (host->answers_since_us != 0 && sim_now_us() - host->reported_gone_us > MSK_PROOF_FRESH_US) {
-        host->holds_us[SIM_HOLD_STORM] = 0;
-        host->holds_us[SIM_HOLD_CANCELLED] = 0;
-    }
     /* A step of the clock forwards ends that time early. */
     if (host->answers_since_us != 0 && site.has_clock_steps &&
         host->holds_us[SIM_HOLD_CANCELLED] != 0) {
@@ -248,8 +218,7 @@ sim_follow_power(SimHost *host, bool is_on)
         host->holds_us[SIM_HOLD_CANCELLED] = 0;
     }
     OF(host)->is_cut_off = false;
-    host->answers_since_us = 0;
-    host->reported_back_us = 0;
+    sim_note_death(host);
     lose_knowledge(host);
     sim_end_engines_on(host);
     sim_cluster_leave(host, silence_us > 0 ? silence_us : seconds(10));

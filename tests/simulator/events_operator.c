@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "events.h"
-#include "simulated_cluster.h"
+#include "facts.h"
 #include "simulated_database.h"
 #include "simulated_monitor.h"
 #include "simulation.h"
@@ -31,22 +31,6 @@ is_removed(const SimHost *host)
     return host->holds_us[SIM_HOLD_REMOVED] != 0;
 }
 
-static void
-hold(SimHost *host, SimHold what, bool is_on)
-{
-    host->holds_us[what] = is_on ? sim_now_us() : 0;
-    host->may_be_cancelled = what == SIM_HOLD_CANCELLED ? is_on : host->may_be_cancelled;
-}
-
-static void
-hold_all(SimHold what, bool is_on)
-{
-    for (unsigned i = 0; i < cloud.n_hosts; i++) {
-        hold(&cloud.hosts[i], what,
-             is_on && (what != SIM_HOLD_SEGMENT || cloud.hosts[i].segment == 0));
-    }
-}
-
 /* A wish matters when something fails while it holds. */
 static void
 let_time_pass(SimHost *host)
@@ -61,24 +45,11 @@ let_time_pass(SimHost *host)
 
 /* ---- commands ---------------------------------------------------------------------------- */
 
-/* The command may take effect before it returns. */
 static void
-run_lifting(bool (*command)(const SimHost *host), SimHost *host, SimHold what)
+run_lifting(bool (*command)(const SimHost *host), SimHost *host)
 {
-    int64_t since_us = host->holds_us[what];
-    int64_t reported_us = host->reported_gone_us;
-    int64_t back_us = host->reported_back_us;
-
-    hold(host, what, false);
-    if (command(host)) {
-        if (what == SIM_HOLD_STORM) {
-            sim_cluster_note_release(host);
-        }
-        hold(host, what, false);
-        hold(host, SIM_HOLD_CANCELLED, false);
+    if (sim_run_lifting(command, host)) {
         sim_wake_engines();
-    } else if (host->reported_gone_us == reported_us && host->reported_back_us == back_us) {
-        host->holds_us[what] = since_us;
     }
 }
 
@@ -87,8 +58,8 @@ operator_confirms_off(SimHost *host)
 {
     if (host->off && !is_removed(host)) {
         sim_keep_off(host, true);
-        hold(host, SIM_HOLD_CANCELLED, false);
-        run_lifting(sim_confirm_off, host, SIM_HOLD_STORM);
+        sim_hold(host, SIM_HOLD_CANCELLED, false);
+        run_lifting(sim_confirm_off, host);
         sim_keep_off(host, false);
     }
 }
@@ -97,7 +68,7 @@ void
 operator_releases(SimHost *host)
 {
     if (!is_removed(host)) {
-        run_lifting(sim_release, host, SIM_HOLD_STORM);
+        run_lifting(sim_release, host);
     }
 }
 
@@ -140,7 +111,7 @@ operator_retries(SimHost *host)
         choose_notification(host, 1u << MSK_NOTIFICATION_FAILED | 1u << MSK_NOTIFICATION_ERROR);
 
     if (one != NULL && sim_retry(one->uuid)) {
-        hold(host, SIM_HOLD_CANCELLED, false);
+        sim_hold(host, SIM_HOLD_CANCELLED, false);
     }
 }
 
@@ -167,12 +138,7 @@ operator_cancels(SimHost *host)
     if (g_str_equal(one->type, "COMPUTE_HOST")) {
         sim_give_up_servers(host, SIM_EXEMPT_CANCELLED);
         host->was_cancelled = true;
-    }
-    if (g_str_equal(one->type, "COMPUTE_HOST") &&
-        g_strcmp0(record->notification_uuid, one->uuid) == 0 &&
-        msk_host_state_is_failed(msk_host_record_shown_state(record)) &&
-        host->reported_back_us == 0) {
-        hold(host, SIM_HOLD_CANCELLED, true);
+        sim_note_cancellation(host, record, one->uuid);
     }
 }
 
@@ -207,7 +173,7 @@ operator_fences(SimHost *host)
     sim_probe_finds(host, "hung");
     sim_sleep(20 * SECOND + seconds(60));
     if (sim_request_fence(host)) {
-        hold(host, SIM_HOLD_STORM, false); /* of a false alarm that has ended */
+        sim_hold(host, SIM_HOLD_STORM, false); /* of a false alarm that has ended */
         sim_note_fence_request(host, true);
         sim_sleep(seconds(30));
         if (chance(0.3) && sim_withdraw_fence(host)) {
@@ -253,14 +219,14 @@ operator_pauses(SimHost *host)
     if (host->holds_us[SIM_HOLD_PAUSE] != 0) {
         return;
     }
-    hold_all(SIM_HOLD_PAUSE, true);
+    sim_hold_all(SIM_HOLD_PAUSE, true);
     sim_pause(duration_us);
     if (duration_us > 0 && !site.has_clock_steps) {
         sim_sleep(duration_us - SECOND);
     } else if (duration_us == 0) {
         let_time_pass(host);
     }
-    hold_all(SIM_HOLD_PAUSE, false);
+    sim_hold_all(SIM_HOLD_PAUSE, false);
     if (duration_us == 0 || site.has_clock_steps) {
         sim_resume();
     }
@@ -271,10 +237,10 @@ static void
 set_for_a_while(SimHost *host, SimHold what, const char *option, const char *usual)
 {
     if (host->holds_us[what] == 0) {
-        hold_all(what, true);
+        sim_hold_all(what, true);
         sim_reload(option);
         let_time_pass(host);
-        hold_all(what, false);
+        sim_hold_all(what, false);
         sim_reload(usual);
     }
 }
@@ -305,7 +271,7 @@ enable_segment(bool enabled)
     }
     sim_log("the operator %s the segment", enabled ? "enables" : "disables");
     is_segment_disabled = !enabled;
-    hold_all(SIM_HOLD_SEGMENT, !enabled);
+    sim_hold_all(SIM_HOLD_SEGMENT, !enabled);
     return true;
 }
 
@@ -351,17 +317,11 @@ set_maintenance(SimHost *host, Way way, bool is_on)
                      record->wish.is_cancelled &&
                      sim_now_us() - host->holds_us[SIM_HOLD_MAINTENANCE] < 5 * SECOND;
 
-    if (!is_on && !sim_exempt_if(is_unseen, SIM_EXEMPT_SHORT_MAINTENANCE)) {
-        hold(host, SIM_HOLD_CANCELLED, false); /* its failures are to be recovered again */
-        /* A host that is put into service while it is still booting is missing anew. */
-        host->n_ordered_power_ons +=
-            sim_exempt_if(host->is_booting, SIM_EXEMPT_MAINTENANCE_ENDS_DURING_BOOT) ? 1 : 0;
+    if (!is_on && sim_exempt_if(is_unseen, SIM_EXEMPT_SHORT_MAINTENANCE)) {
+        sim_hold(host, SIM_HOLD_MAINTENANCE, false);
+    } else {
+        sim_note_maintenance(host, record, was_on, is_on);
     }
-    /* A form sends all fields again, so the same value need not be a wish. */
-    hold(host, SIM_HOLD_MAINTENANCE,
-         is_on && !is_removed(host) &&
-             (!was_on ||
-              (record != NULL && msk_host_record_shown_state(record) == MSK_HOST_MAINTENANCE)));
     return true;
 }
 
@@ -459,9 +419,9 @@ operator_drains(SimHost *host)
     if (!is_on_maintenance(host) || host->holds_us[SIM_HOLD_MAINTENANCE] != 0) {
         return;
     }
-    hold(host, SIM_HOLD_MAINTENANCE, true);
+    sim_hold(host, SIM_HOLD_MAINTENANCE, true);
     let_time_pass(host);
-    hold(host, SIM_HOLD_MAINTENANCE, false);
+    sim_hold(host, SIM_HOLD_MAINTENANCE, false);
     if (host->disabled_by_operator_us == 0 && !host->off && sim_move_back(host)) {
         disturb_work(host);
     } else if (is_on_maintenance(host) && host->holds_us[SIM_HOLD_MAINTENANCE] == 0) {
@@ -544,10 +504,10 @@ operator_removes_host(SimHost *host)
         return;
     }
     sim_log("the operator removes %s from its segment", host->name);
-    hold(host, SIM_HOLD_REMOVED, true);
-    hold(host, SIM_HOLD_MAINTENANCE, false);
-    hold(host, SIM_HOLD_STORM, false);
-    hold(host, SIM_HOLD_CANCELLED, false);
+    sim_hold(host, SIM_HOLD_REMOVED, true);
+    sim_hold(host, SIM_HOLD_MAINTENANCE, false);
+    sim_hold(host, SIM_HOLD_STORM, false);
+    sim_hold(host, SIM_HOLD_CANCELLED, false);
     host->reported_back_us = 0;
     host->was_cancelled = host->was_cleared = true;
     sim_give_up_servers(host, SIM_EXEMPT_HOST_REMOVED);
@@ -555,8 +515,8 @@ operator_removes_host(SimHost *host)
     sim_give_up_servers(host, SIM_EXEMPT_HOST_REMOVED);
     host->n_power_ons = 0; /* it comes back as a new host */
     host->segment = chance(0.5) ? 1 : 0;
-    hold(host, SIM_HOLD_REMOVED, false);
-    hold(host, SIM_HOLD_SEGMENT, is_segment_disabled && host->segment == 0);
+    sim_hold(host, SIM_HOLD_REMOVED, false);
+    sim_hold(host, SIM_HOLD_SEGMENT, is_segment_disabled && host->segment == 0);
     g_assert_true(sim_add_host_row(host));
     for (unsigned i = 0; cloud.is_libvirt && !host->off && i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];

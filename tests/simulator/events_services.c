@@ -3,7 +3,7 @@
 /* Outages of the services that an engine needs, and clocks that step. */
 
 #include "events.h"
-#include "simulated_cluster.h"
+#include "facts.h"
 #include "simulation.h"
 
 /* Outages of one service do not overlap. */
@@ -76,9 +76,9 @@ step_clock(SimHost *host, int64_t step_us)
     }
     for (unsigned i = 0; step_us > 0 && i < cloud.n_hosts; i++) {
         /* That time has passed, for all an engine knows. */
-        (void) sim_exempt_if(sim_cluster_has_just_failed(&cloud.hosts[i]),
+        (void) sim_exempt_if(sim_has_just_failed(&cloud.hosts[i]),
                              SIM_EXEMPT_CLOCK_STEP_SPLITS_STORM);
-        sim_cluster_forget_failure(&cloud.hosts[i]);
+        sim_forget_failure(&cloud.hosts[i]);
     }
     database.clock_us += step_us;
     sim_machine()->clock_us += step_us;

@@ -42,10 +42,12 @@ static const char *const names[SIM_N_EXEMPTIONS] = {
     [SIM_EXEMPT_OUTAGE_DURING_RESTART] = "outage-during-restart",
     [SIM_EXEMPT_CRASH_DURING_REBOOT] = "crash-during-reboot",
     [SIM_EXEMPT_MIGRATION_AFTER_IO_ERROR] = "migration-after-io-error",
+    [SIM_EXEMPT_REPAIR_DURING_HOLD] = "repair-during-hold",
 };
 
 static unsigned *n_simulations;        /* for each exemption; shared by all processes of a run */
 static bool is_used[SIM_N_EXEMPTIONS]; /* by the simulation of this process */
+static bool is_named[SIM_N_EXEMPTIONS];
 
 void
 sim_exemptions_init(void)
@@ -69,6 +71,24 @@ sim_exempt_if(bool applies, SimExemption which)
         sim_exempt(which);
     }
     return applies;
+}
+
+bool
+sim_name_limit(const char *name)
+{
+    for (size_t i = SIM_EXEMPT_REPAIR_DURING_HOLD; i < SIM_N_EXEMPTIONS; i++) {
+        if (g_strcmp0(name, names[i]) == 0) {
+            is_named[i] = true;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+sim_exempt_if_named(bool applies, SimExemption which)
+{
+    return sim_exempt_if(applies && is_named[which], which);
 }
 
 void

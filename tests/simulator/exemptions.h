@@ -51,6 +51,9 @@ typedef enum {
     SIM_EXEMPT_OUTAGE_DURING_RESTART,
     SIM_EXEMPT_CRASH_DURING_REBOOT,
     SIM_EXEMPT_MIGRATION_AFTER_IO_ERROR,
+
+    /* Limits that apply only to a scenario that names them. */
+    SIM_EXEMPT_REPAIR_DURING_HOLD,
     SIM_N_EXEMPTIONS,
 } SimExemption;
 
@@ -61,6 +64,11 @@ void sim_exemptions_init(void);
 void sim_exempt(SimExemption which);
 /** sim_exempt_if: the same, if it @applies. Returns: @applies. */
 bool sim_exempt_if(bool applies, SimExemption which);
+
+/** sim_name_limit: a scenario shows that limit on purpose. Returns: false for an unknown name. */
+bool sim_name_limit(const char *name);
+/** sim_exempt_if_named: as sim_exempt_if(), but only after sim_name_limit(). */
+bool sim_exempt_if_named(bool applies, SimExemption which);
 
 /** sim_print_exemptions: how many simulations have used each, as TAP comments.
  *  @with_unused: also those that none has used. */

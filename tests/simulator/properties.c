@@ -135,7 +135,7 @@ check_act(SimAct act, const SimHost *host)
             reason = holds[i].text;
         }
     }
-    if (reason != NULL && cloud.is_history) {
+    if (reason != NULL) {
         sim_fail("request to %s %s, although %s", acts[act], host->name, reason);
     }
 }

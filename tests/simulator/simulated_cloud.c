@@ -1071,7 +1071,14 @@ request(MskComputeCall *call, Request *request, GError **error)
     } else if (request->server != NULL &&
                ((request->what == STOP && request->server->wish == SIM_WISH_ON) ||
                 (request->what == START && request->server->wish != SIM_WISH_OFF))) {
-        check_restart(request->server, request->server->host);
+        /* Only a stop takes Nova's record of a server that is off out of a late target's error. */
+        bool is_repair = request->what == STOP && request->server->copies == 0 &&
+                         request->server->vm_state == MSK_VM_ERROR &&
+                         request->server->saved_us != 0;
+
+        if (!sim_exempt_if_named(is_repair, SIM_EXEMPT_REPAIR_DURING_HOLD)) {
+            check_restart(request->server, request->server->host);
+        }
     }
     SimFault fault = sim_begin_call(what);
     g_autoptr(GError) reason = NULL;

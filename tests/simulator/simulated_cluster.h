@@ -19,11 +19,3 @@ bool sim_cluster_has(const SimHost *host);
 
 /** sim_cluster_is_quiet: whether no report is on its way. Repetitions do not count. */
 bool sim_cluster_is_quiet(void);
-
-/** sim_cluster_has_just_failed: whether it would be in a storm with hosts that fail now. */
-bool sim_cluster_has_just_failed(const SimHost *host);
-/** sim_cluster_forget_failure: it is in no storm with hosts that fail later. */
-void sim_cluster_forget_failure(const SimHost *host);
-
-/* A release or a confirmation lasts for the failure, even if a storm shows only later. */
-void sim_cluster_note_release(const SimHost *host);

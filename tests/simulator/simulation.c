@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "engine/loop/engine.h"
 #include "engine/settings/engine_settings.h"
+#include "facts.h"
 #include "properties.h"
 #include "simulated_database.h"
 #include "simulated_libvirt.h"
@@ -418,6 +419,7 @@ sim_begin(const char *method)
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         g_assert_true(sim_add_host_row(&cloud.hosts[i]));
     }
+    sim_facts_begin();
     sim_cloud_begin();
     sim_libvirt_begin();
     sim_monitor_begin();
@@ -487,11 +489,15 @@ sim_set_maintenance(const char *host, bool on_maintenance)
 {
     g_autoptr(MskHost) row = sim_host_row(host);
     g_autoptr(GError) error = NULL;
+    bool was_on = row->on_maintenance;
 
     row->on_maintenance = on_maintenance;
     if (msk_store_host_update(store, row, MSK_HOST_ON_MAINTENANCE, &error) != MSK_STORE_DONE) {
         sim_fail("the API refuses to change %s while one of its notifications is open", host);
     }
+    g_autoptr(MskHostRecord) after = sim_host_status(host);
+
+    sim_note_maintenance(sim_find_host(host), after, was_on, on_maintenance);
 }
 
 /* ---- engines ----------------------------------------------------------------------------- */
@@ -503,6 +509,12 @@ sim_set(const char *option)
         options = g_ptr_array_new();
     }
     g_ptr_array_add(options, g_strdup(option));
+}
+
+bool
+sim_is_set(const char *option)
+{
+    return options != NULL && g_ptr_array_find_with_equal_func(options, option, g_str_equal, NULL);
 }
 
 void
@@ -770,22 +782,28 @@ sim_report_shutdown(const SimServer *server)
 }
 
 char *
-sim_report_host(const SimHost *host, bool fenced, int64_t happened_us)
+sim_report_host(SimHost *host, bool fenced, int64_t happened_us)
 {
-    return report(host, "COMPUTE_HOST",
-                  g_strdup_printf("{\"event\": \"STOPPED\", \"host_status\": \"NORMAL\", "
-                                  "\"cluster_status\": \"OFFLINE\"%s}",
-                                  fenced ? ", \"fenced\": true" : ""),
-                  happened_us);
+    g_autofree char *payload =
+        g_strdup_printf("{\"event\": \"STOPPED\", \"host_status\": \"NORMAL\", "
+                        "\"cluster_status\": \"OFFLINE\"%s}",
+                        fenced ? ", \"fenced\": true" : "");
+    char *uuid = NULL;
+
+    (void) sim_post_host(host, SIM_HOST_STOPPED, payload, happened_us, &uuid);
+    return uuid;
 }
 
 char *
-sim_report_host_missed(const SimHost *host)
+sim_report_host_missed(SimHost *host)
 {
-    return report(host, "COMPUTE_HOST",
-                  g_strdup("{\"event\": \"STOPPED\", \"host_status\": \"UNKNOWN\", "
-                           "\"cluster_status\": \"OFFLINE\"}"),
-                  sim_now_us());
+    char *uuid = NULL;
+
+    (void) sim_post_host(host, SIM_HOST_UNCONFIRMED,
+                         "{\"event\": \"STOPPED\", \"host_status\": \"UNKNOWN\", "
+                         "\"cluster_status\": \"OFFLINE\"}",
+                         sim_now_us(), &uuid);
+    return uuid;
 }
 
 char *

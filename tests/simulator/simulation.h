@@ -84,6 +84,8 @@ bool sim_is_late(SimFault fault);
 
 /** sim_set: an option of all engines, as "group.name=value". */
 void sim_set(const char *option);
+/** sim_is_set: whether sim_set() was called with exactly this text. */
+bool sim_is_set(const char *option);
 /** sim_add_to_list: @value: (nullable) is added to the list that is the option @name. */
 void sim_add_to_list(const char *name, const char *value);
 /** sim_add_executable: an empty file where the engines look for their hooks. */
@@ -136,8 +138,8 @@ void sim_report_found_end(const SimServer *server, const SimHost *host, const ch
 /** sim_report_event: any other event of a server. Returns: as sim_post(). */
 MskStoreResult sim_report_event(const SimServer *server, const SimHost *host, const char *event,
                                 const char *detail, int64_t happened_us);
-char *sim_report_host(const SimHost *host, bool fenced, int64_t happened_us);
-char *sim_report_host_missed(const SimHost *host); /* its cluster has not fenced it */
+char *sim_report_host(SimHost *host, bool fenced, int64_t happened_us);
+char *sim_report_host_missed(SimHost *host); /* its cluster has not fenced it */
 char *sim_report_process(const SimHost *host, const char *name, int64_t happened_us);
 
 /** sim_notification: Returns: (transfer full) */

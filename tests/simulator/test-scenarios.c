@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "facts.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
 #include "simulated_programs.h"
@@ -195,7 +196,7 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
 
 /* As a monitor does while the host is down. */
 static void
-report_until_accepted(const SimHost *host)
+report_until_accepted(SimHost *host)
 {
     g_autofree char *uuid = NULL;
 
@@ -236,14 +237,19 @@ happen_to_host(SimHost *host, const char *what)
     } else if (strcmp(what, "disabled") == 0) {
         host->disabled = true;
         host->disabled_reason = g_strdup("maintenance");
+        host->disabled_by_operator_us = MAX(sim_now_us(), 1);
         sim_touch_service(host);
     } else if (strcmp(what, "enabled") == 0) {
         host->disabled = false;
         host->forced_down = false;
+        host->disabled_by_operator_us = 0;
         sim_touch_service(host);
     } else if (strcmp(what, "forced-down") == 0 || strcmp(what, "forced-up") == 0) {
         host->forced_down = strcmp(what, "forced-down") == 0;
         sim_touch_service(host);
+    } else if (strcmp(what, "outlives-cancellation") == 0) { /* of a false alarm */
+        g_assert(!host->off && host->answers_since_us != 0);
+        sim_hold(host, SIM_HOLD_CANCELLED, false);
     } else if (strcmp(what, "edited-and-restored") == 0) {
         sim_touch_service(host);
     } else if (strcmp(what, "cleared") == 0 || strcmp(what, "maintenance") == 0) {
@@ -254,20 +260,158 @@ happen_to_host(SimHost *host, const char *what)
     return true;
 }
 
-static bool
-cancel(const SimHost *host)
-{
-    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+/* ---- commands, and the holds that they begin and end ------------------------------------- */
 
-    return record->notification_uuid != NULL && sim_cancel(record->notification_uuid);
+static bool
+confirm_off(SimHost *host)
+{
+    return sim_run_lifting(sim_confirm_off, host);
 }
 
 static bool
-retry(const SimHost *host)
+release(SimHost *host)
+{
+    return sim_run_lifting(sim_release, host);
+}
+
+/* The command may take effect before it returns. */
+static bool
+run_ending_maintenance(bool (*command)(const SimHost *host), SimHost *host)
+{
+    int64_t since_us = host->holds_us[SIM_HOLD_MAINTENANCE];
+
+    sim_hold(host, SIM_HOLD_MAINTENANCE, false);
+    if (!command(host)) {
+        host->holds_us[SIM_HOLD_MAINTENANCE] = since_us;
+        return false;
+    }
+    sim_note_maintenance(host, NULL, true, false);
+    return true;
+}
+
+static bool
+take_back(SimHost *host)
+{
+    return run_ending_maintenance(sim_return, host);
+}
+
+static bool
+move_back(SimHost *host)
+{
+    return run_ending_maintenance(sim_move_back, host);
+}
+
+static bool
+end_maintenance(SimHost *host)
+{
+    return run_ending_maintenance(sim_end_maintenance, host);
+}
+
+static bool
+begin_maintenance(SimHost *host)
+{
+    if (!sim_begin_maintenance(host)) {
+        return false;
+    }
+    sim_note_maintenance(host, NULL, false, true);
+    return true;
+}
+
+/* A drain that succeeds ends with a maintenance. */
+static void
+follow_drain(void *data)
+{
+    SimHost *host = data;
+
+    for (bool is_open = true; is_open;) {
+        sim_sleep(SECOND);
+        g_autoptr(MskWork) work = sim_last_work(host);
+
+        is_open = work->kind == MSK_WORK_DRAIN && work->state == MSK_WORK_OPEN;
+    }
+    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+
+    if (record != NULL && record->wish.maintenance && host->holds_us[SIM_HOLD_MAINTENANCE] == 0) {
+        sim_hold(host, SIM_HOLD_MAINTENANCE, true);
+    }
+}
+
+static bool
+drain(SimHost *host)
+{
+    if (!sim_drain(host)) {
+        return false;
+    }
+    sim_start_on_site(follow_drain, host);
+    return true;
+}
+
+static bool
+power_on(SimHost *host)
+{
+    return sim_order_power_on(host);
+}
+
+static bool
+cancel_work(SimHost *host)
+{
+    return sim_cancel_work(host);
+}
+
+static bool
+request_fence(SimHost *host)
+{
+    if (!sim_request_fence(host)) {
+        return false;
+    }
+    sim_note_fence_request(host, true);
+    return true;
+}
+
+static bool
+withdraw_fence(SimHost *host)
+{
+    if (!sim_withdraw_fence(host)) {
+        return false;
+    }
+    sim_note_fence_request(host, false);
+    return true;
+}
+
+static bool
+cancel(SimHost *host)
 {
     g_autoptr(MskHostRecord) record = sim_host_status(host->name);
 
-    return record->notification_uuid != NULL && sim_retry(record->notification_uuid);
+    if (record->notification_uuid == NULL || !sim_cancel(record->notification_uuid)) {
+        return false;
+    }
+    sim_note_cancellation(host, record, record->notification_uuid);
+    return true;
+}
+
+static bool
+retry(SimHost *host)
+{
+    g_autoptr(MskHostRecord) record = sim_host_status(host->name);
+
+    if (record->notification_uuid == NULL || !sim_retry(record->notification_uuid)) {
+        return false;
+    }
+    sim_hold(host, SIM_HOLD_CANCELLED, false);
+    return true;
+}
+
+/* @duration_us: 0 for no end. */
+static void
+pause_recovery(int64_t duration_us)
+{
+    sim_hold_all(SIM_HOLD_PAUSE, true);
+    sim_pause(duration_us);
+    if (duration_us > 0) {
+        sim_sleep(duration_us - SECOND);
+        sim_hold_all(SIM_HOLD_PAUSE, false);
+    }
 }
 
 static void
@@ -314,19 +458,19 @@ run_command(char **words)
 {
     static const struct {
         const char *name;
-        bool (*func)(const SimHost *host);
-    } commands[] = {{"confirm-off", sim_confirm_off},
-                    {"release", sim_release},
-                    {"return", sim_return},
-                    {"maintenance", sim_begin_maintenance},
-                    {"end-maintenance", sim_end_maintenance},
-                    {"drain", sim_drain},
-                    {"move-back", sim_move_back},
-                    {"power-on", sim_order_power_on},
-                    {"cancel-work", sim_cancel_work},
+        bool (*func)(SimHost *host);
+    } commands[] = {{"confirm-off", confirm_off},
+                    {"release", release},
+                    {"return", take_back},
+                    {"maintenance", begin_maintenance},
+                    {"end-maintenance", end_maintenance},
+                    {"drain", drain},
+                    {"move-back", move_back},
+                    {"power-on", power_on},
+                    {"cancel-work", cancel_work},
                     {"cancel", cancel},
-                    {"fence", sim_request_fence},
-                    {"withdraw-fence", sim_withdraw_fence},
+                    {"fence", request_fence},
+                    {"withdraw-fence", withdraw_fence},
                     {"retry", retry}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
@@ -340,8 +484,9 @@ run_command(char **words)
         }
     }
     if (strcmp(words[0], "pause") == 0) {
-        sim_pause(words[1] != NULL ? duration(words[1]) : 0);
+        pause_recovery(words[1] != NULL ? duration(words[1]) : 0);
     } else if (strcmp(words[0], "resume") == 0) {
+        sim_hold_all(SIM_HOLD_PAUSE, false);
         sim_resume();
     } else if (strcmp(words[0], "give-up") == 0) {
         give_up(words[1], words[2] != NULL);
@@ -694,6 +839,8 @@ read_line(char **words)
     } else if (strcmp(word, "cells") == 0) {
         cloud.has_cells = true;
         plan.has_segment_per_cell = words[1] != NULL;
+    } else if (strcmp(word, "limit") == 0) {
+        g_assert_true(sim_name_limit(words[1]));
     } else if (strcmp(word, "fragile") == 0) {
         plan.fragile = true;
     } else if (strcmp(word, "end") == 0) {
@@ -819,6 +966,20 @@ start_engines(void)
 }
 
 static void
+follow_power(SimHost *host, bool is_on)
+{
+    (is_on ? sim_note_boot : sim_note_death)(host);
+}
+
+static void
+observe(G_GNUC_UNUSED void *data)
+{
+    for (;; sim_sleep(SECOND)) {
+        sim_note_answers();
+    }
+}
+
+static void
 simulate(void *data)
 {
     const Scenario *scenario = data;
@@ -835,7 +996,9 @@ simulate(void *data)
         sim_add_host(name)->slots = plan.slots;
     }
     cloud.hosts[cloud.n_hosts - 1].segment = plan.has_segment_per_cell ? 1 : 0;
+    cloud.on_power = follow_power;
     sim_begin(plan.method);
+    sim_start_on_site(observe, NULL);
     for (unsigned i = plan.n_failures; i > 0; i--) {
         sim_add_past_failure(&cloud.hosts[0], INT64_C(400) * SECOND * i);
     }
