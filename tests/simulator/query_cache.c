@@ -22,7 +22,8 @@ typedef struct {
 typedef struct {
     sqlite3_stmt *native;
     bool is_query;
-    bool changes_rows;  /* it inserts or deletes */
+    bool changes_rows; /* it inserts or deletes */
+    bool changes_records;
     GPtrArray *read;    /* the versions of the columns that it reads, */
     GPtrArray *updated; /* and of those that it updates */
     unsigned n_columns;
@@ -39,6 +40,7 @@ typedef struct {
 
 static uint64_t version = 1; /* counts the writes */
 static uint64_t rows_version;
+static uint64_t n_record_writes;
 static GHashTable *column_versions; /* by "table.column" */
 static Statement *in_preparation;   /* (nullable) */
 
@@ -46,6 +48,12 @@ void
 sim_query_cache_clear(void)
 {
     rows_version = ++version;
+}
+
+uint64_t
+sim_query_cache_count_writes(void)
+{
+    return n_record_writes;
 }
 
 /* ---- what a statement reads and writes --------------------------------------------------- */
@@ -69,10 +77,17 @@ note_access(G_GNUC_UNUSED void *data, int action, const char *table, const char 
 {
     Statement *self = in_preparation;
 
-    if (self != NULL && (action == SQLITE_READ || action == SQLITE_UPDATE)) {
-        add_column(action == SQLITE_READ ? self->read : self->updated, table, column);
-    } else if (self != NULL && (action == SQLITE_INSERT || action == SQLITE_DELETE)) {
-        self->changes_rows = true;
+    if (self == NULL) {
+        return SQLITE_OK;
+    }
+    if (action == SQLITE_READ) {
+        add_column(self->read, table, column);
+    } else if (action == SQLITE_UPDATE) {
+        add_column(self->updated, table, column);
+        self->changes_records |=
+            !g_str_equal(table, "masakari_c_engines") && !g_str_equal(table, "masakari_c_clock");
+    } else if (action == SQLITE_INSERT || action == SQLITE_DELETE) {
+        self->changes_rows = self->changes_records = true;
     }
     return SQLITE_OK;
 }
@@ -155,6 +170,11 @@ write_rows(MskDb *db, Statement *self, GError **error)
 {
     int more = msk_sqlite_driver.step(db, self->native, error);
 
+    if (more < 0 || (self->updated->len == 0 && !self->changes_rows) ||
+        msk_sqlite_driver.changes(db) == 0) {
+        return more;
+    }
+    n_record_writes += self->changes_records ? 1 : 0;
     if (self->changes_rows) {
         sim_query_cache_clear();
     }

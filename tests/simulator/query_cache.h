@@ -15,3 +15,5 @@
 void sim_query_cache_install(MskDbDriver *driver);
 /** sim_query_cache_clear: after a rollback. */
 void sim_query_cache_clear(void);
+/** sim_query_cache_count_writes: for sim_count_record_writes(). */
+uint64_t sim_query_cache_count_writes(void);

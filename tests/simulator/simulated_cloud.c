@@ -2216,3 +2216,9 @@ sim_cloud_begin(void)
         sim_start(&nova, report, &cloud.hosts[i]);
     }
 }
+
+bool
+sim_cloud_is_idle(void)
+{
+    return sim_count_tasks(&nova) == (cloud.is_libvirt ? 0 : cloud.n_hosts);
+}

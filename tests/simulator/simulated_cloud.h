@@ -228,6 +228,8 @@ extern SimMachine nova;
 
 /** sim_cloud_begin: its nova-computes begin to report. */
 void sim_cloud_begin(void);
+/** sim_cloud_is_idle: whether nothing but their heartbeats is under way. */
+bool sim_cloud_is_idle(void);
 
 SimHost *sim_add_host(const char *name);
 SimServer *sim_add_server(const char *uuid, SimHost *host, MskVmState vm_state);

@@ -83,6 +83,12 @@ sim_database_open(const char *path)
     return store;
 }
 
+uint64_t
+sim_count_record_writes(void)
+{
+    return sim_query_cache_count_writes();
+}
+
 typedef struct {
     const char *host_uuid;
     const char *segment_uuid;

@@ -18,3 +18,6 @@ MskStore *sim_database_open(const char *path);
  *  Returns: false if it refuses that, because the segment has a notification that has not ended. */
 bool sim_python_set_maintenance(MskStore *store, const char *host_uuid, const char *segment_uuid,
                                 bool on_maintenance);
+
+/** sim_count_record_writes: the statements that have changed more than an engine's lease. */
+uint64_t sim_count_record_writes(void);

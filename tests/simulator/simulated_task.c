@@ -308,6 +308,17 @@ sim_start(SimMachine *machine, void (*func)(void *data), void *data)
     (void) start(machine, func, data); /* nobody waits for its end */
 }
 
+unsigned
+sim_count_tasks(const SimMachine *machine)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < tasks->len; i++) {
+        n += ((const MskTask *) g_ptr_array_index(tasks, i))->machine == machine ? 1 : 0;
+    }
+    return n;
+}
+
 void
 sim_run(SimMachine *machine, void (*func)(void *data), void *data)
 {

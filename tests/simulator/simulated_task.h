@@ -43,3 +43,5 @@ SimMachine *sim_machine(void);
 
 /** sim_enter: the present task goes on with the clocks of @machine. Returns: the one before. */
 SimMachine *sim_enter(SimMachine *machine);
+/** sim_count_tasks: those of @machine that have not ended. */
+unsigned sim_count_tasks(const SimMachine *machine);

@@ -4,16 +4,19 @@
  * The scenarios in scenarios/: what happens, and how it has to end. README.md explains their lines.
  *
  * --faults=<n> also runs each so often with one call of an engine going wrong: it has to end the
- * same, unless it is marked as fragile.
+ * same, unless it is marked as fragile. --full-length does not end a scenario early, see
+ * has_settled().
  */
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "facts.h"
+#include "simulated_database.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
 #include "simulated_programs.h"
+#include "store/records/host_states.h"
 #include "store/records/instance_records.h"
 
 #ifndef SCENARIOS
@@ -21,6 +24,8 @@
 #endif
 
 #define MAX_US (INT64_C(4) * 3600 * SECOND) /* until then each scenario has ended */
+/* Longer than every poll of an engine, and than the wait before its second attempt. */
+#define QUIET_US (150 * SECOND)
 
 typedef struct {
     char *name; /* such as "/hosts/failures/fenced" */
@@ -30,13 +35,15 @@ typedef struct {
 /* What a scenario says beside what happens: of the one process that runs it. */
 static struct {
     const char *method;
-    GPtrArray *deeds; /* char **: the words of each */
+    GPtrArray *deeds; /* char **: the words of each that has not ended */
     char **report;
     int64_t report_us;   /* when it is sent; 0: at the start, before any engine runs */
     unsigned n_failures; /* of the host, before */
     unsigned slots;      /* of other1 to other3 */
     int64_t until_us;
-    unsigned n_checks; /* that are still to be made */
+    unsigned n_checks;  /* that are still to be made */
+    int64_t changed_us; /* the last deed, or the last write of a record */
+    uint64_t n_writes;
     char **end;
     char *cancelled; /* the notification of the last cancel-restart */
     bool fragile;
@@ -45,6 +52,7 @@ static struct {
 } plan;
 
 static unsigned n_faults = 1;
+static bool runs_full_length;
 
 /* ---- what happens ------------------------------------------------------------------------ */
 
@@ -638,6 +646,9 @@ happen(void *data)
         misunderstand(words);
     }
     plan.n_checks -= is_check(words) ? 1 : 0;
+    plan.changed_us =
+        is_check(words) && !g_str_equal(words[2], "operator") ? plan.changed_us : sim_now_us();
+    g_ptr_array_remove(plan.deeds, words);
 }
 
 /* ---- the lines of a scenario ------------------------------------------------------------- */
@@ -896,9 +907,10 @@ describe_status(const char *host)
                      status->waits_for, NULL);
 }
 
-/* @wanted: <name>,...=<description>, or <host>,...:<state> */
-static void
-check_state(const char *wanted)
+/* @wanted: <name>,...=<description>, or <host>,...:<state>
+ * Returns: (transfer full) (nullable) what is different. */
+static char *
+compare_state(const char *wanted)
 {
     g_auto(GStrv) parts = g_strsplit_set(wanted, "=:", 2);
     g_auto(GStrv) uuids = g_strsplit(parts[0], ",", -1);
@@ -910,9 +922,83 @@ check_state(const char *wanted)
                                                           : describe_host(sim_find_host(*name));
 
         if (strcmp(is, parts[1]) != 0) {
-            sim_fail("%s is %s, not %s", *name, is, parts[1]);
+            return g_strdup_printf("%s is %s, not %s", *name, is, parts[1]);
         }
     }
+    return NULL;
+}
+
+static void
+check_state(const char *wanted)
+{
+    g_autofree char *difference = compare_state(wanted);
+
+    if (difference != NULL) {
+        sim_fail("%s", difference);
+    }
+}
+
+static bool
+are_all_true(char **wanted)
+{
+    for (; *wanted != NULL; wanted++) {
+        g_autofree char *difference = compare_state(*wanted);
+
+        if (difference != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool
+has_engine_work(void)
+{
+    g_autoptr(GPtrArray) notifications = sim_notifications();
+    g_autoptr(GPtrArray) down = NULL;
+
+    g_assert_true(msk_store_down_list(sim_store(), NULL, &down, NULL) == MSK_STORE_DONE);
+    bool found = down->len > 0;
+
+    for (unsigned i = 0; i < notifications->len && !found; i++) {
+        found =
+            ((const MskNotification *) notifications->pdata[i])->status < MSK_NOTIFICATION_FAILED;
+    }
+    for (unsigned i = 0; i < cloud.n_hosts && !found; i++) {
+        g_autoptr(MskHostRecord) record = sim_host_status(cloud.hosts[i].name);
+        g_autoptr(MskWork) work = sim_last_work(&cloud.hosts[i]);
+        MskHostState state =
+            record != NULL ? msk_host_record_shown_state(record) : MSK_HOST_IN_SERVICE;
+
+        found = (work != NULL && work->state == MSK_WORK_OPEN) ||
+                (state != MSK_HOST_IN_SERVICE && state != MSK_HOST_DOWN &&
+                 state != MSK_HOST_MAINTENANCE);
+    }
+    return found;
+}
+
+/* Whether the rest of the scenario would only be polls that find nothing: neither it nor the cloud
+ * nor the engines have anything left to do, and all that it still expects is true already. */
+static bool
+has_settled(MskNotificationStatus status)
+{
+    if (plan.n_writes != sim_count_record_writes() || !sim_cloud_is_idle()) {
+        plan.n_writes = sim_count_record_writes();
+        plan.changed_us = sim_now_us();
+    }
+    if (sim_now_us() - plan.changed_us < QUIET_US) {
+        return false;
+    }
+    plan.changed_us += QUIET_US / 5; /* the next check, if this one fails */
+    for (unsigned i = 0; i < plan.deeds->len; i++) {
+        char **words = g_ptr_array_index(plan.deeds, i);
+
+        if (!g_str_equal(words[2], "expect") || !are_all_true(words + 3)) {
+            return false;
+        }
+    }
+    return g_str_equal(msk_notification_status_name(status), plan.end[1]) &&
+           are_all_true(plan.end + 2) && !has_engine_work();
 }
 
 static char *
@@ -945,6 +1031,9 @@ wait_for_end(const char *notification_uuid)
 
         if (status >= MSK_NOTIFICATION_FAILED && sim_now_us() >= plan.until_us &&
             plan.n_checks == 0) {
+            return status;
+        }
+        if (!runs_full_length && has_settled(status)) {
             return status;
         }
         if (sim_now_us() > MAX_US) {
@@ -1133,6 +1222,8 @@ main(int argc, char **argv)
     for (int i = 1; i < argc; i++) {
         if (g_str_has_prefix(argv[i], "--faults=")) {
             n_faults = (unsigned) strtoul(strchr(argv[i], '=') + 1, NULL, 10);
+        } else if (g_str_equal(argv[i], "--full-length")) {
+            runs_full_length = true;
         } else if (g_str_has_prefix(argv[i], "--file=")) {
             only_file = strchr(argv[i], '=') + 1;
         }
