@@ -478,18 +478,8 @@ operator_renames_host(SimHost *host)
 {
     g_autoptr(MskHost) row = sim_host_row(host->name);
 
-    if (row == NULL || !can_be_renamed(host)) {
-        return;
-    }
-    g_autofree char *name = g_strconcat(host->name, "-new", NULL);
-
-    g_free(row->name);
-    row->name = g_strdup(name);
-    if (msk_store_host_update(sim_store(), row, MSK_HOST_NAME, NULL) == MSK_STORE_DONE &&
-        host->former_name == NULL) {
-        sim_log("the operator renames %s", host->name);
-        host->former_name = host->name;
-        host->name = g_steal_pointer(&name);
+    if (row != NULL && can_be_renamed(host)) {
+        (void) sim_rename_host(host, row); /* the API may refuse it */
     }
 }
 
@@ -499,16 +489,9 @@ operator_removes_host(SimHost *host)
 {
     g_autoptr(MskHost) row = sim_host_row(host->name);
 
-    if (row == NULL || host->reserved ||
-        msk_store_host_delete(sim_store(), NULL, row->uuid, NULL) != MSK_STORE_DONE) {
+    if (row == NULL || host->reserved || !sim_remove_host(host, row)) {
         return;
     }
-    sim_log("the operator removes %s from its segment", host->name);
-    sim_hold(host, SIM_HOLD_REMOVED, true);
-    sim_hold(host, SIM_HOLD_MAINTENANCE, false);
-    sim_hold(host, SIM_HOLD_STORM, false);
-    sim_hold(host, SIM_HOLD_CANCELLED, false);
-    host->reported_back_us = 0;
     host->was_cancelled = host->was_cleared = true;
     sim_give_up_servers(host, SIM_EXEMPT_HOST_REMOVED);
     sim_sleep(seconds(chance(0.5) ? 2 : 60));

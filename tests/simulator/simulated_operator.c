@@ -6,11 +6,13 @@
 #include "engine/failure/operator_commands.h"
 #include "engine/loop/backends.h"
 #include "engine/planned/work_commands.h"
+#include "facts.h"
 #include "simulated_libvirt.h"
 #include "simulation.h"
 #include "store/records/claims.h"
 #include "store/records/pauses.h"
 #include "store/records/host_edit.h"
+#include "store/tables/host_rows.h"
 
 #define USER "operator"
 
@@ -314,4 +316,36 @@ sim_resume(void)
 
     g_assert_cmpint(msk_store_resume(sim_store(), NULL, USER, &ended, NULL), ==, MSK_STORE_DONE);
     sim_log("the recovery is resumed");
+}
+
+bool
+sim_rename_host(SimHost *host, MskHost *row)
+{
+    g_autofree char *name = g_strconcat(host->name, "-new", NULL);
+
+    g_free(row->name);
+    row->name = g_strdup(name);
+    if (msk_store_host_update(sim_store(), row, MSK_HOST_NAME, NULL) != MSK_STORE_DONE ||
+        host->former_name != NULL) {
+        return false;
+    }
+    sim_log("the operator renames %s", host->name);
+    host->former_name = host->name;
+    host->name = g_steal_pointer(&name);
+    return true;
+}
+
+bool
+sim_remove_host(SimHost *host, const MskHost *row)
+{
+    if (msk_store_host_delete(sim_store(), NULL, row->uuid, NULL) != MSK_STORE_DONE) {
+        return false;
+    }
+    sim_log("the operator removes %s from its segment", host->name);
+    sim_hold(host, SIM_HOLD_REMOVED, true);
+    sim_hold(host, SIM_HOLD_MAINTENANCE, false);
+    sim_hold(host, SIM_HOLD_STORM, false);
+    sim_hold(host, SIM_HOLD_CANCELLED, false);
+    host->reported_back_us = 0;
+    return true;
 }

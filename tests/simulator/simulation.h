@@ -185,3 +185,6 @@ bool sim_cancel(const char *notification_uuid);
 /** sim_pause: @duration_us: 0 for no end. */
 void sim_pause(int64_t duration_us);
 void sim_resume(void);
+/** sim_rename_host, sim_remove_host: through the API. Returns: false if it refuses. */
+bool sim_rename_host(SimHost *host, MskHost *row);
+bool sim_remove_host(SimHost *host, const MskHost *row);

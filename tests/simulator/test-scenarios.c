@@ -169,6 +169,19 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
         g_free(sim_report_server(server, server->host, incident, sim_now_us()));
         return true;
     }
+    if (strcmp(what, "hang-repeated") == 0) { /* as a monitor does until the API accepts it */
+        g_autofree char *uuid = NULL;
+
+        while ((uuid = sim_report_server(server, server->host, SIM_HANGS, sim_now_us())) == NULL) {
+            sim_sleep(15 * SECOND);
+        }
+        return true;
+    }
+    if (strcmp(what, "reported-by") == 0) { /* a host that it is not on */
+        server->misreported_life = server->life;
+        g_free(sim_report_server(server, sim_find_host(argument), SIM_IS_DOWN, sim_now_us()));
+        return true;
+    }
     if (strcmp(what, "spooled-outage") == 0) { /* SECONDS */
         (void) sim_report_event(server, server->host, "IO_ERROR", "STORAGE_FAILED",
                                 g_ascii_strtoll(argument, NULL, 10) * G_USEC_PER_SEC);
@@ -212,6 +225,30 @@ report_until_accepted(SimHost *host)
         uuid = sim_report_host(host, true, sim_now_us());
         sim_sleep(30 * SECOND);
     }
+}
+
+/* What is done through the API. */
+static bool
+happen_to_row(SimHost *host, const char *what)
+{
+    g_autoptr(MskHost) row = sim_host_row(host->name);
+
+    if (strcmp(what, "joins") == 0) {
+        (void) sim_post_host(host, SIM_HOST_STARTED,
+                             "{\"event\": \"STARTED\", \"host_status\": \"NORMAL\", "
+                             "\"cluster_status\": \"ONLINE\"}",
+                             sim_now_us(), NULL);
+    } else if (strcmp(what, "renamed") == 0) {
+        g_assert_true(sim_rename_host(host, row));
+    } else if (strcmp(what, "removed") == 0) {
+        g_assert_true(sim_remove_host(host, row));
+    } else if (strcmp(what, "added") == 0) {
+        sim_hold(host, SIM_HOLD_REMOVED, false);
+        g_assert_true(sim_add_host_row(host));
+    } else {
+        return false;
+    }
+    return true;
 }
 
 static bool
@@ -263,7 +300,7 @@ happen_to_host(SimHost *host, const char *what)
     } else if (strcmp(what, "cleared") == 0 || strcmp(what, "maintenance") == 0) {
         sim_set_maintenance(host->name, strcmp(what, "maintenance") == 0);
     } else {
-        return false;
+        return happen_to_row(host, what);
     }
     return true;
 }
@@ -493,6 +530,11 @@ run_command(char **words)
     }
     if (strcmp(words[0], "pause") == 0) {
         pause_recovery(words[1] != NULL ? duration(words[1]) : 0);
+    } else if (strcmp(words[0], "dry-run") == 0) {
+        bool is_on = strcmp(words[1], "on") == 0;
+
+        sim_hold_all(SIM_HOLD_DRY_RUN, is_on);
+        sim_reload(is_on ? "host_failure.dry_run=true" : "host_failure.dry_run=false");
     } else if (strcmp(words[0], "resume") == 0) {
         sim_hold_all(SIM_HOLD_PAUSE, false);
         sim_resume();
