@@ -26,7 +26,7 @@ def first_after(path, pattern, moment, what):
     """The first such time that is not before the moment (logs have whole milliseconds)."""
     def look():
         return next((at for at in times_of(path, pattern) if at >= moment - 0.001), None)
-    return wait_until(look, 60, what)
+    return wait_until(look, 60, what, 0.01)
 
 
 def settled(notifications):

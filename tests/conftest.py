@@ -7,6 +7,8 @@ import pytest
 from kit.host import Host
 from kit.upgrades import released
 
+os.environ["MSK_UNSYNCED"] = "1"  # see kit/servers/mariadb.py
+
 
 def pytest_collection_modifyitems(items):
     """MSK_REVERSE=1 runs the cases backwards, to find those that depend on their order."""
@@ -41,9 +43,10 @@ def latest_release():
     return built(released.RELEASES[-1])
 
 
-# For the third release `make check` has upgrade_states.py, which covers more in less time.
+# `make check` builds only the latest release.
 @pytest.fixture(scope="session", name="release", params=[
-    pytest.param(commit, id=commit[:7], marks=pytest.mark.full if commit == released.THIRD else [])
+    pytest.param(commit, id=commit[:7],
+                 marks=[] if commit == released.RELEASES[-1] else pytest.mark.full)
     for commit in released.RELEASES])
 def each_release(request):
     """The build directory of each release in turn."""

@@ -91,16 +91,21 @@ def short_directory(name):
                                          dir=os.environ.get("MSK_TMP", "/tmp")))
 
 
-def wait_until(condition, timeout=60, what="the condition", interval=0.01):
-    """Waits until condition() is true, and returns what it returned."""
-    deadline = time.monotonic() + timeout
+def wait_until(condition, timeout=60, what="the condition", interval=None):
+    """Waits until condition() is true, and returns what it returned. Give an interval to catch a
+    brief moment or to measure a time. Without one, a costly condition, such as one that runs a
+    program, is checked less often as the wait goes on, so that it leaves the processors to the
+    programs that it waits for."""
+    started = time.monotonic()
     while True:
+        checked = time.monotonic()
         result = condition()
         if result:
             return result
-        if time.monotonic() > deadline:
+        now = time.monotonic()
+        if now - started > timeout:
             raise KitError(f"waited {timeout:g} s in vain for {what}")
-        time.sleep(interval)
+        time.sleep(interval or max(0.01, min(4 * (now - checked), (now - started) / 5, 1)))
 
 
 def began(pid):

@@ -23,6 +23,8 @@ from kit.services import free_port, write_config
 PASSWORD = "pw"
 REGION = "RegionOne"
 APPLICATION = "keystone.server.wsgi:initialize_public_application()"
+# For more_options. Without a cache, Keystone uses more processor time than any other service.
+WITH_CACHE = {"cache": {"backend": "oslo_cache.dict"}}
 
 
 class Keystone(Daemon):

@@ -30,6 +30,7 @@ from kit.host import BUILD, KitError, Process, tail
 CLONE_NEWNET = 0x40000000
 PORTS = (20000, 32768)
 CLAIMS = []
+NEW_DATABASES = {}  # {build directory: (mode, content)}; see Services.db_sync()
 PAGE = 1000  # osapi_max_limit
 NOAUTH_HEADERS = {"X-Auth-Token": "admin:demo", "OpenStack-API-Version": "instance-ha 1.3",
                   "Accept": "application/json"}
@@ -251,8 +252,19 @@ class Services:
         return result
 
     def db_sync(self, build=BUILD):
-        """Makes or upgrades the database."""
+        """Makes or upgrades the database. A new one on SQLite is the same each time, and would be
+        the largest cost of most tests, so a process makes it once and then copies it."""
+        path = self.dir / "masakari.sqlite"
+        is_new = self.options["database"]["connection"] == f"sqlite:///{path}" and not path.exists()
+        if is_new and build in NEW_DATABASES:
+            self.config_file()
+            mode, content = NEW_DATABASES[build]
+            path.write_bytes(content)
+            path.chmod(mode)
+            return
         self.manage("db", "sync", build=build)
+        if is_new and not path.with_name(f"{path.name}-wal").exists():
+            NEW_DATABASES[build] = path.stat().st_mode, path.read_bytes()
 
     def api(self, **kwargs):
         """Starts masakari-api."""

@@ -37,6 +37,8 @@ mkdir -p /etc/keystone/keys /etc/keystone/none
 cat >/etc/keystone/site.conf <<EOF
 [database]
 connection = mysql+pymysql://admin:$secret@$address/keystone
+[cache]
+backend = oslo_cache.dict
 [token]
 provider = fernet
 [fernet_tokens]

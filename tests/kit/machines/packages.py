@@ -86,6 +86,7 @@ def build(release: str = "trixie") -> pathlib.Path:
                 tar -xf {source}; cd {name}
                 deploy/packages/prepare debian
                 export PATH=/usr/lib/ccache:$PATH CCACHE_DIR=/ccache CCACHE_DEPEND=1
+                export DEB_CFLAGS_APPEND=-g1  # no package gets the debug symbols
                 DEB_BUILD_OPTIONS='nocheck noautodbgsym' dpkg-buildpackage -us -uc
                 find .. -maxdepth 1 -type f -exec cp {{}} /packages ';'
                 cd /packages; dpkg-scanpackages . >Packages

@@ -30,7 +30,7 @@ import typing
 from kit.cloud import Cloud
 from kit.daemon import Daemon
 from kit.host import KEEP, Process, short_directory, wait_until
-from kit.keystone import PASSWORD, REGION
+from kit.keystone import PASSWORD, REGION, WITH_CACHE
 from kit.kvm.witness import NovaWitness, Witness
 from kit.machines.openstack import OpenStack, chosen
 from kit.nova import Nova
@@ -126,8 +126,7 @@ class Chain:
         self.dir = short_directory("chain")
         self.storage = self.dir / "instances"
         self.cloud = Cloud(self.dir, nova=False, hosts=HOSTS, say=say, openstack=self.openstack)
-        # Without a cache, Keystone uses more processor time than any other service.
-        self.cloud.keystone.more_options = {"cache": {"backend": "oslo_cache.dict"}}
+        self.cloud.keystone.more_options = WITH_CACHE
         self.glance = Glance(self.dir / "glance", self.cloud.mariadb, self.cloud.keystone)
         self.nova = self.cloud.nova = LibvirtNova(self.cloud, self.glance, self.storage)
         self.policy_files = dict(self.nova.policy_files)

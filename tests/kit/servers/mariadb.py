@@ -14,6 +14,7 @@ synced to the disk, which makes the tests many times faster. The server ends wit
 made it, even by SIGKILL.
 """
 import contextlib
+import os
 import pathlib
 import shutil
 import signal
@@ -27,6 +28,10 @@ from kit import host as kit_host
 from kit.host import KitError, wait_until
 
 PASSWORD = "p@ss/w:rd%"
+# Creating and dropping tables syncs many files, which is most of the time of a test with a database
+# of its own. tests/conftest.py asks for these options; the benchmarks measure without them.
+UNSYNCED = ("--debug-no-sync", "--sync-frm=0", "--innodb-flush-method=nosync",
+            "--innodb-doublewrite=0", "--innodb-file-per-table=0", "--innodb-stats-persistent=0")
 
 
 def _free_port():
@@ -91,7 +96,9 @@ class MariaDb:
         self.close()
 
     def _server(self):
-        return _program("mariadbd")
+        """The program, and the options that only MariaDB knows."""
+        return [_program("mariadbd"), "--no-defaults",
+                *(UNSYNCED if "MSK_UNSYNCED" in os.environ else ())]
 
     def _install(self):
         if self.tls:
@@ -113,7 +120,7 @@ class MariaDb:
         (self.dir / "tmp").mkdir(exist_ok=True)
         if not self._made:
             self._install()
-        argv = [_program("setpriv"), "--pdeathsig", "KILL", self._server(), "--no-defaults",
+        argv = [_program("setpriv"), "--pdeathsig", "KILL", *self._server(),
                 "--user=root", f"--datadir={self.dir / 'data'}", f"--socket={self.socket}",
                 # A server that starts clears up what looks like another's work in a shared one.
                 f"--tmpdir={self.dir / 'tmp'}",

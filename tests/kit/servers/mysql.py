@@ -23,11 +23,11 @@ class MySql(MariaDb):
         self.name = name
 
     def _server(self):
-        return programs.find(self.name, "mysqld")
+        return [programs.find(self.name, "mysqld"), "--no-defaults"]
 
     def _install(self):
         result = subprocess.run(
-            [self._server(), "--no-defaults", "--initialize-insecure", "--user=root",
+            [*self._server(), "--initialize-insecure", "--user=root",
              f"--datadir={self.dir / 'data'}", *OPTIONS], capture_output=True, text=True,
             timeout=300, check=False)
         if result.returncode != 0:
