@@ -32,7 +32,7 @@ help-all: ## list all targets and variables
 	@echo 'conda-forge into $$MSK_PROGRAMS, by default build/programs (tools/programs.txt).'
 
 deps: ### install the packages that the other targets need, and do nothing else (root)
-	@$(PACKAGES) build demo test cloud cluster chain role packages container lint docs bench
+	@$(PACKAGES) build demo test cloud cluster chain role bare packages container lint docs bench
 	@$(PROGRAMS)
 	@echo 'All packages are installed.'
 

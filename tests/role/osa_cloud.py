@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cloud of booted hosts, to which the role os_masakari is applied from its first host, as
-OpenStack-Ansible does it. See docs/develop/TESTING.md."""
+OpenStack-Ansible does it. See README.md."""
 import json
 import os
 import pathlib
@@ -9,7 +9,8 @@ import subprocess
 
 import pytest
 
-from kit.host import KitError, ROOT, release_version, wait_until
+from kit.host import KitError, release_version, wait_until
+from kit.machines.source_tree import copy_as_repository
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROLES = "/etc/ansible/roles"
@@ -30,18 +31,7 @@ REPACK = f"""
 
 def repository(directory):
     """The tree as it is now, as a git repository of one commit, and beside it the exported role."""
-    path = directory / "masakari-c.git"
-    files = subprocess.run(["git", "-C", ROOT, "ls-files", "-coz", "--exclude-standard"],
-                           check=True, capture_output=True).stdout
-    there = b"\0".join(
-        name for name in files.split(b"\0") if name and (ROOT / name.decode()).exists())
-    path.mkdir(parents=True)
-    pack = subprocess.run(["tar", "-C", ROOT, "--null", "-T", "-", "-c"], input=there, check=True,
-                          capture_output=True).stdout
-    subprocess.run(["tar", "-C", path, "-x"], input=pack, check=True)
-    git = ["git", "-C", path, "-c", "user.name=test", "-c", "user.email=test@localhost"]
-    for words in (["init", "-q", "-b", "main"], ["add", "-A"], ["commit", "-q", "-m", "test"]):
-        subprocess.run([*git, *words], check=True)
+    path = copy_as_repository(directory / "masakari-c.git")
     subprocess.run([path / "tools/export-role", directory / "os_masakari.git"], check=True,
                    stdout=subprocess.DEVNULL)
     return [path, directory / "os_masakari.git"]

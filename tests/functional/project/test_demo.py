@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`make demo` passes, fails loudly when something does not work, and never leaves anything."""
+"""`make demo` fails loudly when something does not work, and never leaves anything. That it passes
+is tested in tests/bare."""
 import ctypes
 import gzip
 import importlib
@@ -16,7 +17,6 @@ import tempfile
 import pytest
 
 from kit.host import BUILD, ROOT, wait_until
-from kit.product.browser import Browser
 
 # One after the other: they share the build's demo directory, and each looks for what is left.
 pytestmark = [pytest.mark.plain_build, pytest.mark.xdist_group("demo")]
@@ -25,8 +25,6 @@ OTHER_TEST = re.compile(r"/tmp/(msk-(?!demo-)|pytest-)")
 PR_SET_CHILD_SUBREAPER = 36
 PROGRAMS = ("masakari-api", "masakari-engine", "masakari-hostmonitor", "masakari-instancemonitor",
             "masakari-manage", "masakari-status")
-PAGE = BUILD / "demo" / "report.html"
-TEXTS = "return [...document.querySelectorAll(arguments[0])].map(each => each.textContent.trim())"
 
 
 def mounts():
@@ -84,58 +82,6 @@ def demo(build=BUILD, **kwargs):
                             encoding="utf-8", **kwargs)
 
 
-def test_the_demo_passes(nothing_left):
-    process = demo()
-    output, _ = process.communicate(timeout=900)  # a quiet machine with two cores needs 90 s
-    print(output)
-    assert process.returncode == 0
-    assert "PASSED in" in output
-    assert output.count("✓") == 10 and "✗" not in output
-    for moment in ("killed", "seen", "accepted", "claimed", "started", "guest alive"):
-        assert output.count(f"\n  {moment} ") == 3, moment
-    assert "\033" not in output
-    assert max(map(len, output.splitlines()[:-2])) <= 80
-    check_status(output)
-    check_consoles(output)
-    check_page()
-
-
-def check_status(output):
-    """The forecast comes before the power cut, and the held recovery is shown with its remedy."""
-    forecast = output.partition("$ masakari-status what-if h1")[2].partition("h1 is cut")[0]
-    assert re.search(r"web +h1 +running +yes", forecast), forecast
-    hosts = output.partition("$ masakari-status hosts")[2].partition("can be fenced again")[0]
-    held = re.search(r"(h\d) +kvm +fencing", hosts)
-    assert held and f"masakari-manage host confirm-off {held[1]}" in hosts, hosts
-
-
-def check_consoles(output):
-    """In acts 4 and 5 the guest goes on on another host, with the next number."""
-    said = re.findall(r"on (h\d)  guest alive, boot (\w+), .*, wrote (\d+)$", output, re.MULTILINE)
-    changes = [(old, new) for old, new in zip(said, said[1:]) if old[0] != new[0]]
-    assert len(changes) == 2, said
-    for (_, old_boot, old_number), (_, new_boot, new_number) in changes:
-        assert old_boot != new_boot
-        assert int(new_number) - int(old_number) in (1, 2)
-
-
-def check_page():
-    """It has a timeline of both hosts, and says why the second one had to wait."""
-    with Browser() as browser:
-        browser.look(1280)
-        browser.open(PAGE)
-        titles = browser.run(TEXTS, "section h2")
-        assert "Host h1 failed" in titles and len([t for t in titles if t.endswith(" failed")]) == 2
-        moved = [row for row in browser.run(TEXTS, "tbody th") if row.startswith("web")]
-        assert len(moved) == 2 and any("h1 →" in row for row in moved), moved
-        widths = browser.run("return [...document.querySelectorAll('rect.done, rect.held')]"
-                             ".map(bar => bar.getBoundingClientRect().width)")
-        assert len(widths) == 3 and min(widths) > 2, widths
-        assert any("is not known to be off" in why for why in browser.run(TEXTS, "p.why"))
-        assert browser.run("return performance.getEntriesByType('resource').length") == 0
-        assert browser.complaints() == []
-
-
 def broken_build(directory, broken):
     """A build directory with links to the real programs, but one of them ends at once."""
     for name in ("src/cmd", "tests/kit", "demo"):
@@ -178,6 +124,33 @@ def test_a_demo_cut_short_leaves_nothing(nothing_left, number):
     process.stdout.read()
     process.stdout.close()
     assert process.wait(timeout=60) in (-number, 128 + number)
+
+
+DEBIAN_12 = 'PRETTY_NAME="Debian GNU/Linux 12 (bookworm)"\nVERSION_ID="12"\nID=debian\n'
+
+
+@pytest.mark.parametrize("release, user, machine, said", [
+    (DEBIAN_12, 0, "x86_64", None),
+    (DEBIAN_12.replace("12", "13"), 0, "x86_64", None),
+    (DEBIAN_12, 1000, "x86_64", "run 'sudo make demo'"),
+    (DEBIAN_12, 0, "aarch64", "this is Debian GNU/Linux 12 (bookworm) on aarch64"),
+    (DEBIAN_12.replace("12", "11"), 0, "x86_64", "needs Debian 12 or 13"),
+    ('PRETTY_NAME="Ubuntu 24.04"\nVERSION_ID="24.04"\nID=ubuntu\nID_LIKE=debian\n', 1000, "x86_64",
+     "this is Ubuntu 24.04 on x86_64: run 'make demo' as root in a virtual machine with Debian"),
+    (None, 0, "x86_64", "needs Debian 12 or 13"),
+])
+def test_a_machine_that_cannot_run_it_gets_one_sentence(tmp_path, release, user, machine, said):
+    for name, answer in {"id": user, "uname": machine}.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\necho {answer}\n", encoding="ascii")
+        (tmp_path / name).chmod(0o755)
+    if release is not None:
+        (tmp_path / "os-release").write_text(release, encoding="ascii")
+    done = subprocess.run([ROOT / "demo/check-machine.sh", tmp_path / "os-release"], text=True,
+                          env={"PATH": f"{tmp_path}:/usr/bin"}, capture_output=True, check=False)
+    if said is None:
+        assert (done.returncode, done.stderr) == (0, "")
+    else:
+        assert done.returncode == 1 and said in done.stderr and done.stderr.count("\n") == 1
 
 
 def apt_stub(tmp_path, monkeypatch, answers):

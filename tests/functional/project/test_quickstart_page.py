@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The commands of docs/install/quickstart.md, as they stand, on a host with a real libvirtd. The
-programs come from the build folder; test_checks.py covers `make install`."""
+programs come from the build folder; tests/bare covers `make install`."""
 import pytest
 
 from kit.host import BUILD, ROOT, Host, wait_until
