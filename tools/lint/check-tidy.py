@@ -22,6 +22,7 @@ QUOTED = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 NOT_FOR_CLANG = re.compile(r'^-(Wno-)?(W(logical-op|duplicated|clobbered|trampolines|alloc-zero)|'
                            r'fanalyzer|fcondition-coverage)')
 SHALLOW = ['-Xclang', '-analyzer-config', '-Xclang', 'max-nodes=20000']  # the default is 225000
+PROGRESS_STEP = 25  # files
 
 
 def closure(path, folders, seen):
@@ -82,7 +83,9 @@ def check(args):
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         jobs = {pool.submit(look, args.root, name, command, folder): key
                 for name, command, folder, key in todo}
-        for job in concurrent.futures.as_completed(jobs):
+        for n_done, job in enumerate(concurrent.futures.as_completed(jobs), 1):
+            if n_done % PROGRESS_STEP == 0:
+                print(f'[{n_done}/{len(jobs)}] clang-tidy', flush=True)
             findings += job.result()
             if not job.result():
                 with open(os.path.join(cache, jobs[job]), 'w', encoding='ascii'):

@@ -4,6 +4,7 @@
 A check is a program `check-<name>.py` with the options of arguments(). It prints one line a
 finding, `file:line: what is wrong: what to do`, and exits with 1 when there was one, 0 when there
 was none, 77 (as automake and meson have it) with one line that says why when it cannot run here.
+A line that begins like `[25/580] ` is progress, and no finding.
 """
 
 import argparse
