@@ -23,7 +23,7 @@ micromamba, mamba and conda are all missing: install one of them, then run this 
   1. Download the installer of Miniforge from https://conda-forge.org/download/
   2. bash Miniforge3-Linux-*.sh -b -p ~/miniforge3
   3. export PATH=\$PATH:~/miniforge3/condabin
-'make quick' and 'make lint' work without conda.
+'make check' needs only Debian's packages.
 END
 }
 

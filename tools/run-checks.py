@@ -33,8 +33,11 @@ def install(plans: list[Plan]) -> bool:
     """Installs the packages. The stages install their programs, but a missing conda is said now."""
     programs = sorted({name for plan in plans for name in plan.programs.split()})
     sets = sorted({name for plan in plans for name in plan.packages.split()})
-    if programs and subprocess.call([ROOT / "tools/install-programs.sh", "--check", *programs]):
-        return False
+    if programs:
+        print(f"Some of these tests need programs that Debian lacks: {', '.join(programs)}."
+              " They come from conda-forge, through micromamba, mamba or conda.", flush=True)
+        if subprocess.call([ROOT / "tools/install-programs.sh", "--check", *programs]):
+            return False
     return subprocess.call([ROOT / "tools/install-packages.sh", *sets]) == 0
 
 

@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The table "What the engine does" of docs/install/ceph.md, for each backend and storage."""
+"""The table "What the engine does" of docs/install/ceph.md, for each backend and storage.
+
+Each row runs on plain KVM hosts with both storages, and with Nova on one of them. The probes, which
+differ by storage, are the same for both backends, and a site with Nova takes minutes to start.
+"""
 import time
 
 import pytest
@@ -10,7 +14,7 @@ from kit.storage.ceph import INSTANCE_POOL
 from kit.storage.storage_sites import KvmOnCeph, KvmOnDirectory, Nova, NovaOnCeph, NovaOnDirectory
 
 pytestmark = [pytest.mark.full, pytest.mark.timeout(1500)]
-ALL = [KvmOnDirectory, KvmOnCeph, NovaOnDirectory, NovaOnCeph]
+KVM = [KvmOnDirectory, KvmOnCeph]
 IMPATIENT = {"fence_on_storage_loss": "true", "storage_loss_timeout": 30}
 
 
@@ -32,7 +36,7 @@ def wait_restarted(guest, writer):
     return host
 
 
-@pytest.mark.parametrize("kind", ALL)
+@pytest.mark.parametrize("kind", [*KVM, NovaOnDirectory])
 def test_a_short_outage_moves_nothing_and_a_crash_waits_for_its_end(kind):
     with kind(fence_on_storage_loss="true") as site:
         steady, crashed = site.guest("cmp3", "steady"), site.guest("cmp3", "crashed")
@@ -51,7 +55,7 @@ def test_a_short_outage_moves_nothing_and_a_crash_waits_for_its_end(kind):
         site.wait_lost()
 
 
-@pytest.mark.parametrize("kind, fault", [*((kind, "lose") for kind in ALL),
+@pytest.mark.parametrize("kind, fault", [*((kind, "lose") for kind in [*KVM, NovaOnCeph]),
                                          (KvmOnDirectory, "fail"), (NovaOnDirectory, "fail")])
 def test_a_host_is_fenced_after_a_long_outage(kind, fault):
     with kind(**IMPATIENT) as site:
@@ -64,7 +68,7 @@ def test_a_host_is_fenced_after_a_long_outage(kind, fault):
         assert [site.is_on(name) for name in HOSTS] == [True, True, False]
 
 
-@pytest.mark.parametrize("kind", ALL)
+@pytest.mark.parametrize("kind", [*KVM, NovaOnCeph])
 def test_a_host_without_storage_is_no_target(kind):
     """cmp1 is empty, so it would be the first choice."""
     with kind() as site:
@@ -93,8 +97,9 @@ def fill_the_pool(site, is_full):
     site.ceph.run("ceph", "osd", "pool", "set-quota", INSTANCE_POOL, "max_objects", int(is_full))
 
 
-@pytest.mark.parametrize("kind, outage", [*((kind, lose_everywhere) for kind in ALL),
-                                          (KvmOnCeph, fill_the_pool), (NovaOnCeph, fill_the_pool)])
+@pytest.mark.parametrize("kind, outage", [
+    *((kind, lose_everywhere) for kind in [*KVM, NovaOnDirectory]),
+    (KvmOnCeph, fill_the_pool), (NovaOnCeph, fill_the_pool)])
 def test_a_common_outage_holds_every_recovery(kind, outage):
     with kind(**IMPATIENT) as site:
         steady, victim = site.guest("cmp2", "steady"), site.guest("cmp3", "victim")
@@ -112,7 +117,7 @@ def test_a_common_outage_holds_every_recovery(kind, outage):
         assert site.is_on("cmp1")
 
 
-@pytest.mark.parametrize("kind", ALL)
+@pytest.mark.parametrize("kind", [*KVM, NovaOnCeph])
 def test_a_target_has_just_lost_its_storage(kind):
     """Nobody knows that yet, so the start hangs there. Only libvirt with Ceph can abort it."""
     with kind(storm_segment_percent=0, storm_percent=0) as site:

@@ -8,6 +8,7 @@ from kit.real_chain.chain_instance import RUNNING, Instance
 
 
 @pytest.mark.full
+@pytest.mark.each_nova
 def test_the_restart_waits_for_a_live_migration_without_a_task(chain):
     """The scheduler holds the migration up, for less than the minute that nova-conductor allows it.
     A restart of nova-compute clears the task too, but can take longer than that."""

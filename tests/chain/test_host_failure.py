@@ -21,7 +21,8 @@ STILL_OFF_CHECK_S = 22  # the engine checks every 20 s that a host is still off
 
 @pytest.mark.parametrize("account", [
     pytest.param(least_privileged, id="least_privileged", marks=pytest.mark.current_openstack),
-    pytest.param(contextlib.nullcontext, id="admin", marks=pytest.mark.full)])
+    pytest.param(contextlib.nullcontext, id="admin",
+                 marks=[pytest.mark.full, pytest.mark.each_nova])])
 def test_a_guest_goes_on_counting_on_another_host_after_a_power_cut(chain, account):
     with account(chain), Instance(chain, "power-cut", "cmp3") as instance:
         # High enough to tell a disk that was kept from one that Nova has made anew.

@@ -9,21 +9,29 @@ import pathlib
 import pytest
 
 from kit.cloud import Cloud
+from kit.keystone import WITH_CACHE
 
 HERE = pathlib.Path(__file__).parent
 
 
 @pytest.hookimpl(tryfirst=True)  # before pytest-xdist reads the marks
 def pytest_collection_modifyitems(items):
-    """Puts every test that is in no group of its own into that of the cloud or of its file."""
+    """Puts every test that is in no group of its own into that of the cloud or of its file.
+    The cloud is too slow for `make check`, where the real chain has the same services."""
     for item in items:
-        if HERE in item.path.parents and item.get_closest_marker("xdist_group") is None:
-            group = "cloud" if "cloud" in item.fixturenames else item.path.stem
-            item.add_marker(pytest.mark.xdist_group(group))
+        if HERE not in item.path.parents:
+            continue
+        has_cloud = "cloud" in item.fixturenames
+        if has_cloud:
+            item.add_marker(pytest.mark.full)
+        if item.get_closest_marker("xdist_group") is None:
+            item.add_marker(pytest.mark.xdist_group("cloud" if has_cloud else item.path.stem))
 
 
 @pytest.fixture(scope="session")
 def cloud():
     """MariaDB, RabbitMQ, memcached, Keystone, Placement and Nova with four hosts."""
-    with Cloud() as made:
+    made = Cloud()
+    made.keystone.more_options = WITH_CACHE
+    with made:
         yield made

@@ -92,7 +92,6 @@ def test_segment_commands(run):
     assert status == 1 and "Segment is not found: cli-seg2" in said
 
 
-@pytest.mark.full
 def test_host_and_notification_commands(api, run):
     segment = must(run("segment", "create", "cli-hosts", "auto", "COMPUTE"))["uuid"]
     made = must(run("segment", "host", "create", HOST, "COMPUTE", "SSH", "cli-hosts", "--reserved",

@@ -8,6 +8,8 @@ import pytest
 from kit.product.monitoring import Monitoring
 from kit.servers.consul import Consul
 
+pytestmark = pytest.mark.full  # Consul comes from conda-forge
+
 
 @pytest.fixture(name="consul")
 def fixture_consul():

@@ -191,7 +191,6 @@ def recover_while_engines_die(cloud, hosts):
         return said, site.states(report)
 
 
-@pytest.mark.full
 def test_fifty_guests_are_evacuated_once_by_engines_that_are_killed(cloud, hosts, crash):
     said, moves = crash.result()
     print("\n".join(said))

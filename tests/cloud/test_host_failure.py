@@ -76,9 +76,7 @@ def check_held(site, report, guest):
     assert site.nova.evacuations(guest, DEAD) == []
 
 
-@pytest.mark.parametrize("method", [
-    "reserved_host", pytest.param("auto_priority", marks=pytest.mark.full),
-    pytest.param("rh_priority", marks=pytest.mark.full)])
+@pytest.mark.parametrize("method", ["reserved_host", "auto_priority", "rh_priority"])
 def test_each_way_leaves_a_host_that_lived_until_it_was_fenced(site, guest, method):
     nova = site.nova
     reserve = nova.services()[RESERVED]

@@ -252,6 +252,7 @@ def test_a_token_of_another_project_or_of_none(keystone, services):
     assert status(services, unscoped) in (401, 403)
 
 
+@pytest.mark.full
 def test_keystone_over_tls(keystone, services, tmp_path):
     """cafile, insecure, certfile and keyfile of [keystone_authtoken], with a server that wants to
     see a certificate; what is not trusted is asked nothing."""

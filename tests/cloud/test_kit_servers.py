@@ -12,6 +12,7 @@ from kit.host import ROOT, KitError, wait_until
 from kit.servers.mariadb import MariaDb
 
 
+@pytest.mark.full
 def test_a_server_keeps_its_rows_and_leaves_nothing_behind():
     with MariaDb() as server:
         server.create("masakari")
@@ -29,6 +30,7 @@ def test_a_server_keeps_its_rows_and_leaves_nothing_behind():
     assert not directory.exists()
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("kind", "number"), [
     ("kit.servers.mariadb MariaDb", signal.SIGKILL),
     pytest.param("kit.servers.rabbitmq RabbitMq", signal.SIGTERM, marks=pytest.mark.full)])

@@ -10,6 +10,7 @@ from kit.host import ROOT
 from kit.product.monitoring import Monitoring
 from kit.servers.kubernetes import Kubernetes
 
+pytestmark = pytest.mark.full  # Kubernetes comes from conda-forge
 PAGE = ROOT / "docs" / "reference" / "hostmonitor.md"
 RIGHTS = "/apis/rbac.authorization.k8s.io/v1"
 OPENSTACK = "/api/v1/namespaces/openstack"

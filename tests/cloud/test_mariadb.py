@@ -21,9 +21,9 @@ STORE_TESTS = ["db", "list_query", "segment_rows", "host_rows", "notification_ro
                "storage_reports"]
 # MySQL has no clusters of Galera, whose nodes a connection could wait for.
 NOT_OF_MYSQL = "/store/a_connection_waits_for_other_nodes_where_that_is_wanted"
-# Each beside the others.
+# Each beside the others. MySQL comes from conda-forge.
 SERVERS = [pytest.param("mariadb", marks=pytest.mark.xdist_group("mariadb")),
-           pytest.param("mysql9", marks=pytest.mark.xdist_group("mysql9")),
+           pytest.param("mysql9", marks=[pytest.mark.xdist_group("mysql9"), pytest.mark.full]),
            pytest.param("mysql8", marks=[pytest.mark.xdist_group("mysql8"), pytest.mark.full])]
 # What `db sync` adds to those of an early revision of the Python service.
 OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, masakari_c_lock,"
@@ -58,9 +58,7 @@ def _services(server, database):
         yield made
 
 
-@pytest.mark.parametrize("server", [
-    SERVERS[0], pytest.param("mysql9", marks=[*SERVERS[1].marks, pytest.mark.full]),
-], indirect=True, scope="module")
+@pytest.mark.parametrize("server", SERVERS[:2], indirect=True, scope="module")
 @pytest.mark.parametrize("name", STORE_TESTS)
 def test_the_store_s_unit_tests_hold(server, name):
     url = f"mysql://root@localhost/{{}}?unix_socket={server.socket}"
@@ -128,6 +126,7 @@ def test_a_sync_goes_on_when_another_has_changed_a_table(server, services, datab
     assert server.sql("SELECT name FROM masakari_c_migrations ORDER BY 1", database) == steps
 
 
+@pytest.mark.full
 def test_a_sync_of_the_released_programs_is_finished(old, server, services):
     """On MySQL they gave up in the middle."""
     if isinstance(server, MySql):

@@ -88,8 +88,7 @@ def recover_a_guest(cloud, pair_db, api_kind, engine_kind):
 
 
 @pytest.mark.parametrize(("engine_kind", "api_kind"), [
-    pytest.param("python", "python", marks=pytest.mark.full), ("python", "ours"),
-    ("ours", "python"), pytest.param("ours", "ours", marks=pytest.mark.full)])
+    ("python", "python"), ("python", "ours"), ("ours", "python"), ("ours", "ours")])
 def test_a_failed_guest_is_recovered(cloud, pair_db, api_kind, engine_kind):
     recover_a_guest(cloud, pair_db, api_kind, engine_kind)
 

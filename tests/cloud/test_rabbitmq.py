@@ -581,6 +581,7 @@ ssl_options.fail_if_no_peer_cert = true
 """
 
 
+@pytest.mark.full
 def test_login_by_certificate(tmp_path):
     """The broker wants our certificate, and knows us by it alone; one file has it and its key."""
     (tmp_path / "plugins").write_text("[rabbitmq_auth_mechanism_ssl].\n", encoding="ascii")
@@ -638,6 +639,7 @@ QUORUM = {"rabbit_quorum_queue": "true", "rabbit_quorum_delivery_limit": "5",
           "rabbit_transient_quorum_queue": "true", "rabbit_transient_queues_ttl": "60"}
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("options", "fanout", "arguments"), [
     ({**QUORUM, "use_queue_manager": "true", "hostname": "node", "processname": "p"},
      "ha_engine_fanout_node:p:", {"x-queue-type": '"quorum"', "x-delivery-limit": "5",

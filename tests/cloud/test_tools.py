@@ -97,6 +97,7 @@ def test_arguments_that_cannot_be_used_end_the_same(twin, arguments):
     assert mine.returncode == theirs.returncode == 2, (mine, theirs)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("name", ["masakari-api", "masakari-engine", "masakari-manage",
                                   "masakari-status"])
 def test_every_argument_of_the_python_program_is_taken(name, tmp_path):

@@ -82,6 +82,7 @@ class Interrupter(Relay):
         return len(script).to_bytes(3, "little") + b"\0" + script
 
 
+@pytest.mark.full
 def test_an_interrupted_sync_is_run_again(release, server):
     with ModelNova() as nova, Upgrade(nova, release, server) as site, \
             Interrupter(server.port) as way:

@@ -19,8 +19,6 @@ import run_contract
 from kit.servers.mariadb import MariaDb
 from kit.services import Services
 
-pytestmark = pytest.mark.one_thread  # one request after the other
-
 RECORDED = json.loads((pathlib.Path(__file__).parent / "mutations.json").read_text(
     encoding="utf-8"))
 # (why, pattern of names, status of the Python service, ours)

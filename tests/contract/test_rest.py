@@ -11,8 +11,6 @@ import pytest
 
 import run_contract
 
-pytestmark = pytest.mark.one_thread  # one request after the other
-
 LISTED = json.loads((pathlib.Path(__file__).parent / "expected_differences.json").read_text(
     encoding="utf-8"))
 EXPECTED = {name for group in LISTED.values() for name in group["ids"]}

@@ -200,6 +200,7 @@ print(*(name for name, in database.execute('SELECT tbl_name FROM sqlite_master')
 """
 
 
+@pytest.mark.full
 def test_installed_upgraded_removed_and_purged(debs, old):
     release, packages = debs
     older = short_directory("older")
@@ -269,6 +270,7 @@ def running_versions(machine):
     return [said.split()[1] if status == 0 else None for status, said in answers]
 
 
+@pytest.mark.full
 def test_two_control_hosts_are_upgraded_while_notifications_arrive(debs, latest, tmp_path):
     """The first one waits, because the engine of the second still holds a lease. The second one
     converts the database, and then the first one starts its new programs by itself."""

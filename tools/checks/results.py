@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Counts results: those of meson's tests, of pytest's cases and of the lint checks."""
+import collections
 import dataclasses
 import re
 from collections.abc import Callable
@@ -9,6 +10,7 @@ from typing import Any
 LAST_LINES = 15
 
 TAP_RESULT = re.compile(r"\s*(not ok|ok) \d+(.*)")
+EXEMPTION = re.compile(r"^# exemption: (\d+) (.+)$", re.MULTILINE)
 LINT_RESULT = re.compile(r"^(ok|FAILED|skipped) +(\S+) +[\d.]+ s\n((?:    .*\n)*)", re.MULTILINE)
 
 
@@ -21,6 +23,8 @@ class Counts:
     failures: list[str] = dataclasses.field(default_factory=list)
     first_output: list[str] = dataclasses.field(default_factory=list)
     skip_reasons: set[str] = dataclasses.field(default_factory=set)
+    # How often the simulator has excused an outcome, for each of its exemptions.
+    exemptions: collections.Counter[str] = dataclasses.field(default_factory=collections.Counter)
 
     @property
     def failed(self) -> int:
@@ -50,6 +54,8 @@ def count_meson_test(test: dict[str, Any], counts: Counts) -> None:
     """Adds the TAP subtests of one line of meson's testlog.json."""
     stdout = test.get("stdout") or ""
     output = stdout + (test.get("stderr") or "")
+    for count, name in EXEMPTION.findall(stdout):
+        counts.exemptions[name] += int(count)
     total_before, failed_before = counts.total, counts.failed
     for match in filter(None, map(TAP_RESULT.match, stdout.splitlines())):
         if "# SKIP" in match[2]:

@@ -2,24 +2,24 @@
 """Runs stages side by side, in the given order, and adds up their results."""
 import concurrent.futures as futures
 import dataclasses
+import textwrap
 from collections.abc import Callable, Mapping
 
 from checks.passed import Pass, Passes
 from checks.results import Counts
 from checks.stage import Run, Stage, StageError
 
-# Stages wait much of their time, so two of them share the processors well. With three, the many
-# daemons of the others leave a stage's own commands so little time that cases reach their limit.
+# Stages with test beds wait much of their time, so two of them share the processors well. With
+# three, the many daemons leave a stage's own commands so little time that cases reach their limit.
 SIDE_BY_SIDE = 2
 
 
 @dataclasses.dataclass(frozen=True)
 class Plan:
-    """What a stage does, and how long it may take. A stage in the background runs beside the
-    others from the start; it has to lower its own priority. A stage that runs alone comes after
-    all others."""
+    """What a stage does, and what it needs. Stages in the background only compute; they run one
+    after the other beside the rest, and use the time in which those wait. A stage that runs alone
+    comes after all others."""
     function: Callable[[Stage], None]
-    limit_s: float
     packages: str = ""  # sets of tools/packages.txt
     programs: str = ""  # names in tools/programs.txt
     in_background: bool = False
@@ -31,9 +31,16 @@ def describe(name: str, counts: Counts) -> str:
     return f"{name:<16}{counts.passed:5} passed {counts.failed:4} failed {counts.skipped:4} skipped"
 
 
+def describe_exemptions(counts: Counts) -> list[str]:
+    """How often the simulator has used each of its exemptions; nothing if it did not run."""
+    uses = ", ".join(f"{name}={count}" for name, count in counts.exemptions.most_common())
+    return textwrap.wrap(uses, 100, initial_indent="    exemptions used: ",
+                         subsequent_indent=8 * " ", break_on_hyphens=False)
+
+
 def run_stage(run: Run, name: str, plan: Plan, passes: Passes) -> Counts:
     """Runs one stage and prints its result. Whatever goes wrong is a failure with a name."""
-    stage = Stage(run, name, plan.limit_s)
+    stage = Stage(run, name)
     counts = stage.counts
     passes.forget(name)
     run.console.add_running(name, stage.describe)
@@ -52,6 +59,7 @@ def run_stage(run: Run, name: str, plan: Plan, passes: Passes) -> Counts:
         run.console.remove_running(name)
     run.console.say(f"{describe(name, counts)}  ({stage.elapsed_s():.0f} s)",
                     *(f"    skipped: {reason}" for reason in sorted(counts.skip_reasons)),
+                    *describe_exemptions(counts),
                     *([f"    killed {n_left} processes that it left running"] if n_left else []))
     if counts.passed == counts.total:
         passes.add(name, Pass(counts.passed, stage.elapsed_s()))
@@ -89,8 +97,7 @@ def run_stages(run: Run, plans: Mapping[str, Plan], continues: bool = False) -> 
     """Runs all stages, also after a failure. Returns whether nothing failed. A run that continues
     leaves out the stages that have passed on this commit."""
     run.logs.mkdir(parents=True, exist_ok=True)
-    run.console.say(f"stages: {', '.join(plans)}; {SIDE_BY_SIDE} at a time, logs in"
-                    f" {run.logs.relative_to(run.root)}")
+    run.console.say(f"stages: {', '.join(plans)}; logs in {run.logs.relative_to(run.root)}")
     passes = Passes(run.root)
     results = recall(run, plans, passes) if continues else {}
     with futures.ThreadPoolExecutor(SIDE_BY_SIDE) as foreground, \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A running stage: its log, its time limit, and the commands whose results it counts."""
+"""A running stage: its log, and the commands whose results it counts."""
 import collections
 import json
 import os
@@ -22,6 +22,9 @@ TOOLS = pathlib.Path(__file__).resolve().parents[1]
 WORKERS = 4
 # Ends a case that hangs. The first case of a group also waits for its servers, or a whole cloud.
 CASE_LIMIT_S = 1200
+# Ends a stage that hangs outside of a case. A limit on its whole time would also end a stage that
+# is only slow, on a busy machine. This one is longer than the limit of any case.
+SILENCE_LIMIT_S = 4000
 # Sanitizers and other stages slow a unit test down.
 MESON_TIMEOUT_MULTIPLIER = 5
 # Unit tests wait for the disk more than for anything else, and none takes the power away.
@@ -44,8 +47,9 @@ class StageError(Exception):
 class Run:
     """What the stages of one run share."""
 
-    def __init__(self, root: pathlib.Path) -> None:
+    def __init__(self, root: pathlib.Path, silence_limit_s: float = SILENCE_LIMIT_S) -> None:
         self.root = root
+        self.silence_limit_s = silence_limit_s
         self.logs = root / "build" / "logs"
         self.console = Console()
         self.stopping = threading.Event()
@@ -82,7 +86,7 @@ def stop_process_group(process: subprocess.Popen[bytes]) -> None:
 class Stage:
     """Runs the commands of one stage, and prints each failure when it is counted."""
 
-    def __init__(self, run: Run, name: str, limit_s: float) -> None:
+    def __init__(self, run: Run, name: str) -> None:
         self.name = name
         self.root = run.root
         self.log_path = run.logs / f"{name}.log"
@@ -90,7 +94,6 @@ class Stage:
         self._run = run
         self._mark = uuid.uuid4().hex
         self._started = time.monotonic()
-        self._limit_s = limit_s
         self.log_path.write_bytes(b"")
 
     def elapsed_s(self) -> float:
@@ -121,10 +124,14 @@ class Stage:
                                        stderr=log, start_new_session=True,
                                        env={**os.environ, leftovers.VARIABLE: self._mark,
                                             **(env or {})})
+        log_size, last_output = 0, time.monotonic()
         try:
             while process.poll() is None:
-                if self.elapsed_s() > self._limit_s:
-                    raise StageError(f"still running after {self._limit_s:.0f} s, stopped")
+                if (size := self.log_path.stat().st_size) != log_size:
+                    log_size, last_output = size, time.monotonic()
+                elif time.monotonic() - last_output > self._run.silence_limit_s:
+                    raise StageError(f"'{' '.join(words[:3])}' printed nothing for"
+                                     f" {self._run.silence_limit_s:.0f} s, and was stopped")
                 if self._run.stopping.is_set():
                     raise StageError("interrupted")
                 poll()
@@ -209,10 +216,10 @@ class Stage:
                            "PYTHONUNBUFFERED": "1", **(env or {})}, count)
         self._check_outcome("pytest", status, before)
 
-    def lint(self, arguments: Arguments, prefix: Arguments = ()) -> None:
-        """Runs tools/lint/run, behind the command `prefix`, and counts its checks."""
+    def lint(self, arguments: Arguments) -> None:
+        """Runs tools/lint/run, and counts its checks."""
         log = GrowingFile(self.log_path)
         before = self.counts.total
-        status = self.run([*prefix, "tools/lint/run", *arguments],
+        status = self.run(["tools/lint/run", *arguments],
                           poll=lambda: results.count_lint_results(log.new_text(), self.counts))
         self._check_outcome("tools/lint/run", status, before)

@@ -18,9 +18,8 @@ SANITIZER_ENV = {
     # GLib 2.74 hands blocks from thread to thread; malloc() does so where sanitizers see it.
     "G_SLICE": "always-malloc",
 }
-# Linux shares the processors among sessions first, where autogroups are turned on.
-LOWEST_PRIORITY = ["sh", "-c", '(echo 19 >/proc/self/autogroup) 2>/dev/null; exec nice -n 19 "$@"',
-                   "nicely"]
+# The latest release, 0.4.0. All of its files have passed `analysis-full`.
+ANALYZED = "975229a6e6438f2a53a55d13a092f9292a1cccf9"
 NOT_FULL = ["-m", "not full"]
 OUTAGES = "tests/ceph/test_outages.py"
 STARTS_THREADS = re.compile(r"g_thread_new|msk_task_start|msk_worker_new|msk_http_server_")
@@ -34,9 +33,11 @@ def build_plain(stage: Stage) -> pathlib.Path:
 
 
 def build_asan(stage: Stage) -> pathlib.Path:
-    """The build by clang: its warnings are errors too, and its UBSan sees more than GCC's."""
+    """The build by clang: its warnings are errors too, and its UBSan sees more than GCC's.
+    Each of its 200 programs has the sanitizers linked in, which lld does in a fraction of the time.
+    """
     return stage.build("build-asan", [*SANITIZER_OPTIONS, "-Db_sanitize=address,undefined",
-                                      "-Db_lundef=false"], {"CC": "clang"})
+                                      "-Db_lundef=false"], {"CC": "clang", "CC_LD": "lld"})
 
 
 def build_tsan(stage: Stage, *targets: str) -> pathlib.Path:
@@ -58,22 +59,28 @@ def analyze(stage: Stage, *options: str) -> None:
     """Runs the self-test of all lint checks, and then the slow checks."""
     build = build_plain(stage)
     stage.meson(build, ["--suite", "lint"])
-    stage.lint(["--build", build, *options, "analysis"], LOWEST_PRIORITY)
+    stage.lint(["--build", build, *options, "analysis"])
 
 
 def analysis(stage: Stage) -> None:
-    """clang-tidy, cppcheck and the compiler's flags, for all files"""
-    analyze(stage, "--shallow")
+    """clang-tidy and cppcheck for the files that differ from the release; the compiler's flags"""
+    is_known = stage.run(["git", "cat-file", "-e", ANALYZED]) == 0  # not in a shallow clone
+    analyze(stage, "--shallow", *(["--since", ANALYZED] if is_known else []))
 
 
 def analysis_full(stage: Stage) -> None:
-    """the same, and clang-tidy's analyzer follows as many paths as by default"""
+    """the same for all files, and clang-tidy's analyzer follows as many paths as by default"""
     analyze(stage)
 
 
 def unit(stage: Stage) -> None:
     """unit tests and the simulator"""
     stage.meson(build_plain(stage), ["--suite", "unit"])
+
+
+def unit_full(stage: Stage) -> None:
+    """the same, and the scenarios to their full length, although they have settled"""
+    stage.meson(build_plain(stage), ["--suite", "unit", "--suite", "full-length"])
 
 
 def contract(stage: Stage) -> None:
@@ -92,10 +99,11 @@ def fuzz(stage: Stage) -> None:
 
 
 def asan(stage: Stage) -> None:
-    """unit tests, random histories and one short file of scenarios, under ASan and UBSan"""
+    """unit tests, 40 random histories and one short file of scenarios, under ASan and UBSan"""
     build = build_asan(stage)
     stage.meson(build, ["--suite", "unit", "--no-suite", "simulator"], SANITIZER_ENV)
-    stage.meson(build, ["histories", "libvirt-histories", "scenarios-operator_edits"],
+    stage.meson(build, ["scenarios-operator-nova_edits"], SANITIZER_ENV)
+    stage.meson(build, ["--test-args=--histories=20", "histories", "libvirt-histories"],
                 SANITIZER_ENV)
 
 
@@ -106,17 +114,17 @@ def functional(stage: Stage) -> None:
 
 
 def functional_plain(stage: Stage) -> None:
-    """the functional tests that need a build without sanitizers: demo, upgrades, memory"""
+    """the functional tests that need a build without sanitizers: upgrades, memory, tools"""
     stage.pytest(build_plain(stage), ["-m", "not full and plain_build", "tests/functional"])
 
 
 def functional_full(stage: Stage) -> None:
-    """all functional tests, without sanitizers"""
-    stage.pytest(build_plain(stage), ["tests/functional"])
+    """the same, with the cases marked `full`"""
+    stage.pytest(build_plain(stage), ["-m", "plain_build", "tests/functional"])
 
 
 def asan_full(stage: Stage) -> None:
-    """all unit, contract and functional tests and the simulator, under ASan and UBSan"""
+    """all unit and contract tests, the simulator and the other functional tests, under ASan"""
     build = build_asan(stage)
     stage.meson(build, ["--suite", "unit"], SANITIZER_ENV)
     stage.pytest(build, ["-m", "not plain_build", "tests/contract", "tests/functional"],
@@ -136,20 +144,19 @@ def tsan(stage: Stage) -> None:
 
 
 def tsan_full(stage: Stage) -> None:
-    """all unit tests, and all functional tests of programs with threads, under TSan"""
+    """all unit tests, and the cases marked `threads`, under TSan"""
     build = build_tsan(stage)
     stage.meson(build, ["--suite", "unit"], SANITIZER_ENV)
-    stage.pytest(build, ["-m", "not plain_build and not one_thread", "tests/contract",
-                         "tests/functional"], SANITIZER_ENV)
+    stage.pytest(build, ["-m", "threads", "tests/functional"], SANITIZER_ENV)
 
 
 def cloud(stage: Stage) -> None:
-    """real MariaDB, RabbitMQ, Keystone, Nova, and Debian's Python services"""
+    """real MariaDB, Galera, RabbitMQ and Keystone"""
     stage.pytest(build_plain(stage), [*NOT_FULL, "tests/cloud"])
 
 
 def cloud_full(stage: Stage) -> None:
-    """the same, with the cases marked `full`"""
+    """the same, and Nova, Debian's Python services, MySQL, Consul and Kubernetes"""
     stage.pytest(build_plain(stage), ["tests/cloud"])
 
 
@@ -174,8 +181,9 @@ def chain_full(stage: Stage) -> None:
 
 
 def chain_installed(stage: Stage) -> None:
-    """the same with this machine's OpenStack, which is Nova 26 on Debian 12"""
-    stage.pytest(build_plain(stage), ["-m", "not current_openstack", "tests/chain"],
+    """the stage chain and the cases marked `each_nova`, with this machine's OpenStack"""
+    stage.pytest(build_plain(stage),
+                 ["-m", "(not full or each_nova) and not current_openstack", "tests/chain"],
                  {"MSK_OPENSTACK": "installed"}, workers=0)
 
 
@@ -192,6 +200,16 @@ def storage(stage: Stage) -> None:
 def neutron(stage: Stage) -> None:
     """the chain with Neutron and Open vSwitch"""
     stage.pytest(build_plain(stage), ["tests/neutron"], workers=0)
+
+
+def bare(stage: Stage) -> None:
+    """`make demo` on a Debian that has only make and git"""
+    stage.pytest(build_plain(stage), [*NOT_FULL, "tests/bare"], workers=0)
+
+
+def bare_full(stage: Stage) -> None:
+    """the same on Debian 12 and 13, and `make quick`, `make install` and `make docs-site`"""
+    stage.pytest(build_plain(stage), ["tests/bare"], workers=0)
 
 
 # The next stages share one build of the Debian packages, which the first of them makes.
@@ -233,53 +251,56 @@ CHAIN = f"{GUESTS} cloud cluster chain"
 IMAGE = f"{GUESTS} cluster packages container"
 
 STAGES = {
-    "lint-changed": Plan(lint_changed, 3600, LINT),
-    "style": Plan(style, 900, LINT),
-    "analysis": Plan(analysis, 5000, LINT, in_background=True),
-    "analysis-full": Plan(analysis_full, 14400, LINT, in_background=True),
-    "unit": Plan(unit, 1800, TEST),
-    "contract": Plan(contract, 1800, TEST),
-    "model": Plan(model, 1800, TEST),
-    "fuzz": Plan(fuzz, 1800, TEST),
-    "asan": Plan(asan, 1800, TEST),
-    "asan-full": Plan(asan_full, 10800, GUESTS),
-    "tsan": Plan(tsan, 1800, GUESTS),
-    "tsan-full": Plan(tsan_full, 7200, GUESTS),
-    "functional": Plan(functional, 2400, GUESTS),
-    "functional-plain": Plan(functional_plain, 2400, GUESTS, "grafana"),
-    "functional-full": Plan(functional_full, 5400, GUESTS, "grafana"),
-    "cloud": Plan(cloud, 3600, f"{TEST} cloud", "consul kubernetes mysql9"),
+    "lint-changed": Plan(lint_changed, LINT),
+    "style": Plan(style, LINT, in_background=True),
+    "analysis": Plan(analysis, LINT, in_background=True),
+    "analysis-full": Plan(analysis_full, LINT, in_background=True),
+    "unit": Plan(unit, TEST, in_background=True),
+    "unit-full": Plan(unit_full, TEST, in_background=True),
+    "contract": Plan(contract, TEST),
+    "model": Plan(model, TEST),
+    "fuzz": Plan(fuzz, TEST, in_background=True),
+    "asan": Plan(asan, TEST, in_background=True),
+    "asan-full": Plan(asan_full, GUESTS),
+    "tsan": Plan(tsan, GUESTS, in_background=True),
+    "tsan-full": Plan(tsan_full, GUESTS),
+    "functional": Plan(functional, GUESTS),
+    "functional-plain": Plan(functional_plain, GUESTS),
+    "functional-full": Plan(functional_full, GUESTS, "grafana"),
+    "cloud": Plan(cloud, f"{TEST} cloud"),
     # It has up to three clouds at a time. Beside it, the Nova of a chain takes 40 s for a start.
-    "cloud-full": Plan(cloud_full, 7200, f"{TEST} cloud chain", "consul kubernetes mysql8 mysql9",
+    "cloud-full": Plan(cloud_full, f"{TEST} cloud chain", "consul kubernetes mysql8 mysql9",
                        runs_alone=True),
-    "cluster": Plan(cluster, 1800, f"{TEST} cluster"),
+    "cluster": Plan(cluster, f"{TEST} cluster"),
     # Its machines with a watchdog have a high priority, and take a core each.
-    "cluster-full": Plan(cluster_full, 5400, f"{TEST} cluster bench", runs_alone=True),
-    "chain": Plan(chain, 3600, CHAIN),
+    "cluster-full": Plan(cluster_full, f"{TEST} cluster bench", runs_alone=True),
+    "chain": Plan(chain, CHAIN),
     # The matrix of these two runs many instances at once. Beside another stage, Nova needs over
     # 20 s for a start, and a recovery that has to repeat its start reaches its time limit.
-    "chain-full": Plan(chain_full, 10800, CHAIN, runs_alone=True),
-    "chain-installed": Plan(chain_installed, 10800, CHAIN, runs_alone=True),
-    "ceph": Plan(ceph, 5400, CHAIN),
-    "storage": Plan(storage, 7200, CHAIN),
-    "neutron": Plan(neutron, 3600, CHAIN),
-    "role": Plan(role, 3600, f"{TEST} role"),
-    "role-full": Plan(role_full, 10800, f"{TEST} role"),
-    "packages": Plan(packages, 2400, f"{TEST} packages"),
-    "packages-full": Plan(packages_full, 7200, f"{TEST} packages"),
-    "image": Plan(image, 2400, IMAGE),
-    "image-full": Plan(image_full, 5400, IMAGE),
+    "chain-full": Plan(chain_full, CHAIN, runs_alone=True),
+    "chain-installed": Plan(chain_installed, CHAIN, runs_alone=True),
+    "ceph": Plan(ceph, CHAIN),
+    "storage": Plan(storage, CHAIN),
+    "neutron": Plan(neutron, CHAIN),
+    "bare": Plan(bare, f"{TEST} bare"),
+    "bare-full": Plan(bare_full, f"{TEST} bare"),
+    "role": Plan(role, f"{TEST} role"),
+    "role-full": Plan(role_full, f"{TEST} role"),
+    "packages": Plan(packages, f"{TEST} packages"),
+    "packages-full": Plan(packages_full, f"{TEST} packages"),
+    "image": Plan(image, IMAGE),
+    "image-full": Plan(image_full, IMAGE),
 }
 
-# Stages begin in this order: the cheap ones, for an early answer, and then the longest first, so
-# that none of them runs alone at the end.
+# Stages begin in this order: in the background the cheap ones first, for an early answer; otherwise
+# the longest first, so that none of them runs alone at the end.
 GROUPS = {
     "quick": ["lint-changed", "unit", "contract"],
-    "check": ["style", "analysis", "unit", "contract", "model", "fuzz", "asan",
-              "role", "cloud", "functional", "chain", "functional-plain", "packages", "image",
-              "cluster", "tsan"],
-    "full": ["style", "analysis-full", "unit", "contract", "model", "fuzz",
+    "check": ["style", "analysis", "unit", "asan", "fuzz", "tsan",
+              "role", "chain", "functional", "bare", "cloud", "functional-plain", "cluster",
+              "packages", "contract"],
+    "full": ["style", "unit-full", "fuzz", "analysis-full", "contract", "model",
              "role-full", "functional-full", "cloud-full", "chain-full", "chain-installed",
              "storage", "ceph", "neutron", "cluster-full", "asan-full", "packages-full",
-             "image-full", "tsan-full"],
+             "bare-full", "image-full", "tsan-full"],
 }

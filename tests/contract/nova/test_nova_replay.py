@@ -13,8 +13,6 @@ from fakes.fault_server import Answer
 from fakes.nova import ModelNova
 from kit.product.nova_driver import Driver
 
-pytestmark = pytest.mark.one_thread  # one request after the other
-
 HERE = pathlib.Path(__file__).parent
 UUID = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}")
 FLOOR = 53

@@ -10,8 +10,6 @@ import urllib.parse
 
 import pytest
 
-pytestmark = pytest.mark.one_thread
-
 webob = pytest.importorskip("webob", reason="needs the package python3-webob")
 auth_token = pytest.importorskip("keystonemiddleware.auth_token",
                                  reason="needs the package python3-keystonemiddleware")

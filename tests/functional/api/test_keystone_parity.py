@@ -5,8 +5,6 @@ import random
 
 import pytest
 
-pytestmark = pytest.mark.one_thread
-
 pytest.importorskip("keystonemiddleware", reason="needs the package python3-keystonemiddleware")
 
 from keystoneauth1 import exceptions, loading, session

@@ -14,8 +14,6 @@ from oslo_middleware.healthcheck import opts as health_opts
 
 from kit.services import Services
 
-pytestmark = pytest.mark.one_thread  # one request after the other
-
 SEED = 20260101
 PATIENCE = 60
 HORIZON, OTHER = "https://horizon.example.com", "http://127.0.0.1:8080"
@@ -97,6 +95,7 @@ def told(headers):
             if name.lower().startswith("access-control-") or name.lower() == "vary"}
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("case", CORS_CASES)
 def test_cors(case):
     options = CORS_CASES[case]
@@ -171,6 +170,7 @@ def real_base(enabled, scheme_header, headers, port):
     return seen[0]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("enabled, scheme_header", [
     (False, None), (True, None), (False, "HTTP_X_FORWARDED_PROTO"), (True, "HTTP_X_OTHER")])
 def test_proxy_headers(enabled, scheme_header):
@@ -255,6 +255,7 @@ def comparable(body):
     return json.loads(body)["reasons"] if body.startswith("{") else body
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("detailed", [False, True])
 @pytest.mark.parametrize("backends", [["disable_by_file"], ["disable_by_files_ports"],
                                       ["disable_by_file", "disable_by_files_ports"]])

@@ -12,7 +12,6 @@ from kit.product.nova_driver import Driver
 from kit.servers.pki import Authority
 from kit.services import Services
 
-pytestmark = pytest.mark.one_thread
 GUEST = "6d1ec2b4-4d0b-4b3c-8b1e-000000000001"
 
 

@@ -8,8 +8,6 @@ import pytest
 
 from kit.services import program, write_config
 
-pytestmark = pytest.mark.one_thread
-
 
 def run(name, *arguments):
     return subprocess.run([program(name), *map(str, arguments)], text=True, capture_output=True,

@@ -39,7 +39,7 @@ def wait_for(site, name, state, waits_for=None):
         host = host_of(site, name)
         return host if (host["state"], host["waits_for"]) == (state, waits_for) else None
 
-    return wait_until(look, 90, f"{name} to be {state} and wait for {waits_for}", 0.3)
+    return wait_until(look, 90, f"{name} to be {state} and wait for {waits_for}")
 
 
 def refused(site, line):
@@ -180,7 +180,6 @@ def test_options_for_host_failures_take_effect_on_reload():
         assert nova.evacuations(guest) == [] and host_of(site, "cmp1")["state"] == "in_service"
 
 
-@pytest.mark.one_thread
 def test_bad_input_is_named_and_changes_nothing():
     with ModelNova(("cmp1.a", "cmp1.b", "cmp2")) as nova, Site(nova) as site:
         site.segment_of("auto", "cmp1.a", "cmp1.b", "cmp2", name="rack1")

@@ -11,8 +11,6 @@ import pytest
 
 from kit.services import program, write_config
 
-pytestmark = pytest.mark.one_thread
-
 EX_USAGE = 2  # as Python's argparse
 NEWEST = "13adff5efb9a"
 
@@ -67,6 +65,7 @@ def test_syncs_at_the_same_time_agree(manage):
             path.unlink()
 
 
+@pytest.mark.full
 def test_a_killed_sync_is_finished_by_the_next(manage):
     """kill -9 at random moments: a step is applied whole or not at all."""
     choose = random.Random(42)

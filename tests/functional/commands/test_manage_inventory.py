@@ -13,8 +13,6 @@ from kit.host import ROOT
 from kit.product.recovery_site import Reports, Site
 from kit.services import Services, program
 
-pytestmark = pytest.mark.one_thread
-
 COMPLETION = ROOT / "deploy/completion/program.bash.in"
 HOSTS = ("cmp1.a", "cmp1.b", "cmp2.a")
 VARYING = re.compile(r"[0-9a-f]{8}-[0-9a-f-]{27}|\d{4}-\d\d-\d\dT[\d:]+Z")

@@ -15,8 +15,6 @@ from kit.product.doctor import doctor, one, run_doctor
 from kit.product.recovery_site import Site
 from kit.services import Services, program
 
-pytestmark = pytest.mark.one_thread
-
 TWO_NODE = "runtime.votequorum.two_node"
 # The doctor only checks that the watchdog is a character device; it never opens it.
 WATCHDOG = {"watchdog_s": 14, "remotes": (),

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """masakari-status doctor on plain KVM hosts. tests/packages/test_kvm_page.py has hosts with systemd
 and Galera, on which it finds nothing wrong."""
-import pytest
-
 from kit.host import wait_until
 from kit.kvm import guest
 from kit.kvm.kvm_hosts import KvmHosts
@@ -10,8 +8,6 @@ from kit.kvm.placements import guest_known
 from kit.product.doctor import doctor, one
 from kit.servers import pki
 from kit.services import program, write_config
-
-pytestmark = pytest.mark.one_thread
 
 GUESTS = "/etc/default/libvirt-guests"
 QEMU = "/etc/libvirt/qemu.conf"

@@ -13,8 +13,6 @@ from kit.host import wait_until
 from kit.product.doctor import doctor, one
 from kit.product.recovery_site import Site, site_with
 
-pytestmark = pytest.mark.one_thread
-
 HOSTILE = "web; remedy: touch RAN\x1b[2J\x9b\u202e"
 QUOTED = "'web; remedy: touch RAN [2J  '"
 
@@ -96,7 +94,7 @@ def test_recoveries_are_steered_by_name():
 
         nova.hosts["cmp2"].enabled = True
         done(site.services, "recovery retry cmp1")
-        wait_until(lambda: host_of(site, "cmp1")["state"] == "down", 90, "the evacuation", 0.3)
+        wait_until(lambda: host_of(site, "cmp1")["state"] == "down", 90, "the evacuation")
         assert "no recovery of it" in refused(site, "recovery retry cmp1")
 
 
@@ -114,7 +112,7 @@ def test_the_advice_for_a_paused_segment_ends_no_other_pause():
         nova.kill_host("cmp1", ago_s=90)
         site.engine()
         site.report()
-        wait_until(lambda: host_of(site, "cmp1")["waits_for"], 60, "the gate", 0.3)
+        wait_until(lambda: host_of(site, "cmp1")["waits_for"], 60, "the gate")
         command = "masakari-manage recovery resume --segment rack1"
         assert command in status(site, "report", "--format", "text").stdout
         one(doctor(site.services)[1], "PROBLEM", "recoveries", command)

@@ -6,8 +6,6 @@ from fakes.nova import Migration, ModelNova, Refusal
 from kit.product.doctor import doctor, one
 from kit.product.recovery_site import Site
 
-pytestmark = pytest.mark.one_thread
-
 RULE = "os_compute_api:"
 
 

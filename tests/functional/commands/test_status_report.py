@@ -19,7 +19,7 @@ from kit.product.browser import Browser
 from kit.product.recovery_site import HOST_BACK, Site, site_with
 from kit.services import program
 
-pytestmark = [pytest.mark.one_thread, pytest.mark.xdist_group("browser")]
+pytestmark = pytest.mark.xdist_group("browser")
 
 HOSTILE = "</script><b>x</b>\"'&<img src=x onerror=document.title='run'>"
 TEXTS = "return [...document.querySelectorAll(arguments[0])].map(each => each.textContent.trim())"
@@ -236,7 +236,7 @@ def test_the_reboot_of_a_drained_host_is_no_failure():
         nova.kill_host("cmp1", ago_s=90)
         with pytest.raises(KitError, match="409.*under maintenance"):
             site.report()
-        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 60, "cmp1 to be missing", 0.3)
+        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 60, "cmp1 to be missing")
         assert failures(site) == {}
 
         nova.boot("cmp1", "forced-there")

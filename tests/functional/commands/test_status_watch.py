@@ -20,8 +20,6 @@ from kit.host import KitError, wait_until
 from kit.product.recovery_site import site_with
 from kit.services import program
 
-pytestmark = pytest.mark.one_thread
-
 
 class Watcher:
     """The command, and what it has written."""
@@ -164,7 +162,7 @@ def test_an_empty_host_that_is_off_for_its_maintenance_is_no_failure():
         site.services.manage("host", "maintenance", "cmp1", "on")
         with pytest.raises(KitError, match="409.*under maintenance"):
             site.report()
-        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 60, "cmp1 to be missing", 0.3)
+        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 60, "cmp1 to be missing")
         with terminal(site) as watcher:
             assert all("No failure is on record" in frame for frame in frames(watcher, 3))
 

@@ -152,6 +152,7 @@ def counted(metrics, line):
     return int((page.split("\n" + line)[1:] or ["0"])[0].split()[0])
 
 
+@pytest.mark.full
 def test_a_recovery_is_in_the_metrics(calm):
     uuid = calm.guest("counted")
     calm.host.kill_guest("counted")
@@ -164,6 +165,7 @@ def test_a_recovery_is_in_the_metrics(calm):
         wait_until(lambda line=line: counted(metrics, line) >= 1, 60, f"a count in {line}")
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("ha", ["False", "no", None])
 def test_a_guest_that_is_not_enabled_stays_off(calm, ha):
     name = f"plain-{ha}"
@@ -177,6 +179,7 @@ def test_a_guest_that_is_not_enabled_stays_off(calm, ha):
     assert calm.n_starts(name) == 1
 
 
+@pytest.mark.full
 def test_a_paused_guest_is_ignored(calm):
     uuid = calm.guest("paused")
     calm.host.virsh("suspend", "paused")
@@ -246,6 +249,7 @@ def test_a_process_is_not_recovered_and_says_so(calm):
     assert "Processes are not recovered with compute_driver libvirt" in ended["message"]
 
 
+@pytest.mark.full
 def test_a_disabled_segment_is_ignored(site):
     site.api()
     uuid = site.guest("fw")
@@ -259,6 +263,7 @@ def test_a_disabled_segment_is_ignored(site):
     assert site.state("fw") == "shut off"
 
 
+@pytest.mark.full
 def test_a_lost_wake_up_costs_a_poll_interval(site):
     elsewhere = site.services.dir / "elsewhere"
     elsewhere.mkdir()
@@ -273,6 +278,7 @@ def test_a_lost_wake_up_costs_a_poll_interval(site):
     assert site.state("fw") == "running"
 
 
+@pytest.mark.full
 def test_libvirtd_away_for_a_while(site):
     site.api()
     engine = site.engine()
@@ -310,6 +316,7 @@ def test_what_its_owner_did_while_no_engine_ran_stands(site):
     assert site.n_starts("fw") == 2
 
 
+@pytest.mark.full
 def test_a_guest_that_was_defined_anew_is_another_one(site):
     disk = site.host.dir / "disk.img"
     disk.write_bytes(bytes(1 << 20))
@@ -435,6 +442,7 @@ def test_the_engine_dies_between_an_order_and_its_records(site, event, moment):
     assert site.n_starts("fw") == 2
 
 
+@pytest.mark.full
 def test_a_death_while_libvirt_is_stalled(site):
     """libvirt calls it running for a moment after it goes on."""
     site.api()
@@ -469,6 +477,7 @@ def test_a_stopping_engine_hands_its_work_on(site):
     assert site.n_starts("fw") == 2
 
 
+@pytest.mark.full
 def test_two_engines_share_the_work(site):
     site.api()
     engines = [site.engine(), site.engine()]
@@ -523,6 +532,7 @@ def hang_between_writes(engine, path):
     wait_until(hung, 60, "the engine to hang between two writes")
 
 
+@pytest.mark.full
 def test_a_sleeping_engine_finds_its_work_taken(site):
     """An engine that is stopped longer than its lease drops what it had, and starts anew."""
     site.api()
@@ -598,6 +608,7 @@ def test_a_clock_that_jumps_kills_no_engine(site, step):
     assert "has expired: other engines" not in "".join(logs)
 
 
+@pytest.mark.full
 def test_a_locked_database_is_waited_for(site):
     site.api()
     engine = site.engine()

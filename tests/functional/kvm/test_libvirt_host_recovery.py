@@ -73,9 +73,10 @@ def test_without_proof_nothing_moves():
         assert site.end(site.report("h1", fenced=True))["status"] == "ignored"
         assert site.where("guest") == {}  # the cancellation holds, and the proof is kept
         site.services.manage(*host_of(site, "h1")["command"].split()[1:])  # recovery retry
-        wait_until(lambda: list(site.where("guest").values()) == ["running"], 90, "the guest", 0.2)
+        wait_until(lambda: list(site.where("guest").values()) == ["running"], 90, "the guest")
 
 
+@pytest.mark.full
 def test_another_report_has_the_proof():
     """As where Python monitors, which do not wait for fencing, run beside ours."""
     with KvmHosts(fencing=False) as site:
@@ -91,6 +92,7 @@ def test_another_report_has_the_proof():
         assert site.n_starts("guest") == 1
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("word", [
     pytest.param("is being evacuated", marks=pytest.mark.full),
     pytest.param("Instances to be evacuated", marks=pytest.mark.full), "is now on host"])
@@ -110,6 +112,7 @@ def test_another_engine_finishes_what_one_left(site, word):
         assert site.n_starts(name) == 1
 
 
+@pytest.mark.full
 def test_another_engine_waits_for_a_start_that_one_left(site):
     """It has not succeeded yet."""
     first = site.engine()
@@ -140,8 +143,8 @@ def test_a_host_that_boots_again_starts_nothing_that_lives_elsewhere(site):
     assert site.where("local") == {}
     new_home = next(iter(site.where("shared")))
     site.boot("h1")
-    wait_until(lambda: site.where("local") == {"h1": "running"}, 60, "the guest of h1", 0.1)
-    wait_until(lambda: site.where("shared") == {new_home: "running"}, 60, "one home", 0.1)
+    wait_until(lambda: site.where("local") == {"h1": "running"}, 60, "the guest of h1")
+    wait_until(lambda: site.where("shared") == {new_home: "running"}, 60, "one home")
 
 
 @pytest.mark.threads
@@ -158,6 +161,7 @@ def test_two_hosts_die_together(site):
     assert site.where("one") == site.where("two") == {"h3": "running"}
 
 
+@pytest.mark.full
 def test_a_host_is_taken_back_into_service(site):
     site.services.options["host_failure"] = {"auto_return": "true", "auto_return_after": 1,
                                              **ANY_NUMBER}
@@ -175,6 +179,7 @@ def test_a_host_is_taken_back_into_service(site):
     assert list(site.where("guest").values()) == ["running"]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize(("method", "away", "target"), [
     pytest.param("auto", (), "h2", marks=pytest.mark.full), ("reserved_host", (), "h3"),
     pytest.param("auto_priority", ("h2",), "h3", marks=pytest.mark.full),
@@ -196,6 +201,7 @@ def test_the_segment_says_where_guests_go(site, method, away, target):
     assert [host["name"] for _, host in told] == changed
 
 
+@pytest.mark.full
 def test_libvirt_gets_its_autostart_back(site):
     site.engine()
     site.guest("h1", "guest")
@@ -205,6 +211,7 @@ def test_libvirt_gets_its_autostart_back(site):
     wait_until(lambda: site.autostarts("h1") == ["guest"], 60, "autostart to be back")
 
 
+@pytest.mark.full
 def test_a_disk_that_is_still_locked_is_waited_for(site):
     """As NFS keeps the locks of a client that has died, until its lease is over."""
     engine = site.engine()

@@ -78,6 +78,7 @@ def test_an_instance_that_was_started_elsewhere_is_not_restarted(site, then):
                                    "h2": "running" if then == "runs" else "shut off"}
 
 
+@pytest.mark.full
 def test_an_old_copy_that_is_off_does_not_keep_an_instance_from_its_evacuation(site):
     engine = site.engine()
     uuid = site.guest("h2", "guest")
@@ -92,6 +93,7 @@ def test_an_old_copy_that_is_off_does_not_keep_an_instance_from_its_evacuation(s
     assert site.where("guest") == {"h2": "running"}
 
 
+@pytest.mark.full
 def test_a_transient_domain_survives_its_restart_after_io_errors(site):
     site.services.options["instance_failure"] = {"process_all_instances": "true"}
     site.engine()
@@ -102,6 +104,7 @@ def test_a_transient_domain_survives_its_restart_after_io_errors(site):
     assert (site.where("guest"), site.n_starts("guest")) == ({"h1": "running"}, 2)
 
 
+@pytest.mark.full
 def test_the_forecast_promises_a_transient_domain_no_restart_after_a_crash(site):
     site.services.options["instance_failure"] = {"process_all_instances": "true"}
     site.engine()
@@ -114,6 +117,7 @@ def test_the_forecast_promises_a_transient_domain_no_restart_after_a_crash(site)
     assert re.search(r"migrated +h2 +running +no .*its domain is transient", table)
 
 
+@pytest.mark.full
 def test_a_stop_counts_that_only_a_monitor_with_a_slow_clock_has_seen(site):
     engine = site.engine()
     uuid = site.guest("h1", "guest")
@@ -127,6 +131,7 @@ def test_a_stop_counts_that_only_a_monitor_with_a_slow_clock_has_seen(site):
     assert site.where("guest") == {"h2": "shut off"}
 
 
+@pytest.mark.full
 def test_a_monitors_list_does_not_start_what_its_owner_has_stopped(site):
     site.engine()
     uuid = site.guest("h1", "guest", start=False)
@@ -157,6 +162,7 @@ def test_a_host_that_is_added_to_another_segment_is_cleaned(site):
     assert (site.where("moved"), site.where("deleted")) == ({"h2": "running"}, {})
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("how", ["renamed", pytest.param("added again", marks=pytest.mark.full)])
 def test_a_dead_host_keeps_its_instances(site, how):
     uris = site.services.options["libvirt"]
@@ -174,6 +180,7 @@ def test_a_dead_host_keeps_its_instances(site, how):
     assert site.where("guest") == {"h2": "running"}
 
 
+@pytest.mark.full
 def test_a_stopped_libvirtd_blocks_no_evacuation():
     with KvmHosts() as site:
         engine = site.engine()
@@ -189,6 +196,7 @@ def test_a_stopped_libvirtd_blocks_no_evacuation():
         assert engine.log.read_text().count("Host h3 is not fully protected") == 1
 
 
+@pytest.mark.full
 def test_a_host_that_may_have_received_an_instance_is_named():
     """No engine has seen the migration, and then both hosts fall silent."""
     with KvmHosts() as site:
@@ -206,9 +214,10 @@ def test_a_host_that_may_have_received_an_instance_is_named():
         assert site.where("guest") == {}
         site.crash("h3")
         site.services.manage("host", "confirm-off", "h3", "--yes")
-        wait_until(lambda: site.where("guest") == {"h2": "running"}, 120, "the guest on h2", 0.2)
+        wait_until(lambda: site.where("guest") == {"h2": "running"}, 120, "the guest on h2")
 
 
+@pytest.mark.full
 def test_a_silent_host_can_be_put_on_maintenance_during_the_evacuation():
     with KvmHosts() as site:
         engine = site.engine()
@@ -242,6 +251,7 @@ def test_a_host_without_statistics_is_recorded_and_named(tmp_path):
         one(doctor(services)[1], "PROBLEM", "inventory", "host h1", "free memory cannot be read")
 
 
+@pytest.mark.full
 def test_a_give_up_does_not_outlast_the_next_start():
     """No monitor reports that the host is back, so its first notification still stands."""
     with KvmHosts(("h1", "h2")) as site:
@@ -255,14 +265,15 @@ def test_a_give_up_does_not_outlast_the_next_start():
         manage("instance", "give-up", "a")
         manage("host", "maintenance", "h2", "off")
         site.boot("h1", uptime_s=20)
-        wait_until(lambda: "returning" in site.status("hosts"), 60, "the boot", 0.5)
+        wait_until(lambda: "returning" in site.status("hosts"), 60, "the boot")
         manage("host", "return", "h1")
         manage("instance", "start", "a")
         site.crash("h1")
         manage("host", "confirm-off", "h1", "--yes")
-        wait_until(lambda: site.where("a") == {"h2": "running"}, 60, "the evacuation", 0.2)
+        wait_until(lambda: site.where("a") == {"h2": "running"}, 60, "the evacuation")
 
 
+@pytest.mark.full
 def test_a_stop_during_an_outage_counts_once_the_host_has_booted():
     with KvmHosts(("h1", "h2")) as site:
         site.engine()
@@ -280,6 +291,7 @@ def is_saved(site, host):
     return "guest" in site.hosts[host].virsh("list", "--all", "--name", "--with-managed-save")
 
 
+@pytest.mark.full
 def test_saved_memory_is_removed_once_the_instance_runs_elsewhere(site):
     site.engine()
     uuid = site.guest("h1", "guest")
@@ -290,6 +302,7 @@ def test_saved_memory_is_removed_once_the_instance_runs_elsewhere(site):
     wait_until(lambda: not is_saved(site, "h1"), 60, "the image to be removed", 0.2)
 
 
+@pytest.mark.full
 def test_an_evacuation_loads_no_memory_that_was_saved_on_its_target(site):
     site.engine()
     uuid = site.guest("h1", "guest")
@@ -305,7 +318,7 @@ def test_an_evacuation_loads_no_memory_that_was_saved_on_its_target(site):
     site.hosts["h1"].libvirtd()
     assert is_saved(site, "h1")
     site.report("h2")
-    wait_until(lambda: site.where("guest") == {"h1": "running"}, 200, "the evacuation", 0.2)
+    wait_until(lambda: site.where("guest") == {"h1": "running"}, 200, "the evacuation")
     assert "(booted)" in site.hosts["h1"].virsh("domstate", "--reason", "guest")
 
 
@@ -313,7 +326,7 @@ def test_a_crash_without_a_recovery_is_shown_until_the_instance_is_stopped(site)
     site.engine()
     site.guest("h1", "guest")
     site.hosts["h1"].kill_guest("guest")
-    wait_until(lambda: "DOWN NOW: it has crashed" in site.status("instances"), 60, "the crash", 0.2)
+    wait_until(lambda: "DOWN NOW: it has crashed" in site.status("instances"), 60, "the crash")
     assert site.status("hosts").startswith("1 instance")
     host, = json.loads(site.status("hosts", "h1", "--json"))["hosts"]
     assert [(one["name"], one["state"]) for one in host["down"]] == [("guest", "crashed")]

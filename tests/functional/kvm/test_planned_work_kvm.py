@@ -91,7 +91,7 @@ def test_a_host_dies_during_a_migration(victim, survivor):
         else:
             assert site.disks[0].writer() == writer
         wait_until(lambda: "on" in site.agents.verbs(), 60, "the power-on")
-        wait_until(lambda: "failed     drain of host h1" in site.status("work"), 90, "the end", 0.5)
+        wait_until(lambda: "failed     drain of host h1" in site.status("work"), 90, "the end")
         assert site.agents.verbs().count("on") == 1
 
 
@@ -148,7 +148,7 @@ def test_a_rolling_reboot(tmp_path):
 def begin_stop(site, line):
     """Returns once the guest was asked to shut down, which these guests ignore."""
     done(site.services, f"{line} --no-wait")
-    wait_until(lambda: "ongoing" in site.status("work", "--json"), 60, "the request", 0.2)
+    wait_until(lambda: "ongoing" in site.status("work", "--json"), 60, "the request")
 
 
 def test_a_move_back_starts_a_transient_instance_that_the_drain_has_stopped_and_only_that():
@@ -176,6 +176,7 @@ def test_a_move_back_starts_a_transient_instance_that_the_drain_has_stopped_and_
         assert "no instance has to move back" in refusal(site, "host return h1 --move-back")
 
 
+@pytest.mark.full
 def test_a_host_dies_while_one_instance_is_being_stopped_and_another_has_crashed():
     with KvmHosts(("h1", "h2"), nfs=True) as site:
         site.engine()
@@ -199,7 +200,7 @@ def test_a_power_on_voids_the_proof_that_the_host_is_off():
         for line in ("host confirm-off h1 --yes", "host maintenance h1 on", "recovery resume",
                      "host power-on h1", "host maintenance h1 off"):
             done(site.services, line)
-        wait_until(lambda: site.where("a") == {"h2": "running"}, 60, "the evacuation", 0.2)
+        wait_until(lambda: site.where("a") == {"h2": "running"}, 60, "the evacuation")
         assert "off" in site.agents.verbs()
 
 
@@ -242,6 +243,7 @@ def test_the_next_engine_does_not_stop_an_instance_that_was_started_again():
         assert site.where("a") == {"h1": "running"}
 
 
+@pytest.mark.full
 def test_an_instance_is_protected_as_soon_as_its_start_is_complete():
     with KvmHosts(("h1", "h2"), nfs=True) as site:
         site.engine()

@@ -19,7 +19,7 @@ def fixture_site():
 
 
 def wait_place(site, name, place):
-    wait_until(lambda: site.where(name) == place, 90, f"{name} to be {place}", 0.1)
+    wait_until(lambda: site.where(name) == place, 90, f"{name} to be {place}")
 
 
 def recoveries(site):
@@ -28,6 +28,7 @@ def recoveries(site):
     return [one["payload"]["instance_uuid"] for one in sorted(own, key=lambda one: one["id"])]
 
 
+@pytest.mark.full
 def test_a_host_is_back_before_it_is_reported(site):
     site.engine()
     site.monitor("h1")
@@ -44,6 +45,7 @@ def test_a_host_is_back_before_it_is_reported(site):
     assert recoveries(site)[:2] == uuids[::-1]
 
 
+@pytest.mark.full
 def test_the_api_takes_a_crash_that_the_monitor_finds_late(site):
     monitor = site.monitor("h1")
     uuid = guest.new_uuid()
@@ -58,6 +60,7 @@ def test_the_api_takes_a_crash_that_the_monitor_finds_late(site):
     assert "started_at" in posted["payload"]
 
 
+@pytest.mark.full
 def test_an_unmarked_instance_stays_off_and_is_named(site):
     site.services.options["host_failure"] = {"evacuate_all_instances": "false"}
     engine = site.engine()
@@ -90,6 +93,7 @@ def test_the_site_loses_power_and_one_host_stays_off(site):
     assert site.where("retired") == {"h1": "shut off"}
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("then", ["boots", "stays off"])
 def test_an_orderly_shutdown_is_not_the_owners_wish(site, then):
     site.engine()
@@ -114,6 +118,7 @@ def test_an_orderly_shutdown_is_not_the_owners_wish(site, then):
     wait_place(site, "guest", {"h1" if then == "boots" else "h2": "running"})
 
 
+@pytest.mark.full
 def test_a_transient_domain_survives_a_reboot(site):
     site.engine()
     site.guest("h1", "guest")
@@ -123,6 +128,7 @@ def test_a_transient_domain_survives_a_reboot(site):
     wait_place(site, "guest", {"h1": "running"})
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("options", [(), ("--persistent", "--undefinesource")],
                          ids=["plain", "all"])
 def test_the_target_dies_just_after_a_migration(site, options):
@@ -137,6 +143,7 @@ def test_the_target_dies_just_after_a_migration(site, options):
     assert site.where("guest") == {"h1": "running"}
 
 
+@pytest.mark.full
 def test_two_hosts_die_with_members_of_one_group():
     """Only one host is left, so the member with the lower priority stays down."""
     with KvmHosts() as site:
@@ -157,6 +164,7 @@ def test_two_hosts_die_with_members_of_one_group():
         assert "group 'etcd'" in site.moves(low)["low"]["message"]
 
 
+@pytest.mark.full
 def test_a_drained_host_starts_nothing_at_its_boot(site):
     site.engine()
     uuid = site.guest("h1", "guest")

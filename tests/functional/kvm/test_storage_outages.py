@@ -62,7 +62,7 @@ def test_a_paused_guest_is_resumed(site):
     site.monitor("h1").wait_log("disk.qcow2: its file system is full")
     assert site.where("guest") == {"h1": "paused"}
     filler.unlink()
-    wait_until(lambda: site.where("guest") == {"h1": "running"}, 90, "the guest to go on", 0.1)
+    wait_until(lambda: site.where("guest") == {"h1": "running"}, 90, "the guest to go on")
     assert site.n_starts("guest") == 1
     wait_failed(site, 0)
 
@@ -168,9 +168,10 @@ def test_a_stop_ends_the_wait_and_a_start_renews_it(site):
     wait_failed(site, 1)
     filler.unlink()
     wait_failed(site, 0)
-    wait_until(lambda: site.where("guest") == {"h1": "running"}, 90, "the guest to go on", 0.1)
+    wait_until(lambda: site.where("guest") == {"h1": "running"}, 90, "the guest to go on")
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("is_home_silent", [False, pytest.param(True, marks=pytest.mark.full)])
 def test_a_paused_guest_that_was_started_elsewhere_is_ended(is_home_silent):
     with KvmHosts(("h1", "h2"), nfs=True) as site:
@@ -178,7 +179,7 @@ def test_a_paused_guest_that_was_started_elsewhere_is_ended(is_home_silent):
         engine = site.engine()
         site.monitor("h1")
         start_on_full_storage(site, "")
-        wait_until(lambda: "DOWN NOW" in site.status("instances"), 90, "the outage", 0.5)
+        wait_until(lambda: "DOWN NOW" in site.status("instances"), 90, "the outage")
         wait_until(lambda: site.sql("SELECT 1 FROM masakari_c_placements"), 60, "its record")
         site.hosts["h2"].run(["sh", "-ec", "mkdir -m777 /run/guest; qemu-img create -q -f qcow2 "
                               f"-b {site.dir}/shared/guest-base.img -F raw /run/guest/disk.qcow2"])

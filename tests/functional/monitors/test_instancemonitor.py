@@ -70,6 +70,7 @@ def test_a_killed_qemu_is_reported_once(it, host):
     wait_until(lambda: not it.spooled(), 60, "the spool to be empty")
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("number", [signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS])
 def test_a_crashed_qemu_is_reported(it, host, number):
     os.kill(host.qemu_pid("vm"), number)
@@ -78,6 +79,7 @@ def test_a_crashed_qemu_is_reported(it, host, number):
     assert it.events() == ["STOPPED_FAILED"]
 
 
+@pytest.mark.full
 def test_the_same_guest_twice_in_a_row(it, host):
     for count in (1, 2, 3):
         host.kill_guest("vm")
@@ -91,6 +93,7 @@ def test_the_same_guest_twice_in_a_row(it, host):
     assert times == sorted(set(times))
 
 
+@pytest.mark.full
 def test_many_guests_at_once(it, host):
     uuids = {}
     for i in range(5):
@@ -122,6 +125,7 @@ def test_destroying_a_stuck_qemu_is_no_failure(it, host):
     assert it.events() == ["STOPPED_DESTROYED"]
 
 
+@pytest.mark.full
 def test_sigterm_to_qemu_follows_libvirts_word(it, host):
     os.kill(host.qemu_pid("vm"), signal.SIGTERM)
     it.wait_posts(1)
@@ -138,6 +142,7 @@ def test_a_guest_that_powers_off_is_no_failure(it, host):
     assert it.life() == ["STOPPED_SHUTDOWN"]
 
 
+@pytest.mark.full
 def test_a_reset_is_reported_as_reboot_only(it, host):
     host.virsh("reset", "vm")
     it.wait_posts(1)
@@ -180,6 +185,7 @@ def test_a_panic_that_is_kept_is_reported(it, host):
     assert it.events(uuid) == ["CRASHED_PANICKED"]
 
 
+@pytest.mark.full
 def test_a_transient_guest(it, host):
     uuid = guest.new_uuid()
     file = host.dir / "transient.xml"
@@ -213,6 +219,7 @@ def test_a_transient_guest(it, host):
     assert it.events(uuid) == ["STOPPED_FAILED"] * 2
 
 
+@pytest.mark.full
 def test_a_report_that_the_disk_refuses_is_not_forgotten(it, host):
     """The report finds no room, the memory would: kill -9 must not lose both."""
     it.api.kill()
@@ -257,6 +264,7 @@ def test_libvirtd_restarted_between_deaths(it, host):
     assert it.events() == ["STOPPED_FAILED"] * 2
 
 
+@pytest.mark.full
 def test_a_death_while_libvirtd_is_stopped(it, host):
     host.libvirtd_process.stop()
     it.wait_log("the connection to libvirt ended")
@@ -330,6 +338,7 @@ def test_a_death_while_the_monitor_is_dead(it, host):
     assert it.events() == ["STOPPED_FAILED"]
 
 
+@pytest.mark.full
 def test_an_api_that_refuses_started_at_gets_the_death_without_it(it, host):
     it.monitor.kill()
     host.kill_guest("vm")
@@ -357,6 +366,7 @@ def test_a_panic_that_is_kept_while_the_monitor_is_dead(it, host):
     assert it.events(uuid) == ["CRASHED_PANICKED"]
 
 
+@pytest.mark.full
 def test_a_death_while_monitor_and_libvirtd_are_dead(it, host):
     it.monitor.stop()
     host.libvirtd_process.kill()
@@ -368,6 +378,7 @@ def test_a_death_while_monitor_and_libvirtd_are_dead(it, host):
     assert it.events() == ["STOPPED_FAILED"]
 
 
+@pytest.mark.full
 def test_an_order_while_the_monitor_is_dead(it, host):
     it.monitor.stop()
     host.virsh("destroy", "vm")
@@ -422,6 +433,7 @@ def test_started_anew_while_the_monitor_was_dead(it, host):
     assert it.events() == ["STOPPED_FAILED"]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("autostart, events", [(True, ["STOPPED_FAILED"]), (False, [])])
 def test_the_first_start_of_all(host, autostart, events):
     """Without a memory, only a crashed domain that is to run with the host is reported."""
@@ -488,6 +500,7 @@ def test_deaths_while_the_api_is_down(it, host):
     wait_until(lambda: not it.spooled(), 60, "the spool to be empty")
 
 
+@pytest.mark.full
 def test_a_late_report_of_a_guest_that_runs_again_is_not_posted(it, host):
     it.api.kill()
     host.kill_guest("vm")
@@ -524,6 +537,7 @@ def test_a_deferred_crash_is_dropped_when_the_owner_starts_and_stops_it(it, host
     assert it.life().count("STOPPED_FAILED") == 1
 
 
+@pytest.mark.full
 def test_a_conflict_is_not_posted_anew_once_it_runs(it, host):
     it.mode("409")
     host.kill_guest("vm")
@@ -538,6 +552,7 @@ def test_a_conflict_is_not_posted_anew_once_it_runs(it, host):
     assert not it.spooled()
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("delay_ms", [
     0, 6, *(pytest.param(delay, marks=pytest.mark.full) for delay in (2, 4, 10, 30))])
 def test_the_monitor_is_killed_around_a_death(it, host, delay_ms):

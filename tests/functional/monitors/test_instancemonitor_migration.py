@@ -81,6 +81,7 @@ def test_a_guest_that_arrived_is_reported_by_its_new_host_alone(pair):
     assert [watch.life() for watch in pair.watches] == [[], ["STOPPED_FAILED"]]
 
 
+@pytest.mark.full
 def test_a_cancelled_migration_is_no_failure(pair):
     virsh = pair.migrate(SLOW)
     pair.wait_incoming()
@@ -93,6 +94,7 @@ def test_a_cancelled_migration_is_no_failure(pair):
     assert pair.watches[0].life() == ["STOPPED_FAILED"]
 
 
+@pytest.mark.full
 def test_the_qemu_of_an_incoming_guest_is_killed(pair):
     virsh = pair.migrate(SLOW)
     pair.wait_incoming()

@@ -124,6 +124,7 @@ def test_a_guest_that_reboots_has_a_grace_period_until_its_agent_answers(it, sit
     it.wait_posts(1)
 
 
+@pytest.mark.full
 def test_a_guest_that_stops_its_agent_has_no_grace_period(it, site):
     """Operators test the monitor that way."""
     one = site[1][0]
@@ -173,6 +174,7 @@ def test_check_says_how_the_agents_are(it, site):
     assert f"two ({two.uuid}): its agent does not answer: " in done.stdout
 
 
+@pytest.mark.full
 def test_an_agent_that_sends_nonsense(it, site):
     one = site[1][0]
     answers(it, one)

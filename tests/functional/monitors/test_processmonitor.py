@@ -313,6 +313,7 @@ def test_check_prints_which_process_is_meant(place):
     assert place.runs("start2") == [] and not place.it.state.exists()
 
 
+@pytest.mark.full
 def test_a_command_that_talks_without_end(place):
     """It is ended, and the log has a little of what it said."""
     place.it.options["process"]["command_timeout"] = 5

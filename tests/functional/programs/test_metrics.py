@@ -182,6 +182,7 @@ def test_alerts_and_dashboard_name_metrics_and_labels_that_exist(it):
 
 
 @pytest.mark.plain_build
+@pytest.mark.full  # its programs come from conda-forge
 def test_the_dashboard_is_what_grafana_reads(tmp_path):
     """By the types of its makers; no Grafana server is in Debian or conda-forge."""
     node = programs.find("grafana", "node")

@@ -13,7 +13,6 @@ import time
 
 import pytest
 
-pytestmark = pytest.mark.one_thread
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 BUILD = pathlib.Path(os.environ.get("MSK_BUILD", ROOT / "build"))
 PROBE = BUILD / "tests/tools/program-probe"

@@ -22,8 +22,8 @@ def counted(counts):
 def _run(tmp_path):
     """Runs made-up stages in an empty tree; returns whether they passed, and the printed lines.
     The file `printed` appears with the first failure, so that a made-up test can wait for it."""
-    def run(limit_s=120, continues=False, **functions):
-        made, printed = Run(tmp_path), []
+    def run(silence_s=600, continues=False, **functions):
+        made, printed = Run(tmp_path, silence_s), []
 
         def say(*lines):
             printed.extend(lines)
@@ -31,7 +31,7 @@ def _run(tmp_path):
                 (tmp_path / "printed").touch()
 
         made.console.say = say
-        plans = {name: Plan(function, limit_s) for name, function in functions.items()}
+        plans = {name: Plan(function) for name, function in functions.items()}
         return run_stages(made, plans, continues), printed
 
     return run
@@ -170,16 +170,33 @@ def test_a_stage_that_cannot_run_is_a_failure(run):
     def passes(stage):
         stage.counts.passed += 1
 
-    passed, lines = run(limit_s=0.3, passes=passes, empty=lambda stage: None,
+    passed, lines = run(silence_s=0.3, passes=passes, empty=lambda stage: None,
                         breaks=lambda stage: stage.must(["sh", "-c", "exit 3"]),
                         absent=lambda stage: stage.must(["no-such-program"]),
                         hangs=lambda stage: stage.run(["sleep", "100"]))
     assert (passed, lines[-1]) == (False, "1 passed, 4 failed, 0 skipped")
 
 
+def test_a_slow_stage_is_not_stopped_while_it_prints(run):
+    def slow(stage):
+        stage.must(["sh", "-c", "for i in $(seq 40); do echo $i; sleep 0.1; done"])
+        stage.counts.passed += 1
+
+    assert run(silence_s=3, slow=slow)[0]
+
+
+def test_the_exemptions_of_the_simulator_are_added_up(run):
+    def simulate(stage):
+        for stdout in ("# exemption: 2 late-stop\n# exemption: 0 unused\nok 1 /a\n",
+                       "ok 1 /b\n# exemption: 3 late-stop\n"):
+            results.count_meson_test({"name": "t", "stdout": stdout, "result": "OK"}, stage.counts)
+
+    assert run(unit=simulate)[1][2] == "    exemptions used: late-stop=5, unused=0"
+
+
 def test_a_stage_that_is_stopped_leaves_no_daemon(run, tmp_path):
     script = "setsid -f sh -c 'echo $$ >pid; exec sleep 100'; sleep 100"
-    _, lines = run(limit_s=2, hangs=lambda stage: stage.run(["sh", "-c", script]))
+    _, lines = run(silence_s=2, hangs=lambda stage: stage.run(["sh", "-c", script]))
     assert began(int((tmp_path / "pid").read_text(encoding="ascii"))) is None
     assert any("that it left running" in line for line in lines)
 
@@ -220,7 +237,9 @@ def test_a_run_continues_with_what_has_not_passed_on_its_commit(run, tmp_path):
 
 
 def test_no_stage_is_forgotten():
-    assert {name for names in GROUPS.values() for name in names} == set(STAGES)
+    grouped = {name for names in GROUPS.values() for name in names}
+    assert grouped <= set(STAGES)
+    assert [name for name in STAGES if not {name, f"{name}-full"} & grouped] == []
 
 
 def test_check_full_has_each_stage_of_check_or_its_full_variant():
@@ -267,6 +286,5 @@ def test_a_stage_that_runs_alone_begins_when_the_others_have_ended(tmp_path):
         stage.counts.passed += 1
         steps.append(stage.name)
 
-    assert run_stages(Run(tmp_path), {"heavy": Plan(note, 120, runs_alone=True),
-                                      "light": Plan(note, 120)})
+    assert run_stages(Run(tmp_path), {"heavy": Plan(note, runs_alone=True), "light": Plan(note)})
     assert steps == ["light", "light", "heavy", "heavy"]

@@ -6,7 +6,8 @@ import subprocess
 
 import pytest
 
-from kit.host import ROOT, KitError, release_version
+from checks.stages import GROUPS, STAGES
+from kit.host import ROOT, KitError
 from kit.servers import programs
 
 pytestmark = pytest.mark.plain_build
@@ -87,16 +88,21 @@ def test_a_server_that_cannot_be_installed(tmp_path, monkeypatch):
         programs.find("consul", "consul")
 
 
-@pytest.mark.parametrize("target", ["check", "check-full", "check-cloud", "check-functional"])
+@pytest.mark.parametrize("target", ["check-full", "check-cloud-full", "check-functional-full"])
 def test_without_conda_make_says_so_before_anything_else(tmp_path, target):
     for name in ("cat", "dirname", "make", "sed"):
         (tmp_path / name).symlink_to(shutil.which(name))
     result = subprocess.run(["make", target],
                             env={"PATH": str(tmp_path), "MSK_PROGRAMS": str(tmp_path)}, cwd=ROOT,
                             text=True, capture_output=True, check=False)
-    assert (result.returncode, result.stdout) == (2, "")
+    assert result.returncode == 2
+    assert result.stdout.count("\n") == 1 and "come from conda-forge" in result.stdout
     assert "programs from conda-forge that are not installed: " in result.stderr
     assert "https://conda-forge.org/download/" in result.stderr
+
+
+def test_check_needs_only_the_packages_of_debian():
+    assert [name for name in GROUPS["check"] + GROUPS["quick"] if STAGES[name].programs] == []
 
 
 def test_programs_that_are_installed_need_no_conda(tmp_path):
@@ -110,23 +116,7 @@ def test_programs_that_are_installed_need_no_conda(tmp_path):
                    env={"PATH": str(tmp_path), "MSK_PROGRAMS": str(tmp_path)})
 
 
-@pytest.mark.full  # the role's tests build and install with the same target
-@pytest.mark.timeout(1800)  # it builds all programs, while other tests run
-def test_install_puts_programs_and_samples_in_place(tmp_path):
-    env = {name: value for name, value in os.environ.items() if not name.startswith("MAKE")}
-    below = os.path.relpath(tmp_path, ROOT)
-    subprocess.run(["make", "install", f"DESTDIR={below}", "PREFIX=/opt/m", "SYSCONFDIR=/etc"],
-                   cwd=ROOT, env=env, check=True, capture_output=True)
-    for name in ("masakari-api", "masakari-engine", "masakari-instancemonitor",
-                 "masakari-introspectiveinstancemonitor", "masakari-manage",
-                 "masakari-processmonitor", "masakari-processmonitor-root", "masakari-status"):
-        program = tmp_path / "opt/m/bin" / name
-        shown = subprocess.run([program, "--version"], capture_output=True, text=True, check=True)
-        assert shown.stdout.strip().endswith(release_version())
-    samples = sorted(path.name for path in (tmp_path / "etc").rglob("*.conf*"))
-    assert "masakari.conf.sample" in samples and "masakarimonitors.conf.sample" in samples
-
-
+@pytest.mark.full
 def test_a_release_has_the_same_bits_each_time(tmp_path):
     """Also elsewhere, later, and by a user with other settings."""
     subprocess.run(["git", "clone", "-q", "--shared", ROOT, tmp_path / "clone"], check=True)

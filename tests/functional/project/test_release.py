@@ -13,7 +13,7 @@ def test_programs_and_changelog_have_the_version_of_the_sources():
                            capture_output=True, text=True).stdout
     changelog = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
     assert shown == f"masakari-manage {version}\n"
-    assert re.search(r"^## (\S+)", changelog, re.MULTILINE)[1] == version
+    assert re.search(r"^## (\d\S+)", changelog, re.MULTILINE)[1] == version
 
 
 def test_each_service_has_a_package():

@@ -63,6 +63,7 @@ def test_the_engines_own_pause_is_not_the_owners(host_dies):
                    "the instance to run")
 
 
+@pytest.mark.full
 def test_a_guest_that_has_powered_off_since_the_boot_of_its_host_stays_off():
     with ModelNova() as nova, living_site(nova) as site:
         server = nova.boot("cmp1")

@@ -9,8 +9,6 @@ from kit.host import wait_until
 from kit.product.nova_driver import Driver
 from kit.servers.pki import Authority
 
-pytestmark = pytest.mark.one_thread  # the tool makes one call after the other
-
 
 @pytest.fixture(name="nova")
 def fixture_nova():

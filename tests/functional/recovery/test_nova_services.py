@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Recoveries while a part of Nova is down: the conductor of a cell, the scheduler, or a cell's
-database. tests/simulator/nova_services.txt has the cases that take minutes."""
+database. tests/simulator/scenarios/evacuations/nova_outages.txt has the cases that take minutes."""
 import time
 
 from fakes.nova import ModelNova

@@ -53,7 +53,7 @@ def test_a_host_that_is_lost_in_maintenance_is_shown_and_recovered_afterwards():
         assert host_of(site, "cmp1")["missing_since"] is None
         with pytest.raises(KitError, match="409.*under maintenance"):
             site.report()  # and it is not repeated, as by a Python monitor
-        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 60, "cmp1 to be missing", 0.3)
+        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 60, "cmp1 to be missing")
         host = host_of(site, "cmp1")
         assert host["state"] == "maintenance"
         assert host["command"] == "masakari-manage host maintenance cmp1 off"
@@ -141,7 +141,7 @@ def test_a_dead_host_that_is_put_into_another_segment_is_still_missing():
         assert "no longer recovered" in done(site.services, "host remove cmp1")
         done(site.services, f"host add cmp1 --segment {segment}")
         assert waiting(site) == [guest]
-        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 120, "cmp1 to be missing", 0.5)
+        wait_until(lambda: host_of(site, "cmp1")["missing_since"], 120, "cmp1 to be missing")
 
 
 def test_a_purge_keeps_a_recovery_that_waits():
@@ -302,7 +302,7 @@ def test_a_storm_in_a_disabled_segment_is_held_as_a_whole():
             nova.kill_host(name, ago_s=90)
             with contextlib.suppress(KitError):
                 site.report(name)
-        wait_until(lambda: host_of(site, hosts[14])["missing_since"], 60, "all to be missing", 0.3)
+        wait_until(lambda: host_of(site, hosts[14])["missing_since"], 60, "all to be missing")
         site.rest.put(path, {"segment": {"enabled": True}})
         for name in hosts[:15]:
             wait_for(site, name, "suspect", "storm")

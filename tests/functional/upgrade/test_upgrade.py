@@ -103,7 +103,7 @@ def test_every_state_and_wait_is_kept_without_openstack(latest):
 
 # The first release recovers no libvirt host.
 @pytest.mark.parametrize(
-    "release", [released.SECOND, pytest.param(released.THIRD, marks=pytest.mark.full)],
+    "release", [pytest.param(released.SECOND, marks=pytest.mark.full), released.THIRD],
     indirect=True, ids=lambda commit: commit[:7])
 @pytest.mark.parametrize("moment", [pytest.param("before-start", marks=pytest.mark.full),
                                     "after-start"])
@@ -127,10 +127,6 @@ def test_a_half_done_host_recovery_is_finished_once_without_openstack(release, m
 
 # -- the instance monitor's files ------------------------------------------------------------------
 
-@pytest.mark.parametrize(
-    "release", [released.FIRST, *(pytest.param(commit, marks=pytest.mark.full)
-                                  for commit in released.RELEASES[1:])],
-    indirect=True, ids=lambda commit: commit[:7])
 @pytest.mark.parametrize("back", [False, True], ids=["upgrade", "way back"])
 def test_the_monitor_s_spool_and_memory_open_whole(release, back, host):
     """Reports that wait, and guests that die while no monitor runs."""

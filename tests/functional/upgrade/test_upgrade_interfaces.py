@@ -15,12 +15,9 @@ from kit.host import BUILD, wait_until
 from kit.product.monitoring import Monitoring
 from kit.product.recovery_site import Site
 from kit.services import Rest, free_port, program
-from kit.upgrades import released
 from kit.upgrades.upgrade import PROCESS, Upgrade, has_all_of
 
-pytestmark = [pytest.mark.plain_build, pytest.mark.parametrize(
-    "release", released.RELEASES, indirect=True, ids=lambda commit: commit[:7])]
-
+pytestmark = pytest.mark.plain_build
 
 # Defaults that are meant to be others now. A host that was not heard of for 15 s was left while it
 # lived; Nova itself waits for 60 s. Keystone's own middleware has changed the other one.
