@@ -16,6 +16,8 @@ from kit.product.nova_driver import Driver
 from kit.product.recovery_site import HOST_GONE, cloud_site
 from kit.python_twin import client_options
 
+pytestmark = pytest.mark.full
+
 FENCED = {**HOST_GONE, "fenced": True}
 # How an instance is, for the model and in Nova's database, and the requests that it is sent.
 CASES = [
