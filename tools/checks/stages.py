@@ -73,6 +73,13 @@ def analysis_full(stage: Stage) -> None:
     analyze(stage)
 
 
+def unit_quick(stage: Stage) -> None:
+    """unit tests and the simulator, whose scenarios are not repeated with a failing call"""
+    build = build_plain(stage)
+    stage.meson(build, ["--suite", "unit", "--no-suite", "scenarios"])
+    stage.meson(build, ["--suite", "scenarios", "--test-args=--faults=0"])
+
+
 def unit(stage: Stage) -> None:
     """unit tests and the simulator"""
     stage.meson(build_plain(stage), ["--suite", "unit"])
@@ -255,6 +262,7 @@ STAGES = {
     "style": Plan(style, LINT, in_background=True),
     "analysis": Plan(analysis, LINT, in_background=True),
     "analysis-full": Plan(analysis_full, LINT, in_background=True),
+    "unit-quick": Plan(unit_quick, TEST, in_background=True),
     "unit": Plan(unit, TEST, in_background=True),
     "unit-full": Plan(unit_full, TEST, in_background=True),
     "contract": Plan(contract, TEST),
@@ -295,7 +303,7 @@ STAGES = {
 # Stages begin in this order: in the background the cheap ones first, for an early answer; otherwise
 # the longest first, so that none of them runs alone at the end.
 GROUPS = {
-    "quick": ["lint-changed", "unit", "contract"],
+    "quick": ["lint-changed", "unit-quick", "contract"],
     "check": ["style", "analysis", "unit", "asan", "fuzz", "tsan",
               "role", "chain", "functional", "bare", "cloud", "functional-plain", "cluster",
               "packages", "contract"],
