@@ -46,13 +46,13 @@ demo: ## kill real virtual machines and a host, and watch how they come back (ro
 	@$(PACKAGES) build demo
 	@MSK_BUILD="$(abspath $(BUILD))" PYTHONPATH=tests PYTHONDONTWRITEBYTECODE=1 $(PYTHON) demo/demo.py
 
-quick: ## build, lint what changed, unit tests, simulator, contract tests (about 6 min once built)
+quick: ## build, lint what changed, unit tests, simulator, contract tests (2 min once built)
 	@$(CHECKS) quick
 
-check: ## what CI runs (root, about an hour); STAGE="unit cloud" runs only those stages
+check: ## what CI runs (root, about 50 min); STAGE="unit cloud" runs only those stages
 	@$(CHECKS) $(STAGE)
 
-check-full: ## all tests (root, hours); continues with the stages that have not passed on this commit
+check-full: ## all tests (root, hours, needs conda); continues with the stages that have not passed on this commit
 	@$(CHECKS) --continue full
 
 stages: ## list the stages of check and check-full
