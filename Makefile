@@ -9,7 +9,8 @@ VERSION    := $(shell tools/version)
 PYTHON     := /usr/bin/python3
 PACKAGES   := tools/install-packages.sh
 PROGRAMS   := tools/install-programs.sh
-CHECKS     := $(PYTHON) tools/run-checks.py
+# The runner installs what its stages need, but is written in Python, which a bare machine lacks.
+CHECKS     := { [ -x $(PYTHON) ] || $(PACKAGES) build; } && $(PYTHON) tools/run-checks.py
 STAGE      := check
 
 .DEFAULT_GOAL := help
