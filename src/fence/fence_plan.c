@@ -38,6 +38,9 @@ msk_fence_device_copy(const MskFenceDevice *self)
     copy->input = g_strdup(self->input);
     copy->secrets = g_ptr_array_copy(self->secrets, copy_text, NULL);
     copy->names = g_ptr_array_copy(self->names, copy_text, NULL);
+    copy->distrust = g_strdup(self->distrust);
+    copy->failure = g_strdup(self->failure);
+    copy->mistake = g_strdup(self->mistake);
     return copy;
 }
 
@@ -49,6 +52,9 @@ msk_fence_device_free(MskFenceDevice *self)
         g_free(self->input);
         g_ptr_array_unref(self->secrets);
         g_ptr_array_unref(self->names);
+        g_free(self->distrust);
+        g_free(self->failure);
+        g_free(self->mistake);
         g_free(self);
     }
 }
@@ -309,6 +315,63 @@ msk_fence_plan_from_attributes(const char *text, GError **error)
 
     json_decref(root);
     return fine ? g_steal_pointer(&plan) : NULL;
+}
+
+/* ---- what a device switches -------------------------------------------------------------- */
+
+/* Returns: (transfer full) (nullable) in lower case. */
+static char *
+option_of(const MskFenceDevice *self, const char *name)
+{
+    g_auto(GStrv) lines = g_strsplit(self->input, "\n", -1);
+
+    for (char **line = lines; *line != NULL && **line != '\0'; line++) {
+        char *value = strchr(*line, '=');
+
+        *value++ = '\0';
+        g_autofree char *canonical = canonical_name(*line);
+
+        if (g_str_equal(canonical, name) && *g_strstrip(value) != '\0') {
+            return g_ascii_strdown(value, -1);
+        }
+    }
+    return NULL;
+}
+
+/* "ADDRESS[:PORT]", and after a blank what selects one machine there. */
+char *
+msk_fence_device_address(const MskFenceDevice *self)
+{
+    /* One BMC answers on all of these, so they do not tell two devices apart. */
+    static const char *const usual_ports[] = {"22", "23", "80", "161", "443", "623", NULL};
+    static const char *const selectors[] = {"plug", "systems_uri", "uuid", "switch", "target"};
+    g_autofree char *ip = option_of(self, "ip");
+    g_autofree char *port = option_of(self, "ipport");
+    g_autoptr(GString) address = g_string_new(ip != NULL ? ip : self->agent);
+    bool is_known = ip != NULL;
+
+    if (port != NULL && !g_strv_contains(usual_ports, port)) {
+        g_string_append_printf(address, ":%s", port);
+    }
+    for (size_t i = 0; i < G_N_ELEMENTS(selectors); i++) {
+        g_autofree char *value = option_of(self, selectors[i]);
+
+        if (value != NULL) {
+            g_string_append_printf(address, " %s=%s", selectors[i], value);
+            g_string_truncate(address, address->len - (g_str_has_suffix(value, "/") ? 1 : 0));
+            is_known = true;
+        }
+    }
+    return is_known ? g_strdup(address->str) : NULL;
+}
+
+/* Without systems_uri, fence_redfish takes the last system of a chassis, whichever that is. */
+bool
+msk_fence_addresses_overlap(const char *one, const char *other)
+{
+    size_t length = strlen(one);
+
+    return strncmp(one, other, length) == 0 && (other[length] == '\0' || other[length] == ' ');
 }
 
 /* ---- what an agent says ------------------------------------------------------------------ */

@@ -26,6 +26,13 @@
 #define MSK_FENCE_TIMEOUT_S     60
 #define MSK_FENCE_MAX_TIMEOUT_S 600
 
+typedef enum {
+    MSK_DEVICE_UNVERIFIED,
+    MSK_DEVICE_VERIFIED,  /* it has said "on" while its host lived */
+    MSK_DEVICE_DISAGREES, /* it has said "off" while its host lived */
+    MSK_DEVICE_SHARED,    /* another host has the same one */
+} MskDeviceTrust;
+
 typedef struct {
     unsigned level; /* from 1 */
     char *agent;    /* a file name, "fence_…" */
@@ -33,6 +40,11 @@ typedef struct {
     char *input;        /* "name=value\n"…: contains secrets; never logged */
     GPtrArray *secrets; /* the values in it that must not be shown */
     GPtrArray *names;   /* of the options that were set */
+    /* Set by fence_survey.h. */
+    MskDeviceTrust trust;
+    char *distrust; /* (nullable) why it is shared or disagrees; it then counts as failed */
+    char *failure;  /* (nullable) of its last check */
+    char *mistake;  /* (nullable) an option that its agent does not know */
 } MskFenceDevice;
 
 /** msk_fence_device_new: Returns: (transfer full) a device of level 1 without an agent. */
@@ -78,6 +90,14 @@ MskFencePlan *msk_fence_plan_from_attributes(const char *text, GError **error);
 /** msk_fence_device_name: Returns: (transfer full) its agent, and the address in its options if
  * there is one: "fence_apc 10.0.0.1". */
 char *msk_fence_device_name(const MskFenceDevice *self);
+
+/** msk_fence_device_address: Returns: (transfer full) (nullable) what the device switches: its
+ *  address and port, and its plug or system, in one spelling. NULL if its options do not say. */
+char *msk_fence_device_address(const MskFenceDevice *self);
+
+/** msk_fence_addresses_overlap: whether the device at @one may switch the machine of the device at
+ *  @other. That is so if they are equal, or if only @other selects a plug or a system. */
+bool msk_fence_addresses_overlap(const char *one, const char *other);
 
 /** msk_fence_option_is_secret: whether the value of this option must not be shown. */
 bool msk_fence_option_is_secret(const char *name);

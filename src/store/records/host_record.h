@@ -56,6 +56,7 @@ typedef struct {
     MskSign alive_source;
 
     MskAbsence absence;
+    bool is_unreported; /* the engine has found it silent, and no monitor has reported it since */
     MskRecordTime missing_since;
     MskRecordTime failed_in_service_at; /* its last failure in service; only these make a storm */
     bool is_in_storm;                   /* it went missing together with too many others */
@@ -71,6 +72,9 @@ typedef struct {
     MskRecordTime proof_at;
     MskRecordTime off_at; /* when it was last known to be off; this outlasts its failure */
 
+    /* It was found to have lived through its last evacuation, so that instances may run twice. 0
+     * once it has booted, or was taken back. */
+    MskRecordTime refuted_at;
     MskRecordTime service_failed_at; /* its nova-compute, which has not reported since */
 } MskHostEvidence;
 

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * fence_survey: the fence devices of the hosts, with all that is known about each: whether another
+ * host has it too, and what its last checks have shown. It runs no agent.
+ *
+ * Threads: any. The functions block.
+ */
+
+#include "fence/fence_file.h"
+#include "store/db/store.h"
+#include "store/tables/host.h"
+
+typedef struct {
+    MskHost *host;
+    MskFencePlan *plan; /* (nullable) NULL if it has no device, or with a mistake */
+    char *mistake;      /* (nullable) why its sections or its control_attributes cannot be used */
+} MskHostDevices;
+
+/**
+ * msk_fence_survey:
+ * @store: (nullable) NULL leaves out what the checks have shown.
+ * @file: (nullable)
+ * @hosts: (element-type MskHost) of all segments.
+ *
+ * Returns: (transfer full) (nullable) (element-type MskHostDevices) in the order of @hosts. NULL if
+ *   the database fails.
+ */
+GPtrArray *msk_fence_survey(MskStore *store, const MskFenceFile *file, const GPtrArray *hosts,
+                            GError **error);
