@@ -8,10 +8,11 @@ common_steps = ['0001-8f848eb45d03', '0002-8bdf5929c5a6', '0003-13adff5efb9a', '
 foreach kind, own_steps : {
   'sqlite': ['0007-guests', '0008-indexes', '0009-states', '0010-converted', '0011-down-instances',
              '0012-records', '0013-placements', '0014-work', '0015-storage', '0016-monitors',
-             '0017-findings', '0018-devices'],
+             '0017-findings', '0018-devices', '0019-messages'],
   'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted',
               '0012-down-instances', '0013-records', '0014-placements', '0015-work',
-              '0016-storage', '0017-monitors', '0018-findings', '0019-devices'],
+              '0016-storage', '0017-monitors', '0018-findings', '0019-devices',
+              '0020-messages'],
 }
   steps = []
   foreach step : common_steps + own_steps
@@ -49,7 +50,7 @@ store_dep = declare_dependency(link_with: [store, mariadb_driver],
 foreach name : [
     'db/database_url', 'db/db', 'db/general_ci', 'db/group_commit', 'db/migrate', 'db/sqlite',
     'db/store', 'db/store_lost_answer', 'db/store_options', 'db/store_torture',
-    'records/device_checks', 'records/findings', 'records/monitors',
+    'records/device_checks', 'records/findings', 'records/messages', 'records/monitors',
     'records/claim_rows', 'records/engine_rows', 'records/event', 'records/evidence',
     'records/growth', 'records/host_states', 'records/instance_record', 'records/instance_records',
     'records/lease_watch', 'records/pauses', 'records/placements', 'records/progress',

@@ -8,11 +8,13 @@
 #include "engine/failure/storage_watch.h"
 #include "engine/host/host_table.h"
 #include "engine/instance/instance_watch.h"
+#include "engine/loop/announcer.h"
 #include "engine/loop/backends.h"
 #include "engine/loop/dispatch.h"
 #include "engine/loop/engine_lock.h"
 #include "engine/loop/host_watch.h"
 #include "engine/loop/intake.h"
+#include "engine/loop/retention.h"
 #include "engine/plan/forecast.h"
 #include "engine/plan/room_watch.h"
 #include "engine/plan/shared_plan.h"
@@ -497,6 +499,8 @@ take_next_steps(MskEngine *self)
     msk_engine_count_down(&overview);
     msk_engine_count_work(overview.work);
     msk_forecast_start_job(&self->context, self->jobs);
+    msk_announce(&self->context, self->jobs);
+    msk_purge_history(&self->context, self->jobs);
     /* This reads every host, so it is done less often while none is troubled. */
     if (msk_metrics_are_on() &&
         (overview.troubled->len > 0 || self->counted_us == 0 ||

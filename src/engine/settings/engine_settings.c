@@ -223,6 +223,23 @@ static const MskOption host_options[] = {
                 "How long an attempt waits for proof that a failed host is off, before it fails "
                 "and is retried. With Nova, also how long after a false alarm the host is "
                 "recovered without another notification if it falls silent."),
+    {.group = "host_failure",
+     .name = "fence_silent_hosts",
+     .type = MSK_OPTION_BOOL,
+     .initial = "false",
+     .own = true,
+     .is_mutable = true,
+     .help = "Whether the engine fences a host that no monitor has reported, if its heartbeats "
+             "and the check-ins of its monitors have both stopped, and its verified fence device "
+             "says that it has power. Set it if the hosts have no Corosync. A silent host that is "
+             "powered off is recovered in any case."},
+    OWN_SECONDS("absence_wait", "300",
+                "How long a host that has announced its shutdown may stay silent before the engine "
+                "treats it as missing."),
+    OWN_SECONDS("startup_grace", "2700",
+                "How long a host may stay silent after all hosts were silent, as after a power cut "
+                "of the site, before the engine treats it as missing. It counts from the return of "
+                "the first other host."),
     OWN_SECONDS(
         "storm_window", "300",
         "How long a failure counts for storm_segment_percent, storm_percent and rate_limit."),
@@ -404,9 +421,41 @@ static const MskOption fence_options[] = {
              "false, that device only releases the locks of a host that is proven to be off."},
 };
 
+static const MskOption upkeep_options[] = {
+    {.group = "alerts",
+     .name = "program",
+     .own = true,
+     .help = "The absolute path of a program that is run when a finding opens or closes, and when "
+             "a recovery ends. It gets one JSON object on its standard input. One of the engines "
+             "runs it, and repeats that until it exits with 0."},
+    {.group = "alerts",
+     .name = "timeout",
+     .type = MSK_OPTION_INT,
+     .initial = "60",
+     .unit = "seconds",
+     .has_bounds = true,
+     .min = 1,
+     .max = 600,
+     .own = true,
+     .help = "How long that program may run before it is killed and counts as failed."},
+    {.group = "DEFAULT",
+     .name = "history_retention",
+     .type = MSK_OPTION_INT,
+     .initial = "0",
+     .unit = "days",
+     .has_bounds = true,
+     .min = 0,
+     .max = 36500,
+     .own = true,
+     .help = "The engines delete finished notifications, their events and moves, and deleted hosts "
+             "and segments once they are this old, as 'masakari-manage db purge' does. 0 keeps "
+             "them for ever."},
+};
+
 void
 msk_engine_add_options(MskConfigSchema *schema)
 {
+    msk_config_schema_add(schema, upkeep_options, G_N_ELEMENTS(upkeep_options));
     msk_config_schema_add(schema, options, G_N_ELEMENTS(options));
     msk_config_schema_add(schema, host_options, G_N_ELEMENTS(host_options));
     msk_engine_flows_add_options(schema);
@@ -538,6 +587,9 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
     self->host = (MskHostSettings){
         .heartbeat_age_us = msk_config_int(config, group, "heartbeat_age") * G_USEC_PER_SEC,
         .hold_timeout_us = msk_config_int(config, group, "hold_timeout") * G_USEC_PER_SEC,
+        .fences_silent_hosts = msk_config_bool(config, group, "fence_silent_hosts"),
+        .absence_wait_us = msk_config_int(config, group, "absence_wait") * G_USEC_PER_SEC,
+        .startup_grace_us = msk_config_int(config, group, "startup_grace") * G_USEC_PER_SEC,
         .storm_window_us = msk_config_int(config, group, "storm_window") * G_USEC_PER_SEC,
         .storm_segment_percent = (unsigned) msk_config_int(config, group, "storm_segment_percent"),
         .storm_percent = (unsigned) msk_config_int(config, group, "storm_percent"),
@@ -606,6 +658,9 @@ msk_engine_settings_load_options(const MskConfig *config, MskEngineSettings *ret
     ret->fence_agents_dir = g_strdup(msk_config_string(config, "fencing", "agents_dir"));
     ret->fence_fallback = msk_config_bool(config, "fencing", "fallback_to_heartbeat");
     ret->accepts_blocklist = msk_config_bool(config, "fencing", "accept_blocklist");
+    ret->alert_program = g_strdup(msk_config_string(config, "alerts", "program"));
+    ret->alert_timeout_us = msk_config_int(config, "alerts", "timeout") * G_USEC_PER_SEC;
+    ret->retention_days = msk_config_int(config, "DEFAULT", "history_retention");
     return msk_engine_settings_load_gates(ret, config, error);
 }
 
@@ -627,6 +682,7 @@ msk_engine_settings_clear(MskEngineSettings *self)
     g_clear_pointer(&self->flows, msk_engine_flows_free);
     g_clear_pointer(&self->process_disable_reason, g_free);
     g_clear_pointer(&self->fence_file, g_free);
+    g_clear_pointer(&self->alert_program, g_free);
     g_clear_pointer(&self->fence_agents_dir, g_free);
     g_clear_pointer(&self->disarmed_segments, g_hash_table_unref);
 }

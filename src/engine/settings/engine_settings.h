@@ -13,6 +13,9 @@
 typedef struct {
     int64_t heartbeat_age_us;
     int64_t hold_timeout_us;
+    bool fences_silent_hosts;
+    int64_t absence_wait_us;
+    int64_t startup_grace_us;
     int64_t storm_window_us;
     unsigned storm_segment_percent;
     unsigned storm_percent;
@@ -74,6 +77,11 @@ typedef struct {
     char *fence_agents_dir;
     bool fence_fallback;
     bool accepts_blocklist;
+    int64_t device_check_us; /* [fencing] check_interval */
+
+    char *alert_program; /* (nullable) */
+    int64_t alert_timeout_us;
+    int64_t retention_days;
 
     MskEngineFlows *flows;
 } MskEngineSettings;

@@ -1,0 +1,6 @@
+-- SPDX-License-Identifier: Apache-2.0
+-- Not recorded, adds masakari_c_messages
+CREATE TABLE IF NOT EXISTS masakari_c_messages (
+    id INTEGER NOT NULL,
+    PRIMARY KEY (id)
+) ENGINE=InnoDB;
