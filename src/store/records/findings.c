@@ -1,2 +1,594 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/db/store.h"
+#include "store/records/findings.h"
+
+#include "store/db/store_private.h"
+#include "store/records/record_rows.h"
+#include "store/tables/rows.h"
+
+#define MAX_NAME 255
+#define MAX_TEXT 8000
+
+static const char *const level_names[] = {
+    [MSK_FINDING_OK] = "ok",
+    [MSK_FINDING_NOT_CHECKED] = "skipped",
+    [MSK_FINDING_WARNING] = "warning",
+    [MSK_FINDING_PROBLEM] = "problem",
+    [MSK_FINDING_CRITICAL] = "critical",
+};
+
+static const char *const lapse_names[] = {
+    [MSK_LAPSE_NONE] = "none",
+    [MSK_LAPSE_CRASH_UNSEEN] = "crash_unseen",
+    [MSK_LAPSE_FAILURE_UNSEEN] = "failure_unseen",
+    [MSK_LAPSE_NO_FENCING] = "no_fencing",
+    [MSK_LAPSE_HELD] = "held",
+    [MSK_LAPSE_NO_RECOVERY] = "no_recovery",
+};
+
+const char *
+msk_finding_level_name(MskFindingLevel level)
+{
+    return level_names[level];
+}
+
+const char *
+msk_lapse_name(MskLapse lapse)
+{
+    return lapse_names[lapse];
+}
+
+static char *
+shortened(const char *text, size_t max)
+{
+    return text != NULL ? msk_db_shorten(text, max) : NULL;
+}
+
+/* The copy fits the columns, so that it equals what is read back. */
+MskFinding *
+msk_finding_copy(const MskFinding *self)
+{
+    MskFinding *copy = g_memdup2(self, sizeof *self);
+
+    copy->name = g_strdup(self->name);
+    copy->host = shortened(self->host, MAX_TEXT);
+    copy->segment = shortened(self->segment, MAX_TEXT);
+    copy->object = shortened(self->object, MAX_NAME);
+    copy->text = shortened(self->text, MAX_TEXT);
+    copy->remedy = shortened(self->remedy, MAX_TEXT);
+    copy->acknowledged_by = g_strdup(self->acknowledged_by);
+    copy->acknowledged_reason = g_strdup(self->acknowledged_reason);
+    copy->check = g_strdup(self->check);
+    copy->machine = g_strdup(self->machine);
+    return copy;
+}
+
+void
+msk_finding_free(MskFinding *self)
+{
+    if (self != NULL) {
+        g_free(self->name);
+        g_free(self->host);
+        g_free(self->segment);
+        g_free(self->object);
+        g_free(self->text);
+        g_free(self->remedy);
+        g_free(self->acknowledged_by);
+        g_free(self->acknowledged_reason);
+        g_free(self->check);
+        g_free(self->machine);
+        g_free(self);
+    }
+}
+
+GPtrArray *
+msk_findings_new(void)
+{
+    return g_ptr_array_new_with_free_func((GDestroyNotify) msk_finding_free);
+}
+
+void
+msk_finding_changes_clear(MskFindingChanges *self)
+{
+    g_clear_pointer(&self->opened, g_ptr_array_unref);
+    g_clear_pointer(&self->closed, g_ptr_array_unref);
+}
+
+/* A key of fixed length that no collation folds. Any of @parts may be NULL. */
+static char *
+digest(const char *const *parts, size_t n)
+{
+    g_autoptr(GChecksum) sum = g_checksum_new(G_CHECKSUM_SHA256);
+
+    for (size_t i = 0; i < n; i++) {
+        g_checksum_update(sum, (const unsigned char *) (parts[i] != NULL ? parts[i] : ""), -1);
+        g_checksum_update(sum, (const unsigned char *) "", 1);
+    }
+    return g_strdup(g_checksum_get_string(sum));
+}
+#define DIGEST(...)                                                                                \
+    digest((const char *const[]){__VA_ARGS__}, G_N_ELEMENTS(((const char *const[]){__VA_ARGS__})))
+
+char *
+msk_finding_identity(const MskFinding *self)
+{
+    return DIGEST(self->name, self->host, self->host == NULL ? self->segment : NULL, self->object);
+}
+
+/* ---- acknowledgements -------------------------------------------------------------------- */
+
+static void
+free_acknowledgement(void *data)
+{
+    MskAcknowledgement *self = data;
+
+    g_free(self->name);
+    g_free(self->host);
+    g_free(self->user);
+    g_free(self->reason);
+    g_free(self);
+}
+
+static void *
+read_acknowledgement(MskDbStatement *row)
+{
+    MskAcknowledgement *self = g_new0(MskAcknowledgement, 1);
+
+    self->name = msk_db_dup(row, 0);
+    self->host = msk_db_dup(row, 1);
+    self->user = msk_db_dup(row, 2);
+    self->reason = msk_db_dup(row, 3);
+    self->until.wall_us = msk_db_int(row, 4);
+    return self;
+}
+
+static GPtrArray *
+read_acknowledgements(MskDb *db, int64_t *ret_now_us, GError **error)
+{
+    if (!db->driver->now_us(db, ret_now_us, error)) {
+        return NULL;
+    }
+    return msk_rows_read(db,
+                         "SELECT name, host, user_name, reason, ends_at FROM "
+                         "masakari_c_acknowledgements WHERE ends_at > ? ORDER BY ends_at",
+                         MSK_DB_ARGS(MSK_DB_I(*ret_now_us)), read_acknowledgement,
+                         free_acknowledgement, error);
+}
+
+void
+msk_finding_acknowledge(MskFinding *self, const GPtrArray *acknowledgements)
+{
+    for (unsigned i = 0; i < acknowledgements->len; i++) {
+        const MskAcknowledgement *one = g_ptr_array_index(acknowledgements, i);
+
+        if (g_strcmp0(one->name, self->name) == 0 &&
+            (one->host == NULL || g_strcmp0(one->host, self->host) == 0) &&
+            one->until.wall_us > self->acknowledged_until.wall_us) {
+            g_free(self->acknowledged_by);
+            g_free(self->acknowledged_reason);
+            self->acknowledged_by = g_strdup(one->user);
+            self->acknowledged_reason = g_strdup(one->reason);
+            self->acknowledged_until = one->until;
+        }
+    }
+}
+
+static MskStoreResult
+acknowledgements_work(MskDb *db, void *data, GError **error)
+{
+    GPtrArray **list = data;
+    int64_t now_us = 0;
+
+    g_clear_pointer(list, g_ptr_array_unref);
+    *list = read_acknowledgements(db, &now_us, error);
+    return *list != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_acknowledgements(MskStore *self, GPtrArray **ret, GError **error)
+{
+    GPtrArray *list = NULL;
+    MskStoreResult result = msk_store_read(self, acknowledgements_work, &list, error);
+
+    return msk_rows_hand_over_list(result, ret, list);
+}
+
+static MskStoreResult
+change_acknowledgement(MskDb *db, const MskAcknowledge *request, int64_t now_us, GError **error)
+{
+    g_autofree char *id = DIGEST(request->name, request->host);
+    int64_t n_ended = 0;
+
+    if (request->duration_us == 0) {
+        return msk_db_run(
+                   db, "DELETE FROM masakari_c_acknowledgements WHERE id = ? OR name = ?",
+                   MSK_DB_ARGS(MSK_DB_T(id), MSK_DB_T(request->host == NULL ? request->name : "")),
+                   &n_ended, error)
+                   ? msk_store_result_of(n_ended > 0 ? 1 : 0)
+                   : MSK_STORE_FAILED;
+    }
+    g_autofree char *reason = shortened(request->reason, MAX_TEXT);
+
+    return msk_db_run(db,
+                      "REPLACE INTO masakari_c_acknowledgements (id, name, host, user_name, "
+                      "reason, ends_at) VALUES (?, ?, ?, ?, ?, ?)",
+                      MSK_DB_ARGS(MSK_DB_T(id), MSK_DB_T(request->name), MSK_DB_T(request->host),
+                                  MSK_DB_T(request->user), MSK_DB_T(reason),
+                                  MSK_DB_I(now_us + request->duration_us)),
+                      NULL, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+static MskStoreResult
+acknowledge_work(MskDb *db, void *data, GError **error)
+{
+    const MskAcknowledge *request = data;
+    int64_t now_us = 0;
+
+    if (!db->driver->now_us(db, &now_us, error) ||
+        !msk_db_run(db, "DELETE FROM masakari_c_acknowledgements WHERE ends_at <= ?",
+                    MSK_DB_ARGS(MSK_DB_I(now_us)), NULL, error)) {
+        return MSK_STORE_FAILED;
+    }
+    MskStoreResult result = change_acknowledgement(db, request, now_us, error);
+
+    if (result == MSK_STORE_DONE && request->event != NULL &&
+        !msk_store_write_event(db, request->event, error)) {
+        return MSK_STORE_FAILED;
+    }
+    return result;
+}
+
+MskStoreResult
+msk_store_acknowledge(MskStore *self, const MskAcknowledge *request, GError **error)
+{
+    MskAcknowledge copy = *request;
+
+    return msk_store_write(self, acknowledge_work, &copy, error);
+}
+
+/* ---- reading ----------------------------------------------------------------------------- */
+
+#define SELECT_FINDINGS                                                                            \
+    "SELECT name, level, lapse, host, segment, object, cause, remedy, since, check_name, "         \
+    "machine, is_announced FROM masakari_c_findings"
+
+static void *
+read_finding(MskDbStatement *row)
+{
+    MskFinding *self = g_new0(MskFinding, 1);
+
+    self->name = msk_db_dup(row, 0);
+    self->level = MAX(MSK_ROWS_INDEX(level_names, msk_db_text(row, 1)), MSK_FINDING_WARNING);
+    self->lapse = MSK_ROWS_INDEX(lapse_names, msk_db_text(row, 2));
+    self->host = msk_db_dup(row, 3);
+    self->segment = msk_db_dup(row, 4);
+    self->object = msk_db_dup(row, 5);
+    self->text = msk_db_dup(row, 6);
+    self->remedy = msk_db_dup(row, 7);
+    self->since.wall_us = msk_db_int(row, 8);
+    self->check = msk_db_dup(row, 9);
+    self->machine = msk_db_dup(row, 10);
+    return self;
+}
+
+static int
+compare_findings(const void *a, const void *b)
+{
+    const MskFinding *one = *(MskFinding *const *) a;
+    const MskFinding *other = *(MskFinding *const *) b;
+    int order = (int) other->level - (int) one->level;
+
+    order = order != 0 ? order : g_strcmp0(one->name, other->name);
+    order = order != 0 ? order : g_strcmp0(one->host, other->host);
+    order = order != 0 ? order : g_strcmp0(one->segment, other->segment);
+    return order != 0 ? order : g_strcmp0(one->object, other->object);
+}
+
+static MskStoreResult
+list_work(MskDb *db, void *data, GError **error)
+{
+    GPtrArray **list = data;
+    int64_t now_us = 0;
+    g_autoptr(GPtrArray) acknowledgements = read_acknowledgements(db, &now_us, error);
+
+    g_clear_pointer(list, g_ptr_array_unref);
+    if (acknowledgements == NULL ||
+        (*list = msk_rows_read(db, SELECT_FINDINGS, MSK_DB_NO_ARGS, read_finding,
+                               (GDestroyNotify) msk_finding_free, error)) == NULL) {
+        return MSK_STORE_FAILED;
+    }
+    for (unsigned i = 0; i < (*list)->len; i++) {
+        msk_finding_acknowledge(g_ptr_array_index(*list, i), acknowledgements);
+    }
+    g_ptr_array_sort(*list, compare_findings);
+    return MSK_STORE_DONE;
+}
+
+MskStoreResult
+msk_store_findings(MskStore *self, GPtrArray **ret, GError **error)
+{
+    GPtrArray *list = NULL;
+    MskStoreResult result = msk_store_read(self, list_work, &list, error);
+
+    return msk_rows_hand_over_list(result, ret, list);
+}
+
+/* ---- replacing a set --------------------------------------------------------------------- */
+
+/* An acknowledged finding is announced only when its acknowledgement has ended, and a closing only
+ * if the opening was. */
+typedef struct {
+    MskFinding *finding;
+    bool is_announced;
+} Row;
+
+static void *
+read_row(MskDbStatement *row)
+{
+    Row *self = g_new0(Row, 1);
+
+    self->finding = read_finding(row);
+    self->is_announced = msk_db_int(row, 11) != 0;
+    return self;
+}
+
+static void
+free_row(void *data)
+{
+    Row *self = data;
+
+    msk_finding_free(self->finding);
+    g_free(self);
+}
+
+typedef struct {
+    const char *check;
+    const char *machine;
+    const char *id;
+    const GPtrArray *findings;
+    bool may_write; /* otherwise the work only finds out whether it has to */
+    bool differs;
+    MskFindingChanges changes;
+} Set;
+
+static bool
+announce(MskDb *db, const MskFinding *finding, bool is_open, GError **error)
+{
+    (void) db, (void) finding, (void) is_open, (void) error;
+    return true;
+}
+
+static bool
+says_the_same(const MskFinding *one, const MskFinding *other)
+{
+    return one->level == other->level && one->lapse == other->lapse &&
+           g_strcmp0(one->segment, other->segment) == 0 && g_strcmp0(one->text, other->text) == 0 &&
+           g_strcmp0(one->remedy, other->remedy) == 0;
+}
+
+/* @old: (nullable) */
+static bool
+save(MskDb *db, Set *set, const char *id, const MskFinding *new, const Row *old, GError **error)
+{
+    bool was_announced = old != NULL && old->is_announced;
+    bool announces = !was_announced && new->acknowledged_by == NULL;
+
+    if (old != NULL && !announces && says_the_same(old->finding, new)) {
+        return true;
+    }
+    set->differs = true;
+    if (!set->may_write) {
+        return true;
+    }
+    if (old == NULL) {
+        g_ptr_array_add(set->changes.opened, msk_finding_copy(new));
+    }
+    return msk_db_run(
+               db,
+               "REPLACE INTO masakari_c_findings (set_id, id, check_name, machine, name, level, "
+               "lapse, host, segment, object, cause, remedy, since, is_announced) VALUES (?, ?, ?, "
+               "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+               MSK_DB_ARGS(MSK_DB_T(set->id), MSK_DB_T(id), MSK_DB_T(set->check),
+                           MSK_DB_T(set->machine), MSK_DB_T(new->name),
+                           MSK_DB_T(level_names[new->level]), MSK_DB_T(lapse_names[new->lapse]),
+                           MSK_DB_T(new->host), MSK_DB_T(new->segment), MSK_DB_T(new->object),
+                           MSK_DB_T(new->text), MSK_DB_T(new->remedy), MSK_DB_I(new->since.wall_us),
+                           MSK_DB_I(was_announced || announces ? 1 : 0)),
+               NULL, error) &&
+           (!announces || announce(db, new, true, error));
+}
+
+static bool
+remove_row(MskDb *db, Set *set, const char *id, const Row *old, GError **error)
+{
+    set->differs = true;
+    if (!set->may_write) {
+        return true;
+    }
+    g_ptr_array_add(set->changes.closed, msk_finding_copy(old->finding));
+    return msk_db_run(db, "DELETE FROM masakari_c_findings WHERE set_id = ? AND id = ?",
+                      MSK_DB_ARGS(MSK_DB_T(set->id), MSK_DB_T(id)), NULL, error) &&
+           (!old->is_announced || announce(db, old->finding, false, error));
+}
+
+static MskStoreResult
+replace_work(MskDb *db, void *data, GError **error)
+{
+    Set *set = data;
+    int64_t now_us = 0;
+    g_autoptr(GHashTable) stored = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+    g_autoptr(GHashTable) found = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+    g_autoptr(GPtrArray) acknowledgements = NULL;
+    g_autoptr(GPtrArray) rows =
+        msk_rows_read(db, SELECT_FINDINGS " WHERE set_id = ?", MSK_DB_ARGS(MSK_DB_T(set->id)),
+                      read_row, free_row, error);
+
+    g_ptr_array_set_size(set->changes.opened, 0);
+    g_ptr_array_set_size(set->changes.closed, 0);
+    if (rows == NULL || (acknowledgements = read_acknowledgements(db, &now_us, error)) == NULL) {
+        return MSK_STORE_FAILED;
+    }
+    for (unsigned i = 0; i < rows->len; i++) {
+        Row *row = g_ptr_array_index(rows, i);
+
+        g_hash_table_insert(stored, msk_finding_identity(row->finding), row);
+    }
+    for (unsigned i = 0; i < set->findings->len; i++) {
+        g_autoptr(MskFinding) new = msk_finding_copy(g_ptr_array_index(set->findings, i));
+        g_autofree char *id = msk_finding_identity(new);
+        const Row *old = g_hash_table_lookup(stored, id);
+
+        if (new->level < MSK_FINDING_WARNING || !g_hash_table_add(found, g_strdup(id))) {
+            continue;
+        }
+        new->since.wall_us = old != NULL ? old->finding->since.wall_us : now_us;
+        msk_finding_acknowledge(new, acknowledgements);
+        if (!save(db, set, id, new, old, error)) {
+            return MSK_STORE_FAILED;
+        }
+    }
+    for (unsigned i = 0; i < rows->len; i++) {
+        const Row *row = g_ptr_array_index(rows, i);
+        g_autofree char *id = msk_finding_identity(row->finding);
+
+        if (!g_hash_table_contains(found, id) && !remove_row(db, set, id, row, error)) {
+            return MSK_STORE_FAILED;
+        }
+    }
+    return MSK_STORE_DONE;
+}
+
+MskStoreResult
+msk_store_findings_replace(MskStore *self, const char *check, const char *machine,
+                           const GPtrArray *findings, MskFindingChanges *ret, GError **error)
+{
+    g_autofree char *id = DIGEST(check, machine);
+    Set set = {.check = check,
+               .machine = machine,
+               .id = id,
+               .findings = findings,
+               .changes = {msk_findings_new(), msk_findings_new()}};
+    MskStoreResult result = msk_store_read(self, replace_work, &set, error);
+
+    if (result == MSK_STORE_DONE && set.differs) {
+        set.may_write = true;
+        result = msk_store_write(self, replace_work, &set, error);
+    }
+    if (result == MSK_STORE_DONE && ret != NULL) {
+        *ret = set.changes;
+    } else {
+        msk_finding_changes_clear(&set.changes);
+    }
+    return result;
+}
+
+/* ---- the engines that run the checks ----------------------------------------------------- */
+
+static void
+free_checker(void *data)
+{
+    MskChecker *self = data;
+
+    g_free(self->machine);
+    g_free(self);
+}
+
+static void *
+read_checker(MskDbStatement *row)
+{
+    MskChecker *self = g_new0(MskChecker, 1);
+
+    self->machine = msk_db_dup(row, 0);
+    self->left_us = msk_db_int(row, 1);
+    return self;
+}
+
+static MskStoreResult
+checkers_work(MskDb *db, void *data, GError **error)
+{
+    GPtrArray **list = data;
+    g_autoptr(GPtrArray) engines = NULL;
+    int64_t now_us = 0;
+
+    g_clear_pointer(list, g_ptr_array_unref);
+    if (!db->driver->now_us(db, &now_us, error) ||
+        (engines =
+             msk_rows_read_texts(db, "SELECT host FROM masakari_c_engines WHERE lease_until > ?",
+                                 MSK_DB_ARGS(MSK_DB_I(now_us)), error)) == NULL ||
+        (*list = msk_rows_read(
+             db, "SELECT machine, valid_until - ? FROM masakari_c_checkers ORDER BY since, id",
+             MSK_DB_ARGS(MSK_DB_I(now_us)), read_checker, free_checker, error)) == NULL) {
+        return MSK_STORE_FAILED;
+    }
+    for (unsigned i = 0; i < (*list)->len; i++) {
+        MskChecker *one = g_ptr_array_index(*list, i);
+
+        one->is_running = one->left_us > 0 &&
+                          g_ptr_array_find_with_equal_func(engines, one->machine, g_str_equal, NULL);
+    }
+    return MSK_STORE_DONE;
+}
+
+MskStoreResult
+msk_store_checkers(MskStore *self, GPtrArray **ret, GError **error)
+{
+    GPtrArray *list = NULL;
+    MskStoreResult result = msk_store_read(self, checkers_work, &list, error);
+
+    return msk_rows_hand_over_list(result, ret, list);
+}
+
+const char *
+msk_checkers_leader(const GPtrArray *checkers)
+{
+    for (unsigned i = 0; i < checkers->len; i++) {
+        const MskChecker *one = g_ptr_array_index(checkers, i);
+
+        if (one->is_running) {
+            return one->machine;
+        }
+    }
+    return NULL;
+}
+
+typedef struct {
+    const char *machine;
+    int64_t valid_us;
+} Renewal;
+
+static MskStoreResult
+renew_work(MskDb *db, void *data, GError **error)
+{
+    const Renewal *renewal = data;
+    g_autofree char *id = DIGEST(renewal->machine);
+    int64_t now_us = 0;
+
+    if (renewal->valid_us == 0) {
+        return msk_db_run(db, "DELETE FROM masakari_c_checkers WHERE id = ?",
+                          MSK_DB_ARGS(MSK_DB_T(id)), NULL, error)
+                   ? MSK_STORE_DONE
+                   : MSK_STORE_FAILED;
+    }
+    if (!db->driver->now_us(db, &now_us, error)) {
+        return MSK_STORE_FAILED;
+    }
+    int64_t since_us = now_us;
+
+    return msk_db_number(db, "SELECT since FROM masakari_c_checkers WHERE id = ?",
+                         MSK_DB_ARGS(MSK_DB_T(id)), &since_us, error) >= 0 &&
+                   msk_db_run(db,
+                              "REPLACE INTO masakari_c_checkers (id, machine, since, valid_until) "
+                              "VALUES (?, ?, ?, ?)",
+                              MSK_DB_ARGS(MSK_DB_T(id), MSK_DB_T(renewal->machine),
+                                          MSK_DB_I(since_us), MSK_DB_I(now_us + renewal->valid_us)),
+                              NULL, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_checker_renew(MskStore *self, const char *machine, int64_t valid_us, GError **error)
+{
+    return msk_store_write(self, renew_work, &(Renewal){machine, valid_us}, error);
+}
