@@ -6,7 +6,7 @@
 #include "engine/host/liveness.h"
 #include "engine/plan/planner.h"
 #include "status/history_private.h"
-#include "status/host_advice.h"
+#include "checks/host_advice.h"
 #include "store/tables/notification_rows.h"
 
 static bool

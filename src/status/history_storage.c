@@ -5,7 +5,7 @@
 
 #include "engine/host/liveness.h"
 #include "status/history_private.h"
-#include "status/host_advice.h"
+#include "checks/host_advice.h"
 #include "store/records/storage_reports.h"
 
 #include <string.h>

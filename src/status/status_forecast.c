@@ -12,7 +12,7 @@
 #include "engine/plan/forecast.h"
 #include "program/find.h"
 #include "program/operator_context.h"
-#include "status/host_advice.h"
+#include "checks/host_advice.h"
 #include "status/report.h"
 #include "status/status_commands.h"
 #include "store/records/host_states.h"

@@ -8,7 +8,7 @@
  * passes Nova's policy check and is then certain to be rejected, whatever else happens in the cloud
  * at that moment. Stop, start, pause, lock and reset of the state have no such form: Nova looks
  * the instance up before it checks the policy, and afterwards rejects them at most for the
- * instance's state, which can change at any time. For those, doctor_account.c checks the roles.
+ * instance's state, which can change at any time. For those, check_account.c checks the roles.
  *
  * The number of requests does not depend on the size of the cloud.
  *
@@ -18,8 +18,8 @@
 #include "base/error.h"
 #include "openstack/nova_json.h"
 #include "openstack/nova_link.h"
-#include "status/doctor.h"
-#include "status/doctor_account.h"
+#include "checks/checks.h"
+#include "checks/check_account.h"
 
 #include <jansson.h>
 #include <string.h>

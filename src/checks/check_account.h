@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * doctor_account: what the roles of the engine's account allow, beyond the calls that
- * doctor_permissions.c tries. An account without the role admin is compared with
+ * check_account: what the roles of the engine's account allow, beyond the calls that
+ * check_permissions.c tries. An account without the role admin is compared with
  * docs/install/least-privilege.md in both directions: what it lacks, and what it has in excess.
  */
 

@@ -12,7 +12,7 @@
 #include "openstack/nova_json.h"
 #include "openstack/nova_link.h"
 #include "program/compute_new.h"
-#include "status/doctor.h"
+#include "checks/checks.h"
 #include "store/db/store_options.h"
 #include "store/records/claims.h"
 #include "store/tables/host_rows.h"

@@ -2,9 +2,9 @@
 
 /* Every request here only reads. Source: Nova 31 and Placement 13, policies and handlers. */
 
-#include "status/doctor_account.h"
+#include "checks/check_account.h"
 
-#include "status/doctor.h"
+#include "checks/checks.h"
 
 #include <jansson.h>
 

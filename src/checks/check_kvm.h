@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* doctor_kvm: the doctor's checks of plain KVM hosts, as docs/install/libvirt.md sets them up. */
+/* check_kvm: the doctor's checks of plain KVM hosts, as docs/install/libvirt.md sets them up. */
 
 #include "libvirt/kvm_setup.h"
-#include "status/doctor.h"
+#include "checks/checks.h"
 
 /** msk_doctor_kvm_site: the check on the machine of an engine. It includes that machine's own
  *  setup if it is one of the hosts. */

@@ -2,11 +2,11 @@
 
 /* The findings of doctor about recoveries that are held or paused. */
 
-#include "status/doctor.h"
+#include "checks/checks.h"
 
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"
-#include "status/host_advice.h"
+#include "checks/host_advice.h"
 #include "store/records/host_states.h"
 #include "store/records/pauses.h"
 #include "store/records/storage_reports.h"

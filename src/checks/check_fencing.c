@@ -12,7 +12,7 @@
 #include "cluster/watchdog_setup.h"
 #include "fence/fence_agent.h"
 #include "fence/fence_file.h"
-#include "status/doctor.h"
+#include "checks/checks.h"
 
 #define FENCE_SPARE_S 2u /* an agent is stopped so long before the check's time is over */
 #define ASK_CLUSTER   "run masakari-status doctor --only cluster as root on a member of the cluster"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "status/host_advice.h"
+#include "checks/host_advice.h"
 
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"

@@ -11,7 +11,7 @@
 #include "program/program.h"
 #include "program/program_args.h"
 #include "program/service_options.h"
-#include "status/doctor.h"
+#include "checks/checks.h"
 #include "system/machine.h"
 
 #include <errno.h>

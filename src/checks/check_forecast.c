@@ -7,7 +7,7 @@
 #include "engine/plan/forecast.h"
 #include "program/compute_new.h"
 #include "program/operator_context.h"
-#include "status/doctor.h"
+#include "checks/checks.h"
 #include "store/db/store_options.h"
 
 #define MIB_PER_GIB     1024.0

@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "libvirt/libvirt_domain.h"
 #include "net/tls_credentials.h"
-#include "status/doctor_kvm.h"
+#include "checks/check_kvm.h"
 #include "system/systemd_unit.h"
 
 #define RENEW_US (30 * G_TIME_SPAN_DAY)

@@ -5,7 +5,7 @@
 
 #include "base/host_name.h"
 #include "libvirt/configured_hosts.h"
-#include "status/doctor_kvm.h"
+#include "checks/check_kvm.h"
 #include "store/db/database_url.h"
 #include "store/db/server_nodes.h"
 #include "store/db/store_options.h"

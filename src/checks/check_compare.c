@@ -3,7 +3,7 @@
 /* What follows from what the database and Nova say: names that differ, and segments and hosts whose
  * recovery is turned off. */
 
-#include "status/doctor.h"
+#include "checks/checks.h"
 
 #include "base/host_name.h"
 #include "engine/nova/compute_service.h"
