@@ -36,7 +36,7 @@ histories = executable('test-histories', 'test-histories.c', 'events.c', 'events
   'events_instances.c', 'events_operator.c', 'events_services.c', 'events_work.c',
   'properties_settled.c', 'simulated_cluster.c', '../../src/status/history.c',
   '../../src/status/history_events.c', '../../src/status/history_records.c',
-  '../../src/status/history_storage.c', '../../src/status/host_advice.c',
+  '../../src/status/history_storage.c', '../../src/checks/host_advice.c',
   link_with: simulation, link_args: wrapped, dependencies: engine_dep)
 test('histories', histories, args: ['--histories=120'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
