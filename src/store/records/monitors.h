@@ -1,19 +1,119 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* monitors: the tables that have the last check-in of each monitor. */
+/*
+ * monitors: the last check-in of each monitor and each API.
+ *
+ *   masakari_c_monitors       a row for each sender: kind, host name and machine
+ *   masakari_c_stamps         when it last checked in; see stamps.h
+ *   masakari_c_cluster_views  what each host monitor says of each host
+ *
+ * The first machine that uses a host's name is that host. Another one is foreign, and nothing that
+ * it sends counts for the host, until it takes over; sender_rules.h has the conditions.
+ */
 
-#include "base/clocks.h"
-#include "store/db/store.h"
+#include "store/records/check_in.h"
+#include "store/records/record_change.h"
+#include "store/records/stamps.h"
 
-/* What the host monitors that check in, see their cluster and have quorum say of a host. If they
- * differ, the later value of this list counts. */
+/* ---- storing ----------------------------------------------------------------------------- */
+
 typedef enum {
-    MSK_CLUSTER_UNWATCHED, /* none of them watches the host */
-    MSK_CLUSTER_LOST,
-    MSK_CLUSTER_LEFT, /* in good order */
-    MSK_CLUSTER_MEMBER,
-} MskClusterWord;
+    MSK_CHECK_IN_STORED,
+    MSK_CHECK_IN_UNCHANGED,
+    MSK_CHECK_IN_LATE, /* a newer one is stored, so it has changed nothing */
+} MskCheckInEffect;
+
+/* What the store makes of a check-in. */
+typedef struct {
+    MskCheckInEffect effect;
+    char *host_name;   /* (nullable) the host that the sender's name means */
+    bool is_ambiguous; /* there is none because the name fits several */
+    char *rival;       /* (nullable) the sender is foreign; this machine is the host */
+    int64_t clock_offset_us;
+    MskRecordChanged changed; /* its events are set if a storage outage has begun or ended */
+} MskCheckInAnswer;
+
+void msk_check_in_answer_clear(MskCheckInAnswer *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskCheckInAnswer, msk_check_in_answer_clear)
+
+/**
+ * msk_store_check_in: stores a check-in with its storage report, unless it is a dry run.
+ * @check_in: (inout) its storage report gets what the store adds.
+ * @batch: (nullable) takes the time stamp of an unchanged one. With NULL that is written at once.
+ * @ret: (out) (nullable) zeroed before.
+ *
+ * Returns: DONE, also if no host has that name.
+ */
+MskStoreResult msk_store_check_in(MskStore *self, MskCheckIn *check_in, MskStampBatch *batch,
+                                  MskCheckInAnswer *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/**
+ * msk_store_identify: for a notification that a monitor on @machine posts about its own host.
+ * @ret: (out) zeroed before; host_name, is_ambiguous and rival are set.
+ *
+ * Returns: DONE.
+ */
+MskStoreResult msk_store_identify(MskStore *self, const char *hostname, const char *machine,
+                                  MskCheckInAnswer *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/**
+ * msk_store_senders_forget: removes the senders that have that host name, or belong to the host of
+ * that name. One that still runs is back with its next check-in.
+ * @kind: MSK_N_SENDER_KINDS for all kinds.
+ *
+ * Returns: DONE, NOT_FOUND.
+ */
+MskStoreResult msk_store_senders_forget(MskStore *self, const char *name, MskSenderKind kind,
+                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/**
+ * msk_store_senders_expire: removes the senders that have been silent for five minutes and are
+ * foreign, belong to no host, or are an API. The API that was seen last stays. A host monitor
+ * outside the segments stays for a day, unless it was stopped. The monitors of a host never expire.
+ *
+ * Returns: DONE.
+ */
+MskStoreResult msk_store_senders_expire(MskStore *self, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/* ---- all senders ------------------------------------------------------------------------- */
+
+typedef enum {
+    MSK_SENDER_RUNNING,       /* or dead: see is_silent */
+    MSK_SENDER_STOPPED,       /* in good order, while its machine went on */
+    MSK_SENDER_SHUTTING_DOWN, /* it has said that its machine shuts down */
+} MskSenderState;
+
+typedef struct {
+    MskCheckIn *check_in; /* the last one, without its storage report */
+    char *host_uuid;      /* (nullable) of the host that its name means; never for an API */
+    char *host_name;      /* (nullable) the same */
+    bool is_foreign;      /* another machine has used that name first */
+    MskSenderState state;
+    bool is_silent; /* it has missed two check-ins in a row, whatever its state */
+    MskRecordTime first_seen_at;
+    MskRecordTime boot_seen_at;   /* its first check-in during that boot */
+    MskRecordTime changed_at;     /* its last check-in that was not a repetition */
+    MskRecordTime unbroken_since; /* it was on time from then until seen_at */
+    MskRecordTime seen_at;
+    int64_t clock_offset_us; /* ahead of the database's clock; exact to about two seconds */
+} MskSender;
+
+typedef struct {
+    MskRecordTime now;
+    int64_t ahead_us;   /* for msk_to_wall() */
+    GPtrArray *senders; /* MskSender, by host name and kind */
+} MskSenders;
+
+void msk_senders_clear(MskSenders *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskSenders, msk_senders_clear)
+
+/** msk_store_senders: all but the stopped monitors that are foreign or belong to no host.
+ *  @ret: (out) Returns: DONE. */
+MskStoreResult msk_store_senders(MskStore *self, MskSenders *ret,
+                                 GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/* ---- one host ---------------------------------------------------------------------------- */
 
 /* What the check-ins say of the life of one host. Those of another machine that uses the host's
  * name do not count. */
@@ -26,8 +126,11 @@ typedef struct {
     int64_t interval_us;
     bool is_shutting_down; /* a monitor has said so during the boot that was seen last */
     /* The earliest time since which one monitor of another host has checked in without a break,
-     * until now. 0 if no other host checks in now. */
+     * until now. 0 if no other host checks in now. A break is a delay of more than five seconds.
+     * Monitors with a longer interval than interval_us could miss an outage of the API, so they
+     * count only if the other hosts have no others. */
     MskRecordTime peers_since;
+    /* From the host monitors on other hosts that are on time, see their cluster and have quorum. */
     MskClusterWord cluster;
 } MskHostContact;
 

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * check_in: what a monitor, or an API, says of itself. Each check-in has the whole present state.
+ *
+ *   {"kind": "instancemonitor", "hostname": s, "machine": s, "boot": s, "counter": n,
+ *    "interval": 15, "clock_us": n, "version": s, "machine_name": s, "previous_hostname": s,
+ *    "stopped": b, "shutting_down": b, "dry_run": b,
+ *    "problems":     [{"kind": "blind", "cause": s, "remedy": s}],
+ *    "certificates": [{"name": s, "expires_at": seconds since the epoch}],
+ *    "cluster":      {"quorate": b, "hosts": [{"name": s, "state": "member", "own": b,
+ *                                              "devices": "work", "cause": s}]},
+ *    "storages": [...], "instances": [...]}       as in storage_report.h
+ *
+ * The first six keys are required. Unknown keys are ignored at every level, so a later release can
+ * add its own, such as a list of runs. An unknown kind of problem counts as "limited", and an
+ * unknown word for the devices as "unknown". Causes and remedies are cut to 400 bytes.
+ *
+ * Plain data and pure functions; the owner of a struct owns its strings.
+ */
+
+#include "store/records/storage_report.h"
+
+#define MSK_MAX_PROBLEMS      16
+#define MSK_MAX_CERTIFICATES  8
+#define MSK_MAX_CLUSTER_HOSTS 1000 /* so that a check-in fits into a request of the default size */
+#define MSK_MAX_NAME_BYTES    255  /* of a host's name */
+#define MSK_MAX_ID_BYTES      64   /* of machine, boot and version */
+#define MSK_MAX_INTERVAL_S    3600
+
+#define MSK_CHECK_IN_OFTEN_S 15 /* the instance monitor and the API */
+#define MSK_CHECK_IN_S       60 /* the other monitors */
+
+/* Our monitors name their machine in this header of a notification. */
+#define MSK_MACHINE_HEADER "X-Masakari-Machine"
+
+typedef enum {
+    MSK_SENDER_INSTANCE_MONITOR,
+    MSK_SENDER_HOST_MONITOR,
+    MSK_SENDER_PROCESS_MONITOR,
+    MSK_SENDER_GUEST_MONITOR,
+    MSK_SENDER_API,
+    MSK_N_SENDER_KINDS, /* keep last */
+} MskSenderKind;
+
+typedef enum {
+    MSK_PROBLEM_LIMITED,   /* it works, but cannot see a part of what it should */
+    MSK_PROBLEM_BLIND,     /* it cannot see what it watches, so it would report no failure */
+    MSK_PROBLEM_REFUSED,   /* the API does not accept its notifications */
+    MSK_PROBLEM_DISK_FULL, /* it cannot write to its state directory */
+    MSK_N_PROBLEM_KINDS,   /* keep last */
+} MskProblemKind;
+
+typedef struct {
+    MskProblemKind kind;
+    char *cause;
+    char *remedy;
+} MskProblem;
+
+typedef struct {
+    char *name; /* such as "the CA certificate in /etc/ssl/cloud.pem" */
+    MskWallTime expires_at;
+} MskCertificateEnd;
+
+/* What a host monitor says of a host. If several differ, the later value of this list counts. */
+typedef enum {
+    MSK_CLUSTER_UNWATCHED, /* none of them watches the host */
+    MSK_CLUSTER_LOST,
+    MSK_CLUSTER_LEFT, /* in good order */
+    MSK_CLUSTER_MEMBER,
+    MSK_N_CLUSTER_WORDS, /* keep last */
+} MskClusterWord;
+
+/* Pacemaker's fence devices for a host. Only the first monitor of a cluster queries them, so if
+ * monitors differ, the later value of this list counts. */
+typedef enum {
+    MSK_DEVICES_UNKNOWN, /* there is no Pacemaker, or its configuration has not been read */
+    MSK_DEVICES_ABSENT,
+    MSK_DEVICES_UNCHECKED, /* configured, but not queried: a watchdog, or no query so far */
+    MSK_DEVICES_WORK,
+    MSK_DEVICES_FAIL,     /* they do not answer */
+    MSK_DEVICES_DISAGREE, /* they say "off" for a member of the cluster */
+    MSK_DEVICES_SHARED,   /* one of them switches another host too */
+    MSK_N_DEVICES_STATES, /* keep last */
+} MskDevicesState;
+
+typedef struct {
+    char *name; /* as the cluster has it */
+    MskClusterWord state;
+    bool is_own; /* the monitor runs there, so it would not report that host's failure */
+    MskDevicesState devices;
+    char *cause;     /* (nullable) what is wrong with the devices */
+    char *host_uuid; /* (nullable) set by msk_store_senders() */
+} MskWatchedHost;
+
+typedef struct {
+    MskSenderKind kind;
+    char *hostname;          /* [DEFAULT] hostname; of an API its host name and port */
+    char *previous_hostname; /* (nullable) under which it ran before */
+    char *machine;           /* a digest of the machine ID and the kernel's host name */
+    char *machine_name;      /* (nullable) the kernel's host name, for display */
+    char *boot;              /* the kernel's boot ID */
+    char *version;           /* (nullable) */
+    /* It rises with each change of the rest, other than clock and the seconds of the storages, and
+     * with each start of the sender during one boot. */
+    int64_t counter;
+    int interval_s;
+    MskWallTime clock;     /* when it was sent; 0 if it does not say */
+    bool is_stopped;       /* this is its last check-in: it was stopped in good order */
+    bool is_shutting_down; /* its machine is */
+    bool is_dry_run;       /* it only asks what the API would make of it */
+
+    GArray *problems;     /* MskProblem */
+    GArray *certificates; /* MskCertificateEnd */
+
+    bool has_cluster; /* a host monitor that can see its cluster */
+    bool is_quorate;
+    GArray *hosts; /* MskWatchedHost. In a large cluster only the first monitors list them. */
+
+    MskStorageReport *storage; /* (nullable) */
+} MskCheckIn;
+
+/** msk_check_in_new: Returns: (transfer full) with the usual interval of @kind, and counter 0. */
+MskCheckIn *msk_check_in_new(MskSenderKind kind, const char *hostname, const char *machine,
+                             const char *boot);
+/** msk_check_in_free: @self: (nullable) */
+void msk_check_in_free(MskCheckIn *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskCheckIn, msk_check_in_free)
+
+/* These copy their texts, and do nothing once the list has reached its limit. */
+void msk_check_in_add_problem(MskCheckIn *self, MskProblemKind kind, const char *cause,
+                              const char *remedy);
+void msk_check_in_add_certificate(MskCheckIn *self, const char *name, MskWallTime expires_at);
+/** msk_check_in_add_host: @host: its host_uuid is ignored. */
+void msk_check_in_add_host(MskCheckIn *self, const MskWatchedHost *host);
+
+/** msk_check_in_problem: Returns: (nullable) (owned by @self) the first one of that kind. */
+const MskProblem *msk_check_in_problem(const MskCheckIn *self, MskProblemKind kind);
+
+/* These return (static) the words of the JSON. */
+const char *msk_sender_kind_name(MskSenderKind kind);
+const char *msk_problem_kind_name(MskProblemKind kind);
+const char *msk_cluster_word_name(MskClusterWord word);
+const char *msk_devices_state_name(MskDevicesState state);
+
+/** msk_sender_kind_title: Returns: (static) such as "instance monitor". */
+const char *msk_sender_kind_title(MskSenderKind kind);
+/** msk_sender_kind_parse: @name: (nullable) Returns: MSK_N_SENDER_KINDS if there is none. */
+MskSenderKind msk_sender_kind_parse(const char *name);
+
+/** msk_check_in_to_json: Returns: (transfer full) */
+json_t *msk_check_in_to_json(const MskCheckIn *self);
+
+/**
+ * msk_check_in_parse: @object: (nullable) any JSON value. @error: %MSK_ERROR_INVALID.
+ *
+ * Returns: (transfer full) (nullable)
+ */
+MskCheckIn *msk_check_in_parse(const json_t *object, GError **error);
