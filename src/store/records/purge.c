@@ -7,10 +7,20 @@
 
 #include <string.h>
 
-/* One transaction removes at most so many rows, so that other writers wait only briefly. */
-#define BATCH 500
+/* One transaction removes at most so many rows, so that other writers wait only briefly. A host's
+ * notification can have thousands of events, and no recovery is to notice the engines' purge. */
+#define BATCH            500
+#define BACKGROUND_BATCH 20
 
-#define MAX_DEPENDENTS 6
+#define MAX_DEPENDENTS 12
+
+/* The host is not back in service, or one of its instances is still down. */
+#define IS_TROUBLED(host)                                                                          \
+    "(EXISTS (SELECT 1 FROM masakari_c_host_states r WHERE r.host_uuid = " host " AND "            \
+    "r.is_watched = 1) OR " HAS_INSTANCE_DOWN(host) ")"
+#define HAS_INSTANCE_DOWN(host)                                                                    \
+    "EXISTS (SELECT 1 FROM masakari_c_instance_records d WHERE d.host_uuid = " host " AND "        \
+    "d.state <> 'at_rest')"
 
 /* The next attempt of a recovery has the same receipt, and needs its moves. */
 #define IS_AWAITED                                                                                 \
@@ -31,22 +41,26 @@ static const struct {
     const char *table;
     const char *key; /* names the row in other tables */
     const char *condition;
+    const char *kept; /* (nullable) of those rows, the ones that only an operator removes */
     const char *order;
     Dependent dependents[MAX_DEPENDENTS];
 } kinds[] = {
     {"hosts",
      "uuid",
      "deleted_at < ?",
+     HAS_INSTANCE_DOWN("hosts.uuid"),
      "deleted_at, id",
      {{"masakari_c_host_states", "host_uuid"},
       {"masakari_c_instance_records", "host_uuid"},
       {"masakari_c_storage_reports", "host_uuid"},
+      {"masakari_c_device_checks", "host_uuid"},
       {"masakari_c_work", "host_uuid"},
       {"masakari_c_origins", "host_uuid"}}},
     {"vmoves",
      "uuid",
      "deleted_at < ? OR NOT EXISTS (SELECT 1 FROM notifications n WHERE n.notification_uuid = "
      "vmoves.notification_uuid)",
+     NULL,
      "deleted_at, id",
      {{"masakari_c_move_states", "vmove_uuid"}}},
     {"notifications",
@@ -54,6 +68,7 @@ static const struct {
      "updated_at < ? AND status IN ('finished', 'failed', 'ignored') AND NOT EXISTS (SELECT 1 FROM "
      "masakari_c_claims c WHERE c.notification_uuid = notifications.notification_uuid AND "
      "c.state <> 'ended') AND NOT " IS_AWAITED,
+     IS_TROUBLED("notifications.source_host_uuid"),
      "status, id",
      {{"masakari_c_claims", "notification_uuid"},
       {"masakari_c_reserved_hosts", "notification_uuid"},
@@ -63,19 +78,34 @@ static const struct {
      "uuid",
      "deleted_at < ? AND NOT EXISTS (SELECT 1 FROM hosts h WHERE h.failover_segment_id = "
      "failover_segments.uuid)",
+     NULL,
      "deleted_at, id",
      {{"masakari_c_pauses", "segment_uuid"}}},
+    /* Those that belong to no notification. The events of a host whose recovery has not ended say
+     * which of its instances are back. */
+    {"masakari_c_events",
+     "id",
+     "notification_uuid = '' AND happened_at < ? AND NOT EXISTS (SELECT 1 FROM "
+     "masakari_c_host_states r WHERE r.host_uuid = masakari_c_events.host_uuid AND r.state IN "
+     "('suspect', 'fencing', 'evacuating'))",
+     IS_TROUBLED("masakari_c_events.host_uuid"),
+     "id",
+     {{NULL, NULL}}},
 };
 
-G_STATIC_ASSERT(G_N_ELEMENTS(kinds) == MSK_PURGED_TABLES);
+/* The last kind is not counted, and has its times in microseconds. */
+#define EVENTS MSK_PURGED_TABLES
+G_STATIC_ASSERT(G_N_ELEMENTS(kinds) == EVENTS + 1);
 
 /* Moves that lose their notification go with it. */
-static const size_t turns[] = {0, 1, 2, 1, 3};
+static const size_t turns[] = {0, 1, 2, 1, 3, EVENTS};
 
 typedef struct {
     size_t kind;
-    const char *before; /* as a datetime column keeps it */
+    char *condition;
+    MskDbValue before;
     int64_t limit;
+    bool is_background;
     GArray *ids;     /* of int64_t: the rows to remove, ascending */
     unsigned next;   /* the first of @ids in this batch */
     int64_t removed; /* by the last transaction */
@@ -85,8 +115,15 @@ static void
 purge_clear(Purge *self)
 {
     g_clear_pointer(&self->ids, g_array_unref);
+    g_free(self->condition);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Purge, purge_clear)
+
+static unsigned
+batch_of(const Purge *self)
+{
+    return self->is_background ? BACKGROUND_BATCH : BATCH;
+}
 
 static int
 compare_ids(const void *a, const void *b)
@@ -105,9 +142,9 @@ find_work(MskDb *db, void *data, GError **error)
     Purge *purge = data;
     g_autofree char *sql =
         g_strdup_printf("SELECT id FROM %s WHERE %s ORDER BY %s LIMIT ?", kinds[purge->kind].table,
-                        kinds[purge->kind].condition, kinds[purge->kind].order);
+                        purge->condition, kinds[purge->kind].order);
     g_autoptr(MskDbStatement) found =
-        msk_db_query(db, sql, MSK_DB_ARGS(MSK_DB_T(purge->before), MSK_DB_I(purge->limit)), error);
+        msk_db_query(db, sql, MSK_DB_ARGS(purge->before, MSK_DB_I(purge->limit)), error);
     int more = found != NULL ? msk_db_step(found, error) : -1;
 
     g_array_set_size(purge->ids, 0);
@@ -145,14 +182,14 @@ read_key_if_due(MskDbStatement *row)
 static GPtrArray *
 read_keys(MskDb *db, const Purge *purge, GError **error)
 {
-    size_t n = MIN(purge->ids->len - purge->next, BATCH);
+    size_t n = MIN(purge->ids->len - purge->next, batch_of(purge));
     g_autofree char *marks = placeholders(n);
-    g_autofree char *sql = g_strdup_printf(
-        "SELECT %s, CASE WHEN %s THEN 1 ELSE 0 END FROM %s WHERE id IN (%s)",
-        kinds[purge->kind].key, kinds[purge->kind].condition, kinds[purge->kind].table, marks);
+    g_autofree char *sql =
+        g_strdup_printf("SELECT %s, CASE WHEN %s THEN 1 ELSE 0 END FROM %s WHERE id IN (%s)",
+                        kinds[purge->kind].key, purge->condition, kinds[purge->kind].table, marks);
     g_autofree MskDbValue *values = g_new(MskDbValue, 1 + n);
 
-    values[0] = MSK_DB_T(purge->before);
+    values[0] = purge->before;
     for (size_t i = 0; i < n; i++) {
         values[1 + i] = MSK_DB_I(g_array_index(purge->ids, int64_t, purge->next + i));
     }
@@ -174,7 +211,7 @@ remove_work(MskDb *db, void *data, GError **error)
 {
     Purge *purge = data;
     const Dependent *dependents = kinds[purge->kind].dependents;
-    const char *tuning = db->driver->for_bulk_work;
+    const char *tuning = purge->is_background ? NULL : db->driver->for_bulk_work;
 
     if (tuning != NULL && !db->driver->script(db, tuning, error)) {
         return MSK_STORE_FAILED;
@@ -188,7 +225,9 @@ remove_work(MskDb *db, void *data, GError **error)
     }
     for (unsigned i = 0; i < keys->len; i++) {
         if (keys->pdata[i] != NULL) {
-            values[n++] = MSK_DB_T(keys->pdata[i]);
+            values[n++] = purge->kind == EVENTS
+                              ? MSK_DB_I(g_ascii_strtoll(keys->pdata[i], NULL, 10))
+                              : MSK_DB_T(keys->pdata[i]);
         }
     }
     for (size_t i = 0; i < MAX_DEPENDENTS && dependents[i].table != NULL; i++) {
@@ -208,26 +247,16 @@ now_work(MskDb *db, void *data, GError **error)
     return db->driver->now_us(db, data, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
-/* The events and the planned work of operators' commands, which belong to no notification. They are
- * few. The power-on of a host that is still down stays, or it would be repeated. So do the
- * events of a host whose recovery has not ended, as they say which of its instances are back. */
+/* Planned work has one row for each command of an operator, so there are few. The power-on of a
+ * host that is still down stays, or it would be repeated. */
 static MskStoreResult
 remove_commands(MskDb *db, void *data, GError **error)
 {
-    const MskDbValue before = MSK_DB_I(*(const int64_t *) data);
-
-    return msk_db_run(
-               db,
-               "DELETE FROM masakari_c_events WHERE notification_uuid = '' AND happened_at < ? "
-               "AND NOT EXISTS (SELECT 1 FROM masakari_c_host_states r WHERE r.host_uuid = "
-               "masakari_c_events.host_uuid AND r.state IN ('suspect', 'fencing', 'evacuating'))",
-               &before, 1, NULL, error) &&
-                   msk_db_run(
-                       db,
-                       "DELETE FROM masakari_c_work WHERE state <> 'open' AND ordered_at < ? AND "
-                       "NOT (kind = 'power_on' AND EXISTS (SELECT 1 FROM masakari_c_host_states r "
-                       "WHERE r.host_uuid = masakari_c_work.host_uuid AND r.is_watched = 1))",
-                       &before, 1, NULL, error)
+    return msk_db_run(db,
+                      "DELETE FROM masakari_c_work WHERE state <> 'open' AND ordered_at < ? AND "
+                      "NOT (kind = 'power_on' AND EXISTS (SELECT 1 FROM masakari_c_host_states r "
+                      "WHERE r.host_uuid = masakari_c_work.host_uuid AND r.is_watched = 1))",
+                      MSK_DB_ARGS(MSK_DB_I(*(const int64_t *) data)), NULL, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
@@ -238,36 +267,66 @@ msk_store_purged_table(size_t index)
     return kinds[index].table;
 }
 
-bool
-msk_store_purge(MskStore *self, int64_t age_s, int64_t max_rows, int64_t ret[MSK_PURGED_TABLES],
-                GError **error)
+static char *
+make_condition(size_t kind, bool is_background)
+{
+    return is_background && kinds[kind].kept != NULL
+               ? g_strdup_printf("(%s) AND NOT %s", kinds[kind].condition, kinds[kind].kept)
+               : g_strdup(kinds[kind].condition);
+}
+
+/* @pause: (nullable) NULL for an operator's command. */
+static bool
+purge_all(MskStore *self, int64_t age_s, int64_t left, MskPurgePause pause, void *pause_data,
+          int64_t ret[MSK_PURGED_TABLES], GError **error)
 {
     int64_t now_us = 0;
-    int64_t left = max_rows > 0 ? max_rows : INT64_MAX;
 
+    memset(ret, 0, sizeof(int64_t) * MSK_PURGED_TABLES);
     if (msk_store_read(self, now_work, &now_us, error) != MSK_STORE_DONE) {
         return false;
     }
     int64_t before_us = now_us - age_s * G_USEC_PER_SEC;
     g_autofree char *before = msk_db_format_moment(before_us);
 
-    memset(ret, 0, sizeof(int64_t) * MSK_PURGED_TABLES);
-    for (size_t i = 0; left > 0 && i < G_N_ELEMENTS(turns); i++) {
+    for (size_t i = 0; i < G_N_ELEMENTS(turns); i++) {
+        bool is_counted = turns[i] != EVENTS;
         g_auto(Purge) purge = {.kind = turns[i],
-                               .before = before,
-                               .limit = left,
+                               .condition = make_condition(turns[i], pause != NULL),
+                               .before = is_counted ? MSK_DB_T(before) : MSK_DB_I(before_us),
+                               .limit = is_counted ? left : INT64_MAX,
+                               .is_background = pause != NULL,
                                .ids = g_array_new(FALSE, FALSE, sizeof(int64_t))};
 
-        if (msk_store_read(self, find_work, &purge, error) != MSK_STORE_DONE) {
+        if (purge.limit > 0 && msk_store_read(self, find_work, &purge, error) != MSK_STORE_DONE) {
             return false;
         }
-        for (; purge.next < purge.ids->len; purge.next += BATCH) {
+        for (; purge.next < purge.ids->len; purge.next += batch_of(&purge)) {
+            if (pause != NULL && !pause(pause_data)) {
+                return true;
+            }
             if (msk_store_write(self, remove_work, &purge, error) != MSK_STORE_DONE) {
                 return false;
             }
-            ret[purge.kind] += purge.removed;
-            left -= purge.removed;
+            if (is_counted) {
+                ret[purge.kind] += purge.removed;
+                left -= purge.removed;
+            }
         }
     }
     return msk_store_write(self, remove_commands, &before_us, error) == MSK_STORE_DONE;
+}
+
+bool
+msk_store_purge(MskStore *self, int64_t age_s, int64_t max_rows, int64_t ret[MSK_PURGED_TABLES],
+                GError **error)
+{
+    return purge_all(self, age_s, max_rows > 0 ? max_rows : INT64_MAX, NULL, NULL, ret, error);
+}
+
+bool
+msk_store_purge_in_background(MskStore *self, int64_t age_s, MskPurgePause pause, void *pause_data,
+                              int64_t ret[MSK_PURGED_TABLES], GError **error)
+{
+    return purge_all(self, age_s, INT64_MAX, pause, pause_data, ret, error);
 }

@@ -169,6 +169,64 @@ test_rows_are_counted(Fixture *self, G_GNUC_UNUSED const void *data)
     purge(self, 1, 0, (const int64_t[]){0, 0, 1, 0});
 }
 
+/* @data: how many more transactions may run. */
+static bool
+count_down(void *data)
+{
+    int *n_left = data;
+
+    return (*n_left)-- > 0;
+}
+
+/* Returns: how many rows of upstream's tables were removed. */
+static int64_t
+purge_in_background(const Fixture *self, int n_transactions)
+{
+    g_autoptr(GError) error = NULL;
+    int64_t removed[MSK_PURGED_TABLES] = {0};
+
+    g_assert_true(msk_store_purge_in_background(self->store, DAY_S, count_down, &n_transactions,
+                                                removed, &error));
+    g_assert_no_error(error);
+    return removed[0] + removed[1] + removed[2] + removed[3];
+}
+
+static void
+test_the_background_takes_small_steps(Fixture *self, G_GNUC_UNUSED const void *data)
+{
+    add_many(self, 50);
+    g_assert_cmpint(purge_in_background(self, 0), ==, 0);
+    g_assert_cmpint(purge_in_background(self, 1), ==, 20);
+    g_assert_cmpint(purge_in_background(self, 100), ==, 30);
+}
+
+static void
+test_the_background_keeps_what_is_down(Fixture *self, G_GNUC_UNUSED const void *data)
+{
+    g_autoptr(MskSegment) segment = make_segment(self->store, "segment");
+    g_autoptr(MskHost) host = make_host(self->store, segment->uuid, "h1");
+
+    add_notification(self, "n", "finished", OLD);
+    enter_state(self->store, NULL, host->uuid, MSK_HOST_DOWN);
+    run_sql(self, "UPDATE notifications SET source_host_uuid = (SELECT uuid FROM hosts);"
+                  "UPDATE masakari_c_events SET happened_at = 1;"
+                  "INSERT INTO vmoves (uuid, notification_uuid, instance_uuid, instance_name, "
+                  "deleted) VALUES ('v', 'n', 'i', 'x', 0)");
+    g_assert_cmpint(purge_in_background(self, 100), ==, 0);
+    g_assert_cmpint(count(self, "masakari_c_events"), ==, 2);
+
+    enter_state(self->store, NULL, host->uuid, MSK_HOST_IN_SERVICE);
+    ASSERT_DONE(
+        msk_store_down_note(self->store, NULL, host->uuid, INSTANCE, MSK_NOTICE_CRASHED, 1, error));
+    run_sql(self, "UPDATE masakari_c_host_states SET is_watched = 0");
+    g_assert_cmpint(purge_in_background(self, 100), ==, 0);
+
+    run_sql(self, "UPDATE masakari_c_instance_records SET state = 'at_rest'");
+    g_assert_cmpint(purge_in_background(self, 100), ==, 2);
+    g_assert_cmpint(count(self, "masakari_c_events WHERE happened_at = 1"), ==, 0);
+    g_assert_cmpint(count(self, "masakari_c_events"), >, 0);
+}
+
 static void
 set_up(Fixture *self, G_GNUC_UNUSED const void *data)
 {
@@ -189,5 +247,9 @@ main(int argc, char **argv)
     g_test_add("/purge/rows_are_counted", Fixture, NULL, set_up, test_rows_are_counted, tear_down);
     g_test_add("/purge/awaited_receipts_stay", Fixture, NULL, set_up, test_awaited_receipts_stay,
                tear_down);
+    g_test_add("/purge/the_background_takes_small_steps", Fixture, NULL, set_up,
+               test_the_background_takes_small_steps, tear_down);
+    g_test_add("/purge/the_background_keeps_what_is_down", Fixture, NULL, set_up,
+               test_the_background_keeps_what_is_down, tear_down);
     return g_test_run();
 }
