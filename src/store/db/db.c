@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/db/db.h"
 
+#include "base/error.h"
+
 #include <string.h>
 
 /* Enough for all the statements of a busy server; unusual sort orders evict only the least
@@ -139,9 +141,9 @@ msk_db_done(MskDbStatement *statement)
     g_hash_table_replace(db->statements, statement->sql, statement);
 }
 
-bool
-msk_db_run(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values,
-           int64_t *ret_changes, GError **error)
+static bool
+run_exactly(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values,
+            int64_t *ret_changes, GError **error)
 {
     g_autoptr(MskDbStatement) statement = msk_db_query(db, sql, values, n_values, error);
 
@@ -156,6 +158,79 @@ msk_db_run(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values
         *ret_changes = db->driver->changes(db);
     }
     return true;
+}
+
+static bool
+is_free_text(const MskDbValue *value)
+{
+    return value->type == MSK_DB_TEXT && value->number != MSK_DB_EXACT;
+}
+
+/* Returns: (transfer full) @value's text, with the characters above @highest escaped. */
+static char *
+fit_text(const MskDbValue *value, gunichar highest)
+{
+    g_autofree char *valid = msk_db_shorten(value->text, MSK_DB_MAX_TEXT);
+    g_autoptr(GString) text = g_string_new(NULL);
+
+    for (char *at = valid; *at != '\0'; at = g_utf8_next_char(at)) {
+        gunichar character = g_utf8_get_char(at);
+
+        if (character <= highest) {
+            g_string_append_unichar(text, character);
+        } else {
+            g_string_append_printf(text, character > 0xFFFF ? "\\U%08x" : "\\u%04x", character);
+        }
+    }
+    if (value->number == MSK_DB_AS_NAME && g_utf8_strlen(text->str, -1) > MSK_DB_MAX_NAME) {
+        const char *end = g_utf8_offset_to_pointer(text->str, MSK_DB_MAX_NAME);
+
+        g_string_truncate(text, (size_t) (end - text->str));
+    }
+    return msk_db_shorten(text->str, MSK_DB_MAX_TEXT);
+}
+
+/* A statement that is refused changes nothing and leaves its transaction open. So the character set
+ * of a column need not be known: the text is offered as utf8mb4, as utf8mb3 and as ASCII. */
+static bool
+run_fitted(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values,
+           int64_t *ret_changes, GError **error)
+{
+    static const gunichar highest[] = {0x10FFFF, 0xFFFF, 0x7F};
+    g_autofree MskDbValue *fitted = g_memdup2(values, n_values * sizeof *values);
+    g_autoptr(GError) failure = NULL;
+
+    for (size_t attempt = 0; attempt < G_N_ELEMENTS(highest); attempt++) {
+        g_autoptr(GPtrArray) texts = g_ptr_array_new_with_free_func(g_free);
+
+        for (size_t i = 0; i < n_values; i++) {
+            if (is_free_text(&values[i])) {
+                g_ptr_array_add(texts, fit_text(&values[i], highest[attempt]));
+                fitted[i].text = g_ptr_array_index(texts, texts->len - 1);
+            }
+        }
+        g_clear_error(&failure);
+        if (run_exactly(db, sql, fitted, n_values, ret_changes, &failure)) {
+            return true;
+        }
+        if (db->broken || !g_error_matches(failure, MSK_ERROR, MSK_ERROR_INVALID)) {
+            break;
+        }
+    }
+    g_propagate_error(error, g_steal_pointer(&failure));
+    return false;
+}
+
+bool
+msk_db_run(MskDb *db, const char *sql, const MskDbValue *values, size_t n_values,
+           int64_t *ret_changes, GError **error)
+{
+    for (size_t i = 0; i < n_values; i++) {
+        if (is_free_text(&values[i])) {
+            return run_fitted(db, sql, values, n_values, ret_changes, error);
+        }
+    }
+    return run_exactly(db, sql, values, n_values, ret_changes, error);
 }
 
 int

@@ -13,7 +13,7 @@
  * Threads: a connection belongs to one thread at a time. Statements of one connection may overlap
  * only when their SQL differs.
  * Errors: %MSK_ERROR_UNAVAILABLE, %MSK_ERROR_INTERNAL as in store.h; %MSK_ERROR_CONFLICT when a
- * unique key refused a row.
+ * unique key refused a row; %MSK_ERROR_INVALID when a column refused a value.
  */
 
 #include "base/datetime.h"
@@ -29,9 +29,16 @@ typedef enum {
     MSK_DB_TEXT,
 } MskDbType;
 
+/* What msk_db_run() may do to a text so that its column takes it. */
+typedef enum {
+    MSK_DB_EXACT,    /* nothing: a key, or JSON */
+    MSK_DB_AS_NAME,  /* fit it to a VARCHAR(255) */
+    MSK_DB_AS_PROSE, /* fit it to a TEXT */
+} MskDbFit;
+
 typedef struct {
     MskDbType type;
-    int64_t number;
+    int64_t number; /* of a text: its MskDbFit */
     const char *text;
 } MskDbValue;
 
@@ -42,6 +49,12 @@ typedef struct {
     (const MskDbValue[]){__VA_ARGS__}, G_N_ELEMENTS(((const MskDbValue[]){__VA_ARGS__}))
 #define MSK_DB_NO_ARGS NULL, 0
 
+/* Text that is only shown, and that tenants or other programs have chosen. msk_db_run() cuts it to
+ * the size of its column. Upstream's tables have the character set of their database, such as
+ * latin1, and what that lacks is stored as an escape sequence. */
+#define MSK_DB_NAME(t)  msk_db_free_text_value(t, MSK_DB_AS_NAME)
+#define MSK_DB_PROSE(t) msk_db_free_text_value(t, MSK_DB_AS_PROSE)
+
 /* A text column in a condition that is not to be looked up in the column's index. SQLite keeps no
  * statistics here, so it takes a value that most rows have, such as "finished", for a rare one. */
 #define MSK_DB_UNINDEXED(column) "COALESCE(" column ", '')"
@@ -50,6 +63,12 @@ static inline MskDbValue
 msk_db_text_value(const char *text)
 {
     return (MskDbValue){.type = text != NULL ? MSK_DB_TEXT : MSK_DB_NULL, .text = text};
+}
+
+static inline MskDbValue
+msk_db_free_text_value(const char *text, MskDbFit fit)
+{
+    return text != NULL ? (MskDbValue){MSK_DB_TEXT, fit, text} : msk_db_text_value(NULL);
 }
 
 typedef enum {
@@ -95,6 +114,8 @@ typedef struct {
     bool (*has_index)(MskDb *db, const char *index, bool *ret, GError **error);
     bool (*now_us)(MskDb *db, int64_t *ret, GError **error); /* the database's clock, UTC */
     bool (*check)(MskDb *db, GError **error);                /* a quick integrity check */
+    /* Fails if writes are known to fail, as on a full disk. It changes nothing. */
+    bool (*check_writable)(MskDb *db, GError **error);
     int64_t (*changes)(MskDb *db); /* rows of the last UPDATE, INSERT or DELETE */
     int64_t (*last_id)(MskDb *db); /* of the row that the last INSERT made */
 
@@ -185,6 +206,8 @@ char *msk_db_format_moment(int64_t time_us);
 /** msk_db_format_time: Returns: (transfer full) (nullable) the same, but NULL for 0. */
 char *msk_db_format_time(int64_t time_us);
 
+/* Characters that a column for names takes. */
+#define MSK_DB_MAX_NAME 255
 /* Bytes that a TEXT column of MariaDB takes; it refuses more. */
 #define MSK_DB_MAX_TEXT 65535
 /** msk_db_shorten: Returns: (transfer full) @text as valid UTF-8, at most @max bytes of it. */

@@ -8,14 +8,18 @@
 #include <string.h>
 
 /* Error numbers of Galera and MariaDB that the client's headers lack. */
-#define WSREP_NOT_READY     1047
-#define CONNECTION_KILLED   1927
-#define STATEMENT_TIMED_OUT 1969
-#define IDLE_TIMED_OUT      4031
+#define WSREP_NOT_READY      1047
+#define CONNECTION_KILLED    1927
+#define STATEMENT_TIMED_OUT  1969
+#define IDLE_TIMED_OUT       4031
+#define CANNOT_CONVERT       1977
+#define MYSQL_CANNOT_CONVERT 3988
 /* Numbers of the client's own errors lie between those of the server's. */
 #define FIRST_CLIENT_ERROR       2000
 #define FIRST_LATER_SERVER_ERROR 3000
 #define FIRST_LATER_CLIENT_ERROR 5000
+
+#define BEYOND_CHARSET "a value has characters that the column cannot store"
 
 #define NOW "UTC_TIMESTAMP(6)"
 
@@ -87,8 +91,13 @@ static const struct {
     {ER_TABLEACCESS_DENIED_ERROR, MSK_ERROR_UNAVAILABLE,
      "the user lacks a privilege; GRANT ALL on the database to the user", false, false},
     {ER_DATA_TOO_LONG, MSK_ERROR_INVALID, "a value is longer than its column", false, false},
-    {ER_TRUNCATED_WRONG_VALUE_FOR_FIELD, MSK_ERROR_INVALID,
-     "a value has characters that the column cannot store", false, false},
+    {ER_TRUNCATED_WRONG_VALUE_FOR_FIELD, MSK_ERROR_INVALID, BEYOND_CHARSET, false, false},
+    {ER_CANT_AGGREGATE_2COLLATIONS, MSK_ERROR_INVALID, BEYOND_CHARSET, false, false},
+    {ER_CANT_AGGREGATE_3COLLATIONS, MSK_ERROR_INVALID, BEYOND_CHARSET, false, false},
+    {ER_CANT_AGGREGATE_NCOLLATIONS, MSK_ERROR_INVALID, BEYOND_CHARSET, false, false},
+    {ER_INVALID_CHARACTER_STRING, MSK_ERROR_INVALID, BEYOND_CHARSET, false, false},
+    {CANNOT_CONVERT, MSK_ERROR_INVALID, BEYOND_CHARSET, false, false},
+    {MYSQL_CANNOT_CONVERT, MSK_ERROR_INVALID, BEYOND_CHARSET, false, false},
     {ER_WARN_DATA_OUT_OF_RANGE, MSK_ERROR_INVALID, "a number is out of range for its column", false,
      false},
     {ER_TRUNCATED_WRONG_VALUE, MSK_ERROR_INVALID, "a value is invalid for its column", false,
@@ -495,6 +504,22 @@ check(G_GNUC_UNUSED MskDb *db, G_GNUC_UNUSED GError **error)
     return true; /* InnoDB verifies its own pages */
 }
 
+/* The statement matches no row and takes no lock. Any other refusal, such as that of an account
+ * that may only read, says nothing about the services. A server does not tell of a full disk. */
+static bool
+check_writable(MskDb *db, GError **error)
+{
+    g_autoptr(GError) failure = NULL;
+
+    if (msk_mariadb_script(db, "UPDATE masakari_c_lock SET turn = turn WHERE 1 = 0", &failure) ||
+        (!db->broken && !g_error_matches(failure, MSK_ERROR, MSK_ERROR_UNAVAILABLE)) ||
+        mysql_errno(&((Mariadb *) db)->handle) == ER_TABLEACCESS_DENIED_ERROR) {
+        return true;
+    }
+    g_propagate_error(error, g_steal_pointer(&failure));
+    return false;
+}
+
 /* MySQL supports IF NOT EXISTS for tables, but not for columns and indexes. So send each
  * statement separately, and ignore duplicates, which an interrupted db sync left behind. */
 static bool
@@ -573,6 +598,7 @@ const MskDbDriver msk_mariadb_driver = {
     .has_index = has_index,
     .now_us = now_us,
     .check = check,
+    .check_writable = check_writable,
     .changes = msk_mariadb_changes,
     .last_id = msk_mariadb_last_id,
     .prepare = msk_mariadb_prepare,

@@ -9,12 +9,15 @@
 #include <sqlite3.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 /* The integrity check at startup is limited to files for which it takes milliseconds. Damage in
  * a larger file is found when it is read. */
 #define CHECK_MAX_BYTES ((off_t) 16 * 1024 * 1024)
 #define WAL_RETRY_US    10000
+/* A disk with less room than this cannot take the writes of one recovery. */
+#define MIN_FREE_BYTES (UINT64_C(256) * 1024)
 
 typedef struct {
     MskDb db;
@@ -476,6 +479,26 @@ column_time(void *native, int column)
     return msk_db_parse_time(column_text(native, column));
 }
 
+static bool
+check_writable(MskDb *db, GError **error)
+{
+    const Sqlite *self = (const Sqlite *) db;
+    struct statvfs disk;
+
+    if (statvfs(self->path, &disk) != 0) {
+        return true; /* reading tells what is wrong with the file */
+    }
+    bool is_full = disk.f_blocks > 0 && (uint64_t) disk.f_bavail * disk.f_frsize < MIN_FREE_BYTES;
+
+    if (is_full || (disk.f_flag & ST_RDONLY) != 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "database %s: %s", self->path,
+                    is_full ? "the disk is full; free some space"
+                            : "its file system is read-only; see the kernel log, and remount it");
+        return false;
+    }
+    return true;
+}
+
 const MskDbDriver msk_sqlite_driver = {
     .name = "sqlite",
     .collate = " COLLATE msk_general_ci",
@@ -495,6 +518,7 @@ const MskDbDriver msk_sqlite_driver = {
     .for_bulk_work = "PRAGMA cache_size = -65536; PRAGMA wal_autocheckpoint = 16384",
     .now_us = now_us,
     .check = check,
+    .check_writable = check_writable,
     .changes = changes,
     .last_id = last_id,
     .prepare = prepare,

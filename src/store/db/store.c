@@ -28,6 +28,9 @@ struct MskStore {
     MskGroupCommit *writes;
     int64_t writer;     /* identifies this program among the database's writers */
     int64_t last_token; /* of a write; only the one that is under way uses it */
+
+    GMutex lock;           /* of what follows */
+    GError *write_failure; /* (nullable) since which nothing has been committed */
 };
 
 typedef enum {
@@ -205,15 +208,34 @@ msk_store_read(MskStore *self, MskStoreWork work, void *data, GError **error)
     return run((Task){.store = self, .access = ACCESS_READ, .work = work, .data = data}, error);
 }
 
-static MskStoreResult
-run_write(void *self, MskDurability durability, MskStoreWork work, void *data, GError **error)
+bool
+msk_store_is_refusal(const GError *error)
 {
-    return run((Task){.store = self,
-                      .access = ACCESS_WRITE,
-                      .durability = durability,
-                      .work = work,
-                      .data = data},
-               error);
+    return g_error_matches(error, MSK_ERROR, MSK_ERROR_INVALID);
+}
+
+static MskStoreResult
+run_write(void *store, MskDurability durability, MskStoreWork work, void *data, GError **error)
+{
+    MskStore *self = store;
+    GError *failure = NULL;
+    Task task = {.store = self,
+                 .access = ACCESS_WRITE,
+                 .durability = durability,
+                 .work = work,
+                 .data = data};
+    MskStoreResult result = run(task, &failure);
+
+    if (result == MSK_STORE_DONE || g_error_matches(failure, MSK_ERROR, MSK_ERROR_UNAVAILABLE)) {
+        g_mutex_lock(&self->lock);
+        g_clear_error(&self->write_failure);
+        self->write_failure = failure != NULL ? g_error_copy(failure) : NULL;
+        g_mutex_unlock(&self->lock);
+    }
+    if (failure != NULL) {
+        g_propagate_error(error, failure);
+    }
+    return result;
 }
 
 MskStoreResult
@@ -253,6 +275,7 @@ msk_store_open_with(const MskDbDriver *driver, const char *location, const MskSt
     self->busy_timeout_ms = options->busy_timeout_ms;
     self->writes = msk_group_commit_new(run_write, self);
     self->writer = make_writer();
+    g_mutex_init(&self->lock);
     return self;
 }
 
@@ -287,6 +310,8 @@ msk_store_free(MskStore *self)
     }
     msk_group_commit_free(self->writes);
     msk_connection_pool_free(self->pool);
+    g_clear_error(&self->write_failure);
+    g_mutex_clear(&self->lock);
     g_free(self);
 }
 
@@ -315,6 +340,29 @@ bool
 msk_store_ping(MskStore *self, GError **error)
 {
     return msk_store_look(self, ping, NULL, error) == MSK_STORE_DONE;
+}
+
+static MskStoreResult
+check_writable(MskDb *db, G_GNUC_UNUSED void *data, GError **error)
+{
+    return db->driver->check_writable(db, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+bool
+msk_store_check_writable(MskStore *self, GError **error)
+{
+    if (msk_store_look(self, check_writable, NULL, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    g_mutex_lock(&self->lock);
+    GError *failure = self->write_failure != NULL ? g_error_copy(self->write_failure) : NULL;
+
+    g_mutex_unlock(&self->lock);
+    if (failure != NULL) {
+        g_propagate_error(error, failure);
+        return false;
+    }
+    return true;
 }
 
 /* ---- for the files of the tables --------------------------------------------------------- */

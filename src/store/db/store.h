@@ -15,9 +15,10 @@
  * it waits. Every call blocks, for at most about the busy timeout plus the work itself.
  * Errors, of every call: %MSK_ERROR_UNAVAILABLE when the database is locked, full, read-only or
  * unreachable (nothing was changed, unless the message says that this is not known; trying again
- * may help); %MSK_ERROR_INTERNAL when it is damaged or returns invalid data. Results that a caller
- * has to expect are no errors: see MskStoreResult. Outputs are untouched on failure. Source:
- * upstream masakari/db/sqlalchemy/{models,api}.py.
+ * may help); %MSK_ERROR_INVALID when it refuses a value, as it will again; %MSK_ERROR_INTERNAL when
+ * it is damaged or returns invalid data. Results that a caller has to expect are no errors: see
+ * MskStoreResult. Outputs are untouched on failure. Source: upstream
+ * masakari/db/sqlalchemy/{models,api}.py.
  */
 
 #include <glib.h>
@@ -65,6 +66,15 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskStore, msk_store_free)
 
 /** msk_store_ping: whether the database answers (for a health check). Blocks. */
 bool msk_store_ping(MskStore *self, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_check_writable: for a database that can be read. It changes nothing. Blocks.
+ *  @error: why writes fail: the disk is full, the database is read-only, or what made the last
+ *  write of this program fail. */
+bool msk_store_check_writable(MskStore *self, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_is_refusal: whether @error (nullable) says that the database works, but does not take
+ *  a value. Repeating the call cannot help. */
+bool msk_store_is_refusal(const GError *error);
 
 /** msk_store_version: @ret_version: (out) (transfer full) (nullable) the alembic revision, NULL
  *  when not yet synced. A missing file is not created. */

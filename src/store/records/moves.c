@@ -70,10 +70,11 @@ save_vmove(MskDb *db, const char *notification_uuid, const char *source_host, co
     return now != NULL &&
            msk_db_run(db, sql,
                       MSK_DB_ARGS(MSK_DB_T(now), MSK_DB_T(row->instance_uuid),
-                                  MSK_DB_T(row->instance_name != NULL ? row->instance_name : ""),
-                                  MSK_DB_T(source_host), MSK_DB_T(row->dest_host), MSK_DB_T(start),
-                                  MSK_DB_T(end), MSK_DB_T(status_names[row->status]),
-                                  MSK_DB_T(msk_move_has_ended(row) ? row->message : NULL),
+                                  MSK_DB_NAME(row->instance_name != NULL ? row->instance_name : ""),
+                                  MSK_DB_T(source_host), MSK_DB_NAME(row->dest_host),
+                                  MSK_DB_T(start), MSK_DB_T(end),
+                                  MSK_DB_T(status_names[row->status]),
+                                  MSK_DB_PROSE(msk_move_has_ended(row) ? row->message : NULL),
                                   MSK_DB_T(row->uuid), MSK_DB_T(notification_uuid)),
                       NULL, error);
 }
