@@ -30,6 +30,7 @@ engine = static_library('engine',
 engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependencies)
 
 foreach name : [
+    'core/outage_log',
     'core/engine_metrics', 'core/triage', 'core/versioned_events', 'core/wishes', 'host/gates',
     'host/liveness', 'host/next_step', 'instance/next_step', 'instance/restart_decision',
     'libvirt/guest_wish', 'libvirt/host_boot', 'loop/engine_lock', 'move/pace',
