@@ -133,9 +133,9 @@ msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_output)
     return result_of(run, end, status, output->str);
 }
 
-char *
-msk_fence_device_check(const MskFenceDevice *device, const char *host, const char *agents_dir,
-                       int cancel_fd)
+MskFenceResult
+msk_fence_device_query(const MskFenceDevice *device, const char *host, const char *agents_dir,
+                       int cancel_fd, char **ret_failure)
 {
     MskFenceAgentRun run = {.directory = agents_dir,
                             .device = device,
@@ -149,15 +149,27 @@ msk_fence_device_check(const MskFenceDevice *device, const char *host, const cha
 
         run.verb = MSK_FENCE_VERB_METADATA;
         if (msk_fence_agent_run(&run, &metadata) == MSK_FENCE_NO_STATUS) {
-            return NULL; /* fence_kdump's monitor action would check this machine instead */
+            return MSK_FENCE_NO_STATUS; /* fence_kdump's monitor action would check this machine
+                                           instead */
         }
     }
     if (result == MSK_FENCE_DONE || result == MSK_FENCE_IS_OFF) {
-        return NULL;
+        return result;
     }
     g_autofree char *name = msk_fence_device_name(device);
 
-    return g_strdup_printf("%s, a fence device of host %s, %s%s%s", name, host,
-                           result == MSK_FENCE_TIMEOUT ? "does not answer" : "fails",
-                           *said != '\0' ? ": " : "", said);
+    *ret_failure = g_strdup_printf("%s, a fence device of host %s, %s%s%s", name, host,
+                                   result == MSK_FENCE_TIMEOUT ? "does not answer" : "fails",
+                                   *said != '\0' ? ": " : "", said);
+    return result;
+}
+
+char *
+msk_fence_device_check(const MskFenceDevice *device, const char *host, const char *agents_dir,
+                       int cancel_fd)
+{
+    char *failure = NULL;
+
+    (void) msk_fence_device_query(device, host, agents_dir, cancel_fd, &failure); /* on or off */
+    return failure;
 }

@@ -68,3 +68,8 @@ MskFenceResult msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_outpu
  */
 char *msk_fence_device_check(const MskFenceDevice *device, const char *host, const char *agents_dir,
                              int cancel_fd);
+
+/** msk_fence_device_query: the same, with the answer.
+ *  @ret_failure: (out) (transfer full) set with ERROR and TIMEOUT. */
+MskFenceResult msk_fence_device_query(const MskFenceDevice *device, const char *host,
+                                      const char *agents_dir, int cancel_fd, char **ret_failure);

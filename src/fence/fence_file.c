@@ -463,6 +463,26 @@ msk_fence_file_find(const MskFenceFile *self, const MskFenceHost *host, MskFence
     return true;
 }
 
+bool
+msk_fence_file_overrides(const MskFenceFile *self, const char *host)
+{
+    g_autoptr(GPtrArray) exact = sections_matching(self, host, MSK_HOST_NAME_SAME_LABELS);
+
+    return exact->len > 0;
+}
+
+void
+msk_fence_file_each(const MskFenceFile *self,
+                    void (*visit)(const char *host, const MskFenceDevice *device, void *data),
+                    void *data)
+{
+    for (unsigned i = 0; self != NULL && i < self->sections->len; i++) {
+        const Section *section = g_ptr_array_index(self->sections, i);
+
+        visit(section->host, section->device, data);
+    }
+}
+
 GPtrArray *
 msk_fence_file_list_strays(const MskFenceFile *self, const GPtrArray *host_names)
 {

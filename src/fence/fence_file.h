@@ -69,6 +69,15 @@ typedef struct {
 bool msk_fence_file_find(const MskFenceFile *self, const MskFenceHost *host, MskFencePlan **ret,
                          GError **error);
 
+/** msk_fence_file_overrides: whether a section keeps the host's control_attributes from being used.
+ *  @self: (nullable) */
+bool msk_fence_file_overrides(const MskFenceFile *self, const char *host);
+
+/** msk_fence_file_each: calls @visit for each section. @self: (nullable) */
+void msk_fence_file_each(const MskFenceFile *self,
+                         void (*visit)(const char *host, const MskFenceDevice *device, void *data),
+                         void *data);
+
 /** msk_fence_file_list_strays: Returns: (transfer full) (element-type char*) a message for each
  *  section that matches none of @host_names. */
 GPtrArray *msk_fence_file_list_strays(const MskFenceFile *self, const GPtrArray *host_names);

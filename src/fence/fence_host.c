@@ -122,6 +122,11 @@ run_agent(Fencing *self, unsigned index, MskFenceVerb verb)
     if (!pause_for(self, 0)) {
         return MSK_FENCE_TIMEOUT;
     }
+    if (run.device->distrust != NULL) {
+        g_free(self->failure);
+        self->failure = g_strdup(run.device->distrust);
+        return MSK_FENCE_ERROR;
+    }
     MskFenceResult result = msk_fence_agent_run(&run, &said);
 
     log_line(self, false,
@@ -153,7 +158,8 @@ lacks_status(Fencing *self, unsigned index)
                                   .cancel_fd = self->request->cancel_fd};
     g_autofree char *metadata = NULL;
 
-    if (!pause_for(self, 0) || msk_fence_agent_run(&run, &metadata) != MSK_FENCE_NO_STATUS) {
+    if (run.device->distrust != NULL || !pause_for(self, 0) ||
+        msk_fence_agent_run(&run, &metadata) != MSK_FENCE_NO_STATUS) {
         return false;
     }
     note_no_status(self, index);

@@ -10,7 +10,8 @@
  *             off although the request failed. A device that does not answer is given up.
  *
  * A level confirms when all of its devices have. Only a status of "off" is believed, except for
- * fence_kdump and fence_sbd, whose success is the proof (see msk_fence_agent_proves()).
+ * fence_kdump and fence_sbd, whose success is the proof (see msk_fence_agent_proves()). The agent
+ * of a device that is distrusted (fence_survey.h) is never run, and counts as failed.
  *
  * Threads: any. Every function blocks.
  * Source: fence-agents, doc/FenceAgentAPI.md.

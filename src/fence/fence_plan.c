@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "fence/fence_agent.h"
 
 #define MAX_SHOWN 400u
 
@@ -319,23 +320,23 @@ msk_fence_plan_from_attributes(const char *text, GError **error)
 
 /* ---- what a device switches -------------------------------------------------------------- */
 
-/* Returns: (transfer full) (nullable) in lower case. */
-static char *
-option_of(const MskFenceDevice *self, const char *name)
+/* Returns: (transfer full) the canonical names of the options, to their values in lower case. */
+static GHashTable *
+list_options(const MskFenceDevice *self)
 {
+    GHashTable *options = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     g_auto(GStrv) lines = g_strsplit(self->input, "\n", -1);
 
     for (char **line = lines; *line != NULL && **line != '\0'; line++) {
-        char *value = strchr(*line, '=');
+        char *value = *line + strcspn(*line, "=");
 
         *value++ = '\0';
-        g_autofree char *canonical = canonical_name(*line);
-
-        if (g_str_equal(canonical, name) && *g_strstrip(value) != '\0') {
-            return g_ascii_strdown(value, -1);
+        /* Agents drop the quotes around a value. */
+        if (*g_strstrip(g_strdelimit(value, "\"", ' ')) != '\0') {
+            (void) g_hash_table_insert(options, canonical_name(*line), g_ascii_strdown(value, -1));
         }
     }
-    return NULL;
+    return options;
 }
 
 /* "ADDRESS[:PORT]", and after a blank what selects one machine there. */
@@ -345,16 +346,22 @@ msk_fence_device_address(const MskFenceDevice *self)
     /* One BMC answers on all of these, so they do not tell two devices apart. */
     static const char *const usual_ports[] = {"22", "23", "80", "161", "443", "623", NULL};
     static const char *const selectors[] = {"plug", "systems_uri", "uuid", "switch", "target"};
-    g_autofree char *ip = option_of(self, "ip");
-    g_autofree char *port = option_of(self, "ipport");
+    g_autoptr(GHashTable) options = list_options(self);
+    const char *ip = g_hash_table_lookup(options, "ip");
+    const char *port = g_hash_table_lookup(options, "ipport");
+    /* The agents of BMCs take a plug only in place of the address. A DRAC can be a chassis. */
+    bool has_no_plugs =
+        msk_fence_agent_is_bmc(self->agent) && !g_str_has_prefix(self->agent, "fence_drac");
+
+    ip = ip == NULL && has_no_plugs ? g_hash_table_lookup(options, "plug") : ip;
     g_autoptr(GString) address = g_string_new(ip != NULL ? ip : self->agent);
     bool is_known = ip != NULL;
 
     if (port != NULL && !g_strv_contains(usual_ports, port)) {
         g_string_append_printf(address, ":%s", port);
     }
-    for (size_t i = 0; i < G_N_ELEMENTS(selectors); i++) {
-        g_autofree char *value = option_of(self, selectors[i]);
+    for (size_t i = has_no_plugs ? 1 : 0; i < G_N_ELEMENTS(selectors); i++) {
+        const char *value = g_hash_table_lookup(options, selectors[i]);
 
         if (value != NULL) {
             g_string_append_printf(address, " %s=%s", selectors[i], value);

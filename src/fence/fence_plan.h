@@ -21,17 +21,12 @@
 #include <glib.h>
 #include <stdbool.h>
 
+#include "store/records/device_checks.h"
+
 #define MSK_FENCE_MAX_DEVICES   16
 #define MSK_FENCE_MAX_INPUT     16384 /* bytes of one agent's options */
 #define MSK_FENCE_TIMEOUT_S     60
 #define MSK_FENCE_MAX_TIMEOUT_S 600
-
-typedef enum {
-    MSK_DEVICE_UNVERIFIED,
-    MSK_DEVICE_VERIFIED,  /* it has said "on" while its host lived */
-    MSK_DEVICE_DISAGREES, /* it has said "off" while its host lived */
-    MSK_DEVICE_SHARED,    /* another host has the same one */
-} MskDeviceTrust;
 
 typedef struct {
     unsigned level; /* from 1 */
@@ -43,8 +38,10 @@ typedef struct {
     /* Set by fence_survey.h. */
     MskDeviceTrust trust;
     char *distrust; /* (nullable) why it is shared or disagrees; it then counts as failed */
-    char *failure;  /* (nullable) of its last check */
-    char *mistake;  /* (nullable) an option that its agent does not know */
+    MskRecordTime checked_at; /* 0: never */
+    unsigned n_failed_checks;
+    char *failure; /* (nullable) of its last check */
+    char *mistake; /* (nullable) an option that its agent does not know */
 } MskFenceDevice;
 
 /** msk_fence_device_new: Returns: (transfer full) a device of level 1 without an agent. */

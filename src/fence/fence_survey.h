@@ -29,3 +29,16 @@ typedef struct {
  */
 GPtrArray *msk_fence_survey(MskStore *store, const MskFenceFile *file, const GPtrArray *hosts,
                             GError **error);
+
+/** msk_fence_survey_host: the same for the devices of one host. @plan: (inout)
+ *  Returns: false if the database fails. */
+bool msk_fence_survey_host(MskStore *store, const MskFenceFile *file, const MskHost *host,
+                           MskFencePlan *plan, GError **error);
+
+/** msk_fence_plan_keep_verified: for a host that no monitor has reported; its devices that are not
+ *  verified count as failed. Returns: whether it has one that is verified. */
+bool msk_fence_plan_keep_verified(MskFencePlan *plan, const char *host);
+
+/** msk_fence_device_key: Returns: (transfer full) under which its checks are stored. It changes
+ * with what the device switches, and not with its password. */
+char *msk_fence_device_key(const MskFenceDevice *device);

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-fence = static_library('fence', 'blocklist.c', 'blocklist_agent.c',
+fence = static_library('fence', 'agent_options.c', 'blocklist.c', 'blocklist_agent.c',
   'device_check.c', 'fence_agent.c', 'fence_file.c', 'fence_host.c', 'fence_plan.c',
-  'proof.c', include_directories: inc,
+  'fence_survey.c', 'proof.c', include_directories: inc,
   dependencies: [system_dep, libvirt_dep, store_dep])
 fence_dep = declare_dependency(link_with: fence, dependencies: [system_dep, libvirt_dep, store_dep])
 

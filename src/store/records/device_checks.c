@@ -1,2 +1,161 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/db/store.h"
+#include "store/records/device_checks.h"
+
+#include "store/db/store_private.h"
+#include "store/records/record_clock.h"
+#include "store/tables/rows.h"
+
+#define SELECT                                                                                     \
+    "SELECT host_uuid, device, trust, checked_at, n_failed, failure, mistake FROM "                \
+    "masakari_c_device_checks"
+#define OF_DEVICE " WHERE host_uuid = ? AND device = ?"
+
+static const char *const trust_names[] = {[MSK_DEVICE_UNVERIFIED] = "unverified",
+                                          [MSK_DEVICE_VERIFIED] = "verified",
+                                          [MSK_DEVICE_DISAGREES] = "disagrees"};
+
+static void
+free_check(void *data)
+{
+    MskDeviceCheck *self = data;
+
+    g_free(self->host_uuid);
+    g_free(self->device);
+    g_free(self->failure);
+    g_free(self->mistake);
+    g_free(self);
+}
+
+static void *
+read_check(MskDbStatement *row)
+{
+    MskDeviceCheck *self = g_new0(MskDeviceCheck, 1);
+
+    self->host_uuid = msk_db_dup(row, 0);
+    self->device = msk_db_dup(row, 1);
+    self->trust = (MskDeviceTrust) MSK_ROWS_INDEX(trust_names, msk_db_text(row, 2));
+    self->checked_at.us = msk_db_int(row, 3);
+    self->n_failed = (unsigned) msk_db_int(row, 4);
+    self->failure = msk_db_dup(row, 5);
+    self->mistake = msk_db_dup(row, 6);
+    return self;
+}
+
+typedef struct {
+    const char *host_uuid; /* (nullable) */
+    GPtrArray *checks;
+} Query;
+
+static MskStoreResult
+list_work(MskDb *db, void *data, GError **error)
+{
+    Query *self = data;
+
+    g_clear_pointer(&self->checks, g_ptr_array_unref);
+    self->checks =
+        self->host_uuid != NULL
+            ? msk_rows_read(db, SELECT " WHERE host_uuid = ?",
+                            MSK_DB_ARGS(MSK_DB_T(self->host_uuid)), read_check, free_check, error)
+            : msk_rows_read(db, SELECT, MSK_DB_NO_ARGS, read_check, free_check, error);
+    return self->checks != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_device_checks(MskStore *self, const char *host_uuid, GPtrArray **ret, GError **error)
+{
+    Query query = {.host_uuid = host_uuid};
+    MskStoreResult result = msk_store_look(self, list_work, &query, error);
+
+    return msk_rows_hand_over_list(result, ret, query.checks);
+}
+
+typedef struct {
+    const MskDeviceCheck *check;
+    MskRecordTime now;
+} Write;
+
+static MskStoreResult
+begin_work(MskDb *db, void *data, GError **error)
+{
+    Write *self = data;
+    const MskDeviceCheck *check = self->check;
+    MskRecordClock clock;
+    int64_t stored_us = 0;
+    int n_rows = msk_db_number(db, "SELECT checked_at FROM masakari_c_device_checks" OF_DEVICE,
+                               MSK_DB_ARGS(MSK_DB_T(check->host_uuid), MSK_DB_T(check->device)),
+                               &stored_us, error);
+
+    if (n_rows < 0 || !msk_record_clock_read(db, &clock, error)) {
+        return MSK_STORE_FAILED;
+    }
+    if (stored_us != check->checked_at.us) {
+        return MSK_STORE_IN_USE;
+    }
+    self->now = clock.now;
+    bool done = msk_db_run(db,
+                           n_rows > 0 ? "UPDATE masakari_c_device_checks SET checked_at = ?, "
+                                        "n_failed = n_failed + 1" OF_DEVICE
+                                      : "INSERT INTO masakari_c_device_checks (checked_at, "
+                                        "host_uuid, device, trust, n_failed) VALUES (?, ?, ?, "
+                                        "'unverified', 1)",
+                           MSK_DB_ARGS(MSK_DB_I(clock.now.us), MSK_DB_T(check->host_uuid),
+                                       MSK_DB_T(check->device)),
+                           NULL, error) &&
+                msk_record_clock_save(db, &clock, error);
+
+    return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_device_check_begin(MskStore *self, MskDeviceCheck *check, GError **error)
+{
+    Write begin = {.check = check};
+    MskStoreResult result = msk_store_write(self, begin_work, &begin, error);
+
+    if (result == MSK_STORE_DONE) {
+        check->checked_at = begin.now;
+        check->n_failed++;
+    }
+    return result;
+}
+
+static MskStoreResult
+end_work(MskDb *db, void *data, GError **error)
+{
+    const MskDeviceCheck *check = ((const Write *) data)->check;
+
+    g_assert((size_t) check->trust < G_N_ELEMENTS(trust_names));
+    return msk_db_run(db,
+                      "UPDATE masakari_c_device_checks SET trust = ?, n_failed = ?, failure = ?, "
+                      "mistake = ?" OF_DEVICE " AND checked_at = ?",
+                      MSK_DB_ARGS(MSK_DB_T(trust_names[check->trust]), MSK_DB_I(check->n_failed),
+                                  MSK_DB_T(check->failure), MSK_DB_T(check->mistake),
+                                  MSK_DB_T(check->host_uuid), MSK_DB_T(check->device),
+                                  MSK_DB_I(check->checked_at.us)),
+                      NULL, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_device_check_end(MskStore *self, const MskDeviceCheck *check, GError **error)
+{
+    return msk_store_write(self, end_work, &(Write){.check = check}, error);
+}
+
+static MskStoreResult
+forget_work(MskDb *db, void *data, GError **error)
+{
+    const MskDeviceCheck *check = ((const Write *) data)->check;
+
+    return msk_db_run(db, "DELETE FROM masakari_c_device_checks" OF_DEVICE,
+                      MSK_DB_ARGS(MSK_DB_T(check->host_uuid), MSK_DB_T(check->device)), NULL, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_device_check_forget(MskStore *self, const MskDeviceCheck *check, GError **error)
+{
+    return msk_store_write(self, forget_work, &(Write){.check = check}, error);
+}

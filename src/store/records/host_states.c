@@ -18,13 +18,15 @@
     r "storage_lost_at, " r "storage_back_at, " r "storage_problem, " r "storage_instances, " r    \
       "is_shared_outage, " r "storage_is_cause, " r "loss_wish, " r "closure, " r                  \
       "storage_wait_reason, " r "blocked_at, " r "lifting_until, " r "cut_off"
+#define SILENCE(r)        r "is_unreported, " r "refuted_at"
 #define N_STORAGE_COLUMNS 12
+#define N_SILENCE_COLUMNS 2
 #define N_RECORD_COLUMNS  31
 #define IS_CLAIMED        MSK_HAS_OPEN_CLAIM("r.notification_uuid")
 #define COLUMNS                                                                                    \
     "SELECT " MSK_SELECT_HOST ", " RECORD("r.") ", CASE WHEN " IS_CLAIMED                          \
                                                 " THEN 1 ELSE 0 END, " MSK_SELECT_CLOCK_AHEAD      \
-                                                ", " STORAGE("r.") " "
+                                                ", " STORAGE("r.") ", " SILENCE("r.") " "
 #define SEGMENT                                                                                    \
     "LEFT JOIN failover_segments s ON s.uuid = t.failover_segment_id WHERE t.deleted = 0"
 #define ALL_HOSTS                                                                                  \
@@ -127,6 +129,8 @@ read_status(MskDbStatement *row)
     self->attempts.is_claimed = msk_db_int(row, column + 1) != 0;
     self->ahead_us = msk_db_int(row, column + 2);
     read_storage(row, column + 3, &self->storage);
+    evidence->is_unreported = msk_db_int(row, column + 3 + N_STORAGE_COLUMNS) != 0;
+    evidence->refuted_at.us = msk_db_int(row, column + 4 + N_STORAGE_COLUMNS);
 
     const MskRowMeta *meta = &self->host->meta;
     MskRecordTime changed_at = {MAX(meta->created_at_us, meta->updated_at_us) + self->ahead_us};
@@ -363,7 +367,7 @@ msk_store_host_counts(MskStore *self, int64_t ret[MSK_N_HOST_STATES], GError **e
 /* ---- writing ----------------------------------------------------------------------------- */
 
 typedef struct {
-    MskDbValue of[N_RECORD_COLUMNS + N_STORAGE_COLUMNS + 2];
+    MskDbValue of[N_RECORD_COLUMNS + N_STORAGE_COLUMNS + N_SILENCE_COLUMNS + 2];
 } Values;
 
 static Values
@@ -418,6 +422,8 @@ values_of(const MskHostRecord *self)
         MSK_DB_I(storage->blocked_at.us),
         MSK_DB_I(storage->lifting_until.us),
         MSK_DB_T(storage->cut_off),
+        MSK_DB_I(evidence->is_unreported),
+        MSK_DB_I(evidence->refuted_at.us),
         MSK_DB_I(!msk_host_record_is_at_rest(self) || msk_host_record_has_storage_work(self)),
         MSK_DB_T(self->host->uuid),
     }};
@@ -442,9 +448,9 @@ msk_store_write_host_record(MskDb *db, const MskHostRecord *before, const MskHos
     }
     return msk_db_run(
         db,
-        "REPLACE INTO masakari_c_host_states (" RECORD("") ", " STORAGE(
+        "REPLACE INTO masakari_c_host_states (" RECORD("") ", " STORAGE("") ", " SILENCE(
             "") ", is_watched, host_uuid) "
-                "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, "
+                "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, "
                 "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
         values.of, G_N_ELEMENTS(values.of), NULL, error);
 }

@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "fence/fence_survey.h"
+
+#include <string.h>
+
+#include "base/host_name.h"
+#include "fence/fence_agent.h"
+#include "store/tables/host_rows.h"
+
+static void
+add_to_group(GHashTable *groups, const char *key, void *member, GDestroyNotify free_member)
+{
+    GPtrArray *group = g_hash_table_lookup(groups, key);
+
+    if (group == NULL) {
+        group = g_ptr_array_new_with_free_func(free_member);
+        (void) g_hash_table_insert(groups, g_strdup(key), group); /* it is new */
+    }
+    g_ptr_array_add(group, member);
+}
+
+/* Returns: (transfer full) a text to a GPtrArray. */
+static GHashTable *
+new_groups(void)
+{
+    return g_hash_table_new_full(g_str_hash, g_str_equal, g_free,
+                                 (GDestroyNotify) g_ptr_array_unref);
+}
+
+/* ---- devices that two hosts share -------------------------------------------------------- */
+
+typedef struct {
+    char *host;
+    char *address;
+} Claim;
+
+static void
+free_claim(void *data)
+{
+    Claim *self = data;
+
+    g_free(self->host);
+    g_free(self->address);
+    g_free(self);
+}
+
+static char *
+switched_address(const MskFenceDevice *device)
+{
+    return msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF
+               ? msk_fence_device_address(device)
+               : NULL;
+}
+
+static void
+add_claim(const char *host, const MskFenceDevice *device, void *claims)
+{
+    Claim claim = {.address = switched_address(device)};
+
+    if (claim.address != NULL) {
+        g_autofree char *key = g_strndup(claim.address, strcspn(claim.address, " "));
+
+        claim.host = g_strdup(host);
+        add_to_group(claims, key, g_memdup2(&claim, sizeof claim), free_claim);
+    }
+}
+
+/* The section of a host that is in no segment counts too, as that host would lose its power.
+ * Returns: (transfer full) a network address to its Claims. */
+static GHashTable *
+list_claims(const MskFenceFile *file, const GPtrArray *hosts)
+{
+    GHashTable *claims = new_groups();
+
+    msk_fence_file_each(file, add_claim, claims);
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(hosts, i);
+        g_autoptr(MskFencePlan) plan = msk_fence_plan_from_attributes(
+            msk_fence_file_overrides(file, host->name) ? NULL : host->control_attributes, NULL);
+
+        for (unsigned k = 0; plan != NULL && k < plan->devices->len; k++) {
+            add_claim(host->name, g_ptr_array_index(plan->devices, k), claims);
+        }
+    }
+    return claims;
+}
+
+static void
+distrust_if_shared(GHashTable *claims, const char *host, MskFenceDevice *device)
+{
+    g_autofree char *address = switched_address(device);
+    g_autofree char *key = address != NULL ? g_strndup(address, strcspn(address, " ")) : NULL;
+    const GPtrArray *similar = key != NULL ? g_hash_table_lookup(claims, key) : NULL;
+
+    for (unsigned i = 0; similar != NULL && i < similar->len; i++) {
+        const Claim *other = g_ptr_array_index(similar, i);
+
+        if (msk_fence_addresses_overlap(address, other->address) &&
+            msk_host_name_match(other->host, host) < MSK_HOST_NAME_SHORT_AND_FULL) {
+            device->trust = MSK_DEVICE_SHARED;
+            g_free(device->distrust);
+            device->distrust = g_strdup_printf(
+                "%s %s, a fence device of host %s, %s host %s", device->agent, address, host,
+                g_str_equal(address, other->address) ? "is also that of"
+                                                     : "names no plug or system, and may switch",
+                other->host);
+            return;
+        }
+    }
+}
+
+/* ---- what the checks have shown ---------------------------------------------------------- */
+
+char *
+msk_fence_device_key(const MskFenceDevice *device)
+{
+    g_autofree char *address = msk_fence_device_address(device);
+    g_autoptr(GString) text = g_string_new(device->agent);
+    g_auto(GStrv) lines = g_strsplit(address != NULL ? "" : device->input, "\n", -1);
+
+    g_string_append_printf(text, " %s", address != NULL ? address : "");
+    for (char **line = lines; *line != NULL; line++) {
+        g_autofree char *name = g_strndup(*line, strcspn(*line, "="));
+
+        g_string_append_printf(text, "\n%s", msk_fence_option_is_secret(name) ? name : *line);
+    }
+    return g_compute_checksum_for_string(G_CHECKSUM_SHA256, text->str, -1);
+}
+
+/* @checks: (nullable) (element-type MskDeviceCheck) of the device's host. */
+static void
+add_last_check(const GPtrArray *checks, const char *host, MskFenceDevice *device)
+{
+    g_autofree char *key = checks != NULL ? msk_fence_device_key(device) : NULL;
+
+    for (unsigned i = 0; checks != NULL && i < checks->len; i++) {
+        const MskDeviceCheck *check = g_ptr_array_index(checks, i);
+
+        if (g_str_equal(check->device, key)) {
+            device->trust = check->trust;
+            device->checked_at = check->checked_at;
+            device->n_failed_checks = check->n_failed;
+            device->failure = g_strdup(check->failure);
+            device->mistake = g_strdup(check->mistake);
+        }
+    }
+    if (device->trust == MSK_DEVICE_DISAGREES) {
+        g_autofree char *name = msk_fence_device_name(device);
+
+        device->distrust = g_strdup_printf("%s, a fence device of host %s, says that the power is "
+                                           "off while the host runs, so it is another machine's",
+                                           name, host);
+    }
+}
+
+static void
+judge(MskFencePlan *plan, const char *host, GHashTable *claims, const GPtrArray *checks)
+{
+    for (unsigned i = 0; plan != NULL && i < plan->devices->len; i++) {
+        add_last_check(checks, host, g_ptr_array_index(plan->devices, i));
+        distrust_if_shared(claims, host, g_ptr_array_index(plan->devices, i));
+    }
+}
+
+/* ---- all hosts --------------------------------------------------------------------------- */
+
+static void
+free_host_devices(void *data)
+{
+    MskHostDevices *self = data;
+
+    msk_host_free(self->host);
+    msk_fence_plan_free(self->plan);
+    g_free(self->mistake);
+    g_free(self);
+}
+
+static char *
+short_name(const char *name)
+{
+    return g_ascii_strdown(name, (ssize_t) strcspn(name, "."));
+}
+
+static GPtrArray *
+share_names(const void *names, G_GNUC_UNUSED GError **error)
+{
+    return g_ptr_array_ref((GPtrArray *) (uintptr_t) names);
+}
+
+GPtrArray *
+msk_fence_survey(MskStore *store, const MskFenceFile *file, const GPtrArray *hosts, GError **error)
+{
+    g_autoptr(GPtrArray) checks = NULL;
+
+    if (store != NULL && msk_store_device_checks(store, NULL, &checks, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    g_autoptr(GHashTable) claims = list_claims(file, hosts);
+    g_autoptr(GHashTable) checks_of = new_groups();
+    /* Only hosts with the same short name can be meant by one section. */
+    g_autoptr(GHashTable) namesakes = new_groups();
+    GPtrArray *all = g_ptr_array_new_with_free_func(free_host_devices);
+
+    for (unsigned i = 0; checks != NULL && i < checks->len; i++) {
+        MskDeviceCheck *check = g_ptr_array_index(checks, i);
+
+        add_to_group(checks_of, check->host_uuid, check, NULL);
+    }
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(hosts, i);
+        g_autofree char *key = short_name(host->name);
+
+        add_to_group(namesakes, key, host->name, NULL);
+    }
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(hosts, i);
+        g_autofree char *key = short_name(host->name);
+        const MskFenceHost wanted = {host->name, host->control_attributes, share_names,
+                                     g_hash_table_lookup(namesakes, key)};
+        MskHostDevices *one = g_new0(MskHostDevices, 1);
+        g_autoptr(GError) mistake = NULL;
+
+        one->host = msk_host_copy(host);
+        if (!msk_fence_file_find(file, &wanted, &one->plan, &mistake)) {
+            one->mistake = g_strdup(mistake->message);
+        }
+        judge(one->plan, host->name, claims, g_hash_table_lookup(checks_of, host->uuid));
+        g_ptr_array_add(all, one);
+    }
+    return all;
+}
+
+/* ---- one host ---------------------------------------------------------------------------- */
+
+bool
+msk_fence_survey_host(MskStore *store, const MskFenceFile *file, const MskHost *host,
+                      MskFencePlan *plan, GError **error)
+{
+    g_autoptr(GPtrArray) hosts = NULL;
+    g_autoptr(GPtrArray) checks = NULL;
+
+    if (msk_store_host_list(store, NULL, NULL, &hosts, error) != MSK_STORE_DONE ||
+        msk_store_device_checks(store, host->uuid, &checks, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    g_autoptr(GHashTable) claims = list_claims(file, hosts);
+
+    judge(plan, host->name, claims, checks);
+    return true;
+}
+
+bool
+msk_fence_plan_keep_verified(MskFencePlan *plan, const char *host)
+{
+    bool has_verified = false;
+
+    for (unsigned i = 0; i < plan->devices->len; i++) {
+        MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
+
+        has_verified = has_verified || device->trust == MSK_DEVICE_VERIFIED;
+        if (device->trust == MSK_DEVICE_UNVERIFIED &&
+            msk_fence_agent_proves(device->agent) != MSK_PROOF_NONE) {
+            g_autofree char *name = msk_fence_device_name(device);
+
+            device->distrust = g_strdup_printf("%s, a fence device of host %s, is not verified: it "
+                                               "has never said \"on\" while the host ran",
+                                               name, host);
+        }
+    }
+    return has_verified;
+}
