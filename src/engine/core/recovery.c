@@ -53,6 +53,7 @@ msk_recovery_free(MskRecovery *self)
     msk_flow_progress_free(self->progress);
     g_free(self->error);
     g_free(self->message);
+    g_free(self->refusal);
     msk_claim_free(self->claim);
     g_free(self);
 }
@@ -94,7 +95,14 @@ msk_recovery_end_if_held(MskRecovery *self)
 
     self->stop = is_held ? MSK_GO_ON : self->stop;
     g_mutex_unlock(&self->lock);
-    if (is_held) {
+    if (is_held && self->refusal != NULL) {
+        g_free(self->message);
+        g_clear_pointer(&self->progress, msk_flow_progress_free); /* it may have that value */
+        self->try_again = true;
+        (void) msk_recovery_end(
+            self, MSK_NOTIFICATION_ERROR, true, "the database has refused a value",
+            g_strconcat("The database has refused a value: ", self->refusal, NULL));
+    } else if (is_held) {
         g_free(self->message);
         (void) msk_recovery_end(
             self, MSK_NOTIFICATION_IGNORED, true, "it is held",
@@ -218,6 +226,12 @@ bool
 msk_recovery_store_again(MskRecovery *self, MskStoreResult result, GError **error)
 {
     msk_outage_log_add(self->context->outages, result, *error);
+    if (msk_store_is_refusal(*error)) {
+        g_mutex_lock(&self->lock);
+        self->refusal = self->refusal != NULL ? self->refusal : g_strdup((*error)->message);
+        g_mutex_unlock(&self->lock);
+        msk_recovery_stop(self, MSK_HELD);
+    }
     g_clear_error(error);
     if (result == MSK_STORE_LOST) {
         msk_recovery_stop(self, MSK_CLAIM_LOST);

@@ -68,6 +68,7 @@ typedef struct MskRecovery {
     GMutex lock; /* guards the fields below */
     GCond changed;
     MskStop stop;
+    char *refusal;             /* (nullable) why the database did not take a value */
     const char *held_for;      /* (static) (nullable) */
     MskFlowProgress *progress; /* (nullable) */
     int64_t last_event_us;
@@ -140,7 +141,7 @@ bool msk_recovery_save_progress(MskRecovery *self);
 /* ---- the database ---------------------------------------------------------------------------- */
 
 /** msk_recovery_store_again: Returns: whether the database was unavailable, after a pause. A lost
- *  claim stops the recovery. */
+ *  claim stops the recovery, and a refused value ends the attempt with an error. */
 bool msk_recovery_store_again(MskRecovery *self, MskStoreResult result, GError **error);
 
 /* Calls @function(..., &error) until the database answers, and yields its MskStoreResult. That is

@@ -198,14 +198,14 @@ msk_claim_end(MskDb *db, const char *notification_uuid, const char *from, const 
         return false;
     }
     g_autofree char *now = msk_db_format_time(now_us);
-    g_autofree char *text = message != NULL ? msk_db_shorten(message, MSK_DB_MAX_TEXT) : NULL;
     /* The failure of an earlier attempt explains only a notification that fails. */
     g_autofree char *sql =
         g_strdup_printf("UPDATE notifications SET status = ?, updated_at = ?, message = %s "
                         "WHERE notification_uuid = ? AND deleted = 0 AND status IN (%s)",
                         g_str_equal(status, "failed") ? "COALESCE(?, message)" : "?", from);
 
-    if (!msk_db_run(db, sql, MSK_DB_ARGS(MSK_DB_T(status), MSK_DB_T(now), MSK_DB_T(text), uuid),
+    if (!msk_db_run(db, sql,
+                    MSK_DB_ARGS(MSK_DB_T(status), MSK_DB_T(now), MSK_DB_PROSE(message), uuid),
                     &changed, error) ||
         !msk_db_run(db,
                     "UPDATE masakari_c_claims SET state = 'ended', ended_at = ?, subject = NULL "

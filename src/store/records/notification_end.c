@@ -308,8 +308,8 @@ cancel_work(MskDb *db, void *data, GError **error)
                    msk_db_run(db,
                               "UPDATE notifications SET status = 'failed', message = ?, "
                               "updated_at = ? WHERE notification_uuid IN (?, ?)",
-                              MSK_DB_ARGS(MSK_DB_T(command->message), MSK_DB_T(now), MSK_DB_T(uuid),
-                                          MSK_DB_T(instances_receipt)),
+                              MSK_DB_ARGS(MSK_DB_PROSE(command->message), MSK_DB_T(now),
+                                          MSK_DB_T(uuid), MSK_DB_T(instances_receipt)),
                               NULL, error) &&
                    (!is_hosts || write_host(db, receipt.host, true, error)) &&
                    (receipt.instance == NULL || give_up(db, &receipt, error))

@@ -298,17 +298,18 @@ write_placement(MskDb *db, const MskPlacement *before, const MskPlacement *self,
         !(msk_record_clock_read(db, &clock, error) && msk_record_clock_save(db, &clock, error))) {
         return false;
     }
-    return msk_db_run(
-        db,
-        "REPLACE INTO masakari_c_placements (" COLUMNS
-        ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-        MSK_DB_ARGS(
-            MSK_DB_T(self->uuid), MSK_DB_T(self->host_uuid), msk_rows_key(self->target_uuid),
-            MSK_DB_I(version), MSK_DB_T(wish_names[self->wish]), MSK_DB_I(self->is_protected),
-            MSK_DB_T(self->name), MSK_DB_T(self->definition), MSK_DB_I((int64_t) self->memory_mib),
-            MSK_DB_I(self->priority), MSK_DB_I(self->autostart), MSK_DB_I(self->last_seen),
-            MSK_DB_I(self->is_presumed), MSK_DB_I(self->source_read_after), MSK_DB_I(clock.now.us)),
-        NULL, error);
+    return msk_db_run(db,
+                      "REPLACE INTO masakari_c_placements (" COLUMNS
+                      ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                      MSK_DB_ARGS(MSK_DB_T(self->uuid), MSK_DB_T(self->host_uuid),
+                                  msk_rows_key(self->target_uuid), MSK_DB_I(version),
+                                  MSK_DB_T(wish_names[self->wish]), MSK_DB_I(self->is_protected),
+                                  MSK_DB_NAME(self->name), MSK_DB_T(self->definition),
+                                  MSK_DB_I((int64_t) self->memory_mib), MSK_DB_I(self->priority),
+                                  MSK_DB_I(self->autostart), MSK_DB_I(self->last_seen),
+                                  MSK_DB_I(self->is_presumed), MSK_DB_I(self->source_read_after),
+                                  MSK_DB_I(clock.now.us)),
+                      NULL, error);
 }
 
 static bool

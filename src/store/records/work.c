@@ -421,6 +421,9 @@ msk_store_origins(MskStore *self, const char *host_uuid, GPtrArray **ret, GError
 
 /* ---- writing ----------------------------------------------------------------------------- */
 
+/* Bytes of a step's name or message. The steps of the largest host have to fit into one packet. */
+#define MAX_STEP_TEXT 2048
+
 static char *
 dump_steps(const MskWork *self)
 {
@@ -428,15 +431,18 @@ dump_steps(const MskWork *self)
 
     for (unsigned i = 0; i < self->steps->len; i++) {
         const MskWorkStep *step = g_ptr_array_index(self->steps, i);
+        g_autofree char *name = msk_db_shorten(step->name != NULL ? step->name : "", MAX_STEP_TEXT);
+        g_autofree char *message =
+            step->message != NULL ? msk_db_shorten(step->message, MAX_STEP_TEXT) : NULL;
 
         (void) json_array_append_new(
             steps,
             json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*, s:s*, s:i, s:I, s:b, s:b}", "instance",
-                      step->instance_uuid, "name", step->name, "action", action_names[step->action],
+                      step->instance_uuid, "name", name, "action", action_names[step->action],
                       "state", step_state_names[step->state], "source", step->source, "target",
-                      step->target, "message", step->message, "tries", (int) step->n_tries,
-                      "domain_id", (json_int_t) step->domain_id, "grouped", step->is_grouped,
-                      "autostart", step->has_autostart)); /* needs only memory */
+                      step->target, "message", message, "tries", (int) step->n_tries, "domain_id",
+                      (json_int_t) step->domain_id, "grouped", step->is_grouped, "autostart",
+                      step->has_autostart)); /* needs only memory */
     }
     return json_dumps(steps, JSON_COMPACT);
 }
@@ -449,7 +455,8 @@ write_origin(MskDb *db, const char *host_uuid, const char *instance_uuid, const 
         db,
         "REPLACE INTO masakari_c_origins (instance_uuid, host_uuid, name, place) VALUES (?, ?, ?, "
         "?)",
-        MSK_DB_ARGS(MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid), MSK_DB_T(name), MSK_DB_T(place)),
+        MSK_DB_ARGS(MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid), MSK_DB_NAME(name),
+                    MSK_DB_NAME(place)),
         NULL, error);
 }
 
@@ -486,7 +493,7 @@ msk_store_write_work(MskDb *db, const MskWork *self, const MskWorkStep *done, GE
                                   MSK_DB_T(self->host_uuid), MSK_DB_T(self->user),
                                   MSK_DB_I(self->is_automatic), MSK_DB_I(self->ordered_at.us),
                                   MSK_DB_T(state_names[self->state]), MSK_DB_T(self->cancelled_by),
-                                  msk_rows_key(self->engine_uuid), MSK_DB_T(self->reason),
+                                  msk_rows_key(self->engine_uuid), MSK_DB_PROSE(self->reason),
                                   MSK_DB_T(steps)),
                       NULL, error);
 }
@@ -500,7 +507,7 @@ msk_store_note_evacuated(MskDb *db, const char *notification_uuid, const MskMove
                db,
                "REPLACE INTO masakari_c_origins (instance_uuid, host_uuid, name, place) SELECT ?, "
                "source_host_uuid, ?, ? FROM notifications WHERE notification_uuid = ?",
-               MSK_DB_ARGS(MSK_DB_T(row->instance_uuid), MSK_DB_T(row->instance_name),
-                           MSK_DB_T(row->dest_host), MSK_DB_T(notification_uuid)),
+               MSK_DB_ARGS(MSK_DB_T(row->instance_uuid), MSK_DB_NAME(row->instance_name),
+                           MSK_DB_NAME(row->dest_host), MSK_DB_T(notification_uuid)),
                NULL, error);
 }
