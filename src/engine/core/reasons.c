@@ -3,6 +3,8 @@
 
 #include <glib.h>
 
+#define SEE_FINDINGS "repair what 'masakari-status findings' names"
+
 static const MskReasonType types[MSK_N_REASONS] = {
     [MSK_REASON_NONE] = {"none", MSK_CAUSE_NONE, "", NULL},
     [MSK_REASON_EXCLUDED_METADATA] = {"excluded", MSK_CAUSE_EXCLUSION,
@@ -50,6 +52,26 @@ static const MskReasonType types[MSK_N_REASONS] = {
          "its host is only cut off from Ceph, and that is not known to cover all its writable "
          "disks. It waits for proof that the host is off, such as masakari-manage host confirm-off",
          "power the host off, and run: masakari-manage host confirm-off HOST"},
+    [MSK_REASON_NO_ENGINE] = {"no_engine", MSK_CAUSE_LAPSE, "no masakari-engine is running",
+                              "start masakari-engine"},
+    [MSK_REASON_NO_RECOVERY] = {"no_recovery", MSK_CAUSE_LAPSE,
+                                "a service that every recovery needs does not work", SEE_FINDINGS},
+    [MSK_REASON_FAILURE_UNSEEN] = {"failure_unseen", MSK_CAUSE_LAPSE,
+                                   "the failure of its host would not be seen", SEE_FINDINGS},
+    [MSK_REASON_NOT_FENCEABLE] = {"not_fenceable", MSK_CAUSE_LAPSE, "its host could not be fenced",
+                                  SEE_FINDINGS},
+    [MSK_REASON_PAUSED] = {"held", MSK_CAUSE_LAPSE, "the recovery of its host is paused",
+                           "end the pause: masakari-manage recovery resume"},
+    [MSK_REASON_DISARMED] =
+        {"held", MSK_CAUSE_LAPSE, "the recovery of its host is disarmed",
+         "reset [host_failure] armed, disarmed_until and disarmed_segments, and reload "
+         "masakari-engine"},
+    [MSK_REASON_DRY_RUN] = {"held", MSK_CAUSE_LAPSE, "[host_failure] dry_run is set",
+                            "turn dry_run off, and reload masakari-engine"},
+    [MSK_REASON_HELD] = {"held", MSK_CAUSE_LAPSE, "the recovery of its host would be held",
+                         SEE_FINDINGS},
+    [MSK_REASON_CRASH_UNSEEN] = {"crash_unseen", MSK_CAUSE_LAPSE, "its crash would not be seen",
+                                 SEE_FINDINGS},
     [MSK_REASON_VTPM] = {"vtpm", MSK_CAUSE_INSTANCE, "Nova evacuates no instance with a vTPM",
                          "resize it to a flavor without hw:tpm_version, or exclude it"},
     [MSK_REASON_VTPM_SECRET] =

@@ -27,6 +27,17 @@ typedef enum {
     MSK_REASON_STORAGE_OUTAGE,
     MSK_REASON_NOT_CUT_OFF,
 
+    /* A link of its protection does not work at present; see plan/lapses.h. The gravest first. */
+    MSK_REASON_NO_ENGINE,
+    MSK_REASON_NO_RECOVERY,
+    MSK_REASON_FAILURE_UNSEEN,
+    MSK_REASON_NOT_FENCEABLE,
+    MSK_REASON_PAUSED,
+    MSK_REASON_DISARMED,
+    MSK_REASON_DRY_RUN,
+    MSK_REASON_HELD,
+    MSK_REASON_CRASH_UNSEEN, /* to its restart */
+
     /* The instance itself. */
     MSK_REASON_VTPM,
     MSK_REASON_VTPM_SECRET, /* to its restart */
@@ -57,6 +68,7 @@ typedef enum {
     MSK_CAUSE_NONE,
     MSK_CAUSE_EXCLUSION, /* it is meant to stay, so nothing is wrong */
     MSK_CAUSE_SETUP,     /* the configuration leaves it out */
+    MSK_CAUSE_LAPSE,     /* a finding or a hold; nothing is wrong with the instance */
     MSK_CAUSE_INSTANCE,  /* it is tied to its host, however many others there are */
     MSK_CAUSE_CAPACITY,  /* another host would help */
     MSK_CAUSE_UNKNOWN,   /* the planner cannot know */

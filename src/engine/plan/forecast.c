@@ -2,6 +2,7 @@
 #include "engine/plan/forecast.h"
 
 #include "engine/core/engine_metrics.h"
+#include "engine/plan/lapses.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
@@ -23,6 +24,9 @@ msk_forecast_each_host(const MskCloud *cloud)
 
             g_array_append_vals(all, verdicts->data, verdicts->len);
         }
+    }
+    for (unsigned i = 0; i < all->len; i++) {
+        msk_verdict_apply_lapse(&g_array_index(all, MskVerdict, i));
     }
     return all;
 }
@@ -165,6 +169,7 @@ msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts)
             g_ptr_array_add(segments, segment);
         }
         g_ptr_array_add(segment->hosts, host);
+        segment->has_lapse = segment->has_lapse || host->lapse != MSK_REASON_NONE;
     }
     for (unsigned i = 0; i < segments->len; i++) {
         MskSegmentForecast *segment = g_ptr_array_index(segments, i);

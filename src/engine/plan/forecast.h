@@ -6,7 +6,8 @@
 #include "engine/core/jobs.h"
 #include "engine/plan/survey.h"
 
-/** msk_forecast_each_host: what becomes of each instance if its own host alone fails. Pure.
+/** msk_forecast_each_host: what becomes of each instance if its own host alone fails, with the
+ *  lapses that the hosts have (lapses.h). Pure.
  *  Returns: (transfer full) (element-type MskVerdict) host by host. */
 GArray *msk_forecast_each_host(const MskCloud *cloud);
 
@@ -15,6 +16,7 @@ typedef struct {
     GPtrArray *hosts;     /* MskTarget: those that can fail, the largest first */
     unsigned n_placed;    /* failures after which the other hosts have a place for all instances */
     unsigned n_tolerated; /* of these, how many leave the segment its quorum */
+    bool has_lapse;       /* one of these hosts has, so the numbers hold only when that is repaired */
     bool awaits_room;     /* instances of a host that has failed already find no other */
 } MskSegmentForecast;
 

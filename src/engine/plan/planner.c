@@ -660,6 +660,9 @@ msk_verdict_text(const MskVerdict *self)
         }
         g_string_append_c(text, ')');
     }
+    if (self->doubt != MSK_REASON_NONE) {
+        g_string_append_printf(text, "; besides, %s", msk_reason_type(self->doubt)->text);
+    }
     if (self->reason == MSK_REASON_NO_ROOM && self->fate == MSK_FATE_UNCERTAIN) {
         g_string_append(text, "; that is an estimate, so it is tried last");
     }

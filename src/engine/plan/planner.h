@@ -99,6 +99,11 @@ typedef struct {
     char *taken_uuid; /* (nullable) of the reserved host that its recovery has taken */
     char *stalled;    /* (nullable) the uuids of its instances whose storage is itself at fault */
 
+    /* From lapses.h, for forecasts only. msk_plan() does not read them. */
+    MskReason hold;          /* by the database and the options */
+    MskReason lapse;         /* the gravest of that and of the findings */
+    MskReason restart_lapse; /* why an instance that crashes here would not be restarted */
+
     /* From the backend: */
     GPtrArray *instances; /* (nullable) MskInstance; NULL: not listed */
     char *zone;           /* (nullable) */
@@ -128,6 +133,7 @@ typedef struct {
     const MskTarget *target; /* (nullable) */
     MskFate fate;            /* the engine tries to move it unless it STAYS */
     MskReason reason;        /* unless it is RECOVERED */
+    MskReason doubt;         /* the reason that a lapse has replaced */
     unsigned lacks;          /* with NO_ROOM: a bit for each MskAmount that no host has enough of */
     int64_t most_free_mib;   /* with NO_ROOM: on a host that would otherwise take it */
 } MskVerdict;

@@ -7,6 +7,7 @@
 #include "engine/core/host_backend.h"
 #include "fence/blocklist.h"
 #include "fence/fence_file.h"
+#include "store/records/findings.h"
 #include "store/records/host_states.h"
 #include "store/records/instance_records.h"
 #include "store/records/reserved_hosts.h"
@@ -33,6 +34,7 @@ msk_survey_new(MskSurveyScope scope)
     self->cloud.hosts = g_ptr_array_new_with_free_func((GDestroyNotify) msk_target_free);
     self->by_name = g_hash_table_new(g_str_hash, g_str_equal);
     self->groups = g_ptr_array_new_with_free_func(free_group);
+    self->findings = msk_findings_new();
     self->gaps = g_ptr_array_new_with_free_func(g_free);
     return self;
 }
@@ -43,6 +45,7 @@ msk_survey_free(MskSurvey *self)
     g_hash_table_unref(self->by_name);
     g_ptr_array_unref(self->cloud.hosts);
     g_ptr_array_unref(self->groups);
+    g_ptr_array_unref(self->findings);
     g_ptr_array_unref(self->gaps);
     g_free(self);
 }

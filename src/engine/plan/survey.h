@@ -31,6 +31,7 @@ typedef struct MskSurvey {
     MskCloud cloud;
     GHashTable *by_name; /* name to MskTarget */
     GPtrArray *groups;   /* MskGroup */
+    GPtrArray *findings; /* MskFinding: none unless msk_survey_load_lapses() has read them */
     GPtrArray *gaps;     /* char *: what could not be read, for operators */
 } MskSurvey;
 

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/plan/lapses.h"
+
+#include "store/records/claims.h"
+#include "store/records/host_states.h"
+#include "store/tables/segment_rows.h"
+
+bool
+msk_finding_concerns(const MskFinding *self, const char *host, const char *segment)
+{
+    return self->host != NULL ? g_str_equal(self->host, host)
+                              : self->segment == NULL || g_strcmp0(self->segment, segment) == 0;
+}
+
+static MskReason
+graver_of(MskReason one, MskReason other)
+{
+    return one == MSK_REASON_NONE || other == MSK_REASON_NONE ? MAX(one, other) : MIN(one, other);
+}
+
+/* A host that has failed needs only the links that its recovery has yet to use. */
+static void
+add_lapse(MskTarget *host, MskLapse lapse)
+{
+    switch (lapse) {
+    case MSK_LAPSE_NONE:
+        break;
+    case MSK_LAPSE_CRASH_UNSEEN:
+        host->restart_lapse = graver_of(host->restart_lapse, MSK_REASON_CRASH_UNSEEN);
+        break;
+    case MSK_LAPSE_FAILURE_UNSEEN:
+        if (!host->is_dead) {
+            host->lapse = graver_of(host->lapse, MSK_REASON_FAILURE_UNSEEN);
+        }
+        break;
+    case MSK_LAPSE_NO_FENCING:
+        if (!host->is_dead || host->is_at_gates) {
+            host->lapse = graver_of(host->lapse, MSK_REASON_NOT_FENCEABLE);
+        }
+        break;
+    case MSK_LAPSE_HELD:
+        host->lapse = graver_of(host->lapse, MSK_REASON_HELD);
+        break;
+    case MSK_LAPSE_NO_RECOVERY:
+        host->lapse = graver_of(host->lapse, MSK_REASON_NO_RECOVERY);
+        host->restart_lapse = graver_of(host->restart_lapse, MSK_REASON_NO_RECOVERY);
+        break;
+    }
+}
+
+void
+msk_survey_apply_findings(MskSurvey *self, const GPtrArray *findings)
+{
+    const GPtrArray *hosts = self->cloud.hosts;
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(hosts, i);
+
+        host->lapse = host->hold;
+        host->restart_lapse = host->hold == MSK_REASON_NO_ENGINE ? host->hold : MSK_REASON_NONE;
+    }
+    for (unsigned i = 0; i < findings->len; i++) {
+        const MskFinding *finding = g_ptr_array_index(findings, i);
+        MskTarget *named =
+            finding->host != NULL ? g_hash_table_lookup(self->by_name, finding->host) : NULL;
+
+        if (named != NULL) {
+            add_lapse(named, finding->lapse);
+        }
+        for (unsigned k = 0; finding->host == NULL && k < hosts->len; k++) {
+            MskTarget *host = g_ptr_array_index(hosts, k);
+
+            if (msk_finding_concerns(finding, host->name, host->segment_name)) {
+                add_lapse(host, finding->lapse);
+            }
+        }
+    }
+}
+
+/* ---- holds ------------------------------------------------------------------------------- */
+
+static bool
+read_engines(const MskRecoveryContext *context, bool *ret_is_running, GError **error)
+{
+    g_autoptr(GPtrArray) engines = NULL;
+
+    if (msk_store_engine_list(context->store, &engines, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    *ret_is_running = false;
+    for (unsigned i = 0; i < engines->len; i++) {
+        *ret_is_running |= ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0;
+    }
+    return true;
+}
+
+static MskReason
+hold_of(const MskRecoveryContext *context, const MskSegment *segment, const GPtrArray *pauses)
+{
+    MskHostSettings settings =
+        msk_engine_settings_host(context->settings, segment->uuid, g_get_real_time());
+
+    if (!segment->enabled) {
+        return MSK_REASON_SEGMENT_DISABLED;
+    }
+    if (msk_pause_find(pauses, segment->uuid) != NULL) {
+        return MSK_REASON_PAUSED;
+    }
+    return settings.disarmed != NULL ? MSK_REASON_DISARMED
+           : settings.dry_run        ? MSK_REASON_DRY_RUN
+                                     : MSK_REASON_NONE;
+}
+
+bool
+msk_survey_load_lapses(MskSurvey *self, const MskRecoveryContext *context, GError **error)
+{
+    const MskPage all = {.sorts = &(MskSort){"id", true}, .n_sorts = 1, .limit = -1};
+    g_auto(MskHostOverview) overview = {0};
+    g_autoptr(GPtrArray) segments = NULL;
+    g_autoptr(GPtrArray) findings = NULL;
+    g_autoptr(GHashTable) holds = g_hash_table_new(g_str_hash, g_str_equal);
+    bool has_engine = false;
+
+    if (!read_engines(context, &has_engine, error) ||
+        msk_store_host_overview(context->store, &overview, error) != MSK_STORE_DONE ||
+        msk_store_segment_list(context->store, &MSK_SEGMENT_FILTER_ANY, &all, &segments, error) !=
+            MSK_STORE_DONE ||
+        msk_store_findings(context->store, &findings, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; i < segments->len; i++) {
+        MskSegment *segment = g_ptr_array_index(segments, i);
+        MskReason hold = graver_of(hold_of(context, segment, overview.pauses),
+                                   has_engine ? MSK_REASON_NONE : MSK_REASON_NO_ENGINE);
+
+        g_hash_table_insert(holds, segment->uuid, GUINT_TO_POINTER(hold));
+    }
+    for (unsigned i = 0; i < self->cloud.hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(self->cloud.hosts, i);
+
+        host->hold = host->segment_uuid != NULL
+                         ? GPOINTER_TO_UINT(g_hash_table_lookup(holds, host->segment_uuid))
+                         : MSK_REASON_NONE;
+    }
+    msk_survey_apply_findings(self, findings);
+    g_ptr_array_set_size(self->findings, 0);
+    g_ptr_array_extend_and_steal(self->findings, g_steal_pointer(&findings));
+    return true;
+}
+
+/* ---- verdicts ---------------------------------------------------------------------------- */
+
+void
+msk_verdict_apply_lapse(MskVerdict *self)
+{
+    MskReason lapse = self->source->lapse;
+    MskCause cause = msk_reason_type(self->reason)->cause;
+
+    /* The planner too puts a disabled segment before all but an exclusion. */
+    if (lapse == MSK_REASON_SEGMENT_DISABLED && cause != MSK_CAUSE_EXCLUSION) {
+        self->reason = lapse;
+    } else if (lapse == MSK_REASON_NONE || self->fate == MSK_FATE_STAYS) {
+        return;
+    } else if (cause != MSK_CAUSE_CAPACITY) {
+        self->doubt = self->reason;
+        self->reason = lapse;
+    }
+    self->fate = MSK_FATE_STAYS;
+}
+
+MskVerdict
+msk_verdict_protection(MskVerdict verdict, bool is_restarted)
+{
+    if (is_restarted && verdict.fate != MSK_FATE_STAYS &&
+        verdict.source->restart_lapse != MSK_REASON_NONE) {
+        verdict.fate = MSK_FATE_STAYS;
+        verdict.reason = verdict.source->restart_lapse;
+    }
+    return verdict;
+}
