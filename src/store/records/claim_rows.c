@@ -3,6 +3,7 @@
 
 #include "store/db/store_private.h"
 #include "store/records/claims.h"
+#include "store/records/messages.h"
 #include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
@@ -270,7 +271,10 @@ finish_work(MskDb *db, void *data, GError **error)
     if (!ended) {
         return MSK_STORE_DONE; /* commit the end of the claim, which frees its subject */
     }
-    return finish->flow == NULL || msk_store_write_flow(db, uuid, finish->book, finish->flow, error)
+    /* Without a flow, no recovery has begun. */
+    return finish->flow == NULL ||
+                   (msk_store_write_flow(db, uuid, finish->book, finish->flow, error) &&
+                    msk_store_queue_recovery_end(db, uuid, error))
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/records/claim_rows.h"
 #include "store/records/claims.h"
+#include "store/records/messages.h"
 #include "store/records/record_rows.h"
 #include "store/tables/notification_rows.h"
 #include "store/tables/rows.h"
@@ -312,7 +313,8 @@ cancel_work(MskDb *db, void *data, GError **error)
                                           MSK_DB_T(uuid), MSK_DB_T(instances_receipt)),
                               NULL, error) &&
                    (!is_hosts || write_host(db, receipt.host, true, error)) &&
-                   (receipt.instance == NULL || give_up(db, &receipt, error))
+                   (receipt.instance == NULL || give_up(db, &receipt, error)) &&
+                   msk_store_queue_cancellation(db, uuid, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
