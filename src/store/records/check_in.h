@@ -22,18 +22,20 @@
 
 #include "store/records/storage_report.h"
 
-#define MSK_MAX_PROBLEMS      16
-#define MSK_MAX_CERTIFICATES  8
-#define MSK_MAX_CLUSTER_HOSTS 1000 /* so that a check-in fits into a request of the default size */
-#define MSK_MAX_NAME_BYTES    255  /* of a host's name */
-#define MSK_MAX_ID_BYTES      64   /* of machine, boot and version */
-#define MSK_MAX_INTERVAL_S    3600
+#define MSK_MAX_PROBLEMS     16
+#define MSK_MAX_CERTIFICATES 8
+#define MSK_MAX_CLUSTER_HOSTS                                                                      \
+    1000                       /* so that a check-in fits into a request of the default size       \
+                                */
+#define MSK_MAX_NAME_BYTES 255 /* of a host's name */
+#define MSK_MAX_ID_BYTES   64  /* of machine, boot and version */
+#define MSK_MAX_INTERVAL_S 3600
 
 #define MSK_CHECK_IN_OFTEN_S 15 /* the instance monitor and the API */
 #define MSK_CHECK_IN_S       60 /* the other monitors */
 
-/* Our monitors name their machine in this header of a notification. */
-#define MSK_MACHINE_HEADER "X-Masakari-Machine"
+/* Our monitors add this header to a notification about their own host: "KIND MACHINE BOOT". */
+#define MSK_SENDER_HEADER "X-Masakari-Sender"
 
 typedef enum {
     MSK_SENDER_INSTANCE_MONITOR,
@@ -148,6 +150,12 @@ const char *msk_devices_state_name(MskDevicesState state);
 const char *msk_sender_kind_title(MskSenderKind kind);
 /** msk_sender_kind_parse: @name: (nullable) Returns: MSK_N_SENDER_KINDS if there is none. */
 MskSenderKind msk_sender_kind_parse(const char *name);
+
+/** msk_cluster_word_parse: @name: (nullable) Returns: unwatched if there is none. */
+MskClusterWord msk_cluster_word_parse(const char *name);
+
+/** msk_check_in_is_name: whether @text (nullable) can be a name or an ID in a check-in. */
+bool msk_check_in_is_name(const char *text, size_t max_bytes);
 
 /** msk_check_in_to_json: Returns: (transfer full) */
 json_t *msk_check_in_to_json(const MskCheckIn *self);

@@ -82,8 +82,9 @@ list_work(MskDb *db, void *data, GError **error)
     found->hosts = msk_rows_read(
         db,
         "SELECT host_uuid, name, uptime, uptime_read_at, outage, read_after, "
-        "outage_before_boot, read_after_before_boot, problem, (SELECT reported_at FROM "
-        "masakari_c_storage_reports s WHERE s.host_uuid = r.host_uuid) FROM "
+        "outage_before_boot, read_after_before_boot, problem, (SELECT COALESCE(s.seen_at, "
+        "p.reported_at) FROM masakari_c_storage_reports p LEFT JOIN masakari_c_stamps s ON s.id = "
+        "p.stamp_id WHERE p.host_uuid = r.host_uuid) FROM "
         "masakari_c_host_readings r ORDER BY name",
         MSK_DB_NO_ARGS, read_row, free_host, error);
     MskRecordClock clock;

@@ -1,2 +1,590 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/db/store.h"
+/* Storing a check-in, and removing senders. monitor_lists.c reads them. */
+#include "store/records/monitors.h"
+
+#include <string.h>
+
+#include "base/host_name.h"
+#include "store/records/monitor_rows.h"
+
+#define STRAY_EXPIRY_US        (INT64_C(300) * G_USEC_PER_SEC)
+#define HOST_MONITOR_EXPIRY_US (INT64_C(86400) * G_USEC_PER_SEC)
+#define MAX_EXPIRED            "200" /* in one transaction */
+
+#define READ_SENDERS(db, where, error, ...)                                                        \
+    msk_rows_read(db, MSK_SELECT_SENDER MSK_FROM_SENDERS where, MSK_DB_ARGS(__VA_ARGS__),          \
+                  msk_rows_read_sender, (GDestroyNotify) msk_sender_row_free, error)
+
+void *
+msk_rows_read_sender(MskDbStatement *row)
+{
+    MskSenderRow *self = g_new0(MskSenderRow, 1);
+    int column = 0;
+
+    self->id = msk_db_int(row, column++);
+    self->kind = msk_sender_kind_parse(msk_db_text(row, column++));
+    self->hostname = msk_db_dup(row, column++);
+    self->machine = msk_db_dup(row, column++);
+    self->machine_name = msk_db_dup(row, column++);
+    self->host_uuid = msk_rows_dup_key(row, column++);
+    self->is_foreign = msk_db_int(row, column++) != 0;
+    self->boot = msk_db_dup(row, column++);
+    self->previous_boot = msk_db_dup(row, column++);
+    self->counter = msk_db_int(row, column++);
+    self->interval_s = (int) msk_db_int(row, column++);
+    self->is_shutting_down = msk_db_int(row, column++) != 0;
+    self->clock_offset_us = msk_db_int(row, column++);
+    self->first_seen_at.us = msk_db_int(row, column++);
+    self->boot_seen_at.us = msk_db_int(row, column++);
+    self->changed_at.us = msk_db_int(row, column++);
+    self->unbroken_since.us = msk_db_int(row, column++);
+    self->seen_at.us = msk_db_int(row, column);
+    return self;
+}
+
+GPtrArray *
+msk_store_read_own_senders(MskDb *db, const char *host_uuid, GError **error)
+{
+    return READ_SENDERS(db, " WHERE m.host_uuid = ? AND m.is_foreign = 0", error,
+                        MSK_DB_T(host_uuid));
+}
+
+/* ---- hosts ------------------------------------------------------------------------------- */
+
+void
+msk_named_host_clear(MskNamedHost *self)
+{
+    g_free(self->uuid);
+    g_free(self->name);
+    *self = (MskNamedHost){0};
+}
+
+char *
+msk_host_label(const char *name)
+{
+    return g_ascii_strdown(name, (gssize) strcspn(name, "."));
+}
+
+static void *
+read_named_host(MskDbStatement *row)
+{
+    MskNamedHost *self = g_new0(MskNamedHost, 1);
+
+    self->uuid = msk_db_dup(row, 0);
+    self->name = msk_db_dup(row, 1);
+    return self;
+}
+
+static void
+free_named_host(void *data)
+{
+    msk_named_host_clear(data);
+    g_free(data);
+}
+
+bool
+msk_store_find_named_host(MskDb *db, const char *name, MskNamedHost *ret, GError **error)
+{
+    g_autofree char *label = msk_host_label(name);
+    g_autofree char *with_domain = g_strconcat(label, ".%", NULL);
+    /* LIKE ignores the letter case in both databases. The search drops what else it matches. */
+    g_autoptr(GPtrArray) hosts = msk_rows_read(
+        db, "SELECT uuid, name FROM hosts WHERE (name LIKE ? OR name LIKE ?) AND deleted = 0",
+        MSK_DB_ARGS(MSK_DB_T(label), MSK_DB_T(with_domain)), read_named_host, free_named_host,
+        error);
+    MskHostNameSearch search = {.wanted = name};
+
+    for (unsigned i = 0; hosts != NULL && i < hosts->len; i++) {
+        const MskNamedHost *host = g_ptr_array_index(hosts, i);
+
+        msk_host_name_search_offer(&search, host->name, host);
+    }
+    const MskNamedHost *found = msk_host_name_search_result(&search);
+
+    msk_named_host_clear(ret);
+    ret->uuid = found != NULL ? g_strdup(found->uuid) : NULL;
+    ret->name = found != NULL ? g_strdup(found->name) : NULL;
+    ret->is_ambiguous = search.is_ambiguous;
+    return hosts != NULL;
+}
+
+int
+msk_store_is_host_missing(MskDb *db, const char *host_uuid, GError **error)
+{
+    g_autoptr(MskHostRecord) record = NULL;
+
+    if (msk_store_read_host_record(db, host_uuid, &record, error) == MSK_STORE_FAILED) {
+        return -1;
+    }
+    return record != NULL && record->evidence.absence != MSK_ABSENCE_NONE &&
+           record->state != MSK_HOST_RETURNING;
+}
+
+/* ---- removing senders -------------------------------------------------------------------- */
+
+static bool
+remove_sender(MskDb *db, const MskSenderRow *row, GError **error)
+{
+    return (row->host_uuid == NULL ||
+            msk_store_detach_storage_report(db, row->host_uuid, row->id, error)) &&
+           msk_db_run(db, "DELETE FROM masakari_c_cluster_views WHERE monitor_id = ?",
+                      MSK_DB_ARGS(MSK_DB_I(row->id)), NULL, error) &&
+           msk_db_run(db, "DELETE FROM masakari_c_monitors WHERE id = ?",
+                      MSK_DB_ARGS(MSK_DB_I(row->id)), NULL, error) &&
+           msk_db_run(db, "DELETE FROM masakari_c_stamps WHERE id = ?",
+                      MSK_DB_ARGS(MSK_DB_I(row->id)), NULL, error);
+}
+
+/* @rows: (nullable) NULL after an error. */
+static bool
+remove_senders(MskDb *db, const GPtrArray *rows, GError **error)
+{
+    for (unsigned i = 0; rows != NULL && i < rows->len; i++) {
+        if (!remove_sender(db, g_ptr_array_index(rows, i), error)) {
+            return false;
+        }
+    }
+    return rows != NULL;
+}
+
+typedef struct {
+    const char *name;
+    MskSenderKind kind;
+} Forget;
+
+static MskStoreResult
+forget_work(MskDb *db, void *data, GError **error)
+{
+    const Forget *self = data;
+    const char *kind = self->kind != MSK_N_SENDER_KINDS ? msk_sender_kind_name(self->kind) : "%";
+    g_auto(MskNamedHost) host = {0};
+
+    if (!msk_store_find_named_host(db, self->name, &host, error)) {
+        return MSK_STORE_FAILED;
+    }
+    g_autoptr(GPtrArray) rows =
+        READ_SENDERS(db, " WHERE (m.hostname = ? OR m.host_uuid = ?) AND m.kind LIKE ?", error,
+                     MSK_DB_T(self->name), MSK_DB_T(host.uuid), MSK_DB_T(kind));
+
+    return remove_senders(db, rows, error) ? msk_store_result_of((int) rows->len)
+                                           : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_senders_forget(MskStore *self, const char *name, MskSenderKind kind, GError **error)
+{
+    return msk_check_in_is_name(name, MSK_MAX_NAME_BYTES)
+               ? msk_store_write(self, forget_work, &(Forget){name, kind}, error)
+               : MSK_STORE_NOT_FOUND;
+}
+
+static GPtrArray *
+read_expired(MskDb *db, GError **error)
+{
+    MskRecordClock clock;
+    int64_t last_api_us = 0;
+
+    if (!msk_record_clock_read(db, &clock, error) ||
+        msk_db_number(db,
+                      "SELECT MAX(s.seen_at)" MSK_FROM_SENDERS
+                      " WHERE m.host_uuid = '' AND m.kind = 'api'",
+                      MSK_DB_NO_ARGS, &last_api_us, error) < 0) {
+        return NULL;
+    }
+    return READ_SENDERS(
+        db,
+        " LEFT JOIN hosts h ON h.uuid = m.host_uuid AND h.deleted = 0 WHERE s.seen_at < ? AND "
+        "(h.uuid IS NULL OR m.is_foreign = 1) AND (m.kind <> 'api' OR s.seen_at < ?) AND "
+        "(m.kind <> 'hostmonitor' OR m.host_uuid <> '' OR m.is_foreign = 1 OR s.interval_s = 0 OR "
+        "s.seen_at < ?) LIMIT " MAX_EXPIRED,
+        error, MSK_DB_I(clock.now.us - STRAY_EXPIRY_US), MSK_DB_I(last_api_us),
+        MSK_DB_I(clock.now.us - HOST_MONITOR_EXPIRY_US));
+}
+
+/* The stamps of storage reports that were removed, or replaced by an API of 0.4.0. */
+#define UNUSED_STAMPS                                                                              \
+    " FROM masakari_c_stamps WHERE interval_s = 0 AND id NOT IN (SELECT id FROM "                  \
+    "masakari_c_monitors) AND id NOT IN (SELECT stamp_id FROM masakari_c_storage_reports)"
+
+static MskStoreResult
+find_expired_work(MskDb *db, G_GNUC_UNUSED void *data, GError **error)
+{
+    g_autoptr(GPtrArray) rows = read_expired(db, error);
+    int64_t id = 0;
+
+    if (rows == NULL || rows->len > 0) {
+        return rows != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+    }
+    return msk_store_result_of(
+        msk_db_number(db, "SELECT id" UNUSED_STAMPS " LIMIT 1", MSK_DB_NO_ARGS, &id, error));
+}
+
+static MskStoreResult
+expire_work(MskDb *db, G_GNUC_UNUSED void *data, GError **error)
+{
+    g_autoptr(GPtrArray) rows = read_expired(db, error);
+
+    return remove_senders(db, rows, error) &&
+                   msk_db_run(db, "DELETE" UNUSED_STAMPS, MSK_DB_NO_ARGS, NULL, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_senders_expire(MskStore *self, GError **error)
+{
+    /* Usually there is none, and the search then needs no write lock. */
+    MskStoreResult result = msk_store_look(self, find_expired_work, NULL, error);
+
+    if (result == MSK_STORE_DONE) {
+        return msk_store_write(self, expire_work, NULL, error);
+    }
+    return result == MSK_STORE_FAILED ? result : MSK_STORE_DONE;
+}
+
+/* ---- judging a check-in ------------------------------------------------------------------ */
+
+void
+msk_check_in_answer_clear(MskCheckInAnswer *self)
+{
+    g_free(self->host_name);
+    g_free(self->rival);
+    msk_record_changed_clear(&self->changed);
+    *self = (MskCheckInAnswer){0};
+}
+
+/* One check-in on its way: first judged without the write lock, and again with it if need be. */
+typedef struct {
+    MskCheckIn *check_in;
+    bool has_clock_offset;
+    MskRecordTime now;
+    MskSenderRow *last;  /* (nullable) of the same sender */
+    bool has_its_report; /* the host's storage report follows its stamp, and is settled */
+    MskNamedHost host;
+    GPtrArray *obsolete; /* (nullable) MskSenderRow: those that it replaces */
+    MskCheckInAnswer answer;
+} Arrival;
+
+static void
+clear_arrival(Arrival *self)
+{
+    msk_sender_row_free(self->last);
+    msk_named_host_clear(&self->host);
+    g_clear_pointer(&self->obsolete, g_ptr_array_unref);
+    msk_check_in_answer_clear(&self->answer);
+}
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Arrival, clear_arrival)
+
+/* The wait for the write lock is not the sender's clock, so only the first reading counts. */
+static void
+note_clock(Arrival *self, int64_t wall_us)
+{
+    if (!self->has_clock_offset && self->check_in->clock.wall_us != 0) {
+        self->answer.clock_offset_us = self->check_in->clock.wall_us - wall_us;
+    }
+    self->has_clock_offset = true;
+}
+
+/* One statement has all that is needed to tell an unchanged check-in, to save round trips. */
+static bool
+read_last(MskDb *db, Arrival *self, GError **error)
+{
+    enum { HOST_NAME = MSK_N_SENDER_COLUMNS, HAS_ITS_REPORT, AHEAD, NOW };
+    const MskCheckIn *check_in = self->check_in;
+    g_autofree char *sql = g_strconcat(
+        MSK_SELECT_SENDER ", h.name, r.stamp_id = m.id AND " MSK_REPORT_IS_SETTLED
+                          ", " MSK_SELECT_CLOCK_AHEAD ", ",
+        db->driver->now != NULL ? db->driver->now : "NULL",
+        MSK_FROM_SENDERS " LEFT JOIN hosts h ON h.uuid = m.host_uuid AND h.deleted = 0 "
+                         "LEFT JOIN masakari_c_storage_reports r ON r.host_uuid = m.host_uuid "
+                         "LEFT JOIN masakari_c_host_states t ON t.host_uuid = m.host_uuid "
+                         "WHERE m.hostname = ? AND m.kind = ? AND m.machine = ?",
+        NULL);
+    g_autoptr(MskDbStatement) row = msk_db_query(
+        db, sql,
+        MSK_DB_ARGS(MSK_DB_T(check_in->hostname), MSK_DB_T(msk_sender_kind_name(check_in->kind)),
+                    MSK_DB_T(check_in->machine)),
+        error);
+    int found = row != NULL ? msk_db_step(row, error) : -1;
+    int64_t wall_us = found > 0 ? msk_db_time(row, NOW) : 0;
+
+    g_clear_pointer(&self->last, msk_sender_row_free);
+    msk_named_host_clear(&self->host);
+    self->has_its_report = found > 0 && msk_db_int(row, HAS_ITS_REPORT) != 0;
+    if (found < 0 || (wall_us == 0 && !db->driver->now_us(db, &wall_us, error))) {
+        return false;
+    }
+    note_clock(self, wall_us);
+    if (found == 0) {
+        return true;
+    }
+    self->last = msk_rows_read_sender(row);
+    self->now.us = wall_us + msk_db_int(row, AHEAD);
+    if (g_strcmp0(msk_db_text(row, HOST_NAME), check_in->hostname) == 0) {
+        self->host.uuid = g_strdup(self->last->host_uuid);
+        self->host.name = g_strdup(check_in->hostname);
+    }
+    return true;
+}
+
+/* The same monitor under another spelling of the host's name, or under its previous name. */
+static bool
+is_predecessor(const MskCheckIn *check_in, const MskSenderRow *row)
+{
+    return row->kind == check_in->kind && g_str_equal(row->machine, check_in->machine) &&
+           !g_str_equal(row->hostname, check_in->hostname);
+}
+
+static bool
+claim_name(MskDb *db, Arrival *self, GError **error)
+{
+    const MskCheckIn *check_in = self->check_in;
+    g_autoptr(GPtrArray) rows = READ_SENDERS(
+        db, " WHERE (m.hostname = ? OR m.host_uuid = ?) AND m.kind <> 'api' ORDER BY m.id", error,
+        MSK_DB_T(check_in->hostname), MSK_DB_T(self->host.uuid));
+    int is_missing = rows == NULL ? -1
+                     : rows->len > 0 && self->host.uuid != NULL
+                         ? msk_store_is_host_missing(db, self->host.uuid, error)
+                         : 0;
+    MskRecordClock clock;
+
+    if (is_missing < 0 || !msk_record_clock_read(db, &clock, error)) {
+        return false;
+    }
+    const MskNameClaim claim = {check_in, rows, self->host.name, is_missing > 0, clock.now};
+    const MskSenderRow *holder = msk_sender_find_holder(&claim);
+    g_autoptr(GArray) obsolete = g_array_new(FALSE, FALSE, sizeof(unsigned));
+
+    if (holder != NULL) {
+        self->answer.rival =
+            g_strdup(*holder->machine_name != '\0' ? holder->machine_name : holder->machine);
+    }
+    for (unsigned i = 0; i < rows->len; i++) {
+        const MskSenderRow *row = g_ptr_array_index(rows, i);
+
+        if (is_predecessor(check_in, row) || (holder == NULL && msk_sender_is_rival(&claim, row))) {
+            g_array_prepend_val(obsolete, i);
+        }
+    }
+    self->obsolete = g_ptr_array_new_with_free_func((GDestroyNotify) msk_sender_row_free);
+    for (unsigned i = 0; i < obsolete->len; i++) {
+        g_ptr_array_add(self->obsolete,
+                        g_ptr_array_steal_index(rows, g_array_index(obsolete, unsigned, i)));
+    }
+    return true;
+}
+
+static MskStoreResult
+judge_work(MskDb *db, void *data, GError **error)
+{
+    Arrival *self = data;
+    MskCheckInAnswer *answer = &self->answer;
+    bool is_monitor = self->check_in->kind != MSK_SENDER_API;
+
+    g_clear_pointer(&answer->rival, g_free);
+    g_clear_pointer(&self->obsolete, g_ptr_array_unref);
+    if (!read_last(db, self, error) ||
+        (is_monitor && self->host.uuid == NULL &&
+         !msk_store_find_named_host(db, self->check_in->hostname, &self->host, error))) {
+        return MSK_STORE_FAILED;
+    }
+    const MskSenderRow *last = self->last;
+    bool has_same_host = last != NULL && g_strcmp0(last->host_uuid, self->host.uuid) == 0;
+
+    if (is_monitor && (!has_same_host || last->is_foreign) && !claim_name(db, self, error)) {
+        return MSK_STORE_FAILED;
+    }
+    bool is_foreign = answer->rival != NULL;
+    bool has_report = self->check_in->storage != NULL && self->host.uuid != NULL && !is_foreign;
+
+    answer->effect = msk_sender_effect(last, self->check_in, answer->clock_offset_us, self->now);
+    if (answer->effect == MSK_CHECK_IN_UNCHANGED &&
+        (!has_same_host || last->is_foreign != is_foreign ||
+         (has_report && !self->has_its_report))) {
+        answer->effect = MSK_CHECK_IN_STORED;
+    }
+    return MSK_STORE_DONE;
+}
+
+/* ---- storing it -------------------------------------------------------------------------- */
+
+static bool
+write_sender(MskDb *db, const Arrival *self, int64_t id, MskRecordTime now, GError **error)
+{
+    const MskCheckIn *check_in = self->check_in;
+    const MskSenderRow *last = self->last;
+    bool is_same_boot = last != NULL && g_str_equal(last->boot, check_in->boot);
+    bool is_repeated = is_same_boot && last->counter == check_in->counter;
+    const char *previous_boot = is_same_boot ? last->previous_boot : last != NULL ? last->boot : "";
+    MskCheckIn without_storage = *check_in;
+
+    without_storage.storage = NULL;
+    json_auto_t *json = msk_check_in_to_json(&without_storage);
+    g_autofree char *text = json_dumps(json, JSON_COMPACT);
+
+    return msk_db_run(
+        db,
+        "REPLACE INTO masakari_c_monitors (id, hostname, kind, machine, machine_name, host_uuid, "
+        "is_foreign, boot, previous_boot, counter, is_shutting_down, clock_offset, first_seen_at, "
+        "boot_seen_at, changed_at, check_in) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, "
+        "?)",
+        MSK_DB_ARGS(MSK_DB_I(id), MSK_DB_T(check_in->hostname),
+                    MSK_DB_T(msk_sender_kind_name(check_in->kind)), MSK_DB_T(check_in->machine),
+                    msk_rows_key(check_in->machine_name), msk_rows_key(self->host.uuid),
+                    MSK_DB_I(self->answer.rival != NULL), MSK_DB_T(check_in->boot),
+                    MSK_DB_T(previous_boot), MSK_DB_I(check_in->counter),
+                    MSK_DB_I(check_in->is_shutting_down), MSK_DB_I(self->answer.clock_offset_us),
+                    MSK_DB_I(last != NULL ? last->first_seen_at.us : now.us),
+                    MSK_DB_I(is_same_boot ? last->boot_seen_at.us : now.us),
+                    MSK_DB_I(is_repeated ? last->changed_at.us : now.us), MSK_DB_T(text)),
+        NULL, error);
+}
+
+/* Returns: (nullable) a host's name to its stored state. */
+static GHashTable *
+read_view(MskDb *db, int64_t id, GError **error)
+{
+    g_autoptr(MskDbStatement) row =
+        msk_db_query(db, "SELECT name, state FROM masakari_c_cluster_views WHERE monitor_id = ?",
+                     MSK_DB_ARGS(MSK_DB_I(id)), error);
+    g_autoptr(GHashTable) view = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    int more = -1;
+
+    while (row != NULL && (more = msk_db_step(row, error)) > 0) {
+        (void) g_hash_table_replace(view, msk_db_dup(row, 0), msk_db_dup(row, 1)); /* each once */
+    }
+    return more == 0 ? g_steal_pointer(&view) : NULL;
+}
+
+/* The table has only what counts for msk_store_host_contact(). One host changes at a time, so only
+ * the differences are written. */
+static bool
+write_view(MskDb *db, const Arrival *self, int64_t id, GError **error)
+{
+    const MskCheckIn *check_in = self->check_in;
+    bool counts = check_in->has_cluster && check_in->is_quorate && !check_in->is_stopped &&
+                  self->answer.rival == NULL &&
+                  msk_check_in_problem(check_in, MSK_PROBLEM_BLIND) == NULL;
+    g_autoptr(GHashTable) before = read_view(db, id, error);
+    bool done = before != NULL;
+    GHashTableIter iter;
+    void *name = NULL;
+
+    for (unsigned i = 0; done && counts && i < check_in->hosts->len; i++) {
+        const MskWatchedHost *host = &g_array_index(check_in->hosts, MskWatchedHost, i);
+        const char *state = msk_cluster_word_name(host->state);
+        g_autofree char *label = msk_host_label(host->name);
+
+        if (host->is_own) {
+            continue;
+        }
+        done = g_strcmp0(g_hash_table_lookup(before, host->name), state) == 0 ||
+               msk_db_run(db,
+                          "REPLACE INTO masakari_c_cluster_views (monitor_id, name, label, state) "
+                          "VALUES (?, ?, ?, ?)",
+                          MSK_DB_ARGS(MSK_DB_I(id), MSK_DB_T(host->name), MSK_DB_T(label),
+                                      MSK_DB_T(state)),
+                          NULL, error);
+        (void) g_hash_table_remove(before, host->name); /* it may be new */
+    }
+    if (done) {
+        g_hash_table_iter_init(&iter, before);
+    }
+    while (done && g_hash_table_iter_next(&iter, &name, NULL)) {
+        done =
+            msk_db_run(db, "DELETE FROM masakari_c_cluster_views WHERE monitor_id = ? AND name = ?",
+                       MSK_DB_ARGS(MSK_DB_I(id), MSK_DB_T(name)), NULL, error);
+    }
+    return done;
+}
+
+static bool
+remove_previous_name(MskDb *db, const MskCheckIn *check_in, GError **error)
+{
+    if (check_in->previous_hostname == NULL ||
+        g_str_equal(check_in->previous_hostname, check_in->hostname)) {
+        return true;
+    }
+    g_autoptr(GPtrArray) rows =
+        READ_SENDERS(db, " WHERE m.hostname = ? AND m.kind = ? AND m.machine = ?", error,
+                     MSK_DB_T(check_in->previous_hostname),
+                     MSK_DB_T(msk_sender_kind_name(check_in->kind)), MSK_DB_T(check_in->machine));
+
+    return remove_senders(db, rows, error);
+}
+
+static bool
+write_change(MskDb *db, Arrival *self, MskRecordClock *clock, GError **error)
+{
+    MskCheckIn *check_in = self->check_in;
+    const MskSenderRow *last = self->last;
+    int64_t id = last != NULL ? last->id : 0;
+    bool has_report =
+        check_in->storage != NULL && self->host.uuid != NULL && self->answer.rival == NULL;
+    bool keeps_report =
+        has_report && last != NULL && g_strcmp0(last->host_uuid, self->host.uuid) == 0;
+
+    return (self->obsolete == NULL || remove_senders(db, self->obsolete, error)) &&
+           remove_previous_name(db, check_in, error) &&
+           (last == NULL || last->host_uuid == NULL || keeps_report ||
+            msk_store_detach_storage_report(db, last->host_uuid, id, error)) &&
+           msk_store_write_stamp(db, &id, check_in->is_stopped ? 0 : check_in->interval_s,
+                                 clock->now, error) &&
+           write_sender(db, self, id, clock->now, error) &&
+           (check_in->kind != MSK_SENDER_HOST_MONITOR || write_view(db, self, id, error)) &&
+           (!has_report ||
+            msk_store_write_storage_report(db, clock, self->host.uuid, check_in->storage, id,
+                                           &self->answer.changed, error));
+}
+
+static MskStoreResult
+store_work(MskDb *db, void *data, GError **error)
+{
+    Arrival *self = data;
+    MskRecordClock clock;
+
+    msk_record_changed_clear(&self->answer.changed);
+    if (judge_work(db, self, error) == MSK_STORE_FAILED ||
+        !msk_record_clock_read(db, &clock, error)) {
+        return MSK_STORE_FAILED;
+    }
+    if (self->answer.effect == MSK_CHECK_IN_LATE) {
+        return MSK_STORE_DONE;
+    }
+    bool done =
+        self->answer.effect == MSK_CHECK_IN_STORED
+            ? write_change(db, self, &clock, error)
+            : msk_store_write_stamp(db, &self->last->id, self->last->interval_s, clock.now, error);
+
+    return done && msk_record_clock_save(db, &clock, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+static void
+hand_over(Arrival *self, MskCheckInAnswer *ret)
+{
+    *ret = self->answer;
+    ret->host_name = g_steal_pointer(&self->host.name);
+    ret->is_ambiguous = self->host.is_ambiguous;
+    self->answer = (MskCheckInAnswer){0};
+}
+
+MskStoreResult
+msk_store_check_in(MskStore *self, MskCheckIn *check_in, MskStampBatch *batch,
+                   MskCheckInAnswer *ret, GError **error)
+{
+    g_auto(Arrival) arrival = {.check_in = check_in};
+    MskStoreResult result = msk_store_look(self, judge_work, &arrival, error);
+
+    if (result == MSK_STORE_DONE && !check_in->is_dry_run) {
+        if (arrival.answer.effect == MSK_CHECK_IN_UNCHANGED && batch != NULL) {
+            msk_stamp_batch_add(batch, arrival.last->id);
+        } else if (arrival.answer.effect != MSK_CHECK_IN_LATE) {
+            result = msk_store_write(self, store_work, &arrival, error);
+        }
+    }
+    if (result == MSK_STORE_DONE && ret != NULL) {
+        hand_over(&arrival, ret);
+    }
+    return result;
+}

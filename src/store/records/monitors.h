@@ -49,15 +49,6 @@ MskStoreResult msk_store_check_in(MskStore *self, MskCheckIn *check_in, MskStamp
                                   MskCheckInAnswer *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /**
- * msk_store_identify: for a notification that a monitor on @machine posts about its own host.
- * @ret: (out) zeroed before; host_name, is_ambiguous and rival are set.
- *
- * Returns: DONE.
- */
-MskStoreResult msk_store_identify(MskStore *self, const char *hostname, const char *machine,
-                                  MskCheckInAnswer *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
-
-/**
  * msk_store_senders_forget: removes the senders that have that host name, or belong to the host of
  * that name. One that still runs is back with its next check-in.
  * @kind: MSK_N_SENDER_KINDS for all kinds.
@@ -130,6 +121,8 @@ typedef struct {
      * Monitors with a longer interval than interval_us could miss an outage of the API, so they
      * count only if the other hosts have no others. */
     MskRecordTime peers_since;
+    MskRecordTime peers_boot_seen_at; /* the earliest boot_seen_at of the other hosts that check in
+                                       * now; 0 if none does */
     /* From the host monitors on other hosts that are on time, see their cluster and have quorum. */
     MskClusterWord cluster;
 } MskHostContact;

@@ -91,9 +91,8 @@ msk_storage_describe(const MskStorage *self)
 
 /* ---- writing ----------------------------------------------------------------------------- */
 
-/* @text: (nullable) any bytes. Returns: (transfer full) (nullable) one short line of UTF-8. */
-static char *
-clean(const char *text)
+char *
+msk_report_line(const char *text)
 {
     g_autofree char *cut = g_strndup(text, MAX_TEXT_BYTES);
     char *valid = cut != NULL ? g_utf8_make_valid(cut, -1) : NULL;
@@ -109,7 +108,7 @@ clean(const char *text)
 static void
 set_text(json_t *object, const char *key, const char *text)
 {
-    g_autofree char *line = clean(text);
+    g_autofree char *line = msk_report_line(text);
 
     if (line != NULL) {
         (void) json_object_set_new(object, key, json_string(line)); /* needs only memory */
@@ -196,7 +195,7 @@ add_storage(MskStorageReport *self, const json_t *object)
     json_int_t seconds = json_integer_value(json_object_get(object, "seconds"));
     MskStorageHealth health = health_of(object, "health");
     MskStorageHealth known = health_of(object, "known");
-    g_autofree char *name = clean(text_of(object, "name"));
+    g_autofree char *name = msk_report_line(text_of(object, "name"));
 
     if (name == NULL || *name == '\0' || msk_storage_report_find(self, name) != NULL ||
         health == MSK_N_STORAGE_HEALTHS || seconds < 0 || seconds > MAX_SECONDS) {
@@ -204,11 +203,11 @@ add_storage(MskStorageReport *self, const json_t *object)
     }
     MskStorage storage = {.name = g_steal_pointer(&name),
                           .health = health,
-                          .cause = clean(text_of(object, "cause")),
+                          .cause = msk_report_line(text_of(object, "cause")),
                           .lasted_us = seconds * G_USEC_PER_SEC,
-                          .source = clean(text_of(object, "source")),
-                          .address = clean(text_of(object, "address")),
-                          .warning = clean(text_of(object, "warning")),
+                          .source = msk_report_line(text_of(object, "source")),
+                          .address = msk_report_line(text_of(object, "address")),
+                          .warning = msk_report_line(text_of(object, "warning")),
                           .known = known != MSK_N_STORAGE_HEALTHS ? known : health,
                           .is_used = json_is_true(json_object_get(object, "used"))};
 

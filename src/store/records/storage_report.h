@@ -27,7 +27,7 @@
 /* A failure is known within the sum of these two. */
 #define MSK_STORAGE_PROBE_S 10
 #define MSK_STORAGE_HUNG_S  15
-/* A monitor reports each change at once, and otherwise this often. */
+/* A monitor reports each change at once, and otherwise at least this often. */
 #define MSK_STORAGE_REPORT_S        60
 #define MSK_STORAGE_OUTAGE_REPORT_S 15
 
@@ -70,6 +70,10 @@ void msk_storage_clear(MskStorage *self);
 
 /** msk_storage_health_name: Returns: (static) as stored, and as operators and metrics see it. */
 const char *msk_storage_health_name(MskStorageHealth health);
+
+/** msk_report_line: @text: (nullable) any bytes.
+ *  Returns: (transfer full) (nullable) one short line of UTF-8. */
+char *msk_report_line(const char *text);
 
 /* These return (transfer full) the values of the two keys above. */
 json_t *msk_storage_report_storages(const MskStorageReport *self);

@@ -1,0 +1,365 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reading the check-ins: all senders for the checks, and one host for the engine. */
+#include "store/records/monitors.h"
+
+#include "base/host_name.h"
+#include "store/records/monitor_rows.h"
+
+/* ---- all senders ------------------------------------------------------------------------- */
+
+static void
+free_sender(void *data)
+{
+    MskSender *self = data;
+
+    msk_check_in_free(self->check_in);
+    g_free(self->host_uuid);
+    g_free(self->host_name);
+    g_free(self);
+}
+
+void
+msk_senders_clear(MskSenders *self)
+{
+    g_clear_pointer(&self->senders, g_ptr_array_unref);
+}
+
+/* A row that cannot be read still says who has checked in, and when. */
+static MskCheckIn *
+parse_stored(const MskSenderRow *row, const char *text)
+{
+    json_auto_t *json = json_loads(text, 0, NULL);
+    MskCheckIn *check_in = msk_check_in_parse(json, NULL);
+
+    return check_in != NULL ? check_in
+                            : msk_check_in_new(row->kind, row->hostname, row->machine, row->boot);
+}
+
+static void *
+read_sender(MskDbStatement *statement)
+{
+    enum { HOST_UUID = MSK_N_SENDER_COLUMNS, HOST_NAME, CHECK_IN };
+    g_autoptr(MskSenderRow) row = msk_rows_read_sender(statement);
+    MskSender *self = g_new0(MskSender, 1);
+
+    self->check_in = parse_stored(row, msk_db_text(statement, CHECK_IN));
+    self->host_uuid = msk_db_dup(statement, HOST_UUID);
+    self->host_name = msk_db_dup(statement, HOST_NAME);
+    self->is_foreign = row->is_foreign;
+    self->state = row->is_shutting_down  ? MSK_SENDER_SHUTTING_DOWN
+                  : row->interval_s == 0 ? MSK_SENDER_STOPPED
+                                         : MSK_SENDER_RUNNING;
+    self->first_seen_at = row->first_seen_at;
+    self->boot_seen_at = row->boot_seen_at;
+    self->changed_at = row->changed_at;
+    self->unbroken_since = row->unbroken_since;
+    self->seen_at = row->seen_at;
+    self->clock_offset_us = row->clock_offset_us;
+    return self;
+}
+
+static void
+free_namesakes(void *data)
+{
+    g_array_unref(data);
+}
+
+/* Returns: (nullable) a first label to the MskNamedHost that have it, in a GArray. */
+static GHashTable *
+read_hosts_by_label(MskDb *db, GError **error)
+{
+    g_autoptr(MskDbStatement) row =
+        msk_db_query(db, "SELECT uuid, name FROM hosts WHERE deleted = 0", MSK_DB_NO_ARGS, error);
+    g_autoptr(GHashTable) all =
+        g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_namesakes);
+    int more = -1;
+
+    while (row != NULL && (more = msk_db_step(row, error)) > 0) {
+        MskNamedHost host = {.uuid = msk_db_dup(row, 0), .name = msk_db_dup(row, 1)};
+        g_autofree char *label = msk_host_label(host.name);
+        GArray *namesakes = g_hash_table_lookup(all, label);
+
+        if (namesakes == NULL) {
+            namesakes = g_array_new(FALSE, FALSE, sizeof(MskNamedHost));
+            g_array_set_clear_func(namesakes, (GDestroyNotify) msk_named_host_clear);
+            (void) g_hash_table_insert(all, g_steal_pointer(&label), namesakes); /* it is new */
+        }
+        g_array_append_val(namesakes, host);
+    }
+    return more == 0 ? g_steal_pointer(&all) : NULL;
+}
+
+static const MskNamedHost *
+find_host(GHashTable *by_label, const char *name)
+{
+    g_autofree char *label = msk_host_label(name);
+    const GArray *namesakes = g_hash_table_lookup(by_label, label);
+    MskHostNameSearch search = {.wanted = name};
+
+    for (unsigned i = 0; namesakes != NULL && i < namesakes->len; i++) {
+        const MskNamedHost *host = &g_array_index(namesakes, MskNamedHost, i);
+
+        msk_host_name_search_offer(&search, host->name, host);
+    }
+    return msk_host_name_search_result(&search);
+}
+
+static void
+complete_sender(MskSender *self, GHashTable *by_label, MskRecordTime now)
+{
+    const MskCheckIn *check_in = self->check_in;
+    /* A host that has just been added gets its monitors with their next check-in. */
+    const MskNamedHost *own = self->host_uuid == NULL && check_in->kind != MSK_SENDER_API
+                                  ? find_host(by_label, check_in->hostname)
+                                  : NULL;
+
+    if (own != NULL && !msk_sender_is_silent(self->seen_at, check_in->interval_s, now)) {
+        self->host_uuid = g_strdup(own->uuid);
+        self->host_name = g_strdup(own->name);
+    }
+    self->is_silent = msk_sender_is_silent(self->seen_at, check_in->interval_s, now);
+    for (unsigned i = 0; i < check_in->hosts->len; i++) {
+        MskWatchedHost *watched = &g_array_index(check_in->hosts, MskWatchedHost, i);
+        const MskNamedHost *host = find_host(by_label, watched->name);
+
+        watched->host_uuid = host != NULL ? g_strdup(host->uuid) : NULL;
+    }
+}
+
+static MskStoreResult
+senders_work(MskDb *db, void *data, GError **error)
+{
+    MskSenders *self = data;
+    MskRecordClock clock;
+
+    msk_senders_clear(self);
+    self->senders = msk_rows_read(
+        db,
+        MSK_SELECT_SENDER
+        ", h.uuid, h.name, m.check_in" MSK_FROM_SENDERS
+        " LEFT JOIN hosts h ON h.uuid = m.host_uuid AND h.deleted = 0 WHERE s.interval_s > 0 OR "
+        "m.kind = 'api' OR (h.uuid IS NOT NULL AND m.is_foreign = 0) ORDER BY m.hostname, m.kind, "
+        "m.machine",
+        MSK_DB_NO_ARGS, read_sender, free_sender, error);
+    g_autoptr(GHashTable) by_label = self->senders != NULL ? read_hosts_by_label(db, error) : NULL;
+
+    if (by_label == NULL || !msk_record_clock_read(db, &clock, error)) {
+        return MSK_STORE_FAILED;
+    }
+    self->now = clock.now;
+    self->ahead_us = clock.ahead_us;
+    for (unsigned i = 0; i < self->senders->len; i++) {
+        complete_sender(g_ptr_array_index(self->senders, i), by_label, clock.now);
+    }
+    return MSK_STORE_DONE;
+}
+
+MskStoreResult
+msk_store_senders(MskStore *self, MskSenders *ret, GError **error)
+{
+    MskSenders found = {0};
+    MskStoreResult result = msk_store_look(self, senders_work, &found, error);
+
+    if (result == MSK_STORE_DONE) {
+        *ret = found;
+    } else {
+        msk_senders_clear(&found);
+    }
+    return result;
+}
+
+/* ---- one host ---------------------------------------------------------------------------- */
+
+static void
+add_own_monitors(MskHostContact *self, const GPtrArray *rows)
+{
+    const MskSenderRow *last = NULL;
+
+    for (unsigned i = 0; i < rows->len; i++) {
+        const MskSenderRow *row = g_ptr_array_index(rows, i);
+
+        last = last == NULL || msk_is_later(row->seen_at, last->seen_at) ? row : last;
+    }
+    if (last == NULL) {
+        return;
+    }
+    self->seen_at = last->seen_at;
+    self->boot_seen_at = last->boot_seen_at;
+    for (unsigned i = 0; i < rows->len; i++) {
+        const MskSenderRow *row = g_ptr_array_index(rows, i);
+        int64_t interval_us = (int64_t) row->interval_s * G_USEC_PER_SEC;
+
+        if (g_str_equal(row->boot, last->boot)) {
+            self->boot_seen_at.us = MIN(self->boot_seen_at.us, row->boot_seen_at.us);
+            self->is_shutting_down = self->is_shutting_down || row->is_shutting_down;
+        }
+        if (msk_sender_is_on_time(row, last->seen_at) &&
+            (self->interval_us == 0 || interval_us < self->interval_us)) {
+            self->interval_us = interval_us;
+        }
+    }
+}
+
+/* The stamps s of running monitors of other hosts, with at most that interval. It is a subquery so
+ * that the stamps are read in the order of their index, and only up to the first that fits. */
+#define OF_PEERS                                                                                   \
+    " FROM masakari_c_stamps s WHERE s.interval_s BETWEEN 1 AND ? AND (SELECT m.host_uuid FROM "   \
+    "masakari_c_monitors m WHERE m.id = s.id AND m.is_foreign = 0) NOT IN ('', ?)"
+
+static int
+read_peers_since(MskDb *db, const char *host_uuid, int64_t interval_s, MskHostContact *ret,
+                 GError **error)
+{
+    return msk_db_number(
+        db,
+        "SELECT s.unbroken_since" OF_PEERS
+        " AND " MSK_STAMP_DUE("s.") " >= ? ORDER BY s.unbroken_since LIMIT 1",
+        MSK_DB_ARGS(MSK_DB_I(interval_s), MSK_DB_T(host_uuid), MSK_DB_I(ret->now.us)),
+        &ret->peers_since.us, error);
+}
+
+static bool
+add_peers(MskDb *db, const char *host_uuid, MskHostContact *ret, GError **error)
+{
+    int64_t interval_s =
+        ret->interval_us != 0 ? ret->interval_us / G_USEC_PER_SEC : MSK_MAX_INTERVAL_S;
+    int64_t id = 0;
+    int found = read_peers_since(db, host_uuid, interval_s, ret, error);
+
+    if (found == 0 && interval_s < MSK_MAX_INTERVAL_S) {
+        found = msk_db_number(db, "SELECT s.id" OF_PEERS " LIMIT 1",
+                              MSK_DB_ARGS(MSK_DB_I(interval_s), MSK_DB_T(host_uuid)), &id, error);
+        if (found == 0) {
+            found = read_peers_since(db, host_uuid, MSK_MAX_INTERVAL_S, ret, error);
+        }
+    }
+    return found >= 0 &&
+           msk_db_number(
+               db,
+               "SELECT m.boot_seen_at FROM masakari_c_monitors m WHERE m.is_foreign = 0 "
+               "AND " MSK_DB_UNINDEXED("m.host_uuid") " NOT IN ('', ?) AND (SELECT " MSK_STAMP_DUE(
+                   "s.") " FROM masakari_c_stamps s WHERE s.id = m.id AND "
+                         "s.interval_s > 0) >= ? ORDER BY m.boot_seen_at LIMIT 1",
+               MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_I(ret->now.us)), &ret->peers_boot_seen_at.us,
+               error) >= 0;
+}
+
+typedef struct {
+    char *name;
+    MskClusterWord word;
+} Word;
+
+static void *
+read_word(MskDbStatement *row)
+{
+    Word *self = g_new0(Word, 1);
+
+    self->name = msk_db_dup(row, 0);
+    self->word = msk_cluster_word_parse(msk_db_text(row, 1));
+    return self;
+}
+
+static void
+free_word(void *data)
+{
+    g_free(((Word *) data)->name);
+    g_free(data);
+}
+
+static bool
+add_cluster(MskDb *db, const char *host_uuid, MskHostContact *ret, GError **error)
+{
+    g_autoptr(GPtrArray) names =
+        msk_rows_read_texts(db, "SELECT name FROM hosts WHERE uuid = ? AND deleted = 0",
+                            MSK_DB_ARGS(MSK_DB_T(host_uuid)), error);
+
+    if (names == NULL || names->len == 0) {
+        return names != NULL;
+    }
+    const char *name = g_ptr_array_index(names, 0);
+    g_autofree char *label = msk_host_label(name);
+    g_autoptr(GPtrArray) words = msk_rows_read(
+        db,
+        "SELECT DISTINCT v.name, v.state FROM masakari_c_cluster_views v JOIN masakari_c_stamps s "
+        "ON s.id = v.monitor_id JOIN masakari_c_monitors m ON m.id = v.monitor_id WHERE v.label = "
+        "? "
+        "AND m.host_uuid <> ? AND " MSK_STAMP_DUE("s.") " >= ?",
+        MSK_DB_ARGS(MSK_DB_T(label), MSK_DB_T(host_uuid), MSK_DB_I(ret->now.us)), read_word,
+        free_word, error);
+
+    for (unsigned i = 0; words != NULL && i < words->len; i++) {
+        const Word *one = g_ptr_array_index(words, i);
+        bool is_exact = g_str_equal(one->name, name);
+        g_auto(MskNamedHost) meant = {0};
+
+        if (!is_exact && !msk_store_find_named_host(db, one->name, &meant, error)) {
+            return false;
+        }
+        if (is_exact || g_strcmp0(meant.uuid, host_uuid) == 0) {
+            ret->cluster = MAX(ret->cluster, one->word);
+        }
+    }
+    return words != NULL;
+}
+
+typedef struct {
+    const char *host_uuid;
+    MskHostContact contact;
+} ContactQuery;
+
+static MskStoreResult
+contact_work(MskDb *db, void *data, GError **error)
+{
+    ContactQuery *self = data;
+    MskRecordClock clock;
+
+    if (!msk_record_clock_read(db, &clock, error)) {
+        return MSK_STORE_FAILED;
+    }
+    g_autoptr(GPtrArray) rows = msk_store_read_own_senders(db, self->host_uuid, error);
+
+    if (rows == NULL) {
+        return MSK_STORE_FAILED;
+    }
+    self->contact = (MskHostContact){.now = clock.now};
+    add_own_monitors(&self->contact, rows);
+    return add_peers(db, self->host_uuid, &self->contact, error) &&
+                   add_cluster(db, self->host_uuid, &self->contact, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_host_contact(MskStore *self, const char *host_uuid, MskHostContact *ret, GError **error)
+{
+    ContactQuery query = {.host_uuid = host_uuid};
+    MskStoreResult result = msk_store_read(self, contact_work, &query, error);
+
+    if (result == MSK_STORE_DONE) {
+        *ret = query.contact;
+    }
+    return result;
+}
+
+static MskStoreResult
+hosts_work(MskDb *db, void *data, GError **error)
+{
+    GPtrArray **found = data;
+
+    g_clear_pointer(found, g_ptr_array_unref);
+    *found = msk_rows_read_texts(
+        db,
+        "SELECT h.uuid FROM hosts h WHERE h.deleted = 0 AND EXISTS (SELECT 1 FROM "
+        "masakari_c_monitors m WHERE m.host_uuid = h.uuid AND m.is_foreign = 0)",
+        MSK_DB_NO_ARGS, error);
+    return *found != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_hosts_with_check_ins(MskStore *self, GPtrArray **ret, GError **error)
+{
+    GPtrArray *found = NULL;
+    MskStoreResult result = msk_store_look(self, hosts_work, &found, error);
+
+    return msk_rows_hand_over_list(result, ret, found);
+}
