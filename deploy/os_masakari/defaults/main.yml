@@ -143,7 +143,7 @@ masakari_processmonitor_init_overrides: {}
 # it is after the role for the Python services.
 masakari_monitors: >-
   {{
-    ['instancemonitor', 'processmonitor'] + (masakari_cluster_mode == 'none') | ternary([], ['hostmonitor'])
+    ['instancemonitor', 'processmonitor'] + (masakari_cluster_mode in ['engine', 'none']) | ternary([], ['hostmonitor'])
       + _masakari_enabled_monitors | intersect(['introspectiveinstancemonitor'])
   }}
 # The name under which Nova knows the host. In a cluster of this role it may differ from the host's own in case and domain only.
@@ -169,13 +169,16 @@ masakari_storage_groups: []
 masakari_storage_read_devices: false
 # Whether the disks that Nova makes from images are shared, in Ceph or in a shared instance directory.
 masakari_shared_instance_disks: false
-# Whether a host that alone has lost a storage is fenced and evacuated. That needs masakari_engine_fence_devices.
+# Whether a host that alone has lost a storage is fenced and evacuated. That needs masakari_engine_fence_devices, or
+# masakari_cluster_mode `engine`.
 masakari_fence_on_storage_loss: false
 # The sections of the engine's own file of fence devices, such as {compute1: {agent: fence_ipmilan, ip: 10.0.0.1},
-# compute1 ceph: {agent: fence_ceph_blocklist, plug: compute1, hosts: compute1=10.1.0.11}}.
+# compute1 ceph: {agent: fence_ceph_blocklist, plug: compute1, hosts: compute1=10.1.0.11}}. With masakari_cluster_mode `engine` the
+# file also has the masakari_fence_device of each compute host, unless a section of that name is here.
 masakari_engine_fence_devices: {}
-# The packages that those agents need on the engine's hosts, such as [fence-agents-ipmilan, librados2].
-masakari_engine_fence_packages: []
+# The packages that those agents need on the engine's hosts, such as [fence-agents-ipmilan, librados2]. By default none, or with
+# masakari_cluster_mode `engine` those of the distribution's agents. The role adds the tools that the agents run, such as ipmitool.
+masakari_engine_fence_packages: "{{ (masakari_cluster_mode == 'engine') | ternary(_masakari_engine_agent_packages, []) }}"
 # Whether Ceph's blocklist counts as proof when no power device fences a host. Its old guests can still use the network.
 masakari_accept_blocklist: false
 
@@ -210,6 +213,8 @@ masakari_db_max_overflow: "{{ openstack_db_max_overflow | default('50') }}"
 masakari_db_pool_timeout: "{{ openstack_db_pool_timeout | default('30') }}"
 # The age at which a connection is replaced, in seconds.
 masakari_db_connection_recycle_time: "{{ openstack_db_connection_recycle_time | default('600') }}"
+# The days after which the engines delete finished notifications with their events and moves. 0 keeps them for ever.
+masakari_history_retention: 90
 
 ## Keystone
 
@@ -400,10 +405,15 @@ masakari_pki_install_certificates:
 
 ## Cluster
 
-# What tells the host monitor that a host died: `cluster` (each host of masakari_monitor is a full member of
-# Corosync, which is made for at most 16), `remote` (each is a pacemaker_remote node of the cluster of
-# masakari_cluster_group), `external` (a cluster that you keep yourself) or `none` (there is no host monitor).
+# What finds a dead host: `cluster` (each host of masakari_monitor is a full member of Corosync, which is made for at most 16),
+# `remote` (each is a pacemaker_remote node of the cluster of masakari_cluster_group), `external` (a cluster that you keep yourself),
+# `engine` (no cluster, no host monitor and no limit of hosts: the engines notice that a host is silent, and use its
+# masakari_fence_device, which each host then needs) or `none` (there is no host monitor, and the role gives the engines only
+# masakari_engine_fence_devices).
 masakari_cluster_mode: cluster
+# Whether the engines fence a host that has power, but whose heartbeats in Nova and whose monitors have both stopped. If false, they
+# recover a host that no monitor reports only when their device says that it is off.
+masakari_fence_silent_hosts: "{{ masakari_cluster_mode == 'engine' }}"
 # The inventory group of the full members of the cluster.
 masakari_cluster_group: "{{ (masakari_cluster_mode == 'remote') | ternary('masakari_engine', 'masakari_monitor') }}"
 # With more hosts than this in masakari_cluster_group, the role refuses mode `cluster` before it changes anything.
@@ -416,11 +426,12 @@ masakari_cluster_encryption: true
 masakari_cluster_token_ms: 3000
 # The device that turns this host off, a variable of each host in the inventory: its fence agent, and the parameters
 # of that, such as {agent: fence_ipmilan, ip: 10.0.0.1, username: admin, password: SECRET, lanplus: true}.
+# Pacemaker gets it, or with masakari_cluster_mode `engine` the engines, which ignore the parameters pcmk_*.
 masakari_fence_device: {}
 # Set by the role: the devices of masakari_fence_device, in the form that the role pacemaker_corosync takes. If you set
 # pacemaker_stonith_devices for devices of your own, add this list to it.
 # masakari_stonith_devices:
-# The packages of the fence agents.
+# The packages of Pacemaker's fence agents. The role adds the tools that the agents run, such as ipmitool.
 masakari_fence_packages: "{{ _masakari_fence_packages }}"
 # Whether a compute host resets itself by its watchdog when it loses the cluster, so that it is evacuated even if its
 # masakari_fence_device does not answer or it has none. Set it in the inventory, for all compute hosts or for some.
@@ -447,6 +458,29 @@ masakari_segments:
   - name: openstack
     recovery_method: auto
     hosts: "{{ _masakari_nova_names }}"
+
+## Alerts and metrics
+
+# The program that the engines run when a finding opens or closes, and when a recovery ends: `mail` or `webhook`, which come with
+# masakari-c, or the absolute path of your own on the deployment host. It is installed as `alert` in masakari_etc_dir. Empty: none.
+masakari_alerts_program: ""
+# Its settings, which are written to `alert.conf` beside it. `mail` takes to, from, server, port, tls, ca_file, username and password,
+# and `webhook` takes url, format, authorization, ca_file and proxy. Your own program finds them in the section [alert].
+masakari_alerts_settings: {}
+# The seconds after which a run of that program is killed, to be repeated later.
+masakari_alerts_timeout: 60
+# Whether the services serve metrics for Prometheus, at /metrics and without authentication.
+masakari_metrics_enabled: false
+# The address at which they do.
+masakari_metrics_bind_address: "{{ management_address | default('127.0.0.1') }}"
+# The port of each service. One that is left out serves no metrics.
+masakari_metrics_ports:
+  api: 9541
+  engine: 9542
+  instancemonitor: 9543
+  processmonitor: 9544
+  hostmonitor: 9545
+  introspectiveinstancemonitor: 9546
 
 ## Checks after the deployment
 

@@ -16,8 +16,8 @@
 
 - name: Check the mode of the cluster
   ansible.builtin.assert:
-    that: masakari_cluster_mode in ['cluster', 'remote', 'external', 'none']
-    fail_msg: "masakari_cluster_mode is {{ masakari_cluster_mode }}: set it to cluster, remote, external or none"
+    that: masakari_cluster_mode in ['cluster', 'remote', 'external', 'engine', 'none']
+    fail_msg: "masakari_cluster_mode is {{ masakari_cluster_mode }}: set it to cluster, remote, external, engine or none"
     quiet: true
 
 # By default masakari_monitors depends on the result.
@@ -42,8 +42,8 @@
     that: masakari_cluster_mode != 'cluster' or _masakari_members | length <= masakari_cluster_max_members | int
     fail_msg: >-
       {{ masakari_cluster_group }} has {{ _masakari_members | length }} hosts, more than masakari_cluster_max_members
-      ({{ masakari_cluster_max_members }}): Corosync is made for small clusters. Set masakari_cluster_mode: remote, as "More than 16
-      compute hosts" in docs/install/openstack-ansible.md says. If a cluster of that size runs well already, raise
+      ({{ masakari_cluster_max_members }}): Corosync is made for small clusters. Set masakari_cluster_mode: engine, which needs no
+      cluster, or masakari_cluster_mode: remote; docs/install/openstack-ansible.md describes both. If a cluster of that size runs well already, raise
       masakari_cluster_max_members.
     quiet: true
 
@@ -89,7 +89,9 @@
       pacemaker_stonith_devices lacks the devices of masakari_fence_device, so the role pacemaker_corosync deletes them in every run.
       Add the list masakari_stonith_devices to your own in that variable.
     quiet: true
-  when: masakari_stonith_devices is defined
+  when:
+    - masakari_cluster_mode != 'engine'
+    - masakari_stonith_devices is defined
 
 - name: Check the segments
   ansible.builtin.assert:
@@ -104,6 +106,53 @@
   loop_control:
     label: "{{ item.name | default('') }}"
   when: _masakari_is_first_play_host
+
+- name: Check that the engines can find dead hosts without a cluster
+  ansible.builtin.include_tasks:
+    file: masakari_check_engine.yml
+    apply:
+      tags:
+        - always
+  when: masakari_cluster_mode == 'engine'
+
+- name: Check that the engines have devices with which to fence silent hosts
+  ansible.builtin.assert:
+    that: masakari_cluster_mode == 'engine' or masakari_engine_fence_devices | length > 0
+    fail_msg: >-
+      masakari_fence_silent_hosts is true, but the engines have no fence devices. Set masakari_engine_fence_devices, or
+      masakari_cluster_mode: engine.
+    quiet: true
+  when: masakari_fence_silent_hosts | bool
+
+- name: Check the alert program
+  when:
+    - masakari_alerts_program | length > 0
+    - "'masakari-engine' in _masakari_here"
+  block:
+    - name: Check that the alert program exists
+      ansible.builtin.assert:
+        that: masakari_alerts_program in _masakari_shipped_alerts or (masakari_alerts_program is abs and masakari_alerts_program is file)
+        fail_msg: >-
+          masakari_alerts_program is {{ masakari_alerts_program }}: set it to mail, webhook, or the absolute path of a file on the
+          deployment host
+        quiet: true
+
+    - name: Check that the alert program has a receiver
+      ansible.builtin.assert:
+        that: _masakari_shipped_alerts[masakari_alerts_program] in masakari_alerts_settings
+        fail_msg: >-
+          masakari_alerts_program is {{ masakari_alerts_program }}, which would tell nobody: add the key
+          "{{ _masakari_shipped_alerts[masakari_alerts_program] }}" to masakari_alerts_settings
+        quiet: true
+      when: masakari_alerts_program in _masakari_shipped_alerts
+
+- name: Check the ports of the metrics
+  ansible.builtin.assert:
+    that: masakari_metrics_ports | difference(['api', 'engine'] + _masakari_all_monitors) | length == 0
+    fail_msg: >-
+      masakari_metrics_ports has {{ masakari_metrics_ports | difference(['api', 'engine'] + _masakari_all_monitors) | join(', ') }};
+      known are api, engine, {{ _masakari_all_monitors | join(', ') }}
+    quiet: true
 
 - name: Check the names in the certificate
   ansible.builtin.assert:

@@ -16,7 +16,7 @@
       masakari_cluster_mode is {{ masakari_cluster_mode }}, but {{ inventory_hostname }} is not in a cluster. Run
       {{ (masakari_cluster_mode == 'remote') | ternary(role_path ~ '/examples/cluster.yml',
         'the role pacemaker_corosync on the group ' ~ masakari_cluster_group ~ ', as the playbook openstack.osa.masakari does') }},
-      or set masakari_cluster_mode to external or none.
+      or set masakari_cluster_mode to external, engine or none.
     quiet: true
   when: not ansible_check_mode
 

@@ -18,7 +18,11 @@
 
 - name: Install the cluster tools and fence agents
   ansible.builtin.package:
-    name: "{{ _masakari_cluster_packages + (_masakari_fence_devices | length > 0) | ternary(masakari_fence_packages, []) }}"
+    name: >-
+      {{
+        _masakari_cluster_packages + (_masakari_fence_devices | length > 0) | ternary(masakari_fence_packages, [])
+          + _masakari_fence_devices | map(attribute='1.agent') | masakari_agent_tools(ansible_facts['os_family'])
+      }}
     state: "{{ masakari_package_state }}"
 
 - name: Give the host monitor access to Corosync

@@ -140,6 +140,36 @@
     - _masakari_watchdog_hosts | length > 0
     - _masakari_quorum.stdout | default('') == '1'
 
+# A device is not available on the host that it fences, and a new one only after a moment. Nothing is switched.
+- name: Query each fence device
+  ansible.builtin.command:
+    argv: [stonith_admin, --query, "fence-{{ item }}"]
+  register: _masakari_device_answers
+  until: _masakari_device_answers.rc | default(0) == 0 or _masakari_device_answers.attempts | default(1) >= 2
+  retries: 2
+  delay: 5
+  changed_when: false
+  failed_when: false
+  delegate_to: "{{ _masakari_askers | first | default(_masakari_live_member) }}"
+  vars:
+    _masakari_live: "{{ _masakari_encryption.agree + _masakari_encryption.differ }}"
+    _masakari_askers: >-
+      {{ _masakari_live | zip(_masakari_live | map('extract', hostvars, ['ansible_facts', 'nodename'])) | rejectattr('1', 'eq', item) | map('first') }}
+  loop: "{{ _masakari_fence_devices | map('first') }}"
+  when:
+    - masakari_verify | bool
+    - not ansible_check_mode
+    - _masakari_quorum.stdout | default('') == '1'
+
+- name: Warn about fence devices that do not answer
+  ansible.builtin.debug:
+    msg: >-
+      The masakari_fence_device of {{ _masakari_mute | join(', ') }} does not answer, so the host could not be fenced. Check its
+      address and password; the journal of pacemaker on the other members has the agent's message.
+  vars:
+    _masakari_mute: "{{ _masakari_device_answers.results | default([]) | selectattr('rc', 'defined') | selectattr('rc') | map(attribute='item') }}"
+  when: _masakari_mute | length > 0
+
 - name: Warn about hosts that cannot be fenced
   ansible.builtin.debug:
     msg: >-

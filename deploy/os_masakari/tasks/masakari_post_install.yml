@@ -6,15 +6,15 @@
 
 - name: Give the engine its fence devices
   when:
-    - masakari_engine_fence_devices | length > 0
     - "'masakari-engine' in _masakari_here"
+    - _masakari_engine_devices | length > 0
     - not _masakari_is_new_in_check
   block:
     - name: Install the packages of the engine's fence agents
       ansible.builtin.package:
-        name: "{{ masakari_engine_fence_packages }}"
+        name: "{{ _masakari_engine_packages }}"
         state: "{{ masakari_package_state }}"
-      when: masakari_engine_fence_packages | length > 0
+      when: _masakari_engine_packages | length > 0
 
     - name: Put fence_ceph_blocklist beside the other agents
       ansible.builtin.file:
@@ -33,6 +33,13 @@
         mode: "0400"
         validate: "sh -c {{ lookup('ansible.builtin.file', 'check_devices.sh') | quote }} check_devices.sh %s {{ masakari_bin | quote }}"
       diff: false
+
+- name: Give the engine its alert program
+  ansible.builtin.import_tasks: masakari_alerts.yml
+  when:
+    - masakari_alerts_program | length > 0
+    - "'masakari-engine' in _masakari_here"
+    - not _masakari_is_new_in_check
 
 - name: Write and validate masakari.conf
   when:

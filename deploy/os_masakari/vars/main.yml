@@ -100,6 +100,9 @@ _masakari_check_file: >-
 _masakari_check_control: "{{ _masakari_check_file }} {{ _masakari_here | select('in', ['masakari-api', 'masakari-engine']) | join(' ') }}"
 _masakari_check_monitors: "{{ _masakari_check_file }} {{ _masakari_here | reject('in', ['masakari-api', 'masakari-engine']) | join(' ') }}"
 
+# The alert programs that come with masakari-c, and the setting without which each cannot work.
+_masakari_shipped_alerts: {mail: to, webhook: url}
+
 _masakari_prefix: "{{ masakari_bin | dirname }}"
 
 _masakari_oslomsg_rpc_vhost_conf: >-
@@ -348,14 +351,39 @@ _masakari_sbd_agent_packages: "{{ ('fence-agents' in _masakari_fence_packages) |
 # Ends with 0 if sbd runs with its present settings, 1 if it does not run, and 2 if its settings are newer.
 _masakari_sbd_is_current: >-
   { systemctl is-active --quiet sbd sbd_remote || exit 1; [ /run/sbd.pid -nt {{ _masakari_sbd_settings }} ] || exit 2; }
-# Their packages, where each agent has its own. Some come under several names.
-_masakari_agent_packages: >-
+# Their packages, where each agent has its own.
+_masakari_agent_packages: "{{ _masakari_fence_devices | map(attribute='1.agent') | masakari_agent_packages }}"
+# The hosts of masakari_monitor that run instances.
+_masakari_computes: "{{ _masakari_monitor_group | select('in', groups['nova_compute'] | default(_masakari_monitor_group, true)) }}"
+# Nova's name of each of them; empty if Ansible has not reached the host, and the inventory does not say.
+_masakari_compute_names: >-
+  {%- set names = {} -%}
+  {%- for host in _masakari_computes -%}
+  {%-   set _ = names.update({host: hostvars[host].masakari_monitor_hostname | default(hostvars[host].ansible_facts.nodename) | default('')}) -%}
+  {%- endfor -%}
+  {{ names }}
+# The sections of fencing.conf.
+_masakari_engine_devices: >-
+  {%- set sections = {} -%}
+  {%- for host, name in (_masakari_compute_names if masakari_cluster_mode == 'engine' else {}).items()
+        if name and hostvars[host].masakari_fence_device | default({}) -%}
+  {%-   set _ = sections.update({name: hostvars[host].masakari_fence_device | dict2items | rejectattr('key', 'match', 'pcmk_') | items2dict}) -%}
+  {%- endfor -%}
+  {{ sections | combine(masakari_engine_fence_devices) }}
+_masakari_engine_agents: "{{ _masakari_engine_devices.values() | selectattr('agent', 'defined') | map(attribute='agent') | unique }}"
+_masakari_engine_agent_packages: >-
   {{
-    _masakari_fence_devices | map(attribute='1.agent')
-      | map('regex_replace', '^fence_(idrac|ilo[345]|imm|ipmilanplus)$', 'fence_ipmilan')
-      | map('regex_replace', '^fence_ilo$', 'fence_ilo2') | map('regex_replace', '^fence_ilo[345]_ssh$', 'fence_ilo_ssh')
-      | map('regex_replace', '^fence_', 'fence-agents-') | map('replace', '_', '-')
-      | map('regex_replace', '^fence-agents-(xvm|virt)$', 'fence-virt') | unique
+    ('fence-agents' in _masakari_fence_packages) | ternary(['fence-agents'],
+      _masakari_engine_agents | reject('eq', 'fence_ceph_blocklist') | masakari_agent_packages)
+      + ('fence_ceph_blocklist' in _masakari_engine_agents) | ternary(['librados2'], [])
+  }}
+_masakari_engine_packages: "{{ masakari_engine_fence_packages + _masakari_engine_agents | masakari_agent_tools(ansible_facts['os_family']) }}"
+# The hosts, by Nova's names, that the engines could not power off. Ceph's blocklist does not tell whether a host is dead.
+_masakari_deviceless: >-
+  {{
+    (_masakari_compute_names.values() | select | list + masakari_segments | map(attribute='hosts') | flatten) | unique
+      | reject('in', _masakari_engine_devices | dict2items | selectattr('value.agent', 'defined')
+        | rejectattr('value.agent', 'eq', 'fence_ceph_blocklist') | map(attribute='key') | map('split') | map('first') | list)
   }}
 # A fenced host stays off: after a reboot it would start instances that run elsewhere by now. A device that has failed is tried again
 # when Pacemaker checks the cluster, by default every 15 minutes. What the operator has in pacemaker_cluster_properties is left to

@@ -7,10 +7,11 @@
 
 # That role logs the parameters of a device and never updates them, so it gets none of the operator's. Nor does it get
 # avoid_node, because it cannot delete a device that has such a constraint. masakari_cluster_once.yml adds both.
+# With the mode `engine` that role should not run. If it does, a cluster that is still there keeps its devices.
 masakari_stonith_devices: >-
   {%- set devices = [] -%}
   {%- for host in groups['masakari_monitor'] | default([])
-        if hostvars[host].masakari_fence_device | default({}) and masakari_cluster_mode | default('cluster') in ['cluster', 'remote'] -%}
+        if hostvars[host].masakari_fence_device | default({}) and masakari_cluster_mode | default('cluster') in ['cluster', 'remote', 'engine'] -%}
   {%-   set node = hostvars[host].ansible_facts.nodename | default(host) -%}
   {%-   set agent = hostvars[host].masakari_fence_device.agent
           | mandatory('masakari_fence_device of ' ~ host ~ ' names no agent. Add one, such as agent: fence_ipmilan.') -%}

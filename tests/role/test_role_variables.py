@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the role makes of its variables for a cloud without a cluster, for alerts and for metrics,
+and which it refuses. Ansible runs on this machine, and no host is booted."""
+import configparser
+import json
+import os
+import subprocess
+
+import pytest
+
+from kit.host import ROOT
+
+HERE = ROOT / "tests/role"
+BOOKWORM, TRIXIE = ["Debian", "Debian", "12"], ["Debian", "Debian", "13"]
+BMC = {"agent": "fence_idrac", "ip": "10.0.0.1", "lanplus": True, "pcmk_delay_max": 5}
+PDU = {"agent": "fence_apc_snmp", "level": 2, "plug": 7}
+CEPH = {"agent": "fence_ceph_blocklist", "level": 3}
+TOOLS = {"ssh": "exit 255", "systemctl": 'cat "$(dirname "$0")/units"'}
+
+
+class Play:
+    """A run of checks.yml for infra1, cmp1 and cmp2. `cmp2`: its host variables."""
+
+    def __init__(self, directory, cmp2=None, units="inactive\n\n", **variables):
+        self.directory = directory
+        (directory / "bin").mkdir()
+        (directory / "bin/units").write_text(units, encoding="ascii")
+        for name, script in TOOLS.items():
+            (directory / "bin" / name).write_text(f"#!/bin/sh\n{script}\n", encoding="ascii")
+            (directory / "bin" / name).chmod(0o755)
+        control = {"hosts": {"infra1": {"address": "10.99.0.1"}}}
+        (directory / "hosts.json").write_text(json.dumps({
+            "all": {"vars": {"ansible_connection": "local", "address": "10.99.0.2"}},
+            "masakari_api": control, "masakari_engine": control,
+            "masakari_monitor": {"hosts": {
+                "cmp1": {"masakari_fence_device": BMC},
+                "cmp2": {"masakari_fence_device": BMC} if cmp2 is None else cmp2}}}),
+            encoding="ascii")
+        extra = {"ansible_python_interpreter": "/usr/bin/python3", "system": BOOKWORM,
+                 "ansible_ssh_executable": f"{directory}/bin/ssh", "directory": str(directory),
+                 "templates": f"{ROOT}/deploy/os_masakari/templates",
+                 "masakari_c_artifact_url": "unused", "masakari_c_artifact_checksum": "sha256:0",
+                 "masakari_cluster_mode": "engine", **variables}
+        done = subprocess.run(
+            ["ansible-playbook", "-i", directory / "hosts.json", "-e", json.dumps(extra),
+             HERE / "checks.yml"], capture_output=True, text=True, input="", timeout=600,
+            check=False,
+            env={**os.environ, "ANSIBLE_ROLES_PATH": f"{ROOT}/deploy", "HOME": str(directory),
+                 "ANSIBLE_REMOTE_TMP": f"{directory}/tmp", "ANSIBLE_PIPELINING": "true",
+                 "LC_ALL": "C.UTF-8", "PYTHONDONTWRITEBYTECODE": "1"})
+        self.status, self.text = done.returncode, done.stdout + done.stderr
+
+    def result(self, host, name):
+        """A list, or the sections of a file."""
+        assert self.status == 0, self.text
+        value = json.loads((self.directory / f"{host}.json").read_text(encoding="utf-8"))[name]
+        if isinstance(value, list):
+            return sorted(value)
+        parser = configparser.RawConfigParser(default_section="none")
+        parser.read_string(value)
+        return {section: dict(parser[section]) for section in parser.sections()}
+
+
+DOWN = {"is_down": True, "ansible_connection": "ssh", "masakari_fence_device": BMC}
+
+
+def test_without_a_cluster_the_engine_gets_the_devices(tmp_path):
+    """Also that of a host which is down, if the inventory has its name."""
+    play = Play(tmp_path, cmp2={**DOWN, "masakari_monitor_hostname": "nova2"},
+                masakari_cluster_max_members=1, masakari_metrics_enabled=True,
+                masakari_alerts_program="mail",
+                masakari_alerts_settings={"to": ["a@example.org", "b@example.org"], "port": 587})
+    bmc = {"agent": '"fence_idrac"', "ip": '"10.0.0.1"', "lanplus": '"true"'}
+    assert play.result("infra1", "fencing.conf") == {"cmp1.example.org": bmc, "nova2": bmc}
+    assert play.result("infra1", "packages") == ["fence-agents", "ipmitool"]
+    assert play.result("cmp1", "services") == ["masakari-instancemonitor",
+                                               "masakari-processmonitor"]
+    control = play.result("infra1", "masakari.conf")
+    assert control["host_failure"]["fence_silent_hosts"] == "True"
+    assert control["fencing"]["devices_file"] == "/etc/masakari/fencing.conf"
+    assert control["DEFAULT"]["history_retention"] == "90"
+    assert control["alerts"] == {"program": "/etc/masakari/alert", "timeout": "60"}
+    assert play.result("infra1", "alert.conf") == {
+        "mail": {"to": "a@example.org, b@example.org", "port": "587"}}
+    assert control["metrics"] == {"listen_address": "10.99.0.1", "api_port": "9541",
+                                  "engine_port": "9542"}
+    assert play.result("cmp1", "masakarimonitors.conf")["metrics"] == {
+        "listen_address": "10.99.0.2", "instancemonitor_port": "9543",
+        "processmonitor_port": "9544", "hostmonitor_port": "9545",
+        "introspectiveinstancemonitor_port": "9546"}
+
+
+@pytest.mark.full
+def test_further_devices_bring_their_packages(tmp_path):
+    play = Play(tmp_path, cmp2={}, system=TRIXIE, masakari_engine_fence_devices={
+        "cmp2.example.org pdu": PDU, "cmp1.example.org ceph": CEPH})
+    assert len(play.result("infra1", "fencing.conf")) == 3
+    assert play.result("infra1", "packages") == [
+        "fence-agents-apc-snmp", "fence-agents-ipmilan", "ipmitool", "librados2", "snmp"]
+
+
+@pytest.mark.full
+def test_in_other_modes_the_engine_fences_nothing_by_default(tmp_path):
+    play = Play(tmp_path, masakari_cluster_mode="external", units="active\nenabled\n")
+    assert not {"fencing", "host_failure", "metrics", "alerts"} & set(
+        play.result("infra1", "masakari.conf"))
+    assert play.result("infra1", "packages") == []
+    assert "masakari-hostmonitor" in play.result("cmp1", "services")
+
+
+@pytest.mark.parametrize("variables, said", [
+    ({"cmp2": {}, "masakari_engine_fence_devices": {"cmp2.example.org ceph": CEPH},
+      "units": "inactive\nenabled\n"},
+     ["there is no fence device for cmp2.example.org, so", "running or enabled on cmp1"]),
+    pytest.param({"cmp2": DOWN, "masakari_monitors": ["hostmonitor"]},
+                 ["Ansible does not reach cmp2", "The host monitor needs a cluster"],
+                 marks=pytest.mark.full),
+    pytest.param({"masakari_cluster_mode": "none", "masakari_fence_silent_hosts": True},
+                 ["the engines have no fence devices"], marks=pytest.mark.full),
+    pytest.param({"masakari_metrics_ports": {"engin": 1}}, ["masakari_metrics_ports has engin;"],
+                 marks=pytest.mark.full),
+    pytest.param({"masakari_alerts_program": "/no/such/program"}, ["set it to mail, webhook, or"],
+                 marks=pytest.mark.full),
+    pytest.param({"masakari_alerts_program": "webhook"}, ["which would tell nobody"],
+                 marks=pytest.mark.full),
+], ids=["device and cluster", "name and monitor", "silent hosts", "ports", "program", "receiver"])
+def test_a_setting_that_would_not_work_is_refused(tmp_path, variables, said):
+    play = Play(tmp_path, **variables)
+    assert play.status != 0
+    assert [words for words in said if words not in play.text] == [], play.text
+    assert not (tmp_path / "infra1.json").exists()
