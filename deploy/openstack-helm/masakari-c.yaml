@@ -19,6 +19,8 @@ conf:
   masakari:
     DEFAULT:
       state_path: /tmp/masakari
+      # The engines delete finished notifications after this many days.
+      history_retention: 90
       # Removes the chart's value of 1, with which a failed host's instances would move one at a time.
       host_failure_recovery_threads: null
   masakarimonitors:
