@@ -22,6 +22,7 @@ SANITIZER_ENV = {
 ANALYZED = "975229a6e6438f2a53a55d13a092f9292a1cccf9"
 NOT_FULL = ["-m", "not full"]
 OUTAGES = "tests/ceph/test_outages.py"
+WITHOUT_CLUSTER = "tests/chain/test_without_cluster.py"  # it has a chain of its own
 STARTS_THREADS = re.compile(r"g_thread_new|msk_task_start|msk_worker_new|msk_http_server_")
 # Without optimization they compile faster, and no memory access is removed before it is checked.
 SANITIZER_OPTIONS = ["-Doptimization=0", "-Dc_args=-g1"]
@@ -184,7 +185,12 @@ def chain(stage: Stage) -> None:
 
 def chain_full(stage: Stage) -> None:
     """the same, with the cases marked `full`"""
-    stage.pytest(build_plain(stage), ["tests/chain"], workers=0)
+    stage.pytest(build_plain(stage), [f"--ignore={WITHOUT_CLUSTER}", "tests/chain"], workers=0)
+
+
+def chain_bmc(stage: Stage) -> None:
+    """the chain with BMCs and without a cluster: dead hosts are found, and no others are fenced"""
+    stage.pytest(build_plain(stage), [WITHOUT_CLUSTER], workers=0)
 
 
 def chain_installed(stage: Stage) -> None:
@@ -287,6 +293,7 @@ STAGES = {
     # 20 s for a start, and a recovery that has to repeat its start reaches its time limit.
     "chain-full": Plan(chain_full, CHAIN, runs_alone=True),
     "chain-installed": Plan(chain_installed, CHAIN, runs_alone=True),
+    "chain-bmc": Plan(chain_bmc, CHAIN),
     "ceph": Plan(ceph, CHAIN),
     "storage": Plan(storage, CHAIN),
     "neutron": Plan(neutron, CHAIN),
@@ -309,6 +316,6 @@ GROUPS = {
               "packages", "contract"],
     "full": ["style", "unit-full", "fuzz", "analysis-full", "contract", "model",
              "role-full", "functional-full", "cloud-full", "chain-full", "chain-installed",
-             "storage", "ceph", "neutron", "cluster-full", "asan-full", "packages-full",
-             "bare-full", "image-full", "tsan-full"],
+             "chain-bmc", "storage", "ceph", "neutron", "cluster-full", "asan-full",
+             "packages-full", "bare-full", "image-full", "tsan-full"],
 }

@@ -35,6 +35,7 @@ from kit.kvm.witness import NovaWitness, Witness
 from kit.machines.openstack import OpenStack, chosen
 from kit.nova import Nova
 from kit.openstack.glance import Glance
+from kit.pacemaker.cluster import Cluster
 from kit.pacemaker.host_monitoring import HostMonitoring
 from kit.product.forecast import run_status
 from kit.product.recovery_site import Reports
@@ -132,14 +133,13 @@ class Chain:
         self.policy_files = dict(self.nova.policy_files)
         self.masakari = Services(self.dir / "masakari", name="control")
         self.timeline = Timeline(self.cloud.mariadb)
-        self.monitoring = HostMonitoring(HOSTS, binds=[self.dir, *self.openstack.directories],
-                                         votes={HOSTS[0]: len(HOSTS)})
+        self.cluster = self._make_cluster([self.dir, *self.openstack.directories])
+        self.monitoring = HostMonitoring(cluster=self.cluster)
         self.monitoring.options = {}
         self.monitoring.api_options = {
             "auth_type": "password", "auth_url": self.cloud.keystone.base, "username": "masakari",
             "password": PASSWORD, "project_name": "service", "user_domain_id": "default",
             "project_domain_id": "default", "region": REGION}
-        self.cluster = self.monitoring.cluster
         self.ports = [self.cloud.rabbitmq.port, self.cloud.keystone.port, self.glance.port,
                       self.nova.placement_port, self.nova.stubs_port, self.masakari.port,
                       self.nova.port, self.cloud.mariadb.port]  # these two for an engine on a host
@@ -188,6 +188,9 @@ class Chain:
         self.wait_in_service(*HOSTS)
         self._say(f"{time.monotonic() - began:6.1f} s  {', '.join(HOSTS)} take instances")
 
+    def _make_cluster(self, binds: list[pathlib.Path]) -> Cluster:
+        return Cluster(HOSTS, binds=binds, votes={HOSTS[0]: len(HOSTS)})
+
     def _boot_cluster(self) -> None:
         self.cluster.up()
         for name in HOSTS:
@@ -195,7 +198,8 @@ class Chain:
 
     def _prepare_host(self, name: str) -> None:
         # A real Corosync runs with real-time priority. Starved, it would have a host fenced.
-        os.setpriority(os.PRIO_PROCESS, self.cluster.programs[f"corosync {name}"].pid, -15)
+        if corosync := self.cluster.programs.get(f"corosync {name}"):
+            os.setpriority(os.PRIO_PROCESS, corosync.pid, -15)
         self.at_boot(self.cluster[name])
         self.hosts[name].prepare()
 

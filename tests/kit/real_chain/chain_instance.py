@@ -165,6 +165,11 @@ class Instance:
         """Waits for a lifecycle event of libvirt, such as "started"."""
         return self.chain.timeline.wait_event(self.id, name, since, LIMIT_S)
 
+    def wait_action(self, action: str) -> float:
+        """Waits until Nova has recorded a first request such as "evacuate", and returns when."""
+        return wait_until(lambda: self.chain.timeline.first_seen.get((self.id, action)), LIMIT_S,
+                          f"a request to {action} {self.name}", 0.1)
+
     def wait_record(self, what: str, condition: typing.Callable[[Record], bool]) -> None:
         """Waits until Nova's record meets a condition."""
         self.chain.timeline.catch_up()

@@ -51,7 +51,8 @@ class ComputeHost:
         self._cluster = cluster
         self._control = control
         self._timeline = timeline
-        self._relays = contextlib.ExitStack()
+        self._machine_id = uuid.uuid4().hex
+        self._relays: list[Relay] = []
 
     @property
     def node(self) -> Host:
@@ -71,16 +72,37 @@ class ComputeHost:
         # The kernel is the machine's, so a monitor could not tell that its host has rebooted.
         self.node.path("/run/boot_id").write_text(f"{uuid.uuid4()}\n", encoding="ascii")
         self.node.run(["mount", "--bind", "/run/boot_id", "/proc/sys/kernel/random/boot_id"])
+        self.node.path("/etc/machine-id").unlink(missing_ok=True)
+        self.node.path("/etc/machine-id").write_text(f"{self._machine_id}\n", encoding="ascii")
         with open(self.node.path("/etc/hosts"), "a", encoding="utf-8") as hosts:
             hosts.writelines(f"{self._cluster.address(name)} {name}\n"
                              for name in self._cluster.names)
         for port in self._control.ports:
-            self._relays.enter_context(Relay(port, self.node))
+            self._relays.append(Relay(port, self.node))
         self.start("libvirtd")
 
     def close(self) -> None:
         """Closes the relays. The programs end with the node."""
-        self._relays.close()
+        while self._relays:
+            self._relays.pop().__exit__()
+
+    def cut_off(self) -> None:
+        """The host has no network until its next boot. Its guests keep writing to their disks."""
+        self._timeline.note(self.name, f"{self.name} loses its network")
+        self._cluster.cut(self.name)
+        for relay in self._relays:
+            relay.cut()
+
+    def freeze(self) -> None:
+        """The host hangs with its power on: no process runs, and its connections stay open."""
+        self._timeline.note(self.name, f"{self.name} freezes")
+        self._cluster.cut(self.name)
+        stopped: set[int] = set()
+        while running := self.node.pids().keys() - stopped:  # one may have forked meanwhile
+            for pid in running:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGSTOP)
+            stopped |= running
 
     def start(self, program: str) -> None:
         """Starts "libvirtd", "nova-compute" or "instancemonitor". Only nova-compute is not waited

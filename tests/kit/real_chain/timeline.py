@@ -88,6 +88,7 @@ class Timeline:
     def __init__(self, database: MariaDb) -> None:
         self.records: dict[str, Record] = {}
         self.with_failed_action: set[str] = set()  # ids of instances
+        self.first_seen: dict[tuple[str, str], float] = {}  # {(instance, action): time}
         self._notifications: dict[str, Notification] = {}
         self._database = database
         self._lines: list[tuple[float, str, str]] = []
@@ -192,6 +193,7 @@ class Timeline:
 
     def _read_action(self, key: int, instance: str, action: str, user: str | None,
                      message: str | None) -> None:
+        self.first_seen.setdefault((instance, action), time.time())
         if message:
             self.with_failed_action.add(instance)
         self._changed(("action", key), instance, f"action {action} by {user or 'nova-compute'}"
