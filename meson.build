@@ -69,3 +69,11 @@ install_data('deploy/examples/masakari.conf.sample', 'deploy/examples/masakari/m
   install_dir: get_option('sysconfdir') / 'masakari')
 install_data('deploy/examples/masakarimonitors.conf.sample', 'deploy/examples/masakarimonitors/masakarimonitors-embedded.conf',
   install_dir: get_option('sysconfdir') / 'masakarimonitors')
+
+shared = get_option('datadir') / 'masakari-c'
+install_data('deploy/examples/alerts/mail', 'deploy/examples/alerts/webhook',
+  install_dir: shared / 'alerts', install_mode: 'rwxr-xr-x')
+install_data('deploy/examples/alerts/mail.conf.sample', 'deploy/examples/alerts/webhook.conf.sample',
+  install_dir: shared / 'alerts')
+install_data('deploy/prometheus/alerts.yml', install_dir: shared / 'prometheus')
+install_data('deploy/grafana/masakari.json', install_dir: shared / 'grafana')

@@ -2,6 +2,8 @@
 # Where there are no macros for systemd, as on Debian.
 %{!?_unitdir: %global _unitdir %{_prefix}/lib/systemd/system}
 %{!?_sysusersdir: %global _sysusersdir %{_prefix}/lib/sysusers.d}
+# The examples of alert programs do not make the packages need Python.
+%global __requires_exclude_from ^%{_datadir}/masakari-c/
 
 Name: masakari-c
 Version: @version@
@@ -86,6 +88,7 @@ usermod -a -G libvirt,haclient masakari
 %{_unitdir}/masakari-upgrade-database.service
 %{_datadir}/bash-completion/completions/masakari-manage
 %{_datadir}/bash-completion/completions/masakari-status
+%{_datadir}/masakari-c
 %{_mandir}/man5/masakari.conf.5*
 %{_mandir}/man8/fence_ceph_blocklist.8*
 %{_mandir}/man8/masakari-manage*.8*

@@ -1,0 +1,222 @@
+# SPDX-License-Identifier: Apache-2.0
+"""[alerts] program: what the engines tell it, and what they do when it fails or hangs.
+src/store/records/test-messages.c covers the queue in detail."""
+import contextlib
+import json
+import pathlib
+import sqlite3
+
+import pytest
+
+from fakes.nova import ModelNova
+from functional.commands.test_manage_inventory import done
+from kit.host import wait_until, whole_lines
+from kit.product.recovery_site import OVER, Site
+
+# It notes its input, and then does what the file "mode" says.
+PROGRAM = """#!/bin/sh
+cd "$(dirname "$0")"
+input=$(cat)
+mode=$(cat mode)
+printf '%s\\n' "$input" >>tried
+echo $$ >pid
+case $mode in
+fail) echo "first line"; echo "no route to the pager" >&2; exit 3 ;;
+hang) exec sleep 1000 ;;
+esac
+printf '%s\\n' "$input" >>accepted
+"""
+
+
+class Pager:
+    """A site whose engines have that program."""
+
+    def __init__(self, site):
+        self.site = site
+        self.nova = site.nova
+        self.dir = site.services.dir / "pager"
+        self.dir.mkdir()
+        self.path = self.dir / "page"
+        self.path.write_text(PROGRAM)
+        self.path.chmod(0o755)
+        self.mode("accept")
+        site.services.options["alerts"] = {"program": self.path}
+
+    def mode(self, word):
+        (self.dir / "new").write_text(word)
+        (self.dir / "new").rename(self.dir / "mode")
+
+    def count(self, table):
+        with contextlib.closing(sqlite3.connect(self.site.services.dir / "masakari.sqlite")) as db:
+            return db.execute(f"SELECT COUNT(*) FROM masakari_c_{table}").fetchone()[0]
+
+    def engines(self, count=1):
+        """Starts the first engines."""
+        started = [self.site.engine() for _ in range(count)]
+        wait_until(lambda: self.count("announcers") == count, 60, "the engines to subscribe")
+        return started
+
+    def read(self, name="accepted"):
+        return [json.loads(line) for line in whole_lines(self.dir / name).splitlines()]
+
+    def wait(self, count, name="accepted"):
+        wait_until(lambda: len(self.read(name)) >= count, 120, f"{count} messages to be {name}")
+        return self.read(name)
+
+    def all(self):
+        """The messages, once the queue is empty."""
+        wait_until(lambda: self.count("messages") == 0, 120, "the queue to be empty")
+        return self.read()
+
+    def restart(self, name):
+        """An instance crashes, and is recovered."""
+        guest = self.nova.boot("cmp2", name)
+        self.nova.crash(guest)
+        self.site.finish(self.site.report("cmp2", guest))
+        return guest
+
+
+@pytest.fixture(name="pager")
+def fixture_pager():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2", "cmp3", name="rack1")
+        yield Pager(site)
+
+
+def running(messages):
+    return [instance["uuid"] for message in messages for instance in message["running"]]
+
+
+@pytest.mark.threads
+def test_each_recovery_is_told_once_by_two_engines(pager):
+    nova, site = pager.nova, pager.site
+    web, stopped = nova.boot("cmp1", "веб\n1"), nova.boot("cmp1", "old")
+    nova.servers[stopped].vm_state, nova.servers[stopped].power_state = "stopped", 4
+    nova.kill_host("cmp1", ago_s=90)
+    pager.engines(2)
+    report = site.report("cmp1")
+    site.finish(report)
+    guest = pager.restart("db1")
+    site.finish(site.post("PROCESS", "cmp3", {"event": "STOPPED", "process_name": "nova-compute"}))
+    host, instance, process = pager.all()
+
+    assert {key: host[key] for key in host.keys() - {"id", "time", "not_running"}} == {
+        "version": 1, "event": "recovery_ended", "level": "warning", "kind": "host",
+        "summary": "Host cmp1 has failed and was evacuated; instances running again: 1 of 2",
+        "host": "cmp1", "segment": "rack1", "outcome": "recovered", "reason": None,
+        "will_retry": False, "notification": report,
+        "running": [{"uuid": web, "name": "веб\n1", "host": nova.servers[web].host}]}
+    assert [(one["name"], one["reason"]) for one in host["not_running"]] == [
+        ("old", "it was evacuated, and stays stopped")]
+    assert instance["summary"] == "Instance db1 on host cmp2 has failed and runs again"
+    assert (running([instance]), instance["not_running"]) == ([guest], [])
+    assert (process["kind"], process["outcome"], process["host"]) == (
+        "process", "recovered", "cmp3")
+    assert len({message["id"] for message in pager.read("tried")}) == len(pager.read("tried")) == 3
+
+
+def test_a_recovery_that_fails_and_is_cancelled(pager):
+    nova, site = pager.nova, pager.site
+    small, large = nova.boot("cmp1", "small"), nova.boot("cmp1", "large", ram=1 << 30)
+    nova.kill_host("cmp1", ago_s=90)
+    pager.engines()
+    report = site.report("cmp1")
+    first, second = pager.wait(2)
+    assert (first["outcome"], first["level"], first["will_retry"]) == ("failed", "problem", True)
+    assert first["summary"].startswith("Host cmp1 could not be recovered yet; instances running "
+                                       "again: 1 of 2 (")
+    assert running([first]) == running([second]) == [small]
+    left, = first["not_running"]
+    assert (left["uuid"], left["host"]) == (large, "cmp1") and "room" in left["reason"]
+
+    # Further failures are not told.
+    third = site.engines[0].wait_log(f"Notification {report} exits with status")
+    done(site.services, "recovery retry cmp1")
+    site.engines[0].wait_log(f"Notification {report} exits with status", count=len(third) + 1)
+    done(site.services, "recovery cancel cmp1")
+    assert [message["outcome"] for message in pager.all()] == ["failed", "failed", "cancelled"]
+
+
+def test_what_is_not_recovered_is_told_too(pager):
+    nova, site = pager.nova, pager.site
+    site.services.options["instance_failure"] = {}
+    site.services.options["host_failure"]["dry_run"] = "true"
+    nova.boot("cmp1")
+    nova.kill_host("cmp1", ago_s=90)
+    pager.engines()
+    guest = pager.restart("unmarked")
+    site.end(site.report("cmp1"), OVER)
+    unmarked, dry_run = pager.all()
+    assert (unmarked["outcome"], unmarked["running"]) == ("left_down", [])
+    assert [(one["uuid"], one["name"]) for one in unmarked["not_running"]] == [(guest, "unmarked")]
+    assert (dry_run["outcome"], dry_run["running"]) == ("dry_run", [])
+
+
+def test_a_failure_is_logged_and_repeated_in_order(pager):
+    pager.mode("fail")
+    engine, = pager.engines()
+    guests = [pager.restart("first"), pager.restart("second")]
+    engine.wait_log("will be repeated: exit status 3: no route to the pager")
+    pager.mode("accept")
+    accepted = pager.all()
+    assert running(accepted) == guests
+    assert pager.read("tried")[0] == accepted[0]
+
+
+@pytest.mark.threads
+def test_a_program_that_hangs_delays_nothing_and_is_taken_over(pager):
+    pager.site.services.options["alerts"]["timeout"] = 600
+    pager.mode("hang")
+    first, = pager.engines()
+    guests = [pager.restart("first")]
+    pager.wait(1, "tried")
+    guests.append(pager.restart("second"))
+    pid = wait_until(lambda: whole_lines(pager.dir / "pid"), 60, "the program's number").strip()
+    assert first.stop() == 0
+    wait_until(lambda: not pathlib.Path("/proc", pid, "exe").exists(), 60, "the program to end")
+
+    second = pager.site.engine()
+    pager.wait(2, "tried")
+    pager.mode("accept")
+    pager.site.engine()
+    second.kill()
+    accepted = pager.all()
+    assert running(accepted) == guests
+    assert pager.read("tried") == [accepted[0], accepted[0], *accepted]
+
+
+def test_a_program_is_killed_after_its_timeout(pager):
+    pager.site.services.options["alerts"]["timeout"] = 1
+    pager.mode("hang")
+    engine, = pager.engines()
+    pager.restart("first")
+    engine.wait_log("killed, because it did not end within 1 s")
+
+
+def test_no_history_is_sent_to_a_new_program(pager):
+    options = pager.site.services.options
+    del options["alerts"]
+    engine = pager.site.engine()
+    pager.restart("before")
+    assert pager.count("messages") == 0
+    engine.stop()
+
+    options["alerts"] = {"program": pager.path}
+    engine, = pager.engines()
+    guest = pager.restart("after")
+    assert running(pager.all()) == [guest]
+    engine.stop()
+
+    del options["alerts"]
+    pager.site.engine()
+    wait_until(lambda: pager.count("announcers") == 0, 60, "the subscription to end")
+
+
+def test_a_wrong_path_is_logged_and_loses_nothing(pager):
+    pager.path.chmod(0o644)
+    engine, = pager.engines()
+    engine.wait_log(f"[alerts] program {pager.path} is not executable")
+    guest = pager.restart("first")
+    engine.wait_log("it cannot be run: Permission denied")
+    pager.path.chmod(0o755)
+    assert running(pager.all()) == [guest]
