@@ -25,14 +25,12 @@ typedef struct {
     MskEventNotifier *events;
     MskEngine *engine; /* owned by @service */
     MskEngineService *service;
-    MskFenceChecker *fence_checker; /* uses the store of the engine */
-    MskHttpServer *metrics;         /* (nullable) */
+    MskHttpServer *metrics; /* (nullable) */
 } Engine;
 
 static void
 engine_main_free(Engine *self)
 {
-    msk_fence_checker_stop(self->fence_checker);
     if (!msk_engine_service_free(self->service)) {
         return;
     }
@@ -100,7 +98,6 @@ start(MskProgram *program, GError **error)
     if (self->service == NULL) {
         return false;
     }
-    self->fence_checker = msk_fence_checker_start(config, msk_engine_store(self->engine));
     msk_program_set_data(program, g_steal_pointer(&self));
     return true;
 }

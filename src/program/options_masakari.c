@@ -8,7 +8,6 @@
 #include "config/accepted.h"
 #include "config/policy.h"
 #include "engine/settings/engine_settings.h"
-#include "fence/device_check.h"
 #include "openstack/nova_link.h"
 #include "program/metrics_options.h"
 #include "program/service_options.h"
@@ -31,7 +30,6 @@ msk_options_masakari(MskConfigSchema *schema)
     msk_compute_add_options(schema);
     msk_nova_link_add_options(schema);
     msk_engine_add_options(schema);
-    msk_fence_checker_add_options(schema);
     msk_metrics_add_options(schema);
     msk_config_schema_add(schema, metrics_ports, G_N_ELEMENTS(metrics_ports));
     msk_config_schema_add(schema, msk_accepted_masakari, msk_n_accepted_masakari);

@@ -53,19 +53,47 @@ store_finding(MskRecordChange *change, void *data)
     return true;
 }
 
-/* A monitor posts the health of its storage each minute, and spools none of these reports. While
- * they go on, only the host's nova-compute or libvirtd is silent. */
+/* Monitors of 0.4.0 do not check in, but post the health of their storage each minute.
+ * @ret: (out) when the host's monitors were last heard, if they still are; otherwise 0. */
 static bool
-add_storage_report(MskStore *store, const MskHostRecord *record, MskLifeCheck *check,
-                   GError **error)
+read_last_contact(MskStore *store, const MskHostRecord *record, const MskLifeCheck *check,
+                  MskRecordTime *ret, GError **error)
 {
+    const MskHostContact *contact = &check->contact;
     g_autoptr(MskStorageReport) report = NULL;
-    MskLife *life = &check->life;
 
+    /* One check-in may be lost. */
+    if (contact->seen_at.us != 0 && msk_age_us(contact->seen_at, check->now) <=
+                                        2 * contact->interval_us + MSK_CHECK_IN_DELAY_US) {
+        *ret = contact->seen_at;
+        return true;
+    }
     if (msk_store_storage_report(store, record->host->uuid, &report, error) != MSK_STORE_DONE) {
         return false;
     }
-    if (report == NULL || !msk_storage_report_is_fresh(report, MSK_STORAGE_REPORT_S, check->now)) {
+    bool is_heard = report != NULL &&
+                    msk_age_us(contact->seen_at, report->reported_at) > MSK_SETTLE_US &&
+                    msk_storage_report_is_fresh(report, MSK_STORAGE_REPORT_S, check->now);
+
+    *ret = is_heard ? report->reported_at : (MskRecordTime){0};
+    return true;
+}
+
+/* No check-in is spooled. While they go on, only the host's nova-compute or libvirtd is silent. */
+bool
+msk_read_monitor_signs(MskStore *store, const MskHostRecord *record, MskLifeCheck *check,
+                       GError **error)
+{
+    MskLife *life = &check->life;
+    MskRecordTime heard_at = {0};
+
+    if (msk_store_host_contact(store, record->host->uuid, &check->contact, error) !=
+            MSK_STORE_DONE ||
+        (!msk_life_check_has_sign(check) &&
+         !read_last_contact(store, record, check, &heard_at, error))) {
+        return false;
+    }
+    if (heard_at.us == 0) {
         return true;
     }
     MskRecordTime missed_at = msk_time_add(
@@ -75,7 +103,7 @@ add_storage_report(MskStore *store, const MskHostRecord *record, MskLifeCheck *c
     if (msk_host_is_alive(record) && record->evidence.alive_source == MSK_SIGN_MONITOR) {
         missed_at = record->evidence.reported_at;
     }
-    check->monitor_at = msk_time_add(report->reported_at, -MSK_SETTLE_US);
+    check->monitor_at = msk_time_add(heard_at, -MSK_SETTLE_US);
     if ((life->verdict == MSK_LIFE_DEAD || life->signs == MSK_SIGNS_STOPPED) &&
         msk_is_later(check->monitor_at, msk_later_of(missed_at, record->evidence.proof_at))) {
         life->verdict = MSK_LIFE_SILENT;
@@ -113,8 +141,7 @@ msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref, const 
     if (view->status == NULL) {
         return MSK_STORE_DONE;
     }
-    if (!msk_life_check_has_sign(ret) &&
-        !add_storage_report(context->store, view->status, ret, error)) {
+    if (!msk_read_monitor_signs(context->store, view->status, ret, error)) {
         return MSK_STORE_FAILED;
     }
     Finding finding = {ret, msk_liveness_loss(view->status), context, view->is_in_storm};

@@ -19,3 +19,8 @@ MskStoreResult msk_check_life(const MskRecoveryContext *context, const MskClaimR
                               const MskHost *host, const MskHostSettings *settings,
                               int64_t max_age_us, MskHostView *view, MskLifeCheck *ret,
                               GError **error);
+
+/** msk_read_monitor_signs: adds what the host's monitors show to a check that has the rest.
+ *  Returns: false if the database fails. */
+bool msk_read_monitor_signs(MskStore *store, const MskHostRecord *record, MskLifeCheck *check,
+                            GError **error);

@@ -8,8 +8,10 @@
 #include "engine/failure/host_fencing.h"
 #include "engine/host/gates.h"
 #include "engine/host/next_step.h"
+#include "engine/host/silence.h"
 #include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
+#include "fence/fence_survey.h"
 
 typedef struct {
     MskEvacuation *evacuation;
@@ -25,6 +27,9 @@ typedef struct {
     MskMonoTime devices_read_at;
     char *fencing_failure; /* (nullable) */
     MskMonoTime fencing_ended_at;
+    int64_t fencing_pause_us; /* after that failure */
+    unsigned devices_hash;    /* of their options */
+    MskRecordTime compared_proof_at;
 } Keeper;
 
 static int64_t
@@ -68,7 +73,8 @@ facts_of(const Keeper *self)
         .devices = elapsed_us(self->devices_read_at) > MSK_DEVICES_AGE_US ? MSK_DEVICES_UNREAD
                                                                           : self->devices,
         .fencing_failure = self->fencing_failure,
-        .is_fencing_due = elapsed_us(self->fencing_ended_at) >= MSK_FENCE_AGAIN_US,
+        .is_fencing_due =
+            elapsed_us(self->fencing_ended_at) >= MAX(self->fencing_pause_us, MSK_FENCE_AGAIN_US),
         .falls_back = context->settings->fence_fallback,
     };
 }
@@ -203,11 +209,23 @@ read_devices(Keeper *self)
 {
     g_autoptr(GError) error = NULL;
     const MskRecoveryContext *context = self->recovery->context;
+    const MskHostRecord *record = self->view.status;
     /* The signs of life of a host that has only lost its storage would void that proof at once. */
-    MskFencePlan *plan = msk_host_fence_plan(
-        context, self->recovery->host,
-        context->settings->accepts_blocklist && !self->view.status->storage.is_cause, &error);
+    bool with_blocklist = context->settings->accepts_blocklist && !record->storage.is_cause &&
+                          !record->evidence.is_unreported;
+    MskFencePlan *plan = msk_host_fence_plan(context, self->recovery->host, with_blocklist, &error);
+    unsigned hash = 0;
 
+    for (unsigned i = 0; plan != NULL && i < plan->devices->len; i++) {
+        hash += g_str_hash(((const MskFenceDevice *) g_ptr_array_index(plan->devices, i))->input);
+    }
+    if (hash != self->devices_hash) { /* the operator may have corrected a password */
+        self->devices_hash = hash;
+        self->fencing_pause_us = 0;
+    }
+    if (plan != NULL && record->evidence.is_unreported) {
+        (void) msk_fence_plan_keep_verified(plan, record->host->name); /* else they all fail */
+    }
     self->devices = plan != NULL || error != NULL ? MSK_DEVICES_SOME : MSK_DEVICES_NONE;
     self->devices_read_at = now();
     if (error != NULL) {
@@ -280,6 +298,61 @@ may_hear_from_engine(const Keeper *self)
 }
 
 static bool
+drop_proof(MskRecordChange *change, void *data)
+{
+    const Keeper *self = data;
+
+    if (change->host->evidence.proof_at.us != self->view.status->evidence.proof_at.us) {
+        return false;
+    }
+    msk_host_record_forget_proof(change->host);
+    return true;
+}
+
+/* The silence of an unreported host does not justify its fencing, or no longer does. So an old
+ * proof is renewed only by a query. @objection: to the fencing. */
+static MskProof
+query_instead(Keeper *self, const char *objection)
+{
+    MskProof proof;
+    g_autofree char *said = NULL;
+    MskFencePower power =
+        msk_host_query_power(self->recovery->context, self->view.status, &proof, &said);
+
+    g_clear_pointer(&self->fencing_failure, g_free);
+    self->fencing_ended_at = now();
+    if (power != MSK_FENCE_POWER_OFF) {
+        self->fencing_failure =
+            g_strdup_printf("Host '%s' is not known to be off: %s. It is not fenced now: %s",
+                            self->evacuation->host, said, objection);
+    }
+    if (power == MSK_FENCE_POWER_ON) {
+        /* The caller finds that the recovery was stopped. */
+        (void) msk_recovery_change(self->recovery, drop_proof, self, NULL);
+    }
+    return proof;
+}
+
+/* @ret_cut_off: see msk_host_fence(). */
+static MskProof
+run_agents(Keeper *self, const MskFencePlan *plan, char **ret_cut_off)
+{
+    const MskHostRecord *record = self->view.status;
+    MskSilence silence = msk_judge_silence(record, &self->check);
+
+    if (record->evidence.is_unreported && silence.grade != MSK_SILENCE_FENCEABLE) {
+        return query_instead(self, silence.reason);
+    }
+    if (self->fencing_failure == NULL) {
+        msk_recovery_event(self->recovery, MSK_EVENT_FENCING, NULL);
+        set_holder(self, NULL); /* so that a failure is told */
+    }
+    g_clear_pointer(&self->fencing_failure, g_free);
+    return msk_host_fence(self->evacuation, plan, record->evidence.proof_at, &self->fencing_failure,
+                          ret_cut_off, &self->fencing_ended_at);
+}
+
+static bool
 fence(Keeper *self)
 {
     if (may_hear_from_engine(self)) {
@@ -300,15 +373,13 @@ fence(Keeper *self)
             return msk_recovery_pause(self->recovery, MSK_GATE_POLL_US);
         }
     }
-    if (self->fencing_failure == NULL) {
-        msk_recovery_event(self->recovery, MSK_EVENT_FENCING, NULL);
-        set_holder(self, NULL); /* so that a failure is told */
-    }
-    g_clear_pointer(&self->fencing_failure, g_free);
     g_autofree char *cut_off = NULL;
-    MskProof proof = msk_host_fence(self->evacuation, plan, self->view.status->evidence.proof_at,
-                                    &self->fencing_failure, &cut_off, &self->fencing_ended_at);
+    MskProof proof = run_agents(self, plan, &cut_off);
 
+    if (self->fencing_failure != NULL) {
+        self->fencing_pause_us =
+            CLAMP(2 * self->fencing_pause_us, MSK_FENCE_AGAIN_US, MSK_LONGEST_FENCE_PAUSE_US);
+    }
     if (proof.kind == MSK_PROOF_NONE) {
         return msk_recovery_pause(self->recovery,
                                   self->fencing_failure == NULL ? MSK_HOST_TABLE_AGE_US : 0);
@@ -351,6 +422,46 @@ store_opening(MskRecordChange *change, void *data)
     return opening->is_stored;
 }
 
+/* A monitor can be wrong about whom it has fenced, as when a test cluster has the names of
+ * production. Returns: (transfer full) (nullable) what contradicts the host's proof. */
+static char *
+contradict_proof(Keeper *self)
+{
+    const MskRecoveryContext *context = self->recovery->context;
+    const MskHostEvidence *evidence = &self->view.status->evidence;
+    MskProofKind kind = msk_host_proof(self->view.status).kind;
+    MskHostContact contact = {0};
+
+    if (kind == MSK_PROOF_NONE || kind == MSK_PROOF_CUT_OFF ||
+        evidence->proof_at.us == self->compared_proof_at.us) {
+        return NULL;
+    }
+    self->compared_proof_at = evidence->proof_at;
+    if (MSK_RECOVERY_STORE(self->recovery, msk_store_host_contact, self->recovery->host->uuid,
+                           &contact) == MSK_STORE_DONE &&
+        msk_age_us(evidence->proof_at, contact.seen_at) > MSK_SETTLE_US) {
+        return g_strdup("one of its monitors has checked in since");
+    }
+    /* The engine's own proof is later than any report. */
+    return kind == MSK_PROOF_POWERED_OFF && !msk_is_later(evidence->proof_at, evidence->reported_at)
+               ? msk_host_contradict_off(context, self->recovery->host)
+               : NULL;
+}
+
+/* The host goes the way of one that was reported without proof. */
+static MskOutcome
+reject_proof(Keeper *self, const char *contradiction)
+{
+    MskProof proof = msk_host_proof(self->view.status);
+    g_autofree char *claim = msk_proof_describe(&proof);
+
+    msk_recovery_event(self->recovery, MSK_EVENT_PROOF_CONTRADICTED,
+                       MSK_DETAILS("proof", claim, "reason", contradiction));
+    self->compared_proof_at = (MskRecordTime){0}; /* a monitor may repeat it */
+    return msk_recovery_change(self->recovery, drop_proof, self, NULL) ? MSK_RETRY_LATER
+                                                                       : MSK_STOPPED;
+}
+
 /* Returns: RETRY_LATER if the record has changed meanwhile, or is about to. */
 static MskOutcome
 pass(Keeper *self)
@@ -362,6 +473,11 @@ pass(Keeper *self)
 
     if (!is_fenced && may_hear_from_engine(self)) {
         return msk_recovery_pause(self->recovery, MSK_GATE_POLL_US) ? MSK_RETRY_LATER : MSK_STOPPED;
+    }
+    g_autofree char *contradiction = contradict_proof(self);
+
+    if (contradiction != NULL) {
+        return reject_proof(self, contradiction);
     }
     for (size_t i = 0; i < msk_n_gates; i++) {
         g_auto(MskGateAnswer) answer = msk_gates[i].check(&facts);

@@ -12,8 +12,9 @@
 #include "engine/host/liveness.h"
 #include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
-#include "fence/fence_file.h"
+#include "fence/fence_agent.h"
 #include "fence/fence_host.h"
+#include "fence/fence_survey.h"
 #include "store/tables/host_rows.h"
 
 #define LOG_NAME "masakari.engine.fencing"
@@ -46,13 +47,22 @@ list_host_names(const void *data, GError **error)
     return msk_host_list_names(hosts);
 }
 
+/* @ret_file: (out) (transfer full) (nullable) */
 static MskFencePlan *
-load_plan(const MskRecoveryContext *context, const MskHost *host, GError **error)
+load_plan(const MskRecoveryContext *context, const MskHost *host, MskFenceFile **ret_file,
+          GError **error)
 {
+    const char *path = context->settings->fence_file;
     const MskFenceHost wanted = {host->name, host->control_attributes, list_host_names, context};
+    g_autoptr(GError) reason = NULL;
     MskFencePlan *plan = NULL;
 
-    return msk_fence_file_load(context->settings->fence_file, &wanted, &plan, error) ? plan : NULL;
+    *ret_file = path != NULL ? msk_fence_file_in_force(path, &reason) : NULL;
+    if (path != NULL && *ret_file == NULL) {
+        g_propagate_error(error, g_steal_pointer(&reason));
+        return NULL;
+    }
+    return msk_fence_file_find(*ret_file, &wanted, &plan, error) ? plan : NULL;
 }
 
 static const MskFenceDevice *
@@ -65,7 +75,8 @@ MskFencePlan *
 msk_host_fence_plan(const MskRecoveryContext *context, const MskHost *host, bool with_blocklist,
                     GError **error)
 {
-    g_autoptr(MskFencePlan) plan = load_plan(context, host, error);
+    g_autoptr(MskFenceFile) file = NULL;
+    g_autoptr(MskFencePlan) plan = load_plan(context, host, &file, error);
     g_autoptr(MskFenceDevice) blocklist = plan != NULL ? msk_fence_plan_take_blocklist(plan) : NULL;
 
     if (blocklist != NULL && with_blocklist) {
@@ -74,13 +85,17 @@ msk_host_fence_plan(const MskRecoveryContext *context, const MskHost *host, bool
         }
         g_ptr_array_add(plan->devices, g_steal_pointer(&blocklist));
     }
-    return plan != NULL && plan->devices->len > 0 ? g_steal_pointer(&plan) : NULL;
+    return plan != NULL && plan->devices->len > 0 &&
+                   msk_fence_survey_host(context->store, file, host, plan, error)
+               ? g_steal_pointer(&plan)
+               : NULL;
 }
 
 MskFenceDevice *
 msk_host_blocklist(const MskRecoveryContext *context, const MskHost *host, GError **error)
 {
-    g_autoptr(MskFencePlan) plan = load_plan(context, host, error);
+    g_autoptr(MskFenceFile) file = NULL;
+    g_autoptr(MskFencePlan) plan = load_plan(context, host, &file, error);
 
     return plan != NULL ? msk_fence_plan_take_blocklist(plan) : NULL;
 }
@@ -251,25 +266,90 @@ sleep_between_queries(int64_t delay_us, G_GNUC_UNUSED void *data)
     return true;
 }
 
-MskFencePower
-msk_host_query_power(const MskRecoveryContext *context, const MskHost *host, MskProof *ret_proof)
+static MskFencePower
+query_plan(const MskRecoveryContext *context, const MskHost *host, const MskFencePlan *plan,
+           MskProof *ret_proof, char **ret_said)
 {
-    g_autoptr(GError) error = NULL;
-    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, host, false, &error);
     const MskFenceRequest request = {.plan = plan,
                                      .host = host->name,
                                      .agents_dir = context->settings->fence_agents_dir,
                                      .cancel_fd = -1,
                                      .wait = sleep_between_queries};
-    g_autofree char *said = NULL;
+
+    return msk_fence_query_power(&request, ret_proof, ret_said);
+}
+
+MskFencePower
+msk_host_query_power(const MskRecoveryContext *context, const MskHostRecord *record,
+                     MskProof *ret_proof, char **ret_said)
+{
+    const MskHost *host = record->host;
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, host, false, &error);
 
     *ret_proof = (MskProof){0};
-    MskFencePower power =
-        plan != NULL ? msk_fence_query_power(&request, ret_proof, &said) : MSK_FENCE_POWER_UNKNOWN;
+    if (plan == NULL && error == NULL) {
+        *ret_said = g_strdup("it has no fence device");
+        return MSK_FENCE_POWER_UNKNOWN;
+    }
+    if (plan != NULL && record->evidence.is_unreported) {
+        (void) msk_fence_plan_keep_verified(plan, host->name); /* else they all say why not */
+    }
+    MskFencePower power = MSK_FENCE_POWER_UNKNOWN;
 
-    if (error != NULL || (plan != NULL && power == MSK_FENCE_POWER_UNKNOWN)) {
+    if (plan != NULL) {
+        power = query_plan(context, host, plan, ret_proof, ret_said);
+    } else {
+        *ret_said = g_strdup(error->message);
+    }
+    if (power == MSK_FENCE_POWER_UNKNOWN) {
         log_warning("Host %s is missing, and its fence devices do not say whether it is off: %s",
-                    host->name, error != NULL ? error->message : said);
+                    host->name, *ret_said);
     }
     return power;
+}
+
+/* An outlet that is on says nothing beside a BMC, which may have switched the host off. */
+static const MskFenceDevice *
+find_witness(const MskFencePlan *plan)
+{
+    const MskFenceDevice *found = NULL;
+    unsigned n_switches = 0;
+
+    for (unsigned i = 0; i < plan->devices->len; i++) {
+        const MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
+
+        if (msk_fence_agent_is_bmc(device->agent)) {
+            return device;
+        }
+        if (msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF) {
+            found = device;
+            n_switches++;
+        }
+    }
+    return n_switches == 1 ? found : NULL;
+}
+
+char *
+msk_host_contradict_off(const MskRecoveryContext *context, const MskHost *host)
+{
+    /* A file that cannot be used contradicts nothing, and is a finding. */
+    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, host, false, NULL);
+    const MskFenceDevice *witness = plan != NULL ? find_witness(plan) : NULL;
+
+    if (witness == NULL || witness->distrust != NULL) {
+        return NULL;
+    }
+    g_autoptr(MskFenceDevice) device = msk_fence_device_copy(witness);
+    const MskFenceAgentRun run = {.directory = context->settings->fence_agents_dir,
+                                  .device = device,
+                                  .verb = MSK_FENCE_VERB_STATUS,
+                                  .cancel_fd = -1};
+    g_autofree char *said = NULL;
+    g_autofree char *name = msk_fence_device_name(device);
+
+    device->timeout_s = MIN(device->timeout_s, MSK_COMPARE_PROOF_S);
+    return msk_fence_agent_run(&run, &said) == MSK_FENCE_DONE
+               ? g_strdup_printf("%s says that its power is on", name)
+               : NULL;
 }

@@ -17,9 +17,17 @@ MskFencePlan *msk_host_fence_plan(const MskRecoveryContext *context, const MskHo
 MskFenceDevice *msk_host_blocklist(const MskRecoveryContext *context, const MskHost *host,
                                    GError **error);
 
-/** msk_host_query_power: switches nothing. @ret_proof: (out) none unless the host is off. */
-MskFencePower msk_host_query_power(const MskRecoveryContext *context, const MskHost *host,
-                                   MskProof *ret_proof);
+/**
+ * msk_host_query_power: switches nothing. For an unreported host only verified devices count.
+ * @ret_proof: (out) none unless the host is off.
+ * @ret_said: (out) (transfer full) what the devices said, for operators.
+ */
+MskFencePower msk_host_query_power(const MskRecoveryContext *context, const MskHostRecord *record,
+                                   MskProof *ret_proof, char **ret_said);
+
+/** msk_host_contradict_off: briefly queries the host's BMC, or its only device.
+ *  Returns: (transfer full) (nullable) a sentence for operators if that says "on". */
+char *msk_host_contradict_off(const MskRecoveryContext *context, const MskHost *host);
 
 /**
  * msk_host_fence: The agents are killed when the permit would be refused, when proof comes from

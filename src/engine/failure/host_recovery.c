@@ -67,7 +67,7 @@ store_beginning(MskRecordChange *change, void *data)
         self->start = has_just_passed ? START_OFF : START_AT_GATES;
     }
     if (self->start == START_AT_GATES) {
-        (void) msk_host_apply(change, MSK_INPUT_REPORTED, "a monitor reported it as failed");
+        (void) msk_host_apply(change, MSK_INPUT_REPORTED, msk_host_failure_cause(record));
     }
     if (self->start == START_AT_GATES && !is_ours) {
         g_free(record->notification_uuid);

@@ -12,6 +12,7 @@
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"
 #include "engine/host/next_step.h"
+#include "engine/host/silence.h"
 #include "engine/host/storage_step.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/host_states.h"
@@ -176,6 +177,33 @@ check_monitor_silent(const MskOperator *self, const MskHostRecord *status, GErro
     return true;
 }
 
+/* The last check-in of a host that has just been switched off is recent too, so the next one
+ * decides. @ret_checks_in: (out) whether its monitors are of a release that does. */
+static bool
+check_no_check_in(const MskOperator *self, const MskHostRecord *status, bool *ret_checks_in,
+                  GError **error)
+{
+    MskHostContact first = {0};
+    MskHostContact last = {0};
+
+    do {
+        sleep_for(first.now.us != 0 ? MSK_GATE_POLL_US : 0);
+        if (msk_store_host_contact(self->context->store, status->host->uuid, &last, error) !=
+            MSK_STORE_DONE) {
+            return false;
+        }
+        if (first.now.us == 0 && msk_contact_is_on_time(&last)) {
+            say(self, status, "watching for the next check-in of its monitors");
+        }
+        first = first.now.us == 0 ? last : first;
+    } while (msk_contact_is_on_time(&last) && msk_age_us(first.now, last.seen_at) <= 0);
+    *ret_checks_in = last.seen_at.us != 0;
+    return msk_age_us(first.now, last.seen_at) <= 0 ||
+           refuse(status, error,
+                  "has a monitor that still checks in, so its instances may be running; nothing "
+                  "was changed. Power it off first");
+}
+
 /* A lease outlasts its engine, so only its renewal is a sign of life. */
 static bool
 check_no_engine(const MskOperator *self, const MskHostRecord *status, GError **error)
@@ -198,8 +226,11 @@ check_no_engine(const MskOperator *self, const MskHostRecord *status, GError **e
 bool
 msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
+    bool checks_in = false;
+
     if (!can_be_confirmed(status, (MskRecordTime){g_get_real_time() + status->ahead_us}, error) ||
-        !check_no_engine(self, status, error)) {
+        !check_no_engine(self, status, error) ||
+        !check_no_check_in(self, status, &checks_in, error)) {
         return false;
     }
     int64_t since_us = msk_now_us();
@@ -216,7 +247,7 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
                       "shows signs of life, so its instances may be running; nothing was changed. "
                       "Power it off first");
     }
-    return life.verdict == MSK_LIFE_UP || !self->context->host_backend->has_services ||
+    return checks_in || life.verdict == MSK_LIFE_UP || !self->context->host_backend->has_services ||
            check_monitor_silent(self, status, error);
 }
 

@@ -40,6 +40,13 @@ is_alive_without_storage(const MskGateFacts *facts)
     return facts->view->status->storage.is_cause && facts->proof.kind == MSK_PROOF_NONE;
 }
 
+/* Nova's heartbeats must not stand in for the fencing of such a host. */
+static bool
+needs_fence_device(const MskGateFacts *facts)
+{
+    return is_alive_without_storage(facts) || facts->view->status->evidence.is_unreported;
+}
+
 /* ---- what operators want ----------------------------------------------------------------- */
 
 static MskGateAnswer
@@ -226,7 +233,7 @@ wait_for_next_change(const MskGateFacts *facts)
 static MskGateAnswer
 check_without_devices(const MskGateFacts *facts)
 {
-    if (facts->heartbeat_us > 0 && !is_alive_without_storage(facts)) {
+    if (facts->heartbeat_us > 0 && !needs_fence_device(facts)) {
         return quietly_open;
     }
     if (facts->proof.kind != MSK_PROOF_NONE) {
@@ -267,7 +274,7 @@ check_fencing(const MskGateFacts *facts)
         return check_without_devices(facts);
     }
     if (facts->fencing_failure != NULL && facts->falls_back && has_heartbeats &&
-        !is_alive_without_storage(facts)) {
+        !needs_fence_device(facts)) {
         return answer(MSK_GATE_OPEN, 0,
                       "fencing failed, so Nova's heartbeat decides instead ([fencing] "
                       "fallback_to_heartbeat = true): %s",

@@ -28,6 +28,11 @@ typedef struct {
     int64_t alive_after_us;  /* it has certainly lived after this; 0: never seen */
     int64_t silent_since_us; /* it has certainly given no sign of life from this moment */
     int64_t checked_us;      /* until this one */
-    bool is_forced_down;     /* in Nova, which then takes it for dead whatever it reports */
-    bool is_undecided;       /* what ended its last silence may be a sign; that shows within 20 s */
+    int64_t up_at_us;        /* when the backend last showed it up; 0: never */
+    int64_t interval_us;     /* between its heartbeats; 0: not known */
+    /* Another host has been heard without a break from this moment until after this one fell
+     * silent. 0 if there is none; it is only looked for while this host is silent. */
+    int64_t peers_since_us;
+    bool is_forced_down; /* in Nova, which then takes it for dead whatever it reports */
+    bool is_undecided;   /* what ended its last silence may be a sign; that shows within 20 s */
 } MskLife;

@@ -55,6 +55,7 @@ msk_liveness_add_sign(MskHostRecord *record, MskSign source, MskRecordTime at)
             record->attempts.next = (MskRecordTime){0}; /* they are followed from now on */
         }
         evidence->absence = MSK_ABSENCE_NONE;
+        evidence->is_unreported = false;
         record->storage.is_cause = false;
     }
     if (source == MSK_SIGN_CLUSTER && msk_is_later(at, evidence->reported_at)) {
@@ -72,6 +73,9 @@ msk_liveness_add_sign(MskHostRecord *record, MskSign source, MskRecordTime at)
     if (source == MSK_SIGN_BOOT && msk_is_later(at, evidence->service_failed_at)) {
         evidence->service_failed_at = (MskRecordTime){0};
     }
+    if (source == MSK_SIGN_BOOT && msk_is_later(at, evidence->refuted_at)) {
+        evidence->refuted_at = (MskRecordTime){0};
+    }
     if (msk_is_later(at, evidence->proof_at)) {
         msk_host_record_forget_proof(record);
     }
@@ -86,7 +90,7 @@ msk_sign_text(MskSign source)
 {
     static const char *const texts[] = {
         [MSK_SIGN_BACKEND] = "it gives signs of life",
-        [MSK_SIGN_MONITOR] = "one of its own monitors has posted a notification",
+        [MSK_SIGN_MONITOR] = "one of its own monitors has been heard",
         [MSK_SIGN_BOOT] = "its instance monitor has seen it boot",
         [MSK_SIGN_CLUSTER] = "it has joined its cluster again",
         [MSK_SIGN_ENGINE] = "a masakari-engine is running on it",
@@ -131,6 +135,7 @@ msk_liveness_add_storage_loss(MskHostRecord *record, MskRecordTime now)
     set_missing_since(record,
                       msk_later_of(record->evidence.missing_since, record->storage.lost_at));
     record->storage.is_cause = true;
+    record->evidence.is_unreported = false;
     record->attempts.next = (MskRecordTime){0};
 }
 
@@ -182,6 +187,7 @@ msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof)
             evidence->proof_source = g_strdup(proof->source);
         }
         evidence->proof_at = at;
+        evidence->is_unreported = evidence->is_unreported && proof->kind != MSK_PROOF_CONFIRMED;
         go_missing(record, MSK_ABSENCE_FAILED, at);
         /* The instances that the blocklist did not cover have waited for this. */
         if (proof->kind != MSK_PROOF_CUT_OFF && record->storage.cut_off != NULL) {
@@ -220,8 +226,9 @@ msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTime at
                                                  evidence->alive_source != MSK_SIGN_MONITOR));
 
     kind = is_refuted ? MSK_ABSENCE_UNCONFIRMED : kind;
-    bool is_first = was_alive || evidence->absence < kind;
+    bool is_first = was_alive || evidence->absence < kind || evidence->is_unreported;
 
+    evidence->is_unreported = evidence->is_unreported && kind < evidence->absence;
     go_missing(record, kind, at);
     if (kind == MSK_ABSENCE_FAILED && !is_old) {
         record->storage.is_cause = false; /* it is an ordinary failure from now on */
@@ -255,6 +262,35 @@ msk_liveness_accept_unconfirmed(MskHostRecord *record)
     }
     evidence->absence = MSK_ABSENCE_FAILED;
     evidence->fresh_until = record->attempts.next = (MskRecordTime){0};
+    return true;
+}
+
+/* Where a report stands, or the host is returning, add_silence() below has the rules. */
+bool
+msk_liveness_heeds_silence(const MskHostRecord *record)
+{
+    const MskHostEvidence *evidence = &record->evidence;
+    const MskSegment *segment = record->host->segment;
+
+    if (record->wish.maintenance || (segment != NULL && !segment->enabled)) {
+        return false;
+    }
+    if (!msk_host_is_alive(record)) {
+        return evidence->is_unreported && evidence->absence == MSK_ABSENCE_SILENT;
+    }
+    return evidence->standing_report == MSK_ABSENCE_NONE &&
+           (record->state == MSK_HOST_IN_SERVICE || record->state == MSK_HOST_DEGRADED);
+}
+
+bool
+msk_liveness_add_silence(MskHostRecord *record, bool is_fenceable, MskRecordTime now)
+{
+    if (!msk_liveness_heeds_silence(record) || (!msk_host_is_alive(record) && !is_fenceable)) {
+        return false;
+    }
+    go_missing(record, is_fenceable ? MSK_ABSENCE_FAILED : MSK_ABSENCE_SILENT, now);
+    record->evidence.is_unreported = true;
+    record->attempts.next = (MskRecordTime){0};
     return true;
 }
 
@@ -357,15 +393,66 @@ add_silence(MskHostRecord *record, const MskLifeCheck *check)
     return evidence->absence != before;
 }
 
-bool
-msk_liveness_add_check(MskHostRecord *record, const MskLifeCheck *check)
+/* Whether the host has run all through the beginning of its evacuation. Its check-ins show that by
+ * their boot ID. Without them it is a heartbeat that comes sooner than any host boots. */
+static bool
+has_outlived_evacuation(const MskHostRecord *record, const MskLifeCheck *check)
 {
+    const MskHostContact *contact = &check->contact;
+    MskProof proof = msk_host_proof(record);
+
+    /* The blocklist is meant for a host that may run. */
+    if ((record->state != MSK_HOST_EVACUATING && record->state != MSK_HOST_DOWN &&
+         record->state != MSK_HOST_RETURNING) ||
+        record->storage.cut_off != NULL) {
+        return false;
+    }
+    if (contact->seen_at.us != 0) {
+        return msk_is_later(record->evacuating_at, contact->boot_seen_at) &&
+               msk_age_us(record->evacuating_at, contact->seen_at) > MSK_SETTLE_US;
+    }
+    return check->has_heartbeats && msk_life_check_has_sign(check) && msk_proof_stays_off(&proof) &&
+           msk_age_us(record->evidence.proof_at, check->now) < MSK_PROOF_FRESH_US;
+}
+
+static bool
+add_refutation(MskHostRecord *record, const MskLifeCheck *check)
+{
+    MskRecordTime *refuted_at = &record->evidence.refuted_at;
+
+    if (refuted_at->us == 0 && has_outlived_evacuation(record, check)) {
+        *refuted_at = check->now;
+        return true;
+    }
+    if (refuted_at->us != 0 && msk_is_later(check->contact.boot_seen_at, *refuted_at)) {
+        *refuted_at = (MskRecordTime){0};
+        return true;
+    }
+    return false;
+}
+
+static bool
+add_signs(MskHostRecord *record, const MskLifeCheck *check)
+{
+    const MskHostEvidence *evidence = &record->evidence;
+    bool voids_proof =
+        evidence->proof_kind != NULL && msk_is_later(check->monitor_at, evidence->proof_at);
+
     if (msk_life_check_has_sign(check)) {
         return add_answer(record, check);
     }
-    if (!msk_host_is_alive(record) && outweighs(record, MSK_SIGN_MONITOR, check->monitor_at)) {
+    if (!msk_host_is_alive(record) &&
+        (voids_proof || outweighs(record, MSK_SIGN_MONITOR, check->monitor_at))) {
         msk_liveness_add_sign(record, MSK_SIGN_MONITOR, check->monitor_at);
         return true;
     }
     return add_silence(record, check);
+}
+
+bool
+msk_liveness_add_check(MskHostRecord *record, const MskLifeCheck *check)
+{
+    bool is_refuted = add_refutation(record, check);
+
+    return add_signs(record, check) || is_refuted;
 }

@@ -12,14 +12,15 @@
  *   monitors. So for 30 s after its failure these do not outweigh the report, although they void
  *   every earlier proof. Its boot, its return to the cluster and an engine on it count at once.
  * - A host that is to be fenced because it has lost its storage has both as well, until it is off.
- * - Silence makes a host missing only if no monitor would report it: it is returning, or its
- * cluster has lost it already.
+ * - Silence makes a host missing at once only if no monitor would report it: it is returning, or
+ * its cluster has lost it already. For any other host silence.h decides.
  */
 
 #include "engine/host/life.h"
 #include "engine/settings/engine_settings.h"
 #include "fence/proof.h"
 #include "store/records/host_record.h"
+#include "store/records/monitors.h"
 
 bool msk_host_is_alive(const MskHostRecord *record);
 
@@ -37,6 +38,13 @@ void msk_liveness_add_report(MskHostRecord *record, MskAbsence kind, MskRecordTi
 /** msk_liveness_accept_unconfirmed: a host that its cluster has lost, and could not fence, counts
  * as failed. The gates still have to find it silent. Returns: whether the record has changed. */
 bool msk_liveness_accept_unconfirmed(MskHostRecord *record);
+
+/** msk_liveness_heeds_silence: whether silence.h decides on this host at present. */
+bool msk_liveness_heeds_silence(const MskHostRecord *record);
+
+/** msk_liveness_add_silence: the host is missing, although nobody has reported it.
+ *  @is_fenceable: it even counts as failed. Returns: whether it has changed the record. */
+bool msk_liveness_add_silence(MskHostRecord *record, bool is_fenceable, MskRecordTime now);
 
 /** msk_host_would_die_unseen: its nova-compute is dead and its cluster has lost it, so neither a
  *  heartbeat nor a host monitor would show its death. */
@@ -73,7 +81,8 @@ typedef struct {
     MskMonoTime watched_since; /* when this engine first read the record's present loss */
     MskMonoTime read_at;       /* one moment, on both clocks */
     MskRecordTime now;
-    MskRecordTime monitor_at; /* its instance monitor has lived then, by a fresh storage report */
+    MskHostContact contact;
+    MskRecordTime monitor_at; /* a monitor of it has lived then, by a fresh check-in or report */
 } MskLifeCheck;
 
 /** msk_life_check_has_sign: whether the host has certainly lived since its loss, and still may. */

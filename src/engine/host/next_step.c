@@ -35,6 +35,19 @@ attempt_when_due(const MskHostFacts *facts, MskHostAction action)
                     : MSK_HOST_WATCH);
 }
 
+const char *
+msk_host_failure_cause(const MskHostRecord *record)
+{
+    if (record->evidence.is_unreported) {
+        return record->evidence.proof_kind != NULL
+                   ? "it is silent, and its fence device says that it is off"
+                   : "its heartbeats and its check-ins have stopped together";
+    }
+    return g_strcmp0(record->evidence.proof_kind, "confirmed") == 0
+               ? "an operator says that it is off"
+               : "a monitor reported it as failed";
+}
+
 /* in_service, degraded or returning, and missing. */
 static MskHostStep
 begin_failure(const MskHostFacts *facts)
@@ -51,9 +64,7 @@ begin_failure(const MskHostFacts *facts)
         return enter_by(MSK_INPUT_REPORTED, "it has lost a storage that other hosts reach");
     }
     if (record->evidence.absence == MSK_ABSENCE_FAILED) {
-        return enter_by(MSK_INPUT_REPORTED, g_strcmp0(record->evidence.proof_kind, "confirmed") == 0
-                                                ? "an operator says that it is off"
-                                                : "a monitor reported it as failed");
+        return enter_by(MSK_INPUT_REPORTED, msk_host_failure_cause(record));
     }
     if (record->state == MSK_HOST_RETURNING && !record->has_open_moves) {
         return step(MSK_HOST_CHECK_EMPTY); /* a repaired host may well be switched off again */
@@ -100,8 +111,8 @@ step_degraded(const MskHostFacts *facts)
                : next;
 }
 
-/* The engine fences no host on silence alone, nor one that its cluster is still trying to fence.
- * With [fencing] accept_blocklist, the power query ends the wait for the cluster. */
+/* The engine fences no host that is merely silent, nor one that its cluster is still trying to
+ * fence. With [fencing] accept_blocklist, the power query ends the wait for the cluster. */
 static MskHostStep
 step_undecided(const MskHostFacts *facts)
 {
@@ -190,9 +201,11 @@ msk_host_queries(const MskHostFacts *facts, bool has_waiting_instances)
     const MskHostRecord *record = facts->record;
     MskHostAction action = msk_host_next_step(facts).action;
     int64_t age_us = msk_age_us(record->since, facts->now);
+    /* An unreported host has had that wait before it was taken for missing. */
     bool is_report_overdue =
         action == MSK_HOST_QUERY_POWER &&
-        msk_age_us(record->evidence.missing_since, facts->now) >= MSK_REPORT_DUE_US;
+        (record->evidence.is_unreported ||
+         msk_age_us(record->evidence.missing_since, facts->now) >= MSK_REPORT_DUE_US);
     /* If we know of its boot only because an engine runs on it, no instance has a record yet. */
     bool may_have_instances =
         has_waiting_instances || record->evidence.alive_source == MSK_SIGN_ENGINE;

@@ -54,6 +54,9 @@ typedef struct {
 
 MskHostStep msk_host_next_step(const MskHostFacts *facts);
 
+/** msk_host_failure_cause: Returns: (static) why the host counts as failed, for operators. */
+const char *msk_host_failure_cause(const MskHostRecord *record);
+
 /** msk_host_evacuation_has_ended: it is down, was taken back before its boot, or what is left on it
  *  can never be moved. So no further attempt will find an instance that arrives there. */
 bool msk_host_evacuation_has_ended(const MskHostRecord *record);

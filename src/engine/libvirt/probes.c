@@ -7,6 +7,7 @@
 
 typedef struct {
     MskLife life;
+    int64_t answers_since_us; /* without a break */
     unsigned n_under_way;
     const char *problem_kind; /* (static) (nullable) */
 } Probe;
@@ -72,6 +73,11 @@ end(MskProbes *self, const char *host, int64_t began_us, const GError *error)
     probe->n_under_way--;
     life->checked_us = msk_now_us();
     if (has_answered) {
+        if (life->verdict != MSK_LIFE_UP ||
+            began_us - life->alive_after_us > MSK_NOVA_HEARTBEAT_US) {
+            probe->answers_since_us = began_us;
+        }
+        life->up_at_us = life->checked_us;
         life->verdict = MSK_LIFE_UP;
         life->reason = "its libvirt daemon answers";
         life->signs = MSK_SIGNS_STEADY;
@@ -108,11 +114,35 @@ msk_probes_note_problem(MskProbes *self, const char *host, const char *kind)
     return is_new;
 }
 
+/* See MskLife. The lock is held. */
+static int64_t
+find_peers_since(const MskProbes *self, const MskLife *silent)
+{
+    int64_t recent_us = MAX(silent->silent_since_us, msk_now_us() - MSK_NOVA_HEARTBEAT_US);
+    int64_t earliest_us = INT64_MAX;
+    GHashTableIter iter;
+    void *value = NULL;
+
+    g_hash_table_iter_init(&iter, self->hosts);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        const Probe *other = value;
+
+        if (other->life.verdict == MSK_LIFE_UP && other->life.alive_after_us >= recent_us) {
+            earliest_us = MIN(earliest_us, other->answers_since_us);
+        }
+    }
+    return earliest_us != INT64_MAX ? earliest_us : 0;
+}
+
 static Probe
 read_probe(MskProbes *self, const char *host)
 {
     g_mutex_lock(&self->lock);
     Probe probe = *probe_of(self, host);
+
+    if (probe.life.verdict == MSK_LIFE_SILENT) {
+        probe.life.peers_since_us = find_peers_since(self, &probe.life);
+    }
     g_mutex_unlock(&self->lock);
     return probe;
 }

@@ -5,6 +5,8 @@
 #include "engine/core/engine_metrics.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/records.h"
+#include "engine/failure/device_watch.h"
+#include "engine/failure/silence_watch.h"
 #include "engine/failure/storage_watch.h"
 #include "engine/host/host_table.h"
 #include "engine/instance/instance_watch.h"
@@ -62,6 +64,8 @@ struct MskEngine {
     MskLeaseWatch *leases;  /* of the other engines */
     GPtrArray *dead_leases; /* (nullable) (element-type MskLease) */
     MskJobs *jobs;
+    MskDeviceWatch *devices;
+    MskSilenceWatch *silence;
     GHashTable *without_room; /* see msk_watch_room() */
 
     _Atomic int64_t lease_until_us;
@@ -305,6 +309,8 @@ static bool
 start_backend_jobs(MskEngine *self)
 {
     self->context.host_backend->start_jobs(&self->context, self->jobs);
+    msk_watch_devices(self->devices, &self->context, self->jobs);
+    msk_watch_silence(self->silence, self->jobs);
     return true;
 }
 
@@ -605,6 +611,7 @@ shut_down(MskEngine *self)
     g_autoptr(GError) error = NULL;
 
     msk_jobs_stop(self->jobs);
+    msk_device_watch_stop(self->devices);
     if (!wait_for_threads(self, true, DRAIN_US)) {
         stop_recoveries(self, MSK_HAND_BACK);
         self->left_threads =
@@ -696,6 +703,8 @@ msk_engine_new(const char *host, const char *locks_dir, const MskConfig *config,
     };
     msk_backends_open(&self->context);
     self->jobs = msk_jobs_new(&self->context);
+    self->devices = msk_device_watch_new();
+    self->silence = msk_silence_watch_new();
     if (!msk_engine_settings_load(config, &self->settings, error) || !take_identity(self, error)) {
         return NULL;
     }
@@ -713,6 +722,8 @@ msk_engine_free(MskEngine *self)
     g_clear_pointer(&self->dead_leases, g_ptr_array_unref);
     g_ptr_array_unref(self->works);
     msk_jobs_free(self->jobs);
+    msk_device_watch_free(self->devices);
+    msk_silence_watch_free(self->silence);
     g_hash_table_unref(self->without_room);
     msk_backends_close(&self->context);
     msk_host_table_free(self->context.hosts);

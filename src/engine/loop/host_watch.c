@@ -9,6 +9,7 @@
 #include "engine/core/records.h"
 #include "engine/failure/host_fencing.h"
 #include "engine/host/next_step.h"
+#include "engine/host/silence.h"
 #include "engine/instance/instance_backend.h"
 #include "engine/planned/work_commands.h"
 #include "engine/settings/time_limits.h"
@@ -362,6 +363,58 @@ can_be_cut_off(const MskRecoveryContext *context, const MskHost *host)
     return device != NULL; /* `doctor` reports a file that cannot be read */
 }
 
+static bool
+store_wait(MskRecordChange *change, void *data)
+{
+    MskHostRecord *record = change->host;
+
+    if (!record->evidence.is_unreported || record->evidence.absence != MSK_ABSENCE_SILENT ||
+        record->attempts.is_claimed) {
+        return false;
+    }
+    msk_host_record_wait(record, "fencing", data, (MskWallTime){0});
+    return true;
+}
+
+/* Nobody has reported this host, so its signs of life are read once more before "off" is believed.
+ * Any other answer is stored as the reason why it waits. Returns: DONE if @power still holds. */
+static MskStoreResult
+weigh_power_of_silent(const MskJob *job, MskFencePower power, const char *said, GError **error)
+{
+    const MskHostRecord *record = job->data;
+    MskHostSettings settings = msk_records_settings(job->context, record);
+    g_auto(MskHostView) view = {0};
+    MskLifeCheck check;
+    MskStoreResult result = msk_check_life(job->context, &job->lease, record->host, &settings,
+                                           MSK_SILENCE_POLL_US, &view, &check, error);
+
+    if (result != MSK_STORE_DONE || view.status == NULL || msk_host_is_alive(view.status)) {
+        return result == MSK_STORE_DONE ? MSK_STORE_IN_USE : result;
+    }
+    if (power == MSK_FENCE_POWER_OFF) {
+        return MSK_STORE_DONE;
+    }
+    const char *objection = msk_judge_silence(view.status, &check).reason;
+    g_autofree char *reason =
+        power == MSK_FENCE_POWER_ON
+            ? g_strdup_printf("host '%s' is silent, but has power. %s%s", record->host->name,
+                              objection != NULL ? "It is not fenced now: " : "It is to be fenced",
+                              objection != NULL ? objection : "")
+            : g_strdup_printf("host '%s' is silent, and nothing says whether it is off: %s",
+                              record->host->name, said);
+
+    if (g_strcmp0(view.status->wait_reason, reason) == 0) {
+        return MSK_STORE_IN_USE;
+    }
+    result = msk_records_change(job->context, &job->lease,
+                                &(MskRecordScope){.host_uuid = record->host->uuid}, store_wait,
+                                reason, NULL, error);
+    if (result == MSK_STORE_DONE) {
+        log_warning("The recovery of host %s waits: %s", record->host->name, reason);
+    }
+    return result == MSK_STORE_DONE ? MSK_STORE_IN_USE : result;
+}
+
 /* A job of its own, because a device can take minutes to fail. */
 static void
 query_power(const MskJob *job)
@@ -369,13 +422,17 @@ query_power(const MskJob *job)
     const MskHostRecord *record = job->data;
     const MskRecordScope scope = {.host_uuid = record->host->uuid};
     Power power = {.loss = msk_liveness_loss(record)};
-    MskFencePower found = msk_host_query_power(job->context, record->host, &power.proof);
+    g_autofree char *said = NULL;
+    MskFencePower found = msk_host_query_power(job->context, record, &power.proof, &said);
     g_autoptr(MskStorageReport) report = NULL;
     g_autoptr(GError) error = NULL;
     MskStoreResult result = MSK_STORE_DONE;
     MskRecordChanger changer = NULL;
 
-    if (found == MSK_FENCE_POWER_OFF) {
+    if (record->evidence.is_unreported) {
+        result = weigh_power_of_silent(job, found, said, &error);
+        changer = store_power;
+    } else if (found == MSK_FENCE_POWER_OFF) {
         changer = store_power;
     } else if (found != MSK_FENCE_POWER_UNKNOWN || msk_engine_runs_on(job->context, record->host)) {
         return;
@@ -389,16 +446,19 @@ query_power(const MskJob *job)
     if (changer != NULL && result == MSK_STORE_DONE) {
         result =
             msk_records_change(job->context, &job->lease, &scope, changer, &power, NULL, &error);
+        job->context->wake(job->context->wake_data);
     }
     msk_outage_log_add(job->context->outages, result, error);
 }
 
 static void
-start_power_query(MskJobs *jobs, const MskHostRecord *record)
+start_power_query(MskJobs *jobs, const MskHostRecord *record, MskRecordTime now)
 {
     g_autofree char *key = g_strconcat("power of ", record->host->uuid, NULL);
+    int64_t pause_us =
+        CLAMP(msk_age_us(record->since, now) / 10, MSK_POWER_POLL_US, MSK_LONGEST_POWER_POLL_US);
 
-    if (msk_jobs_is_due(jobs, key, MSK_POWER_POLL_US)) {
+    if (msk_jobs_is_due(jobs, key, pause_us)) {
         msk_jobs_start(jobs, key, query_power, msk_host_record_copy(record),
                        (GDestroyNotify) msk_host_record_free);
     }
@@ -500,7 +560,7 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     MskHostQueries queries = msk_host_queries(&facts, down != NULL);
 
     if (queries.power) {
-        start_power_query(jobs, record);
+        start_power_query(jobs, record, overview->now);
     }
     /* On plain KVM hosts the inventory follows each instance that leaves a host. */
     if (queries.arrivals && !context->host_backend->has_placements) {

@@ -31,14 +31,16 @@ typedef struct {
     int64_t reported_after_us;
     bool up;
     int64_t up_since_us; /* as far as it was seen */
+    int64_t up_at_us;    /* when it was last seen up; 0: never */
     bool forced_down;
     bool enabled;
-    char *reason;        /* (nullable) why it is disabled */
-    Changes changes;     /* since the last break or edit */
-    bool dead;           /* it was known to be dead, and has not reported since */
-    int64_t beat_us;     /* when its last report was seen; 0: never */
-    int64_t interval_us; /* the shortest between two reports; 0: not known */
-    bool is_steady;      /* its last two reports came without a break */
+    char *reason;            /* (nullable) why it is disabled */
+    Changes changes;         /* since the last break or edit */
+    bool dead;               /* it was known to be dead, and has not reported since */
+    int64_t beat_us;         /* when its last report was seen; 0: never */
+    int64_t interval_us;     /* the shortest between two reports; 0: not known */
+    bool is_steady;          /* its last two reports came without a break */
+    int64_t steady_since_us; /* it was seen to report without a break from then on */
 } Service;
 
 struct MskHeartbeats {
@@ -111,6 +113,9 @@ on_heartbeat(Service *self, int64_t asked_us)
     if (self->is_steady && (self->interval_us == 0 || gap_us < self->interval_us)) {
         self->interval_us = gap_us;
     }
+    if (asked_us - self->since_us > break_of(self)) {
+        self->steady_since_us = asked_us;
+    }
     self->reported_after_us = self->seen_us;
     self->beat_us = asked_us;
     self->changes = CHANGES_REPEATED;
@@ -182,6 +187,8 @@ add(MskHeartbeats *self, GHashTable *table, const char *key, const MskComputeSer
     }
     service->seen_us = asked_us;
     service->up_since_us = service->up ? service->up_since_us : asked_us;
+    service->steady_since_us = service->up ? service->steady_since_us : asked_us;
+    service->up_at_us = seen->up ? asked_us : service->up_at_us;
     service->up = seen->up;
     take_settings(service, seen);
 }
@@ -217,12 +224,18 @@ is_one_cell(const MskHeartbeats *self)
     return self->n_conductors == 1;
 }
 
+static bool
+is_quiet(const Service *self)
+{
+    return self->seen_us - self->since_us >= MSK_NOVA_HEARTBEAT_US;
+}
+
 bool
 msk_heartbeats_needs_segments(MskHeartbeats *self, const char *host, int64_t now_us)
 {
     g_mutex_lock(&self->lock);
     const Service *service = g_hash_table_lookup(self->services, host);
-    bool is_needed = !is_one_cell(self) && service != NULL && !service->up &&
+    bool is_needed = !is_one_cell(self) && service != NULL && (!service->up || is_quiet(service)) &&
                      (self->segments_us == 0 || now_us - self->segments_us >= MSK_SEGMENTS_AGE_US);
 
     g_mutex_unlock(&self->lock);
@@ -439,6 +452,29 @@ others_report(const MskHeartbeats *self, const Service *but, int64_t silence_us,
     return false;
 }
 
+/* See MskLife. */
+static int64_t
+find_peers_since(const MskHeartbeats *self, const Service *but)
+{
+    int64_t earliest_us = INT64_MAX;
+    GHashTableIter iter;
+    void *value = NULL;
+
+    g_hash_table_iter_init(&iter, self->services);
+    while (earliest_us > MIN(but->since_us, but->up_at_us) &&
+           g_hash_table_iter_next(&iter, NULL, &value)) {
+        const Service *other = value;
+
+        if (other != but && other->up && other->seen_us >= self->read_us &&
+            other->reported_after_us >= but->since_us &&
+            other->seen_us - other->beat_us < MAX(2 * other->interval_us, MSK_NOVA_HEARTBEAT_US) &&
+            takes_same_way(self, but->host, other->host)) {
+            earliest_us = MIN(earliest_us, other->steady_since_us);
+        }
+    }
+    return earliest_us != INT64_MAX ? earliest_us : 0;
+}
+
 static MskLiveness
 judge(const MskHeartbeats *self, const Service *service, int64_t silence_us, int64_t now_us,
       const char **ret_reason)
@@ -503,6 +539,9 @@ msk_heartbeats_judge(MskHeartbeats *self, const char *host, int64_t silence_us, 
         life.alive_after_us = service->reported_after_us;
         life.silent_since_us = service->since_us;
         life.checked_us = service->seen_us;
+        life.up_at_us = service->up_at_us;
+        life.interval_us = service->interval_us;
+        life.peers_since_us = is_quiet(service) ? find_peers_since(self, service) : 0;
         life.is_undecided = service->changes == CHANGES_ONE &&
                             service->seen_us - service->since_us < MSK_NOVA_HEARTBEAT_US;
     }

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "fence/device_check.h"
 
 #define MAX_SECONDS (10LL * 365 * 24 * 3600)
 #define MAX_MOMENT  INT64_C(99999999999) /* seconds since the epoch */
@@ -459,6 +460,7 @@ msk_engine_add_options(MskConfigSchema *schema)
     msk_config_schema_add(schema, options, G_N_ELEMENTS(options));
     msk_config_schema_add(schema, host_options, G_N_ELEMENTS(host_options));
     msk_engine_flows_add_options(schema);
+    msk_fence_checker_add_options(schema);
     msk_config_schema_add(schema, fence_options, G_N_ELEMENTS(fence_options));
 }
 
@@ -658,6 +660,7 @@ msk_engine_settings_load_options(const MskConfig *config, MskEngineSettings *ret
     ret->fence_agents_dir = g_strdup(msk_config_string(config, "fencing", "agents_dir"));
     ret->fence_fallback = msk_config_bool(config, "fencing", "fallback_to_heartbeat");
     ret->accepts_blocklist = msk_config_bool(config, "fencing", "accept_blocklist");
+    ret->device_check_us = msk_config_int(config, "fencing", "check_interval") * G_USEC_PER_SEC;
     ret->alert_program = g_strdup(msk_config_string(config, "alerts", "program"));
     ret->alert_timeout_us = msk_config_int(config, "alerts", "timeout") * G_USEC_PER_SEC;
     ret->retention_days = msk_config_int(config, "DEFAULT", "history_retention");

@@ -71,8 +71,22 @@
 /* The stored reason of a hold is renewed at most this often. */
 #define MSK_HOLD_NOTE_US MSK_SECONDS(5)
 
-/* The pause before a BMC that refused a login is tried again. */
-#define MSK_FENCE_AGAIN_US MSK_SECONDS(5)
+/* The pause before a failed fencing is repeated doubles between these two, because a BMC locks an
+ * account whose password is often wrong. */
+#define MSK_FENCE_AGAIN_US         MSK_SECONDS(5)
+#define MSK_LONGEST_FENCE_PAUSE_US MSK_SECONDS(120)
+/* For the same reason the pause before a device is checked again doubles from this one. */
+#define MSK_CHECK_AGAIN_US MSK_SECONDS(60)
+/* The devices file is read this often, and a round of checks begins no new one after this time. */
+#define MSK_DEVICE_ROUND_US MSK_SECONDS(10)
+/* A monitor's proof is compared with the host's device for no longer; most BMCs answer by then. */
+#define MSK_COMPARE_PROOF_S 2u
+/* The backend is polled this often for hosts that have fallen silent. */
+#define MSK_SILENCE_POLL_US MSK_SECONDS(4)
+/* A check-in is overdue this long after its interval. */
+#define MSK_CHECK_IN_DELAY_US MSK_SECONDS(5)
+/* The heartbeats and the check-ins of a host that dies stop within this time of each other. */
+#define MSK_TOGETHER_US MSK_SECONDS(60)
 /* A held recovery notices a fence device that was added after this time. */
 #define MSK_DEVICES_AGE_US MSK_SECONDS(60)
 
@@ -88,8 +102,9 @@
 /* A silent host is left to its cluster for this long. The cluster may be power-cycling it, and its
  * monitor waits 30 s for that before it reports the host. */
 #define MSK_REPORT_DUE_US MSK_SECONDS(45)
-/* After that its fence devices are asked this often whether it is off. */
-#define MSK_POWER_POLL_US MSK_SECONDS(30)
+/* After that its fence devices are asked whether it is off, with pauses that grow between these. */
+#define MSK_POWER_POLL_US         MSK_SECONDS(30)
+#define MSK_LONGEST_POWER_POLL_US MSK_SECONDS(300)
 /* A returning host that is missing again waits this long for the list of its instances. */
 #define MSK_EMPTY_POLL_US MSK_SECONDS(2)
 /* The inventory queries each plain KVM host every two seconds; this allows for one missed turn. */

@@ -199,6 +199,9 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                              0},
     [MSK_EVENT_GATE_OPEN] = {"gate_open", "Gate '{gate}' is open: {reason}", DISABLE, 0},
     [MSK_EVENT_FENCING] = {"fencing", "Fencing host '{host}'", DISABLE, 0},
+    [MSK_EVENT_PROOF_CONTRADICTED] =
+        {"proof_contradicted",
+         "Host '{host}' was said to be {proof}, but {reason}. That proof is not used", DISABLE, 0},
     [MSK_EVENT_NOT_RECOVERED] = {"not_recovered", "Host '{host}' was not recovered: {reason}",
                                  DISABLE, 1},
     [MSK_EVENT_DRY_RUN] = {"dry_run", "Dry run: nothing was changed and nothing evacuated",

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * silence_watch: finds the hosts that have fallen silent although no monitor has reported them.
+ * host/silence.h has the rules; from there it is an ordinary host failure, which is flagged as
+ * unreported, so that only a verified fence device or an operator can end it.
+ *
+ * It watches the hosts that have such a device, or monitors that check in. For any other host,
+ * silence cannot be told from a nova-compute that is stopped, and nothing could follow from it.
+ *
+ * Threads: that of msk_engine_run().
+ */
+
+#include "engine/core/jobs.h"
+
+typedef struct MskSilenceWatch MskSilenceWatch;
+
+MskSilenceWatch *msk_silence_watch_new(void);
+/** msk_silence_watch_free: its job must have ended. */
+void msk_silence_watch_free(MskSilenceWatch *self);
+
+/** msk_watch_silence: called every two seconds; starts a job when one is due. */
+void msk_watch_silence(MskSilenceWatch *self, MskJobs *jobs);

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * silence: what follows from the silence of a host that no monitor has reported. Pure.
+ *
+ * A living host is heard on two channels, which share nothing but its network and its kernel:
+ *
+ *   the backend   heartbeats of nova-compute, through RabbitMQ and a conductor; or its libvirtd
+ *   check-ins     of its monitors, through Keystone and masakari-api
+ *
+ * Silence on a channel counts only while another host is heard there, so it counts anew after an
+ * outage of the control plane. It never proves that a host is off; it only justifies querying the
+ * host's verified fence device, and with [host_failure] fence_silent_hosts using it.
+ */
+
+#include "engine/host/liveness.h"
+
+typedef enum {
+    MSK_SILENCE_NONE,      /* the host is heard, or its silence has another explanation */
+    MSK_SILENCE_MISSING,   /* its fence devices are queried */
+    MSK_SILENCE_FENCEABLE, /* it is fenced, whatever they say */
+} MskSilenceGrade;
+
+typedef struct {
+    MskSilenceGrade grade;
+    const char *reason; /* (static) (nullable) why the grade is not higher, for operators */
+} MskSilence;
+
+/** msk_life_is_quiet: whether the backend has missed the host for long enough to look closer. */
+bool msk_life_is_quiet(const MskLife *life);
+
+/** msk_contact_is_on_time: whether the next check-in of the host is not overdue yet. */
+bool msk_contact_is_on_time(const MskHostContact *contact);
+
+MskSilence msk_judge_silence(const MskHostRecord *record, const MskLifeCheck *check);
