@@ -183,6 +183,10 @@ static const Kind kinds[] = {
     {"self-healing", BOTH, heal_hosts, .percent = 20},
     {"failed-launch", NOVA, fail_launches, .percent = 20},
     {"hooks", BOTH, add_hooks, .percent = 15},
+    {"check-ins", BOTH, use_check_ins, .percent = 60},
+    {"fence-silent-hosts", BOTH, fence_silent_hosts, .percent = 60},
+    {"no-cluster", BOTH, leave_out_cluster, .percent = 35},
+    {"mixed-up-devices", BOTH, mix_up_devices, .percent = 25},
 
     {"host-dies", BOTH, host_dies, .weight = 10, .traits = SIM_HOST_FAULT},
     {"host-dies-again", BOTH, host_dies_again, .weight = 3, .traits = SIM_HOST_FAULT},
@@ -195,6 +199,10 @@ static const Kind kinds[] = {
     {"libvirtd-restarts", BOTH, libvirtd_restarts, .weight = 2, .traits = SIM_REACTION},
     {"fence-device-breaks", BOTH, fence_device_breaks, .weight = 3},
 
+    {"monitor-dies", BOTH, monitor_dies, .weight = 4, .traits = SIM_REACTION},
+    {"blind-host-monitors", BOTH, host_monitors_go_blind, .weight = 3},
+    {"host-freezes", BOTH, host_freezes, .weight = 4, .traits = SIM_HOST_FAULT},
+    {"api", BOTH, api_fails, .weight = 2, .traits = SIM_REACTION},
     {"crash", BOTH, server_crashes, .weight = 4},
     {"hang", BOTH, server_hangs, .weight = 2},
     {"crash-in-operation", NOVA, server_crashes_around_operation, .weight = 5},

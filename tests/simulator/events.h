@@ -27,6 +27,8 @@ SimHost *other_host(void);
 /* How the site of this history differs from a plain one. */
 typedef struct {
     bool cluster_fences; /* so a STOPPED comes with proof if the host is off */
+    bool has_no_cluster;
+    bool is_cluster_unseen; /* by its host monitors, at present */
     bool has_late_reports;
     bool has_duplicate_reports;
     bool has_unconfirmed_reports;
@@ -85,6 +87,18 @@ void storm(SimHost *host);
 void compute_dies(SimHost *host);
 void libvirtd_restarts(SimHost *host);
 void fence_device_breaks(SimHost *host);
+
+/* ---- events_monitors.c ----------------------------------------------------------------------- */
+
+void use_check_ins(SimHost *host);
+void fence_silent_hosts(SimHost *host);
+void leave_out_cluster(SimHost *host);
+void mix_up_devices(SimHost *host);
+
+void monitor_dies(SimHost *host);
+void host_monitors_go_blind(SimHost *host);
+void host_freezes(SimHost *host);
+void api_fails(SimHost *host);
 
 /* ---- events_instances.c ---------------------------------------------------------------------- */
 

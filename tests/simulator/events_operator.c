@@ -572,6 +572,13 @@ is_left_forced_down(const SimHost *host, const MskHostRecord *record)
            (is_asked_for || (msk_host_record_is_at_rest(record) && !host->was_cleared));
 }
 
+static bool
+has_usable_device(const SimHost *host, const MskHostRecord *record)
+{
+    return host->fence == SIM_FENCE_WORKS && !host->has_wrong_device &&
+           strstr(record->wait_reason, "is not verified") == NULL;
+}
+
 static void
 attend_to(SimHost *host)
 {
@@ -590,7 +597,8 @@ attend_to(SimHost *host)
     } else if (g_strcmp0(record->waits_for, "storm") == 0 && site.storm_needs_release &&
                chance(0.3)) {
         operator_releases(host);
-    } else if ((g_strcmp0(record->waits_for, "fencing") == 0 && host->fence != SIM_FENCE_WORKS) ||
+    } else if ((g_strcmp0(record->waits_for, "fencing") == 0 && !has_usable_device(host, record)) ||
+               (site.has_no_cluster && !has_living_peer(host)) ||
                (cloud.has_python_api && record->state == MSK_HOST_DEGRADED &&
                 !is_left_forced_down(host, record)) ||
                (g_strcmp0(record->waits_for, "heartbeat") == 0 && !has_living_peer(host))) {

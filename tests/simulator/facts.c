@@ -2,6 +2,7 @@
 #include "facts.h"
 
 #include "fence/proof.h"
+#include "simulated_check_ins.h"
 #include "simulation.h"
 
 /* Failures that are reported within this time are within storm_window for every engine. */
@@ -257,6 +258,7 @@ can_be_seen(const SimHost *host)
 void
 sim_note_answers(void)
 {
+    sim_note_silence();
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         SimHost *host = &cloud.hosts[i];
 

@@ -11,7 +11,7 @@ foreach name : ['g_get_real_time', 'g_get_monotonic_time', 'g_uuid_string_random
   wrapped += '-Wl,--wrap=' + name
 endforeach
 simulation = static_library('simulation', 'exemptions.c', 'facts.c', 'properties.c', 'query_cache.c', 'simulated_cloud.c',
-  'simulated_database.c', 'simulated_libvirt.c', 'simulated_monitor.c', 'simulated_operator.c',
+  'simulated_check_ins.c', 'simulated_database.c', 'simulated_libvirt.c', 'simulated_monitor.c', 'simulated_operator.c',
   'simulated_programs.c', 'simulated_task.c', 'simulation.c',
   # With _FORTIFY_SOURCE, _longjmp() refuses to jump to the stack of another task.
   c_args: '-U_FORTIFY_SOURCE', dependencies: engine_dep)
@@ -33,7 +33,7 @@ foreach subject : run_command('ls', scenario_dir, check: true).stdout().split()
 endforeach
 
 histories = executable('test-histories', 'test-histories.c', 'events.c', 'events_hosts.c',
-  'events_instances.c', 'events_operator.c', 'events_services.c', 'events_work.c',
+  'events_instances.c', 'events_monitors.c', 'events_operator.c', 'events_services.c', 'events_work.c',
   'properties_settled.c', 'simulated_cluster.c', '../../src/status/history.c',
   '../../src/status/history_events.c', '../../src/status/history_records.c',
   '../../src/status/history_storage.c', '../../src/checks/host_advice.c',

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "simulated_check_ins.h"
 #include "simulated_monitor.h"
 #include "simulation.h"
 #include "store/records/instance_records.h"
@@ -89,6 +90,10 @@ find_sign_of_life(const SimHost *host)
         has_lasted(host->reported_gone_us, FRESH_REPORT_US)) {
         return cloud.is_libvirt ? "its libvirt daemon answers" : "its nova-compute reports";
     }
+    if (has_lasted(sim_checks_in_since_us(host), SIGNS_US) &&
+        has_lasted(host->reported_gone_us, SIGNS_US + FRESH_REPORT_US)) {
+        return "its monitor checks in";
+    }
     return NULL;
 }
 
@@ -126,6 +131,12 @@ check_act(SimAct act, const SimHost *host)
     };
     const char *reason = act <= SIM_ACT_EVACUATE ? find_sign_of_life(host) : NULL;
 
+    /* A host that has never died, and that nobody has reported, is fenced only if it is frozen. */
+    if (act <= SIM_ACT_EVACUATE && sim_is_set(SIM_CHECK_DEVICES) && host->n_deaths == 0 &&
+        host->reported_gone_us == 0 && !sim_probe_justifies_fencing(host) &&
+        !(sim_is_set(SIM_FENCE_SILENT_HOSTS) && sim_looks_frozen(host))) {
+        reason = "no monitor has reported it, and its silence does not justify that";
+    }
     for (size_t i = 0; i < G_N_ELEMENTS(holds); i++) {
         /* A cancellation ends with the failure, and a lost evacuation is followed afterwards. */
         if (i == SIM_HOLD_CANCELLED && act == SIM_ACT_EVACUATE_AGAIN && !host->off) {

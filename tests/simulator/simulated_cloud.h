@@ -44,6 +44,7 @@ typedef struct SimHost {
     int64_t died_us;   /* the last time, on sim_now_us() */
     bool compute_dead; /* only its nova-compute does not run */
     bool libvirtd_down;
+    bool monitor_dead;        /* it neither checks in nor reports its storage */
     bool full;                /* takes no servers */
     unsigned slots;           /* servers that Placement lets it have; 0: any number */
     bool stuck;               /* Nova refuses to change its service */
@@ -61,6 +62,7 @@ typedef struct SimHost {
     unsigned n_ordered_power_ons;
     char *control_attributes; /* (nullable) */
     SimFence fence;
+    bool has_wrong_device;     /* another host has it too, or it is another machine's */
     unsigned n_fence_failures; /* so many runs of its agent fail first */
 
     /* For the properties: since when something is so, on sim_now_us(); 0: it is not. */
@@ -187,6 +189,8 @@ typedef struct {
 typedef struct {
     bool is_libvirt;
     bool has_monitors; /* that report the boot of their host */
+    bool has_check_ins;
+    bool api_away;   /* for check-ins */
     bool is_history; /* monitors and operators behave like real ones, and not as a scenario says */
     bool has_python_api;
     int64_t shutdown_us; /* from the stop of a host's servers until it is off */

@@ -4,7 +4,9 @@
 #include "events.h"
 #include "facts.h"
 #include "fence/proof.h"
+#include "simulated_check_ins.h"
 #include "simulation.h"
+#include "store/records/check_in.h"
 
 #define LONGEST_PAUSE_US (15 * SECOND)
 
@@ -107,6 +109,9 @@ submit(SimHost *host, SimHostNews kind)
     Member *member = member_of(host);
     Report report = make_report(host, kind);
 
+    if (site.has_no_cluster) {
+        return;
+    }
     g_queue_push_tail(&member->spool, g_memdup2(&report, sizeof report));
     if (!member->is_sending) {
         member->is_sending = true;
@@ -135,6 +140,9 @@ report_absence(void *data)
     g_autofree Absence *absence = data;
     bool is_gone = lasts(absence, absence->delay_us);
 
+    while (is_gone && site.is_cluster_unseen) {
+        is_gone = lasts(absence, SECOND);
+    }
     if (is_gone && site.has_unconfirmed_reports && chance(0.5)) {
         submit(absence->host, SIM_HOST_UNCONFIRMED);
         is_gone = lasts(absence, seconds(60));
@@ -192,4 +200,12 @@ sim_cluster_is_quiet(void)
         }
     }
     return n_undecided == 0;
+}
+
+void
+sim_cluster_check_in(G_GNUC_UNUSED void *data)
+{
+    for (; cloud.has_check_ins && !site.has_no_cluster; sim_sleep(MSK_CHECK_IN_OFTEN_S * SECOND)) {
+        sim_check_in_cluster(site.is_cluster_unseen ? NULL : sim_cluster_has);
+    }
 }

@@ -19,3 +19,6 @@ bool sim_cluster_has(const SimHost *host);
 
 /** sim_cluster_is_quiet: whether no report is on its way. Repetitions do not count. */
 bool sim_cluster_is_quiet(void);
+
+/** sim_cluster_check_in: a task in which a host monitor checks in, if the site has that. */
+void sim_cluster_check_in(void *data);

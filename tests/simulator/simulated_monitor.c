@@ -2,6 +2,7 @@
 #include "simulated_monitor.h"
 
 #include "base/vm_events.h"
+#include "simulated_check_ins.h"
 #include "simulated_libvirt.h"
 #include "simulation.h"
 #include "store/records/storage_reports.h"
@@ -149,6 +150,7 @@ sim_host_shut_down(SimHost *host)
         return;
     }
     sim_log("%s shuts down", host->name);
+    sim_announce_shutdown(host);
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
@@ -338,7 +340,8 @@ probe_storages(void *data G_GNUC_UNUSED)
 {
     for (;; sim_sleep(MSK_STORAGE_OUTAGE_REPORT_S * SECOND)) {
         for (unsigned i = 0; i < cloud.n_hosts; i++) {
-            if (!cloud.hosts[i].off && !g_str_equal(probes[i].health, "silent")) {
+            if (!cloud.hosts[i].off && !cloud.hosts[i].monitor_dead &&
+                !g_str_equal(probes[i].health, "silent")) {
                 report_storage(&cloud.hosts[i]);
             }
         }
@@ -363,7 +366,8 @@ void
 sim_note_fence_request(const SimHost *host, bool is_requested)
 {
     probes[host - cloud.hosts].is_requested = is_requested;
-    if (!host->off && !g_str_equal(probes[host - cloud.hosts].health, "silent")) {
+    if (!host->off && !host->monitor_dead &&
+        !g_str_equal(probes[host - cloud.hosts].health, "silent")) {
         report_storage(host);
     }
 }

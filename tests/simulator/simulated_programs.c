@@ -11,6 +11,7 @@
 #include "system/child_process.h"
 
 #define MAX_PROGRAMS 8
+#define SPARE        9 /* in the address of a machine that is no host, and is always off */
 
 static struct {
     char *name;
@@ -111,6 +112,18 @@ sim_add_fence_device(SimHost *host, unsigned n_failures)
     host->n_fence_failures = n_failures;
 }
 
+void
+sim_mix_up_device(SimHost *host, SimHost *other)
+{
+    host->control_attributes =
+        g_strdup_printf("{\"fencing\": [{\"agent\": \"fence_ipmilan\", \"ip\": \"10.0.0.%d\"}]}",
+                        other != NULL ? (int) (other - cloud.hosts) : SPARE);
+    host->has_wrong_device = true;
+    if (other != NULL) {
+        other->has_wrong_device = true;
+    }
+}
+
 static void
 hang(const MskFenceAgentRun *run)
 {
@@ -167,7 +180,13 @@ MskFenceResult __wrap_msk_fence_agent_run(const MskFenceAgentRun *run, char **re
 MskFenceResult
 __wrap_msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_said)
 {
-    SimHost *host = &cloud.hosts[g_ascii_digit_value(strrchr(run->device->input, '.')[1])];
+    int index = g_ascii_digit_value(strrchr(run->device->input, '.')[1]);
+
+    if (index == SPARE) {
+        *ret_said = g_strdup("");
+        return run->verb == MSK_FENCE_VERB_STATUS ? MSK_FENCE_IS_OFF : MSK_FENCE_DONE;
+    }
+    SimHost *host = &cloud.hosts[index];
 
     if (run->verb == MSK_FENCE_VERB_OFF) {
         check_act(SIM_ACT_FENCE, host);

@@ -19,3 +19,7 @@ void sim_repair_programs(void);
 
 /** sim_add_fence_device: of the host, before sim_begin(). @n_failures: the agent fails first. */
 void sim_add_fence_device(SimHost *host, unsigned n_failures);
+
+/** sim_mix_up_device: the host's device gets the address of @other's.
+ *  @other: (nullable) NULL for a machine that is no host, and is off. */
+void sim_mix_up_device(SimHost *host, SimHost *other);

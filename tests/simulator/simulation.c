@@ -15,6 +15,7 @@
 #include "engine/settings/engine_settings.h"
 #include "facts.h"
 #include "properties.h"
+#include "simulated_check_ins.h"
 #include "simulated_database.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
@@ -423,6 +424,7 @@ sim_begin(const char *method)
     sim_cloud_begin();
     sim_libvirt_begin();
     sim_monitor_begin();
+    sim_check_ins_begin();
 }
 
 MskNotification *
@@ -557,6 +559,9 @@ sim_config(void)
     g_autoptr(GError) error = NULL;
 
     msk_engine_add_options(schema);
+    if (!sim_is_set(SIM_CHECK_DEVICES)) {
+        g_ptr_array_add(overrides, g_strdup("fencing.check_interval=0"));
+    }
     for (unsigned i = 0; options != NULL && i < options->len; i++) {
         g_ptr_array_add(overrides, g_ptr_array_index(options, i));
     }

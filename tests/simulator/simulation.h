@@ -82,6 +82,9 @@ bool sim_is_late(SimFault fault);
 
 /* ---- engines and monitors -------------------------------------------------------------------- */
 
+#define SIM_CHECK_DEVICES      "fencing.check_interval=3600" /* without it no device is verified */
+#define SIM_FENCE_SILENT_HOSTS "host_failure.fence_silent_hosts=true"
+
 /** sim_set: an option of all engines, as "group.name=value". */
 void sim_set(const char *option);
 /** sim_is_set: whether sim_set() was called with exactly this text. */

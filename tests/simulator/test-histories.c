@@ -90,12 +90,14 @@ set_up(void)
     }
     sim_start_on_site(sim_observe, NULL);
     sim_start_on_site(sim_attend, NULL);
+    sim_start_on_site(sim_cluster_check_in, NULL);
 }
 
 static void
 let_events_happen(void)
 {
-    sim_sleep(10 * SECOND + seconds(10));
+    /* Until its first check, nothing tells a wrong device from a right one. */
+    sim_sleep((sim_is_set(SIM_CHECK_DEVICES) ? 60 : 10) * SECOND + seconds(10));
     trouble.random = g_rand_new_with_seed(g_rand_int(dice));
     trouble.chance = site.has_call_faults ? 0.02 : 0.0;
     for (int i = g_rand_int_range(dice, 1, MAX_EVENTS + 1); i > 0; i--) {

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "facts.h"
+#include "simulated_check_ins.h"
 #include "simulated_database.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
@@ -36,6 +37,7 @@ typedef struct {
 static struct {
     const char *method;
     GPtrArray *deeds; /* char **: the words of each that has not ended */
+    char **mix_up;    /* (nullable) device-of <host> <host whose address it has> */
     char **report;
     int64_t report_us;   /* when it is sent; 0: at the start, before any engine runs */
     unsigned n_failures; /* of the host, before */
@@ -279,6 +281,16 @@ happen_to_host(SimHost *host, const char *what)
         report_until_accepted(host);
     } else if (strcmp(what, "compute-dies") == 0 || strcmp(what, "compute-starts") == 0) {
         host->compute_dead = strcmp(what, "compute-dies") == 0;
+    } else if (strcmp(what, "monitor-dies") == 0 || strcmp(what, "monitor-starts") == 0) {
+        host->monitor_dead = strcmp(what, "monitor-dies") == 0;
+    } else if (strcmp(what, "freezes") == 0 || strcmp(what, "thaws") == 0) {
+        sim_freeze(host, strcmp(what, "freezes") == 0);
+    } else if (strcmp(what, "said-to-be-off") == 0) {
+        (void) sim_post_host(
+            host, SIM_HOST_STOPPED,
+            "{\"event\": \"STOPPED\", \"host_status\": \"NORMAL\", \"cluster_status\": "
+            "\"OFFLINE\", \"fenced\": true, \"fenced_how\": \"powered_off\"}",
+            sim_now_us(), NULL);
     } else if (strcmp(what, "disabled") == 0) {
         host->disabled = true;
         host->disabled_reason = g_strdup("maintenance");
@@ -671,6 +683,10 @@ happen(void *data)
         cloud.hides_diagnostics = strcmp(words[3], "hides-diagnostics") == 0;
     } else if (strcmp(words[2], "cloud") == 0) {
         cloud.away = strcmp(words[3], "away") == 0;
+    } else if (strcmp(words[2], "bus") == 0) {
+        cloud.bus_down = strcmp(words[3], "away") == 0;
+    } else if (strcmp(words[2], "api") == 0) {
+        cloud.api_away = strcmp(words[3], "away") == 0;
     } else if (strcmp(words[2], "cell") == 0) {
         cloud.cell_silent = strcmp(words[3], "silent") == 0;
         cloud.other_cell_hangs = strcmp(words[3], "hangs") == 0;
@@ -854,6 +870,12 @@ read_line(char **words)
         cloud.notice_us = 0;
     } else if (strcmp(word, "monitors") == 0) {
         cloud.has_monitors = true;
+    } else if (strcmp(word, "check-ins") == 0) {
+        cloud.has_check_ins = true;
+    } else if (strcmp(word, "devices") == 0) {
+        sim_set(SIM_CHECK_DEVICES);
+    } else if (strcmp(word, "device-of") == 0) {
+        plan.mix_up = words;
     } else if (strcmp(word, "auto-return") == 0) {
         sim_set("host_failure.auto_return=true");
         sim_set("host_failure.auto_return_after=60");
@@ -1127,6 +1149,12 @@ simulate(void *data)
         sim_add_host(name)->slots = plan.slots;
     }
     cloud.hosts[cloud.n_hosts - 1].segment = plan.has_segment_per_cell ? 1 : 0;
+    for (unsigned i = 0; sim_is_set(SIM_CHECK_DEVICES) && i < cloud.n_hosts; i++) {
+        sim_add_fence_device(&cloud.hosts[i], 0);
+    }
+    if (plan.mix_up != NULL) {
+        sim_mix_up_device(sim_find_host(plan.mix_up[1]), sim_find_host(plan.mix_up[2]));
+    }
     cloud.on_power = follow_power;
     sim_begin(plan.method);
     sim_start_on_site(observe, NULL);

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Monitors that die or go blind, hosts that freeze, and fence devices that are mixed up. */
+#include "events.h"
+#include "simulated_check_ins.h"
+#include "simulated_cluster.h"
+#include "simulated_libvirt.h"
+#include "simulated_programs.h"
+#include "simulation.h"
+
+/* ---- what lasts for a whole history ------------------------------------------------------ */
+
+/* A Python API takes no check-ins. */
+void
+use_check_ins(G_GNUC_UNUSED SimHost *host)
+{
+    cloud.has_check_ins = cloud.has_monitors && !cloud.has_python_api;
+    sim_set(SIM_CHECK_DEVICES);
+    sim_set("host_failure.absence_wait=120");
+    sim_set("host_failure.startup_grace=300");
+}
+
+void
+fence_silent_hosts(G_GNUC_UNUSED SimHost *host)
+{
+    sim_set(SIM_FENCE_SILENT_HOSTS);
+}
+
+void
+leave_out_cluster(G_GNUC_UNUSED SimHost *host)
+{
+    site.has_no_cluster = cloud.has_check_ins;
+}
+
+void
+mix_up_devices(SimHost *host)
+{
+    SimHost *other = other_host();
+
+    if (sim_is_set(SIM_CHECK_DEVICES) && host->fence != SIM_FENCE_NONE) {
+        sim_mix_up_device(host, other != host && other->fence != SIM_FENCE_NONE ? other : NULL);
+    }
+}
+
+/* ---- events ------------------------------------------------------------------------------ */
+
+void
+monitor_dies(SimHost *host)
+{
+    if (!cloud.has_check_ins || host->monitor_dead) {
+        return;
+    }
+    sim_log("the monitor of %s dies", host->name);
+    host->monitor_dead = true;
+    if (chance(0.6)) {
+        sim_start_event(chance(0.5) ? SIM_HOST_FAULT : SIM_REACTION, host, seconds(150));
+    }
+    sim_sleep(seconds(400));
+    sim_log("the monitor of %s runs again", host->name);
+    host->monitor_dead = false;
+}
+
+void
+host_monitors_go_blind(SimHost *host)
+{
+    if (!cloud.has_check_ins || site.is_cluster_unseen) {
+        return;
+    }
+    sim_log("the host monitors cannot see their cluster");
+    site.is_cluster_unseen = true;
+    sim_start_event(SIM_HOST_FAULT, host, seconds(60));
+    sim_sleep(seconds(400));
+    sim_log("the host monitors see their cluster again");
+    site.is_cluster_unseen = false;
+}
+
+/* With Nova, a reported host without a fence device is evacuated by its heartbeats alone. */
+void
+host_freezes(SimHost *host)
+{
+    unsigned n_deaths = host->n_deaths;
+
+    if (!cloud.has_check_ins || host->off || host->compute_dead || host->libvirtd_down ||
+        host->monitor_dead || host == site.engine_host ||
+        sim_exempt_if(!cloud.is_libvirt && host->fence == SIM_FENCE_NONE && !site.has_no_cluster,
+                      SIM_EXEMPT_SILENT_LIVING_HOST)) {
+        return;
+    }
+    sim_freeze(host, true);
+    sim_cluster_leave(host, seconds(10));
+    for (int64_t until_us = sim_now_us() + seconds(300);
+         sim_now_us() < until_us && host->n_deaths == n_deaths;) {
+        sim_sleep(SECOND);
+    }
+    sim_freeze(host, false);
+    if (!host->off) {
+        sim_libvirt_restart(host);
+        sim_cluster_join(host);
+    }
+}
+
+/* Only the check-ins are lost; the spools make up for it with notifications. */
+void
+api_fails(SimHost *host)
+{
+    if (!cloud.has_check_ins || cloud.api_away) {
+        return;
+    }
+    sim_log("no check-in reaches the API");
+    cloud.api_away = true;
+    if (chance(0.5)) {
+        sim_start_event(chance(0.5) ? SIM_HOST_FAULT : SIM_REACTION, host, seconds(30));
+    }
+    sim_sleep(seconds(200));
+    sim_log("check-ins reach the API again");
+    cloud.api_away = false;
+}

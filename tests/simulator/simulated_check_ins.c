@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "simulated_check_ins.h"
+
+#include "simulation.h"
+#include "store/records/monitors.h"
+
+#define RETRY_US (5 * SECOND)
+/* The last check-in can be 15 s older than the silence. */
+#define FROZEN_US (45 * SECOND)
+/* Two heartbeats show that a host lives. */
+#define THAWED_US (30 * SECOND)
+
+static struct {
+    int64_t checks_in_since_us;
+    int64_t silent_since_us;
+    int64_t frozen_until_us;
+    unsigned n_deaths_at_shutdown; /* + 1; 0 if it has announced none */
+} hosts[SIM_MAX_HOSTS];
+
+#define OF(host) (&hosts[(host) -cloud.hosts])
+
+static bool
+is_api_away(void)
+{
+    return cloud.api_away || trouble.database_away;
+}
+
+/* The simulated storage probes post reports of their own, which the store refuses beside the
+ * check-ins of an instance monitor. So another kind of monitor stands in for it. */
+static void
+check_in(const SimHost *host)
+{
+    g_autofree char *boot = g_strdup_printf("boot-%u", host->n_deaths);
+    g_autofree char *machine = g_strdup_printf("machine-%d", (int) (host - cloud.hosts));
+    g_autoptr(MskCheckIn) self =
+        msk_check_in_new(MSK_SENDER_PROCESS_MONITOR, host->name, machine, boot);
+
+    self->interval_s = MSK_CHECK_IN_OFTEN_S;
+    self->is_shutting_down = OF(host)->n_deaths_at_shutdown == host->n_deaths + 1;
+    self->counter = self->is_shutting_down ? 2 : 1;
+    g_assert_cmpint(msk_store_check_in(sim_store(), self, NULL, NULL, NULL), ==, MSK_STORE_DONE);
+}
+
+static void
+run_monitor(void *data)
+{
+    const SimHost *host = data;
+
+    sim_sleep((host - cloud.hosts) * 2 * SECOND);
+    for (;;) {
+        bool gets_through = !host->off && !host->monitor_dead && !is_api_away();
+
+        if (gets_through) {
+            check_in(host);
+        }
+        sim_sleep(gets_through ? MSK_CHECK_IN_OFTEN_S * SECOND : RETRY_US);
+    }
+}
+
+void
+sim_check_ins_begin(void)
+{
+    for (unsigned i = 0; cloud.has_check_ins && i < cloud.n_hosts; i++) {
+        sim_start_on_site(run_monitor, &cloud.hosts[i]);
+    }
+}
+
+void
+sim_check_in_cluster(bool (*is_member)(const SimHost *host))
+{
+    static int64_t counter;
+    g_autoptr(MskCheckIn) self =
+        msk_check_in_new(MSK_SENDER_HOST_MONITOR, "control", "machine-control", "boot");
+
+    self->counter = ++counter;
+    self->has_cluster = self->is_quorate = is_member != NULL;
+    if (is_member == NULL) {
+        msk_check_in_add_problem(self, MSK_PROBLEM_BLIND, "crm_mon fails", "start Pacemaker");
+    }
+    for (unsigned i = 0; is_member != NULL && i < cloud.n_hosts; i++) {
+        msk_check_in_add_host(self, &(MskWatchedHost){.name = cloud.hosts[i].name,
+                                                      .state = is_member(&cloud.hosts[i])
+                                                                   ? MSK_CLUSTER_MEMBER
+                                                                   : MSK_CLUSTER_LOST});
+    }
+    g_assert(is_api_away() ||
+             msk_store_check_in(sim_store(), self, NULL, NULL, NULL) == MSK_STORE_DONE);
+}
+
+void
+sim_announce_shutdown(const SimHost *host)
+{
+    OF(host)->n_deaths_at_shutdown = host->n_deaths + 1;
+    if (cloud.has_check_ins && !host->monitor_dead && !is_api_away()) {
+        check_in(host);
+    }
+}
+
+void
+sim_freeze(SimHost *host, bool is_frozen)
+{
+    sim_log("%s %s", host->name, is_frozen ? "freezes" : "is no longer frozen");
+    host->compute_dead = host->libvirtd_down = host->monitor_dead = is_frozen;
+    host->answers_since_us = 0;
+    host->restarted_us = is_frozen ? host->restarted_us : sim_now_us();
+}
+
+void
+sim_note_silence(void)
+{
+    for (unsigned i = 0; cloud.has_check_ins && i < cloud.n_hosts; i++) {
+        const SimHost *host = &cloud.hosts[i];
+        bool is_heard = !host->off && !host->monitor_dead && !is_api_away() &&
+                        sim_engine_since_us(NULL) != 0 && host->holds_us[SIM_HOLD_REMOVED] == 0 &&
+                        host->former_name == NULL;
+        bool is_silent =
+            host->off ||
+            (host->monitor_dead && (cloud.is_libvirt ? host->libvirtd_down : host->compute_dead));
+
+        if (!is_heard || hosts[i].checks_in_since_us == 0) {
+            hosts[i].checks_in_since_us = is_heard ? MAX(sim_now_us(), 1) : 0;
+        }
+        if (!is_silent || hosts[i].silent_since_us == 0) {
+            hosts[i].silent_since_us = is_silent ? MAX(sim_now_us(), 1) : 0;
+        }
+        if (is_silent && sim_now_us() - hosts[i].silent_since_us >= FROZEN_US) {
+            hosts[i].frozen_until_us = sim_now_us() + THAWED_US;
+        }
+    }
+}
+
+int64_t
+sim_checks_in_since_us(const SimHost *host)
+{
+    return OF(host)->checks_in_since_us;
+}
+
+bool
+sim_looks_frozen(const SimHost *host)
+{
+    return sim_now_us() < OF(host)->frozen_until_us;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* simulated_check_ins: the check-ins of the monitors, and hosts that fall silent. */
+
+#include "simulated_cloud.h"
+
+/** sim_check_ins_begin: if the site has them, the monitor of each host begins to check in. */
+void sim_check_ins_begin(void);
+
+/** sim_check_in_cluster: a host monitor on a control host checks in.
+ *  @is_member: (nullable) NULL if it cannot see its cluster. */
+void sim_check_in_cluster(bool (*is_member)(const SimHost *host));
+
+/** sim_announce_shutdown: the last check-in of a host that shuts down in good order. */
+void sim_announce_shutdown(const SimHost *host);
+
+/** sim_freeze: the host has power and its instances run, but nothing on it answers; or it thaws. */
+void sim_freeze(SimHost *host, bool is_frozen);
+
+/** sim_note_silence: every second, for the two functions below. */
+void sim_note_silence(void);
+
+/** sim_checks_in_since_us: Returns: since when the engines can see its check-ins; or 0. */
+int64_t sim_checks_in_since_us(const SimHost *host);
+
+/** sim_looks_frozen: whether it has been silent on both channels for most of a minute, and an
+ * engine may not have heard it since. */
+bool sim_looks_frozen(const SimHost *host);
