@@ -18,7 +18,7 @@ STORE_TESTS = ["db", "list_query", "segment_rows", "host_rows", "notification_ro
                "claim_rows", "progress_rows", "queue_rows", "vmove_rows", "reserved_hosts",
                "placements", "purge", "store", "store_lost_answer", "event", "host_states",
                "instance_records", "pauses", "upgrade", "evidence", "record_clock",
-               "storage_reports"]
+               "storage_reports", "monitors", "findings", "messages", "device_checks"]
 # MySQL has no clusters of Galera, whose nodes a connection could wait for.
 NOT_OF_MYSQL = "/store/a_connection_waits_for_other_nodes_where_that_is_wanted"
 # Each beside the others. MySQL comes from conda-forge.
@@ -33,7 +33,10 @@ OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, mas
               " alembic_version, masakari_c_down_instances, masakari_c_host_boots,"
               " masakari_c_placements, masakari_c_tombstones, masakari_c_host_readings,"
               " masakari_c_clock, masakari_c_instance_records, masakari_c_refused_reports,"
-              " masakari_c_work, masakari_c_origins, masakari_c_storage_reports")
+              " masakari_c_work, masakari_c_origins, masakari_c_storage_reports,"
+              " masakari_c_stamps, masakari_c_cluster_views, masakari_c_monitors,"
+              " masakari_c_checkers, masakari_c_acknowledgements, masakari_c_findings,"
+              " masakari_c_device_checks, masakari_c_announcers, masakari_c_messages")
 RECORDED = ROOT / "tests" / "data" / "schema-python.sql"
 
 

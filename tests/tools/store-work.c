@@ -15,6 +15,7 @@
  *   setup                 done          (a segment, and the host "h1" in it)
  *   post <instance>       done <uuid>, duplicate, on_maintenance, not_found
  *   get <uuid>            done <status>, not_found
+ *   writable              done
  * Each may be answered "failed <code> <message>" instead.
  */
 
@@ -124,6 +125,15 @@ answer_get(const Work *work, const char *uuid)
 }
 
 static void
+answer_writable(const Work *work)
+{
+    GError *error = NULL;
+    bool is_writable = msk_store_check_writable(work->store, &error);
+
+    answer(is_writable ? MSK_STORE_DONE : MSK_STORE_FAILED, NULL, error);
+}
+
+static void
 obey(Work *work)
 {
     char line[512];
@@ -144,6 +154,8 @@ obey(Work *work)
             answer_post(work, words[1]);
         } else if (g_strcmp0(words[0], "get") == 0 && words[1] != NULL) {
             answer_get(work, words[1]);
+        } else if (g_strcmp0(words[0], "writable") == 0) {
+            answer_writable(work);
         } else {
             g_print("failed invalid unknown line\n");
         }

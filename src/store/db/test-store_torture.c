@@ -2,7 +2,11 @@
 #include "store/db/store_private.h"
 
 #include "store/records/claims.h"
+#include "store/records/device_checks.h"
 #include "store/records/event_rows.h"
+#include "store/records/findings.h"
+#include "store/records/messages.h"
+#include "store/records/monitors.h"
 #include "store/records/moves.h"
 #include "store/records/pauses.h"
 #include "store/records/progress_rows.h"
@@ -78,7 +82,38 @@ typedef struct {
     MskHost *host;
     char *claimed; /* uuid of a notification that ENGINE has claimed */
     MskClaimRef ref;
+    MskMessage *message;         /* that ENGINE has claimed */
+    MskDeviceCheck device_check; /* that has begun */
 } World;
+
+static MskStoreResult
+check_in_as(MskStore *store, MskSenderKind kind, GError **error)
+{
+    g_autoptr(MskCheckIn) check_in = msk_check_in_new(kind, "h1", "machine", "boot");
+
+    return msk_store_check_in(store, check_in, NULL, NULL, error);
+}
+
+static MskStoreResult
+open_finding(MskStore *store, const char *name, GError **error)
+{
+    g_autoptr(GPtrArray) findings = msk_findings_new();
+    MskFinding *finding = g_new0(MskFinding, 1);
+
+    finding->name = g_strdup(name);
+    finding->level = MSK_FINDING_PROBLEM;
+    finding->text = g_strdup("cause");
+    g_ptr_array_add(findings, finding);
+    return msk_store_findings_replace(store, "check", NULL, findings, NULL, error);
+}
+
+static MskStoreResult
+queue_message(MskDb *db, G_GNUC_UNUSED void *data, GError **error)
+{
+    json_auto_t *body = json_object();
+
+    return msk_store_queue_message(db, body, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
 
 static void
 add_rows(World *self)
@@ -113,6 +148,15 @@ add_rows(World *self)
     ASSERT_DONE(msk_store_progress_save(store, &self->ref, "instance:recovery", flow, error));
     enter_state(store, &self->ref, self->host->uuid, MSK_HOST_SUSPECT);
     post_vm(store, "h1", "new", g_get_real_time(), NULL);
+    ASSERT_DONE(check_in_as(store, MSK_SENDER_PROCESS_MONITOR, error));
+    ASSERT_DONE(msk_store_subscribe(store, ENGINE, error));
+    ASSERT_DONE(open_finding(store, "monitor_dead", error));
+    ASSERT_DONE(msk_store_write(store, queue_message, NULL, error));
+    ASSERT_DONE(msk_store_message_claim(store, ENGINE, &self->message, error));
+    self->device_check =
+        (MskDeviceCheck){.host_uuid = self->host->uuid, .device = g_strdup("first")};
+    ASSERT_DONE(msk_store_device_check_begin(store, &self->device_check, error));
+    ASSERT_DONE(msk_store_checker_renew(store, "a", G_TIME_SPAN_HOUR, error));
 }
 
 static void
@@ -143,6 +187,8 @@ world_clear(World *self)
     msk_segment_free(self->segment);
     msk_host_free(self->host);
     g_free(self->claimed);
+    msk_message_free(self->message);
+    g_free(self->device_check.device);
     fixture_clear(&self->fixture);
 }
 
@@ -509,6 +555,164 @@ take_reserved(World *self, GError **error)
     return msk_store_reserved_take(self->store, &self->ref, self->host->uuid, error);
 }
 
+static MskStoreResult
+check_in(World *self, GError **error)
+{
+    return check_in_as(self->store, MSK_SENDER_INSTANCE_MONITOR, error);
+}
+
+static MskStoreResult
+repeat_check_in(World *self, GError **error)
+{
+    return check_in_as(self->store, MSK_SENDER_PROCESS_MONITOR, error);
+}
+
+static MskStoreResult
+list_senders(World *self, GError **error)
+{
+    g_auto(MskSenders) senders = {0};
+
+    return msk_store_senders(self->store, &senders, error);
+}
+
+static MskStoreResult
+forget_sender(World *self, GError **error)
+{
+    return msk_store_senders_forget(self->store, "h1", MSK_SENDER_PROCESS_MONITOR, error);
+}
+
+static MskStoreResult
+expire_senders(World *self, GError **error)
+{
+    return msk_store_senders_expire(self->store, error);
+}
+
+static MskStoreResult
+read_contact(World *self, GError **error)
+{
+    MskHostContact contact;
+
+    return msk_store_host_contact(self->store, self->host->uuid, &contact, error);
+}
+
+static MskStoreResult
+list_hosts_with_check_ins(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) list = NULL;
+
+    return msk_store_hosts_with_check_ins(self->store, &list, error);
+}
+
+static MskStoreResult
+list_findings(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) list = NULL;
+
+    return msk_store_findings(self->store, &list, error);
+}
+
+static MskStoreResult
+replace_findings(World *self, GError **error)
+{
+    return open_finding(self->store, "no_quorum", error);
+}
+
+static MskStoreResult
+acknowledge(World *self, GError **error)
+{
+    const MskAcknowledge request = {
+        .name = "monitor_dead", .user = "user", .reason = "known", .duration_us = G_TIME_SPAN_HOUR};
+
+    return msk_store_acknowledge(self->store, &request, error);
+}
+
+static MskStoreResult
+list_acknowledgements(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) list = NULL;
+
+    return msk_store_acknowledgements(self->store, &list, error);
+}
+
+static MskStoreResult
+list_checkers(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) list = NULL;
+
+    return msk_store_checkers(self->store, &list, error);
+}
+
+static MskStoreResult
+renew_checker(World *self, GError **error)
+{
+    return msk_store_checker_renew(self->store, "b", G_TIME_SPAN_HOUR, error);
+}
+
+static MskStoreResult
+subscribe(World *self, GError **error)
+{
+    return msk_store_subscribe(self->store, SLEEPER, error);
+}
+
+static MskStoreResult
+end_subscriptions(World *self, GError **error)
+{
+    return msk_store_end_subscriptions(self->store, error);
+}
+
+static MskStoreResult
+read_stuck_messages(World *self, GError **error)
+{
+    MskStuckMessages stuck = {0};
+    MskStoreResult result = msk_store_stuck_messages(self->store, &stuck, error);
+
+    g_free(stuck.failure);
+    return result;
+}
+
+static MskStoreResult
+claim_message(World *self, GError **error)
+{
+    g_autoptr(MskMessage) message = NULL;
+
+    return msk_store_message_claim(self->store, ENGINE, &message, error);
+}
+
+static MskStoreResult
+list_device_checks(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) list = NULL;
+
+    return msk_store_device_checks(self->store, self->host->uuid, &list, error);
+}
+
+static MskStoreResult
+begin_device_check(World *self, GError **error)
+{
+    char device[] = "digest";
+    MskDeviceCheck check = {.host_uuid = self->host->uuid, .device = device};
+
+    return msk_store_device_check_begin(self->store, &check, error);
+}
+
+static MskStoreResult
+forget_device_check(World *self, GError **error)
+{
+    return msk_store_device_check_forget(self->store, &self->device_check, error);
+}
+
+static MskStoreResult
+end_message(World *self, GError **error)
+{
+    return msk_store_message_end(self->store, ENGINE, self->message, "it has failed", error);
+}
+
+static MskStoreResult
+end_device_check(World *self, GError **error)
+{
+    return msk_store_device_check_end(self->store, &self->device_check, error);
+}
+
 static const struct {
     const char *name;
     MskStoreResult (*call)(World *self, GError **error);
@@ -553,6 +757,28 @@ static const struct {
     {"pause", pause_all},
     {"resume", resume_all},
     {"reserved_take", take_reserved},
+    {"check_in", check_in},
+    {"check_in_again", repeat_check_in},
+    {"senders", list_senders},
+    {"senders_forget", forget_sender},
+    {"senders_expire", expire_senders},
+    {"host_contact", read_contact},
+    {"hosts_with_check_ins", list_hosts_with_check_ins},
+    {"findings", list_findings},
+    {"findings_replace", replace_findings},
+    {"acknowledge", acknowledge},
+    {"acknowledgements", list_acknowledgements},
+    {"checkers", list_checkers},
+    {"checker_renew", renew_checker},
+    {"subscribe", subscribe},
+    {"end_subscriptions", end_subscriptions},
+    {"stuck_messages", read_stuck_messages},
+    {"message_claim", claim_message},
+    {"message_end", end_message},
+    {"device_checks", list_device_checks},
+    {"device_check_begin", begin_device_check},
+    {"device_check_end", end_device_check},
+    {"device_check_forget", forget_device_check},
 };
 
 /* ---- the test ------------------------------------------------------------------------------ */
@@ -578,6 +804,9 @@ test_call(const void *data)
 
     countdown = 0;
     world_init(&world);
+    if (calls[index].call == end_subscriptions) { /* which leaves those of a running engine */
+        ASSERT_DONE(msk_store_engine_unregister(world.fixture.store, ENGINE, error));
+    }
     {
         g_autoptr(MskDb) observer =
             msk_db_open(&msk_sqlite_driver, world.fixture.path, MSK_DB_USE, 5000, &failure);

@@ -90,6 +90,8 @@ test_what_is_old_goes(Fixture *self, G_GNUC_UNUSED const void *data)
                   "UPDATE hosts SET on_maintenance = 0;"
                   "UPDATE masakari_c_events SET happened_at = 1");
     enter_state(self->store, NULL, "h2", MSK_HOST_DOWN);
+    run_sql(self, "INSERT INTO masakari_c_device_checks (host_uuid, device, trust, checked_at, "
+                  "n_failed) VALUES ('h1', 'd', 'verified', 1, 0), ('h2', 'd', 'verified', 1, 0)");
     add_notification(self, "n1", "finished", OLD);
     add_notification(self, "n2", "failed", OLD);
     add_notification(self, "n3", "ignored", OLD);
@@ -111,6 +113,8 @@ test_what_is_old_goes(Fixture *self, G_GNUC_UNUSED const void *data)
     g_assert_cmpint(count(self, "masakari_c_events WHERE notification_uuid = ''"), ==, 1);
     g_assert_cmpint(count(self, "masakari_c_host_states WHERE host_uuid = 'h2'"), ==, 1);
     g_assert_cmpint(count(self, "masakari_c_host_states"), ==, 1);
+    g_assert_cmpint(count(self, "masakari_c_device_checks WHERE host_uuid = 'h2'"), ==, 1);
+    g_assert_cmpint(count(self, "masakari_c_device_checks"), ==, 1);
     g_assert_cmpint(count(self, "masakari_c_pauses"), ==, 2);
     g_assert_cmpint(count(self, "logbooks"), ==, 5);
     g_assert_cmpint(count(self, "atomdetails"), ==, 5);

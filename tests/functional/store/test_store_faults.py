@@ -95,6 +95,7 @@ def open_store(disk, tmp_path):
 def test_a_full_disk_refuses_and_keeps_what_was_accepted(disk, tmp_path):
     """Until there is room again."""
     with open_store(disk, tmp_path) as store:
+        assert store.ask("writable") == "done"
         accepted = []
         answer = ""
         for i in range(5000):
@@ -107,8 +108,13 @@ def test_a_full_disk_refuses_and_keeps_what_was_accepted(disk, tmp_path):
         assert len(accepted) > 10
         for uuid in accepted:
             assert store.ask(f"get {uuid}") == "done new"
+        with Store([*disk.inside(), WORK, disk.at / "masakari.sqlite", str(TIMEOUT_MS)]) as reader:
+            assert reader.ask("open") == "done"
+            assert "the disk is full" in reader.ask("writable")
         disk.remount("size=8m")
+        assert "the disk is full" in store.ask("writable")  # until a write has succeeded
         assert store.ask("post after").startswith("done ")
+        assert store.ask("writable") == "done"
         for uuid in accepted:
             assert store.ask(f"get {uuid}") == "done new"
 
