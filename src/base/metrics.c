@@ -115,9 +115,8 @@ append_label(GString *text, const char *name, const char *value)
 }
 
 static char *
-labels_of(const MskMetricFamily *family, const char *first, const char *second)
+labels_of(const MskMetricFamily *family, const char *const values[MSK_METRIC_MAX_LABELS])
 {
-    const char *const values[MSK_METRIC_MAX_LABELS] = {first, second};
     GString *text = g_string_new(NULL);
 
     for (size_t i = 0; i < MSK_METRIC_MAX_LABELS && family->labels[i] != NULL; i++) {
@@ -129,26 +128,32 @@ labels_of(const MskMetricFamily *family, const char *first, const char *second)
     return g_string_free(text, FALSE);
 }
 
-/* Call with the lock held. Returns: (nullable) NULL if the family is not registered or has too
- * many series. */
+/* Call with the lock held. Returns: (nullable) NULL if the family is not registered. */
+static Shown *
+find_shown(const MskMetricFamily *family)
+{
+    for (unsigned i = 0; all != NULL && i < all->len; i++) {
+        Shown *shown = g_ptr_array_index(all, i);
+
+        if (shown->family == family) {
+            return shown;
+        }
+    }
+    return NULL;
+}
+
+/* The same. Returns: (nullable) NULL also if the family has too many series. */
 static Series *
 find_series(const MskMetricFamily *family, const char *first, const char *second)
 {
-    Shown *shown = NULL;
+    const char *const values[MSK_METRIC_MAX_LABELS] = {first, second};
+    Shown *shown = find_shown(family);
     Series *series = NULL;
 
-    for (unsigned i = 0; all != NULL && i < all->len; i++) {
-        Shown *candidate = g_ptr_array_index(all, i);
-
-        if (candidate->family == family) {
-            shown = candidate;
-            break;
-        }
-    }
     if (shown == NULL) {
         return NULL;
     }
-    g_autofree char *labels = labels_of(family, first, second);
+    g_autofree char *labels = labels_of(family, values);
 
     series = g_tree_lookup(shown->series, labels);
     if (series == NULL && g_tree_nnodes(shown->series) < MSK_METRIC_MAX_SERIES) {
@@ -195,11 +200,31 @@ void
 msk_metric_forget(const MskMetricFamily *family)
 {
     g_mutex_lock(&lock);
-    for (unsigned i = 0; all != NULL && i < all->len; i++) {
-        const Shown *shown = g_ptr_array_index(all, i);
+    const Shown *shown = find_shown(family);
 
-        if (shown->family == family) {
-            g_tree_remove_all(shown->series);
+    if (shown != NULL) {
+        g_tree_remove_all(shown->series);
+    }
+    g_mutex_unlock(&lock);
+}
+
+void
+msk_metric_replace(const MskMetricFamily *family, const GArray *rows)
+{
+    g_assert(family->type == MSK_METRIC_GAUGE && family->labels[0] != NULL);
+    g_mutex_lock(&lock);
+    Shown *shown = find_shown(family);
+
+    if (shown != NULL) {
+        g_tree_remove_all(shown->series);
+    }
+    for (unsigned i = 0; shown != NULL && i < MIN(rows->len, MSK_METRIC_MAX_ROWS); i++) {
+        const MskMetricRow *row = &g_array_index(rows, MskMetricRow, i);
+        g_autofree char *bytes = labels_of(family, row->labels);
+        g_autofree char *labels = g_utf8_make_valid(bytes, -1); /* or the whole page is refused */
+
+        if (g_tree_lookup(shown->series, labels) == NULL) {
+            series_new(shown, g_steal_pointer(&labels))->value = row->value;
         }
     }
     g_mutex_unlock(&lock);

@@ -19,11 +19,13 @@
 
 typedef enum { MSK_METRIC_COUNTER, MSK_METRIC_GAUGE, MSK_METRIC_HISTOGRAM } MskMetricType;
 
-#define MSK_METRIC_MAX_LABELS 2
+#define MSK_METRIC_MAX_LABELS 6
 
 /* The limit for one family. Without it, a label whose values come from outside could exhaust the
  * memory. */
 #define MSK_METRIC_MAX_SERIES 256
+/* The same for a family that is replaced as a whole, and may have some series for each host. */
+#define MSK_METRIC_MAX_ROWS 10000
 
 typedef struct {
     const char *name; /* [a-z_]+, "masakari_" first; a counter's ends in "_total" */
@@ -68,6 +70,19 @@ void msk_metric_set(const MskMetricFamily *family, double value, const char *fir
 
 /** msk_metric_forget: removes all series of a family with labels, whose objects may be gone. */
 void msk_metric_forget(const MskMetricFamily *family);
+
+typedef struct {
+    const char *labels[MSK_METRIC_MAX_LABELS]; /* values, any bytes; NULL is empty */
+    double value;
+} MskMetricRow;
+
+/**
+ * msk_metric_replace: replaces all series of a gauge with labels in one step, so that no scrape
+ * misses one that stays.
+ * @rows: (element-type MskMetricRow) the most important first. Those beyond MSK_METRIC_MAX_ROWS are
+ *   left out, and so is one whose labels an earlier row has.
+ */
+void msk_metric_replace(const MskMetricFamily *family, const GArray *rows);
 
 /** msk_metric_observe: one value of a histogram; negative ones count as 0; labels as above. */
 void msk_metric_observe(const MskMetricFamily *family, double value, const char *first,

@@ -85,6 +85,44 @@ test_series_are_bounded(void)
     g_assert_null(strstr(text->str, "masakari_depth"));
 }
 
+static void
+test_a_family_is_replaced_as_a_whole(void)
+{
+    static const MskMetricFamily family = {.name = "masakari_open",
+                                           .type = MSK_METRIC_GAUGE,
+                                           .help = "Open",
+                                           .labels = {"a", "b", "c"}};
+    static const MskMetricRow first[] = {{{"gone"}, 1}, {{"stays"}, 1}};
+    static const MskMetricRow second[] = {
+        {{"stays"}, 2}, {{"stays", ""}, 3}, {{"x", "\"", "\xff"}, 4}};
+    g_autoptr(GArray) rows = g_array_new(FALSE, FALSE, sizeof(MskMetricRow));
+
+    msk_metrics_start(&family, 1);
+    msk_metric_replace(&family, g_array_append_vals(rows, first, G_N_ELEMENTS(first)));
+    g_array_set_size(rows, 0);
+    msk_metric_replace(&family, g_array_append_vals(rows, second, G_N_ELEMENTS(second)));
+    g_autoptr(GString) text = msk_metrics_text();
+
+    g_assert_cmpstr(text->str, ==,
+                    "# HELP masakari_open Open\n# TYPE masakari_open gauge\n"
+                    "masakari_open{a=\"stays\",b=\"\",c=\"\"} 2\n"
+                    "masakari_open{a=\"x\",b=\"\\\"\",c=\"\xef\xbf\xbd\"} 4\n");
+
+    g_autoptr(GPtrArray) names = g_ptr_array_new_with_free_func(g_free);
+
+    g_array_set_size(rows, 0);
+    for (unsigned i = 0; i <= MSK_METRIC_MAX_ROWS; i++) {
+        g_ptr_array_add(names, g_strdup_printf("%u", i));
+        g_array_append_vals(rows, &(MskMetricRow){{g_ptr_array_index(names, i)}, 1}, 1);
+    }
+    msk_metric_replace(&family, rows);
+    g_autoptr(GString) full = msk_metrics_text();
+
+    msk_metrics_stop();
+    g_assert_nonnull(strstr(full->str, "{a=\"9999\""));
+    g_assert_null(strstr(full->str, "{a=\"10000\""));
+}
+
 #define N_THREADS 4
 #define N_TIMES   1000
 
@@ -129,5 +167,6 @@ main(int argc, char **argv)
     g_test_add_func("/metrics/text", test_text);
     g_test_add_func("/metrics/series_are_bounded", test_series_are_bounded);
     g_test_add_func("/metrics/threads", test_threads);
+    g_test_add_func("/metrics/replace", test_a_family_is_replaced_as_a_whole);
     return g_test_run();
 }

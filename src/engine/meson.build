@@ -24,7 +24,7 @@ engine = static_library('engine',
   'nova/nova_instance.c', 'nova/nova_move.c', 'nova/nova_survey.c', 'nova/nova_work.c',
   'nova/process_recovery.c', 'nova/refusals.c', 'nova/server_poller.c', 'nova/survey_groups.c',
   'nova/survey_instances.c', 'plan/forecast.c', 'plan/instance_rules.c', 'plan/planner.c',
-  'plan/lapses.c',
+  'core/down_count.c', 'plan/gauges.c', 'plan/lapses.c',
   'plan/room_watch.c', 'plan/shared_plan.c', 'plan/survey.c', 'planned/next_step.c',
   'planned/work_commands.c', 'planned/work_plan.c', 'planned/work_run.c', 'planned/work_step.c',
   'settings/engine_flows.c', 'settings/engine_settings.c', 'settings/recovery_flow.c',
@@ -32,6 +32,7 @@ engine = static_library('engine',
 engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependencies)
 
 foreach name : [
+    'plan/lapses',
     'core/outage_log',
     'core/engine_metrics', 'core/triage', 'core/versioned_events', 'core/wishes', 'host/gates',
     'host/liveness', 'host/next_step', 'instance/next_step', 'instance/restart_decision',

@@ -264,7 +264,15 @@ find_false_gauge(const GPtrArray *hosts, const GPtrArray *instances)
             return g_strdup_printf("the gauge %s is not %u", series, n);
         }
     }
-    if ((unsigned) sum_of(text, "masakari_instances_down{") != instances->len) {
+    unsigned n_with_record = 0;
+
+    for (MskDownState state = 0; state < MSK_N_DOWN_STATES; state++) {
+        g_autofree char *series =
+            g_strdup_printf("masakari_instances_down{state=\"%s\"}", msk_down_state_name(state));
+
+        n_with_record += (unsigned) sum_of(text, series);
+    }
+    if (n_with_record != instances->len) {
         return g_strdup_printf("the gauge masakari_instances_down is not %u", instances->len);
     }
     return sum_of(text, "masakari_recovery_paused_seconds ") > 0

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/core/engine_metrics.h"
 
+#include "engine/host/gates.h"
 #include "engine/host/liveness.h"
 #include "store/records/claims.h"
+#include "store/records/findings.h"
 #include "store/records/pauses.h"
 #include "store/tables/notification_rows.h"
 
@@ -24,9 +26,16 @@ enum {
     BLOCKLISTED,
     PAUSED,
     DOWN,
+    HOST_STATE,
+    CONDITION,
+    DOWN_ON_HOST,
+    FINDING,
+    FINDINGS,
     STALE_COPIES,
+    STALE_COPY_TIME,
     TOLERATED,
     UNPROTECTED,
+    UNPROTECTED_ON_HOST,
     UNCERTAIN,
     FORECAST,
     RUNNING,
@@ -105,12 +114,38 @@ const MskMetricFamily msk_engine_metrics[] = {
                 .help = "Age of the oldest pause of host recoveries; 0 when there is none"},
     [DOWN] = {.name = "masakari_instances_down",
               .type = MSK_METRIC_GAUGE,
-              .help = "Instances that should run and wait for their recovery, by state",
+              .help = "Instances that should run and are down, by state",
               .labels = {"state"}},
+    [HOST_STATE] = {.name = "masakari_host_state",
+                    .type = MSK_METRIC_GAUGE,
+                    .help = "1 for each host that is missing, or out of service after a failure",
+                    .labels = {"host", "segment", "state"}},
+    [CONDITION] = {.name = "masakari_host_condition",
+                   .type = MSK_METRIC_GAUGE,
+                   .help = "1 for each host that is held at a gate, is on maintenance, has lost a "
+                           "storage, is on Ceph's blocklist, or has a recovery that has failed",
+                   .labels = {"host", "segment", "condition", "detail"}},
+    [DOWN_ON_HOST] = {.name = "masakari_host_instances_down",
+                      .type = MSK_METRIC_GAUGE,
+                      .help = "Instances of a host that should run and are down, by state",
+                      .labels = {"host", "segment", "state"}},
+    [FINDING] = {.name = "masakari_finding",
+                 .type = MSK_METRIC_GAUGE,
+                 .help = "1 for each finding that is open",
+                 .labels = {"name", "level", "host", "segment", "object", "acknowledged"}},
+    [FINDINGS] = {.name = "masakari_findings",
+                  .type = MSK_METRIC_GAUGE,
+                  .help = "Open findings that are not acknowledged, by level",
+                  .labels = {"level"}},
     [STALE_COPIES] =
         {.name = "masakari_stale_copies_stopped_total",
          .type = MSK_METRIC_COUNTER,
          .help = "Instances that a returning host had started although they ran elsewhere"},
+    [STALE_COPY_TIME] = {.name = "masakari_stale_copy_time_seconds",
+                         .type = MSK_METRIC_GAUGE,
+                         .help = "When this engine last stopped a second copy of an instance on a "
+                                 "host, since the epoch",
+                         .labels = {"host"}},
     [TOLERATED] = {.name = "masakari_segment_tolerated_failures",
                    .type = MSK_METRIC_GAUGE,
                    .help = "Hosts of a segment that may fail at once, so that other hosts still "
@@ -118,8 +153,13 @@ const MskMetricFamily msk_engine_metrics[] = {
                    .labels = {"segment"}},
     [UNPROTECTED] = {.name = "masakari_instances_unprotected",
                      .type = MSK_METRIC_GAUGE,
-                     .help = "Instances that would stay down if their host failed, by reason",
+                     .help = "Instances that would stay down after a failure, by reason",
                      .labels = {"reason"}},
+    [UNPROTECTED_ON_HOST] =
+        {.name = "masakari_host_instances_unprotected",
+         .type = MSK_METRIC_GAUGE,
+         .help = "Instances of a host that would stay down after a failure, by reason",
+         .labels = {"host", "segment", "reason"}},
     [UNCERTAIN] = {.name = "masakari_instances_uncertain",
                    .type = MSK_METRIC_GAUGE,
                    .help = "Instances that might stay down if their host failed, by reason",
@@ -212,6 +252,8 @@ msk_engine_count_event(const MskEvent *event)
                        msk_event_get(event, "status"));
     } else if (event->kind == MSK_EVENT_STALE_COPY) {
         msk_metric_add(&msk_engine_metrics[STALE_COPIES], 1, NULL, NULL);
+        msk_metric_set(&msk_engine_metrics[STALE_COPY_TIME], seconds(g_get_real_time()),
+                       msk_event_get(event, "host"), NULL);
     } else if (event->kind == MSK_EVENT_HOST_IN_SERVICE &&
                (g_strcmp0(from, msk_host_state_name(MSK_HOST_RETURNING)) == 0 ||
                 g_strcmp0(from, msk_host_state_name(MSK_HOST_DEGRADED)) == 0)) {
@@ -233,6 +275,16 @@ msk_engine_count_gate(const char *was, const char *is)
     }
 }
 
+/* Returns: (static) (nullable) what is at fault if a living host has lost a storage. */
+static const char *
+storage_fault_of(const MskHostRecord *host)
+{
+    if (!msk_host_lacks_storage(host) || (!msk_host_is_alive(host) && !host->storage.is_cause)) {
+        return NULL;
+    }
+    return host->storage.is_shared_outage ? "storage" : host->wish.maintenance ? NULL : "host";
+}
+
 static void
 count_storage(const MskHostOverview *overview)
 {
@@ -243,10 +295,8 @@ count_storage(const MskHostOverview *overview)
     for (unsigned i = 0; i < overview->troubled->len; i++) {
         const MskHostRecord *host = g_ptr_array_index(overview->troubled, i);
 
-        if (msk_host_lacks_storage(host) && (msk_host_is_alive(host) || host->storage.is_cause)) {
-            n_by_storage += host->storage.is_shared_outage ? 1 : 0;
-            n_by_host += host->storage.is_shared_outage || host->wish.maintenance ? 0 : 1;
-        }
+        n_by_storage += g_strcmp0(storage_fault_of(host), "storage") == 0 ? 1 : 0;
+        n_by_host += g_strcmp0(storage_fault_of(host), "host") == 0 ? 1 : 0;
         n_blocked += host->storage.blocked_at.us != 0 ? 1 : 0;
     }
     msk_metric_set(&msk_engine_metrics[WITHOUT_STORAGE], n_by_host, "host", NULL);
@@ -289,25 +339,51 @@ label_of(MskReason reason)
     return type->cause == MSK_CAUSE_EXCLUSION ? "excluded" : type->name;
 }
 
-static void
-count_by_reason(const MskMetricFamily *family, const unsigned counts[MSK_N_REASONS])
+/* Several reasons share a label. */
+static unsigned
+sum_of_label(const unsigned counts[MSK_N_REASONS], MskReason reason)
 {
-    for (MskReason reason = MSK_REASON_NONE + 1; reason < MSK_N_REASONS; reason++) {
-        unsigned sum = 0;
+    unsigned sum = 0;
 
-        for (MskReason other = MSK_REASON_NONE + 1; other < MSK_N_REASONS; other++) {
-            sum += g_str_equal(label_of(other), label_of(reason)) ? counts[other] : 0;
+    for (MskReason other = MSK_REASON_NONE + 1; other < MSK_N_REASONS; other++) {
+        sum +=
+            counts[other] > 0 && g_str_equal(label_of(other), label_of(reason)) ? counts[other] : 0;
+    }
+    return sum;
+}
+
+void
+msk_engine_count_unprotected(const GArray *hosts)
+{
+    g_autoptr(GArray) rows = g_array_new(FALSE, FALSE, sizeof(MskMetricRow));
+    MskUnprotected all = {0};
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskUnprotected *host = &g_array_index(hosts, MskUnprotected, i);
+
+        for (MskReason reason = MSK_REASON_NONE + 1; reason < MSK_N_REASONS; reason++) {
+            all.stay[reason] += host->stay[reason];
+            all.uncertain[reason] += host->uncertain[reason];
+            if (host->stay[reason] > 0) {
+                MskMetricRow row = {{host->host, host->segment, label_of(reason)},
+                                    sum_of_label(host->stay, reason)};
+
+                g_array_append_val(rows, row);
+            }
         }
-        msk_metric_set(family, sum, label_of(reason), NULL);
+    }
+    msk_metric_replace(&msk_engine_metrics[UNPROTECTED_ON_HOST], rows);
+    for (MskReason reason = MSK_REASON_NONE + 1; reason < MSK_N_REASONS; reason++) {
+        msk_metric_set(&msk_engine_metrics[UNPROTECTED], sum_of_label(all.stay, reason),
+                       label_of(reason), NULL);
+        msk_metric_set(&msk_engine_metrics[UNCERTAIN], sum_of_label(all.uncertain, reason),
+                       label_of(reason), NULL);
     }
 }
 
 void
-msk_engine_count_forecast(const unsigned stay[MSK_N_REASONS],
-                          const unsigned uncertain[MSK_N_REASONS])
+msk_engine_count_forecast(void)
 {
-    count_by_reason(&msk_engine_metrics[UNPROTECTED], stay);
-    count_by_reason(&msk_engine_metrics[UNCERTAIN], uncertain);
     msk_metric_forget(&msk_engine_metrics[TOLERATED]);
     msk_metric_set(&msk_engine_metrics[FORECAST], seconds(g_get_real_time()), NULL, NULL);
 }
@@ -320,22 +396,169 @@ msk_engine_count_tolerated(const char *segment, unsigned n_failures)
     msk_metric_set(&msk_engine_metrics[TOLERATED], n_failures, valid, NULL);
 }
 
+static MskMetricRow
+row_of(const MskHost *host, const char *state, double value)
+{
+    return (MskMetricRow){{host->name, host->segment != NULL ? host->segment->name : NULL, state},
+                          value};
+}
+
 void
 msk_engine_count_down(const MskHostOverview *overview)
 {
-    for (unsigned i = 0; msk_metrics_are_on() && i < MSK_N_DOWN_STATES; i++) {
-        GHashTableIter iter;
-        void *host = NULL;
-        unsigned n = 0;
-
-        g_hash_table_iter_init(&iter, overview->down);
-        while (g_hash_table_iter_next(&iter, NULL, &host)) {
-            n += ((const MskDownCount *) host)->counts[i];
-        }
-        msk_metric_set(&msk_engine_metrics[DOWN], n, msk_down_state_name((MskDownState) i), NULL);
+    if (!msk_metrics_are_on()) {
+        return;
     }
+    g_autoptr(GArray) rows = g_array_new(FALSE, FALSE, sizeof(MskMetricRow));
+
+    for (unsigned i = 0; i < overview->troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(overview->troubled, i);
+        MskHostState state = msk_host_record_shown_state(host);
+        MskMetricRow row = row_of(
+            host->host, state == MSK_HOST_IN_SERVICE ? "missing" : msk_host_state_name(state), 1);
+
+        if (host->state != MSK_HOST_IN_SERVICE || !msk_host_is_alive(host)) {
+            g_array_append_val(rows, row);
+        }
+    }
+    msk_metric_replace(&msk_engine_metrics[HOST_STATE], rows);
     /* An alert sees an increase only of a counter that was there before. */
     msk_metric_add(&msk_engine_metrics[STALE_COPIES], 0, NULL, NULL);
+}
+
+void
+msk_engine_count_instances(const MskDownList *down, GHashTable *hosts)
+{
+    g_autoptr(GHashTable) by_host = /* MskHost to its numbers by kind */
+        g_hash_table_new_full(NULL, NULL, NULL, g_free);
+    g_autoptr(GArray) kinds = g_array_new(FALSE, FALSE, sizeof(MskMetricRow));
+    g_autoptr(GArray) rows = g_array_new(FALSE, FALSE, sizeof(MskMetricRow));
+    GHashTableIter iter;
+    void *key = NULL;
+    void *value = NULL;
+
+    for (unsigned i = 0; i < MSK_N_DOWN_KINDS; i++) {
+        MskMetricRow row = {{msk_down_kind_name((MskDownKind) i)}, 0};
+
+        g_array_append_val(kinds, row);
+    }
+    g_hash_table_iter_init(&iter, down->instances);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        const MskDownInstance *instance = value;
+        MskHost *host = g_hash_table_lookup(hosts, instance->host_uuid);
+        unsigned *counts = g_hash_table_lookup(by_host, host);
+
+        g_array_index(kinds, MskMetricRow, instance->kind).value++;
+        if (host == NULL) {
+            continue; /* it was removed a moment ago */
+        }
+        if (counts == NULL) {
+            counts = g_new0(unsigned, MSK_N_DOWN_KINDS);
+            g_hash_table_insert(by_host, host, counts);
+        }
+        counts[instance->kind]++;
+    }
+    g_hash_table_iter_init(&iter, by_host);
+    while (g_hash_table_iter_next(&iter, &key, &value)) {
+        for (unsigned i = 0; i < MSK_N_DOWN_KINDS; i++) {
+            MskMetricRow row =
+                row_of(key, msk_down_kind_name((MskDownKind) i), ((const unsigned *) value)[i]);
+
+            if (row.value > 0) {
+                g_array_append_val(rows, row);
+            }
+        }
+    }
+    msk_metric_replace(&msk_engine_metrics[DOWN], kinds);
+    msk_metric_replace(&msk_engine_metrics[DOWN_ON_HOST], rows);
+}
+
+static void
+add_condition(GArray *rows, const MskHost *host, const char *condition, const char *detail)
+{
+    MskMetricRow row = row_of(host, condition, 1);
+
+    row.labels[3] = detail;
+    g_array_append_val(rows, row);
+}
+
+static void
+add_conditions(GArray *rows, const MskHostRecord *host)
+{
+    bool is_degraded = host->state == MSK_HOST_DEGRADED;
+    bool is_unrecovered = msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN;
+    bool is_wanted = !host->wish.is_cancelled && !host->wish.maintenance;
+
+    if (is_wanted && msk_gate_find(host->waits_for) != NULL) {
+        add_condition(rows, host->host, "held", host->waits_for);
+    }
+    if (storage_fault_of(host) != NULL) {
+        add_condition(rows, host->host, "no_storage", storage_fault_of(host));
+    }
+    if (host->storage.blocked_at.us != 0) {
+        add_condition(rows, host->host, "blocklisted", NULL);
+    }
+    if (is_wanted && (is_degraded || is_unrecovered) && host->attempts.n_failed > 0 &&
+        host->failure != NULL) {
+        add_condition(rows, host->host, "recovery_failed",
+                      is_degraded ? "PROCESS" : "COMPUTE_HOST");
+    }
+}
+
+void
+msk_engine_count_conditions(const MskHostOverview *overview, const GPtrArray *records,
+                            GHashTable *hosts, const GPtrArray *flagged)
+{
+    g_autoptr(GArray) rows = g_array_new(FALSE, FALSE, sizeof(MskMetricRow));
+    g_autoptr(GHashTable) failed = g_hash_table_new(g_str_hash, g_str_equal);
+
+    for (unsigned i = 0; i < overview->troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(overview->troubled, i);
+
+        add_conditions(rows, host);
+        if (!host->wish.maintenance) { /* so its recovery has set on_maintenance */
+            g_hash_table_add(failed, host->host->uuid);
+        }
+    }
+    for (unsigned i = 0; i < flagged->len; i++) {
+        const MskHost *host = g_ptr_array_index(flagged, i);
+
+        if (!g_hash_table_contains(failed, host->uuid)) {
+            add_condition(rows, host, "maintenance", NULL);
+        }
+    }
+    for (unsigned i = 0; i < records->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(records, i);
+        const MskHost *host = g_hash_table_lookup(hosts, record->host_uuid);
+
+        if (host != NULL && record->attempts.n_failed > 0) {
+            add_condition(rows, host, "recovery_failed", "VM");
+        }
+    }
+    msk_metric_replace(&msk_engine_metrics[CONDITION], rows);
+}
+
+void
+msk_engine_count_findings(const GPtrArray *findings)
+{
+    g_autoptr(GArray) rows = g_array_new(FALSE, FALSE, sizeof(MskMetricRow));
+    unsigned counts[MSK_FINDING_CRITICAL + 1] = {0};
+
+    for (unsigned i = 0; i < findings->len; i++) {
+        const MskFinding *one = g_ptr_array_index(findings, i);
+        bool is_acknowledged = one->acknowledged_by != NULL;
+        MskMetricRow row = {{one->name, msk_finding_level_name(one->level), one->host, one->segment,
+                             one->object, is_acknowledged ? "true" : "false"},
+                            1};
+
+        g_array_append_val(rows, row);
+        counts[one->level] += is_acknowledged ? 0 : 1;
+    }
+    msk_metric_replace(&msk_engine_metrics[FINDING], rows);
+    for (MskFindingLevel level = MSK_FINDING_WARNING; level <= MSK_FINDING_CRITICAL; level++) {
+        msk_metric_set(&msk_engine_metrics[FINDINGS], counts[level], msk_finding_level_name(level),
+                       NULL);
+    }
 }
 
 void

@@ -7,6 +7,7 @@
  */
 
 #include "base/metrics.h"
+#include "engine/core/down_count.h"
 #include "engine/core/reasons.h"
 #include "store/db/store.h"
 #include "store/records/claims.h"
@@ -38,13 +39,35 @@ void msk_engine_count_gate(const char *was, const char *is);
 void msk_engine_count_hosts(const int64_t counts[MSK_N_HOST_STATES],
                             const MskHostOverview *overview);
 
-/** msk_engine_count_down: the instances that wait for their host or their storage. */
+/** msk_engine_count_down: names each host that is down, or otherwise not in service. */
 void msk_engine_count_down(const MskHostOverview *overview);
 
-/** msk_engine_count_forecast: replaces the last forecast. @stay, @uncertain: instances, by reason.
+/** msk_engine_count_instances: those that are down.
+ *  @hosts: a host's uuid to its MskHost, for all that @down names. */
+void msk_engine_count_instances(const MskDownList *down, GHashTable *hosts);
+
+/** msk_engine_count_conditions: @records: (element-type MskInstanceRecord) those that are down.
+ *  @hosts: as above. @flagged: (element-type MskHost) those that have on_maintenance. */
+void msk_engine_count_conditions(const MskHostOverview *overview, const GPtrArray *records,
+                                 GHashTable *hosts, const GPtrArray *flagged);
+
+/** msk_engine_count_findings: @findings: (element-type MskFinding) all open ones, the gravest
+ * first.
  */
-void msk_engine_count_forecast(const unsigned stay[MSK_N_REASONS],
-                               const unsigned uncertain[MSK_N_REASONS]);
+void msk_engine_count_findings(const GPtrArray *findings);
+
+/* The instances of one host, by reason. */
+typedef struct {
+    const char *host;
+    const char *segment; /* (nullable) */
+    unsigned stay[MSK_N_REASONS];
+    unsigned uncertain[MSK_N_REASONS];
+} MskUnprotected;
+
+/** msk_engine_count_unprotected: @hosts: (element-type MskUnprotected) */
+void msk_engine_count_unprotected(const GArray *hosts);
+/** msk_engine_count_forecast: a new forecast was made; it has no segments yet. */
+void msk_engine_count_forecast(void);
 /** msk_engine_count_tolerated: adds a segment to that forecast. */
 void msk_engine_count_tolerated(const char *segment, unsigned n_failures);
 

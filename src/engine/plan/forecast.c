@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/plan/forecast.h"
 
-#include "engine/core/engine_metrics.h"
 #include "engine/plan/lapses.h"
-
-#define LOG_NAME "masakari.engine.manager"
-#include "base/log.h"
 
 GArray *
 msk_forecast_each_host(const MskCloud *cloud)
@@ -184,57 +180,4 @@ msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts)
         }
     }
     return segments;
-}
-
-/* ---- the gauges -------------------------------------------------------------------------- */
-
-static void
-set_gauges(const MskCloud *cloud)
-{
-    g_autoptr(GArray) verdicts = msk_forecast_each_host(cloud);
-    g_autoptr(GPtrArray) segments = msk_forecast_segments(cloud, verdicts);
-    unsigned stay[MSK_N_REASONS] = {0};
-    unsigned uncertain[MSK_N_REASONS] = {0};
-
-    for (unsigned i = 0; i < verdicts->len; i++) {
-        const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
-
-        stay[verdict->reason] += verdict->fate == MSK_FATE_STAYS ? 1 : 0;
-        uncertain[verdict->reason] += verdict->fate == MSK_FATE_UNCERTAIN ? 1 : 0;
-    }
-    msk_engine_count_forecast(stay, uncertain);
-    for (unsigned i = 0; i < segments->len; i++) {
-        const MskSegmentForecast *segment = g_ptr_array_index(segments, i);
-
-        msk_engine_count_tolerated(segment->name, segment->n_tolerated);
-    }
-}
-
-/* With a gap the gauges could say that all is well when it is not, so they keep their values and
- * grow old. A plain KVM host that does not answer is no gap of that kind: it takes no instances. */
-static void
-run_job(const MskJob *job)
-{
-    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
-    g_autoptr(GError) error = NULL;
-
-    if (msk_survey_load_hosts(survey, job->context, &error) != MSK_STORE_DONE ||
-        !msk_survey_read(survey, job->context, &error)) {
-        log_warning("The gauges of the forecast are not updated: %s", error->message);
-    } else if (survey->cloud.has_scheduler && survey->gaps->len > 0) {
-        log_warning("The gauges of the forecast are not updated, as it does not know %s",
-                    (const char *) g_ptr_array_index(survey->gaps, 0));
-    } else {
-        set_gauges(&survey->cloud);
-    }
-}
-
-void
-msk_forecast_start_job(const MskRecoveryContext *context, MskJobs *jobs)
-{
-    int64_t interval_us = msk_engine_settings_host(context->settings, NULL, 0).forecast_interval_us;
-
-    if (interval_us > 0 && msk_metrics_are_on() && msk_jobs_is_due(jobs, "forecast", interval_us)) {
-        msk_jobs_start(jobs, "forecast", run_job, NULL, NULL);
-    }
 }

@@ -16,8 +16,8 @@ typedef struct {
     GPtrArray *hosts;     /* MskTarget: those that can fail, the largest first */
     unsigned n_placed;    /* failures after which the other hosts have a place for all instances */
     unsigned n_tolerated; /* of these, how many leave the segment its quorum */
-    bool has_lapse;       /* one of these hosts has, so the numbers hold only when that is repaired */
-    bool awaits_room;     /* instances of a host that has failed already find no other */
+    bool has_lapse;   /* one of these hosts has, so the numbers hold only when that is repaired */
+    bool awaits_room; /* instances of a host that has failed already find no other */
 } MskSegmentForecast;
 
 /**
@@ -32,5 +32,5 @@ GPtrArray *msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts);
 /** msk_verdict_lacks_host: whether the instance stays, or may stay, for want of a suitable host. */
 bool msk_verdict_lacks_host(const MskVerdict *self);
 
-/** msk_forecast_start_job: updates the gauges when that is due. */
+/** msk_forecast_start_job: updates the gauges of gauges.h when that is due. */
 void msk_forecast_start_job(const MskRecoveryContext *context, MskJobs *jobs);

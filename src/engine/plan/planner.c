@@ -609,6 +609,21 @@ msk_plan_allot(GPtrArray *targets, const MskInstance *instance, GPtrArray *refus
 
 /* ---- for operators ----------------------------------------------------------------------- */
 
+GPtrArray *
+msk_instances_to_run(const GPtrArray *instances)
+{
+    GPtrArray *uuids = instances != NULL ? g_ptr_array_new_with_free_func(g_free) : NULL;
+
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+
+        if (instance->should_run) {
+            g_ptr_array_add(uuids, g_strdup(instance->uuid));
+        }
+    }
+    return uuids;
+}
+
 const char *
 msk_fate_name(MskFate fate)
 {

@@ -172,6 +172,10 @@ bool msk_plan_outranks(const MskInstance *one, const MskInstance *other);
  */
 MskTarget *msk_plan_allot(GPtrArray *targets, const MskInstance *instance, GPtrArray *refused);
 
+/** msk_instances_to_run: @instances: (nullable) (element-type MskInstance)
+ *  Returns: (transfer full) (nullable) (element-type char *) the uuids of those that should run. */
+GPtrArray *msk_instances_to_run(const GPtrArray *instances);
+
 /** msk_fate_name: Returns: (static) for scripts. */
 const char *msk_fate_name(MskFate fate);
 /** msk_amounts_text: @amounts: bits, as MskVerdict.lacks. Returns: (transfer full) "memory, disk"

@@ -11,6 +11,7 @@
 #include "base/log.h"
 
 struct MskPlanCache {
+    MskGauges *gauges;
     GMutex lock;          /* protects the failures */
     GHashTable *failures; /* uuid of an instance to the number of its failed moves in a row */
     MskLimit one_plans;   /* protects what follows */
@@ -40,6 +41,7 @@ msk_plan_cache_new(void)
 {
     MskPlanCache *self = g_new0(MskPlanCache, 1);
 
+    self->gauges = msk_gauges_new();
     g_mutex_init(&self->lock);
     self->failures = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     self->one_plans = (MskLimit) MSK_LIMIT(1);
@@ -54,7 +56,14 @@ msk_plan_cache_free(MskPlanCache *self)
     g_hash_table_unref(self->users);
     g_hash_table_unref(self->failures);
     g_mutex_clear(&self->lock);
+    msk_gauges_free(self->gauges);
     g_free(self);
+}
+
+MskGauges *
+msk_plan_cache_gauges(const MskPlanCache *self)
+{
+    return self->gauges;
 }
 
 static unsigned

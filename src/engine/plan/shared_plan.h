@@ -12,6 +12,7 @@
  */
 
 #include "engine/core/recovery.h"
+#include "engine/plan/gauges.h"
 #include "engine/plan/survey.h"
 #include "store/records/storage_reports.h"
 
@@ -24,11 +25,12 @@ typedef struct MskSharedPlan {
 
 void msk_shared_plan_unref(MskSharedPlan *self);
 
-/* An engine's last plan. */
+/* An engine's last plan, and its last forecast. */
 typedef struct MskPlanCache MskPlanCache;
 
 MskPlanCache *msk_plan_cache_new(void);
 void msk_plan_cache_free(MskPlanCache *self);
+MskGauges *msk_plan_cache_gauges(const MskPlanCache *self);
 
 /**
  * msk_shared_plan_get: Blocks.
