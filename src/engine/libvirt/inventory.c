@@ -9,6 +9,7 @@
 #include "engine/libvirt/probes.h"
 #include "engine/libvirt/departure.h"
 #include "engine/libvirt/relocation.h"
+#include "engine/libvirt/unreported_crash.h"
 #include "engine/plan/planner.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/instance_records.h"
@@ -347,6 +348,7 @@ forget_stop(MskRecordChange *change, void *data)
         record->since.us != read->since.us) {
         return false;
     }
+    record->died_at = msk_crash_was_left(record) ? (MskWallTime){0} : record->died_at;
     record->stopped_at = (MskWallTime){0};
     record->restart.own_stop = MSK_OWN_STOP_NONE;
     record->is_given_up =
@@ -354,12 +356,12 @@ forget_stop(MskRecordChange *change, void *data)
     return true;
 }
 
-/* Monitors report stops and no starts, so only a reading shows that a stop or a give-up no longer
- * holds. The host is asked again, because the record is newer than the listing. */
+/* Monitors report stops and no starts, so only a reading shows that a stop, a crash or a give-up
+ * no longer holds. The host is asked again, because the record is newer than the listing. */
 static void
 follow_start(MskHostReading *reading, MskInstanceRecord *record)
 {
-    bool was_off = record->stopped_at.wall_us != 0 ||
+    bool was_off = record->stopped_at.wall_us != 0 || msk_crash_was_left(record) ||
                    (msk_was_given_up_off(record) && !record->is_outage_given_up);
     const MskGuest *guest = was_off ? msk_reading_find(reading, record->uuid) : NULL;
     MskVmState state = guest != NULL ? guest->server->vm_state : MSK_VM_STOPPED;
@@ -675,4 +677,5 @@ msk_inventory_start_jobs(const MskRecoveryContext *context, MskJobs *jobs)
             msk_jobs_start(jobs, key, run_job, g_memdup2(&subject, sizeof subject), free_subject);
         }
     }
+    msk_watch_unreported_crashes(jobs);
 }

@@ -6,7 +6,7 @@
  * and brings the placements (store/records/placements.h) up to date. A domain is one of three:
  *
  *   the host's own   Its definition and its owner's wish are stored. See also autostart.h, and
- *                    host_boot.h for a host that has booted.
+ *                    host_boot.h for a host that has booted, and unreported_crash.h.
  *   new              It gets a placement.
  *   another host's   If it runs here, relocation.h decides. Otherwise it is left behind, and is
  *                    undefined if its tombstone says so.

@@ -169,8 +169,8 @@ read_crashed(MskDbStatement *row)
     MskInstanceRecord *self = msk_instance_record_new(msk_db_text(row, 0), msk_db_text(row, 1));
 
     self->reason =
-        g_strdup("it has crashed, and is not marked for a restart, or no monitor has "
-                 "reported that. Use 'masakari-manage instance start' or 'instance stop'");
+        g_strdup("it has crashed. If it is marked for a restart, that follows within a minute; "
+                 "otherwise use 'masakari-manage instance start' or 'instance stop'");
     return self;
 }
 

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * unreported_crash: restarts an instance that the inventory has found crashed, although no monitor
+ * has reported it.
+ *
+ * A working monitor reports a crash within milliseconds, and knows more than libvirt does. So the
+ * crash is only noted if it is still there after a head start, and neither the placement nor the
+ * record has changed meanwhile. From there it takes the way of a reported crash, with all checks of
+ * libvirt_instance.c.
+ */
+
+#include "engine/core/jobs.h"
+#include "store/records/instance_record.h"
+
+/** msk_crash_was_left: whether the record is at rest after a crash that the engine has answered
+ *  without a start. The inventory ends that when it sees the instance run. Pure. */
+bool msk_crash_was_left(const MskInstanceRecord *record);
+
+/** msk_watch_unreported_crashes: starts the job if it is due. */
+void msk_watch_unreported_crashes(MskJobs *jobs);
